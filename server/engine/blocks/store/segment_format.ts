@@ -35,13 +35,15 @@ export const offsetOf = (place: bigint): number => Number(BigInt.asUintN(32, pla
 export const placeAt = (segment: number, offset: number): bigint =>
   (BigInt(segment) << 32n) + BigInt(offset);
 
-/** Writes a record's header. @throws {AssertionError} when the CID is not canonical */
-export function writeHeader(into: Uint8Array, block: { cid: Cid; bytes: Uint8Array }): void {
-  const view = new DataView(into.buffer, into.byteOffset, recordHeaderBytes);
+/** The header of a block's record. @throws {AssertionError} when the CID is not canonical */
+export function headerOf(block: { cid: Cid; bytes: Uint8Array }): Uint8Array {
+  const header = new Uint8Array(recordHeaderBytes);
+  const view = new DataView(header.buffer);
   view.setUint32(0, magic);
   view.setUint32(4, block.bytes.length);
-  into.set(cidToBytes(block.cid), 8);
-  view.setUint32(crcAt, crc32(into.subarray(0, crcAt)));
+  header.set(cidToBytes(block.cid), 8);
+  view.setUint32(crcAt, crc32(header.subarray(0, crcAt)));
+  return header;
 }
 
 /** A record found in a segment; `end` is where the next one begins. */

@@ -1,6 +1,7 @@
 // Makes many blocks durable at once. While one group is written and synced, the next blocks wait
 // and form the next group. The rows of a group are committed meanwhile, in the order of the groups.
-// Blocks of a large transfer come more slowly, so the first ones wait a moment for others.
+// Blocks of a large transfer come more slowly, so the first ones wait a moment for others. A long
+// transfer is written past the page cache.
 //
 //   waiting -> one write -> one sync -> rows committed -> answered
 //
@@ -11,15 +12,16 @@
 import { setImmediate as turn } from "node:timers/promises";
 import { messageOf, SkyringError } from "../../../../shared/base/errors.ts";
 import { appendBytesMax } from "../../../../shared/base/disk_limits.ts";
-import { chunkBytesLarge, KiB } from "../../../../shared/base/limits.ts";
+import { chunkBytesLarge, KiB, MiB } from "../../../../shared/base/limits.ts";
 import type { NewBlock } from "../../../../shared/blocks/block_store.ts";
 import { markIndexed, placeBlock } from "./block_index.ts";
 import type { BlockPaths } from "./block_paths.ts";
 import type { Database } from "../../../platform/disk/database.ts";
+import { DirectWriter } from "../../../platform/disk/direct_writer.ts";
 import { isDiskFull, isOutOfHandles } from "../../../platform/disk/disk_space.ts";
 import { syncFolder } from "../../../platform/disk/durable_file.ts";
 import { createDiskPace } from "./disk_pace.ts";
-import { placeAt, recordHeaderBytes, writeHeader } from "./segment_format.ts";
+import { headerOf, placeAt, recordHeaderBytes } from "./segment_format.ts";
 
 /** Linux caches larger writes in larger pages, and finds those more slowly. */
 const writeBytesMax = 256 * KiB;
@@ -29,6 +31,9 @@ const gatherMs = 30;
 const gatheredBlocks = 4;
 /** Blocks with less time between them belong to one transfer. */
 const flowMs = 100;
+/** After so many bytes without a pause, blocks bypass the page cache. Smaller files stay in it. */
+const cachedBytesMax = 16 * MiB;
+const pauseMs = 1_000;
 
 /** Where the next record goes. */
 export interface SegmentEnd {
@@ -66,7 +71,7 @@ export class SegmentWriter {
   readonly #options: WriterOptions;
   readonly #waiting: Waiting[] = [];
   readonly #pace = createDiskPace(() => performance.now());
-  readonly #header = new Uint8Array(recordHeaderBytes);
+  readonly #direct = new DirectWriter(appendBytesMax);
   #segment: number;
   #end: number;
   #file: Deno.FsFile | undefined;
@@ -74,6 +79,8 @@ export class SegmentWriter {
   #leaving = false;
   #failed: SkyringError | undefined;
   #largeAt = -Infinity;
+  /** Bytes since the last pause between two groups, and the time of the last group. */
+  #transfer = { bytes: 0, at: -Infinity };
   /** Ends the wait for more large blocks. */
   #gathered = () => {};
 
@@ -108,6 +115,11 @@ export class SegmentWriter {
   }
 
   close(): void {
+    this.#direct.stop();
+    this.#closeFile();
+  }
+
+  #closeFile(): void {
     this.#file?.close();
     this.#file = undefined;
   }
@@ -159,7 +171,7 @@ export class SegmentWriter {
     const [first] = this.#waiting;
     const isFull = first !== undefined && this.#end + recordBytes(first) > segmentBytes;
     if (this.#leaving || (isFull && this.#end > 0)) {
-      this.close();
+      this.#closeFile();
       this.#segment++;
       this.#end = 0;
       this.#leaving = false;
@@ -180,15 +192,20 @@ export class SegmentWriter {
     const start = placeAt(this.#segment, this.#end);
     if (group.length === 0) return start;
     const file = this.#file ??= await this.#open();
-    file.seekSync(this.#end, Deno.SeekMode.Start);
-    let bytes = 0;
+    const pieces = group.flatMap(({ block }) => [headerOf(block), block.bytes]);
+    const bytes = group.reduce((sum, each) => sum + recordBytes(each), 0);
+    const write = (piece: Uint8Array, offset: number) => this.#write(file, piece, offset);
     try {
-      for (const { block } of group) {
-        writeHeader(this.#header, block);
-        await this.#write(file, this.#header);
-        await this.#write(file, block.bytes);
-        if (isLarge(block)) await turn(); // other work may not wait for a whole group
-        bytes += recordHeaderBytes + block.bytes.length;
+      if (this.#bypassesCache(bytes)) {
+        const path = this.#options.paths.segment(this.#segment);
+        await this.#direct.append({ path, offset: this.#end, pieces, write });
+      } else {
+        let offset = this.#end;
+        for (const piece of pieces) {
+          await write(piece, offset);
+          offset += piece.length;
+          if (piece.length >= chunkBytesLarge) await turn(); // other work may not wait for all
+        }
       }
     } catch (thrown) {
       if (isDiskFull(thrown)) await file.truncate(this.#end);
@@ -202,7 +219,16 @@ export class SegmentWriter {
     return start;
   }
 
-  async #write(file: Deno.FsFile, bytes: Uint8Array): Promise<void> {
+  /** Counts the bytes of a group. @returns whether it is a large one of a long transfer */
+  #bypassesCache(bytes: number): boolean {
+    const at = performance.now();
+    const before = at - this.#transfer.at < pauseMs ? this.#transfer.bytes : 0;
+    this.#transfer = { bytes: before + bytes, at };
+    return before >= cachedBytesMax && bytes >= chunkBytesLarge && this.#direct.start();
+  }
+
+  async #write(file: Deno.FsFile, bytes: Uint8Array, offset: number): Promise<void> {
+    file.seekSync(offset, Deno.SeekMode.Start);
     for (let at = 0; at < bytes.length;) {
       const part = bytes.subarray(at, at + writeBytesMax);
       at += this.#pace.isSlow()

@@ -1,0 +1,32 @@
+// What reads and writes past the page cache need (O_DIRECT, Linux): whole pages in aligned memory.
+// Through the cache, the kernel needs a new page for every 4 KiB, and one large file pushes
+// everything else out of memory. Source: open(2), notes on O_DIRECT
+
+import { constants } from "node:fs";
+
+/** A multiple of the sector size of all usual disks. */
+export const pageBytes = 4_096;
+/** WebAssembly memory comes in such units. It is the only aligned memory in JavaScript. */
+const memoryUnitBytes = 65_536;
+
+/** Whether this system has direct reads and writes. A file system may still refuse them. */
+export const hasDirectIo = Deno.build.os === "linux" && constants.O_DIRECT > 0;
+
+/** The next multiple of a page. @throws never */
+export function wholePages(bytes: number): number {
+  return Math.ceil(bytes / pageBytes) * pageBytes;
+}
+
+/**
+ * At least so many bytes that begin with a page, and that threads can share.
+ * @returns undefined when the system limits the memory of this process @throws never
+ */
+export function alignedMemory(bytes: number): Uint8Array | undefined {
+  const units = Math.ceil(bytes / memoryUnitBytes);
+  try {
+    const memory = new WebAssembly.Memory({ initial: units, maximum: units, shared: true });
+    return new Uint8Array(memory.buffer);
+  } catch {
+    return undefined;
+  }
+}

@@ -1,0 +1,59 @@
+// Reads ranges of files past the page cache (direct_io.ts), on other threads. It reports no errors:
+// the caller then reads through the cache, and meets them there.
+
+import { closeSync, constants, openSync, read } from "node:fs";
+import { promisify } from "node:util";
+import { Semaphore } from "../work/semaphore.ts";
+import { alignedMemory, hasDirectIo, pageBytes, wholePages } from "./direct_io.ts";
+
+/** The disk has the next request while one is answered. Each needs its own buffer. */
+const readsAtOnce = 3;
+
+/** What to read. */
+export interface FileRange {
+  readonly path: string;
+  readonly offset: number;
+  readonly bytes: number;
+}
+
+/** Direct reads from one file system. Its buffers exist from the first read on. */
+export class DirectReader {
+  readonly #bufferBytes: number;
+  readonly #places = new Semaphore(() => readsAtOnce);
+  readonly #buffers: Uint8Array[] = [];
+  #isSupported = hasDirectIo;
+
+  /** @param bytesMax the most bytes of one range */
+  constructor(bytesMax: number) {
+    this.#bufferBytes = bytesMax + 2 * pageBytes;
+  }
+
+  /** The bytes of a range; undefined when they cannot be read in this way. @throws never */
+  async read(range: FileRange): Promise<Uint8Array<ArrayBuffer> | undefined> {
+    if (!this.#isSupported) return undefined;
+    const release = await this.#places.take();
+    const buffer = this.#buffers.pop() ?? alignedMemory(this.#bufferBytes);
+    try {
+      if (buffer !== undefined) return (await readInto(buffer, range))?.slice();
+      this.#isSupported = false;
+    } catch (thrown) {
+      if (Reflect.get(Object(thrown), "code") === "EINVAL") this.#isSupported = false;
+    } finally {
+      if (buffer !== undefined) this.#buffers.push(buffer);
+      release();
+    }
+    return undefined;
+  }
+}
+
+async function readInto(buffer: Uint8Array, { path, offset, bytes }: FileRange) {
+  const start = offset % pageBytes;
+  const end = start + bytes;
+  const file = openSync(path, constants.O_RDONLY | constants.O_DIRECT);
+  try {
+    const { bytesRead } = await promisify(read)(file, buffer, 0, wholePages(end), offset - start);
+    return bytesRead < end ? undefined : buffer.subarray(start, end);
+  } finally {
+    closeSync(file);
+  }
+}

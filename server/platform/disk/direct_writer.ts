@@ -1,0 +1,90 @@
+// Appends bytes to a file past the page cache (direct_io.ts), on a thread of its own.
+//
+//   pieces -> one aligned buffer:  | head | whole pages, by the worker | tail |
+//
+// Only whole pages can be written directly. The caller writes head and tail, and syncs the file.
+// If a direct write fails, the caller writes its pages too, and so meets any error of the disk.
+
+import { assert } from "../../../shared/base/assert.ts";
+import { alignedMemory, hasDirectIo, pageBytes, wholePages } from "./direct_io.ts";
+import type { DirectAnswer, DirectWrite } from "./direct_worker.ts";
+
+/** Bytes for the end of a file. */
+export interface Appended {
+  readonly path: string;
+  /** The length of the file. */
+  readonly offset: number;
+  readonly pieces: readonly Uint8Array[];
+  /** Writes through the page cache. */
+  readonly write: (bytes: Uint8Array, offset: number) => Promise<void>;
+}
+
+/** Makes one append at a time. Its thread and memory exist from the first start() to stop(). */
+export class DirectWriter {
+  readonly #bytesMax: number;
+  #state: "unused" | "starting" | "ready" | "over" = hasDirectIo ? "unused" : "over";
+  #worker: Worker | undefined;
+  #buffer: Uint8Array = new Uint8Array(0);
+  #answered: (answer: DirectAnswer) => void = () => undefined;
+
+  /** @param bytesMax the most bytes of one append */
+  constructor(bytesMax: number) {
+    this.#bytesMax = bytesMax;
+  }
+
+  /** Starts the thread, which takes about 70 ms. @returns whether it is ready @throws never */
+  start(): boolean {
+    if (this.#state !== "unused") return this.#state === "ready";
+    const buffer = alignedMemory(this.#bytesMax + pageBytes);
+    this.#state = buffer === undefined ? "over" : "starting";
+    if (buffer === undefined) return false;
+    this.#buffer = buffer;
+    this.#worker = new Worker(new URL("./direct_worker.ts", import.meta.url), { type: "module" });
+    this.#worker.onmessage = (event: MessageEvent<DirectAnswer>) => this.#hear(event.data);
+    this.#worker.onerror = (event) => {
+      event.preventDefault();
+      this.#hear("unsupported");
+    };
+    return false;
+  }
+
+  /** Writes all pieces, without a sync. Call it only after start() was true. @throws as `write` */
+  async append({ path, offset, pieces, write }: Appended): Promise<void> {
+    assert(this.#state === "ready", "a direct write needs its thread");
+    // Each byte has the same place in its page as in the file.
+    const start = offset % pageBytes;
+    const base = offset - start;
+    let end = start;
+    for (const piece of pieces) {
+      this.#buffer.set(piece, end);
+      end += piece.length;
+    }
+    const from = Math.min(end, wholePages(start));
+    const to = Math.max(from, end - end % pageBytes);
+    await write(this.#buffer.subarray(start, from), offset);
+    const bytes = this.#buffer.subarray(from, to);
+    const rest = await this.#ask({ path, offset: base + from, bytes }) === "written" ? to : from;
+    await write(this.#buffer.subarray(rest, end), base + rest);
+  }
+
+  /** Ends the thread. Call it only while nothing is being written. @throws never */
+  stop(): void {
+    this.#state = "over";
+    this.#worker?.terminate();
+    this.#worker = undefined;
+  }
+
+  #ask(write: DirectWrite): Promise<DirectAnswer> {
+    return new Promise((resolve) => {
+      this.#answered = resolve;
+      if (this.#worker === undefined) resolve("unsupported");
+      else this.#worker.postMessage(write);
+    });
+  }
+
+  #hear(answer: DirectAnswer): void {
+    if (answer === "ready" && this.#state === "starting") this.#state = "ready";
+    if (answer === "unsupported") this.stop();
+    this.#answered(answer);
+  }
+}
