@@ -5,7 +5,7 @@
 
 import assert from "node:assert/strict";
 import { checkFolder, lastWords } from "./crash_check.ts";
-import { diskFailedExit } from "./crash_child.ts";
+import { diskFailedExit, largeSeed } from "./crash_child.ts";
 
 const child = new URL("./crash_child.ts", import.meta.url).pathname;
 const hasStrace = await canRun("strace");
@@ -31,6 +31,8 @@ interface Fault {
   /** Only at calls on these paths below the folder. */
   readonly paths?: readonly string[];
   readonly lanes: number;
+  /** The first seed and the number of blocks, if they are not the usual ones. */
+  readonly seeds?: readonly [number, number];
 }
 
 interface Run {
@@ -53,7 +55,8 @@ async function runWith(fault: Fault, judge: (run: Run, folder: string) => void):
         ...args,
         ...trace.flatMap((each) => ["-e", each]),
         Deno.execPath(),
-        ...["run", "-A", "--no-check", child, folder, "0", String(blocks), String(fault.lanes)],
+        ...["run", "-A", "--no-check", child, folder],
+        ...[...fault.seeds ?? [0, blocks], fault.lanes].map(String),
       ],
       stdout: "piped",
       stderr: "null",
@@ -96,6 +99,20 @@ Deno.test({
       }
     }
     assert.ok(killed >= killPoints.length, `only ${killed} points were reached`);
+  },
+});
+
+Deno.test({
+  name: `block store keeps its word when killed at a write past the page cache${note}`,
+  ignore,
+  fn: async () => {
+    // Only direct writes name their place in the call. The kill comes long before the last block.
+    const fault = { calls: "pwrite64", paths: ["blocks/segments/1"], what: "signal=KILL:when=4" };
+    await runWith({ ...fault, lanes: 6, seeds: [largeSeed, 1_000] }, ({ output, log }) => {
+      assert.ok(!output.includes("done"), "no write went past the cache");
+      assert.equal(count(log, "pwrite64("), 4);
+      assert.ok(count(output, "ok ") > 16, output);
+    });
   },
 });
 

@@ -11,7 +11,7 @@ import { blockMigrations } from "../../server/engine/blocks/store/block_index.ts
 import { openDatabase } from "../../server/platform/disk/database.ts";
 import { getVerified } from "../../server/engine/blocks/store/verified_store.ts";
 import { reserveRetryMs } from "../../shared/base/disk_limits.ts";
-import { KiB } from "../../shared/base/limits.ts";
+import { KiB, MiB } from "../../shared/base/limits.ts";
 import { testBlock } from "./block_fixture.ts";
 
 /** Exit codes by which the test tells a stop on failure from a crash of the program. */
@@ -20,14 +20,18 @@ export const diskFailedExit = 74;
 /** Some blocks fill a segment. */
 export const segmentBytes = 300 * KiB;
 
+/** From this seed on, blocks are those of one large upload: of 1 MiB, and in long segments. */
+export const largeSeed = 1e9;
+
 /** The size of the block that a seed stands for. */
 export function sizeOfSeed(seed: number): number {
+  if (seed >= largeSeed) return 1 * MiB;
   return seed % 3 === 0 ? 4 * KiB : 64 * KiB;
 }
 
 /** Whether the child removes the block of this seed again. */
 export function isRemoved(seed: number): boolean {
-  return seed % 5 < 2;
+  return seed < largeSeed && seed % 5 < 2;
 }
 
 if (import.meta.main) await main();
@@ -48,7 +52,7 @@ async function main(): Promise<void> {
     database,
     root: `${folder}/blocks`,
     capacityBytes: 1024 * 1024 * KiB,
-    segmentBytes,
+    segmentBytes: Number(start) < largeSeed ? segmentBytes : 1024 * MiB,
     now: () => Date.now() + aheadMs,
     onFailed,
   });

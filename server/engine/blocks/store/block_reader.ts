@@ -1,5 +1,5 @@
-// Reads ranges of files, on the main thread while the disk is fast (disk_pace.ts). Most large blocks
-// are read once, so only a second read brings them into the page cache.
+// Reads ranges of files, on the main thread while the disk is fast (disk_pace.ts). Most large
+// blocks are read once, so only a second read brings them into the page cache.
 
 import { openSegmentsMax } from "../../../../shared/base/disk_limits.ts";
 import { blockBytesMax, chunkBytesLarge } from "../../../../shared/base/limits.ts";

@@ -1,0 +1,77 @@
+// Reads and writes past the page cache, at every kind of place in a page.
+
+import assert from "node:assert/strict";
+import { Buffer } from "node:buffer";
+import { randomBytes } from "node:crypto";
+import { hasDirectIo, pageBytes } from "../../../../../server/platform/disk/direct_io.ts";
+import { DirectReader } from "../../../../../server/platform/disk/direct_reader.ts";
+import { DirectWriter } from "../../../../../server/platform/disk/direct_writer.ts";
+import { until } from "../../../../e2e/until.ts";
+import { inFolder } from "../../../../temp_folder.ts";
+
+const bytesMax = 64 * pageBytes;
+const lengths = [
+  3 * pageBytes,
+  5,
+  7,
+  pageBytes - 12,
+  pageBytes + 1,
+  bytesMax,
+  pageBytes - 1,
+  9_000,
+];
+
+/** Appends pieces of all lengths. @returns all bytes, and how many of them the cache got */
+async function appendAll(path: string, toldPath: string) {
+  const writer = new DirectWriter(bytesMax);
+  using file = await Deno.open(path, { write: true, create: true });
+  let [all, cached] = [Buffer.alloc(0), 0];
+  const write = async (bytes: Uint8Array, offset: number) => {
+    await file.seek(offset, Deno.SeekMode.Start);
+    cached += await file.write(bytes);
+  };
+  try {
+    await until("the thread of the writer", () => writer.start());
+    for (const length of lengths) {
+      const bytes = randomBytes(length);
+      const pieces = [bytes.subarray(0, 3), bytes.subarray(3)];
+      await writer.append({ path: toldPath, offset: all.length, pieces, write });
+      all = Buffer.concat([all, bytes]);
+      if (!writer.start()) break;
+    }
+    return { all, cached, goesOn: writer.start() };
+  } finally {
+    writer.stop();
+  }
+}
+
+const test = (name: string, run: (path: string) => Promise<void>) =>
+  Deno.test({ name, ignore: !hasDirectIo, fn: () => inFolder((folder) => run(`${folder}/file`)) });
+
+test("DirectWriter leaves only parts of pages to the cache", async (path) => {
+  const { all, cached, goesOn } = await appendAll(path, path);
+  assert.ok(all.equals(await Deno.readFile(path)));
+  assert.ok(goesOn && cached < 6 * pageBytes, `${cached} of ${all.length} bytes were cached`);
+});
+
+test("DirectWriter leaves everything to the cache when a direct write fails", async (path) => {
+  const { all, cached, goesOn } = await appendAll(path, `${path}-missing`);
+  assert.ok(all.equals(await Deno.readFile(path)));
+  assert.deepEqual([cached, goesOn], [all.length, false]);
+});
+
+test("DirectReader reads any ranges at once, and nothing that is not all there", async (path) => {
+  const all = randomBytes(2 * bytesMax + 77);
+  await Deno.writeFile(path, all);
+  const reader = new DirectReader(bytesMax);
+  const ranges = lengths.flatMap((bytes) =>
+    [0, 1, pageBytes - 1, all.length - bytes].map((offset) => ({ path, offset, bytes }))
+  );
+  const read = await Promise.all(ranges.map((range) => reader.read(range)));
+  for (const [at, { offset, bytes }] of ranges.entries()) {
+    assert.ok(all.subarray(offset, offset + bytes).equals(read[at] ?? new Uint8Array(0)));
+  }
+  assert.equal(await reader.read({ path, offset: all.length - 9, bytes: 10 }), undefined);
+  assert.equal(await reader.read({ path: `${path}-missing`, offset: 0, bytes: 10 }), undefined);
+  assert.equal((await reader.read({ path, offset: 0, bytes: 10 }))?.length, 10);
+});
