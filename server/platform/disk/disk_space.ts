@@ -86,10 +86,25 @@ export async function openDiskReserve(path: string): Promise<DiskReserve> {
   return { held: () => held, release, restore };
 }
 
+/**
+ * Removes a file, and returns its space before this resolves. A removed file keeps its space while
+ * it is open, and Deno may close a file on another thread, a moment after close().
+ * @throws disk errors
+ */
+export async function freeAtOnce(path: string): Promise<void> {
+  try {
+    await Deno.truncate(path, 0);
+  } catch (thrown) {
+    // The removal may still work, and it reports its own error.
+    if (!(thrown instanceof Error)) throw thrown;
+  }
+  await removeIfThere(path);
+}
+
 /** Removes the reserve; false when the disk is too full even for that (copy-on-write systems). */
 async function giveUp(path: string): Promise<boolean> {
   try {
-    await removeIfThere(path);
+    await freeAtOnce(path);
     return true;
   } catch (thrown) {
     if (!isDiskFull(thrown)) throw thrown;

@@ -17,7 +17,7 @@ import type { BlockPaths } from "./block_paths.ts";
 import type { BlockReader } from "./block_reader.ts";
 import type { BlockSpace } from "./block_space.ts";
 import type { Database } from "../../../platform/disk/database.ts";
-import { removeIfThere } from "../../../platform/disk/durable_file.ts";
+import { freeAtOnce } from "../../../platform/disk/disk_space.ts";
 import type { KeyedTurns } from "./keyed_turns.ts";
 import { removeLooseFiles, removeLooseFolders } from "./loose_blocks.ts";
 import { offsetOf, recordHeaderBytes } from "./segment_format.ts";
@@ -94,7 +94,7 @@ async function giveBack(parts: CompactionParts, segment: number): Promise<void> 
   else if (segment < 1) await removeLooseFiles(parts);
   else if (last === undefined) {
     reader.forget(paths.segment(segment));
-    await removeIfThere(paths.segment(segment));
+    await freeAtOnce(paths.segment(segment));
   } else {
     const end = offsetOf(last.place) + recordHeaderBytes + last.bytes;
     await Deno.truncate(paths.segment(segment), end);

@@ -3,10 +3,12 @@
 import assert from "node:assert/strict";
 import { diskReserveBytes } from "../../../../../shared/base/disk_limits.ts";
 import {
+  freeAtOnce,
   freeBytes,
   isDiskFull,
   openDiskReserve,
 } from "../../../../../server/platform/disk/disk_space.ts";
+import { inFolder } from "../../../../temp_folder.ts";
 
 Deno.test("freeBytes() is what the file system says", async () => {
   const folder = await Deno.makeTempDir();
@@ -54,3 +56,14 @@ Deno.test("DiskReserve release() says when the room stays taken, and holds it th
   assert.equal(reserve.held(), true);
   await Deno.remove(folder, { recursive: true });
 });
+
+Deno.test("freeAtOnce() returns the space of a file that is still open", () =>
+  inFolder(async (folder) => {
+    const path = `${folder}/file`;
+    await Deno.writeFile(path, new Uint8Array(100_000));
+    using file = await Deno.open(path);
+    await freeAtOnce(path);
+    await freeAtOnce(path);
+    assert.equal((await file.stat()).size, 0);
+    await assert.rejects(Deno.stat(path), Deno.errors.NotFound);
+  }));
