@@ -19,9 +19,7 @@ import type {
   DatabaseSizes,
   Failure,
   FromWorker,
-  PackedStatement,
-  PackedValue,
-  SqlValue,
+  PackedTransaction,
   Statement,
   ToWorker,
 } from "./database_messages.ts";
@@ -155,25 +153,36 @@ export class CommitQueue {
     const blobs = new Uint8Array(group.reduce((sum, each) => sum + each.bytes, 0));
     const texts: string[] = [];
     let offset = 0;
-    const packValue = (value: SqlValue): PackedValue => {
-      if (!(value instanceof Uint8Array)) return value;
-      blobs.set(value, offset);
-      offset += value.length;
-      return [offset - value.length, value.length];
-    };
-    const packStatement = ({ sql, params }: Statement): PackedStatement => {
-      let number = this.#textNumbers.get(sql);
-      if (number === undefined) {
-        number = this.#textNumbers.size;
-        assert(number < sqlTextsMax, "too many SQL texts: put the values into parameters");
-        this.#textNumbers.set(sql, number);
-        texts.push(sql);
+    const transactions = group.map(({ statements }): PackedTransaction => {
+      const items: PackedTransaction["items"][number][] = [];
+      const blobsAt = offset;
+      for (const { sql, params } of statements) {
+        items.push(this.#numberOf(sql, texts), params.length);
+        for (let at = 0; at < params.length; at++) {
+          const value = params[at] ?? null;
+          if (typeof value !== "object" || value === null) items.push(value);
+          else {
+            items.push(true, value.length);
+            blobs.set(value, offset);
+            offset += value.length;
+          }
+        }
       }
-      return [number, ...params.map(packValue)];
-    };
-    const transactions = group.map(({ statements }) => statements.map(packStatement));
+      return { items, blobsAt };
+    });
     const synced = group.some((each) => each.synced);
     return { kind: "commit", texts, transactions, blobs: blobs.buffer, synced };
+  }
+
+  /** The number of an SQL text. A text that the worker does not know yet joins `texts`. */
+  #numberOf(sql: string, texts: string[]): number {
+    const known = this.#textNumbers.get(sql);
+    if (known !== undefined) return known;
+    const number = this.#textNumbers.size;
+    assert(number < sqlTextsMax, "too many SQL texts: put the values into parameters");
+    this.#textNumbers.set(sql, number);
+    texts.push(sql);
+    return number;
   }
 
   #receive(message: FromWorker): void {
@@ -229,7 +238,10 @@ export class CommitQueue {
 function bytesOf(statements: readonly Statement[]): number {
   let bytes = 0;
   for (const { params } of statements) {
-    for (const value of params) if (value instanceof Uint8Array) bytes += value.length;
+    for (let at = 0; at < params.length; at++) {
+      const value = params[at];
+      if (value instanceof Uint8Array) bytes += value.length;
+    }
   }
   return bytes;
 }

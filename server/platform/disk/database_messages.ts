@@ -13,11 +13,16 @@ export interface Statement {
   readonly params: readonly SqlValue[];
 }
 
-/** A packed parameter; `[offset, length]` is a blob in the message's buffer. */
-export type PackedValue = null | number | bigint | string | readonly [number, number];
-
-/** One statement: the number of its text, then its parameters. */
-export type PackedStatement = readonly [number, ...PackedValue[]];
+/**
+ * A transaction as one flat list, since each nested list costs as much to copy as ten values. A
+ * statement is the number of its text, the number of its parameters, and these. `true` and a length
+ * stand for the next blob of the message's buffer.
+ */
+export interface PackedTransaction {
+  readonly items: readonly (null | number | bigint | string | true)[];
+  /** Where its first blob begins. */
+  readonly blobsAt: number;
+}
 
 /** The tables of one module. Step i changes version i to version i + 1. */
 export interface Migrations {
@@ -39,7 +44,7 @@ export type ToWorker =
     readonly kind: "commit";
     /** New SQL texts, numbered in this order. */
     readonly texts: readonly string[];
-    readonly transactions: readonly (readonly PackedStatement[])[];
+    readonly transactions: readonly PackedTransaction[];
     readonly blobs: ArrayBuffer;
     /** Whether the log must be on disk before the answer. */
     readonly synced: boolean;

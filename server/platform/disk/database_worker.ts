@@ -15,8 +15,7 @@ import type {
   Failure,
   FromWorker,
   Migrations,
-  PackedStatement,
-  PackedValue,
+  PackedTransaction,
   ToWorker,
 } from "./database_messages.ts";
 import { failureOf } from "./sqlite_failure.ts";
@@ -34,8 +33,6 @@ const checkBytesMax = 256 * 1024 * 1024;
 const pageBytes = 4_096;
 /** So many statements and pages of blobs are committed before the sizes are looked at again. */
 const uncheckedMax = 256;
-
-type Transaction = readonly PackedStatement[];
 
 let database: DatabaseSync | undefined;
 let path = "";
@@ -132,8 +129,8 @@ function commit(message: Extract<ToWorker, { kind: "commit" }>): void {
   }
   const { transactions } = message;
   const blobs = new Uint8Array(message.blobs);
-  const failures = commitWhatFits(database, { transactions, blobs });
-  unchecked += transactions.reduce((sum, each) => sum + each.length, blobs.length / pageBytes);
+  const failures = commitWhatWorks(database, { transactions, blobs });
+  unchecked += blobs.length / pageBytes;
   if (unchecked >= uncheckedMax) {
     checkpointWhenLong(database);
     known = sizes();
@@ -143,66 +140,46 @@ function commit(message: Extract<ToWorker, { kind: "commit" }>): void {
 }
 
 interface Group {
-  readonly transactions: readonly Transaction[];
+  readonly transactions: readonly PackedTransaction[];
   readonly blobs: Uint8Array;
 }
 
-/** On a full disk each transaction commits alone, so a large write does not stop deletes. */
-function commitWhatFits(opened: DatabaseSync, group: Group): readonly (Failure | undefined)[] {
-  const failures = commitTogether(opened, group);
-  if (failures !== "full") return failures;
-  if (group.transactions.length <= 1) return [{ kind: "full", message: "the disk is full" }];
-  return group.transactions.flatMap((each) =>
-    commitWhatFits(opened, { transactions: [each], blobs: group.blobs })
-  );
-}
-
-/** One commit for all. A wrong statement undoes only its own transaction. */
-function commitTogether(
-  opened: DatabaseSync,
-  group: Group,
-): (Failure | undefined)[] | "full" {
-  const failures: (Failure | undefined)[] = [];
+/**
+ * One commit for all. After a wrong statement or on a full disk, each half is tried alone. So one
+ * transaction does not fail the others, and a large write does not stop deletes. A savepoint for
+ * each transaction would copy every page that it changes.
+ */
+function commitWhatWorks(opened: DatabaseSync, group: Group): readonly (Failure | undefined)[] {
+  const { transactions, blobs } = group;
   try {
     opened.exec("BEGIN IMMEDIATE");
-    for (const transaction of group.transactions) {
-      failures.push(runOne(opened, transaction, group.blobs));
-    }
+    for (const transaction of transactions) run(opened, transaction, blobs);
     opened.exec("COMMIT");
-    return failures;
-  } catch (thrown) {
-    if (failureOf(thrown).kind !== "full") throw thrown;
-    if (opened.isTransaction) opened.exec("ROLLBACK");
-    return "full";
-  }
-}
-
-function runOne(
-  opened: DatabaseSync,
-  transaction: Transaction,
-  blobs: Uint8Array,
-): Failure | undefined {
-  opened.exec("SAVEPOINT one");
-  try {
-    for (const [text, ...values] of transaction) {
-      statementOf(opened, text).run(...values.map((value) => bound(value, blobs)));
-    }
-    opened.exec("RELEASE one");
-    return undefined;
+    return transactions.map(() => undefined);
   } catch (thrown) {
     const failure = failureOf(thrown);
-    if (failure.kind !== "statement") throw thrown;
-    opened.exec("ROLLBACK TO one");
-    opened.exec("RELEASE one");
-    return failure;
+    if (failure.kind !== "full" && failure.kind !== "statement") throw thrown;
+    if (opened.isTransaction) opened.exec("ROLLBACK");
+    if (transactions.length <= 1) return [failure];
   }
+  const half = Math.ceil(transactions.length / 2);
+  return [transactions.slice(0, half), transactions.slice(half)]
+    .flatMap((some) => commitWhatWorks(opened, { transactions: some, blobs }));
 }
 
-/** The library binds every number as a float, but whole numbers must be integers in expressions. */
-function bound(value: PackedValue, blobs: Uint8Array): SQLInputValue {
-  if (typeof value === "number") return Number.isSafeInteger(value) ? BigInt(value) : value;
-  if (value === null || typeof value !== "object") return value;
-  return blobs.subarray(value[0], value[0] + value[1]);
+function run(opened: DatabaseSync, { items, blobsAt }: PackedTransaction, blobs: Uint8Array): void {
+  let offset = blobsAt;
+  for (let at = 0; at < items.length; unchecked++) {
+    const statement = statementOf(opened, Number(items[at++]));
+    const values: SQLInputValue[] = [];
+    for (let left = Number(items[at++]); left > 0; left--) {
+      const item = items[at++] ?? null;
+      if (item === true) values.push(blobs.subarray(offset, offset += Number(items[at++])));
+      // The library binds every number as a float, but expressions need whole ones as integers.
+      else values.push(Number.isSafeInteger(item) ? BigInt(item as number) : item);
+    }
+    statement.run(...values);
+  }
 }
 
 function statementOf(opened: DatabaseSync, text: number): StatementSync {
