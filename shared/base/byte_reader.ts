@@ -13,22 +13,24 @@ const lastTextBytesMax = 64;
 /** Reads values in the order in which they were written. Methods throw RangeError on bad bytes. */
 export class ByteReader {
   readonly #bytes: Uint8Array;
-  #at = 0;
+  readonly #end: number;
+  #at: number;
 
-  constructor(bytes: Uint8Array) {
+  /** Reads from `start` up to `end`; by default everything. */
+  constructor(bytes: Uint8Array, start = 0, end = bytes.length) {
     this.#bytes = bytes;
+    this.#at = start;
+    this.#end = end;
   }
 
   /** Whether everything was read. */
   get atEnd(): boolean {
-    return this.#at === this.#bytes.length;
+    return this.#at === this.#end;
   }
 
   byte(): number {
-    const value = this.#bytes[this.#at];
-    if (value === undefined) throw new RangeError("it ends too early");
-    this.#at += 1;
-    return value;
+    if (this.#at >= this.#end) throw new RangeError("it ends too early");
+    return this.#bytes[this.#at++] as number;
   }
 
   flag(): boolean {
@@ -42,7 +44,7 @@ export class ByteReader {
     let value = 0;
     for (let unit = 1;; unit *= 128) {
       const byte = this.byte();
-      value += (byte % 128) * unit;
+      value += (byte & 127) * unit;
       if (value > most) throw new RangeError(`a number is over ${most}`);
       if (byte < 128) return value;
       if (unit > 2 ** 48) throw new RangeError("a number is too long");
@@ -51,15 +53,13 @@ export class ByteReader {
 
   /** A view of the next bytes. */
   bytes(lengthMax: number): Uint8Array {
-    const end = this.whole(lengthMax) + this.#at;
-    if (end > this.#bytes.length) throw new RangeError("it ends too early");
-    const value = this.#bytes.subarray(this.#at, end);
-    this.#at = end;
-    return value;
+    const start = this.#pass(lengthMax);
+    return this.#bytes.subarray(start, this.#at);
   }
 
   text(bytesMax: number): string {
-    return textOf(this.bytes(bytesMax));
+    const start = this.#pass(bytesMax);
+    return textOf(this.#bytes, start, this.#at);
   }
 
   /** Reads a list of at most `countMax` items. */
@@ -68,23 +68,31 @@ export class ByteReader {
     for (let left = this.whole(countMax); left > 0; left--) items.push(read());
     return items;
   }
+
+  /** Reads a length, and moves behind so many bytes. @returns where they begin */
+  #pass(lengthMax: number): number {
+    const length = this.whole(lengthMax);
+    if (this.#at + length > this.#end) throw new RangeError("it ends too early");
+    this.#at += length;
+    return this.#at - length;
+  }
 }
 
-/** The text of bytes in UTF-8. @throws never */
-export function textOf(bytes: Uint8Array): string {
-  const { length } = bytes;
-  if (length === 0 || length > lastTextBytesMax) return toString(bytes, "utf8");
-  const place = ((bytes[length - 1] ?? 0) + 31 * (bytes[length - 2] ?? 0)) % lastTexts.length;
-  const last = lastTexts[place];
-  if (last !== undefined && isText(bytes, last)) return last;
-  return lastTexts[place] = toString(bytes, "utf8");
+/** The text of the bytes from `start` up to `end`, in UTF-8. @throws never */
+export function textOf(bytes: Uint8Array, start: number, end: number): string {
+  const length = end - start;
+  if (length < 2 || length > lastTextBytesMax) return toString(bytes.subarray(start, end), "utf8");
+  const place = ((bytes[end - 1] ?? 0) + 31 * (bytes[end - 2] ?? 0) + 7 * length) & 255;
+  const last = lastTexts[place] ?? "";
+  if (last.length === length && isText(bytes, start, last)) return last;
+  return lastTexts[place] = toString(bytes.subarray(start, end), "utf8");
 }
 
-/** Whether bytes are this text. It is false for all texts beyond ASCII. */
-function isText(bytes: Uint8Array, text: string): boolean {
-  if (bytes.length !== text.length) return false;
+/** Whether this text begins at `start`. It is false for all texts beyond ASCII. */
+function isText(bytes: Uint8Array, start: number, text: string): boolean {
   for (let at = 0; at < text.length; at++) {
-    if (bytes[at] !== text.charCodeAt(at) || text.charCodeAt(at) > 0x7f) return false;
+    const code = text.charCodeAt(at);
+    if (bytes[start + at] !== code || code > 0x7f) return false;
   }
   return true;
 }

@@ -5,10 +5,10 @@
 import { allocUnsafe } from "uint8arrays/alloc";
 import { fromString } from "uint8arrays/from-string";
 
-/** Bits of a whole number in one byte. The eighth bit says that more follow. */
-const lowBits = 7;
+/** A byte has seven bits of a whole number. The eighth bit says that more follow. */
+const more = 128;
 
-/** Appends values. Call done() once, at the end. @throws never */
+/** Appends values. Call done() at the end. @throws never */
 export class ByteWriter {
   #bytes: Uint8Array;
   #length = 0;
@@ -35,15 +35,20 @@ export class ByteWriter {
   whole(value: number): void {
     this.#reserve(8);
     let rest = value;
-    while (rest >= 2 ** lowBits) {
-      this.#bytes[this.#length++] = rest % 2 ** lowBits + 2 ** lowBits;
-      rest = Math.floor(rest / 2 ** lowBits);
+    while (rest >= more) {
+      this.#bytes[this.#length++] = rest & 127 | more;
+      rest = Math.floor(rest / more);
     }
     this.#bytes[this.#length++] = rest;
   }
 
   bytes(value: Uint8Array): void {
     this.whole(value.length);
+    this.raw(value);
+  }
+
+  /** Bytes without their length. */
+  raw(value: Uint8Array): void {
     this.#reserve(value.length);
     this.#bytes.set(value, this.#length);
     this.#length += value.length;
@@ -55,19 +60,28 @@ export class ByteWriter {
     this.#reserve(length + 8);
     const start = this.#length;
     this.whole(length);
+    const bytes = this.#bytes;
+    const first = this.#length;
     for (let at = 0; at < length; at++) {
       const code = value.charCodeAt(at);
       if (code > 0x7f) {
         this.#length = start;
         return this.bytes(fromString(value, "utf8"));
       }
-      this.#bytes[this.#length++] = code;
+      bytes[first + at] = code;
     }
+    this.#length += length;
   }
 
   /** All that was written. */
   done(): Uint8Array {
     return this.#bytes.subarray(0, this.#length);
+  }
+
+  /** Begins again in the same memory, which overwrites what done() gave. */
+  reset(): this {
+    this.#length = 0;
+    return this;
   }
 
   #reserve(bytes: number): void {

@@ -1,4 +1,10 @@
-// Bytes that come in pieces.
+// Bytes that come in pieces, and the bytes of texts.
+
+import { allocUnsafe } from "uint8arrays/alloc";
+import { fromString } from "uint8arrays/from-string";
+
+/** From this length on, the platform encodes a text faster than a loop does. */
+const loopedCharactersMax = 256;
 
 /** No bytes at all: the content of an empty file. @throws never */
 export async function* nothing(): AsyncGenerator<Uint8Array> {}
@@ -15,4 +21,19 @@ export function joined(pieces: readonly Uint8Array[]): Uint8Array<ArrayBuffer> {
     at += piece.length;
   }
   return whole;
+}
+
+/**
+ * A text in UTF-8. The bytes may share a buffer with others: a buffer of their own costs ten times
+ * as much as a short text. @throws never
+ */
+export function utf8Of(text: string): Uint8Array {
+  if (text.length > loopedCharactersMax) return fromString(text, "utf8");
+  const bytes = allocUnsafe(text.length);
+  for (let at = 0; at < text.length; at++) {
+    const code = text.charCodeAt(at);
+    if (code > 0x7f) return fromString(text, "utf8");
+    bytes[at] = code;
+  }
+  return bytes;
 }

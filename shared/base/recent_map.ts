@@ -45,6 +45,11 @@ export class RecentMap<Key, Item> {
     }
   }
 
+  /** All entries, first the one that was not used for longest. */
+  entries(): [Key, Item][] {
+    return Array.from(this.#kept, ([key, { item }]) => [key, item]);
+  }
+
   #noteUse(): void {
     if (++this.#uses <= this.#kept.size) return;
     this.#eldest = this.#kept.keys();

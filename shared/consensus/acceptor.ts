@@ -3,7 +3,7 @@
 // the reply leaves. A missing row has promised the slot's floor, which a dropped tombstone left.
 // Source: Rystsov, CASPaxos: Replicated State Machines without Logs (2018).
 
-import { asSlot, type NodeId, type Slot } from "../base/ids.ts";
+import type { NodeId, Slot } from "../base/ids.ts";
 import { recentVersionsMax } from "../base/limits.ts";
 import type { RegisterRow } from "./consensus_port.ts";
 import { noteKept } from "./attempt.ts";
@@ -23,16 +23,6 @@ export function answers(core: Core, slot: Slot): boolean {
 export function isSole(core: Core, slot: Slot): boolean {
   const state = stateOf(core.slots, slot);
   return state.kind === "answering" && state.sole;
-}
-
-/** How many slots this node answers for. It is asked often, so it must be cheap. @throws never */
-export function answeringCount(core: Core): number {
-  const { states } = core.slots;
-  let count = 0;
-  for (const [slot, { kind }] of states.entries()) {
-    if (kind === "answering" && answers(core, asSlot(slot))) count++;
-  }
-  return count;
 }
 
 /** The register at this decider. A missing row gives an empty register. */

@@ -8,7 +8,7 @@ import { has } from "./roster_change.ts";
 import { type Roster, rosterName } from "../ring/roster.ts";
 import type { RosterBody } from "./roster_message.ts";
 import { tombstoneAgeMs, tombstoneRestMs } from "../base/limits.ts";
-import { answeringCount, answers, decide } from "./acceptor.ts";
+import { answers, decide } from "./acceptor.ts";
 import {
   type Core,
   createCore,
@@ -326,10 +326,6 @@ export function createConsensus(options: ConsensusOptions): Consensus {
     return {
       roster,
       member: isMember(core),
-      // Counted only when read: most callers need other fields, and ask often.
-      get answering() {
-        return answeringCount(core);
-      },
       arriving: handover.remaining() + core.slots.unready.size,
       waiting: handover.waiting(waitingShown),
       unsettled,

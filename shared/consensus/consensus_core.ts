@@ -138,10 +138,11 @@ export function createCore(options: ConsensusOptions): Core {
     },
     ask: () => boot * 2 ** 32 + asked++,
     flush() {
-      const persist: ConsensusOutput[] = writes.length === 0 ? [] : [{ kind: "persist", writes }];
-      const flushed = [...persist, ...outputs];
-      writes = [];
+      const flushed = outputs;
       outputs = [];
+      if (writes.length === 0) return flushed;
+      flushed.unshift({ kind: "persist", writes });
+      writes = [];
       return flushed;
     },
   };

@@ -310,7 +310,6 @@ export type ConsensusOutput =
 export interface ConsensusStatus {
   readonly roster: Roster | undefined;
   readonly member: boolean;
-  readonly answering: number;
   readonly arriving: number;
   /** The first slots that this node waits for, with the members that have not answered. */
   readonly waiting: readonly { readonly slot: Slot; readonly for: readonly NodeId[] }[];

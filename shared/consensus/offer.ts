@@ -45,6 +45,7 @@ export function membersToCome(
   { lineage, members }: Pick<Roster, "lineage" | "members">,
   ended: readonly Roster[],
 ): readonly NodeId[] {
+  if (ended.length === 0) return []; // each operation asks
   const former = ended.filter(({ into }) => into === lineage)
     .flatMap((roster) => roster.members.map(({ id }) => id));
   return former.filter((id) => !members.some((member) => member.id === id));

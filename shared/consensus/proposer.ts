@@ -9,6 +9,7 @@
 //     \--else--> prepare
 
 import { assert } from "../base/assert.ts";
+import { BusyMap } from "../base/busy_map.ts";
 import type { NodeId } from "../base/ids.ts";
 import { operationsPerKeyMax } from "../base/limits.ts";
 import { majority } from "./roster_change.ts";
@@ -21,6 +22,7 @@ import { readOrder } from "./read_order.ts";
 import type { RecordBody } from "./register_message.ts";
 import { attemptMs, maySkipAccept, mostArrive, nextBallot, noteKept, shownAt } from "./attempt.ts";
 import {
+  clearVotes,
   createOperation,
   noteSeen,
   type Operation,
@@ -50,7 +52,7 @@ export function createProposer(
   core: Core,
   done: (id: number, outcome: Outcome) => void,
 ): Proposer {
-  const queues = new Map<string, Operation[]>();
+  const queues = new BusyMap<string, Operation[]>();
   let total = 0;
   const kept = createKeptBallots(core);
   /** Deciders that did not answer a create in time, and when they may get one again. */
@@ -61,7 +63,7 @@ export function createProposer(
     assert(queue?.[0] === operation, "only the first of a key's operations runs");
     queue.shift();
     total -= 1;
-    if (queue.length === 0) queues.delete(operation.key);
+    if (queue.length === 0) queues.take(operation.key);
     done(operation.id, outcome);
     const following = queue[0];
     if (following !== undefined) start(following);
@@ -91,10 +93,8 @@ export function createProposer(
     operation.phase = phase;
     operation.voters = operation.deciders;
     operation.until = core.now + ms;
-    operation.seen = new Map();
-    operation.accepted = new Set();
-    operation.refused = new Set();
-    operation.arriving = new Set();
+    if (operation.seen.size > 0) operation.seen.clear();
+    clearVotes(operation);
   }
 
   function start(operation: Operation): void {
@@ -160,7 +160,9 @@ export function createProposer(
     if (!deciders.every(isReady)) return false;
     const verdict = judge(change, null, { mine: [], least: undefined, ballot });
     if (verdict.kind === "unknown" || !verdict.made || verdict.next === null) return false;
-    Object.assign(operation, { next: verdict.next, outcome: verdict.outcome, least: 0 });
+    operation.next = verdict.next;
+    operation.outcome = verdict.outcome;
+    operation.least = 0;
     operation.mine.push(ballot);
     noteKept(core, ballot);
     enter(operation, "create", core.settings.createMs);
@@ -250,9 +252,7 @@ export function createProposer(
       operation.least = Math.min(operation.least ?? count, count);
     }
     operation.phase = "accept";
-    operation.accepted = new Set();
-    operation.refused = new Set();
-    operation.arriving = new Set();
+    clearVotes(operation);
     // A single promise binds only its decider, so nobody else may vote on this value.
     const isAlone = sole !== undefined;
     if (isAlone) operation.voters = [sole];
@@ -333,8 +333,7 @@ export function createProposer(
   }
 
   function abandon(sleptMs?: number): void {
-    const all = [...queues.values()].flat();
-    queues.clear();
+    const all = queues.takeAll().flat();
     total = 0;
     for (const operation of all) {
       const { id, mine, change, deadlineAt } = operation;
@@ -347,12 +346,12 @@ export function createProposer(
   return {
     submit(request) {
       const { id, key } = request;
-      const queue = queues.get(key) ?? [];
-      const full = queue.length >= operationsPerKeyMax || total >= core.settings.operationsMax;
+      const queued = queues.get(key)?.length ?? 0;
+      const full = queued >= operationsPerKeyMax || total >= core.settings.operationsMax;
       if (full) return done(id, { kind: "busy" });
       if (core.stopped) return done(id, { kind: "no_quorum" });
       const slot = core.placement.slotOf(key);
-      add(createOperation({ ...request, slot, now: core.now }));
+      add(createOperation(request, { slot, now: core.now }));
     },
     reply,
     tick() {
@@ -381,6 +380,6 @@ export function createProposer(
   };
 }
 
-function firsts(queues: ReadonlyMap<string, Operation[]>): Operation[] {
-  return [...queues.values()].flatMap((queue) => queue.slice(0, 1));
+function firsts(queues: BusyMap<string, Operation[]>): Operation[] {
+  return queues.items().flatMap((queue) => queue.slice(0, 1));
 }

@@ -14,7 +14,14 @@ import {
 } from "../base/limits.ts";
 import type { ConsensusMessage } from "./consensus_port.ts";
 import type { RecordBody, SlotAnswer, SlotQuestion } from "./register_message.ts";
-import { readBallot, readValue, writeBallot, writeValue } from "./value_codec.ts";
+import {
+  readBallot,
+  readNullable,
+  readValue,
+  writeBallot,
+  writeNullable,
+  writeValue,
+} from "./value_codec.ts";
 
 /** Kinds by their number on the wire: add new ones at the end. */
 const kinds = [
@@ -217,17 +224,4 @@ function writeList<Item>(
 ): void {
   out.whole(items.length);
   for (const item of items) write(out, item);
-}
-
-function writeNullable<Item>(
-  out: ByteWriter,
-  item: Item | null,
-  write: (out: ByteWriter, item: Item) => void,
-): void {
-  out.flag(item !== null);
-  if (item !== null) write(out, item);
-}
-
-function readNullable<Item>(from: ByteReader, read: (from: ByteReader) => Item): Item | null {
-  return from.flag() ? read(from) : null;
 }

@@ -42,11 +42,11 @@ export interface Operation {
   deciders: readonly NodeId[];
   /** Nodes whose answers count now: the deciders, or the sole one that promised. */
   voters: readonly NodeId[];
-  seen: Map<NodeId, Shown>;
-  accepted: Set<NodeId>;
-  refused: Set<NodeId>;
+  readonly seen: Map<NodeId, Shown>;
+  readonly accepted: Set<NodeId>;
+  readonly refused: Set<NodeId>;
   /** Deciders that do not answer for the slot yet. This is a hint, and no answer (M3). */
-  arriving: Set<NodeId>;
+  readonly arriving: Set<NodeId>;
   next: Value | null;
   outcome: Outcome | undefined;
   /** What each decider has shown last, in any attempt. */
@@ -62,12 +62,18 @@ export function noteSeen(
   shown.set(from, answer.value);
 }
 
+/** Forgets who accepted, refused or is arriving. @throws never */
+export function clearVotes({ accepted, refused, arriving }: Operation): void {
+  // clear() gives a set a new table, even if it was empty.
+  if (accepted.size > 0) accepted.clear();
+  if (refused.size > 0) refused.clear();
+  if (arriving.size > 0) arriving.clear();
+}
+
 /** An operation that has not begun. @throws never */
 export function createOperation(
-  { id, key, change, known, isNew = false, deadlineAt, slot, now }: OperationRequest & {
-    readonly slot: Slot;
-    readonly now: number;
-  },
+  { id, key, change, known, isNew = false, deadlineAt }: OperationRequest,
+  { slot, now }: { readonly slot: Slot; readonly now: number },
 ): Operation {
   return {
     id,

@@ -53,10 +53,14 @@ export function highestOf(answers: readonly Shown[]): Value | null {
 /** The answer that ends a read after one round trip (P2), if there is one. @throws never */
 export function answerOf(answers: readonly Shown[], at: ShownAt): Shown | undefined {
   const sole = answers.find((one) => one.sole);
-  const same = sole !== undefined ? [sole] : answers
-    .map((one) => answers.filter((other) => sameBallot(one.accepted, other.accepted)))
-    .find((group) => group.length >= majority(at.deciders));
-  return same === undefined ? undefined : agreed(same, at);
+  if (sole !== undefined) return agreed([sole], at);
+  const most = majority(at.deciders);
+  for (let first = 0; first + most <= answers.length; first++) {
+    const { accepted } = answers[first] as Shown;
+    const same = answers.filter((other) => sameBallot(accepted, other.accepted));
+    if (same.length >= most) return agreed(same, at);
+  }
+  return undefined;
 }
 
 /**

@@ -2,7 +2,6 @@
 // tombstone of a file keeps the file's record and lists its versions, the deleted one first. So
 // every node can list deleted files and bring one back, without another table.
 
-import { fromString } from "uint8arrays/from-string";
 import type { NodeId } from "../base/ids.ts";
 
 /** Register ballot `[epoch, round, node, boot]`, compared left to right. */
@@ -40,8 +39,3 @@ export interface Value {
 
 /** What a change writes; the register adds the rest. */
 export type Written = Pick<Value, "stamp" | "deleted" | "body" | "content">;
-
-/** The bytes whose SHA-256 places a record on the ring: kind, NUL, name in UTF-8. */
-export function recordKeyBytes({ kind, name }: RecordKey): Uint8Array {
-  return fromString(`${kind}\0${name}`, "utf8");
-}

@@ -23,11 +23,11 @@ const nodeIdBytesMax = 128;
 export const storedFormat = 1;
 
 /** Appends a ballot. @throws never */
-export function writeBallot(out: ByteWriter, [epoch, round, node, boot]: Ballot): void {
-  out.whole(epoch);
-  out.whole(round);
-  out.text(node);
-  out.whole(boot);
+export function writeBallot(out: ByteWriter, ballot: Ballot): void {
+  out.whole(ballot[0]);
+  out.whole(ballot[1]);
+  out.text(ballot[2]);
+  out.whole(ballot[3]);
 }
 
 /** @throws {RangeError} on other bytes */
@@ -77,22 +77,26 @@ function readStart(from: ByteReader): ValueStart {
   return { version, n, stamp, deleted: from.flag() };
 }
 
+type Mutable<Fields> = { -readonly [Name in keyof Fields]: Fields[Name] };
+
 /** @throws {RangeError} on other bytes */
 export function readValue(from: ByteReader): Value {
   const { version, n, stamp, deleted } = readStart(from);
   const recent = from.list(recentVersionsMax, () => readBallot(from));
   const requests = from.flag()
-    ? { requests: from.list(requestMarksMax, () => from.text(requestMarkCharactersMax)) }
-    : {};
+    ? from.list(requestMarksMax, () => from.text(requestMarkCharactersMax))
+    : undefined;
   const body = from.bytes(valueBytesMax);
-  const content = from.flag() ? { content: from.bytes(registerContentBytesMax) } : {};
-  return { version, n, stamp, deleted, recent, ...requests, body, ...content };
+  const value: Mutable<Value> = { version, n, stamp, deleted, recent, body };
+  if (from.flag()) value.content = from.bytes(registerContentBytesMax);
+  if (requests !== undefined) value.requests = requests;
+  return value;
 }
 
 /** A value as stored in a row. @throws never */
 export function encodeValue(stored: Value): Uint8Array {
   const bytes = stored.body.length + (stored.content?.length ?? 0);
-  const out = new ByteWriter(bytes + 512);
+  const out = new ByteWriter(bytes + 96 + 72 * stored.recent.length);
   out.byte(storedFormat);
   writeValue(out, stored);
   return out.done();
@@ -112,4 +116,22 @@ export function decodeValueStart(bytes: Uint8Array): ValueStart {
   const from = new ByteReader(bytes);
   from.byte();
   return readStart(from);
+}
+
+/** Appends an item that may be missing. @throws never */
+export function writeNullable<Item>(
+  out: ByteWriter,
+  item: Item | null,
+  write: (out: ByteWriter, item: Item) => void,
+): void {
+  out.flag(item !== null);
+  if (item !== null) write(out, item);
+}
+
+/** @throws {RangeError} on other bytes */
+export function readNullable<Item>(
+  from: ByteReader,
+  read: (from: ByteReader) => Item,
+): Item | null {
+  return from.flag() ? read(from) : null;
 }

@@ -1,9 +1,11 @@
 // One entry of the catalog: a key with its decided value. The catalog only copies decided values,
 // so it needs no votes. Of two entries under one key, the later version wins (CONSENSUS.md).
 
-import { encode } from "cborg";
+import { encodePlain } from "../base/cbor.ts";
+import { sha256 } from "../base/hash.ts";
 import { compareBallots } from "../consensus/ballot.ts";
-import { type RecordKey, recordKeyBytes, type Value } from "../consensus/value.ts";
+import type { RecordKey, Value } from "../consensus/value.ts";
+import { digestOfKey } from "../ring/slot.ts";
 
 /** A key with its decided value. */
 export interface CatalogEntry {
@@ -19,25 +21,15 @@ export interface EntryMark {
   readonly id: Uint8Array;
 }
 
-/** SHA-256, 32 bytes. The caller passes it in, because the platform's is faster. */
-export type Sha256 = (bytes: Uint8Array) => Uint8Array;
-
 /** Whether `next` replaces `held` in the catalog. @throws never */
 export function entrySupersedes(next: Value, held: Value | undefined): boolean {
   return held === undefined || compareBallots(next.version, held.version) > 0;
 }
 
 /** Point and id of an entry. @throws never */
-export function markOf({ key, value }: CatalogEntry, sha256: Sha256): EntryMark {
-  return {
-    point: pointOf(key, sha256),
-    id: sha256(encode([key.kind, key.name, value.version])).slice(0, 16),
-  };
-}
-
-/** The first 48 bits of SHA-256 of a key. @throws never */
-export function pointOf(key: RecordKey, sha256: Sha256): number {
-  const hash = sha256(recordKeyBytes(key));
-  const view = new DataView(hash.buffer, hash.byteOffset, hash.byteLength);
-  return view.getUint32(0) * 2 ** 16 + view.getUint16(4);
+export function markOf({ key, value }: CatalogEntry): EntryMark {
+  const digest = digestOfKey(key);
+  let point = 0;
+  for (let at = 0; at < 6; at++) point = point * 256 + (digest[at] ?? 0);
+  return { point, id: sha256(encodePlain([key.kind, key.name, value.version])).slice(0, 16) };
 }

@@ -70,17 +70,22 @@ export class FingerprintTree {
 
   #apply(point: number, id: Uint8Array, sign: 1 | -1): void {
     assert(id.length === entryIdBytes, "entry id of a wrong length");
-    const view = new DataView(id.buffer, id.byteOffset, id.byteLength);
-    for (let depth = 0; depth <= treeDepth; depth++) {
+    let index = rangeOfPoint(point, treeDepth).index;
+    for (let depth = treeDepth; depth >= 0; depth--, index >>= fanoutBits) {
       const level = this.#levels[depth] as Uint32Array;
-      const start = rangeOfPoint(point, depth).index * words;
+      const start = index * words;
       for (let word = 0; word < 4; word++) {
         // Four independent sums modulo 2^32 need no carry.
-        level[start + word] = (level[start + word] ?? 0) + sign * view.getUint32(word * 4, true);
+        level[start + word] = (level[start + word] ?? 0) + sign * wordOf(id, word * 4);
       }
       level[start + 4] = (level[start + 4] ?? 0) + sign;
     }
   }
+}
+
+/** Four bytes as a number, the lowest first. A DataView would give each id a buffer of its own. */
+function wordOf(id: Uint8Array, at: number): number {
+  return (id[at] ?? 0) | (id[at + 1] ?? 0) << 8 | (id[at + 2] ?? 0) << 16 | (id[at + 3] ?? 0) << 24;
 }
 
 /** The range of `depth` in which a point lies. */

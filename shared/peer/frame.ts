@@ -8,6 +8,7 @@
 // payload, and the end. After a frame that is too short, too long or refused by the sink, the
 // scanner stops for good, and the caller resets the stream.
 
+import { allocUnsafe } from "uint8arrays/alloc";
 import { assert } from "../base/assert.ts";
 import { frameBytesMax } from "../base/limits.ts";
 
@@ -66,7 +67,7 @@ export function encodeFrameHeader(header: FrameHeader): Uint8Array {
 export function encodeFrame(frame: Frame): Uint8Array {
   const payloadBytes = frame.payload.length;
   assert(payloadBytes + frameHeaderBytes <= frameBytesMax, "a frame must fit its limit");
-  const bytes = new Uint8Array(frameHeaderBytes + payloadBytes);
+  const bytes = allocUnsafe(frameHeaderBytes + payloadBytes);
   writeHeader(bytes, { kind: frame.kind, id: frame.id, payloadBytes });
   bytes.set(frame.payload, frameHeaderBytes);
   return bytes;

@@ -2,6 +2,7 @@
 // away.
 
 import assert from "node:assert/strict";
+import { asSlot } from "../../shared/base/ids.ts";
 import { launch } from "./nemesis.ts";
 import { feed, type SimNode } from "./sim_node.ts";
 import { createStage, type Stage } from "./stage.ts";
@@ -53,7 +54,8 @@ Deno.test("an outsider joins the pool that declared its whole council lost", () 
   const dead = [1, 2, 3].map((number) => stage.node(number));
   stage.decidersNext([1, 2, 5]);
   stage.newRoster(1);
-  stage.until(() => outsider.machine?.status().answering === 3, "registers at the outsider");
+  const answersAll = () => [0, 1, 2].every((slot) => outsider.machine?.answers(asSlot(slot)));
+  stage.until(answersAll, "registers at the outsider");
   stage.decidersNext([1, 2, 3]);
   const epoch = stage.epoch(4);
   // The survivor does not hear of the last roster, and nobody takes over the outsider's registers.

@@ -1,6 +1,7 @@
 // Answers of known length. Every small body has Content-Length, so a client can tell a whole answer
 // from a broken one.
 
+import { utf8Of } from "../../../shared/base/bytes.ts";
 import { plainHeaders } from "./plain_headers.ts";
 
 /** The bytes of an answer that was made from them: they need no stream. @throws never */
@@ -88,7 +89,7 @@ export function jsonResponse(
   value: unknown,
   options: { readonly status?: number; readonly headers?: Readonly<Record<string, string>> } = {},
 ): Response {
-  return bytesResponse(new TextEncoder().encode(JSON.stringify(value)), {
+  return bytesResponse(utf8Of(JSON.stringify(value)), {
     status: options.status ?? 200,
     headers: {
       "content-type": "application/json",

@@ -80,13 +80,11 @@ async function readKey(request: Request, keys: Keys): Promise<Response> {
   const key = keyFromPath(request);
   const stale = urlOf(request).searchParams.get("stale") === "1";
   const value = await keys.get(key, { stale, signal: request.signal });
-  const headers = {
-    ...contentHeaders(key, { type: value.type }),
-    "cache-control": "private, no-cache",
-    "last-modified": new Date(value.modifiedAt).toUTCString(),
-    etag: etagOf(value.version),
-    ...staleHeader(value),
-  };
+  const headers = contentHeaders(key, { type: value.type });
+  headers["cache-control"] = "private, no-cache";
+  headers["last-modified"] = new Date(value.modifiedAt).toUTCString();
+  headers["etag"] = etagOf(value.version);
+  if (value.stale) Object.assign(headers, staleHeader(value));
   const outcome = value.stale ? "go_on" : judgeRead(request.headers, value.version);
   if (outcome === "failed") {
     const text = `Cannot answer: key ${key} has another version`;

@@ -297,7 +297,7 @@ function connect(parts: NodeParts): void {
   const trouble = (event: string) => (error: unknown) => log.warn(event, { error });
   consensus.onRoster((roster) => void adopt(parts, roster).catch(trouble("roster_not_followed")));
   consensus.onDecided((key, value) =>
-    void engines.records.decided(key, value).catch(trouble("catalog_merge_failed"))
+    void engines.records.decided(key, value)?.catch(trouble("catalog_merge_failed"))
   );
   host.onDiscovered((found) => engines.mesh.discovered(found));
   host.onPeer((event) => {

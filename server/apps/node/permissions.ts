@@ -9,14 +9,18 @@ import { basename, dirname, join } from "node:path";
 /**
  * Settings of V8's garbage collector: a small young generation that one thread collects, and a full
  * collection when live memory has grown to 2.5 times its size. By default V8 lets dead blocks grow
- * to four times, or collects ten times a second when the heap is at its limit.
+ * to four times, or collects ten times a second when the heap is at its limit. Without the last
+ * flag, V8 learns from writes that values live long, and then keeps those of reads too.
  */
 const collectorFlags = [
   "--max-semi-space-size=4",
   "--no-parallel-scavenge",
   "--heap-growing-percent=150",
   "--no-concurrent-array-buffer-sweeping",
+  "--no-allocation-site-pretenuring",
 ];
+/** The optimizing compiler waits ten times as long. Else it takes a fifth of the first minute. */
+const compilerFlag = "--invocation-count-for-turbofan=30000";
 
 /** Flags of `deno run` for a node that uses these folders and files. Unset ones are left out. */
 export function nodeRights(paths: {
@@ -27,7 +31,7 @@ export function nodeRights(paths: {
   return [
     ...trustOf(paths.chain),
     // Blocks live for a short time. Frequent collections keep memory small (FIGURES.md).
-    `--v8-flags=${collectorFlags.join(",")}`,
+    `--v8-flags=${collectorFlags.join(",")},${compilerFlag}`,
     "--no-prompt",
     "--allow-net",
     "--allow-sys=hostname,networkInterfaces,statfs",

@@ -7,6 +7,7 @@
 
 import { Buffer } from "node:buffer";
 import { textOf } from "../../../shared/base/byte_reader.ts";
+import { utf8Of } from "../../../shared/base/bytes.ts";
 import { asNodeId } from "../../../shared/base/ids.ts";
 import type { Ballot } from "../../../shared/consensus/value.ts";
 
@@ -16,12 +17,13 @@ const longRoundBytes = 6;
 /** A ballot as bytes. @throws {RangeError} beyond 32 bits, or 48 for the round */
 export function ballotBytes([epoch, round, node, boot]: Ballot): Uint8Array {
   const nameAt = round < roundBefore ? 8 : 8 + longRoundBytes;
-  const nameEnd = nameAt + Buffer.byteLength(node, "utf8");
+  const name = utf8Of(node);
+  const nameEnd = nameAt + name.length;
   const bytes = Buffer.allocUnsafe(nameEnd + 5);
   bytes.writeUInt32BE(epoch, 0);
   bytes.writeUInt32BE(Math.min(round, roundBefore), 4);
   if (round >= roundBefore) bytes.writeUIntBE(round, 8, longRoundBytes);
-  bytes.write(node, nameAt, "utf8");
+  bytes.set(name, nameAt);
   bytes.writeUInt8(0, nameEnd);
   bytes.writeUInt32BE(boot, nameEnd + 1);
   return bytes;
@@ -34,6 +36,6 @@ export function ballotOf(bytes: Uint8Array): Ballot {
   const short = all.readUInt32BE(4);
   const isShort = short < roundBefore;
   const round = isShort ? short : all.readUIntBE(8, longRoundBytes);
-  const node = asNodeId(textOf(all.subarray(isShort ? 8 : 8 + longRoundBytes, end)));
+  const node = asNodeId(textOf(bytes, isShort ? 8 : 8 + longRoundBytes, end));
   return [all.readUInt32BE(0), round, node, all.readUInt32BE(end + 1)];
 }

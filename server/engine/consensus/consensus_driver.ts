@@ -3,6 +3,7 @@
 // the outbox until its state is on disk. While the disk is full, the node behaves as if it were cut
 // off.
 
+import { BusyMap } from "../../../shared/base/busy_map.ts";
 import type { Lineage, NodeId, Slot } from "../../../shared/base/ids.ts";
 import { operationDeadlineMs } from "../../../shared/base/limits.ts";
 import { createPrng } from "../../../shared/base/prng.ts";
@@ -151,7 +152,7 @@ class Driver implements ConsensusDriver {
   readonly #outbox: ReturnType<typeof createOutbox>;
   readonly #sendTo: ReturnType<typeof openConsensusChannels>;
   readonly #inbox: ConsensusInput[] = [];
-  readonly #open = new Map<number, (outcome: Outcome) => void>();
+  readonly #open = new BusyMap<number, (outcome: Outcome) => void>();
   readonly #rosterListeners: ((roster: Roster) => void)[] = [];
   readonly #decidedListeners: ((key: RecordKey, value: Value) => void)[] = [];
   #catalog: CatalogWitness | undefined;
@@ -216,10 +217,10 @@ class Driver implements ConsensusDriver {
     const deadlineAt = this.#options.now() + deadlineMs;
     const known = this.#catalog?.known(key);
     const isNew = known === undefined && this.#catalog?.isWhole() === true;
-    const operation = { id, key: registerKey(key), change, known, isNew, deadlineAt };
+    const register = registerKey(key);
     return new Promise((resolve) => {
       this.#open.set(id, resolve);
-      this.#input({ kind: "operation", ...operation });
+      this.#input({ kind: "operation", id, key: register, change, known, isNew, deadlineAt });
     });
   }
 
@@ -326,8 +327,9 @@ class Driver implements ConsensusDriver {
     this.#stepping = true;
     try {
       for (let next = this.#inbox.shift(); next !== undefined; next = this.#inbox.shift()) {
-        const outputs = this.#machine.step(next, this.#options.now());
-        if (!isRoutine(next, outputs)) this.#timer.stir();
+        const now = this.#options.now();
+        const outputs = this.#machine.step(next, now);
+        if (!isRoutine(next, outputs)) this.#timer.stir(now);
         this.#outbox.put(outputs);
         if (next.kind !== "message" || next.from === this.#options.self) continue;
         const voted = acceptedChange(next, outputs);
@@ -342,14 +344,15 @@ class Driver implements ConsensusDriver {
 
   #release(output: Released): void {
     switch (output.kind) {
-      case "send":
-        return this.#send(output.to, output.message);
+      case "send": {
+        const { to, message } = output;
+        if (to !== this.#options.self) return this.#sendTo(to, message);
+        return this.#input({ kind: "message", from: to, message });
+      }
       case "installed":
         return this.#input(output);
       case "result":
-        this.#open.get(output.id)?.(output.outcome);
-        this.#open.delete(output.id);
-        return;
+        return this.#open.take(output.id)?.(output.outcome);
       case "catalog read":
         this.#catalog?.rows(output.slots).then(
           (slots) => this.#input({ kind: "catalog rows", ask: output.ask, slots }),
@@ -371,13 +374,6 @@ class Driver implements ConsensusDriver {
     }
   }
 
-  #send(to: NodeId, message: ConsensusMessage): void {
-    if (to === this.#options.self) {
-      return this.#input({ kind: "message", from: to, message });
-    }
-    this.#sendTo(to, message);
-  }
-
   #fail(error: unknown): void {
     if (this.#ended) return;
     this.#ended = true;
@@ -387,8 +383,7 @@ class Driver implements ConsensusDriver {
   }
 
   #endOperations(): void {
-    for (const resolve of this.#open.values()) resolve({ kind: "unknown" });
-    this.#open.clear();
+    for (const resolve of this.#open.takeAll()) resolve({ kind: "unknown" });
   }
 }
 

@@ -62,6 +62,8 @@ interface Waiting {
 /** Pause before a write is repeated when the database's queue is full. */
 const busyRetryMs = 20;
 const fullRetryMs = 500;
+/** Messages of a proposer, which has nothing on disk. */
+const questions: ReadonlySet<string> = new Set(["get", "prepare", "accept", "create"]);
 
 /** An outbox over a database. @throws never */
 export function createOutbox(options: OutboxOptions): Outbox {
@@ -108,7 +110,7 @@ class Fifo implements Outbox {
     if (output.kind !== "send") return output.kind === "result" || output.kind === "decided";
     const { body } = output.message;
     if (body.kind === "have") return !this.#rows.has(body.key);
-    return ["get", "prepare", "accept", "create"].includes(body.kind);
+    return questions.has(body.kind);
   }
 
   /** A disk may stay full for hours. Messages are dropped then, as in a network cut (M2). */
@@ -233,6 +235,7 @@ class Fifo implements Outbox {
       const next = this.#releasing.shift();
       if (next !== undefined) this.#options.release(next.output);
     }
+    if (this.#flushing.length === 0) return;
     const isOver = ({ after }: { readonly after: number }) =>
       this.#broken || after <= this.#durable;
     for (const { resolve } of this.#flushing.filter(isOver)) resolve();
@@ -243,7 +246,8 @@ class Fifo implements Outbox {
 function bytesOf(statements: readonly Statement[]): number {
   let bytes = 0;
   for (const { params } of statements) {
-    for (const param of params) {
+    for (let at = 0; at < params.length; at++) {
+      const param = params[at];
       bytes += typeof param === "string"
         ? param.length * 3
         : param instanceof Uint8Array

@@ -1,12 +1,14 @@
 // Register rows in SQLite, for the consensus machine. The machine must see its own last step, so
 // reads also show rows and floors whose transaction is not committed yet. The end of a chain hides
 // its rows at once. Installed and dropped slots show only when committed: the machine does not read
-// them before. The last rows are also kept in memory: each vote and each read asks for one.
+// them before. The last rows are also kept in memory (row_cache.ts).
 //
 // Keys are UTF-8 blobs, since they contain NUL. The bytes of ballots sort like ballots, so that one
 // statement can keep the greater of two.
 
 import { Buffer } from "node:buffer";
+import { BusyMap } from "../../../shared/base/busy_map.ts";
+import { utf8Of } from "../../../shared/base/bytes.ts";
 import { asSlot, type Slot } from "../../../shared/base/ids.ts";
 import type {
   ConsensusWrite,
@@ -14,12 +16,12 @@ import type {
   RegisterRows,
 } from "../../../shared/consensus/consensus_port.ts";
 import { KeyFilter } from "../../../shared/base/key_filter.ts";
-import { RecentMap } from "../../../shared/base/recent_map.ts";
 import type { AcceptedRow } from "../../../shared/consensus/register_message.ts";
 import type { Ballot, Value } from "../../../shared/consensus/value.ts";
 import { decodeValue, encodeValue } from "../../../shared/consensus/value_codec.ts";
 import type { Database, SqlValue, Statement } from "../../platform/disk/database.ts";
 import { ballotBytes, ballotOf } from "./ballot_bytes.ts";
+import { RowCache } from "./row_cache.ts";
 
 /** The writes that change these tables. */
 export type RegisterWrite = Extract<
@@ -46,19 +48,20 @@ export interface RegisterTable {
 }
 
 interface Pending<Shown> {
+  readonly slot: Slot;
   readonly shown: Shown;
   readonly transaction: number;
 }
 
-interface PendingSlot {
-  readonly rows: Map<string, Pending<RegisterRow | undefined>>;
-  floor: Pending<Ballot> | undefined;
-}
+/** An uncommitted row; undefined is shown for one that is being deleted. */
+type PendingRow = Pending<RegisterRow | undefined> & { readonly key: string };
 
 interface Overlay {
-  readonly slots: Map<Slot, PendingSlot>;
+  /** The last uncommitted write of each key, and of each slot's floor. */
+  readonly rows: BusyMap<string, PendingRow>;
+  readonly newFloors: Map<Slot, Pending<Ballot>>;
   /** Committed rows by key. */
-  readonly recent: RecentMap<string, RegisterRow>;
+  readonly recent: RowCache;
   /** Keys of all rows, staged ones included. */
   readonly known: KeyFilter;
   /** All committed floors. They are few, and each vote on a new key asks for one. */
@@ -70,10 +73,6 @@ interface Overlay {
   endedBy: number | undefined;
 }
 
-/** Memory for the rows that were used last. A row costs 40 microseconds when it is not there. */
-const recentBytesMax = 32 * 2 ** 20;
-/** What a row takes besides its value's bytes. */
-const rowBytes = 1_024;
 /** Keys that one read at the start takes. */
 const keysPerRead = 2_000;
 
@@ -90,23 +89,15 @@ interface KeyedRow extends StoredRow {
 /** The rows of a database. @throws {SkyringError} in reads: corrupt */
 export function createRegisterTable(database: Database): RegisterTable {
   const overlay: Overlay = {
-    slots: new Map(),
+    rows: new BusyMap(),
+    newFloors: new Map(),
     endedBy: undefined,
-    recent: new RecentMap(recentBytesMax),
+    recent: new RowCache(),
     known: knownKeys(database),
     floors: undefined,
     sweptBy: 0,
     committed: 0,
   };
-  const touched: { readonly slot: Slot; readonly transaction: number }[] = [];
-
-  function slotOf(slot: Slot, transaction: number): PendingSlot {
-    const pending: PendingSlot = overlay.slots.get(slot) ?? { rows: new Map(), floor: undefined };
-    overlay.slots.set(slot, pending);
-    touched.push({ slot, transaction });
-    return pending;
-  }
-
   return {
     rows: shownRows(database, overlay),
     show(writes, transaction) {
@@ -114,12 +105,12 @@ export function createRegisterTable(database: Database): RegisterTable {
         if (write.kind === "row") {
           const { slot, row } = write;
           overlay.known.add(row.key);
-          slotOf(slot, transaction).rows.set(row.key, { shown: row, transaction });
+          overlay.rows.set(row.key, { slot, key: row.key, shown: row, transaction });
         } else if (write.kind === "drop row") {
           const { slot, key } = write;
-          slotOf(slot, transaction).rows.set(key, { shown: undefined, transaction });
+          overlay.rows.set(key, { slot, key, shown: undefined, transaction });
         } else if (write.kind === "floor") {
-          slotOf(write.slot, transaction).floor = { shown: write.floor, transaction };
+          overlay.newFloors.set(write.slot, { slot: write.slot, shown: write.floor, transaction });
         } else if (write.kind === "stage") {
           for (const { key } of write.rows) overlay.known.add(key);
         } else if (["install", "drop slot", "end"].includes(write.kind)) {
@@ -127,7 +118,8 @@ export function createRegisterTable(database: Database): RegisterTable {
           overlay.floors = undefined;
           overlay.sweptBy = transaction;
           if (write.kind !== "end") continue;
-          overlay.slots.clear();
+          overlay.rows.takeAll();
+          overlay.newFloors.clear();
           overlay.endedBy = transaction;
         }
       }
@@ -135,21 +127,16 @@ export function createRegisterTable(database: Database): RegisterTable {
     settled(transaction) {
       overlay.committed = transaction;
       if ((overlay.endedBy ?? Infinity) <= transaction) overlay.endedBy = undefined;
-      while ((touched[0]?.transaction ?? Infinity) <= transaction) {
-        const slot = touched.shift()?.slot;
-        const pending = slot === undefined ? undefined : overlay.slots.get(slot);
-        if (slot === undefined || pending === undefined) continue;
-        for (const [key, row] of pending.rows) {
-          if (row.transaction > transaction) continue;
-          pending.rows.delete(key);
-          if (row.shown === undefined) overlay.recent.delete(key);
-          else if (row.transaction > overlay.sweptBy) keep(overlay, row.shown);
-        }
-        if (pending.floor !== undefined && pending.floor.transaction <= transaction) {
-          overlay.floors?.set(slot, pending.floor.shown);
-          pending.floor = undefined;
-        }
-        if (pending.rows.size === 0 && pending.floor === undefined) overlay.slots.delete(slot);
+      for (const row of overlay.rows.items()) {
+        if (row.transaction > transaction) continue;
+        overlay.rows.take(row.key);
+        if (row.shown === undefined) overlay.recent.delete(row.key);
+        else if (row.transaction > overlay.sweptBy) keep(overlay, row.shown);
+      }
+      for (const floor of overlay.newFloors.values()) {
+        if (floor.transaction > transaction) continue;
+        overlay.newFloors.delete(floor.slot);
+        overlay.floors?.set(floor.slot, floor.shown);
       }
     },
   };
@@ -173,9 +160,7 @@ function knownKeys(database: Database): KeyFilter {
 
 /** Keeps a committed row in memory. */
 function keep({ recent, sweptBy, committed }: Overlay, row: RegisterRow): void {
-  if (sweptBy > committed) return;
-  const { body, content } = row.value ?? {};
-  recent.set(row.key, row, rowBytes + (body?.length ?? 0) + (content?.length ?? 0));
+  if (sweptBy <= committed) recent.set(row);
 }
 
 function shownRows(database: Database, overlay: Overlay): RegisterRows {
@@ -191,7 +176,7 @@ function shownRows(database: Database, overlay: Overlay): RegisterRows {
     );
   return {
     get(slot, key) {
-      const over = overlay.slots.get(slot)?.rows.get(key);
+      const over = overlay.rows.get(key);
       if (over !== undefined) return over.shown;
       if (overlay.endedBy !== undefined || !overlay.known.mayHave(key)) return undefined;
       const recent = overlay.recent.get(key);
@@ -204,7 +189,7 @@ function shownRows(database: Database, overlay: Overlay): RegisterRows {
     },
     scan(slot, { after, limit }) {
       const where = "WHERE slot = ? AND key > ? ORDER BY key LIMIT ?";
-      const over = overlay.slots.get(slot)?.rows;
+      const over = overlay.rows.items().filter((row) => row.slot === slot);
       const rows: RegisterRow[] = [];
       // Rows that are being deleted shorten a page. It must not look like the last one.
       for (let from = after;;) {
@@ -221,18 +206,18 @@ function shownRows(database: Database, overlay: Overlay): RegisterRows {
       const sql = `SELECT asked.value AS slot FROM json_each(?) AS asked
                    WHERE EXISTS (SELECT 1 FROM register_row WHERE slot = asked.value)`;
       const stored = read<{ slot: number }>(sql, JSON.stringify(slots));
-      return new Set([...stored.map(({ slot }) => asSlot(slot)), ...overlay.slots.keys()]);
+      const all = [...stored, ...overlay.rows.items(), ...overlay.newFloors.values()];
+      return new Set(all.map(({ slot }) => asSlot(slot)));
     },
     empty() {
-      const pending = [...overlay.slots.values()].flatMap(({ rows }) => [...rows.values()]);
-      return pending.every(({ shown }) => shown === undefined) &&
+      return overlay.rows.items().every(({ shown }) => shown === undefined) &&
         read("SELECT 1 AS one FROM register_row LIMIT 1").length === 0;
     },
     offers: () =>
       overlay.endedBy !== undefined ||
       database.read("SELECT 1 AS one FROM offer LIMIT 1").length > 0,
     floor(slot) {
-      const over = overlay.slots.get(slot)?.floor;
+      const over = overlay.newFloors.get(slot);
       if (over !== undefined) return over.shown;
       const isSwept = overlay.sweptBy > overlay.committed;
       const all = isSwept ? floors("WHERE slot = ?", slot) : overlay.floors ??= floors();
@@ -251,14 +236,14 @@ function shownRows(database: Database, overlay: Overlay): RegisterRows {
 function merged(
   stored: readonly RegisterRow[],
   { over, after, last }: {
-    readonly over: PendingSlot["rows"] | undefined;
+    readonly over: readonly PendingRow[];
     readonly after: string;
     readonly last: string | undefined;
   },
 ): RegisterRow[] {
-  if (over === undefined || over.size === 0) return [...stored];
+  if (over.length === 0) return [...stored];
   const rows = new Map(stored.map((row) => [row.key, row]));
-  for (const [key, { shown }] of over) {
+  for (const { key, shown } of over) {
     if (compareKeys(key, after) <= 0) continue;
     if (last !== undefined && compareKeys(key, last) > 0) continue;
     if (shown === undefined) rows.delete(key);
@@ -275,7 +260,7 @@ export function registerStatements(writes: readonly RegisterWrite[]): Statement[
     const slots = writes.flatMap((write) => "slot" in write ? [write.slot] : []);
     return wholeSlots(first, slots);
   }
-  return writes.flatMap(rowStatements);
+  return writes.length === 1 ? rowStatements(first) : writes.flatMap(rowStatements);
 }
 
 /** Whether two writes can share a statement: same kind, whole slots. @throws never */
@@ -298,7 +283,7 @@ function rowStatements(write: RegisterWrite): Statement[] {
                    ON CONFLICT (slot, key) DO UPDATE SET promised = excluded.promised,
                      accepted = excluded.accepted, value = excluded.value,
                      tomb_ms = excluded.tomb_ms`;
-      const ballots = [promised, accepted].map((one) => one === null ? null : ballotBytes(one));
+      const ballots = [promised && ballotBytes(promised), accepted && ballotBytes(accepted)];
       const params = [write.slot, keyBytes(key), ...ballots, ...valueParams(value)];
       return [{ sql, params }];
     }
@@ -374,7 +359,7 @@ function rowOf({ promised, accepted, value }: StoredRow, key: string): RegisterR
 
 /** A key as the tables store it. @throws never */
 export function keyBytes(key: string): Uint8Array {
-  return Buffer.from(key, "utf8");
+  return utf8Of(key);
 }
 
 /** The key of such bytes. @throws never */

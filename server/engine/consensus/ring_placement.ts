@@ -1,6 +1,6 @@
 // Where registers lie: the ring places their keys, as it places blocks.
 
-import { createHash } from "node:crypto";
+import { sha256Text } from "../../../shared/base/hash.ts";
 import type { Slot } from "../../../shared/base/ids.ts";
 import { slotCount } from "../../../shared/base/limits.ts";
 import type { SlotPlacement } from "../../../shared/consensus/consensus_port.ts";
@@ -14,15 +14,10 @@ export const ringPlacement: SlotPlacement = {
   decidersOf: (roster, slot) => decidersOf(roster, slot),
 };
 
-/** One operation asks for the slot of its key several times, and a hash takes 6 microseconds. */
-const known = new Map<string, Slot>();
-const knownMax = 32_768;
+/** A proposer that is a decider too asks twice in a row. */
+let last: { readonly key: string; readonly slot: Slot } | undefined;
 
 function slotOf(key: string): Slot {
-  const found = known.get(key);
-  if (found !== undefined) return found;
-  const slot = slotOfDigest(createHash("sha256").update(key).digest());
-  if (known.size >= knownMax) known.clear();
-  known.set(key, slot);
-  return slot;
+  if (last?.key !== key) last = { key, slot: slotOfDigest(sha256Text(key)) };
+  return last.slot;
 }

@@ -50,8 +50,8 @@ export class TickTimer {
   }
 
   /** Notes that something goes on, so that the machine may soon need its clock. */
-  stir(): void {
-    this.#stirredAt = this.#options.now();
+  stir(now: number = this.#options.now()): void {
+    this.#stirredAt = now;
     if (!this.#rests || this.#cancel === undefined) return;
     this.#cancel();
     this.start();
@@ -71,13 +71,14 @@ export class TickTimer {
 
 /** Whether an input also comes while nothing happens, and at most greets a member. @throws never */
 export function isRoutine(input: ConsensusInput, outputs: readonly ConsensusOutput[]): boolean {
-  const isHello = (one: ConsensusInput | ConsensusOutput) => {
-    if (one.kind !== "message" && one.kind !== "send") return false;
-    const { body } = one.message;
-    const isEmpty = (body.kind === "settled?" || body.kind === "settled") &&
-      body.slots.length === 0;
-    return body.kind === "hello" || isEmpty; // keep_open.ts
-  };
-  return (["tick", "liveness", "reports"].includes(input.kind) || isHello(input)) &&
+  const { kind } = input;
+  return (kind === "tick" || kind === "liveness" || kind === "reports" || isHello(input)) &&
     outputs.every(isHello);
+}
+
+function isHello(one: ConsensusInput | ConsensusOutput): boolean {
+  if (one.kind !== "message" && one.kind !== "send") return false;
+  const { body } = one.message;
+  const isEmpty = (body.kind === "settled?" || body.kind === "settled") && body.slots.length === 0;
+  return body.kind === "hello" || isEmpty; // keep_open.ts
 }

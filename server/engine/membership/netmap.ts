@@ -178,7 +178,7 @@ export function createNetmap(options: NetmapOptions): Netmap {
     isUsable: (id) =>
       id === self || states.get(id) === "alive" && options.isCut?.(id) !== true ||
       (isOutside(roster, self) && options.connected?.(id) === true),
-    awaitedFor: (key) => awaitedIn(slotOfKey(key)),
+    awaitedFor: (key) => gone.size === 0 ? [] : awaitedIn(slotOfKey(key)),
     undecided,
     stateOf,
     alive,

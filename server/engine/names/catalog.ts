@@ -8,7 +8,6 @@
 // Merges do not wait for a sync. If the whole machine fails, the last seconds may be lost. The
 // registers still have them, and comparisons bring them back.
 
-import { createHash } from "node:crypto";
 import {
   type CatalogEntry,
   type EntryMark,
@@ -21,11 +20,13 @@ import {
   type TreeRange,
 } from "../../../shared/names/fingerprint_tree.ts";
 import { KeyFilter } from "../../../shared/base/key_filter.ts";
-import { RecentMap } from "../../../shared/base/recent_map.ts";
+import { ByteCache } from "../../../shared/base/byte_cache.ts";
+import { ByteWriter } from "../../../shared/base/byte_writer.ts";
 import type { JournalMark } from "../../../shared/names/catalog_message.ts";
 import type { CatalogView } from "../../../shared/names/reconcile.ts";
 import { registerKey } from "../../../shared/consensus/register_key.ts";
-import type { RecordKey, RecordKind } from "../../../shared/consensus/value.ts";
+import type { Ballot, RecordKey, RecordKind } from "../../../shared/consensus/value.ts";
+import { readBallot, readValue, writeValue } from "../../../shared/consensus/value_codec.ts";
 import {
   clearCatalog,
   type DeletedPage,
@@ -51,6 +52,7 @@ import {
 } from "./catalog_table.ts";
 import type { Database } from "../../platform/disk/database.ts";
 import { CatalogJournal, type JournalPage } from "./catalog_journal.ts";
+import { MergeQueue } from "./merge_queue.ts";
 
 /** An entry that became part of the catalog, with its mark. */
 export interface CatalogChange {
@@ -69,31 +71,21 @@ export interface CatalogOptions {
 const tombstonesDroppedAtOnce = 500;
 /** Entries kept in memory, in bytes. One change of a key looks it up several times. */
 const cachedBytesMax = 16 * 2 ** 20;
-/** What an entry takes besides its body, as measured. */
-const entryBytes = 850;
-/** Entries that several merges put into one commit. */
-const mergedEntriesMax = 500;
-
-interface Waiting {
-  readonly entries: readonly CatalogEntry[];
-  readonly era: number;
-  readonly resolve: (changes: readonly CatalogChange[]) => void;
-  readonly reject: (error: unknown) => void;
-}
 
 /** The catalog of this node. Methods throw as Database.read() and write() do. */
 export class Catalog implements CatalogView {
   readonly #options: CatalogOptions;
   #tree = new FingerprintTree();
   #live = new Map<RecordKind, number>();
-  #queue: Promise<unknown> = Promise.resolve();
-  /** Merges that wait for their turn. Together they use one commit. */
-  #waiting: Waiting[] = [];
+  readonly #queue = new MergeQueue((merges) =>
+    this.#merge(merges.flatMap(({ era, entries }) => era === this.#era ? entries : []))
+  );
   #cleared = 0;
   #era = 0;
   #journal = new CatalogJournal();
   /** The last entries that were looked up or written, by register key. */
-  readonly #cache = new RecentMap<string, CatalogEntry>(cachedBytesMax);
+  readonly #cache = new ByteCache(cachedBytesMax);
+  readonly #out = new ByteWriter();
   /** Register keys of all entries. */
   readonly #known = new KeyFilter();
   readonly #listeners: ((changes: readonly CatalogChange[]) => void)[] = [];
@@ -127,18 +119,20 @@ export class Catalog implements CatalogView {
     entries: readonly CatalogEntry[],
     era: number = this.#era,
   ): Promise<readonly CatalogChange[]> {
-    const { promise, resolve, reject } = Promise.withResolvers<readonly CatalogChange[]>();
-    this.#waiting.push({ entries, era, resolve, reject });
-    void this.#inTurn(() => this.#mergeWaiting());
-    return promise;
+    return this.#queue.add({ entries, era }, true);
+  }
+
+  /** The same for entries that no client waits for. They gather first, until settled() at most. */
+  mergeSoon(entries: readonly CatalogEntry[], era: number): Promise<readonly CatalogChange[]> {
+    return this.#queue.add({ entries, era }, false);
   }
 
   /** Takes entries as the second copies of records. They are on disk when this resolves. */
   async keep(entries: readonly CatalogEntry[], era?: number): Promise<void> {
     await this.merge(entries.map(headOf), era);
-    await this.#inTurn(async () => {
+    await this.#queue.inTurn(async () => {
       await this.#options.database.write(
-        entries.map((entry) => putContent(entry, markOf(entry, sha256))),
+        entries.map((entry) => putContent(entry, markOf(entry))),
       );
       for (const { key } of entries) this.#cache.delete(registerKey(key));
     });
@@ -154,20 +148,28 @@ export class Catalog implements CatalogView {
   getAny(key: RecordKey): CatalogEntry | undefined {
     const register = registerKey(key);
     const cached = this.#cache.get(register);
-    if (cached !== undefined || !this.#known.mayHave(register)) return cached;
+    if (cached !== undefined) return { key, value: readValue(cached) };
+    if (!this.#known.mayHave(register)) return undefined;
     const entry = readEntry(this.#options.database, key);
     if (entry !== undefined) this.#keep(register, entry);
     return entry;
   }
 
-  /** The same for loops over all keys, which would push everything else out of memory. */
-  peek(key: RecordKey): CatalogEntry | undefined {
-    return this.#cache.get(registerKey(key)) ?? readEntry(this.#options.database, key);
+  /**
+   * The version under a key. It brings nothing into memory: a loop over all keys would push
+   * everything else out.
+   */
+  versionOf(key: RecordKey): Ballot | undefined {
+    const register = registerKey(key);
+    const cached = this.#cache.get(register);
+    if (cached !== undefined) return readBallot(cached);
+    if (!this.#known.mayHave(register)) return undefined;
+    return readEntry(this.#options.database, key)?.value.version;
   }
 
-  #keep(register: string, entry: CatalogEntry): void {
-    const { body, content } = entry.value;
-    this.#cache.set(register, entry, entryBytes + body.length + (content?.length ?? 0));
+  #keep(register: string, { value }: CatalogEntry): void {
+    writeValue(this.#out.reset(), value);
+    this.#cache.set(register, this.#out.done());
   }
 
   /** Live entries by name, in byte order. */
@@ -261,7 +263,7 @@ export class Catalog implements CatalogView {
 
   /** Notes that all registers were compared since it was emptied for the `cleared`th time. */
   rebuilt(cleared: number): Promise<void> {
-    return this.#inTurn(async () => {
+    return this.#queue.inTurn(async () => {
       if (cleared === this.#cleared) await this.#options.database.write([endRebuilding]);
     });
   }
@@ -269,7 +271,7 @@ export class Catalog implements CatalogView {
   /** Drops everything: records of another lineage, or copies that are too old (T4). */
   clear(): Promise<void> {
     this.#era++;
-    return this.#inTurn(async () => {
+    return this.#queue.inTurn(async () => {
       await this.#options.database.write([...clearCatalog]);
       this.#cache.clear();
       this.#cleared++;
@@ -281,7 +283,7 @@ export class Catalog implements CatalogView {
 
   /** Drops tombstones past their age. Registers have their own rule (T2). */
   dropOldTombstones(): Promise<number> {
-    return this.#inTurn(async () => {
+    return this.#queue.inTurn(async () => {
       const beforeMs = this.#options.now() - this.#options.tombstoneAgeMs;
       const marks = readOldTombstones(this.#options.database, {
         beforeMs,
@@ -296,32 +298,8 @@ export class Catalog implements CatalogView {
   }
 
   /** Resolves when all merges so far have ended. */
-  async settled(): Promise<void> {
-    await this.#queue;
-  }
-
-  /** Never rejects: each caller gets the changes of its own entries, or the error. */
-  async #mergeWaiting(): Promise<void> {
-    let count = 0;
-    let entries = 0;
-    for (const each of this.#waiting) {
-      entries += each.entries.length;
-      if (count > 0 && entries > mergedEntriesMax) break;
-      count++;
-    }
-    const group = this.#waiting.splice(0, count);
-    if (group.length === 0) return;
-    try {
-      const changes = await this.#merge(
-        group.flatMap(({ era, entries }) => era === this.#era ? entries : []),
-      );
-      for (const each of group) {
-        const own = new Set(each.entries);
-        each.resolve(changes.filter(({ entry }) => own.has(entry)));
-      }
-    } catch (error) {
-      for (const each of group) each.reject(error);
-    }
+  settled(): Promise<void> {
+    return this.#queue.settled();
   }
 
   async #merge(entries: readonly CatalogEntry[]): Promise<readonly CatalogChange[]> {
@@ -333,7 +311,7 @@ export class Catalog implements CatalogView {
     for (const { entry, mark, before } of changes) {
       this.#keep(registerKey(entry.key), entry);
       if (before !== undefined) {
-        const old = markOf(before, sha256);
+        const old = markOf(before);
         this.#tree.remove(old.point, old.id);
       }
       this.#tree.add(mark.point, mark.id);
@@ -356,7 +334,7 @@ export class Catalog implements CatalogView {
       const isLive = before !== undefined && !before.value.deleted;
       if (entry.value.deleted && entry.value.stamp[0] < oldest && !isLive) continue;
       if (!entrySupersedes(entry.value, chosen?.entry.value ?? before?.value)) continue;
-      changes.set(key, { entry, mark: markOf(entry, sha256), before });
+      changes.set(key, { entry, mark: markOf(entry), before });
     }
     return [...changes.values()];
   }
@@ -366,12 +344,6 @@ export class Catalog implements CatalogView {
     const is = entry.value.deleted ? 0 : 1;
     this.#live.set(entry.key.kind, this.count(entry.key.kind) + is - was);
   }
-
-  #inTurn<T>(work: () => Promise<T>): Promise<T> {
-    const turn = this.#queue.then(work);
-    this.#queue = turn.catch(() => undefined); // the caller gets the error
-    return turn;
-  }
 }
 
 /** An entry as all catalogs have it. */
@@ -379,8 +351,4 @@ function headOf(
   { key, value: { content: _, requests: __, ...value } }: CatalogEntry,
 ): CatalogEntry {
   return { key, value };
-}
-
-function sha256(bytes: Uint8Array): Uint8Array {
-  return createHash("sha256").update(bytes).digest();
 }

@@ -5,6 +5,7 @@
 import { catalogJournalMax, catalogPageEntriesMax } from "../../../shared/base/limits.ts";
 import type { CatalogEntry } from "../../../shared/names/catalog_entry.ts";
 import { type JournalMark, withinPage } from "../../../shared/names/catalog_message.ts";
+import { registerKey } from "../../../shared/consensus/register_key.ts";
 import type { RecordKey } from "../../../shared/consensus/value.ts";
 
 /** Changed entries, as many as one message has room for, and the mark after them. */
@@ -45,7 +46,8 @@ export class CatalogJournal {
     if (id !== this.#id || missed < 0 || missed > this.#last.length) return undefined;
     const start = this.#last.length - missed;
     const keys = this.#last.slice(start, start + catalogPageEntriesMax);
-    const entries = [...new Set(keys.flatMap((key) => read(key) ?? []))];
+    const distinct = new Map(keys.map((key) => [registerKey(key), key]));
+    const entries = [...distinct.values()].flatMap((key) => read(key) ?? []);
     const changes = withinPage(entries);
     const told = changes.length < entries.length ? changes.length : keys.length;
     return { changes, mark: [id, from + told], more: told < missed };

@@ -4,7 +4,8 @@
 // and ranges use the index over (point, id). Rows are stored in key order, in which a new node
 // copies them.
 
-import { decode, encode } from "cborg";
+import { decode } from "cborg";
+import { encodePlain } from "../../../shared/base/cbor.ts";
 import type { Lineage, Slot } from "../../../shared/base/ids.ts";
 import { slotCount } from "../../../shared/base/limits.ts";
 import type { CatalogEntry, EntryMark } from "../../../shared/names/catalog_entry.ts";
@@ -270,12 +271,12 @@ export function putEntry({ key, value }: CatalogEntry, mark: EntryMark): Stateme
       mark.id,
       key.kind,
       key.name,
-      encode(value.version),
+      encodePlain(value.version),
       value.n,
       value.stamp[0],
       value.stamp[1],
       value.deleted ? 1 : 0,
-      encode(value.recent),
+      encodePlain(value.recent),
       value.body,
     ],
   };

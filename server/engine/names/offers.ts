@@ -101,15 +101,16 @@ async function operateWithOffers(
   const { database, offering, mayOffer, now } = options;
   const { key, change, deadlineAt } = request;
   const run = (asked: Change) => options.operate(key, asked, { deadlineMs: deadlineAt - now() });
-  if (offering() === undefined) {
+  const offerers = offering();
+  if (offerers === undefined) {
     // This waits until the node is a member. Only then does it know whom to ask.
     const outcome = await run({ kind: "get" });
     if (outcome.kind !== "ok") return outcome;
   }
-  const others = await offeredByOthers(options, key, deadlineAt);
+  const others = offerers?.length === 0 ? [] : await offeredByOthers(options, key, deadlineAt);
   if (others === undefined) return { kind: "no_quorum" };
   const own = mayOffer() ? readOffer(database, registerKey(key)) : [];
-  const latest = latestOf([...own, ...others]);
+  const latest = own.length + others.length === 0 ? undefined : latestOf([...own, ...others]);
   if (latest !== undefined && !await bringOver(options, key, latest)) return { kind: "no_quorum" };
   const outcome = await run(change);
   // The pool has ended meanwhile, so nothing was done. It is done again in the next one.

@@ -175,7 +175,7 @@ function judge(
   for (const row of rows) {
     const key = recordKeyOf(row.key);
     if (key === undefined) continue;
-    const behind = isBehind(row.version, catalog.peek(key)?.value.version);
+    const behind = isBehind(row.version, catalog.versionOf(key));
     pass.lacked ||= behind;
     if (behind && !row.deleted && row.version !== null) {
       pass.open?.set(row.key, { key, version: row.version });
@@ -190,7 +190,7 @@ function judge(
 function isQuiet({ open, cleared }: Pass, { catalog }: RecordSweepOptions): boolean {
   if (open === undefined || cleared !== catalog.cleared) return false;
   for (const [row, { key, version }] of open) {
-    if (isBehind(version, catalog.peek(key)?.value.version)) return false;
+    if (isBehind(version, catalog.versionOf(key))) return false;
     open.delete(row);
   }
   return true;
@@ -226,7 +226,7 @@ async function readAll(
     try {
       await read(key, { settle: false });
       // A value that lost may be in this row alone. A quick read does not find it.
-      if (isBehind(version, catalog.peek(key)?.value.version)) await read(key, { settle: true });
+      if (isBehind(version, catalog.versionOf(key))) await read(key, { settle: true });
     } catch (error) {
       // The next pass finds the row again.
       if (!(error instanceof SkyringError)) throw error;

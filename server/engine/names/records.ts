@@ -5,13 +5,14 @@
 // This file owns the node's hybrid clock. It reserves stamps on disk before it uses them, so they
 // grow over restarts, whatever the wall clock does.
 
+import { BusyMap } from "../../../shared/base/busy_map.ts";
 import { SkyringError } from "../../../shared/base/errors.ts";
 import type { NodeId } from "../../../shared/base/ids.ts";
-import { changeDeadlineMs } from "../../../shared/base/limits.ts";
+import { changeDeadlineMs, operationDeadlineMs } from "../../../shared/base/limits.ts";
 import type { Change, Edit, Outcome } from "../../../shared/consensus/consensus_port.ts";
-import { sameBallot } from "../../../shared/consensus/ballot.ts";
+import { compareBallots, sameBallot } from "../../../shared/consensus/ballot.ts";
 import { registerKey } from "../../../shared/consensus/register_key.ts";
-import { type CatalogEntry, entrySupersedes } from "../../../shared/names/catalog_entry.ts";
+import type { CatalogEntry } from "../../../shared/names/catalog_entry.ts";
 import {
   type ClockState,
   createClock,
@@ -113,7 +114,7 @@ export class Records {
   #reserved: number;
   #reserving: Promise<void> | undefined;
   /** Values on their way into the catalog: each is told here twice. */
-  readonly #merging = new Map<
+  readonly #merging = new BusyMap<
     string,
     { readonly version: Ballot; readonly done: Promise<void> }
   >();
@@ -132,13 +133,15 @@ export class Records {
    */
   async read(
     key: RecordKey,
-    { settle = false, ...limits }: { readonly settle?: boolean; readonly deadlineMs?: number } = {},
+    { settle = false, deadlineMs = operationDeadlineMs }: {
+      readonly settle?: boolean;
+      readonly deadlineMs?: number;
+    } = {},
   ): Promise<RecordRead> {
     const { catalog: { era } } = this.#options;
     const awaited = this.#awaitedFor(key);
     const outcome = await this.#options.operate(key, { kind: "get", settle }, {
-      ...limits,
-      ...(awaited.length === 0 ? {} : { deadlineMs: awaitedMs }),
+      deadlineMs: awaited.length === 0 ? deadlineMs : awaitedMs,
     });
     if (outcome.kind === "ok") {
       const noted = this.#noted(key, outcome.value, era);
@@ -178,7 +181,7 @@ export class Records {
     { mark, signal, sleptMs = this.#options.sleptMs() }: ChangeOptions = {},
   ): Promise<RecordWrite> {
     this.#options.assertClock?.();
-    await this.assertDecidable(key);
+    if (this.#awaitedFor(key).length > 0) await this.assertDecidable(key);
     const stamp = await this.#stamp();
     let before: Value | undefined;
     const apply: Edit = (current) => {
@@ -201,7 +204,8 @@ export class Records {
         const kept = sole === undefined ? undefined : this.#options.second({ key, value }, sole);
         const noted = this.#noted(key, value, era);
         // Only lists show keys, and they wait for the catalog (catalog_freshness.ts).
-        await Promise.all([key.kind === "key" ? undefined : noted, kept]);
+        if (key.kind !== "key") await Promise.all([noted, kept]);
+        else if (kept !== undefined) await kept;
         return { ok: true, value, before, version: outcome.version };
       }
       case "failed":
@@ -217,32 +221,36 @@ export class Records {
     }
   }
 
-  /** Puts a decided value into the catalog. If it is new there, the other nodes hear of it. */
-  async decided(
+  /**
+   * Puts a decided value into the catalog. If it is new there, the other nodes hear of it.
+   * @returns undefined if the catalog has it already @throws as Catalog.merge()
+   */
+  decided(
     key: RecordKey,
     value: Value | undefined,
     era: number = this.#options.catalog.era,
-  ): Promise<void> {
-    if (value === undefined) return;
+  ): Promise<void> | undefined {
+    if (value === undefined) return undefined;
     this.#clock = observeStamp(this.#clock, value.stamp, this.#options.now());
     const register = registerKey(key);
     const merging = this.#merging.get(register);
     if (merging !== undefined && sameBallot(merging.version, value.version)) return merging.done;
-    const held = this.#options.catalog.getAny(key)?.value;
-    if (held !== undefined && !entrySupersedes(value, held)) return;
-    const done = this.#merge({ key, value }, era);
+    const held = this.#options.catalog.versionOf(key) ?? null;
+    if (compareBallots(value.version, held) <= 0) return undefined;
+    const done = this.#merge({ key, value }, era).finally(() => {
+      if (this.#merging.get(register)?.done === done) this.#merging.take(register);
+    });
     this.#merging.set(register, { version: value.version, done });
-    try {
-      await done;
-    } finally {
-      if (this.#merging.get(register)?.done === done) this.#merging.delete(register);
-    }
+    return done;
   }
 
   async #merge({ key, value }: CatalogEntry, era: number): Promise<void> {
     const { version, n, stamp, deleted, recent, body } = value;
     const head: Value = { version, n, stamp, deleted, recent, body };
-    const changes = await this.#options.catalog.merge([{ key, value: head }], era);
+    const { catalog } = this.#options;
+    const entries = [{ key, value: head }];
+    const changes =
+      await (key.kind === "key" ? catalog.mergeSoon(entries, era) : catalog.merge(entries, era));
     this.#options.sync.announce(changes.map(({ entry }) => entry));
   }
 

@@ -7,6 +7,7 @@
 
 import type { NodeId } from "../../../shared/base/ids.ts";
 import { votedChangesMax, votedChangesMs } from "../../../shared/base/limits.ts";
+import { RecentMap } from "../../../shared/base/recent_map.ts";
 import { compareBallots } from "../../../shared/consensus/ballot.ts";
 import { recordKeyOf } from "../../../shared/consensus/register_key.ts";
 import type { Ballot, RecordKey } from "../../../shared/consensus/value.ts";
@@ -21,7 +22,8 @@ interface Vote {
 export class VotedChanges {
   readonly #now: () => number;
   /** The last vote on each register, oldest first. */
-  readonly #votes = new Map<string, Vote>();
+  readonly #votes = new RecentMap<string, Vote>(votedChangesMax);
+  #lastAt = -Infinity;
 
   /** @param now milliseconds that never go back */
   constructor(now: () => number) {
@@ -30,21 +32,17 @@ export class VotedChanges {
 
   /** Notes a change that another member asked this node to accept. */
   note(register: string, version: Ballot): void {
-    const now = this.#now();
-    this.#votes.delete(register);
-    this.#votes.set(register, { version, at: now });
-    for (const [eldest, { at }] of this.#votes) {
-      if (this.#votes.size <= votedChangesMax && now - at < votedChangesMs) break;
-      this.#votes.delete(eldest);
-    }
+    this.#lastAt = this.#now();
+    this.#votes.set(register, { version, at: this.#lastAt });
   }
 
   /** Names that these members changed and this node's catalog lacks. */
-  unlisted(makers: readonly NodeId[], catalog: Pick<Catalog, "getAny">): RecordKey[] {
-    return [...this.#votes].flatMap(([register, { version }]) => {
-      const key = makers.includes(version[2]) ? recordKeyOf(register) : undefined;
+  unlisted(makers: readonly NodeId[], catalog: Pick<Catalog, "versionOf">): RecordKey[] {
+    return this.#votes.entries().flatMap(([register, { version, at }]) => {
+      const counts = makers.includes(version[2]) && this.#lastAt - at < votedChangesMs;
+      const key = counts ? recordKeyOf(register) : undefined;
       if (key === undefined) return [];
-      const held = catalog.getAny(key)?.value.version;
+      const held = catalog.versionOf(key);
       if (held === undefined || compareBallots(held, version) < 0) return [key];
       this.#votes.delete(register); // so that the next list does not look again
       return [];

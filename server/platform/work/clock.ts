@@ -30,14 +30,17 @@ const sleptMsMin = 2_000;
 export function createSteadyClock(
   { wall, monotonic }: { readonly wall: () => number; readonly monotonic: () => number },
 ): SteadyClock {
-  let last = { wall: wall(), monotonic: monotonic(), steady: 0, slept: 0 };
+  const last = { wall: wall(), monotonic: monotonic(), steady: 0, slept: 0 };
   const read = () => {
-    const [wallNow, monotonicNow] = [wall(), monotonic()];
+    const wallNow = wall();
+    const monotonicNow = monotonic();
     const ranMs = monotonicNow - last.monotonic;
     const wallMs = wallNow - last.wall;
     const passedMs = wallMs - ranMs > sleptMsMin ? wallMs : ranMs;
-    const slept = last.slept + (passedMs > sleptMsMin ? passedMs : 0);
-    last = { wall: wallNow, monotonic: monotonicNow, steady: last.steady + passedMs, slept };
+    if (passedMs > sleptMsMin) last.slept += passedMs;
+    last.steady += passedMs;
+    last.wall = wallNow;
+    last.monotonic = monotonicNow;
     return last;
   };
   return { now: () => read().steady, sleptMs: () => read().slept };

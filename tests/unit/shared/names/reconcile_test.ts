@@ -2,7 +2,6 @@
 // and the bytes are counted.
 
 import assert from "node:assert/strict";
-import { createHash } from "node:crypto";
 import fc from "fast-check";
 import { toHex } from "../../../../shared/base/hash.ts";
 import { asLineage, asNodeId } from "../../../../shared/base/ids.ts";
@@ -35,7 +34,6 @@ import {
   encodeCatalogRequest,
 } from "../../../../shared/names/catalog_message.ts";
 
-const sha256 = (bytes: Uint8Array) => createHash("sha256").update(bytes).digest();
 const lineage = asLineage("ab".repeat(32));
 
 function entry(name: string, round: number): CatalogEntry {
@@ -56,7 +54,7 @@ function entry(name: string, round: number): CatalogEntry {
 type Oracle = CatalogView & { readonly marks: readonly EntryMark[] };
 
 const catalogOf = (entries: readonly CatalogEntry[]) =>
-  catalogOfMarks(entries.map((one) => markOf(one, sha256)));
+  catalogOfMarks(entries.map((one) => markOf(one)));
 
 /** A catalog over a sorted array, as simple as possible. */
 function catalogOfMarks(unsorted: readonly EntryMark[]): Oracle {
@@ -148,7 +146,7 @@ Deno.test("a node with almost nothing copies everything once, then finds and off
     const asker = catalogOf([...full.slice(0, held), own]);
     const found = compare(asker, catalogOf(full));
     assert.deepEqual([found.copies, names(found.fetch)], [1, []], `${held} held`);
-    assert.deepEqual(names(found.offer), names([markOf(own, sha256)]));
+    assert.deepEqual(names(found.offer), names([markOf(own)]));
   }
   const eighth = compare(catalogOf(full.slice(0, 125)), catalogOf(full));
   assert.deepEqual([eighth.copies, eighth.fetch.length], [0, 875]);
@@ -178,7 +176,7 @@ Deno.test("equal catalogs end after one round of some tens of bytes", () => {
 
 Deno.test("FingerprintTree remove() undoes add() at every depth", () => {
   const [tree, empty] = [new FingerprintTree(), new FingerprintTree()];
-  const marks = Array.from({ length: 500 }, (_, index) => markOf(entry(`x${index}`, 1), sha256));
+  const marks = Array.from({ length: 500 }, (_, index) => markOf(entry(`x${index}`, 1)));
   for (const { point, id } of marks) tree.add(point, id);
   for (const { point, id } of marks) tree.remove(point, id);
   for (const { point } of marks) {

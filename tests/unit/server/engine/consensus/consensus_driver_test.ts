@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import type { Outcome } from "../../../../../shared/consensus/consensus_port.ts";
-import { decidersOf } from "../../../../../shared/ring/placement.ts";
+import { allSlots, decidersOf } from "../../../../../shared/ring/placement.ts";
 import { slotOfKey } from "../../../../../shared/ring/slot.ts";
 import { putComparedAt } from "../../../../../server/engine/names/catalog_table.ts";
 import { createTestCluster, type TestCluster, type TestNode, until } from "./consensus_cluster.ts";
@@ -41,14 +41,13 @@ async function withCluster(test: (cluster: TestCluster) => Promise<void>): Promi
 
 const show = (cluster: TestCluster) => () =>
   [...cluster.nodes.values()].map(({ id, driver }) => {
-    const { roster, member, answering, arriving, unsettled, waiting } = driver.status();
+    const { roster, member, arriving, unsettled, waiting } = driver.status();
     const members = roster?.members.length;
     return JSON.stringify({
       id,
       epoch: roster?.epoch,
       members,
       member,
-      answering,
       arriving,
       unsettled,
       waiting: waiting.slice(0, 2),
@@ -154,7 +153,9 @@ Deno.test("consensus driver goes on with one of five nodes killed, and takes it 
       assert.equal((await put(at(nodes, 2), `k${n}`, `${n} again`)).kind, "ok");
     }
     const again = await cluster.start("D");
-    await until(() => again.driver.status().answering > 0, { show: show(cluster) });
+    await until(() => allSlots().some((slot) => again.driver.answers(slot)), {
+      show: show(cluster),
+    });
     for (let n = 0; n < 20; n++) assert.equal(text(await get(again, `k${n}`)), `${n} again`);
   });
 });

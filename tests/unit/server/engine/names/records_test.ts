@@ -24,6 +24,7 @@ for (const code of ["busy", "metadata_full"] as const) {
     let merges = 0;
     const catalog = {
       getAny: () => undefined,
+      versionOf: () => undefined,
       merge: () => {
         merges++;
         return Promise.reject(new SkyringError(code, "Cannot write: no room"));
@@ -147,7 +148,7 @@ Deno.test("change() waits for a second catalog when one node alone has decided",
     database,
     now: Date.now,
     sleptMs: () => 0,
-    catalog: { getAny: () => undefined, merge: () => Promise.resolve([]) } as unknown as Catalog,
+    catalog: { versionOf: () => undefined, merge: () => Promise.resolve([]) } as unknown as Catalog,
     second: (...given) => Promise.resolve(kept.push(given)),
     operate: () => {
       const outcome = { kind: "ok", value, version: value.version } as const;

@@ -9,7 +9,7 @@ import { entry } from "./catalog_nodes.ts";
 const [gone, well] = [asNodeId("gone"), asNodeId("well")];
 const by = (maker: typeof gone, round: number): Ballot => [1, round, maker, 1];
 const register = (name: string) => registerKey({ kind: "file", name });
-const empty = { getAny: () => undefined };
+const empty = { versionOf: () => undefined };
 
 Deno.test("VotedChanges names changes of a member that the catalog lacks", () => {
   const votes = new VotedChanges(() => 0);
@@ -19,8 +19,8 @@ Deno.test("VotedChanges names changes of a member that the catalog lacks", () =>
   votes.note(register("other"), by(well, 5));
   const held = new Map([["changed", 4], ["known", 6]]);
   const catalog = {
-    getAny: ({ name }: { readonly name: string }) =>
-      held.has(name) ? entry(name, held.get(name) ?? 0) : undefined,
+    versionOf: ({ name }: { readonly name: string }) =>
+      held.has(name) ? entry(name, held.get(name) ?? 0).value.version : undefined,
   };
   const names = votes.unlisted([gone], catalog).map(({ name }) => name);
   assert.deepEqual(names, ["new", "changed"]);
