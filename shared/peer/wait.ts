@@ -1,6 +1,14 @@
 // Waits on the real clock until a time has passed or a signal aborts. It leaves no listener on the
 // signal, which may live as long as the process.
 
+import { SkyringError } from "../base/errors.ts";
+
+/**
+ * The reason of an abort that only ends waits. abort() without one makes a new error with a stack,
+ * which takes as long as storing a small block.
+ */
+export const workIsOver = new SkyringError("stopped", "Cannot go on: this work is over");
+
 /** Resolves after `ms`, or at once when `signal` aborts or has aborted. @throws never */
 export function waitFor(ms: number, signal?: AbortSignal): Promise<void> {
   if (signal?.aborted) return Promise.resolve();

@@ -163,8 +163,13 @@ function assertRoom({ disk, network }: EngineParts, contentLength: number): void
       },
     );
   }
-  const alive = network.netmap.snapshot().filter(({ state }) => state === "alive");
-  const freeBytes = alive.reduce((sum, one) => sum + Math.max(0, one.capacity - one.used), 0);
+  const { self, netmap } = network;
+  let freeBytes = 0;
+  for (const { id, capacity } of netmap.roster()?.members ?? []) {
+    if (netmap.stateOf(id) !== "alive") continue;
+    const used = id === self ? use.blockBytes : netmap.profileOf(id)?.used ?? 0;
+    freeBytes += Math.max(0, capacity - used);
+  }
   if (contentLength > freeBytes) {
     throw new SkyringError("full", "Cannot store file: the pool has too little free space", {
       data: { freeBytes, needed: contentLength },

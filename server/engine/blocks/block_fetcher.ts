@@ -24,6 +24,7 @@ import {
   FetchPlan,
   type Holder,
 } from "../../../shared/blocks/fetch_plan.ts";
+import { workIsOver } from "../../../shared/peer/wait.ts";
 import { slotOfCid } from "../../../shared/ring/slot.ts";
 import { hashBlock } from "./block_hash.ts";
 import type { ExtraCopies, ExtraSearch } from "./extra_copies.ts";
@@ -100,11 +101,10 @@ export class BlockFetcher {
 
   /** Ends all requests; open get() calls fail with `stopped`. */
   async stop(): Promise<void> {
-    const cause = new SkyringError("stopped", "Cannot fetch block: the pull has ended");
-    this.#end.abort(cause);
-    for (const waiting of this.#waiting.values()) waiting.reject(cause);
+    this.#end.abort(workIsOver);
+    for (const waiting of this.#waiting.values()) waiting.reject(workIsOver);
     this.#waiting.clear();
-    for (const request of this.#requests.values()) request.abort();
+    for (const request of this.#requests.values()) request.abort(workIsOver);
     await Promise.allSettled(this.#running);
   }
 

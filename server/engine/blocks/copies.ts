@@ -9,7 +9,8 @@ import { assert } from "../../../shared/base/assert.ts";
 import type { Cid, NodeId } from "../../../shared/base/ids.ts";
 import { cidOfDigest, codecOf, digestBytes, digestOf } from "../../../shared/blocks/cid.ts";
 
-const segmentRows = 8_192;
+/** Most files have one block, and each push has a ledger. */
+const segmentRows = 64;
 const none = 255;
 
 /** Copies confirmed in one push. Rows are numbered from 0 in the order of add(). */

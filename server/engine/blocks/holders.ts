@@ -8,7 +8,6 @@ import type { BlockStore } from "../../../shared/blocks/block_store.ts";
 import type { BlockExchange } from "../../../shared/peer/block_exchange.ts";
 import { heldIn } from "../../../shared/peer/held_blocks.ts";
 import type { Clock } from "../../platform/work/clock.ts";
-import { waitFor } from "../../../shared/peer/wait.ts";
 import { untilAborted } from "../../platform/work/until_aborted.ts";
 import { type RingView, usableRemotes } from "./place.ts";
 
@@ -75,15 +74,12 @@ async function whileUsable<T>(
   peer: NodeId,
   work: Promise<T>,
 ): Promise<T | undefined> {
-  const over = new AbortController();
-  const lost = async () => {
-    while (!over.signal.aborted && ring.isUsable(peer)) await waitFor(lookMs, over.signal);
-    return undefined;
-  };
+  const { promise: lost, resolve } = Promise.withResolvers<undefined>();
+  const looks = setInterval(() => ring.isUsable(peer) || resolve(undefined), lookMs);
   try {
-    return await Promise.race([work, lost()]);
+    return await Promise.race([work, lost]);
   } finally {
-    over.abort();
+    clearInterval(looks);
   }
 }
 

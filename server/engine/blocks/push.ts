@@ -19,6 +19,7 @@ import { createChunker } from "../../../shared/blocks/chunker.ts";
 import { cidOfDigest } from "../../../shared/blocks/cid.ts";
 import { chunkBytesOf, linksMaxOf } from "../../../shared/blocks/file_layout.ts";
 import { createDagBuilder, type DagBuilder } from "../../../shared/blocks/dag_builder.ts";
+import { workIsOver } from "../../../shared/peer/wait.ts";
 import { hashBlock } from "./block_hash.ts";
 import type { BufferPool } from "./buffer_pool.ts";
 import type { HoldersPorts } from "./holders.ts";
@@ -120,7 +121,7 @@ class Push {
 
   /** Ends everything that still runs and waits for it. */
   async stop(): Promise<void> {
-    this.#end.abort(new SkyringError("stopped", "Cannot go on with push: it has ended"));
+    this.#end.abort(workIsOver);
     this.#share.leave();
     await this.#copies.stop();
     await Promise.allSettled(this.#placing);

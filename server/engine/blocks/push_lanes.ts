@@ -10,6 +10,7 @@
 import type { NodeId } from "../../../shared/base/ids.ts";
 import { pauseMs, pushBehindMs, pushStallMs, putsPerPeerMax } from "../../../shared/base/limits.ts";
 import type { NewBlock } from "../../../shared/blocks/block_store.ts";
+import { workIsOver } from "../../../shared/peer/wait.ts";
 import { Semaphore } from "../../platform/work/semaphore.ts";
 import { untilAborted } from "../../platform/work/until_aborted.ts";
 import type { HoldersPorts } from "./holders.ts";
@@ -165,7 +166,7 @@ export class PushLanes {
 
   #putOut(lane: Lane, reason: OutReason): void {
     lane.out = reason;
-    lane.stop.abort();
+    lane.stop.abort(workIsOver);
   }
 
   #lane(peer: NodeId): Lane {

@@ -1,7 +1,7 @@
 // Makes the copies of a file's blocks, for a push and for a new name. Each block goes to owners
 // first, then to stand-ins, until enough nodes confirmed it. At the end the node asks every claimed
 // holder again, which also renews the leases. Blocks with too few copies are then fetched and sent
-// again.
+// again. A file of one block that was sent just now needs no such question.
 //
 // Invariant: settle() returns copies that live nodes confirmed just before.
 
@@ -9,6 +9,7 @@ import { SkyringError } from "../../../shared/base/errors.ts";
 import type { Cid, NodeId } from "../../../shared/base/ids.ts";
 import { haveCidsMax } from "../../../shared/base/limits.ts";
 import { codecOf } from "../../../shared/blocks/cid.ts";
+import { workIsOver } from "../../../shared/peer/wait.ts";
 import { forEachConcurrent } from "../../platform/work/semaphore.ts";
 import { untilAborted } from "../../platform/work/until_aborted.ts";
 import { CopyLedger } from "./copies.ts";
@@ -25,6 +26,8 @@ const topUpAtOnce = 8;
 const topUpRounds = 3;
 /** Far below the time for which a put protects its block. */
 const leaseFreshMs = 5_000;
+/** A question about copies that were sent within this time could tell nothing newer. */
+const justSentMs = 250;
 
 export interface SendOptions {
   readonly replicas: number;
@@ -40,18 +43,22 @@ export class SentCopies {
   readonly #options: SendOptions;
   readonly #end = new AbortController();
   /** Aborts with the caller's signal, and with stop(). */
-  readonly signal: AbortSignal;
+  readonly signal: AbortSignal = this.#end.signal;
+  readonly #follow = () => this.#end.abort(this.#options.signal?.reason);
   readonly #lanes: PushLanes;
   readonly #ledger: CopyLedger;
   readonly #present: PresentCopies;
   readonly #begunAt: number;
   readonly #sweeper: Promise<void>;
+  /** When the first block began to go to nodes, if none had it before. */
+  #firstSentAt = -Infinity;
 
   constructor(ports: HoldersPorts, options: SendOptions) {
     this.#ports = ports;
-    const { signal: given } = options;
-    this.signal = AbortSignal.any([this.#end.signal, ...given === undefined ? [] : [given]]);
     this.#options = options;
+    // AbortSignal.any() would keep this push in memory until a full collection.
+    if (options.signal?.aborted) this.#follow();
+    options.signal?.addEventListener("abort", this.#follow);
     this.#lanes = new PushLanes(ports);
     this.#ledger = new CopyLedger(options.replicas + 2);
     this.#present = new PresentCopies(ports, this.signal);
@@ -84,6 +91,7 @@ export class SentCopies {
     if (maybePresent) {
       for (const id of await this.#present.find(cid)) this.#ledger.confirm(row, id);
     }
+    if (row === 0 && this.#ledger.countOf(row) === 0) this.#firstSentAt = clock.now();
     let isFree = true;
     for (let attempt = 0;; attempt++) {
       const missing = replicas - this.#ledger.countOf(row);
@@ -119,7 +127,8 @@ export class SentCopies {
 
   /** Ends all sending. Every send() settles. */
   async stop(): Promise<void> {
-    this.#end.abort();
+    this.#options.signal?.removeEventListener("abort", this.#follow);
+    this.#end.abort(workIsOver);
     this.#lanes.stop();
     await this.#sweeper;
   }
@@ -145,6 +154,8 @@ export class SentCopies {
 
   /** Asks every claimed holder again, renews leases, and removes copies that are not there. */
   async #recount(): Promise<void> {
+    const sentMs = this.#ports.clock.now() - this.#firstSentAt;
+    if (this.#ledger.rows === 1 && sentMs >= 0 && sentMs < justSentMs) return;
     await Promise.all(this.#ledger.peers.map((peer) => this.#recountAt(peer)));
   }
 

@@ -40,7 +40,7 @@ interface Counted {
 }
 
 const everyMs = 1_000;
-/** Finding out who counts a block takes up to 50 microseconds, on the main thread. */
+/** While an owner is away, finding out who counts a block takes up to 50 microseconds. */
 const listedAtOnce = 128;
 /** Counting takes one part of so many of the time: during a repair, people look. */
 const partOf = { calm: 20, short: 4 } as const;
@@ -206,6 +206,8 @@ export class CopyCounter {
   /** Whether this node is the first one on the slot's way around the ring that answers. */
   #counts(slot: Slot): boolean {
     const { ring } = this.#options;
+    const [first] = ring.placement().ownersOf(slot, 1);
+    if (first !== undefined && ring.isUsable(first)) return first === ring.self;
     for (const id of ring.placement().walk(slot)) if (ring.isUsable(id)) return id === ring.self;
     return false;
   }

@@ -1,8 +1,6 @@
 // Waits for work, a signal or a time, whichever comes first. The work itself continues, but nobody
 // waits for it, and its later errors are ignored.
 
-import { waitFor } from "../../../shared/peer/wait.ts";
-
 /** The result of the work; undefined as soon as the signal aborts. @throws what the work throws */
 export function untilAborted<T>(
   work: Promise<T>,
@@ -28,11 +26,12 @@ export function orAborted<T>(work: Promise<T>, signal: AbortSignal | undefined):
 
 /** The result of the work; undefined if it takes longer. @throws what the work throws */
 export async function within<T>(work: Promise<T>, ms: number): Promise<T | undefined> {
-  const over = new AbortController();
+  const { promise: late, resolve } = Promise.withResolvers<undefined>();
+  const timer = setTimeout(resolve, ms);
   try {
-    return await Promise.race([work, waitFor(ms, over.signal).then(() => undefined)]);
+    return await Promise.race([work, late]);
   } finally {
-    over.abort();
+    clearTimeout(timer);
   }
 }
 

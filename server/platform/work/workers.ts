@@ -7,7 +7,7 @@
 import { messageOf, SkyringError } from "../../../shared/base/errors.ts";
 import type { WorkerSnapshot } from "../../../shared/membership/status.ts";
 import { toBeat } from "./clock.ts";
-import { waitFor } from "../../../shared/peer/wait.ts";
+import { waitFor, workIsOver } from "../../../shared/peer/wait.ts";
 
 /** The result of one step. With `more`, the next step runs at once. */
 export interface StepReport {
@@ -166,7 +166,7 @@ class Loop {
       this.#restMs * 2 ** Math.min(this.#failures, 6),
     );
     const woken = new AbortController();
-    this.#ring = () => woken.abort();
+    this.#ring = () => woken.abort(workIsOver);
     await waitFor(toBeat(delay), woken.signal);
     this.#ring = () => undefined;
   }
