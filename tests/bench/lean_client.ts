@@ -26,7 +26,7 @@ export function lending<Client extends { close(): void }>(connect: () => Promise
 
 const encoder = new TextEncoder();
 const latin1 = new TextDecoder("latin1");
-const answerBytesMax = 64 * 1024;
+const answerBytesMax = 512 * 1024;
 
 /** Connects to a node; one request at a time. @throws as Deno.connect() */
 export async function connectLean(url: string): Promise<LeanClient> {

@@ -15,20 +15,23 @@ import type { BlockKind, BlockStore } from "../../shared/blocks/block_store.ts";
 import { cidOfDigest } from "../../shared/blocks/cid.ts";
 import { createDagBuilder } from "../../shared/blocks/dag_builder.ts";
 import { fetchWithToken as fetch } from "../http/token_fetch.ts";
+import { connectLean, lending } from "./lean_client.ts";
 import { createFleet, type Fleet } from "./node_fleet.ts";
 import { quantile } from "./report.ts";
 import { type Bench, each } from "./scenarios.ts";
-import { inLanes, pushSmall } from "./transfers.ts";
+import { inLanes } from "./transfers.ts";
 
 const fileBlocks = 1_000;
 const leafBytes = 256;
 const putsAtOnce = 64;
-/** After the files have got their names, nodes use more for some seconds, also between steps. */
-const restMs = 20_000;
-const idleMs = 20_000;
+/** After the files have got their names, nodes count copies once more, and V8 frees memory. */
+const restMs = 40_000;
+const idleMs = 60_000;
 const settleMsMax = 120_000;
-const askMs = 6_000;
+/** About 800 answers, so that their 99th percentile is more than the worst two. */
+const askMs = 12_000;
 const writers = 4;
+const fileBytes = 4_096;
 /** Pause of each writer between two files: none, and one for about 40 files a second. */
 const writerPausesMs = [0, 90];
 
@@ -125,31 +128,37 @@ async function answersWhileWriting({ report }: Bench, fleet: Fleet): Promise<voi
   const url = fleet.nodes[1]?.url ?? "";
   const paths = ["/health", "/api/status", "/api/files", "/api/files?limit=1000"];
   const rounds = writerPausesMs.flatMap((pauseMs) => paths.map((path) => ({ path, pauseMs })));
+  const writing = lending(() => connectLean(url));
   for (const { path, pauseMs } of rounds) {
+    const client = await connectLean(url);
     const took: number[] = [];
     let refused = 0;
     let written = 0;
     const endMs = performance.now() + askMs;
-    const writing = inLanes({ count: writers, lanes: writers }, async () => {
+    const wrote = inLanes({ count: writers, lanes: writers }, async () => {
       while (performance.now() < endMs) {
         // An overloaded machine refuses some writes, which is no reason to stop.
-        await pushSmall(url, `written/${crypto.randomUUID()}`)
+        const body = crypto.getRandomValues(new Uint8Array(fileBytes));
+        await writing.use((one) =>
+          one.ask("PUT", `/api/files/written/${crypto.randomUUID()}`, body)
+        )
           .then(() => written++, () => refused++);
         await pause(pauseMs);
       }
     });
     while (performance.now() < endMs) {
       const startMs = performance.now();
-      const response = await fetch(`${url}${path}`);
-      await response.arrayBuffer();
+      await client.ask("GET", path);
       took.push(performance.now() - startMs);
-      await pause(20);
+      await pause(10);
     }
-    await writing;
+    client.close();
+    await wrote;
     const note = refused === 0 ? each(took) : `${each(took)}, ${refused} writes refused`;
     const rate = Math.round(written / (askMs / 1_000));
     report.add(`GET ${path}, ${rate} writes/s, p99`, quantile(took, 0.99), "ms", note);
   }
+  writing.close();
 }
 
 function pause(ms: number): Promise<void> {

@@ -11,6 +11,7 @@
 // While no register is written, a pass would only repeat the last one. Then it counts without
 // reading anything.
 
+import { setImmediate as turn } from "node:timers/promises";
 import { forEachConcurrent } from "../../platform/work/semaphore.ts";
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { operationDeadlineMs } from "../../../shared/base/limits.ts";
@@ -53,7 +54,9 @@ export interface RecordSweep {
 
 /** 800 rows a second: a million in twenty minutes, with about a hundredth of a core. */
 const everyMs = 250;
-const pageRows = 200;
+const pagesPerStep = 4;
+/** Requests wait while a page is judged, which takes about a millisecond. */
+const pageRows = 50;
 /** Pause between two passes. */
 const restMs = 5_000;
 /** Time between two quiet passes: longer than an operation and its last messages. */
@@ -67,7 +70,7 @@ const readsAtOnce = 8;
 
 /** Starts the loop. */
 export function startRecordSweep(options: RecordSweepOptions): RecordSweep {
-  const { database, catalog, settledIn } = options;
+  const { catalog, settledIn } = options;
   const now = options.now ?? (() => performance.now());
   const isDue = patience({ now, wall: options.wall ?? Date.now });
   const state: State = {
@@ -96,13 +99,9 @@ export function startRecordSweep(options: RecordSweepOptions): RecordSweep {
     if (left > 0) return { more: false, restMs: left, progress: progress() };
     const pass = state.pass ??= await beginPass(options, { beganAt: now(), signal });
     if (!repeats(pass, state.all)) {
-      const [due, next] = database.together(() => {
-        const page = readRegisterPage(database, { after: pass.after, limit: pageRows });
-        return [judge(page.rows, { pass, catalog, isDue }), page.next];
-      });
-      await readAll(due, options, signal);
-      pass.after = next;
-      if (next !== undefined) return { more: false, progress: progress() };
+      if (await readOn(options, { pass, isDue, signal })) {
+        return { more: false, progress: progress() };
+      }
       state.all = pass.lacked ? undefined : pass;
     }
     state.passes++;
@@ -154,6 +153,29 @@ async function beginPass(
 /** Whether a pass would read the same rows as an earlier one, and the catalog still has them. */
 function repeats({ written, cleared }: Pass, earlier: Pass | undefined): boolean {
   return written === earlier?.written && cleared === earlier.cleared;
+}
+
+/** Judges the next rows of a pass, and reads those that are due. @returns whether more follow */
+async function readOn(
+  options: RecordSweepOptions,
+  { pass, isDue, signal }: {
+    readonly pass: Pass;
+    readonly isDue: ReturnType<typeof patience>;
+    readonly signal: AbortSignal;
+  },
+): Promise<boolean> {
+  const { database, catalog } = options;
+  for (let pages = 0; pages < pagesPerStep; pages++) {
+    if (pages > 0) await turn();
+    const [due, next] = database.together(() => {
+      const page = readRegisterPage(database, { after: pass.after, limit: pageRows });
+      return [judge(page.rows, { pass, catalog, isDue }), page.next];
+    });
+    await readAll(due, options, signal);
+    pass.after = next;
+    if (next === undefined) return false;
+  }
+  return true;
 }
 
 /** A key to read, and the version in this node's row. */
