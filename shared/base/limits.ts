@@ -148,8 +148,8 @@ export const admissionMessageBytesMax = 2 * KiB;
 export const ticketLifeMs = 24 * 60 * 60 * 1_000;
 /** Streams of one connection, each way: a dozen protocols, two generations of each. */
 export const streamsPerConnectionMax = 64;
-/** Free buffers that the pool keeps for later blocks: as many as a pull has in flight. */
-export const pooledBytesMax = pullWindowBytes;
+/** Free buffers that the pool keeps for later blocks: as many as a push has in flight. */
+export const pooledBytesMax = transferWindowBytes;
 /** Unread and unsent bytes of one stream. With more, the stream is reset. */
 export const streamBufferBytesMax = 12 * MiB;
 /** Yamux window. It is larger than the credit window, so credits set the pace and not the muxer. */

@@ -57,7 +57,7 @@ export interface BlockServerOptions {
   readonly caller: Caller;
   readonly store: ServedBlocks;
   readonly startHash: StartHash;
-  /** Memory for blocks that arrive; new memory if undefined. */
+  /** Memory for blocks that arrive or leave; new memory if undefined. */
   readonly rooms?: BlockRooms | undefined;
   /** Most blocks that are read or sent at once; by default the caller's role decides. */
   readonly readsMax?: number;
@@ -132,6 +132,7 @@ class BlockServer {
       onFault: options.onFault,
       stallMs: options.stallMs,
     });
+    if (options.rooms !== undefined) stream.onWritten?.(options.rooms.giveBack);
     if (this.#mayStore) this.#say(blockFrame.credit, 0, encodeCredit(creditWindowBytes));
   }
 
@@ -238,6 +239,7 @@ class BlockServer {
       const bytes = await this.#options.store.get(want.cid);
       this.#credit += reserved - (bytes?.length ?? 0);
       if (bytes === undefined) return this.#say(blockFrame.absent, want.id);
+      this.#options.rooms?.handOver(bytes);
       sent = this.#sendBlock(want.id, bytes, finish);
     } catch (error) {
       // The store reports its own errors. For the peer, the block is absent.

@@ -15,11 +15,14 @@ export interface IncomingBlock {
 /** Returns an array of `bytes` bytes for one block. */
 export type MakeRoom = (bytes: number) => Uint8Array;
 
-/** Memory for blocks that are stored and then no longer needed. */
+/** Memory for blocks that are stored or sent, and then no longer needed. */
 export interface BlockRooms {
   readonly take: MakeRoom;
   /** Nothing reads this array any more. */
   readonly free: (room: Uint8Array) => void;
+  /** The same in two steps: its next reader is the last one, and that reader has finished. */
+  readonly handOver: (room: Uint8Array) => void;
+  readonly giveBack: (room: Uint8Array) => void;
 }
 
 /** Receives `bytes` bytes that must have the SHA-256 `digest`. */

@@ -23,6 +23,8 @@ export interface ByteStream extends
   > {
   /** Says how many bytes the present frame still lacks. They may come in fewer pieces then. */
   expect?(bytes: number): void;
+  /** Names a listener for each array that the stream has written and needs no more. */
+  onWritten?(listener: (bytes: Uint8Array) => void): void;
 }
 
 /** Bytes to send: one array, or a header and a block that are not copied together. */

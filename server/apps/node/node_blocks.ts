@@ -19,7 +19,7 @@ export type NodeBlocks = ReturnType<typeof makeBlocks>;
 
 /** Connects the block store with peers and tabs. `repair` is called only after the start. */
 export function makeBlocks(options: EngineParts, repair: () => RepairService) {
-  const { config, log, disk: { blocks }, network: { host, buffers } } = options;
+  const { config, log, disk: { blocks, buffers }, network: { host } } = options;
   const tabs = makeTabBlocks(host, () => driver);
   const driver: BlockDriver = new BlockDriver({
     tabs,

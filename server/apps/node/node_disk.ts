@@ -3,6 +3,8 @@
 
 import { join } from "node:path";
 import { SkyringError } from "../../../shared/base/errors.ts";
+import { chunkBytesDefault, chunkBytesLarge } from "../../../shared/base/limits.ts";
+import { type BufferPool, createBufferPool } from "../../engine/blocks/buffer_pool.ts";
 import { addressMigrations, readAddresses } from "../../engine/membership/mesh.ts";
 import { consensusMigrations } from "../../engine/consensus/consensus_tables.ts";
 import { type BlockFiles, openBlockFiles } from "../../engine/blocks/store/block_files.ts";
@@ -24,6 +26,8 @@ import type { Log } from "../../platform/work/log.ts";
 export interface NodeDisk {
   readonly database: Database;
   readonly blocks: BlockFiles;
+  /** Memory for blocks on their way from or to this disk. */
+  readonly buffers: BufferPool;
   readonly identity: Identity;
   /** This folder belonged to another node before, so it knows members to join. */
   readonly returns: boolean;
@@ -91,11 +95,13 @@ async function openFiles(options: NodeDiskOptions): Promise<NodeDisk> {
       log.warn("identity_renewed", { id: identity.id, why: "its earlier votes do not count" });
     }
     const root = blocksFolder(folder);
+    const buffers = createBufferPool([chunkBytesDefault, chunkBytesLarge]);
     const blocks = await openBlockFiles({
       database,
       root,
       now,
       onFailed,
+      allocate: buffers.take,
       capacityBytes: capacityAtStart(database, options.capacityBytes),
     });
     boundCapacity(blocks, options);
@@ -104,7 +110,7 @@ async function openFiles(options: NodeDiskOptions): Promise<NodeDisk> {
       await database.stop();
     };
     const returns = renewed && readAddresses(database).size > 0;
-    return { database, blocks, identity, returns, stop };
+    return { database, blocks, buffers, identity, returns, stop };
   } catch (error) {
     await database.stop();
     throw error;

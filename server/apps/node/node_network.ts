@@ -5,7 +5,6 @@ import type { IncomingHttpHeaders } from "node:http";
 import { SkyringError } from "../../../shared/base/errors.ts";
 import type { NodeId } from "../../../shared/base/ids.ts";
 import { version } from "../../../shared/base/version.ts";
-import { chunkBytesDefault, chunkBytesLarge } from "../../../shared/base/limits.ts";
 import type { Prng } from "../../../shared/base/prng.ts";
 import type { Speaks } from "../../../shared/peer/admission.ts";
 import type { Config } from "./config.ts";
@@ -26,7 +25,6 @@ import type { App } from "../../api/rest/routes.ts";
 import type { SignedHandler } from "../../api/http/raw_request.ts";
 import { asS3Error, errorAnswer } from "../../api/s3/s3_answers.ts";
 import { createHttpServer, type HttpServer } from "../../api/http/server.ts";
-import { type BufferPool, createBufferPool } from "../../engine/blocks/buffer_pool.ts";
 import type { Log } from "../../platform/work/log.ts";
 import { accessKeysOf, deriveGroupKeys, shareKeyOf } from "../../platform/net/group_keys.ts";
 import { createHost, type Host } from "../../platform/net/host.ts";
@@ -60,7 +58,6 @@ export interface NodeNetwork {
   serve(app: App, signed: SignedHandler): void;
   readonly host: Host;
   /** Buffers for blocks from peers, until clients have them. */
-  readonly buffers: BufferPool;
   readonly swim: SwimDriver;
   readonly goodbyes: Goodbyes;
   readonly netmap: Netmap;
@@ -80,8 +77,7 @@ export interface NodeNetwork {
 export async function makeNetwork(options: NodeNetworkOptions): Promise<NodeNetwork> {
   const { disk: { identity, database }, log, prng, fail } = options;
   const self = identity.id;
-  const buffers = createBufferPool([chunkBytesDefault, chunkBytesLarge]);
-  const { http, serve } = makeHttp(options, buffers);
+  const { http, serve } = makeHttp(options);
   const host = await makeHost(options, { http, origins: () => netmap });
   const goodbyes = openGoodbyes(database, (error) => log.warn("goodbye_not_kept", { error }));
   const swim = new SwimDriver({
@@ -140,11 +136,11 @@ export async function makeNetwork(options: NodeNetworkOptions): Promise<NodeNetw
   const shareKey = () => shareKeyOf(keys, lineage());
   const accessKeys = () => accessKeysOf(keys, lineage());
   const { sleptMs } = steady; // consensus reads this clock all the time
-  const parts = { http, host, buffers, swim, goodbyes, netmap, reach, consensus, votes };
+  const parts = { http, host, swim, goodbyes, netmap, reach, consensus, votes };
   return { self, serve, sleptMs, shareKey, accessKeys, ...parts };
 }
 
-function makeHttp({ config, seat, log }: NodeNetworkOptions, buffers: BufferPool) {
+function makeHttp({ config, seat, log, disk: { buffers } }: NodeNetworkOptions) {
   let app: App | undefined;
   let s3: SignedHandler | undefined;
   const http = createHttpServer(

@@ -18,13 +18,16 @@ export function wholePages(bytes: number): number {
 }
 
 /**
- * At least so many bytes that begin with a page, and that threads can share.
+ * At least so many bytes that begin with a page. Memory that threads share is copied more slowly.
  * @returns undefined when the system limits the memory of this process @throws never
  */
-export function alignedMemory(bytes: number): Uint8Array | undefined {
+export function alignedMemory(
+  bytes: number,
+  { isShared }: { readonly isShared: boolean },
+): Uint8Array | undefined {
   const units = Math.ceil(bytes / memoryUnitBytes);
   try {
-    const memory = new WebAssembly.Memory({ initial: units, maximum: units, shared: true });
+    const memory = new WebAssembly.Memory({ initial: units, maximum: units, shared: isShared });
     return new Uint8Array(memory.buffer);
   } catch {
     return undefined;

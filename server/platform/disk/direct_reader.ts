@@ -28,21 +28,23 @@ export class DirectReader {
     this.#bufferBytes = bytesMax + 2 * pageBytes;
   }
 
-  /** The bytes of a range; undefined when they cannot be read in this way. @throws never */
-  async read(range: FileRange): Promise<Uint8Array<ArrayBuffer> | undefined> {
-    if (!this.#isSupported) return undefined;
+  /** Copies a range into `room`. @returns false when it cannot be read in this way @throws never */
+  async read(range: FileRange, room: Uint8Array): Promise<boolean> {
+    if (!this.#isSupported) return false;
     const release = await this.#places.take();
-    const buffer = this.#buffers.pop() ?? alignedMemory(this.#bufferBytes);
+    const buffer = this.#buffers.pop() ?? alignedMemory(this.#bufferBytes, { isShared: false });
     try {
-      if (buffer !== undefined) return (await readInto(buffer, range))?.slice();
-      this.#isSupported = false;
+      if (buffer === undefined) this.#isSupported = false;
+      const bytes = buffer && await readInto(buffer, range);
+      if (bytes !== undefined) room.set(bytes);
+      return bytes !== undefined;
     } catch (thrown) {
       if (Reflect.get(Object(thrown), "code") === "EINVAL") this.#isSupported = false;
+      return false;
     } finally {
       if (buffer !== undefined) this.#buffers.push(buffer);
       release();
     }
-    return undefined;
   }
 }
 

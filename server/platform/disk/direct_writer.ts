@@ -35,7 +35,7 @@ export class DirectWriter {
   /** Starts the thread, which takes about 70 ms. @returns whether it is ready @throws never */
   start(): boolean {
     if (this.#state !== "unused") return this.#state === "ready";
-    const buffer = alignedMemory(this.#bytesMax + pageBytes);
+    const buffer = alignedMemory(this.#bytesMax + pageBytes, { isShared: true });
     this.#state = buffer === undefined ? "over" : "starting";
     if (buffer === undefined) return false;
     this.#buffer = buffer;

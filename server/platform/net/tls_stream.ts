@@ -45,6 +45,7 @@ export class TlsStream extends TypedEventEmitter<MessageStreamEvents> implements
   #moved = false;
   #expected = 0;
   #untilTurn = turnBytes;
+  #onWritten: ((bytes: Uint8Array) => void) | undefined;
 
   constructor(connections: TlsConnections) {
     super();
@@ -77,6 +78,10 @@ export class TlsStream extends TypedEventEmitter<MessageStreamEvents> implements
 
   expect(bytes: number): void {
     this.#expected = bytes;
+  }
+
+  onWritten(listener: (bytes: Uint8Array) => void): void {
+    this.#onWritten = listener;
   }
 
   abort(error: Error): void {
@@ -120,6 +125,7 @@ export class TlsStream extends TypedEventEmitter<MessageStreamEvents> implements
           at += bytes;
           if (this.#isTurnOver(bytes)) await turn();
         }
+        this.#onWritten?.(piece);
       }
       this.writableNeedsDrain = false;
       if (this.status === "open") this.safeDispatchEvent("drain");

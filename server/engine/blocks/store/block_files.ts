@@ -31,7 +31,7 @@ import {
   verifyBlocks,
 } from "./block_index.ts";
 import { createBlockPaths, keepForInspection } from "./block_paths.ts";
-import { createBlockReader } from "./block_reader.ts";
+import { createBlockReader, type ReaderOptions } from "./block_reader.ts";
 import { recoverBlocks } from "./block_recovery.ts";
 import { createBlockSpace, type SpaceOptions } from "./block_space.ts";
 import { compact, type CompactionParts, type ReadChecked } from "./compaction.ts";
@@ -48,7 +48,8 @@ import { offsetOf, recordHeaderBytes, segmentOf } from "./segment_format.ts";
 import { SegmentWriter } from "./segment_writer.ts";
 import { matches } from "./verified_store.ts";
 
-export interface BlockFilesOptions extends Omit<SpaceOptions, "reserve"> {
+export interface BlockFilesOptions
+  extends Omit<SpaceOptions, "reserve">, Pick<ReaderOptions, "allocate"> {
   /** The folder of the blocks. It is created when missing. */
   readonly root: string;
   /** The size at which a segment is full. */
@@ -96,7 +97,7 @@ export async function openBlockFiles(options: BlockFilesOptions): Promise<BlockF
     paths,
     space: createBlockSpace({ ...options, reserve }),
     writer: new SegmentWriter({ ...end, paths, database, segmentBytes, onFailed }),
-    reader: createBlockReader({ now: () => performance.now() }),
+    reader: createBlockReader({ now: () => performance.now(), allocate: options.allocate }),
     turns: createKeyedTurns<Cid>(),
     segmentBytes,
     now,

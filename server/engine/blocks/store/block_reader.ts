@@ -19,8 +19,16 @@ export interface BlockReader {
   close(): void;
 }
 
-/** Creates a reader that measures its disk. `now` is in milliseconds. @throws never */
-export function createBlockReader(options: { readonly now: () => number }): BlockReader {
+export interface ReaderOptions {
+  /** Milliseconds. */
+  readonly now: () => number;
+  /** Gives memory for a block, with any content. By default it is new memory. */
+  readonly allocate?: ((bytes: number) => Uint8Array<ArrayBuffer>) | undefined;
+}
+
+/** Creates a reader that measures its disk. @throws never */
+export function createBlockReader(options: ReaderOptions): BlockReader {
+  const { allocate = (bytes: number) => new Uint8Array(bytes) } = options;
   /** Open files; the most recently used one is last. */
   const files = new Map<string, Deno.FsFile>();
   const pace = createDiskPace(options.now);
@@ -48,13 +56,14 @@ export function createBlockReader(options: { readonly now: () => number }): Bloc
   };
   return {
     read: async (range) => {
-      if (range.bytes >= chunkBytesLarge && isFirstRead(range)) {
-        const bytes = await direct.read(range);
-        if (bytes !== undefined) return bytes;
-      }
+      const room = allocate(range.bytes);
+      const isDirect = range.bytes >= chunkBytesLarge && isFirstRead(range);
+      if (isDirect && await direct.read(range, room)) return room;
       try {
-        if (pace.isSlow()) return await readAside(range);
-        return pace.run(() => readHere(fileAt(range.path), range));
+        const isWhole = pace.isSlow()
+          ? await readAside(range, room)
+          : pace.run(() => readHere(fileAt(range.path), range, room));
+        return isWhole ? room : undefined;
       } catch (thrown) {
         if (thrown instanceof Deno.errors.NotFound) return undefined;
         throw thrown;
@@ -67,26 +76,25 @@ export function createBlockReader(options: { readonly now: () => number }): Bloc
   };
 }
 
-function readHere(file: Deno.FsFile, range: FileRange): Uint8Array<ArrayBuffer> | undefined {
-  const room = new Uint8Array(range.bytes);
-  file.seekSync(range.offset, Deno.SeekMode.Start);
+/** Fills `room`. @returns false when the file ends before */
+function readHere(file: Deno.FsFile, { offset }: FileRange, room: Uint8Array): boolean {
+  file.seekSync(offset, Deno.SeekMode.Start);
   for (let end = 0; end < room.length;) {
     const count = file.readSync(room.subarray(end));
-    if (count === null) return undefined;
+    if (count === null) return false;
     end += count;
   }
-  return room;
+  return true;
 }
 
 /** Opens the file again: asynchronous reads run in parallel, and each needs its own position. */
-async function readAside(range: FileRange): Promise<Uint8Array<ArrayBuffer> | undefined> {
-  using file = await Deno.open(range.path);
-  const room = new Uint8Array(range.bytes);
-  await file.seek(range.offset, Deno.SeekMode.Start);
+async function readAside({ path, offset }: FileRange, room: Uint8Array): Promise<boolean> {
+  using file = await Deno.open(path);
+  await file.seek(offset, Deno.SeekMode.Start);
   for (let end = 0; end < room.length;) {
     const count = await file.read(room.subarray(end));
-    if (count === null) return undefined;
+    if (count === null) return false;
     end += count;
   }
-  return room;
+  return true;
 }

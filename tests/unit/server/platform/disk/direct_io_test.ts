@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import { randomBytes } from "node:crypto";
 import { hasDirectIo, pageBytes } from "../../../../../server/platform/disk/direct_io.ts";
-import { DirectReader } from "../../../../../server/platform/disk/direct_reader.ts";
+import { DirectReader, type FileRange } from "../../../../../server/platform/disk/direct_reader.ts";
 import { DirectWriter } from "../../../../../server/platform/disk/direct_writer.ts";
 import { until } from "../../../../e2e/until.ts";
 import { inFolder } from "../../../../temp_folder.ts";
@@ -64,14 +64,18 @@ test("DirectReader reads any ranges at once, and nothing that is not all there",
   const all = randomBytes(2 * bytesMax + 77);
   await Deno.writeFile(path, all);
   const reader = new DirectReader(bytesMax);
+  const readOne = async (range: FileRange) => {
+    const room = new Uint8Array(range.bytes);
+    return await reader.read(range, room) ? room : undefined;
+  };
   const ranges = lengths.flatMap((bytes) =>
     [0, 1, pageBytes - 1, all.length - bytes].map((offset) => ({ path, offset, bytes }))
   );
-  const read = await Promise.all(ranges.map((range) => reader.read(range)));
+  const read = await Promise.all(ranges.map(readOne));
   for (const [at, { offset, bytes }] of ranges.entries()) {
     assert.ok(all.subarray(offset, offset + bytes).equals(read[at] ?? new Uint8Array(0)));
   }
-  assert.equal(await reader.read({ path, offset: all.length - 9, bytes: 10 }), undefined);
-  assert.equal(await reader.read({ path: `${path}-missing`, offset: 0, bytes: 10 }), undefined);
-  assert.equal((await reader.read({ path, offset: 0, bytes: 10 }))?.length, 10);
+  assert.equal(await readOne({ path, offset: all.length - 9, bytes: 10 }), undefined);
+  assert.equal(await readOne({ path: `${path}-missing`, offset: 0, bytes: 10 }), undefined);
+  assert.equal((await readOne({ path, offset: 0, bytes: 10 }))?.length, 10);
 });
