@@ -39,8 +39,6 @@ export class BusyMap<Key, Item> {
 
   /** Deletes all entries. @returns their items */
   takeAll(): Item[] {
-    const items = this.items();
-    this.#entries.clear();
-    return items;
+    return [...this.#entries.keys()].map((key) => this.take(key) as Item);
   }
 }

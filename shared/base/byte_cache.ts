@@ -12,6 +12,8 @@ import { ByteReader } from "./byte_reader.ts";
 const bufferBytes = 256 * 1024;
 /** Larger entries are not kept. Their length fits two bytes. */
 const entryBytesMax = 2 ** 16 - 1;
+/** What a key takes in the index besides its characters. An entry leaves as much room unused. */
+const keyBytes = 80;
 
 interface Filled {
   readonly bytes: Uint8Array;
@@ -27,7 +29,7 @@ export class ByteCache {
   #newest = -1;
   #end = bufferBytes;
 
-  /** @param bytesMax of all entries, up to 1 GiB. Each key takes about 100 bytes more. */
+  /** @param bytesMax of all entries and their keys, up to 1 GiB */
   constructor(bytesMax: number) {
     this.#buffersMax = Math.max(2, Math.floor(bytesMax / bufferBytes));
   }
@@ -56,7 +58,7 @@ export class ByteCache {
     bytes.set(entry, this.#end + 2);
     keys.push(key);
     this.#places.set(key, this.#newest * bufferBytes + this.#end);
-    this.#end += 2 + length;
+    this.#end += 2 + length + key.length + keyBytes;
   }
 
   delete(key: string): void {

@@ -5,6 +5,7 @@
 // Credit goes both ways. This side grants credit for blocks that it can take, and renews it as they
 // arrive. It sends put bytes only within the peer's credit.
 
+import { BusyMap } from "../base/busy_map.ts";
 import type { Cid, NodeId } from "../base/ids.ts";
 import { blockBytesMax, exchangePendingMax } from "../base/limits.ts";
 import type { NewBlock } from "../blocks/block_store.ts";
@@ -68,7 +69,7 @@ const givenUpMax = 4 * exchangePendingMax;
 /** The requests of one stream. It closes with the stream and cannot be used again. */
 export class BlockAsker {
   readonly #link: Link;
-  readonly #asks = new Map<number, Ask>();
+  readonly #asks = new BusyMap<number, Ask>();
   readonly #puts: Ask[] = [];
   /** Requests that the caller gave up. The peer still answers each of them once. */
   readonly #givenUp = new Set<number>();
@@ -186,7 +187,7 @@ export class BlockAsker {
       settle: (answer) => {
         clearTimeout(timer);
         options.signal?.removeEventListener("abort", giveUp);
-        this.#asks.delete(id);
+        this.#asks.take(id);
         resolve(answer);
         if (this.#retired) this.retire();
       },
@@ -215,7 +216,7 @@ export class BlockAsker {
 
   #endAll(): void {
     this.#puts.length = 0;
-    for (const ask of [...this.#asks.values()]) ask.settle({ kind: "closed" });
+    for (const ask of this.#asks.items()) ask.settle({ kind: "closed" });
   }
 
   #say(kind: number, id: number, payload: Uint8Array = new Uint8Array(0)): void {

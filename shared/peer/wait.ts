@@ -4,8 +4,8 @@
 import { SkyringError } from "../base/errors.ts";
 
 /**
- * The reason of an abort that only ends waits. abort() without one makes a new error with a stack,
- * which takes as long as storing a small block.
+ * The reason when the owner of some work ends what is left of it. abort() without a reason makes a
+ * new error with a stack, which takes as long as storing a small block.
  */
 export const workIsOver = new SkyringError("stopped", "Cannot go on: this work is over");
 

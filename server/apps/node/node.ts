@@ -212,12 +212,15 @@ async function startParts(parts: NodeParts, stopping: (() => unknown)[]): Promis
   const founds = isTold ? "never" : config.noMdns ? "at once" : "if alone";
   const leaving = parts.control.leaving() === "proposed";
   consensus.start(leaving ? { kind: "leave" } : beginningOf(parts, founds));
-  stopping.push(() => consensus.stop());
+  stopping.push(async () => {
+    await consensus.stop();
+    // No key is decided any more, so the last ones reach the catalog and then the other members.
+    await engines.catalog.settled();
+    engines.sync.stop();
+  });
   stopping.push(async () => {
     engines.ring.stop();
     await workers.stop();
-    engines.sync.stop();
-    await engines.catalog.settled();
   });
   await startLoops(parts);
   await startLine(parts, stopping);

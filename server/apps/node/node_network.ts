@@ -57,7 +57,6 @@ export interface NodeNetwork {
   /** Sets the app that answers requests. Before that, they get 503. */
   serve(app: App, signed: SignedHandler): void;
   readonly host: Host;
-  /** Buffers for blocks from peers, until clients have them. */
   readonly swim: SwimDriver;
   readonly goodbyes: Goodbyes;
   readonly netmap: Netmap;

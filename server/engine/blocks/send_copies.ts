@@ -26,7 +26,7 @@ const topUpAtOnce = 8;
 const topUpRounds = 3;
 /** Far below the time for which a put protects its block. */
 const leaseFreshMs = 5_000;
-/** A question about copies that were sent within this time could tell nothing newer. */
+/** A holder rarely dies so soon after it got a block, and could as well die after a question. */
 const justSentMs = 250;
 
 export interface SendOptions {

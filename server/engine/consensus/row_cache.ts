@@ -14,7 +14,7 @@ import {
   writeValue,
 } from "../../../shared/consensus/value_codec.ts";
 
-/** About 50,000 keys with values of 1 KiB, or 150,000 files. */
+/** About 45,000 keys with values of 1 KiB, or 130,000 files. */
 const cachedBytesMax = 64 * MiB;
 
 /** Rows by key. No method throws. */

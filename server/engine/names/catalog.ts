@@ -122,7 +122,7 @@ export class Catalog implements CatalogView {
     return this.#queue.add({ entries, era }, true);
   }
 
-  /** The same for entries that no client waits for. They gather first, until settled() at most. */
+  /** The same for entries that no client waits for. They wait up to 40 ms for others. */
   mergeSoon(entries: readonly CatalogEntry[], era: number): Promise<readonly CatalogChange[]> {
     return this.#queue.add({ entries, era }, false);
   }

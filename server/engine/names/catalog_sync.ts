@@ -84,6 +84,7 @@ export class CatalogSync {
   #newsTimer: ReturnType<typeof setTimeout> | undefined;
   #digestTimer: ReturnType<typeof setTimeout> | undefined;
   #synced = false;
+  #isStopped = false;
   readonly #startedAt: number;
   #following: Pick<Roster, "lineage"> | undefined;
   #suggested: NodeId | undefined;
@@ -179,12 +180,14 @@ export class CatalogSync {
   announce(entries: readonly CatalogEntry[]): void {
     if (this.#news.length + entries.length > newsQueueMax) return;
     this.#news.push(...entries);
+    if (this.#isStopped) return this.#sendNews();
     this.#newsTimer ??= setTimeout(() => this.#sendNews(), newsDelayMs);
     this.#digestTimer ??= setTimeout(() => this.#publish(), digestEveryMs);
   }
 
-  /** Sends what waits and ends the timers. The worker table ends the loop. */
+  /** Ends the timers: news leave at once from now on. The worker table ends the loop. */
   stop(): void {
+    this.#isStopped = true;
     clearTimeout(this.#digestTimer);
     this.#hurryNews();
   }

@@ -151,14 +151,18 @@ interface Group {
  */
 function commitWhatWorks(opened: DatabaseSync, group: Group): readonly (Failure | undefined)[] {
   const { transactions, blobs } = group;
+  /** Only then an unknown error is a statement's. Else it is the database's, such as a lock. */
+  let isRunning = false;
   try {
     opened.exec("BEGIN IMMEDIATE");
+    isRunning = true;
     for (const transaction of transactions) run(opened, transaction, blobs);
+    isRunning = false;
     opened.exec("COMMIT");
     return transactions.map(() => undefined);
   } catch (thrown) {
     const failure = failureOf(thrown);
-    if (failure.kind !== "full" && failure.kind !== "statement") throw thrown;
+    if (failure.kind !== "full" && !(isRunning && failure.kind === "statement")) throw thrown;
     if (opened.isTransaction) opened.exec("ROLLBACK");
     if (transactions.length <= 1) return [failure];
   }

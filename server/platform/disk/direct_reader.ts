@@ -1,7 +1,7 @@
 // Reads ranges of files past the page cache (direct_io.ts), on other threads. It reports no errors:
 // the caller then reads through the cache, and meets them there.
 
-import { closeSync, constants, openSync, read } from "node:fs";
+import { closeSync, constants, open, read } from "node:fs";
 import { promisify } from "node:util";
 import { Semaphore } from "../work/semaphore.ts";
 import { alignedMemory, hasDirectIo, pageBytes, wholePages } from "./direct_io.ts";
@@ -51,7 +51,7 @@ export class DirectReader {
 async function readInto(buffer: Uint8Array, { path, offset, bytes }: FileRange) {
   const start = offset % pageBytes;
   const end = start + bytes;
-  const file = openSync(path, constants.O_RDONLY | constants.O_DIRECT);
+  const file = await promisify(open)(path, constants.O_RDONLY | constants.O_DIRECT);
   try {
     const { bytesRead } = await promisify(read)(file, buffer, 0, wholePages(end), offset - start);
     return bytesRead < end ? undefined : buffer.subarray(start, end);

@@ -12,7 +12,7 @@ export interface DirectWrite {
 }
 
 /** "ready" comes once, before any write. "unsupported": later writes would fail, too. */
-export type DirectAnswer = "ready" | "written" | "full" | "unsupported";
+export type DirectAnswer = "ready" | "written" | "failed" | "unsupported";
 
 if (typeof WorkerGlobalScope !== "undefined" && self instanceof WorkerGlobalScope) {
   const scope = self as DedicatedWorkerGlobalScope;
@@ -24,12 +24,14 @@ function write({ path, offset, bytes }: DirectWrite): DirectAnswer {
   try {
     const file = openSync(path, constants.O_WRONLY | constants.O_DIRECT);
     try {
-      return writeSync(file, bytes, 0, bytes.length, offset) === bytes.length ? "written" : "full";
+      return writeSync(file, bytes, 0, bytes.length, offset) === bytes.length
+        ? "written"
+        : "failed";
     } finally {
       closeSync(file);
     }
   } catch (thrown) {
     const code = thrown instanceof Error && "code" in thrown ? thrown.code : undefined;
-    return code === "ENOSPC" || code === "EDQUOT" ? "full" : "unsupported";
+    return code === "EINVAL" ? "unsupported" : "failed";
   }
 }

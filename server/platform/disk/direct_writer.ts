@@ -9,6 +9,9 @@ import { assert } from "../../../shared/base/assert.ts";
 import { alignedMemory, hasDirectIo, pageBytes, wholePages } from "./direct_io.ts";
 import type { DirectAnswer, DirectWrite } from "./direct_worker.ts";
 
+/** A thread needs some open files. Deno ends the whole process if it cannot get them. */
+const spareHandles = 64;
+
 /** Bytes for the end of a file. */
 export interface Appended {
   readonly path: string;
@@ -32,9 +35,13 @@ export class DirectWriter {
     this.#bytesMax = bytesMax;
   }
 
-  /** Starts the thread, which takes about 70 ms. @returns whether it is ready @throws never */
-  start(): boolean {
+  /**
+   * Starts the thread, which takes about 70 ms. `path` is any file that may be read.
+   * @returns whether it is ready @throws never
+   */
+  start(path: string): boolean {
     if (this.#state !== "unused") return this.#state === "ready";
+    if (!hasSpareHandles(path)) return false;
     const buffer = alignedMemory(this.#bytesMax + pageBytes, { isShared: true });
     this.#state = buffer === undefined ? "over" : "starting";
     if (buffer === undefined) return false;
@@ -86,5 +93,17 @@ export class DirectWriter {
     if (answer === "ready" && this.#state === "starting") this.#state = "ready";
     if (answer === "unsupported") this.stop();
     this.#answered(answer);
+  }
+}
+
+function hasSpareHandles(path: string): boolean {
+  const files: Deno.FsFile[] = [];
+  try {
+    while (files.length < spareHandles) files.push(Deno.openSync(path));
+    return true;
+  } catch {
+    return false; // the next large group asks again
+  } finally {
+    for (const file of files) file.close();
   }
 }

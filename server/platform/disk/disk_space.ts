@@ -67,9 +67,11 @@ export function reservePath(blocks: string): string {
 
 /** Opens the reserve, and fills it if there is space. @throws disk errors other than a full disk */
 export async function openDiskReserve(path: string): Promise<DiskReserve> {
-  let held = (await statIfThere(path))?.size === diskReserveBytes;
+  const isWhole = async () => (await statIfThere(path))?.size === diskReserveBytes;
+  let held = await isWhole();
   const release = async () => {
-    held = !await giveUp(path);
+    await giveUp(path);
+    held = await isWhole();
   };
   const restore = async () => {
     if (held) return true;
@@ -101,14 +103,12 @@ export async function freeAtOnce(path: string): Promise<void> {
   await removeIfThere(path);
 }
 
-/** Removes the reserve; false when the disk is too full even for that (copy-on-write systems). */
-async function giveUp(path: string): Promise<boolean> {
+/** Removes the reserve, unless the disk is too full even for that (copy-on-write systems). */
+async function giveUp(path: string): Promise<void> {
   try {
     await freeAtOnce(path);
-    return true;
   } catch (thrown) {
     if (!isDiskFull(thrown)) throw thrown;
-    return false;
   }
 }
 

@@ -92,12 +92,14 @@ export async function openBlockFiles(options: BlockFilesOptions): Promise<BlockF
     parts.failed ??= error;
     options.onFailed?.(error);
   };
+  const reader = createBlockReader({ now: () => performance.now(), allocate: options.allocate });
+  const onCached = reader.noteCached;
   const parts: Parts = {
     database,
     paths,
     space: createBlockSpace({ ...options, reserve }),
-    writer: new SegmentWriter({ ...end, paths, database, segmentBytes, onFailed }),
-    reader: createBlockReader({ now: () => performance.now(), allocate: options.allocate }),
+    writer: new SegmentWriter({ ...end, paths, database, segmentBytes, onFailed, onCached }),
+    reader,
     turns: createKeyedTurns<Cid>(),
     segmentBytes,
     now,
@@ -267,6 +269,7 @@ function remove(parts: Parts, cid: Cid, touchedBefore?: number): Promise<boolean
 function quarantine(parts: Parts, cid: Cid): Promise<void> {
   return parts.turns.run(cid, async () => {
     if (findBlock(parts.database, cid) === undefined) return;
+    parts.reader.doubtCache();
     const held = await undefinedIf("corrupt", getBytes(parts, cid));
     if (held === undefined || !matches(cid, held)) await putAway(parts, cid, held);
   });

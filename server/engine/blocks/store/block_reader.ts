@@ -7,13 +7,17 @@ import { RecentMap } from "../../../../shared/base/recent_map.ts";
 import { DirectReader, type FileRange } from "../../../platform/disk/direct_reader.ts";
 import { createDiskPace } from "./disk_pace.ts";
 
-/** So many large blocks are remembered as read: 4 GiB, about what a page cache holds. */
-const readLatelyMax = 4_096;
+/** So many large blocks are remembered as read or cached: 4 GiB, about what a page cache holds. */
+const cachedMax = 4_096;
 
 /** Reads of one store. */
 export interface BlockReader {
   /** The bytes, or undefined when they are missing. @throws disk errors */
   read(range: FileRange): Promise<Uint8Array<ArrayBuffer> | undefined>;
+  /** Notes that the page cache has a range, so that its first read goes there. */
+  noteCached(range: FileRange): void;
+  /** Reads all large blocks from the disk again, since the cache may hide a fault. */
+  doubtCache(): void;
   /** Closes a file before its removal, so that the disk gets the space back. */
   forget(path: string): void;
   close(): void;
@@ -33,12 +37,14 @@ export function createBlockReader(options: ReaderOptions): BlockReader {
   const files = new Map<string, Deno.FsFile>();
   const pace = createDiskPace(options.now);
   const direct = new DirectReader(blockBytesMax);
-  const readLately = new RecentMap<string, true>(readLatelyMax);
-  const isFirstRead = ({ path, offset }: FileRange) => {
+  const cached = new RecentMap<string, true>(cachedMax);
+  /** Notes a range as cached. @returns whether it is large, and was not noted before */
+  const isNewToCache = ({ path, offset, bytes }: FileRange) => {
+    if (bytes < chunkBytesLarge) return false;
     const place = `${offset} ${path}`;
-    const isFirst = readLately.get(place) === undefined;
-    readLately.set(place, true);
-    return isFirst;
+    const isNew = cached.get(place) === undefined;
+    cached.set(place, true);
+    return isNew;
   };
   const forget = (path: string) => {
     files.get(path)?.close();
@@ -57,8 +63,7 @@ export function createBlockReader(options: ReaderOptions): BlockReader {
   return {
     read: async (range) => {
       const room = allocate(range.bytes);
-      const isDirect = range.bytes >= chunkBytesLarge && isFirstRead(range);
-      if (isDirect && await direct.read(range, room)) return room;
+      if (isNewToCache(range) && await direct.read(range, room)) return room;
       try {
         const isWhole = pace.isSlow()
           ? await readAside(range, room)
@@ -69,6 +74,8 @@ export function createBlockReader(options: ReaderOptions): BlockReader {
         throw thrown;
       }
     },
+    noteCached: (range) => void isNewToCache(range),
+    doubtCache: () => cached.clear(),
     forget,
     close: () => {
       for (const path of files.keys()) forget(path);

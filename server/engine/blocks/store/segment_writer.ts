@@ -10,6 +10,7 @@
 // After a failed sync the writer stops and never tries again.
 
 import { setImmediate as turn } from "node:timers/promises";
+import { joined } from "../../../../shared/base/bytes.ts";
 import { messageOf, SkyringError } from "../../../../shared/base/errors.ts";
 import { appendBytesMax } from "../../../../shared/base/disk_limits.ts";
 import { chunkBytesLarge, KiB, MiB } from "../../../../shared/base/limits.ts";
@@ -17,6 +18,7 @@ import type { NewBlock } from "../../../../shared/blocks/block_store.ts";
 import { markIndexed, placeBlock } from "./block_index.ts";
 import type { BlockPaths } from "./block_paths.ts";
 import type { Database } from "../../../platform/disk/database.ts";
+import type { FileRange } from "../../../platform/disk/direct_reader.ts";
 import { DirectWriter } from "../../../platform/disk/direct_writer.ts";
 import { isDiskFull, isOutOfHandles } from "../../../platform/disk/disk_space.ts";
 import { syncFolder } from "../../../platform/disk/durable_file.ts";
@@ -46,6 +48,8 @@ export interface WriterOptions extends SegmentEnd {
   readonly database: Database;
   /** The size at which the writer begins the next segment. */
   readonly segmentBytes: number;
+  /** Gets each range that is in the page cache now. */
+  readonly onCached: (range: FileRange) => void;
   /** Called once, before the waiting blocks are rejected: the node must stop. */
   readonly onFailed: (error: SkyringError) => void;
 }
@@ -194,15 +198,16 @@ export class SegmentWriter {
     const file = this.#file ??= await this.#open();
     const pieces = group.flatMap(({ block }) => [headerOf(block), block.bytes]);
     const bytes = group.reduce((sum, each) => sum + recordBytes(each), 0);
+    const path = this.#options.paths.segment(this.#segment);
     const write = (piece: Uint8Array, offset: number) => this.#write(file, piece, offset);
     try {
-      if (this.#bypassesCache(bytes)) {
-        const path = this.#options.paths.segment(this.#segment);
+      if (this.#isInLongTransfer(bytes) && this.#direct.start(path)) {
         await this.#direct.append({ path, offset: this.#end, pieces, write });
       } else {
         let offset = this.#end;
-        for (const piece of pieces) {
+        for (const piece of bytes <= writeBytesMax ? [joined(pieces)] : pieces) {
           await write(piece, offset);
+          this.#options.onCached({ path, offset, bytes: piece.length });
           offset += piece.length;
           if (piece.length >= chunkBytesLarge) await turn(); // other work may not wait for all
         }
@@ -220,11 +225,11 @@ export class SegmentWriter {
   }
 
   /** Counts the bytes of a group. @returns whether it is a large one of a long transfer */
-  #bypassesCache(bytes: number): boolean {
+  #isInLongTransfer(bytes: number): boolean {
     const at = performance.now();
     const before = at - this.#transfer.at < pauseMs ? this.#transfer.bytes : 0;
     this.#transfer = { bytes: before + bytes, at };
-    return before >= cachedBytesMax && bytes >= chunkBytesLarge && this.#direct.start();
+    return before >= cachedBytesMax && bytes >= chunkBytesLarge;
   }
 
   async #write(file: Deno.FsFile, bytes: Uint8Array, offset: number): Promise<void> {

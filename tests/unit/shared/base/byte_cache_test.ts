@@ -62,3 +62,10 @@ Deno.test("ByteCache lets no reader go on into the next entry", () => {
   assert.equal(from?.byte(), 7);
   assert.throws(() => from?.byte(), RangeError);
 });
+
+Deno.test("ByteCache counts long keys against its limit", () => {
+  const cache = new ByteCache(MiB);
+  const keys = Array.from({ length: 2_000 }, (_, at) => String(at).padEnd(KiB, "x"));
+  for (const key of keys) cache.set(key, entryOf(1, 10));
+  assert.ok(keys.filter((key) => cache.get(key) !== undefined).length < 1_024);
+});

@@ -153,6 +153,24 @@ Deno.test("pushBytes() counts again: copies that confirmed and are gone do not c
     assert.equal(data["have"], 1);
   }));
 
+Deno.test("pushBytes() counts the copies of a single block again only if they took long", () =>
+  inVirtualTime(async (clock) => {
+    for (const [putMs, questions] of [[10, 0], [1_000, 2]] as const) {
+      const ports = createTestPool({ nodes: 3, clock }).ports(0);
+      let asked = 0;
+      const exchange: typeof ports.exchange = {
+        ...ports.exchange,
+        put: (...given) => clock.sleep(putMs).then(() => ports.exchange.put(...given)),
+        have: (...given) => {
+          asked++;
+          return ports.exchange.have(...given);
+        },
+      };
+      const { least } = await pushBytes({ ...ports, exchange }, pieces(testBytes(4 * KiB)));
+      assert.deepEqual([least, asked], [3, questions]);
+    }
+  }));
+
 Deno.test("pushBytes() refuses a body that ends before or after its announced length", () =>
   inVirtualTime(async (clock) => {
     const pool = createTestPool({ nodes: 3, clock });

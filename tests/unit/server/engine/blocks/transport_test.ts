@@ -2,6 +2,7 @@
 // of them stopped in the middle of a pull.
 
 import assert from "node:assert/strict";
+import type { Cid } from "../../../../../shared/base/ids.ts";
 import { createMemoryStore } from "../../../shared/blocks/memory_store.ts";
 import { placement } from "../../../../../shared/ring/placement.ts";
 import { systemClock } from "../../../../../server/platform/work/clock.ts";
@@ -11,6 +12,7 @@ import { createTransferShares } from "../../../../../server/engine/blocks/transf
 import { pushBytes, type PushPorts } from "../../../../../server/engine/blocks/push.ts";
 import { BlockDriver } from "../../../../../server/engine/blocks/block_driver.ts";
 import { addressOf, until, withHosts } from "../../platform/net/test_hosts.ts";
+import { testBlock } from "../../../../contract/block_fixture.ts";
 import { pieces, testBytes } from "./test_pool.ts";
 
 const MiB = 1024 ** 2;
@@ -64,5 +66,37 @@ Deno.test("pushBytes() and openDag() work over libp2p, also when a holder stops 
     const rate = (ms: number) => `${Math.round(content.length / 1e3 / ms)} MB/s`;
     console.log(`push ${rate(pullAt - pushAt)}, pull ${rate(performance.now() - pullAt)}`);
     for (const driver of drivers) driver.stop();
+  });
+});
+
+Deno.test("a served block's buffer is used again, but only after its last byte has left", async () => {
+  await withHosts(async (make) => {
+    const [server, asker] = [(await make()).host, (await make()).host];
+    const held = createMemoryStore({ capacityBytes: GiB, now: Date.now });
+    const blocks = Array.from({ length: 24 }, (_, seed) => testBlock(seed, MiB));
+    for (const { cid, bytes, kind } of blocks) await held.put(cid, bytes, kind);
+    const pool = createBufferPool([MiB]);
+    const used = new Set<ArrayBufferLike>();
+    const get = async (cid: Cid) => {
+      const room = pool.take(MiB);
+      room.set(await held.get(cid) ?? []);
+      used.add(room.buffer);
+      return room;
+    };
+    const giveBack = (bytes: Uint8Array) => {
+      if (used.has(bytes.buffer)) bytes.fill(0); // a byte that leaves later would be wrong
+      pool.giveBack(bytes);
+    };
+    const given = { group: "test", public: false, onLie: () => assert.fail("wrong bytes came") };
+    const [store, buffers] = [{ ...held, get }, { ...pool, giveBack }];
+    const serving = new BlockDriver({ ...given, streams: server.streams, store, buffers });
+    const asking = new BlockDriver({ ...given, streams: asker.streams, store: held });
+    await Promise.all([server.start(), asker.start()]);
+    await asker.dial(addressOf(server));
+    await until(() => server.connected().length === 1, { what: "a connection" });
+    const wanted = blocks.map(({ cid }) => asking.want(server.self, cid, { timeoutMs: 60_000 }));
+    assert.ok((await Promise.all(wanted)).every(({ ok }) => ok));
+    assert.ok(used.size < blocks.length, `${used.size} buffers for ${blocks.length} blocks`);
+    for (const driver of [serving, asking]) driver.stop();
   });
 });

@@ -12,6 +12,7 @@ import { Catalog } from "../../../../../server/engine/names/catalog.ts";
 import type { CatalogSync } from "../../../../../server/engine/names/catalog_sync.ts";
 import { clockMigrations, Records } from "../../../../../server/engine/names/records.ts";
 import { entry } from "./catalog_nodes.ts";
+import { inFolder } from "../../../../temp_folder.ts";
 
 const key = { kind: "file", name: "a" } as const;
 
@@ -167,6 +168,34 @@ Deno.test("change() waits for a second catalog when one node alone has decided",
     await Deno.remove(folder, { recursive: true });
   }
 });
+
+Deno.test("change() of a key waits for the catalog only when one node alone has decided", () =>
+  inFolder(async (folder) => {
+    const migrations = [clockMigrations, catalogMigrations];
+    const database = await openDatabase({ path: `${folder}/skyring.db`, migrations });
+    const catalog = await Catalog.open({ database, tombstoneAgeMs: 1_000, now: Date.now });
+    const { value } = entry("a", 1);
+    const outcome = { kind: "ok", value, version: value.version } as const;
+    const records = new Records({
+      sync: { announce: () => undefined } as unknown as CatalogSync,
+      database,
+      catalog,
+      now: Date.now,
+      sleptMs: () => 0,
+      second: () => Promise.resolve(),
+      operate: ({ name }) =>
+        Promise.resolve(name === "alone" ? { ...outcome, sole: asNodeId("n") } : outcome),
+    });
+    const listed = () => catalog.namesOnly("key", { prefix: "", after: undefined, limit: 9 });
+    try {
+      await records.change({ kind: "key", name: "among three" }, () => value);
+      assert.deepEqual(listed(), []);
+      await records.change({ kind: "key", name: "alone" }, () => value);
+      assert.deepEqual(listed(), ["alone", "among three"]);
+    } finally {
+      await database.stop();
+    }
+  }));
 
 Deno.test("change() counts the time that its node slept after the request came", async () => {
   const folder = await Deno.makeTempDir();

@@ -1,6 +1,7 @@
 // The promises of the database: order, atomicity, and its state after a crash or a newer program.
 
 import assert from "node:assert/strict";
+import { DatabaseSync } from "node:sqlite";
 import { type ErrorCode, hasCode, SkyringError } from "../../../../../shared/base/errors.ts";
 import { queuedStatementsMax } from "../../../../../shared/base/disk_limits.ts";
 import {
@@ -92,6 +93,15 @@ Deno.test("Database.write() undoes only the transaction that is wrong", () =>
       if (outcome.status === "rejected") assert.ok(failsWith("conflict")(outcome.reason));
     }
     assert.deepEqual(database.read<FactRow>(ids).map(({ id }) => id), [1, 3]);
+  }));
+
+Deno.test("Database.write() fails for good while another program holds the lock", () =>
+  withDatabase(async (database, path) => {
+    const other = new DatabaseSync(path);
+    other.exec("BEGIN IMMEDIATE");
+    const writes = [1, 2].map((id) => database.write([{ sql: insert, params: [id, null, null] }]));
+    await Promise.all(writes.map((write) => assert.rejects(write, failsWith("disk_failed"))));
+    other.close();
   }));
 
 Deno.test("Database.write() answers busy when its queue is full, and goes on", () =>

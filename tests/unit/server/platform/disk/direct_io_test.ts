@@ -31,15 +31,15 @@ async function appendAll(path: string, toldPath: string) {
     cached += await file.write(bytes);
   };
   try {
-    await until("the thread of the writer", () => writer.start());
+    await until("the thread of the writer", () => writer.start(path));
     for (const length of lengths) {
       const bytes = randomBytes(length);
       const pieces = [bytes.subarray(0, 3), bytes.subarray(3)];
       await writer.append({ path: toldPath, offset: all.length, pieces, write });
       all = Buffer.concat([all, bytes]);
-      if (!writer.start()) break;
+      if (!writer.start(path)) break;
     }
-    return { all, cached, goesOn: writer.start() };
+    return { all, cached, goesOn: writer.start(path) };
   } finally {
     writer.stop();
   }
@@ -54,10 +54,40 @@ test("DirectWriter leaves only parts of pages to the cache", async (path) => {
   assert.ok(goesOn && cached < 6 * pageBytes, `${cached} of ${all.length} bytes were cached`);
 });
 
-test("DirectWriter leaves everything to the cache when a direct write fails", async (path) => {
-  const { all, cached, goesOn } = await appendAll(path, `${path}-missing`);
+test("DirectWriter leaves everything to the cache where direct writes are refused", async (path) => {
+  const { all, cached, goesOn } = await appendAll(path, "/dev/null");
   assert.ok(all.equals(await Deno.readFile(path)));
   assert.deepEqual([cached, goesOn], [all.length, false]);
+});
+
+test("DirectWriter tries again after an error that may pass", async (path) => {
+  const { all, cached, goesOn } = await appendAll(path, `${path}-missing`);
+  assert.ok(all.equals(await Deno.readFile(path)));
+  assert.deepEqual([cached, goesOn], [all.length, true]);
+});
+
+test("DirectWriter starts no thread while the process has few files left", async (path) => {
+  const writer = new URL("../../../../../server/platform/disk/direct_writer.ts", import.meta.url);
+  await Deno.writeTextFile(
+    `${path}.ts`,
+    `import { DirectWriter } from "${writer}";
+     const [writer, files] = [new DirectWriter(4096), []];
+     try { for (;;) files.push(Deno.openSync(import.meta.filename)); }
+     catch { files.pop().close(); }
+     writer.start(import.meta.filename);
+     await new Promise((resolve) => setTimeout(resolve, 200));
+     for (const file of files) file.close();
+     while (!writer.start(import.meta.filename)) await new Promise((go) => setTimeout(go));
+     writer.stop();`,
+  );
+  const args = [
+    "-c",
+    'ulimit -n 256; exec "$0" run -A --no-check "$1"',
+    Deno.execPath(),
+    `${path}.ts`,
+  ];
+  const { code, stderr } = await new Deno.Command("sh", { args }).output();
+  assert.equal(code, 0, new TextDecoder().decode(stderr));
 });
 
 test("DirectReader reads any ranges at once, and nothing that is not all there", async (path) => {
