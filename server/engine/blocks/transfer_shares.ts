@@ -23,18 +23,21 @@ export interface TransferShares {
 
 /** Creates the shares of a node without transfers. @throws never */
 export function createTransferShares(): TransferShares {
-  const transfers = new Set<TransferShare>();
+  let transfers = 0;
   return {
     join() {
-      const share: TransferShare = {
+      let hasLeft = false;
+      transfers++;
+      return {
         windowBytes: () => {
-          assert(transfers.has(share), "a transfer that has ended moves nothing");
-          return Math.max(transferWindowBytesMin, transferWindowBytes / transfers.size);
+          assert(!hasLeft, "a transfer that has ended moves nothing");
+          return Math.max(transferWindowBytesMin, transferWindowBytes / transfers);
         },
-        leave: () => void transfers.delete(share),
+        leave: () => {
+          if (!hasLeft) transfers--;
+          hasLeft = true;
+        },
       };
-      transfers.add(share);
-      return share;
     },
   };
 }

@@ -3,6 +3,8 @@
 //
 // Invariant: tasks of one key start in the order of the calls, even after a failure.
 
+import { BusyMap } from "../../../../shared/base/busy_map.ts";
+
 export interface KeyedTurns<Key> {
   /** Runs `task` after all earlier tasks of `key` have ended. @throws what the task throws */
   run<T>(key: Key, task: () => Promise<T>): Promise<T>;
@@ -12,7 +14,7 @@ export interface KeyedTurns<Key> {
 
 /** Creates turns without any tasks. @throws never */
 export function createKeyedTurns<Key>(): KeyedTurns<Key> {
-  const last = new Map<Key, Promise<unknown>>();
+  const last = new BusyMap<Key, Promise<unknown>>();
   const run = async <T>(key: Key, task: () => Promise<T>): Promise<T> => {
     const before = last.get(key);
     const mine = before === undefined ? task() : before.then(task, task);
@@ -20,11 +22,11 @@ export function createKeyedTurns<Key>(): KeyedTurns<Key> {
     try {
       return await mine;
     } finally {
-      if (last.get(key) === mine) last.delete(key);
+      if (last.get(key) === mine) last.take(key);
     }
   };
   const idle = async () => {
-    while (last.size > 0) await Promise.allSettled(last.values());
+    while (last.size > 0) await Promise.allSettled(last.items());
   };
   return { run, idle };
 }
