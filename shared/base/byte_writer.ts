@@ -8,6 +8,9 @@ import { fromString } from "uint8arrays/from-string";
 /** A byte has seven bits of a whole number. The eighth bit says that more follow. */
 const more = 128;
 
+type WriteLength = (out: ByteWriter, length: number) => void;
+const writeWhole: WriteLength = (out, length) => out.whole(length);
+
 /** Appends values. Call done() at the end. @throws never */
 export class ByteWriter {
   #bytes: Uint8Array;
@@ -44,29 +47,24 @@ export class ByteWriter {
 
   bytes(value: Uint8Array): void {
     this.whole(value.length);
-    this.raw(value);
+    this.#append(value);
   }
 
-  /** Bytes without their length. */
-  raw(value: Uint8Array): void {
-    this.#reserve(value.length);
-    this.#bytes.set(value, this.#length);
-    this.#length += value.length;
-  }
-
-  /** A text in UTF-8. */
-  text(value: string): void {
+  /** A text in UTF-8, after its length. `writeLength` may give that another form. */
+  text(value: string, writeLength: WriteLength = writeWhole): void {
     const { length } = value;
-    this.#reserve(length + 8);
     const start = this.#length;
-    this.whole(length);
+    writeLength(this, length);
+    this.#reserve(length);
     const bytes = this.#bytes;
     const first = this.#length;
     for (let at = 0; at < length; at++) {
       const code = value.charCodeAt(at);
       if (code > 0x7f) {
+        const encoded = fromString(value, "utf8");
         this.#length = start;
-        return this.bytes(fromString(value, "utf8"));
+        writeLength(this, encoded.length);
+        return this.#append(encoded);
       }
       bytes[first + at] = code;
     }
@@ -82,6 +80,12 @@ export class ByteWriter {
   reset(): this {
     this.#length = 0;
     return this;
+  }
+
+  #append(value: Uint8Array): void {
+    this.#reserve(value.length);
+    this.#bytes.set(value, this.#length);
+    this.#length += value.length;
   }
 
   #reserve(bytes: number): void {

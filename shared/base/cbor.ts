@@ -3,7 +3,6 @@
 import { decode } from "cborg";
 import * as v from "valibot";
 import { ByteWriter } from "./byte_writer.ts";
-import { utf8Of } from "./bytes.ts";
 import { SkyringError } from "./errors.ts";
 
 /** What the bytes hold; undefined when they are not CBOR, which no schema takes. @throws never */
@@ -44,13 +43,13 @@ const majorType = { whole: 0x00, text: 0x60, list: 0x80 } as const;
 
 function writePlain(out: ByteWriter, item: PlainItem): void {
   if (typeof item === "number") return writeHead(out, majorType.whole, item);
-  if (typeof item === "string") {
-    const bytes = utf8Of(item);
-    writeHead(out, majorType.text, bytes.length);
-    return out.raw(bytes);
-  }
+  if (typeof item === "string") return out.text(item, writeTextHead);
   writeHead(out, majorType.list, item.length);
   for (let at = 0; at < item.length; at++) writePlain(out, item[at] as PlainItem);
+}
+
+function writeTextHead(out: ByteWriter, length: number): void {
+  writeHead(out, majorType.text, length);
 }
 
 /** A number below 24 lies in the first byte. Others follow it in 1, 2, 4 or 8 bytes. */

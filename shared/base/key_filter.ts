@@ -5,6 +5,11 @@
 /** 1 MiB. With a million keys, it takes one in fifty of the others for known. */
 const words = 2 ** 18;
 const bitsPerKey = 4;
+/**
+ * The bits of one key lie in one line of the processor's cache.
+ * Source: Putze, Sanders, Singler, Cache-, Hash- and Space-Efficient Bloom Filters (2007)
+ */
+const lineWords = 16;
 
 /** A set of keys that only grows. No method throws. */
 export class KeyFilter {
@@ -21,19 +26,20 @@ export class KeyFilter {
 
   /** Looks at the bits of a key, and sets them if `adds`. @returns whether all were set */
   #visit(key: string, adds: boolean): boolean {
-    // Two hashes give all places. Source: Kirsch, Mitzenmacher, Less Hashing, Same Performance.
+    // One hash chooses the line, and the other one the bits in it.
     let place = 0x811c9dc5;
     let step = 0x9747b28c;
     for (let at = 0; at < key.length; at++) {
       place = Math.imul(place ^ key.charCodeAt(at), 0x01000193);
       step = Math.imul(step ^ place >>> 15, 0x5bd1e995);
     }
+    const line = (place ^ place >>> 14) * lineWords & words - 1;
     let isKnown = true;
     for (let count = 0; count < bitsPerKey; count++) {
-      place = place + step | 0;
-      const at = place >>> 5 & words - 1;
+      step = Math.imul(step ^ step >>> 15, 0x5bd1e995);
+      const at = line + (step >>> 28);
       const word = this.#words[at] ?? 0;
-      const bit = 1 << (place & 31);
+      const bit = 1 << (step >>> 23 & 31);
       isKnown &&= (word & bit) !== 0;
       if (adds) this.#words[at] = word | bit;
     }

@@ -2,8 +2,8 @@
 // register beside it. A larger one is a file of blocks, and the record names its root.
 
 import { encode } from "cborg";
-import { fromString } from "uint8arrays/from-string";
 import * as v from "valibot";
+import { utf8Of } from "../base/bytes.ts";
 import { decodeCbor } from "../base/cbor.ts";
 import { asCid, type Cid } from "../base/ids.ts";
 import { keyBytesMax, replicasMax, valueBytesMax } from "../base/limits.ts";
@@ -48,7 +48,7 @@ export function keyFault(text: string): string | undefined {
   if (text === "") return "it is empty";
   if (text === "." || text === "..") return "no URL can name it";
   if (!text.isWellFormed()) return "it is not Unicode text";
-  const bytes = fromString(text, "utf8").length;
+  const bytes = utf8Of(text).length;
   if (bytes > keyBytesMax) return `it has ${bytes} bytes, at most ${keyBytesMax} are allowed`;
   const control = controlCharacter(text);
   return control === undefined ? undefined : `it has the control character ${control}`;

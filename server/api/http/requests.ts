@@ -210,7 +210,7 @@ export async function readSmall(
     }
     chunks.push(chunk);
   }
-  return joined(chunks);
+  return chunks.length === 1 ? chunks[0] as Uint8Array : joined(chunks);
 }
 
 /** Refuses to serve content as a service worker's script. @throws {SkyringError} bad_request */

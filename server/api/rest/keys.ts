@@ -32,8 +32,10 @@ export function routeKeys(app: App, { keys }: Pick<Services, "keys">): void {
   app.get("/api/kv/*", (context) => readKey(context.req.raw, keys));
   app.put("/api/kv/*", async (context) => {
     const request = context.req.raw;
+    const caller = callerOf(request);
     const { created, info } = await keys.put({
-      ...callerOf(request),
+      signal: caller.signal,
+      request: caller.request,
       key: keyFromPath(request),
       type: typeOf(request.headers),
       condition: keyCondition(request.headers),
@@ -95,15 +97,14 @@ async function readKey(request: Request, keys: Keys): Promise<Response> {
 }
 
 function written(info: KeyInfo, status: 200 | 201): Response {
-  const headers = {
-    ...(info.version === undefined ? {} : { etag: etagOf(info.version) }),
-    ...(status === 201 ? { location: prefixPath + encodeURIComponent(info.key) } : {}),
-  };
+  const headers: Record<string, string> = {};
+  if (info.version !== undefined) headers["etag"] = etagOf(info.version);
+  if (status === 201) headers["location"] = prefixPath + encodeURIComponent(info.key);
   return jsonResponse(shown(info), { status, headers });
 }
 
-function shown({ version, ...info }: KeyInfo): Record<string, unknown> {
-  return { ...info, etag: version === undefined ? null : etagOf(version) };
+function shown({ key, type, size, modifiedAt, version }: KeyInfo): Record<string, unknown> {
+  return { key, type, size, modifiedAt, etag: version === undefined ? null : etagOf(version) };
 }
 
 /** The key in a path. `/` may be encoded or not. @throws {SkyringError} bad_request */

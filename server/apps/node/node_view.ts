@@ -248,7 +248,7 @@ function ringOf(
   for (let slot = 0; slot < slotCount; slot++) {
     const owners = placed.ownersOf(asSlot(slot), replicasDefault);
     const last = runs.at(-1);
-    if (last !== undefined && last.owners.join() === owners.join()) last.to = slot;
+    if (last?.owners.every((id, place) => id === owners[place])) last.to = slot;
     else runs.push({ from: slot, to: slot, owners });
   }
   return {

@@ -13,11 +13,17 @@ import type { Ballot } from "../../../shared/consensus/value.ts";
 
 const roundBefore = 2 ** 32 - 1;
 const longRoundBytes = 6;
+/** Most ballots in a row name the same node. */
+let last: { readonly node: string; readonly name: Uint8Array } = {
+  node: "",
+  name: new Uint8Array(0),
+};
 
 /** A ballot as bytes. @throws {RangeError} beyond 32 bits, or 48 for the round */
 export function ballotBytes([epoch, round, node, boot]: Ballot): Uint8Array {
   const nameAt = round < roundBefore ? 8 : 8 + longRoundBytes;
-  const name = utf8Of(node);
+  if (node !== last.node) last = { node, name: utf8Of(node) };
+  const { name } = last;
   const nameEnd = nameAt + name.length;
   const bytes = Buffer.allocUnsafe(nameEnd + 5);
   bytes.writeUInt32BE(epoch, 0);

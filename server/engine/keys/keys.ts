@@ -112,18 +112,20 @@ export function createKeys(ports: KeysPorts): Keys {
       const known = record.blocks !== undefined || value.content !== undefined;
       if (found.stale && !(mayBeStale && known)) throw tooFewAnswers(key);
       const bytes = await bytesOf(ports, { key, record, found, signal });
-      return { ...infoOf(key, value, record), bytes, stale: found.stale };
+      const { version, type, size, modifiedAt } = infoOf(key, value, record);
+      return { key, version, type, size, modifiedAt, bytes, stale: found.stale };
     },
 
-    async put({ key, bytes, type, condition, ...caller }) {
+    async put(put) {
+      const { key, bytes, type, condition } = put;
       await ports.assertReadable();
       ports.assertWritable();
       refuseKey(key);
       if (bytes.length > valueBytesMax) throw tooLarge(bytes.length);
       const end = ports.activity.pushBegan();
       try {
-        const written = await store(ports, { bytes, type, signal: caller.signal });
-        const options = changeOf(caller, () => `put ${type} ${digestOf(bytes)}`);
+        const written = await store(ports, { bytes, type, signal: put.signal });
+        const options = changeOf(put, () => `put ${type} ${digestOf(bytes)}`);
         const done = await ports.records.change(
           keyOf(key),
           (current) => conditionHolds(condition, current) ? written : undefined,
@@ -131,11 +133,9 @@ export function createKeys(ports: KeysPorts): Keys {
         );
         if (!done.ok) throw conditionFailed(key, done.value);
         const { value, version = versionIfSame(value, written), before } = done;
-        const info = { key, type, size: bytes.length, modifiedAt: value.stamp[0] };
-        return {
-          created: before === undefined,
-          info: { ...info, version: version && versionText(version) },
-        };
+        const [size, modifiedAt] = [bytes.length, value.stamp[0]];
+        const info = { key, type, size, modifiedAt, version: version && versionText(version) };
+        return { created: before === undefined, info };
       } finally {
         end();
       }
@@ -217,10 +217,7 @@ async function bytesOf(
 }
 
 function changeOf({ request, signal }: ChangeCaller, what: () => string) {
-  return {
-    ...(request === undefined ? {} : { mark: requestMark(request, what()) }),
-    ...(signal === undefined ? {} : { signal }),
-  };
+  return { mark: request === undefined ? undefined : requestMark(request, what()), signal };
 }
 
 function digestOf(bytes: Uint8Array): string {

@@ -158,7 +158,8 @@ export function createNetmap(options: NetmapOptions): Netmap {
   const undecided = () => {
     const of = `${roster?.epoch} ${roster?.lineage} ${[...gone.keys()]}`;
     if (counted?.of !== of) {
-      const lost = allSlots().map(awaitedIn).filter(({ length }) => length > 0);
+      const slots = gone.size === 0 ? [] : allSlots();
+      const lost = slots.map(awaitedIn).filter(({ length }) => length > 0);
       const waitsFor = [...new Set(lost.flat())];
       counted = { of, found: { share: lost.length / slotCount, waitsFor } };
     }
