@@ -14,6 +14,20 @@ export function decodeCbor(bytes: Uint8Array): unknown {
   }
 }
 
+/** Whether a decoded item is a whole number in a range. @throws never */
+export function isWhole(
+  read: unknown,
+  least: number,
+  most: number = Number.MAX_SAFE_INTEGER,
+): read is number {
+  return Number.isSafeInteger(read) && (read as number) >= least && (read as number) <= most;
+}
+
+/** Whether a decoded item is a text of at most this length. @throws never */
+export function isText(read: unknown, lengthMax: number): read is string {
+  return typeof read === "string" && read.length <= lengthMax;
+}
+
 /** The message in a peer's bytes. @throws {SkyringError} bad_message */
 export function readMessage<Schema extends v.GenericSchema>(
   schema: Schema,

@@ -4,7 +4,7 @@
 
 import { encode } from "cborg";
 import * as v from "valibot";
-import { decodeCbor } from "../base/cbor.ts";
+import { decodeCbor, isText, isWhole } from "../base/cbor.ts";
 import { asCid, type Cid } from "../base/ids.ts";
 import { blockBytesMax, fileVersionsMax, replicasMax } from "../base/limits.ts";
 import { isCid } from "../blocks/cid.ts";
@@ -121,14 +121,6 @@ function isFile(read: unknown): read is WireFile {
     (t === undefined || isWhole(t, -mtimeMax, mtimeMax)) &&
     (m === undefined || isWhole(m, 0, modeMax)) &&
     (e === undefined || isText(e, 64)) && (h === undefined || v.is(headers, h));
-}
-
-function isWhole(read: unknown, least: number, most = Number.MAX_SAFE_INTEGER): boolean {
-  return Number.isSafeInteger(read) && (read as number) >= least && (read as number) <= most;
-}
-
-function isText(read: unknown, lengthMax: number): read is string {
-  return typeof read === "string" && read.length <= lengthMax;
 }
 
 /** The earlier versions in a value's body, the last replaced one first. @throws never */

@@ -2,9 +2,8 @@
 // register beside it. A larger one is a file of blocks, and the record names its root.
 
 import { encode } from "cborg";
-import * as v from "valibot";
 import { utf8Of } from "../base/bytes.ts";
-import { decodeCbor } from "../base/cbor.ts";
+import { decodeCbor, isText, isWhole } from "../base/cbor.ts";
 import { asCid, type Cid } from "../base/ids.ts";
 import { keyBytesMax, replicasMax, valueBytesMax } from "../base/limits.ts";
 import { controlCharacter } from "../base/visible.ts";
@@ -30,13 +29,6 @@ export interface KeyRecord {
 
 /** Longest media type. */
 export const keyTypeCharactersMax = 255;
-
-const schema = v.object({
-  t: v.pipe(v.string(), v.maxLength(keyTypeCharactersMax)),
-  s: v.pipe(v.number(), v.safeInteger(), v.minValue(0), v.maxValue(valueBytesMax)),
-  c: v.optional(v.pipe(v.string(), v.maxLength(128))),
-  r: v.optional(v.pipe(v.number(), v.safeInteger(), v.minValue(1), v.maxValue(replicasMax))),
-});
 
 /** The register key of a key. @throws never */
 export function keyOf(name: string): RecordKey {
@@ -70,9 +62,12 @@ export function namesBlocks(body: Uint8Array): boolean {
 
 /** The record in a value's body, or undefined when the bytes are not one. @throws never */
 export function decodeKeyRecord(body: Uint8Array): KeyRecord | undefined {
-  const parsed = v.safeParse(schema, decodeCbor(body));
-  if (!parsed.success) return undefined;
-  const { t: type, s: size, c: root, r: replicas = 1 } = parsed.output;
+  const read = decodeCbor(body);
+  if (typeof read !== "object" || read === null) return undefined;
+  // Each read of a key comes here, and a schema would take longer than the decoding.
+  const { t: type, s: size, c: root, r: replicas = 1 } = read as Record<string, unknown>;
+  if (!isText(type, keyTypeCharactersMax) || !isWhole(size, 0, valueBytesMax)) return undefined;
   if (root === undefined) return { type, size };
-  return isCid(root) ? { type, size, blocks: { root: asCid(root), replicas } } : undefined;
+  const namesRoot = isText(root, 128) && isCid(root) && isWhole(replicas, 1, replicasMax);
+  return namesRoot ? { type, size, blocks: { root: asCid(root), replicas } } : undefined;
 }

@@ -48,7 +48,9 @@ class WholeResponse implements ResponseParts {
   ) {
     this.whole = whole;
     this.status = status;
-    this.headers = plainHeaders({ ...headers, "content-length": String(whole.length) });
+    // V8 adds fields slowly to an object that a spread has made, and each answer gets several.
+    this.headers = plainHeaders(Object.assign({}, headers));
+    this.headers.set("content-length", String(whole.length));
   }
 
   get ok(): boolean {

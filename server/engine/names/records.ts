@@ -144,8 +144,8 @@ export class Records {
       deadlineMs: awaited.length === 0 ? deadlineMs : awaitedMs,
     });
     if (outcome.kind === "ok") {
-      const noted = this.#noted(key, outcome.value, era);
-      if (key.kind !== "key") await noted;
+      // Nobody waits for a key's entry in the catalog, and consensus calls decided() by itself.
+      if (key.kind !== "key") await this.#noted(key, outcome.value, era);
       const requests = outcome.value?.requests ?? [];
       return { value: live(outcome.value), last: outcome.value, stale: false, requests };
     }
