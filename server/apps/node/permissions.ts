@@ -8,19 +8,19 @@ import { basename, dirname, join } from "node:path";
 
 /**
  * Settings of V8's garbage collector: a small young generation that one thread collects, and a full
- * collection when live memory has grown to 2.5 times its size. By default V8 lets dead blocks grow
- * to four times, or collects ten times a second when the heap is at its limit. Without the last
- * flag, V8 learns from writes that values live long, and then keeps those of reads too.
+ * collection when the heap has grown to twice its live size. By default V8 lets dead blocks grow to
+ * four times, or collects ten times a second when the heap is at its limit. Without the last flag,
+ * V8 learns from writes that values live long, and then keeps those of reads too.
  */
 const collectorFlags = [
   "--max-semi-space-size=4",
   "--no-parallel-scavenge",
-  "--heap-growing-percent=150",
+  "--heap-growing-percent=100",
   "--no-concurrent-array-buffer-sweeping",
   "--no-allocation-site-pretenuring",
 ];
-/** The optimizing compiler waits ten times as long. Else it takes a fifth of the first minute. */
-const compilerFlag = "--invocation-count-for-turbofan=30000";
+/** By default, V8's best compiler takes a fifth of a busy node's first seconds. */
+const compilerFlag = "--invocation-count-for-turbofan=10000";
 
 /** Flags of `deno run` for a node that uses these folders and files. Unset ones are left out. */
 export function nodeRights(paths: {
