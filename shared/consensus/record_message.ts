@@ -43,6 +43,12 @@ export type DecodedMessages =
 export class RecordBatch {
   readonly #out = new ByteWriter();
   #last: ConsensusMessage | undefined;
+  #count = 0;
+
+  /** Messages so far. */
+  get count(): number {
+    return this.#count;
+  }
 
   /** Bytes so far. */
   get length(): number {
@@ -59,6 +65,7 @@ export class RecordBatch {
       this.#out.whole(epoch);
     }
     this.#last = message;
+    this.#count++;
     writeBody(this.#out, message.body as RecordBody);
   }
 

@@ -19,6 +19,12 @@ import type { Network } from "../../platform/net/network.ts";
 
 const limits = { concurrencyMax: 64, queueMax: 1_024, roles: ["member"] } as const;
 
+/**
+ * So many reads leave before the end of the turn. The peer answers them while this node takes the
+ * next requests. Else all clients of a busy node would wait for the same message.
+ */
+const readsPerBatchMax = 10;
+
 /** Gets what arrives: a message, or the reason why bytes are none. */
 export interface Receiver {
   message(from: NodeId, message: ConsensusMessage): void;
@@ -62,7 +68,8 @@ export function openConsensusChannels(
     const batch = batches.get(to) ?? new RecordBatch();
     batches.set(to, batch);
     batch.add(message);
-    if (batch.length < joinedFramesBytesMax) return;
+    const hasEnoughReads = message.body.kind === "get" && batch.count >= readsPerBatchMax;
+    if (batch.length < joinedFramesBytesMax && !hasEnoughReads) return;
     batches.delete(to);
     record.notify(to, batch.done());
   };
