@@ -18,6 +18,8 @@ export interface LineServerOptions extends LineServiceOptions {
   /** Whether connections need no AUTH. */
   readonly open: boolean;
   readonly log: (event: string, fields: Readonly<Record<string, unknown>>) => void;
+  /** Called when bytes of a file have left: their buffer may be reused. */
+  readonly onWritten?: (bytes: Uint8Array) => void;
   /** Smaller, for tests. */
   readonly idleMs?: number;
   readonly authMs?: number;
@@ -37,7 +39,7 @@ export function createLineServer(options: LineServerOptions): LineServer {
   const sessions = new Map<LineSocket, Promise<void>>();
   const places = new Places<LineSocket>(options.connectionsMax ?? lineConnectionsMax);
   const server: Server = createServer({ allowHalfOpen: true, noDelay: true }, (raw) => {
-    const socket = new LineSocket(raw);
+    const socket = new LineSocket(raw, options.onWritten);
     // A reset, because a clean end would look like the end of an answer.
     places.enter(socket, socket.remoteAddress)?.reset();
     const session = runSession(socket, {

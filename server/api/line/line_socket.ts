@@ -13,13 +13,16 @@ export type LinePiece = Uint8Array | "end" | "idle";
 /** The socket of one client. */
 export class LineSocket {
   readonly #socket: Socket;
+  readonly #onWritten: ((bytes: Uint8Array) => void) | undefined;
   readonly #waiting: Uint8Array[] = [];
   readonly #gone = new AbortController();
   #ended = false;
   #wake: () => void = () => undefined;
 
-  constructor(socket: Socket) {
+  /** @param onWritten gets bytes that have left, so that their buffer can be used again */
+  constructor(socket: Socket, onWritten?: (bytes: Uint8Array) => void) {
     this.#socket = socket;
+    this.#onWritten = onWritten;
     socket.pause();
     socket.on("data", (bytes: Uint8Array) => {
       socket.pause();
@@ -57,7 +60,10 @@ export class LineSocket {
   /** Writes, and waits while the client does not read. @returns false once the client is gone */
   async write(bytes: Uint8Array | string): Promise<boolean> {
     if (this.#gone.signal.aborted || this.#socket.writableEnded) return false;
-    if (this.#socket.write(bytes)) return true;
+    const written = (error?: Error | null) => {
+      if (!error && typeof bytes !== "string") this.#onWritten?.(bytes);
+    };
+    if (this.#socket.write(bytes, written)) return true;
     return await new Promise((resolve) => {
       const done = (open: boolean) => () => {
         clearTimeout(timer);

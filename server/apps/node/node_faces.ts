@@ -118,12 +118,16 @@ export function makeS3Face(
 /** The line protocol of a node, over its HTTP app; undefined when no port is set. */
 export function makeLine(
   app: App,
-  { config, seat, log, network }: Pick<NodeFacesOptions, "config" | "seat" | "log" | "network">,
+  { config, seat, log, network, disk }: Pick<
+    NodeFacesOptions,
+    "config" | "seat" | "log" | "network" | "disk"
+  >,
 ): LineServer | undefined {
   if (seat.linePort === undefined) return undefined;
   return createLineServer({
     fetch: (request) => app.fetch(request),
     discover: () => network.swim.discover(),
+    onWritten: disk.buffers.giveBack,
     host: config.lineHost,
     port: seat.linePort,
     token: seat.token,

@@ -23,7 +23,8 @@ export interface BufferPool {
 /** A pool of buffers of these sizes; it does not keep others. */
 export function createBufferPool(sizes: readonly number[]): BufferPool {
   const free = new Map(sizes.map((size) => [size, [] as Uint8Array<ArrayBuffer>[]]));
-  const taken = new WeakMap<ArrayBufferLike, Uint8Array<ArrayBuffer>>();
+  // A WeakMap to the arrays would keep each lost buffer until a full collection.
+  const taken = new WeakSet<ArrayBufferLike>();
   const handedOver = new WeakSet<ArrayBufferLike>();
   let freeBytes = 0;
   const pool: BufferPool = {
@@ -33,16 +34,16 @@ export function createBufferPool(sizes: readonly number[]): BufferPool {
       const again = known.pop();
       if (again !== undefined) freeBytes -= bytes;
       const pooled = again ?? new Uint8Array(bytes);
-      taken.set(pooled.buffer, pooled);
+      taken.add(pooled.buffer);
       return pooled;
     },
     handOver({ buffer }) {
       if (taken.has(buffer)) handedOver.add(buffer);
     },
     giveBack({ buffer }) {
-      const pooled = taken.get(buffer);
-      if (pooled === undefined || !handedOver.delete(buffer)) return;
+      if (!handedOver.delete(buffer)) return;
       taken.delete(buffer);
+      const pooled = new Uint8Array(buffer as ArrayBuffer);
       if (freeBytes + pooled.length > pooledBytesMax) return;
       freeBytes += pooled.length;
       free.get(pooled.length)?.push(pooled);
