@@ -8,14 +8,14 @@ import { basename, dirname, join } from "node:path";
 
 /**
  * Settings of V8's garbage collector: a small young generation that one thread collects, and a full
- * collection when the heap has grown to twice its live size. By default V8 lets dead blocks grow to
- * four times, or collects ten times a second when the heap is at its limit. Without the last flag,
- * V8 learns from writes that values live long, and then keeps those of reads too.
+ * collection when the heap has grown to 1.7 times its live size. By default V8 lets dead blocks
+ * grow to four times, or collects ten times a second when the heap is at its limit. Without the
+ * last flag, V8 learns from writes that values live long, and then keeps those of reads too.
  */
 const collectorFlags = [
   "--max-semi-space-size=4",
   "--no-parallel-scavenge",
-  "--heap-growing-percent=100",
+  "--heap-growing-percent=70",
   "--no-concurrent-array-buffer-sweeping",
   "--no-allocation-site-pretenuring",
 ];
