@@ -144,7 +144,7 @@ export class Records {
       deadlineMs: awaited.length === 0 ? deadlineMs : awaitedMs,
     });
     if (outcome.kind === "ok") {
-      // Nobody waits for a key's entry in the catalog, and consensus calls decided() by itself.
+      // The read of a key need not wait for the catalog, and consensus calls decided() by itself.
       if (key.kind !== "key") await this.#noted(key, outcome.value, era);
       const requests = outcome.value?.requests ?? [];
       return { value: live(outcome.value), last: outcome.value, stale: false, requests };

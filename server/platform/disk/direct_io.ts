@@ -1,4 +1,4 @@
-// What reads and writes past the page cache need (O_DIRECT, Linux): whole pages in aligned memory.
+// Reads and writes past the page cache (O_DIRECT, Linux) need whole pages in aligned memory.
 // Through the cache, the kernel needs a new page for every 4 KiB, and one large file pushes
 // everything else out of memory. Source: open(2), notes on O_DIRECT
 
