@@ -2,10 +2,11 @@
 // where. This file looks up rows, claims space, and runs one operation at a time per block. The
 // writer makes blocks durable, and compaction returns space to the disk.
 //
-//   put:    claim -> record durable -> row -> ok          remove: row gone, durable -> space later
+//   put:    claim -> record durable -> ok -> row          remove: row gone, durable -> space later
 //
-// Invariant: the store holds a block if and only if its row is committed, and the bytes are durable
-// before that. After a crash, the next start finds blocks without a row (block_recovery.ts).
+// Invariant: the store holds a block if and only if the index has its row, and the bytes are
+// durable before that. After a crash, the next start finds blocks without a row
+// (block_recovery.ts).
 
 import { Buffer } from "node:buffer";
 import { assert } from "../../../../shared/base/assert.ts";
@@ -22,18 +23,12 @@ import type {
   PutOutcome,
   VerifiableStore,
 } from "../../../../shared/blocks/block_store.ts";
-import {
-  type BlockRow,
-  deleteBlock,
-  findBlock,
-  listBlocks,
-  touchBlocks,
-  verifyBlocks,
-} from "./block_index.ts";
+import { type BlockRow, deleteBlock, touchBlocks, verifyBlocks } from "./block_index.ts";
 import { createBlockPaths, keepForInspection } from "./block_paths.ts";
 import { createBlockReader, type ReaderOptions } from "./block_reader.ts";
 import { recoverBlocks } from "./block_recovery.ts";
 import { createBlockSpace, type SpaceOptions } from "./block_space.ts";
+import { BufferedIndex } from "./buffered_index.ts";
 import { compact, type CompactionParts, type ReadChecked } from "./compaction.ts";
 import type { Statement } from "../../../platform/disk/database.ts";
 import {
@@ -49,7 +44,7 @@ import { SegmentWriter } from "./segment_writer.ts";
 import { matches } from "./verified_store.ts";
 
 export interface BlockFilesOptions
-  extends Omit<SpaceOptions, "reserve">, Pick<ReaderOptions, "allocate"> {
+  extends Omit<SpaceOptions, "reserve" | "index">, Pick<ReaderOptions, "allocate"> {
   /** The folder of the blocks. It is created when missing. */
   readonly root: string;
   /** The size at which a segment is full. */
@@ -94,11 +89,19 @@ export async function openBlockFiles(options: BlockFilesOptions): Promise<BlockF
   };
   const reader = createBlockReader({ now: () => performance.now(), allocate: options.allocate });
   const onCached = reader.noteCached;
+  const index = new BufferedIndex({
+    database,
+    commit: (statements, synced) => commit(parts, statements, synced),
+    onError: (error) => {
+      if (parts.failed === undefined && hasCode(error, "disk_failed", "corrupt")) onFailed(error);
+    },
+  });
   const parts: Parts = {
     database,
+    index,
     paths,
-    space: createBlockSpace({ ...options, reserve }),
-    writer: new SegmentWriter({ ...end, paths, database, segmentBytes, onFailed, onCached }),
+    space: createBlockSpace({ ...options, reserve, index }),
+    writer: new SegmentWriter({ ...end, paths, index, segmentBytes, onFailed, onCached }),
     reader,
     turns: createKeyedTurns<Cid>(),
     segmentBytes,
@@ -108,21 +111,26 @@ export async function openBlockFiles(options: BlockFilesOptions): Promise<BlockF
     failed: undefined,
     stopping: false,
   };
+  return storeOf(parts);
+}
+
+function storeOf(parts: Parts): BlockFiles {
+  const { index, now } = parts;
   return {
     put: (cid, bytes, kind) => put(parts, { cid, bytes, kind }),
     get: (cid) => getBytes(parts, cid),
-    has: (cid) => findBlock(database, cid) !== undefined,
-    sizeOf: (cid) => findBlock(database, cid)?.bytes,
+    has: (cid) => index.find(cid) !== undefined,
+    sizeOf: (cid) => index.find(cid)?.bytes,
     remove: (cid) => remove(parts, cid),
     removeUntouched: (cid, touchedBefore) => remove(parts, cid, touchedBefore),
     quarantine: (cid) => quarantine(parts, cid),
     touch: async (cids) => {
-      if (cids.length > 0) await writeRows(parts, [touchBlocks(cids, now())]);
+      if (cids.length > 0) await changeRows(parts, cids, [touchBlocks(cids, now())]);
     },
     markVerified: async (cids) => {
-      if (cids.length > 0) await writeRows(parts, [verifyBlocks(cids, now())]);
+      if (cids.length > 0) await changeRows(parts, cids, [verifyBlocks(cids, now())]);
     },
-    list: (after, limit) => listBlocks(database, { after, limit }),
+    list: (after, limit) => index.list(after, limit),
     noteDiskFull: async () => void await parts.space.noteDiskFull(),
     compact: async (read) => {
       throwIfOver(parts);
@@ -133,6 +141,7 @@ export async function openBlockFiles(options: BlockFilesOptions): Promise<BlockF
     stop: async () => {
       parts.stopping = true;
       await parts.turns.idle();
+      await index.stop();
       parts.writer.close();
       parts.reader.close();
     },
@@ -161,16 +170,17 @@ async function put(parts: Parts, block: NewBlock): Promise<PutOutcome> {
 
 async function putInTurn(parts: Parts, block: NewBlock): Promise<PutOutcome> {
   const { cid } = block;
-  if (findBlock(parts.database, cid) !== undefined) {
+  if (parts.index.find(cid) !== undefined) {
     // The stored bytes may have gone bad, and the caller counts a copy after this answer.
     const held = await undefinedIf("corrupt", getBytes(parts, cid));
     if (held !== undefined && Buffer.compare(held, block.bytes) === 0) {
       const at = parts.now();
-      await writeRows(parts, [touchBlocks([cid], at), verifyBlocks([cid], at)]);
+      await changeRows(parts, [cid], [touchBlocks([cid], at), verifyBlocks([cid], at)]);
       return { ok: true, fresh: false };
     }
     await putAway(parts, cid, held);
   }
+  if (parts.index.isBehind) await undefinedIf("metadata_full", parts.index.enter());
   await parts.space.recover(false);
   const size = block.bytes.length;
   const refusal = parts.space.claim(block.kind, size);
@@ -183,15 +193,19 @@ async function putInTurn(parts: Parts, block: NewBlock): Promise<PutOutcome> {
   }
 }
 
-/** Writes rows. When the disk is full, it frees the reserve and tries once more. */
-async function writeRows(parts: Parts, statements: readonly Statement[]): Promise<void> {
+async function changeRows(parts: Parts, ...change: Parameters<BufferedIndex["change"]>) {
   throwIfOver(parts);
+  await parts.index.change(...change);
+}
+
+/** When the disk is full, this frees the reserve and tries once more. */
+async function commit(parts: Parts, statements: readonly Statement[], synced: boolean) {
   try {
-    await parts.database.write(statements);
+    await parts.database.write(statements, { synced });
   } catch (thrown) {
     if (!hasCode(thrown, "metadata_full")) throw thrown;
     await parts.space.noteDiskFull();
-    await parts.database.write(statements);
+    await parts.database.write(statements, { synced });
   }
 }
 
@@ -201,12 +215,12 @@ function throwIfOver(parts: Parts): void {
 }
 
 async function getBytes(parts: Parts, cid: Cid): Promise<Uint8Array | undefined> {
-  let row = findBlock(parts.database, cid);
+  let row = parts.index.find(cid);
   while (row !== undefined) {
     const bytes = await readRow(parts, cid, row);
     if (bytes !== undefined) return bytes;
     // The block was moved, removed or lost during the read. Its present row tells which.
-    const again = findBlock(parts.database, cid);
+    const again = parts.index.find(cid);
     if (again?.place === row.place) throw await missing(parts, cid);
     row = again;
   }
@@ -259,16 +273,16 @@ function corrupt(cid: Cid, state: string, cause?: unknown): SkyringError {
 
 function remove(parts: Parts, cid: Cid, touchedBefore?: number): Promise<boolean> {
   return parts.turns.run(cid, async () => {
-    if (findBlock(parts.database, cid) === undefined) return false;
-    await writeRows(parts, [deleteBlock(cid, touchedBefore)]);
-    return findBlock(parts.database, cid) === undefined;
+    if (parts.index.find(cid) === undefined) return false;
+    await changeRows(parts, [cid], [deleteBlock(cid, touchedBefore)]);
+    return parts.index.find(cid) === undefined;
   });
 }
 
 /** Checks the bytes again, so that a late call does not remove a good new copy. */
 function quarantine(parts: Parts, cid: Cid): Promise<void> {
   return parts.turns.run(cid, async () => {
-    if (findBlock(parts.database, cid) === undefined) return;
+    if (parts.index.find(cid) === undefined) return;
     parts.reader.doubtCache();
     const held = await undefinedIf("corrupt", getBytes(parts, cid));
     if (held === undefined || !matches(cid, held)) await putAway(parts, cid, held);
@@ -277,6 +291,6 @@ function quarantine(parts: Parts, cid: Cid): Promise<void> {
 
 /** The row goes first: a bad copy must not count as held because its bytes cannot be kept. */
 async function putAway(parts: Parts, cid: Cid, bytes: Uint8Array | undefined): Promise<void> {
-  await writeRows(parts, [deleteBlock(cid)]);
+  await changeRows(parts, [cid], [deleteBlock(cid)]);
   if (bytes !== undefined) await keepForInspection(parts.paths, { cid, bytes });
 }

@@ -8,13 +8,14 @@
 import { reserveRetryMs } from "../../../../shared/base/disk_limits.ts";
 import { fullEndsBelow, metadataBytesMin, metadataShare } from "../../../../shared/base/limits.ts";
 import type { BlockKind, PutOutcome, StoreUse } from "../../../../shared/blocks/block_store.ts";
-import { readTotals } from "./block_index.ts";
+import type { BufferedIndex } from "./buffered_index.ts";
 import type { Database } from "../../../platform/disk/database.ts";
 import type { DiskReserve } from "../../../platform/disk/disk_space.ts";
 
 export interface SpaceOptions {
   /** Opened with `blockMigrations`. Its owner stops it after this store. */
   readonly database: Database;
+  readonly index: Pick<BufferedIndex, "totals">;
   readonly reserve: DiskReserve;
   /** The hard limit for the bytes of leaves. */
   readonly capacityBytes: number;
@@ -43,21 +44,14 @@ export interface BlockSpace {
 
 /** Creates the limits for an open database. @throws never */
 export function createBlockSpace(options: SpaceOptions): BlockSpace {
-  const { database, reserve, now } = options;
+  const { reserve, now } = options;
   const claimed: Record<BlockKind, number> = { leaf: 0, inner: 0 };
   let capacityBytes = options.capacityBytes;
   let full = false;
   let diskFull = !reserve.held();
   let triedAt = now();
 
-  let sizes = database.sizeBytes();
-  let sums = heldOf(database);
-  const held = () => {
-    // Each commit changes the sizes. While they are the same, the sums are too.
-    if (sizes === database.sizeBytes()) return sums;
-    sizes = database.sizeBytes();
-    return sums = heldOf(database);
-  };
+  const held = () => heldOf(options);
   const metadataBytesMax = () =>
     options.metadataBytesMax ?? Math.max(metadataBytesMin, metadataShare * capacityBytes);
   const isFull = (leafBytes: number) => {
@@ -117,8 +111,8 @@ export function createBlockSpace(options: SpaceOptions): BlockSpace {
 }
 
 /** Bytes held by kind; the database without its small leaves counts as metadata. */
-function heldOf(database: Database): Record<BlockKind | "blocks", number> {
-  const totals = readTotals(database);
+function heldOf({ database, index }: SpaceOptions): Record<BlockKind | "blocks", number> {
+  const totals = index.totals();
   const { database: databaseBytes, wal } = database.sizeBytes();
   const innerInFiles = totals.innerBytes - (totals.smallBytes - totals.smallLeafBytes);
   return {

@@ -6,16 +6,18 @@
 // own turn, so no removal or renewal is lost. Only verified bytes move. Compaction touches a
 // segment only when all its records are entered (emptiestSegment).
 
+import { undefinedIf } from "../../../../shared/base/errors.ts";
 import type { Cid } from "../../../../shared/base/ids.ts";
 import {
   appendBytesMax,
   segmentWasteShare,
   segmentWasteShareFull,
 } from "../../../../shared/base/disk_limits.ts";
-import { deleteSegment, emptiestSegment, findBlock, lastBlocks, usedOf } from "./block_index.ts";
+import { deleteSegment, emptiestSegment, lastBlocks, usedOf } from "./block_index.ts";
 import type { BlockPaths } from "./block_paths.ts";
 import type { BlockReader } from "./block_reader.ts";
 import type { BlockSpace } from "./block_space.ts";
+import type { BufferedIndex } from "./buffered_index.ts";
 import type { Database } from "../../../platform/disk/database.ts";
 import { freeAtOnce } from "../../../platform/disk/disk_space.ts";
 import type { KeyedTurns } from "./keyed_turns.ts";
@@ -26,6 +28,7 @@ import type { SegmentWriter } from "./segment_writer.ts";
 /** The parts of the store that compaction needs. */
 export interface CompactionParts {
   readonly database: Database;
+  readonly index: BufferedIndex;
   readonly paths: BlockPaths;
   readonly space: BlockSpace;
   readonly reader: BlockReader;
@@ -54,6 +57,7 @@ export async function compact(
   const share = parts.space.isDiskFull() ? segmentWasteShareFull : segmentWasteShare;
   const wasteMax = share * segmentBytes;
   const { segment, end } = writer.end;
+  if (!await isEntered(parts)) return undefined;
   if (end - usedOf(database, segment) > wasteMax) writer.leaveSegment();
   const due = emptiestSegment(database);
   if (due === undefined || (due.id > 0 && segmentBytes - due.used <= wasteMax)) return undefined;
@@ -65,19 +69,25 @@ export async function compact(
     moves.push(move(parts, { ...block, read }));
   }
   const hadRoom = (await Promise.all(moves)).every(Boolean);
+  if (!await isEntered(parts)) return undefined;
   await giveBack(parts, due.id);
   return hadRoom ? bytes : undefined;
 }
 
+/** Commits the rows that wait in memory. @returns false when the disk is too full for that */
+async function isEntered({ index }: CompactionParts): Promise<boolean> {
+  return await undefinedIf("metadata_full", index.enter().then(() => true)) ?? false;
+}
+
 /** Moves one block. @returns false when the disk is full even without the reserve */
 async function move(
-  { database, space, writer, turns, now }: CompactionParts,
+  { index, space, writer, turns, now }: CompactionParts,
   { cid, place, read }: { readonly cid: Cid; readonly place: bigint; readonly read: ReadChecked },
 ): Promise<boolean> {
   const bytes = await read(cid);
   if (bytes === undefined) return true;
   return await turns.run(cid, async () => {
-    const row = findBlock(database, cid);
+    const row = index.find(cid);
     if (row?.place !== place) return true;
     const block = { cid, bytes, kind: row.kind, at: now(), moved: true };
     if (await writer.write(block)) return true;

@@ -1,9 +1,8 @@
 // Makes many blocks durable at once. While one group is written and synced, the next blocks wait
-// and form the next group. The rows of a group are committed meanwhile, in the order of the groups.
-// Blocks of a large transfer come more slowly, so the first ones wait a moment for others. A long
-// transfer is written past the page cache.
+// and form the next group. Blocks of a large transfer come more slowly, so the first ones wait a
+// moment for others. A long transfer is written past the page cache.
 //
-//   waiting -> one write -> one sync -> rows committed -> answered
+//   waiting -> one write -> one sync -> rows into the index -> answered
 //
 // Invariants: a block gets the answer "ok" only after all four steps. A group is written only after
 // the sync of the one before. A full disk refuses the blocks of a group and keeps nothing of them.
@@ -15,9 +14,8 @@ import { messageOf, SkyringError } from "../../../../shared/base/errors.ts";
 import { appendBytesMax } from "../../../../shared/base/disk_limits.ts";
 import { chunkBytesLarge, KiB, MiB } from "../../../../shared/base/limits.ts";
 import type { NewBlock } from "../../../../shared/blocks/block_store.ts";
-import { markIndexed, placeBlock } from "./block_index.ts";
 import type { BlockPaths } from "./block_paths.ts";
-import type { Database } from "../../../platform/disk/database.ts";
+import type { BufferedIndex } from "./buffered_index.ts";
 import type { FileRange } from "../../../platform/disk/direct_reader.ts";
 import { DirectWriter } from "../../../platform/disk/direct_writer.ts";
 import { isDiskFull, isOutOfHandles } from "../../../platform/disk/disk_space.ts";
@@ -45,7 +43,7 @@ export interface SegmentEnd {
 
 export interface WriterOptions extends SegmentEnd {
   readonly paths: BlockPaths;
-  readonly database: Database;
+  readonly index: Pick<BufferedIndex, "add">;
   /** The size at which the writer begins the next segment. */
   readonly segmentBytes: number;
   /** Gets each range that is in the page cache now. */
@@ -56,7 +54,7 @@ export interface WriterOptions extends SegmentEnd {
 
 export interface BlockToWrite extends NewBlock {
   readonly at: number;
-  /** Compaction frees the old place next, so the new row must be synced too. */
+  /** The store holds this block already, and compaction moves it. */
   readonly moved?: boolean;
 }
 
@@ -140,8 +138,7 @@ export class SegmentWriter {
       if (this.#mayGather()) await this.#gather();
       const group = this.#takeGroup();
       try {
-        const start = await this.#append(group);
-        void this.#enter(group, start);
+        this.#enter(group, await this.#append(group));
       } catch (thrown) {
         this.#refuse(group, thrown);
       }
@@ -254,40 +251,24 @@ export class SegmentWriter {
     }
   }
 
-  /**
-   * Enters a group into the index without a sync. A crash of the system may lose these rows. The
-   * next start then finds their records after the last place that is marked as entered.
-   */
-  async #enter(group: readonly Waiting[], start: bigint): Promise<void> {
+  #enter(group: readonly Waiting[], start: bigint): void {
     let place = start;
-    const rows = group.map(({ block: { cid, bytes, kind, at } }) => {
-      const row = { cid, kind, bytes: bytes.length, place, touchedAt: at, verifiedAt: at };
-      place += BigInt(recordHeaderBytes + bytes.length);
-      return placeBlock(row);
+    const rows = group.map(({ block: { cid, bytes: { length: bytes }, kind, at, moved } }) => {
+      const row = { cid, kind, bytes, place, touchedAt: at, verifiedAt: at, moved: moved === true };
+      place += BigInt(recordHeaderBytes + bytes);
+      return row;
     });
-    const synced = group.some(({ block }) => block.moved);
-    try {
-      await this.#options.database.write([...rows, markIndexed(place)], { synced });
-      for (const each of group) each.resolve(true);
-    } catch (thrown) {
-      this.#refuse(group, thrown);
-    }
+    this.#options.index.add(rows, place);
+    for (const each of group) each.resolve(true);
   }
 
-  /** A full disk or a busy moment refuses only this group. Any other error ends the writer. */
+  /** A full disk or too many open files refuse only this group. Other errors end the writer. */
   #refuse(group: readonly Waiting[], thrown: unknown): void {
-    const code = thrown instanceof SkyringError ? thrown.code : undefined;
-    if (code === "metadata_full" || isDiskFull(thrown)) {
-      for (const each of group) each.resolve(false);
-      return;
-    }
-    let error = thrown;
-    if (isOutOfHandles(thrown)) {
-      const options = { cause: thrown, retriable: true };
-      error = new SkyringError("busy", "Cannot store block: too many open files", options);
-    } else if (code !== "busy" && code !== "stopped") {
-      error = this.#fail(thrown);
-    }
+    if (isDiskFull(thrown)) return group.forEach((each) => each.resolve(false));
+    const options = { cause: thrown, retriable: true };
+    const error = isOutOfHandles(thrown)
+      ? new SkyringError("busy", "Cannot store block: too many open files", options)
+      : this.#fail(thrown);
     for (const each of group) each.reject(error);
   }
 

@@ -77,8 +77,9 @@ async function names(path: string): Promise<string[]> {
 }
 
 /** Overwrites a byte in the middle of a held block, as a disk would. */
-async function damage({ database }: Opened, folder: string, { cid, bytes }: TestBlock) {
-  const offset = offsetOf(findBlock(database, cid)?.place ?? 0n) + recordHeaderBytes;
+async function damage({ database, store }: Opened, folder: string, { cid, bytes }: TestBlock) {
+  await store.touch([cid]); // its row is in the database after this
+  const offset = offsetOf(findBlock(database, cid)?.place ?? assert.fail()) + recordHeaderBytes;
   const middle = bytes.length >> 1;
   using file = await Deno.open(`${folder}/blocks/segments/1`, { write: true });
   await file.seek(offset + middle, Deno.SeekMode.Start);

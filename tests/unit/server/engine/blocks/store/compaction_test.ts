@@ -162,6 +162,7 @@ Deno.test("compact() moves no bad block, and a removal meanwhile stands", () =>
     await during(folder, async ({ store, database }) => {
       const blocks = await fill(store, 2);
       const bad = blocks[3] ?? assert.fail();
+      await store.touch([bad.cid]); // its row is in the database after this
       const { place } = findBlock(database, bad.cid) ?? assert.fail();
       using file = await Deno.open(`${folder}/blocks/segments/${segmentOf(place)}`, {
         write: true,

@@ -1,0 +1,159 @@
+// The index of the block store, with the newest rows in memory. A block is durable once its record
+// is synced, because a start finds records without a row (block_recovery.ts). So nobody waits for
+// a new row, and many rows share one commit.
+//
+// Invariants: every read includes the waiting rows. Rows are committed in the order of their
+// records, one commit at a time, and wait here until their commit has succeeded.
+
+import { BusyMap } from "../../../../shared/base/busy_map.ts";
+import { newRowsAtOnce, newRowsWaitMs } from "../../../../shared/base/disk_limits.ts";
+import type { Cid } from "../../../../shared/base/ids.ts";
+import type { HeldBlock } from "../../../../shared/blocks/block_store.ts";
+import type { Database, Statement } from "../../../platform/disk/database.ts";
+import {
+  type BlockEntry,
+  type BlockRow,
+  type BlockTotals,
+  findBlock,
+  listBlocks,
+  markIndexed,
+  placeBlock,
+  readIndexed,
+  readTotals,
+} from "./block_index.ts";
+
+/** The row of a record that is on disk. */
+export interface NewRow extends BlockEntry {
+  /** Compaction frees the old place next, so this row must be synced. */
+  readonly moved: boolean;
+}
+
+/** Rows of one write to a segment, and the place after their records. */
+interface Group {
+  readonly rows: readonly NewRow[];
+  readonly end: bigint;
+}
+
+export interface IndexOptions {
+  readonly database: Database;
+  /** Commits one transaction. @throws as Database.write() */
+  readonly commit: (statements: readonly Statement[], synced: boolean) => Promise<void>;
+  /** Gets the errors of commits that nobody waited for. Their rows are tried again later. */
+  readonly onError: (error: unknown) => void;
+}
+
+/** The rows of all held blocks. Methods throw as those of the database do. */
+export class BufferedIndex {
+  readonly #options: IndexOptions;
+  readonly #groups: Group[] = [];
+  readonly #rows = new BusyMap<Cid, NewRow>();
+  #entering: Promise<void> | undefined;
+  #timer: ReturnType<typeof setTimeout> | undefined;
+  #totals: BlockTotals | undefined;
+
+  constructor(options: IndexOptions) {
+    this.#options = options;
+  }
+
+  /** Whether so many rows wait that new blocks must wait for enter(). */
+  get isBehind(): boolean {
+    return this.#rows.size >= 4 * newRowsAtOnce;
+  }
+
+  /** Takes the rows of records that are on disk. All records before `end` have a row then. */
+  add(rows: readonly NewRow[], end: bigint): void {
+    this.#groups.push({ rows, end });
+    for (const row of rows) this.#rows.set(row.cid, row);
+    this.#totals &&= withRows(this.#totals, rows);
+    if (this.#rows.size >= newRowsAtOnce && this.#entering === undefined) this.#enterAside();
+    else this.#enterLater();
+  }
+
+  find(cid: Cid): BlockRow | undefined {
+    return this.#rows.get(cid) ?? findBlock(this.#options.database, cid);
+  }
+
+  /** Blocks after a CID, in text order. */
+  list(after: Cid | undefined, limit: number): readonly HeldBlock[] {
+    const entered = listBlocks(this.#options.database, { after, limit });
+    const last = entered[limit - 1]?.cid;
+    const waiting = this.#rows.items()
+      .filter(({ cid }) => cid > (after ?? "") && (last === undefined || cid < last))
+      .filter(({ cid }) => !entered.some((block) => block.cid === cid))
+      .map(({ place: _, moved: __, ...block }) => block);
+    if (waiting.length === 0) return entered;
+    return [...entered, ...waiting].sort((a, b) => a.cid < b.cid ? -1 : 1).slice(0, limit);
+  }
+
+  totals(): BlockTotals {
+    const { database } = this.#options;
+    return this.#totals ??= database.together(() => {
+      // The database may have a commit that this thread has not heard of yet.
+      const indexed = readIndexed(database);
+      const waiting = this.#groups.flatMap(({ rows, end }) => end > indexed ? rows : []);
+      return withRows(readTotals(database), waiting);
+    });
+  }
+
+  /** Changes the rows of these blocks, durably. */
+  async change(cids: readonly Cid[], statements: readonly Statement[]): Promise<void> {
+    if (cids.some((cid) => this.#rows.get(cid) !== undefined)) await this.enter();
+    await this.#options.commit(statements, true);
+    this.#totals = undefined;
+  }
+
+  /** Commits all rows that wait now. */
+  async enter(): Promise<void> {
+    const newest = this.#groups.at(-1);
+    while (newest !== undefined && this.#groups.includes(newest)) {
+      await (this.#entering ??= this.#commitSome().finally(() => this.#entering = undefined));
+    }
+  }
+
+  /** Commits what waits. After a failure, the next start finds those blocks. @throws never */
+  async stop(): Promise<void> {
+    await this.enter().catch(() => undefined);
+    clearTimeout(this.#timer);
+    this.#groups.length = 0;
+  }
+
+  #enterLater(): void {
+    if (this.#groups.length === 0) return;
+    this.#timer ??= setTimeout(() => {
+      this.#timer = undefined;
+      this.#enterAside();
+    }, newRowsWaitMs);
+  }
+
+  #enterAside(): void {
+    this.enter().catch((error) => {
+      this.#options.onError(error);
+      this.#enterLater();
+    });
+  }
+
+  async #commitSome(): Promise<void> {
+    const rows: NewRow[] = [];
+    let [count, end] = [0, 0n];
+    for (const group of this.#groups) {
+      if (rows.length >= 4 * newRowsAtOnce) break;
+      rows.push(...group.rows);
+      [count, end] = [count + 1, group.end];
+    }
+    const isMove = rows.some(({ moved }) => moved);
+    await this.#options.commit([...rows.map(placeBlock), markIndexed(end)], isMove);
+    this.#groups.splice(0, count);
+    for (const row of rows) if (this.#rows.get(row.cid) === row) this.#rows.take(row.cid);
+    if (isMove) this.#totals = undefined; // a loose block may have left the database
+  }
+}
+
+function withRows(totals: BlockTotals, rows: readonly NewRow[]): BlockTotals {
+  const sums = { ...totals };
+  for (const { kind, bytes, moved } of rows) {
+    if (moved) continue;
+    sums.blocks++;
+    sums[kind === "leaf" ? "leafBytes" : "innerBytes"] += bytes;
+  }
+  return sums;
+}

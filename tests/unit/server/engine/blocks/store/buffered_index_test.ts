@@ -1,0 +1,104 @@
+// Rows that wait in memory: reads see them, and a failed commit loses none.
+
+import assert from "node:assert/strict";
+import {
+  blockMigrations,
+  deleteBlock,
+  findBlock,
+  readIndexed,
+} from "../../../../../../server/engine/blocks/store/block_index.ts";
+import {
+  BufferedIndex,
+  type NewRow,
+} from "../../../../../../server/engine/blocks/store/buffered_index.ts";
+import { placeAt } from "../../../../../../server/engine/blocks/store/segment_format.ts";
+import { type Database, openDatabase } from "../../../../../../server/platform/disk/database.ts";
+import { SkyringError } from "../../../../../../shared/base/errors.ts";
+import { testBlock } from "../../../../../contract/block_fixture.ts";
+import { inFolder } from "../../../../../temp_folder.ts";
+
+interface Rig {
+  readonly index: BufferedIndex;
+  readonly database: Database;
+  /** `answered` runs after each commit, before the index hears of it. */
+  readonly disk: { isFull: boolean; commits: number; answered: () => void };
+}
+
+function withIndex(use: (rig: Rig) => Promise<void>): Promise<void> {
+  return inFolder(async (folder) => {
+    const path = `${folder}/skyring.db`;
+    const database = await openDatabase({ path, migrations: [blockMigrations] });
+    const disk = { isFull: false, commits: 0, answered: () => {} };
+    const index = new BufferedIndex({
+      database,
+      onError: () => {},
+      async commit(statements, synced) {
+        disk.commits++;
+        if (disk.isFull) throw new SkyringError("metadata_full", "no room");
+        await database.write(statements, { synced });
+        disk.answered();
+      },
+    });
+    try {
+      await use({ index, database, disk });
+    } finally {
+      await index.stop();
+      await database.stop();
+    }
+  });
+}
+
+/** Adds the row of the record with this number. */
+function add(index: BufferedIndex, at: number): NewRow {
+  const { cid, kind } = testBlock(at, 52);
+  const place = placeAt(1, at * 100);
+  const row = { cid, kind, bytes: 52, place, touchedAt: 1, verifiedAt: 1, moved: false };
+  index.add([row], place + 100n);
+  return row;
+}
+
+Deno.test("BufferedIndex lists and counts waiting rows with the committed ones", () =>
+  withIndex(async ({ index, database, disk }) => {
+    const rows = Array.from({ length: 20 }, (_, at) => add(index, at));
+    await index.enter();
+    assert.equal(disk.commits, 1);
+    rows.push(...Array.from({ length: 20 }, (_, at) => add(index, 20 + at)));
+    const last = rows.at(-1) ?? assert.fail();
+    assert.equal(findBlock(database, last.cid), undefined);
+    assert.equal(index.find(last.cid)?.place, last.place);
+    const check = () => {
+      const listed = [];
+      for (let page = index.list(undefined, 7); page.length > 0;) {
+        listed.push(...page.map(({ cid }) => cid));
+        page = index.list(listed.at(-1), 7);
+      }
+      assert.deepEqual(listed, rows.map(({ cid }) => cid).sort());
+      assert.equal(index.totals().leafBytes, 40 * 52);
+    };
+    disk.answered = check; // each row is in both places then
+    await index.enter();
+    check();
+  }));
+
+Deno.test("BufferedIndex marks no record as entered while an earlier row is missing", () =>
+  withIndex(async ({ index, database, disk }) => {
+    const first = add(index, 0);
+    disk.isFull = true;
+    await assert.rejects(index.enter(), { code: "metadata_full" });
+    assert.ok(index.find(first.cid));
+    disk.isFull = false;
+    const second = add(index, 1);
+    while (readIndexed(database) === 0n) await new Promise((resolve) => setTimeout(resolve, 20));
+    assert.equal(readIndexed(database), placeAt(1, 200));
+    assert.ok(findBlock(database, first.cid) && findBlock(database, second.cid));
+  }));
+
+Deno.test("BufferedIndex does not bring back a block that was removed while its row waited", () =>
+  withIndex(async ({ index, database }) => {
+    const { cid } = add(index, 0);
+    await index.change([cid], [deleteBlock(cid)]);
+    await index.enter();
+    assert.equal(index.find(cid), undefined);
+    assert.equal(index.totals().blocks, 0);
+    assert.equal(readIndexed(database), placeAt(1, 100));
+  }));
