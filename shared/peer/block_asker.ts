@@ -42,6 +42,8 @@ interface Ask {
   readonly want: Uint8Array | undefined;
   readonly haveCount: number | undefined;
   readonly put: NewBlock | undefined;
+  /** By performance.now(). */
+  readonly deadline: number;
   readonly settle: (answer: Answer) => void;
   /** Called when the first byte arrives, for the caller's ratings. */
   readonly onFirstByte: () => void;
@@ -85,6 +87,9 @@ export class BlockAsker {
   #taken = 0;
   #arriving: Arriving | undefined;
   #retired = false;
+  /** One timer for the nearest deadline: one for each request costs as much as a small block. */
+  #timer: ReturnType<typeof setTimeout> | undefined;
+  #timerAt = Infinity;
 
   constructor(stream: ByteStream, options: {
     readonly peer: NodeId;
@@ -176,16 +181,15 @@ export class BlockAsker {
     const id = this.#nextId;
     this.#nextId = this.#nextId % (idCount - 1) + 1;
     const giveUp = () => this.#giveUp(id);
-    const timer = setTimeout(giveUp, options.timeoutMs);
     options.signal?.addEventListener("abort", giveUp, { once: true });
     const ask: Ask = {
       id,
       want: what.want,
       haveCount: what.haveCount,
       put: what.put,
+      deadline: performance.now() + options.timeoutMs,
       onFirstByte: options.onFirstByte ?? (() => {}),
       settle: (answer) => {
-        clearTimeout(timer);
         options.signal?.removeEventListener("abort", giveUp);
         this.#asks.take(id);
         resolve(answer);
@@ -193,9 +197,24 @@ export class BlockAsker {
       },
     };
     this.#asks.set(id, ask);
+    this.#watch(ask.deadline);
     if (options.signal?.aborted) ask.settle({ kind: "timeout" });
     else send(ask);
     return promise;
+  }
+
+  #watch(deadline: number): void {
+    if (deadline >= this.#timerAt || !this.open) return;
+    clearTimeout(this.#timer);
+    this.#timerAt = deadline;
+    this.#timer = setTimeout(() => {
+      this.#timerAt = Infinity;
+      const now = performance.now();
+      for (const ask of this.#asks.items()) {
+        if (ask.deadline <= now) this.#giveUp(ask.id);
+        else this.#watch(ask.deadline);
+      }
+    }, Math.ceil(deadline - performance.now()));
   }
 
   #giveUp(id: number): void {
@@ -215,6 +234,7 @@ export class BlockAsker {
   }
 
   #endAll(): void {
+    clearTimeout(this.#timer);
     this.#puts.length = 0;
     for (const ask of this.#asks.items()) ask.settle({ kind: "closed" });
   }

@@ -3,8 +3,10 @@
 // Invariants: the headers follow from the record alone, so HEAD and failed conditions fetch no
 // block. A body that fails breaks the connection: no client takes half a file for a whole one.
 
+import { joined } from "../../../shared/base/bytes.ts";
 import { SkyringError } from "../../../shared/base/errors.ts";
 import type { Cid } from "../../../shared/base/ids.ts";
+import { KiB } from "../../../shared/base/limits.ts";
 import {
   type FileInfo,
   type OpenFile,
@@ -14,10 +16,14 @@ import {
 import { etagOf, judgeRead, rangeApplies } from "../http/conditions.ts";
 import { knownDigest } from "../http/digests.ts";
 import { contentHeaders } from "../http/media_types.ts";
+import { urlOf } from "../http/plain_request.ts";
 import { problemResponse } from "../http/problems.ts";
 import { chooseRange } from "../http/ranges.ts";
 import { parseCid, refuseServiceWorker } from "../http/requests.ts";
-import { streamOf } from "../http/responses.ts";
+import { bytesResponse, streamOf } from "../http/responses.ts";
+
+/** Such a file is sent in one piece, because a stream would cost more than its bytes. */
+const wholeBytesMax = 64 * KiB;
 
 /** Answers with a named file. @throws {SkyringError} not_found and others of the pool */
 export async function pullFile(
@@ -26,7 +32,7 @@ export async function pullFile(
 ): Promise<Response> {
   const { request, pool } = options;
   refuseServiceWorker(request.headers);
-  const query = new URL(request.url).searchParams;
+  const query = urlOf(request).searchParams;
   const version = query.get("version");
   const { signal } = request;
   const file = version === null
@@ -116,7 +122,10 @@ export async function sendFile(
   const status = range.kind === "part" ? 206 : 200;
   if (request.method === "HEAD" || end === start) return new Response(null, { status, headers });
   await file.load(request.signal);
-  return new Response(streamOf(file.read({ start, end }, request.signal)), { status, headers });
+  const pieces = file.read({ start, end }, request.signal);
+  return info.size <= wholeBytesMax
+    ? bytesResponse(joined(await Array.fromAsync(pieces)), { status, headers })
+    : new Response(streamOf(pieces), { status, headers });
 }
 
 /** Headers that warn of a stale copy: a newer version may exist. @throws never */

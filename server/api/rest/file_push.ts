@@ -20,7 +20,7 @@ import {
   parseCid,
   queryInteger,
 } from "../http/requests.ts";
-import { chunksOf } from "../http/plain_request.ts";
+import { chunksOf, urlOf } from "../http/plain_request.ts";
 import { jsonResponse } from "../http/responses.ts";
 
 const chunkSizes: ReadonlyMap<string, number> = new Map([
@@ -33,7 +33,7 @@ const pathSkip = 2;
 
 /** Stores or links, and answers 201 or 200. @throws {SkyringError} of the request or the pool */
 export async function pushFile(request: Request, pool: Pool): Promise<Response> {
-  const query = new URL(request.url).searchParams;
+  const query = urlOf(request).searchParams;
   const options = pushOptions(request, query);
   const from = query.get("from");
   const length = contentLength(request.headers);

@@ -9,6 +9,7 @@ import { pullFile, staleHeader } from "./file_pull.ts";
 import { pushFile } from "./file_push.ts";
 import { createCopiesKnown } from "./copies_known.ts";
 import { listFiles, viewFile } from "./file_views.ts";
+import { urlOf } from "../http/plain_request.ts";
 import { callerOf, nameFromPath, readJson } from "../http/requests.ts";
 import { jsonResponse } from "../http/responses.ts";
 import type { Services } from "./services.ts";
@@ -44,7 +45,7 @@ export function routeFiles(app: App, services: Services): void {
   app.get("/api/files/*", (context) => {
     const request = context.req.raw;
     const name = nameFromPath(request.url, filePathSkip);
-    const view = new URL(request.url).searchParams.get("view");
+    const view = urlOf(request).searchParams.get("view");
     return view === null
       ? pullFile(name, { request, pool })
       : viewFile(name, { request, pool, view, known: copiesKnown() });

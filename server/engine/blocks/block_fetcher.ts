@@ -110,7 +110,6 @@ export class BlockFetcher {
 
   async #local(cid: Cid): Promise<Uint8Array | undefined> {
     const store = this.#ports.unchecked ?? this.#ports.store;
-    if (!store.has(cid)) return undefined;
     try {
       const bytes = await store.get(cid);
       if (bytes === undefined) return undefined;

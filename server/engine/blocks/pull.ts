@@ -8,6 +8,7 @@
 import { SkyringError } from "../../../shared/base/errors.ts";
 import type { Cid } from "../../../shared/base/ids.ts";
 import { pullWindowBlocks, pullWindowBytes } from "../../../shared/base/limits.ts";
+import { codecOf } from "../../../shared/blocks/cid.ts";
 import { type DagStep, DagWalk, fileSizeOf, leafPart } from "../../../shared/blocks/dag_reader.ts";
 import { BlockFetcher, type FetchOptions, type FetchPorts } from "./block_fetcher.ts";
 import type { BufferPool } from "./buffer_pool.ts";
@@ -57,6 +58,7 @@ export async function openDag(
           { data: { start, end, size } },
         );
       }
+      if (codecOf(root) === "raw") return readLeaf(bytes.subarray(start, end));
       return readWalk({
         walk: new DagWalk({ root, size, start, end }),
         fetcher: new BlockFetcher(ports, options),
@@ -85,6 +87,10 @@ export async function fetchBlock(
   } finally {
     await fetcher.stop();
   }
+}
+
+async function* readLeaf(bytes: Uint8Array): AsyncGenerator<Uint8Array, void, void> {
+  if (bytes.length > 0) yield bytes;
 }
 
 interface Reading {
@@ -166,8 +172,7 @@ function start(reading: Reading, ahead: Ahead, step: DagStep): void {
     const bytes = blockOf(reading, step.cid).then((leaf) => {
       const part = leafPart(step, leaf);
       if (part === undefined) throw contradicts(step.cid, "size_mismatch");
-      // The opened file keeps the root's bytes.
-      if (step.cid !== reading.root) reading.buffers?.handOver(part);
+      reading.buffers?.handOver(part);
       return part;
     });
     add(ahead, { bytes, size: step.size });

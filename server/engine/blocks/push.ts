@@ -19,7 +19,6 @@ import { createChunker } from "../../../shared/blocks/chunker.ts";
 import { cidOfDigest } from "../../../shared/blocks/cid.ts";
 import { chunkBytesOf, linksMaxOf } from "../../../shared/blocks/file_layout.ts";
 import { createDagBuilder, type DagBuilder } from "../../../shared/blocks/dag_builder.ts";
-import { workIsOver } from "../../../shared/peer/wait.ts";
 import { hashBlock } from "./block_hash.ts";
 import type { BufferPool } from "./buffer_pool.ts";
 import type { HoldersPorts } from "./holders.ts";
@@ -70,27 +69,30 @@ export async function pushBytes(
   body: AsyncIterable<Uint8Array>,
   options: BytesPushOptions = {},
 ): Promise<BytesPushResult> {
+  options.signal?.throwIfAborted();
   const push = new Push(ports, options);
   try {
-    return await push.run(body);
+    return await orAborted(push.run(body), push.signal);
   } finally {
     await push.stop();
   }
 }
 
 class Push {
+  /** Aborts when the push fails, or its caller leaves. */
+  readonly signal: AbortSignal;
   readonly #ports: PushPorts;
   readonly #options: BytesPushOptions;
   readonly #copies: SentCopies;
   readonly #share: TransferShare;
   readonly #window = new Semaphore(() => this.#windowBlocks());
-  readonly #end = new AbortController();
   readonly #placing = new Set<Promise<void>>();
   /** Recently placed blocks, so that a repeated one (zeros, padding) is sent once. */
   readonly #recent = new Set<Cid>();
   #chunkBytes: number;
   /** Made with the first leaf, when the chunk size is known. */
   #builder: DagBuilder | undefined;
+  #body: AsyncIterator<Uint8Array> | undefined;
 
   constructor(ports: PushPorts, options: BytesPushOptions) {
     const replicas = options.replicas ?? replicasDefault;
@@ -99,36 +101,32 @@ class Push {
     this.#options = options;
     this.#chunkBytes = options.chunkBytes ?? chunkBytesOf(options.contentLength ?? Infinity);
     this.#share = ports.shares.join();
-    this.#copies = new SentCopies(ports, { replicas, signal: this.#end.signal });
+    this.#copies = new SentCopies(ports, { replicas, signal: options.signal });
+    this.signal = this.#copies.signal;
   }
 
   async run(body: AsyncIterable<Uint8Array>): Promise<BytesPushResult> {
-    const { signal } = this.#options;
-    const leave = () => this.#end.abort(signal?.reason);
-    signal?.throwIfAborted();
-    signal?.addEventListener("abort", leave, { once: true });
-    try {
-      const dag = (await this.#or(this.#take(body))).finish();
-      for (const inner of dag.inner) await this.#place(inner.cid, inner.bytes);
-      await this.#or(this.#placed());
-      const { least, zones } = await this.#or(this.#copies.settle());
-      const { root, size, leaves } = dag;
-      return { root, size, blocks: leaves, chunkBytes: this.#chunkBytes, least, zones };
-    } finally {
-      signal?.removeEventListener("abort", leave);
-    }
+    const dag = (await this.#take(body)).finish();
+    for (const inner of dag.inner) await this.#place(inner.cid, inner.bytes);
+    while (this.#placing.size > 0) await Promise.all(this.#placing);
+    this.signal.throwIfAborted();
+    const { least, zones } = await this.#copies.settle();
+    const { root, size, leaves } = dag;
+    return { root, size, blocks: leaves, chunkBytes: this.#chunkBytes, least, zones };
   }
 
   /** Ends everything that still runs and waits for it. */
   async stop(): Promise<void> {
-    this.#end.abort(workIsOver);
+    const stopped = this.#copies.stop();
     this.#share.leave();
-    await this.#copies.stop();
+    // Not awaited: a body that waits for its client would delay the error for ever.
+    this.#body?.return?.().catch(() => undefined);
+    await stopped;
     await Promise.allSettled(this.#placing);
   }
 
   #windowBlocks(): number {
-    if (this.#end.signal.aborted) return pushWindowBlocks;
+    if (this.signal.aborted) return pushWindowBlocks;
     const blocks = Math.floor(this.#share.windowBytes() / this.#chunkBytes);
     return Math.min(pushWindowBlocks, Math.max(1, blocks));
   }
@@ -147,9 +145,9 @@ class Push {
     }));
     const { contentLength = Infinity } = this.#options;
     let received = 0;
-    const iterator = this.#open(body);
+    const iterator = this.#body = body[Symbol.asyncIterator]();
     for (let next = await iterator.next(); !next.done; next = await iterator.next()) {
-      this.#end.signal.throwIfAborted();
+      this.signal.throwIfAborted();
       const piece = next.value;
       received += piece.length;
       if (received > contentLength) {
@@ -192,15 +190,6 @@ class Push {
     });
   }
 
-  /** Begins to read the body. It is closed as soon as the push ends or its caller leaves. */
-  #open(body: AsyncIterable<Uint8Array>): AsyncIterator<Uint8Array> {
-    const iterator = body[Symbol.asyncIterator]();
-    // Not awaited: a body that waits for its client would delay the error for ever.
-    const close = () => void iterator.return?.().catch(() => undefined);
-    this.#end.signal.addEventListener("abort", close, { once: true });
-    return iterator;
-  }
-
   async #leaf(bytes: Uint8Array): Promise<void> {
     const cid = cidOfDigest(hashBlock(bytes), "raw");
     await this.#place(cid, bytes);
@@ -211,7 +200,8 @@ class Push {
 
   /** Waits for a part of the window, and places a block with it. */
   async #place(cid: Cid, bytes: Uint8Array): Promise<void> {
-    const release = await this.#or(this.#window.take());
+    const release = await this.#window.take();
+    this.signal.throwIfAborted();
     if (this.#recent.has(cid)) {
       this.#ports.buffers?.free(bytes);
       return release();
@@ -226,20 +216,11 @@ class Push {
     const placing = this.#copies.send(this.#copies.add(cid), bytes, { maybePresent })
       .then((settled) => {
         if (settled) this.#ports.buffers?.free(bytes);
-      }).catch((cause) => this.#end.abort(cause)).finally(() => {
+      }).catch((cause) => this.#copies.fail(cause)).finally(() => {
         this.#placing.delete(placing);
         release();
       });
     this.#placing.add(placing);
-  }
-
-  async #placed(): Promise<void> {
-    while (this.#placing.size > 0) await Promise.all(this.#placing);
-  }
-
-  /** Returns the work's result, or throws as soon as the push fails. */
-  #or<T>(work: Promise<T>): Promise<T> {
-    return orAborted(work, this.#end.signal);
   }
 }
 

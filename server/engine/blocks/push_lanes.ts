@@ -166,7 +166,7 @@ export class PushLanes {
 
   #putOut(lane: Lane, reason: OutReason): void {
     lane.out = reason;
-    lane.stop.abort(workIsOver);
+    if (lane.sending.size > 0) lane.stop.abort(workIsOver); // an event is dear, even unheard
   }
 
   #lane(peer: NodeId): Lane {

@@ -44,7 +44,7 @@ export class SentCopies {
   readonly #end = new AbortController();
   /** Aborts with the caller's signal, and with stop(). */
   readonly signal: AbortSignal = this.#end.signal;
-  readonly #follow = () => this.#end.abort(this.#options.signal?.reason);
+  readonly #follow = () => this.fail(this.#options.signal?.reason);
   readonly #lanes: PushLanes;
   readonly #ledger: CopyLedger;
   readonly #present: PresentCopies;
@@ -123,6 +123,11 @@ export class SentCopies {
       this.#lanes.forgive();
       await this.#topUp(this.#needed());
     }
+  }
+
+  /** Ends all sending with this reason, as the caller's signal does. */
+  fail(reason: unknown): void {
+    this.#end.abort(reason);
   }
 
   /** Ends all sending. Every send() settles. */

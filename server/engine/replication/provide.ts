@@ -58,6 +58,7 @@ export function startProviding(options: ProvideOptions): void {
   };
   const { wake } = options.workers.start({ name: "provide", everyMs, step });
   options.catalog.onChange((changes) => {
+    if (!options.needed()) return void (passAt = 0); // the next pass has them, if one is needed
     const files = changes.filter(({ entry }) => entry.key.kind === "file");
     for (const { entry } of files) {
       const file = decodeFileRecord(entry.value.body);

@@ -7,7 +7,6 @@
 import { messageOf, SkyringError } from "../../../shared/base/errors.ts";
 import type { WorkerSnapshot } from "../../../shared/membership/status.ts";
 import { toBeat } from "./clock.ts";
-import { waitFor, workIsOver } from "../../../shared/peer/wait.ts";
 
 /** The result of one step. With `more`, the next step runs at once. */
 export interface StepReport {
@@ -165,9 +164,10 @@ class Loop {
       errorDelayMsMax,
       this.#restMs * 2 ** Math.min(this.#failures, 6),
     );
-    const woken = new AbortController();
-    this.#ring = () => woken.abort(workIsOver);
-    await waitFor(toBeat(delay), woken.signal);
-    this.#ring = () => undefined;
+    const { promise: rung, resolve } = Promise.withResolvers<void>();
+    const timer = setTimeout(resolve, toBeat(delay));
+    this.#ring = resolve;
+    await rung;
+    clearTimeout(timer);
   }
 }
