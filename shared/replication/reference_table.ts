@@ -1,6 +1,7 @@
 // Stores which held blocks a file references, and how many copies are wanted. Each block has a row
-// of nine bytes, found by 64 bits of its digest. A walk over all files fills the table. It builds
-// the next answer beside the present one, which stays in use until the walk ends.
+// of nine bytes, found by 64 bits of its digest, which begin with its slot. A walk over all files
+// fills the table. It builds the next answer beside the present one, which stays in use until the
+// walk ends.
 //
 //   key      high u32 | low u32          open addressing, linear probing, at most 3/4 full
 //   copies   next u4 | present u4        0 means not referenced
@@ -9,14 +10,15 @@
 // share 64 bits share a row. This can keep a block too long, but never remove it too early.
 
 import { assert } from "../base/assert.ts";
-import type { Cid } from "../base/ids.ts";
-import { replicasMax } from "../base/limits.ts";
-import { digestOf } from "../blocks/cid.ts";
+import { asSlot, type Cid, type Slot } from "../base/ids.ts";
+import { replicasMax, slotCount } from "../base/limits.ts";
+import { cidBytes, cidToBytes, digestBytes } from "../blocks/cid.ts";
 
 const rowsMin = 1_024;
 const fullAt = 0.75;
 const presentMask = 0x0f;
 const nextShift = 4;
+const keysOfSlot = 2 ** 32 / slotCount;
 
 assert(replicasMax <= presentMask, "a number of copies fits four bits");
 
@@ -45,6 +47,19 @@ export class ReferenceTable {
   /** The most copies that any file with this block wants; 0 when none is known. */
   replicasOf(cid: Cid): number {
     return (this.#copies[this.#rowOf(keyOf(cid))] as number) & presentMask;
+  }
+
+  /**
+   * Visits all referenced blocks, and pauses after each `rowsAtOnce` rows. It may miss blocks that
+   * are noted meanwhile.
+   */
+  *visit(each: (slot: Slot, replicas: number) => void, rowsAtOnce: number): Generator<void> {
+    const [keys, copies] = [this.#keys, this.#copies];
+    for (let row = 0; row < copies.length; row++) {
+      const replicas = (copies[row] as number) & presentMask;
+      if (replicas > 0) each(asSlot(Math.floor((keys[2 * row] as number) / keysOfSlot)), replicas);
+      if (row % rowsAtOnce === rowsAtOnce - 1) yield;
+    }
   }
 
   /** Starts a walk of all files. At its end, blocks that it did not note are unreferenced. */
@@ -95,11 +110,13 @@ export class ReferenceTable {
   }
 }
 
-/**
- * The last eight bytes of a digest. The first ones decide the slot, so they are alike on one node.
- */
+/** The first four bytes of a digest, and the last four. */
 function keyOf(cid: Cid): readonly [number, number] {
-  const digest = digestOf(cid);
-  const view = new DataView(digest.buffer, digest.byteOffset, digest.byteLength);
-  return [view.getUint32(24), view.getUint32(28)];
+  const bytes = cidToBytes(cid);
+  const word = (at: number) => {
+    let value = 0;
+    for (let end = at + 4; at < end; at++) value = value * 256 + (bytes[at] as number);
+    return value;
+  };
+  return [word(cidBytes - digestBytes), word(cidBytes - 4)];
 }

@@ -3,16 +3,14 @@
 // raw block, because the CID then holds the hash of the bytes.
 // Source: RFC 9530, RFC 8941 (dictionaries of byte sequences)
 
-import { CID } from "multiformats/cid";
 import { fromString } from "uint8arrays/from-string";
-import { toString } from "uint8arrays/to-string";
 import { SkyringError } from "../../../shared/base/errors.ts";
+import { parseCid } from "../../../shared/blocks/cid.ts";
 import type { PushOptions } from "../../engine/files/pool.ts";
 
 type Digests = NonNullable<PushOptions["digests"]>;
 
 const lengths = { "sha-256": 32, "sha-512": 64 } as const;
-const rawCodec = 0x55;
 
 /**
  * Digests to check an upload against; other algorithms are ignored.
@@ -27,9 +25,8 @@ export function requestDigests(headers: Headers): Digests {
 
 /** Repr-Digest of content whose root is one raw block, else undefined. @throws never */
 export function knownDigest(cid: string): string | undefined {
-  const parsed = CID.parse(cid);
-  if (parsed.code !== rawCodec || parsed.multihash.code !== 0x12) return undefined;
-  return `sha-256=:${toString(parsed.multihash.digest, "base64pad")}:`;
+  const parsed = parseCid(cid);
+  return parsed.ok && parsed.codec === "raw" ? `sha-256=:${parsed.digest.toBase64()}:` : undefined;
 }
 
 function parseDigests(header: string, name: string): Digests {

@@ -33,7 +33,8 @@ export function decodeSegments(url: string, skip: number): readonly string[] {
 }
 
 function plainSegments(url: string, skip: number): string[] {
-  return new URL(url).pathname.split("/").slice(skip + 1).map(decodeSegment);
+  // The URL is checked already (target.ts), and the parser is slow. Its first parts name the host.
+  return (url.split(/[?#]/, 1)[0] ?? "").split("/").slice(skip + 3).map(decodeSegment);
 }
 
 function decodeSegment(segment: string): string {

@@ -1,7 +1,8 @@
 // Counts how many copies blocks have, for the pages and for health checks. This node counts the
 // slots for which it is the first owner that answers. It knows the blocks that it holds, and those
 // that it should hold and lacks. An owner that says that it lacks nothing has a copy of each. It
-// asks the other owners, and all members about the rest. So a calm pool needs no questions.
+// asks the other owners, and all members about the rest. So a calm pool needs no questions, and
+// not even the index of the store.
 //
 // Invariant: a count is published only if every member that was asked has answered, and the roster
 // and the dead members stayed the same. Until then, the old count with its old basis stays.
@@ -42,6 +43,8 @@ interface Counted {
 const everyMs = 1_000;
 /** While an owner is away, finding out who counts a block takes up to 50 microseconds. */
 const listedAtOnce = 128;
+/** So many rows of the reference table take half a millisecond. */
+const rowsAtOnce = 16_384;
 /** Counting takes one part of so many of the time: during a repair, people look. */
 const partOf = { calm: 20, short: 4 } as const;
 /**
@@ -85,7 +88,7 @@ export class CopyCounter {
     if (members.some(({ id }) => stateOf(id) === "suspect")) return waiting("a member answers");
     if (!this.#isDue()) return { more: false, progress: this.#progress() };
     const [basis, seen, startedAt] = [this.#basis(), this.#facts(), clock.now()];
-    const count = await this.#countAll(basis, signal);
+    const count = await (this.#isCalm() ? this.#countCalm(basis) : this.#countAll(basis, signal));
     this.#owedMs = this.#owed() + clock.now() - startedAt;
     this.#countedAt = clock.now();
     if (count === undefined || this.#basis() !== basis) return waiting("every member answers");
@@ -136,6 +139,24 @@ export class CopyCounter {
     const [none = 0, one = 0, two = 0, more = 0] = this.#count?.blocks ?? [];
     const short = this.#count?.short ?? 0;
     return `${none + one + two + more} blocks counted here, ${short} with too few copies`;
+  }
+
+  #isCalm(): boolean {
+    const { roster, references } = this.#options;
+    return this.#whole().length === roster()?.members.length && references.wanted.size === 0;
+  }
+
+  /** Each block has a copy at each of its owners. */
+  async #countCalm(basis: string): Promise<CopyCount> {
+    const { ring, clock, references } = this.#options;
+    const placed = ring.placement();
+    const tally = new CopyTally();
+    const count = (slot: Slot, replicas: number) => {
+      const copies = Math.min(replicas, placed.members.length);
+      if (placed.ownersOf(slot, 1)[0] === ring.self) tally.add({ tick: 0, copies, wanted: copies });
+    };
+    for (const _ of references.table.visit(count, rowsAtOnce)) await clock.sleep(0);
+    return tally.result(basis);
   }
 
   async #countAll(basis: string, signal: AbortSignal): Promise<CopyCount | undefined> {

@@ -3,6 +3,8 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
 import type { Cid } from "../../../../shared/base/ids.ts";
+import { sha256Text } from "../../../../shared/base/hash.ts";
+import { slotOfCid } from "../../../../shared/ring/slot.ts";
 import { cidOfDigest } from "../../../../shared/blocks/cid.ts";
 import { ReferenceTable } from "../../../../shared/replication/reference_table.ts";
 
@@ -10,7 +12,7 @@ function cidOf(seed: number): Cid {
   const digest = new Uint8Array(32);
   const view = new DataView(digest.buffer);
   // Few different low words, so that rows collide and probe.
-  view.setUint32(24, seed);
+  view.setUint32(0, seed);
   view.setUint32(28, seed % 7);
   return cidOfDigest(digest, "raw");
 }
@@ -60,4 +62,14 @@ Deno.test("ReferenceTable shrinks to what a walk found", () => {
   assert.equal(table.size, 100);
   assert.equal(table.replicasOf(cidOf(5)), 2);
   assert.equal(table.replicasOf(cidOf(500)), 0);
+});
+
+Deno.test("ReferenceTable visits each block with its slot and its copies", () => {
+  const table = new ReferenceTable();
+  const cids = Array.from({ length: 3_000 }, (_, at) => cidOfDigest(sha256Text(`${at}`), "raw"));
+  cids.forEach((cid, at) => table.note(cid, 1 + at % 9));
+  const visited: string[] = [];
+  const pauses = [...table.visit((slot, replicas) => visited.push(`${slot} ${replicas}`), 1_000)];
+  assert.deepEqual(visited.sort(), cids.map((cid, at) => `${slotOfCid(cid)} ${1 + at % 9}`).sort());
+  assert.ok(pauses.length >= 3);
 });
