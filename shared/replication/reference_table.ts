@@ -115,7 +115,7 @@ function keyOf(cid: Cid): readonly [number, number] {
   const bytes = cidToBytes(cid);
   const word = (at: number) => {
     let value = 0;
-    for (let end = at + 4; at < end; at++) value = value * 256 + (bytes[at] as number);
+    for (let byte = 0; byte < 4; byte++) value = value * 256 + (bytes[at + byte] as number);
     return value;
   };
   return [word(cidBytes - digestBytes), word(cidBytes - 4)];

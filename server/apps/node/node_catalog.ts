@@ -8,6 +8,7 @@ import { Catalog } from "../../engine/names/catalog.ts";
 import { createCatalogWitness } from "../../engine/names/catalog_witness.ts";
 import { createFreshness } from "../../engine/names/catalog_freshness.ts";
 import { CatalogSync, type CatalogSyncOptions } from "../../engine/names/catalog_sync.ts";
+import type { FreshCatalog } from "../../engine/names/fresh_page.ts";
 import { systemClock } from "../../platform/work/clock.ts";
 import { hearsCouncil } from "../../engine/membership/opinions.ts";
 import { requireCurrent } from "../../engine/files/pool.ts";
@@ -25,6 +26,7 @@ const catalogChannel = {
   concurrencyMax: 8,
   queueMax: 1_024,
   roles: ["member"],
+  overTls: "busy",
 } as const;
 
 type Settle = CatalogSyncOptions["settle"];
@@ -36,8 +38,7 @@ export interface NodeCatalog {
   readonly records: Records;
   /** Adds the changes of these members to the catalog, as far as this node voted on them. */
   readonly settle: Settle;
-  /** Compares the catalog with all others. @returns whether all of them answered */
-  readonly freshCatalog: () => Promise<boolean>;
+  readonly freshCatalog: FreshCatalog;
 }
 
 /** Opens the catalog and connects it. @throws as Catalog.open() */
@@ -188,9 +189,9 @@ function makeFreshness(
   { sync, settle, catalog }: {
     readonly sync: CatalogSync;
     readonly settle: Settle;
-    readonly catalog: Pick<Catalog, "settled">;
+    readonly catalog: Pick<Catalog, "settled" | "failures">;
   },
-): () => Promise<boolean> {
+): FreshCatalog {
   const members = () => netmap.roster()?.members ?? [];
   const doubt = (peer: NodeId) => reach.doubt(peer, (signal) => sync.ping(peer, signal));
   netmap.onEvent((event) => {
@@ -216,10 +217,11 @@ function makeFreshness(
       if (peer !== undefined && hasCode(error, "timeout", "unreachable")) doubt(peer);
     },
   });
-  return async () => {
+  return async (isNeeded) => {
+    const { failures } = catalog;
     const lacksOffers = members().some(({ offers }) => offers === true);
     const isFresh = await compared();
-    await catalog.settled(); // a key is answered before it is in the catalog
-    return isFresh && !lacksOffers && hearsCouncil(netmap);
+    if (await isNeeded?.() ?? true) await catalog.settled();
+    return isFresh && failures === catalog.failures && !lacksOffers && hearsCouncil(netmap);
   };
 }

@@ -3,7 +3,6 @@
 //
 // Invariant: a name points only to content whose blocks all had their copies confirmed just before.
 
-import { setImmediate as turn } from "node:timers/promises";
 import { assert } from "../../../shared/base/assert.ts";
 import { toHex } from "../../../shared/base/hash.ts";
 import type { Cid, NodeId } from "../../../shared/base/ids.ts";
@@ -23,15 +22,14 @@ import type { Catalog } from "../names/catalog.ts";
 import { holdersOf, weakest } from "../blocks/holders.ts";
 import { batchesOf, blocksOf } from "../blocks/dag_blocks.ts";
 import { blockRows } from "./block_rows.ts";
-import { createCopyCounts } from "./copy_counts.ts";
 import { createFileHeaders, headersAfter } from "./file_headers.ts";
-import { conditionFailed, fileOf, infoOf, knownOf, notFound, ownersUsable } from "./file_info.ts";
-import { findNames, hidesOwn, listedNames, namesInTurn } from "../names/name_search.ts";
+import { conditionFailed, fileOf, infoOf, notFound, ownersUsable } from "./file_info.ts";
+import { createFileLists } from "./file_lists.ts";
+import type { FreshCatalog } from "../names/fresh_page.ts";
 import { joinContent } from "../blocks/join.ts";
 import { linkContent } from "../blocks/link.ts";
 import type {
   ChangePorts,
-  EntryPage,
   LinkOptions,
   OpenFile,
   Pool,
@@ -55,14 +53,12 @@ export interface PoolPorts
   readonly nodeName: string;
   /** How long this process has slept since its start, in milliseconds. */
   readonly sleptMs: () => number;
-  /** Updates the catalog from all other nodes; false when one of them did not answer. */
-  readonly freshCatalog: () => Promise<boolean>;
+  readonly freshCatalog: FreshCatalog;
 }
 
 /** Creates the pool on top of its engines. */
 export function createPool(ports: PoolPorts): Pool {
   const loadInner = (cid: Cid) => fetchBlock(ports, cid);
-  const copyCounts = createCopyCounts(ports);
   /** `now` is that of the request, so that a repeated attempt writes the same. */
   const past = (last: Value | undefined, { next, now }: { next: Cid | undefined; now: number }) =>
     versionsAfter(last, { next, now, since: now - ports.keepVersionsMs });
@@ -250,67 +246,7 @@ export function createPool(ports: PoolPorts): Pool {
       return infoOf(name, { file, value, stale: false, copies: await countOf(file) });
     },
 
-    async list(
-      { names, pieces = false, fresh = false, counted: asks = true, words = [], ...query },
-    ) {
-      await ports.assertReadable();
-      const stale = fresh && !await ports.freshCatalog();
-      const { entries, next } = names === undefined
-        ? await findNames(ports.catalog, { ...query, words })
-        : { entries: listedNames(ports.catalog, names), next: null };
-      const shown: { readonly name: string; readonly file: FileRecord; readonly at: number }[] = [];
-      for (const [index, { name, changedAt: at, body }] of entries.entries()) {
-        if (index % namesInTurn === namesInTurn - 1) await turn();
-        const file = decodeFileRecord(body);
-        if (file !== undefined) shown.push({ name, file, at });
-      }
-      const known = asks ? await copyCounts(shown.map(({ file }) => file)) : [];
-      const counted = shown.map(({ file }, index) =>
-        known[index] ?? { ...ownersUsable(ports, file), pieces: [] }
-      );
-      const items = shown.map(({ name, file, at }, index) => {
-        const value = { stamp: [at, 0] as const };
-        return infoOf(name, { file, value, stale: false, copies: counted[index] ?? noCopies });
-      });
-      return {
-        items,
-        next,
-        stale,
-        ...(pieces ? { pieces: counted.map((each) => each.pieces) } : {}),
-      };
-    },
-
-    async find(names) {
-      await ports.assertReadable();
-      const stale = !await ports.freshCatalog();
-      const items = names.flatMap((name) => {
-        const value = ports.catalog.get(fileKey(name))?.value;
-        const file = value && decodeFileRecord(value.body);
-        return file === undefined ? [] : [knownOf(name, { file, value })];
-      });
-      return { items, stale };
-    },
-
-    async entries({ prefix, delimiter = "", after, limit, fresh = false }) {
-      await ports.assertReadable();
-      const stale = fresh && !await ports.freshCatalog();
-      const page = { prefix, delimiter, after, limit: limit + 1, hides: hidesOwn(prefix) };
-      const rows = limit === 0 ? [] : ports.catalog.level("file", page);
-      const shown = rows.slice(0, limit);
-      const items = shown.flatMap(({ name, common, changedAt, body }): EntryPage["items"] => {
-        const file = decodeFileRecord(body);
-        if (file === undefined) return [];
-        const value = { stamp: [changedAt, 0] as const };
-        const info = infoOf(name, { file, value, stale: false, copies: noCopies });
-        return [
-          common === null
-            ? { kind: "file", info }
-            : { kind: "prefix", prefix: common, first: info },
-        ];
-      });
-      const last = rows.length > limit ? shown.at(-1) : undefined;
-      return { items, next: last?.common ?? last?.name ?? null, stale };
-    },
+    ...createFileLists(ports),
 
     ...createFileHeaders(ports),
 
@@ -348,7 +284,6 @@ function contentOf(
 
 type Slept = Pick<ChangeOptions, "sleptMs">;
 
-const noCopies = { least: 0, zones: 0 };
 const nothing = new Uint8Array(0);
 
 /** The last content of a name and the earlier ones. */

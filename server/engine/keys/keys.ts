@@ -27,6 +27,7 @@ import { pushBytes } from "../blocks/push.ts";
 import type { Activity } from "../files/activity.ts";
 import type { ChangeCaller, ChangePorts } from "../files/pool.ts";
 import type { Catalog } from "../names/catalog.ts";
+import { freshPage, type FreshPagePorts } from "../names/fresh_page.ts";
 import type { NameQuery } from "../names/name_search.ts";
 import { type RecordRead, type Records, staleReadMs } from "../names/records.ts";
 import { requestMark } from "../names/request_mark.ts";
@@ -89,14 +90,12 @@ export interface KeyRemoval extends ChangeCaller {
   readonly condition?: KeyCondition | undefined;
 }
 
-export interface KeysPorts extends PullPorts, ChangePorts {
+export interface KeysPorts extends PullPorts, ChangePorts, FreshPagePorts {
   readonly records: Pick<Records, "read" | "change">;
-  readonly catalog: Pick<Catalog, "names">;
+  readonly catalog: FreshPagePorts["catalog"] & Pick<Catalog, "names">;
   readonly activity: Pick<Activity, "pushBegan">;
   /** Members of the pool. */
   readonly members: () => number;
-  /** As in PoolPorts. */
-  readonly freshCatalog: () => Promise<boolean>;
 }
 
 /** The keys of a pool. @throws never */
@@ -156,18 +155,28 @@ export function createKeys(ports: KeysPorts): Keys {
       throw done.value === undefined ? notFound(key) : conditionFailed(key, done.value);
     },
 
-    async list({ prefix, after, limit }) {
+    async list(query) {
       await ports.assertReadable();
-      const stale = after === undefined && !await ports.freshCatalog();
-      const entries = ports.catalog.names("key", { prefix, after, limit: limit + 1 });
-      const items = entries.slice(0, limit).flatMap(({ key: { name }, value }) => {
-        const record = decodeKeyRecord(value.body);
-        return record === undefined ? [] : [infoOf(name, value, record)];
-      });
-      const next = entries.length > limit ? entries[limit - 1]?.key.name ?? null : null;
-      return { items, next, stale };
+      const scope = {
+        kind: "key",
+        prefix: query.prefix,
+        fresh: query.after === undefined,
+      } as const;
+      return await freshPage(ports, scope, () => pageOf(ports, query));
     },
   };
+}
+
+function pageOf(
+  { catalog }: KeysPorts,
+  { prefix, after, limit }: Omit<NameQuery, "words">,
+): Omit<KeyPage, "stale"> {
+  const entries = catalog.names("key", { prefix, after, limit: limit + 1 });
+  const items = entries.slice(0, limit).flatMap(({ key: { name }, value }) => {
+    const record = decodeKeyRecord(value.body);
+    return record === undefined ? [] : [infoOf(name, value, record)];
+  });
+  return { items, next: entries.length > limit ? entries[limit - 1]?.key.name ?? null : null };
 }
 
 /** Stores a large value as blocks. @returns what the register gets */

@@ -19,11 +19,13 @@ import {
   pointsOfRange,
   type TreeRange,
 } from "../../../shared/names/fingerprint_tree.ts";
+import { catalogPageEntriesMax } from "../../../shared/base/limits.ts";
 import { KeyFilter } from "../../../shared/base/key_filter.ts";
 import { ByteCache } from "../../../shared/base/byte_cache.ts";
 import { ByteWriter } from "../../../shared/base/byte_writer.ts";
-import type { JournalMark } from "../../../shared/names/catalog_message.ts";
+import { type JournalMark, withinPage } from "../../../shared/names/catalog_message.ts";
 import type { CatalogView } from "../../../shared/names/reconcile.ts";
+import { compareBallots } from "../../../shared/consensus/ballot.ts";
 import { registerKey } from "../../../shared/consensus/register_key.ts";
 import type { Ballot, RecordKey, RecordKind } from "../../../shared/consensus/value.ts";
 import { readBallot, readValue, writeValue } from "../../../shared/consensus/value_codec.ts";
@@ -52,7 +54,7 @@ import {
 } from "./catalog_table.ts";
 import type { Database } from "../../platform/disk/database.ts";
 import { CatalogJournal, type JournalPage } from "./catalog_journal.ts";
-import { MergeQueue } from "./merge_queue.ts";
+import { type Merge, MergeQueue } from "./merge_queue.ts";
 
 /** An entry that became part of the catalog, with its mark. */
 export interface CatalogChange {
@@ -77,9 +79,7 @@ export class Catalog implements CatalogView {
   readonly #options: CatalogOptions;
   #tree = new FingerprintTree();
   #live = new Map<RecordKind, number>();
-  readonly #queue = new MergeQueue((merges) =>
-    this.#merge(merges.flatMap(({ era, entries }) => era === this.#era ? entries : []))
-  );
+  readonly #queue = new MergeQueue((merges) => this.#merge(this.#entriesOf(merges)));
   #cleared = 0;
   #era = 0;
   #journal = new CatalogJournal();
@@ -246,9 +246,38 @@ export class Catalog implements CatalogView {
     return this.#journal.mark;
   }
 
-  /** Entries that changed after a mark: see CatalogJournal.since(). */
+  /**
+   * Entries that changed after a mark, as in CatalogJournal.since(), and those that wait for their
+   * commit. undefined also when the waiting ones do not fit the last page.
+   */
   since(mark: JournalMark): JournalPage | undefined {
-    return this.#journal.since(mark, (key) => this.getAny(key));
+    const page = this.#journal.since(mark, (key) => this.getAny(key));
+    if (page === undefined || page.more) return page;
+    const changes = [...page.changes, ...this.#waiting()];
+    const fits = changes.length <= catalogPageEntriesMax && withinPage(changes) === changes;
+    return fits ? { ...page, changes } : undefined;
+  }
+
+  /** Whether a key that matters may have changed after a mark, or waits to. */
+  changedSince(mark: JournalMark, matters: (key: RecordKey) => boolean): boolean {
+    return (this.#journal.keysSince(mark)?.some(matters) ?? true) ||
+      this.#waiting().some(({ key }) => matters(key));
+  }
+
+  /** Entries that are new here, and not committed yet. */
+  #waiting(): CatalogEntry[] {
+    return this.#entriesOf(this.#queue.open).filter(({ key, value }) =>
+      compareBallots(value.version, this.versionOf(key) ?? null) > 0
+    );
+  }
+
+  #entriesOf(merges: readonly Merge[]): CatalogEntry[] {
+    return merges.flatMap(({ era, entries }) => era === this.#era ? entries : []);
+  }
+
+  /** How many commits have failed. Entries that nobody waited for were lost with them. */
+  get failures(): number {
+    return this.#queue.failures;
   }
 
   /** Changes as soon as emptying begins: see merge(). */

@@ -45,7 +45,7 @@ export class CatalogComparison {
   /** The era in which everything was copied from a peer: this happens once. */
   readonly #copied = new Map<NodeId, number>();
   /** How much of other catalogs this one has. */
-  readonly #read = new Map<NodeId, { readonly mark: JournalMark; readonly era: number }>();
+  readonly #read = new Map<NodeId, { readonly mark: JournalMark; readonly basis: string }>();
   #isCopying = false;
 
   constructor(options: CatalogComparisonOptions) {
@@ -54,7 +54,8 @@ export class CatalogComparison {
 
   /**
    * One comparison, after which this node has all entries that it lacked. One that is not whole
-   * asks only for the changes since the last one, if the peer still knows them.
+   * asks only for the changes since the last one, if the peer still knows them. Those may still
+   * wait for their commit afterwards.
    * @returns the number of entries taken
    * @throws as Channel.request(); {SkyringError} not_ready: one side does not know the other's
    * lineage yet, everything is being copied, or the catalog was emptied; bad_message: wrong answer
@@ -64,16 +65,17 @@ export class CatalogComparison {
     signal: AbortSignal | undefined,
     { isWhole = true }: { readonly isWhole?: boolean } = {},
   ): Promise<number> {
-    const { era } = this.#options.catalog;
+    const { era, failures } = this.#options.catalog;
+    const basis = `${era} ${failures}`; // after either, entries before a mark may be missing
     const read = this.#read.get(peer);
-    let since = isWhole || read?.era !== era ? undefined : read.mark;
+    let since = isWhole || read?.basis !== basis ? undefined : read.mark;
     let taken = 0;
     while (true) {
       const part = await this.#readOn(peer, signal, since);
       taken += part.taken;
       since = part.mark;
       if (since === undefined) return taken;
-      this.#read.set(peer, { mark: since, era });
+      this.#read.set(peer, { mark: since, basis });
       if (isWhole || part.isLast) return taken;
     }
   }
@@ -155,7 +157,11 @@ export class CatalogComparison {
     const { era } = catalog;
     const request: CatalogRequest = { kind: "compare", claims, since };
     const reply = await this.#ask(peer, { request, expect: "answers", signal });
-    if (reply.changes !== undefined) await catalog.merge(reply.changes, era);
+    const { changes = [], more = false } = reply;
+    if (more) await catalog.merge(changes, era);
+    else if (changes.length > 0) {
+      catalog.mergeSoon(changes, era).catch(() => undefined); // Catalog.failures counts it
+    }
     return { ...reply, step: followAnswers(catalog, reply.answers) };
   }
 

@@ -34,22 +34,28 @@ export class CatalogJournal {
     return [this.#id, this.#count];
   }
 
-  /**
-   * Reads the entries of the keys that changed after a mark.
-   * @returns undefined when the mark is too old, or another journal's. @throws as `read` does
-   */
-  since(
-    [id, from]: JournalMark,
-    read: (key: RecordKey) => CatalogEntry | undefined,
-  ): JournalPage | undefined {
+  /** The keys that changed after a mark; undefined when it is too old, or another journal's. */
+  keysSince([id, from]: JournalMark): readonly RecordKey[] | undefined {
     const missed = this.#count - from;
     if (id !== this.#id || missed < 0 || missed > this.#last.length) return undefined;
-    const start = this.#last.length - missed;
-    const keys = this.#last.slice(start, start + catalogPageEntriesMax);
+    return this.#last.slice(this.#last.length - missed);
+  }
+
+  /**
+   * Reads the entries of the keys that changed after a mark.
+   * @returns undefined as keysSince() does. @throws as `read` does
+   */
+  since(
+    mark: JournalMark,
+    read: (key: RecordKey) => CatalogEntry | undefined,
+  ): JournalPage | undefined {
+    const missed = this.keysSince(mark);
+    if (missed === undefined) return undefined;
+    const keys = missed.slice(0, catalogPageEntriesMax);
     const distinct = new Map(keys.map((key) => [registerKey(key), key]));
     const entries = [...distinct.values()].flatMap((key) => read(key) ?? []);
     const changes = withinPage(entries);
     const told = changes.length < entries.length ? changes.length : keys.length;
-    return { changes, mark: [id, from + told], more: told < missed };
+    return { changes, mark: [mark[0], mark[1] + told], more: told < missed.length };
   }
 }

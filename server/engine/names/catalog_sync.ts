@@ -138,9 +138,8 @@ export class CatalogSync {
   }
 
   /** Whether they may be too old. Then no other node gets them, and nothing relies on them. */
-  isOld(): boolean {
-    const { database, now } = this.#options;
-    return now() - (readComparedAt(database) ?? now()) > catalogStaleMsMax;
+  isOld(comparedAt = readComparedAt(this.#options.database)): boolean {
+    return comparedAt !== undefined && this.#options.now() - comparedAt > catalogStaleMsMax;
   }
 
   /** Whether a whole comparison has ended since the start, or none is needed. */
@@ -256,15 +255,15 @@ export class CatalogSync {
     }
     const lineage = this.#lineage() ?? null;
     if (envelope.lineage !== lineage) return encodeCatalogReply({ kind: "refused", lineage });
-    const at = readComparedAt(this.#options.database) ?? 0;
+    const at = readComparedAt(this.#options.database);
     // Entries that may be too old are given to nobody.
-    if (this.isOld()) return encodeCatalogReply({ kind: "old", at });
+    if (this.isOld(at)) return encodeCatalogReply({ kind: "old", at: at ?? 0 });
     if (request.kind === "digest") {
       this.#hear(from, bytes);
       return undefined;
     }
     const asksForAge = request.kind === "compare" && request.claims.length === 0;
-    if (asksForAge && (at === 0 || this.#options.catalog.rebuilding)) {
+    if (asksForAge && (!at || this.#options.catalog.rebuilding)) {
       return encodeCatalogReply({ kind: "old", at: 0 });
     }
     if (request.kind === "news") {
@@ -273,8 +272,15 @@ export class CatalogSync {
     }
     if (request.kind === "keep") await this.#options.catalog.keep([request.entry]);
     if (request.kind === "settle") await this.#options.settle(request.makers);
-    if (!continuesComparison(request)) await this.#options.catalog.settled();
-    return encodeCatalogReply(this.#reply(request));
+    const page = this.#changesFor(request);
+    if (page === undefined && !continuesComparison(request)) await this.#options.catalog.settled();
+    return encodeCatalogReply(page ?? this.#changesFor(request) ?? this.#reply(request));
+  }
+
+  #changesFor(request: CatalogRequest): CatalogReply | undefined {
+    const since = request.kind === "compare" ? request.since : undefined;
+    const page = since && this.#options.catalog.since(since);
+    return page && { kind: "answers", answers: [], ...page };
   }
 
   #reply(request: Exclude<CatalogRequest, { kind: "digest" | "offered" | "news" }>): CatalogReply {
@@ -284,10 +290,8 @@ export class CatalogSync {
       case "settle":
         return { kind: "done" };
       case "compare": {
-        const { claims, since } = request;
-        const page = since && catalog.since(since);
-        if (page !== undefined) return { kind: "answers", answers: [], ...page };
-        return { kind: "answers", answers: answerClaims(catalog, claims), mark: catalog.mark };
+        const answers = answerClaims(catalog, request.claims);
+        return { kind: "answers", answers, mark: catalog.mark };
       }
       case "fetch":
         return { kind: "entries", entries: withinPage(catalog.marked(request.marks)) };

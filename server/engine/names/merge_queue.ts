@@ -19,12 +19,24 @@ interface Waiting<Change> extends Merge, PromiseWithResolvers<readonly Change[]>
 export class MergeQueue<Change extends { readonly entry: CatalogEntry }> {
   readonly #commit: (merges: readonly Merge[]) => Promise<readonly Change[]>;
   readonly #waiting: Waiting<Change>[] = [];
+  #committing: readonly Merge[] = [];
+  #failures = 0;
   #last: Promise<unknown> = Promise.resolve();
   #gathering: ReturnType<typeof setTimeout> | undefined;
 
   /** @param commit writes some merges, and tells which of their entries changed the catalog */
   constructor(commit: (merges: readonly Merge[]) => Promise<readonly Change[]>) {
     this.#commit = commit;
+  }
+
+  /** Merges that have not ended yet. */
+  get open(): readonly Merge[] {
+    return [...this.#committing, ...this.#waiting];
+  }
+
+  /** How many commits have failed. */
+  get failures(): number {
+    return this.#failures;
   }
 
   /** Resolves with the changes that these entries made. An urgent merge takes others along. */
@@ -64,11 +76,14 @@ export class MergeQueue<Change extends { readonly entry: CatalogEntry }> {
       (entries += each.entries.length) > mergedEntriesMax && at > 0
     );
     const group = this.#waiting.splice(0, end < 0 ? this.#waiting.length : end);
+    this.#committing = group;
     try {
       const made = new Map((await this.#commit(group)).map((change) => [change.entry, change]));
       for (const each of group) each.resolve(each.entries.flatMap((one) => made.get(one) ?? []));
     } catch (error) {
+      this.#failures++;
       for (const each of group) each.reject(error);
     }
+    this.#committing = [];
   }
 }

@@ -47,13 +47,14 @@ export function createChannel(options: {
   const links = createPeerLinks({
     streams,
     protocol,
+    isHasty: limits.overTls === "busy",
     attach: (peer, stream) => attachAsker(stream, { name, peer, limits }),
   });
   streams.accept(protocol, {
     roles: limits.roles,
     strangers: false,
     streamsPerConnectionMax,
-    overTls: limits.overTls === true,
+    overTls: limits.overTls !== undefined,
   }, (stream, caller) => {
     const link = attachAnswerer(stream, {
       caller,

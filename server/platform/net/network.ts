@@ -40,8 +40,8 @@ export interface ChannelLimits {
   readonly queueMax: number;
   /** Roles that may open this channel. */
   readonly roles: readonly PeerRole[];
-  /** See AcceptOptions. */
-  readonly overTls?: boolean;
+  /** Whether it uses TLS connections (AcceptOptions): always, or only for a peer in much use. */
+  readonly overTls?: "always" | "busy";
 }
 
 /** One connection as shown by /api/peers. Bytes since it opened. */

@@ -5,11 +5,17 @@
 import { SkyringError } from "../../../shared/base/errors.ts";
 import type { NodeId } from "../../../shared/base/ids.ts";
 import type { ByteStream } from "../../../shared/peer/link.ts";
+import { waitFor } from "../../../shared/peer/wait.ts";
 import type { StreamPort } from "./stream_port.ts";
 
 const openTimeoutMs = 10_000;
 const backOffMinMs = 50;
 const backOffMaxMs = 5_000;
+/** A hasty link moves to the best route after so many uses, each soon after the one before. */
+const busyUses = 8;
+const busyGapMs = 1_000;
+/** A replaced link may still have notices to send. */
+const retireMs = 1_000;
 
 /** Something that wraps a stream and can end. */
 export interface Closable {
@@ -28,17 +34,22 @@ export interface PeerLinks<T extends Closable> {
 }
 
 interface Slot<T> {
-  link: T | undefined;
-  route: object | undefined;
-  opening: Promise<T> | undefined;
+  link?: T;
+  route?: object | undefined;
+  opening?: Promise<T> | undefined;
   failures: number;
   notBefore: number;
+  /** Uses that a hasty link still needs before it moves, and the time of the last one. */
+  usesLeft: number;
+  usedAt: number;
 }
 
 /** Links of one protocol to many peers. */
 export function createPeerLinks<T extends Closable>(options: {
   readonly streams: StreamPort;
   readonly protocol: string;
+  /** Whether links begin on the route that opens fastest. */
+  readonly isHasty?: boolean;
   readonly attach: (peer: NodeId, stream: ByteStream) => T;
 }): PeerLinks<T> {
   const slots = new Map<NodeId, Slot<T>>();
@@ -55,6 +66,7 @@ export function createPeerLinks<T extends Closable>(options: {
   function peek(peer: NodeId): T | undefined {
     const slot = slots.get(peer);
     if (!slot?.link?.open) return undefined;
+    if (slot.usesLeft > 0 && !isBusy(slot)) return slot.link;
     const route = options.streams.route?.(peer, options.protocol);
     if (route !== undefined && route !== slot.route && slot.opening === undefined) {
       slot.opening = open(peer, slot);
@@ -65,11 +77,14 @@ export function createPeerLinks<T extends Closable>(options: {
 
   async function open(peer: NodeId, slot: Slot<T>): Promise<T> {
     const signal = AbortSignal.any([stopping.signal, AbortSignal.timeout(openTimeoutMs)]);
-    const route = options.streams.route?.(peer, options.protocol);
+    const isHasty = options.isHasty === true && !slot.link?.open;
+    const route = isHasty ? undefined : options.streams.route?.(peer, options.protocol);
+    slot.usesLeft = isHasty ? busyUses : 0;
     try {
-      const stream = await options.streams.open(peer, options.protocol, signal);
+      const stream = await options.streams.open(peer, options.protocol, signal, isHasty);
       const link = options.attach(peer, stream);
-      slot.link?.retire?.();
+      const old = slot.link;
+      if (old?.open) void waitFor(retireMs, stopping.signal).then(() => old.retire?.());
       slot.link = link;
       slot.failures = 0;
       return link;
@@ -94,8 +109,7 @@ export function createPeerLinks<T extends Closable>(options: {
       }
       const present = peek(peer);
       if (present !== undefined) return Promise.resolve(present);
-      const slot = slots.get(peer) ??
-        { link: undefined, route: undefined, opening: undefined, failures: 0, notBefore: 0 };
+      const slot = slots.get(peer) ?? { failures: 0, notBefore: 0, usesLeft: 0, usedAt: 0 };
       if (slot.opening !== undefined) return slot.opening;
       if (!options.streams.reachable(peer)) return Promise.reject(unreachable(peer));
       if (Date.now() < slot.notBefore) return Promise.reject(unreachable(peer));
@@ -110,6 +124,14 @@ export function createPeerLinks<T extends Closable>(options: {
       slots.clear();
     },
   };
+}
+
+/** Counts a use of a hasty link. */
+function isBusy(slot: Slot<unknown>): boolean {
+  const now = Date.now();
+  slot.usesLeft = now - slot.usedAt < busyGapMs ? slot.usesLeft - 1 : busyUses;
+  slot.usedAt = now;
+  return slot.usesLeft === 0;
 }
 
 function unreachable(peer: NodeId, cause?: unknown): SkyringError {

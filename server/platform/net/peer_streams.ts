@@ -51,7 +51,12 @@ export class PeerStreams implements StreamPort {
     return this.#tls?.route(connection, tlsProtocol(protocol));
   }
 
-  async open(peer: NodeId, protocol: string, signal: AbortSignal): Promise<ByteStream> {
+  async open(
+    peer: NodeId,
+    protocol: string,
+    signal: AbortSignal,
+    isHasty = false,
+  ): Promise<ByteStream> {
     const connection = this.#connectionTo(peer);
     if (connection === undefined) {
       throw new SkyringError("unreachable", `Cannot reach ${peer}: not connected`, {
@@ -59,7 +64,8 @@ export class PeerStreams implements StreamPort {
         retriable: true,
       });
     }
-    const stream = await this.#openOverTls(connection, { protocol, signal }) ??
+    const overTls = isHasty ? undefined : await this.#openOverTls(connection, { protocol, signal });
+    const stream = overTls ??
       await connection.newStream(protocol, { signal, maxOutboundStreams: 8 });
     return this.#counted(stream, connection);
   }

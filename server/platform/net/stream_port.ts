@@ -21,8 +21,11 @@ export interface StreamPort {
   reachable(peer: NodeId): boolean;
   /** Identifies the present route of streams. It changes when there may be a better one. */
   route?(peer: NodeId, protocol: string): object | undefined;
-  /** Opens a stream. @throws {SkyringError} unreachable */
-  open(peer: NodeId, protocol: string, signal: AbortSignal): Promise<ByteStream>;
+  /**
+   * Opens a stream. A hasty one does not wait for new TLS connections.
+   * @throws {SkyringError} unreachable
+   */
+  open(peer: NodeId, protocol: string, signal: AbortSignal, isHasty?: boolean): Promise<ByteStream>;
   /** Accepts streams of a protocol. Streams of peers without the right role are reset. */
   accept(
     protocol: string,

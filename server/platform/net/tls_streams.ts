@@ -1,5 +1,6 @@
 // Opens streams between two nodes over TLS connections of their own. Deno encrypts them in native
-// code, which costs half as much as noise and yamux do in JavaScript. Blocks and votes use them.
+// code, which costs half as much as noise and yamux do in JavaScript. Blocks, votes and busy
+// catalogs use them.
 //
 // The two nodes meet over libp2p, which has checked who they are. Each invites the other, which
 // then dials, trusts only the certificate of the invitation, and sends its token. At last both say

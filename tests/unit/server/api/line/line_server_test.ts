@@ -168,8 +168,10 @@ Deno.test("a line pull that fails midway resets the connection", async () => {
     },
   });
   await withLine(async ({ talk }) => {
-    await talk("FILE PUSH 5 f\nhello");
+    await talk(`FILE PUSH 100000 f\n${"x".repeat(100_000)}`);
     assert.equal(await talk("FILE PULL f\n"), "RESET");
+    await talk("FILE PUSH 5 small\nhello");
+    assert.equal(await talk("FILE PULL small\n"), "ERR Cannot go on\n", "nothing was sent yet");
   }, { change });
 });
 

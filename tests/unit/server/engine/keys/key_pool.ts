@@ -62,7 +62,7 @@ export function createKeyPool(now: () => number = () => 1_000_000): KeyPool {
   const keys = createKeys({
     ...blocks.ports(0),
     records,
-    catalog: { names },
+    catalog: { names, mark: ["", 0], changedSince: () => true },
     replicas: 3,
     activity: { pushBegan: () => () => undefined },
     members: () => pool.members,

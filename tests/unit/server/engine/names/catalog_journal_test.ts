@@ -20,7 +20,10 @@ Deno.test("catchUp() takes one request while both catalogs change, and misses no
   const wire = new Wire();
   const a = await openNode("a", { wire, peers: ["b"], start: false });
   const b = await openNode("b", { wire, peers: [] });
-  const catchUp = () => a.sync.catchUp(asNodeId("b"), AbortSignal.timeout(5_000));
+  const catchUp = async () => {
+    await a.sync.catchUp(asNodeId("b"), AbortSignal.timeout(5_000));
+    await a.catalog.settled();
+  };
   const requestsOf = async () => {
     const before = wire.requests;
     await catchUp();

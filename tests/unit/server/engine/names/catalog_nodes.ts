@@ -80,6 +80,8 @@ export interface TestNode {
   comparedAt(): number;
   /** As if it had just been compared with another node. */
   markCompared(): Promise<void>;
+  /** Runs a statement in its database. */
+  execute(sql: string): Promise<void>;
   stop(): Promise<void>;
 }
 
@@ -153,6 +155,7 @@ export async function openNode(
     sync,
     workers,
     stop,
+    execute: (sql) => database.write([{ sql, params: [] }]),
     comparedAt: () => readComparedAt(database) ?? 0,
     markCompared: () => database.write([putComparedAt(now())]),
   };

@@ -45,7 +45,7 @@ Deno.test("peek() uses the old link until the one over a better connection is op
   opened.resolve();
   for (let turns = 0; turns < 10 && nameOf() !== "tcp"; turns++) await Promise.resolve();
   assert.equal(nameOf(), "tcp");
-  assert.deepEqual(retired, [{ name: "websocket" }]);
+  assert.equal(retired.length, 0, "its last notices may still be on their way");
 
   opened = Promise.withResolvers();
   route = { name: "broken" };
@@ -55,5 +55,37 @@ Deno.test("peek() uses the old link until the one over a better connection is op
     await Promise.resolve();
   }
   assert.equal(opens, 3, "a connection that fails is tried once");
+  links.stop();
+  await Promise.resolve();
+  assert.deepEqual(retired, [{ name: "websocket" }]);
+});
+
+Deno.test("a hasty link moves to the best route only when it is used often", async () => {
+  const route = {};
+  const opens: (boolean | undefined)[] = [];
+  const streams = {
+    reachable: () => true,
+    route: () => route,
+    open: (...[, , , isHasty]) => {
+      opens.push(isHasty);
+      return Promise.resolve({} as ByteStream);
+    },
+    accept: () => undefined,
+    onPeer: () => undefined,
+  } satisfies StreamPort;
+  const attach = () => ({ open: true, close: () => undefined });
+  const links = createPeerLinks({ streams, protocol: "/test", isHasty: true, attach });
+  const use = async (times: number) => {
+    for (let count = 0; count < times; count++) await links.get(peer);
+  };
+  await use(6);
+  await new Promise((resolve) => setTimeout(resolve, 1_100));
+  await use(6);
+  assert.deepEqual(opens, [true]);
+  await use(30);
+  assert.deepEqual(opens, [true, false]);
+  (await links.get(peer)).open = false;
+  await use(1);
+  assert.deepEqual(opens, [true, false, true]);
   links.stop();
 });

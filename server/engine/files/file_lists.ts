@@ -1,0 +1,95 @@
+// Lists of files. They come from this node's catalog, after it has the changes of the other nodes.
+
+import { setImmediate as turn } from "node:timers/promises";
+import { decodeFileRecord, fileKey, type FileRecord } from "../../../shared/names/file_record.ts";
+import type { PullPorts } from "../blocks/pull.ts";
+import type { Catalog } from "../names/catalog.ts";
+import { freshPage, type FreshPagePorts } from "../names/fresh_page.ts";
+import { findNames, hidesOwn, listedNames, namesInTurn } from "../names/name_search.ts";
+import { type CopyCounts, createCopyCounts } from "./copy_counts.ts";
+import { infoOf, knownOf, ownersUsable } from "./file_info.ts";
+import type { ChangePorts, EntryPage, EntryQuery, FilePage, Pool } from "./pool.ts";
+
+export interface FileListsPorts
+  extends PullPorts, FreshPagePorts, Pick<ChangePorts, "assertReadable"> {
+  readonly catalog: Catalog;
+}
+
+type ListQuery = Parameters<Pool["list"]>[0];
+
+const noCopies = { least: 0, zones: 0 };
+
+/** The lists of a pool. @throws as Pool */
+export function createFileLists(ports: FileListsPorts): Pick<Pool, "list" | "find" | "entries"> {
+  const copyCounts = createCopyCounts(ports);
+  return {
+    async list(query) {
+      await ports.assertReadable();
+      const { names, prefix, fresh = false } = query;
+      const scope = { kind: "file", prefix: names === undefined ? prefix : "", fresh } as const;
+      return await freshPage(ports, scope, () => filesOf(ports, query, copyCounts));
+    },
+
+    async find(names) {
+      await ports.assertReadable();
+      const stale = !await ports.freshCatalog();
+      const items = names.flatMap((name) => {
+        const value = ports.catalog.get(fileKey(name))?.value;
+        const file = value && decodeFileRecord(value.body);
+        return file === undefined ? [] : [knownOf(name, { file, value })];
+      });
+      return { items, stale };
+    },
+
+    async entries(query) {
+      await ports.assertReadable();
+      const scope = { kind: "file", prefix: query.prefix, fresh: query.fresh ?? false } as const;
+      return await freshPage(ports, scope, () => entriesOf(ports.catalog, query));
+    },
+  };
+}
+
+async function filesOf(
+  ports: FileListsPorts,
+  { names, pieces = false, counted: asks = true, words = [], prefix, after, limit }: ListQuery,
+  copyCounts: CopyCounts,
+): Promise<Omit<FilePage, "stale">> {
+  const { entries, next } = names === undefined
+    ? await findNames(ports.catalog, { prefix, after, limit, words })
+    : { entries: listedNames(ports.catalog, names), next: null };
+  const shown: { readonly name: string; readonly file: FileRecord; readonly at: number }[] = [];
+  for (const [index, { name, changedAt: at, body }] of entries.entries()) {
+    if (index % namesInTurn === namesInTurn - 1) await turn();
+    const file = decodeFileRecord(body);
+    if (file !== undefined) shown.push({ name, file, at });
+  }
+  const known = asks ? await copyCounts(shown.map(({ file }) => file)) : [];
+  const counted = shown.map(({ file }, index) =>
+    known[index] ?? { ...ownersUsable(ports, file), pieces: [] }
+  );
+  const items = shown.map(({ name, file, at }, index) => {
+    const value = { stamp: [at, 0] as const };
+    return infoOf(name, { file, value, stale: false, copies: counted[index] ?? noCopies });
+  });
+  return { items, next, ...(pieces ? { pieces: counted.map((each) => each.pieces) } : {}) };
+}
+
+function entriesOf(
+  catalog: Catalog,
+  { prefix, delimiter = "", after, limit }: EntryQuery,
+): Omit<EntryPage, "stale"> {
+  const page = { prefix, delimiter, after, limit: limit + 1, hides: hidesOwn(prefix) };
+  const rows = limit === 0 ? [] : catalog.level("file", page);
+  const shown = rows.slice(0, limit);
+  const items = shown.flatMap(({ name, common, changedAt, body }): EntryPage["items"] => {
+    const file = decodeFileRecord(body);
+    if (file === undefined) return [];
+    const value = { stamp: [changedAt, 0] as const };
+    const info = infoOf(name, { file, value, stale: false, copies: noCopies });
+    return [
+      common === null ? { kind: "file", info } : { kind: "prefix", prefix: common, first: info },
+    ];
+  });
+  const last = rows.length > limit ? shown.at(-1) : undefined;
+  return { items, next: last?.common ?? last?.name ?? null };
+}
