@@ -77,11 +77,13 @@ export async function pushThree(bench: Bench, fleet: Fleet): Promise<void> {
   const push = (name: string, salt = newSalt()) =>
     pushFile({ url, name, bytes }, { replicas: 3, salt });
   await push("warm");
+  const byCommand = (salt: number) =>
+    commandLine(folder, ["push", "same", `${salt}`, "--quiet", "--node", url]);
   const works = {
     "new content": (salt: number) => push("three", salt),
     "the same again": (salt: number) => push("three", salt),
-    "the same by the command line": (salt: number) =>
-      commandLine(folder, ["push", "same", `${salt}`, "--quiet", "--node", url]),
+    "the same by the command line, another name": byCommand,
+    "the same by the command line, the same name": byCommand,
   };
   const costs = new Map(Object.keys(works).map((name) => [name, [] as Cost[]]));
   for (let round = 0; round < pushRounds; round++) {
@@ -91,10 +93,12 @@ export async function pushThree(bench: Bench, fleet: Fleet): Promise<void> {
       costs.get(name)?.push(await costOf(fleet, bytes, () => work(salt)));
     }
   }
+  const rateOf = (name: string) => quantile(costs.get(name)?.map(({ rate }) => rate) ?? [], 0.5);
   for (const [name, each] of costs) {
     const cpu = quantile(each.map((cost) => cost.cpu), 0.5).toFixed(2);
-    const note = `CPU s/GiB of all nodes ${cpu}, medians of ${pushRounds}`;
-    const rate = quantile(each.map((cost) => cost.rate), 0.5);
+    const rate = rateOf(name);
+    const time = `${Math.round(100 * rateOf("new content") / rate)} % of the time`;
+    const note = `${time}, CPU s/GiB of all nodes ${cpu}, medians of ${pushRounds}`;
     report.add(`push with R=3 to five nodes, ${name}`, rate / MB, "MB/s", note);
   }
   const probes = startProbes(fleet);

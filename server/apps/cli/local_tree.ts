@@ -13,6 +13,8 @@ import {
   modeOf,
 } from "../../../shared/names/file_attributes.ts";
 import type { FailedFile } from "./command.ts";
+import { hashLeaves } from "./leaf_worker.ts";
+import { leavesOf } from "./local_leaves.ts";
 import { isOwnName } from "./local_name.ts";
 
 /** A file, link, or empty or private folder. */
@@ -120,43 +122,22 @@ export async function cidOfLocal(
   chunkBytes: number,
 ): Promise<Cid> {
   const dag = createDagBuilder({ linksMax: linksMaxOf(chunkBytes), hash: sha256 });
-  const add = (leaf: Uint8Array) => void dag.add({ cid: cidOfLeaf(leaf), size: leaf.length });
   const kind = kindOf(entry);
-  if (kind !== "file") {
-    add(kind === "link" ? targetOf(path) : new Uint8Array(0));
-    return dag.finish().root;
+  let isEmpty = true;
+  for await (const { digest, size } of kind === "file" ? leavesOf(path, chunkBytes) : []) {
+    dag.add({ cid: cidOfDigest(digest, "raw"), size });
+    isEmpty = false;
   }
-  using file = await Deno.open(path, { read: true });
-  const buffer = new Uint8Array(chunkBytes);
-  for (let isFirst = true;; isFirst = false) {
-    const length = await fill(file, buffer);
-    if (length > 0 || isFirst) add(buffer.subarray(0, length));
-    if (length < chunkBytes) return dag.finish().root;
-  }
+  if (!isEmpty) return dag.finish().root;
+  return cidOfDigest(sha256(kind === "link" ? targetOf(path) : new Uint8Array(0)), "raw");
 }
 
-/** The CID of a file's first block. @throws the system's error */
-export async function firstCidOfLocal(path: string, chunkBytes: number): Promise<Cid> {
-  using file = await Deno.open(path, { read: true });
-  const buffer = new Uint8Array(chunkBytes);
-  return cidOfLeaf(buffer.subarray(0, await fill(file, buffer)));
-}
-
-function cidOfLeaf(bytes: Uint8Array): Cid {
-  return cidOfDigest(sha256(bytes), "raw");
+/** The CID of a file's first block; undefined if it is empty. @throws the system's error */
+export function firstCidOfLocal(path: string, chunkBytes: number): Cid | undefined {
+  const [leaf] = hashLeaves({ path, chunkBytes, first: 0, count: 1 });
+  return leaf && cidOfDigest(leaf.digest, "raw");
 }
 
 function sha256(bytes: Uint8Array): Uint8Array {
   return new Uint8Array(createHash("sha256").update(bytes).digest());
-}
-
-/** Reads until the buffer is full or the file ends. */
-async function fill(file: Deno.FsFile, buffer: Uint8Array): Promise<number> {
-  let length = 0;
-  while (length < buffer.length) {
-    const count = await file.read(buffer.subarray(length));
-    if (count === null) break;
-    length += count;
-  }
-  return length;
 }

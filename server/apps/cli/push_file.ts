@@ -79,7 +79,7 @@ async function knownCid(
 ): Promise<string | undefined> {
   if (local === undefined || local.size < chunkBytesLarge) return undefined;
   try {
-    const first = await firstCidOfLocal(local.path, chunkBytesLarge);
+    const first = firstCidOfLocal(local.path, chunkBytesLarge);
     await client.request("HEAD", `/api/blocks/${first}`);
     return await cidOfLocal(local, chunkBytesLarge);
   } catch {

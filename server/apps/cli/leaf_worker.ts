@@ -1,0 +1,44 @@
+/// <reference lib="webworker" />
+// Reads and hashes a part of a file: in a thread of local_leaves.ts, or called directly.
+
+import { createHash } from "node:crypto";
+
+/** `count` leaves of a file, from the leaf with the number `first` on. */
+export interface LeafRange {
+  readonly path: string;
+  readonly chunkBytes: number;
+  readonly first: number;
+  readonly count: number;
+}
+
+/** The SHA-256 of a leaf, and its size in bytes. */
+export interface HashedLeaf {
+  readonly digest: Uint8Array;
+  readonly size: number;
+}
+
+/** Reads of this size stay in the processor's cache until they are hashed. */
+const buffer = new Uint8Array(256 * 1024);
+
+if (typeof WorkerGlobalScope !== "undefined" && self instanceof WorkerGlobalScope) {
+  const scope = self as DedicatedWorkerGlobalScope;
+  scope.onmessage = (event: MessageEvent<LeafRange>) => scope.postMessage(hashLeaves(event.data));
+}
+
+/** The leaves of a range; fewer if the file ends in it. @throws the system's error */
+export function hashLeaves({ path, chunkBytes, first, count }: LeafRange): HashedLeaf[] {
+  using file = Deno.openSync(path);
+  file.seekSync(first * chunkBytes, Deno.SeekMode.Start);
+  const leaves: HashedLeaf[] = [];
+  for (let size = chunkBytes; size === chunkBytes && leaves.length < count;) {
+    const hash = createHash("sha256");
+    for (size = 0; size < chunkBytes;) {
+      const read = file.readSync(buffer.subarray(0, chunkBytes - size));
+      if (read === null) break;
+      hash.update(buffer.subarray(0, read));
+      size += read;
+    }
+    if (size > 0) leaves.push({ digest: new Uint8Array(hash.digest()), size });
+  }
+  return leaves;
+}
