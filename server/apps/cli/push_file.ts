@@ -2,7 +2,7 @@
 // even under another name, it only gets the name.
 
 import { hasCode } from "../../../shared/base/errors.ts";
-import { chunkBytesLarge } from "../../../shared/base/limits.ts";
+import { chunkBytesLarge, MiB } from "../../../shared/base/limits.ts";
 import { kindOf } from "../../../shared/names/file_attributes.ts";
 import { printable } from "../../../shared/base/visible.ts";
 import type { FileInfo } from "../../../web/client/file_info.ts";
@@ -19,6 +19,13 @@ import type { Source, Task } from "./push_plan.ts";
 const chunkBytes = 256 * 1024;
 /** A pool that has just started or lost a node is ready within seconds. */
 const patienceMs = 60_000;
+/**
+ * A question to all members costs a fifth of sending a photo. So after a file was new, this many
+ * others are sent without one, unless they are large. The node still finds their blocks.
+ */
+const unaskedFiles = 15;
+const unaskedBytesMax = 16 * MiB;
+const unaskedLeft = new WeakMap<Command["client"], number>();
 
 /** Pushes one file. While the pool is starting or busy, it tries again for a while. */
 export async function pushFile(
@@ -78,11 +85,15 @@ async function knownCid(
   { local }: Source,
 ): Promise<string | undefined> {
   if (local === undefined || local.size < chunkBytesLarge) return undefined;
+  const left = unaskedLeft.get(client) ?? 0;
+  if (left > 0 && local.size < unaskedBytesMax) return void unaskedLeft.set(client, left - 1);
   try {
     const first = firstCidOfLocal(local.path, chunkBytesLarge);
     await client.request("HEAD", `/api/blocks/${first}`);
+    unaskedLeft.delete(client);
     return await cidOfLocal(local, chunkBytesLarge);
   } catch {
+    unaskedLeft.set(client, unaskedFiles);
     return undefined; // the pool does not have it, or else sending tells what is wrong
   }
 }

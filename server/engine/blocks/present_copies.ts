@@ -8,8 +8,9 @@
 
 import type { Cid, NodeId } from "../../../shared/base/ids.ts";
 import { haveCidsMax, pushBehindMs } from "../../../shared/base/limits.ts";
+import { workIsOver } from "../../../shared/peer/wait.ts";
+import { slotOfCid } from "../../../shared/ring/slot.ts";
 import { askPeers, heldBy, type Holders, type HoldersPorts } from "./holders.ts";
-import { usableRemotes } from "./place.ts";
 
 const probeEvery = 16;
 
@@ -22,6 +23,7 @@ interface Waiting {
 export class PresentCopies {
   readonly #ports: HoldersPorts;
   readonly #signal: AbortSignal;
+  readonly #replicas: number;
   readonly #waiting: Waiting[] = [];
   /** Members that did not answer in time are not asked again. */
   readonly #silent = new Set<NodeId>();
@@ -29,7 +31,11 @@ export class PresentCopies {
   #isNew = false;
   #unasked = 0;
 
-  constructor(ports: HoldersPorts, signal: AbortSignal) {
+  constructor(
+    ports: HoldersPorts,
+    { signal, replicas }: { readonly signal: AbortSignal; readonly replicas: number },
+  ) {
+    this.#replicas = replicas;
     this.#ports = ports;
     this.#signal = signal;
   }
@@ -69,7 +75,9 @@ export class PresentCopies {
     const over = new AbortController();
     const signal = AbortSignal.any([this.#signal, over.signal]);
     const late = clock.sleep(pushBehindMs, signal).then(() => undefined);
-    const peers = [ring.self, ...usableRemotes(ring)].filter((id) => !this.#silent.has(id));
+    // Others rarely hold a block, and a pool may have many members.
+    const owners = cids.flatMap((cid) => ring.placement().ownersOf(slotOfCid(cid), this.#replicas));
+    const peers = [...new Set(owners)].filter((id) => ring.isUsable(id) && !this.#silent.has(id));
     try {
       return await askPeers(peers, cids, async (peer, some) => {
         const query = { peer, cids: some, lease: true, timeoutMs: pushBehindMs, signal };
@@ -78,7 +86,7 @@ export class PresentCopies {
         return held;
       });
     } finally {
-      over.abort();
+      over.abort(workIsOver);
     }
   }
 }

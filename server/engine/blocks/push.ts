@@ -14,7 +14,12 @@ import { createHash } from "node:crypto";
 import { assert } from "../../../shared/base/assert.ts";
 import { type ErrorCode, SkyringError } from "../../../shared/base/errors.ts";
 import type { Cid } from "../../../shared/base/ids.ts";
-import { pushWindowBlocks, replicasDefault, replicasMax } from "../../../shared/base/limits.ts";
+import {
+  chunkBytesLarge,
+  pushWindowBlocks,
+  replicasDefault,
+  replicasMax,
+} from "../../../shared/base/limits.ts";
 import { createChunker } from "../../../shared/blocks/chunker.ts";
 import { cidOfDigest } from "../../../shared/blocks/cid.ts";
 import { chunkBytesOf, linksMaxOf } from "../../../shared/blocks/file_layout.ts";
@@ -211,8 +216,9 @@ class Push {
       const [eldest] = this.#recent;
       if (eldest !== undefined) this.#recent.delete(eldest);
     }
-    // Other blocks are few and small, so a question would cost as much as they do.
-    const maybePresent = bytes.length === this.#chunkBytes;
+    // For other blocks and for small files, a question would cost as much as they do.
+    const isSmall = (this.#options.contentLength ?? Infinity) < chunkBytesLarge;
+    const maybePresent = bytes.length === this.#chunkBytes && !isSmall;
     const placing = this.#copies.send(this.#copies.add(cid), bytes, { maybePresent })
       .then((settled) => {
         if (settled) this.#ports.buffers?.free(bytes);

@@ -61,7 +61,7 @@ export class SentCopies {
     options.signal?.addEventListener("abort", this.#follow);
     this.#lanes = new PushLanes(ports);
     this.#ledger = new CopyLedger(options.replicas + 2);
-    this.#present = new PresentCopies(ports, this.signal);
+    this.#present = new PresentCopies(ports, { signal: this.signal, replicas: options.replicas });
     this.#begunAt = ports.clock.now();
     this.#sweeper = this.#sweep();
   }

@@ -309,8 +309,13 @@ export class ReferenceSweep implements WantedView {
   ): Promise<void> {
     const { references, clock } = this.#options;
     let blocks = 0;
-    for await (const block of blocksOf({ root: cid, size }, (one) => this.#load(one, signal))) {
-      references.note(block, { name, replicas });
+    // An inner block is noted after its fetch. Otherwise repair would ask all members for it, too.
+    const load = (inner: Cid) =>
+      this.#load(inner, signal).finally(() =>
+        references.note({ cid: inner, size, kind: "inner" }, { name, replicas })
+      );
+    for await (const block of blocksOf({ root: cid, size }, load)) {
+      if (block.kind === "leaf") references.note(block, { name, replicas });
       if (++blocks % blocksPerTurn > 0) continue;
       await clock.sleep(0, signal);
       signal.throwIfAborted();

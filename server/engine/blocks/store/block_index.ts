@@ -156,6 +156,12 @@ export function listBlocks(
   }));
 }
 
+/** All CIDs, page by page. @throws as Database.scan() */
+export function scanCids(database: Database): AsyncGenerator<readonly { readonly cid: Cid }[]> {
+  const sql = "SELECT cid FROM blocks WHERE cid > ? ORDER BY cid LIMIT ?";
+  return database.scan(sql, { after: [""], keyOf: ({ cid }) => [cid] });
+}
+
 /** Enters a block, or updates the place of a known one. @throws never */
 export function placeBlock(entry: BlockEntry): Statement {
   const kind = kinds.indexOf(entry.kind);

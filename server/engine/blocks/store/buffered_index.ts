@@ -8,6 +8,7 @@
 import { BusyMap } from "../../../../shared/base/busy_map.ts";
 import { newRowsAtOnce, newRowsWaitMs } from "../../../../shared/base/disk_limits.ts";
 import type { Cid } from "../../../../shared/base/ids.ts";
+import { KeyFilter } from "../../../../shared/base/key_filter.ts";
 import type { HeldBlock } from "../../../../shared/blocks/block_store.ts";
 import type { Database, Statement } from "../../../platform/disk/database.ts";
 import {
@@ -20,6 +21,7 @@ import {
   placeBlock,
   readIndexed,
   readTotals,
+  scanCids,
 } from "./block_index.ts";
 
 /** The row of a record that is on disk. */
@@ -38,21 +40,29 @@ export interface IndexOptions {
   readonly database: Database;
   /** Commits one transaction. @throws as Database.write() */
   readonly commit: (statements: readonly Statement[], synced: boolean) => Promise<void>;
-  /** Gets the errors of commits that nobody waited for. Their rows are tried again later. */
+  /** Gets the errors of work that nobody waited for. Rows are tried again later. */
   readonly onError: (error: unknown) => void;
 }
+
+/** With more blocks, the filter takes too many others for held. */
+const filteredBlocksMax = 3_000_000;
 
 /** The rows of all held blocks. Methods throw as those of the database do. */
 export class BufferedIndex {
   readonly #options: IndexOptions;
   readonly #groups: Group[] = [];
   readonly #rows = new BusyMap<Cid, NewRow>();
+  readonly #known = new KeyFilter();
+  #learning = Promise.resolve();
+  #knowsAll = false;
+  #isStopped = false;
   #entering: Promise<void> | undefined;
   #timer: ReturnType<typeof setTimeout> | undefined;
   #totals: BlockTotals | undefined;
 
   constructor(options: IndexOptions) {
     this.#options = options;
+    void this.reread();
   }
 
   /** Whether so many rows wait that new blocks must wait for enter(). */
@@ -63,14 +73,34 @@ export class BufferedIndex {
   /** Takes the rows of records that are on disk. All records before `end` have a row then. */
   add(rows: readonly NewRow[], end: bigint): void {
     this.#groups.push({ rows, end });
-    for (const row of rows) this.#rows.set(row.cid, row);
+    for (const row of rows) {
+      this.#rows.set(row.cid, row);
+      this.#known.add(row.cid);
+    }
     this.#totals &&= withRows(this.#totals, rows);
     if (this.#rows.size >= newRowsAtOnce && this.#entering === undefined) this.#enterAside();
     else this.#enterLater();
   }
 
   find(cid: Cid): BlockRow | undefined {
+    if (this.#knowsAll && !this.#known.mayHave(cid)) return undefined;
     return this.#rows.get(cid) ?? findBlock(this.#options.database, cid);
+  }
+
+  /** Call this after other code has added rows to the database. @throws never */
+  reread(): Promise<void> {
+    return this.#learning = this.#learning.then(() => this.#learn()).catch(this.#options.onError);
+  }
+
+  /** Reads all CIDs, so that find() needs no database for most blocks that are not held. */
+  async #learn(): Promise<void> {
+    [this.#knowsAll, this.#totals] = [false, undefined];
+    if (readTotals(this.#options.database).blocks > filteredBlocksMax) return;
+    for await (const page of scanCids(this.#options.database)) {
+      if (this.#isStopped) return;
+      for (const { cid } of page) this.#known.add(cid);
+    }
+    this.#knowsAll = true;
   }
 
   /** Blocks after a CID, in text order. */
@@ -112,6 +142,8 @@ export class BufferedIndex {
 
   /** Commits what waits. After a failure, the next start finds those blocks. @throws never */
   async stop(): Promise<void> {
+    this.#isStopped = true;
+    await this.#learning;
     await this.enter().catch(() => undefined);
     clearTimeout(this.#timer);
     this.#groups.length = 0;

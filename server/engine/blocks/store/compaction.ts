@@ -100,8 +100,9 @@ async function move(
 async function giveBack(parts: CompactionParts, segment: number): Promise<void> {
   const { database, paths, reader, space } = parts;
   const last = lastBlocks(database, { segment, limit: 1 })[0];
-  if (segment === 0 && last === undefined) await removeLooseFolders(parts);
-  else if (segment < 1) await removeLooseFiles(parts);
+  if (segment === 0 && last === undefined) {
+    await removeLooseFolders(parts).finally(() => parts.index.reread());
+  } else if (segment < 1) await removeLooseFiles(parts);
   else if (last === undefined) {
     reader.forget(paths.segment(segment));
     await freeAtOnce(paths.segment(segment));

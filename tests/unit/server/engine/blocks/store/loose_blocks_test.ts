@@ -140,5 +140,6 @@ Deno.test("compact() removes no loose file whose block was never entered", () =>
       assert.equal(store.use().blocks, files.length + small.length - 1);
       while (await store.compact((cid) => store.get(cid)) !== undefined);
       await allThere(store, [...files, ...small]);
+      assert.equal(store.use().blocks, files.length + small.length);
     })
   ));
