@@ -1,12 +1,15 @@
 // What the bench does to real nodes, one function a scenario. Each takes the fleet it works on
 // and adds its rows to the report; none judges: no bench is a timed test.
 
+import { randomBytes } from "node:crypto";
 import { join } from "node:path";
+import { formatSize } from "../../shared/base/units.ts";
 import { fetchWithToken as fetch, testToken } from "../http/token_fetch.ts";
+import { connectLean, lending } from "./lean_client.ts";
 import { checkout, createFleet, type Fleet, type FleetNode } from "./node_fleet.ts";
 import { cpuSecondsOf } from "./process_meter.ts";
 import { quantile, type Report } from "./report.ts";
-import { bodyOf, inLanes, newSalt, pullFile, pullSmall, pushFile, pushSmall } from "./transfers.ts";
+import { bodyOf, inLanes, newSalt, pullFile, pushFile } from "./transfers.ts";
 
 /** What every scenario gets. `bytes`: size of a large file. */
 export interface Bench {
@@ -77,13 +80,14 @@ export async function pushThree(bench: Bench, fleet: Fleet): Promise<void> {
   const push = (name: string, salt = newSalt()) =>
     pushFile({ url, name, bytes }, { replicas: 3, salt });
   await push("warm");
-  const byCommand = (salt: number) =>
-    commandLine(folder, ["push", "same", `${salt}`, "--quiet", "--node", url]);
+  const byCommand = (name: string) =>
+    commandLine(folder, ["push", "same", name, "--quiet", "--node", url]);
   const works = {
-    "new content": (salt: number) => push("three", salt),
-    "the same again": (salt: number) => push("three", salt),
-    "the same by the command line, another name": byCommand,
-    "the same by the command line, the same name": byCommand,
+    "by HTTP, new content": (salt: number) => push("three", salt + 1),
+    "by HTTP, the same again": (salt: number) => push("three", salt + 1),
+    "by command, new content": (salt: number) => byCommand(`${salt}`),
+    "by command, the same again": (salt: number) => byCommand(`${salt}`),
+    "by command, under another name": (salt: number) => byCommand(`copy of ${salt}`),
   };
   const costs = new Map(Object.keys(works).map((name) => [name, [] as Cost[]]));
   for (let round = 0; round < pushRounds; round++) {
@@ -96,10 +100,10 @@ export async function pushThree(bench: Bench, fleet: Fleet): Promise<void> {
   const rateOf = (name: string) => quantile(costs.get(name)?.map(({ rate }) => rate) ?? [], 0.5);
   for (const [name, each] of costs) {
     const cpu = quantile(each.map((cost) => cost.cpu), 0.5).toFixed(2);
-    const rate = rateOf(name);
-    const time = `${Math.round(100 * rateOf("new content") / rate)} % of the time`;
-    const note = `${time}, CPU s/GiB of all nodes ${cpu}, medians of ${pushRounds}`;
-    report.add(`push with R=3 to five nodes, ${name}`, rate / MB, "MB/s", note);
+    const share = rateOf(name.replace(/,.*/, ", new content")) / rateOf(name);
+    const note = `${Math.round(100 * share)} % of the time, CPU s/GiB of all nodes ${cpu}, ` +
+      `medians of ${pushRounds}`;
+    report.add(`push with R=3 to five nodes ${name}`, rateOf(name) / MB, "MB/s", note);
   }
   const probes = startProbes(fleet);
   await push("probed");
@@ -113,21 +117,17 @@ export async function pushThree(bench: Bench, fleet: Fleet): Promise<void> {
   report.add("GET /health under such a push, p99", quantile(health, 0.99), "ms", each(health));
 }
 
-/** Many files of 4 KiB, on kept connections and with the command line client. */
+/** Many small files and photos on kept connections, and those of 4 KiB with the command line. */
 export async function smallFiles(bench: Bench, fleet: Fleet): Promise<void> {
   const { report, smallFiles: count, folder } = bench;
   const [one, other] = [fleet.nodes[1]?.url ?? "", fleet.nodes[2]?.url ?? ""];
-  await inLanes({ count: count / 10, lanes: smallLanes }, (at) => pushSmall(one, `warm/${at}`));
-  const cpu = fleet.cpuSeconds();
-  const pushed = await inLanes({ count, lanes: smallLanes }, (at) => pushSmall(one, `http/${at}`));
-  const perFile = (fleet.cpuSeconds() - cpu) / count * 1_000;
-  const note = `${count} files, CPU ${perFile.toFixed(1)} ms each in all nodes`;
-  report.add("files of 4 KiB pushed, HTTP, R=3", count / pushed, "files/s", note);
-  const pulled = await inLanes(
-    { count, lanes: smallLanes },
-    (at) => pullSmall(other, `http/${at}`),
-  );
-  report.add("files of 4 KiB pulled, HTTP", count / pulled, "files/s");
+  await filesOfSize(bench, fleet, { bytes: 4_096, count, lanes: smallLanes });
+  await filesOfSize(bench, fleet, {
+    bytes: 300_000,
+    count: Math.ceil(count / 10),
+    lanes: smallLanes,
+  });
+  await filesOfSize(bench, fleet, { bytes: 1_300_000, count: Math.ceil(count / 25), lanes: 8 });
   const tree = join(folder, "small");
   await Deno.mkdir(tree, { recursive: true });
   for (let at = 0; at < count; at++) {
@@ -142,6 +142,35 @@ export async function smallFiles(bench: Bench, fleet: Fleet): Promise<void> {
     count / await commandLine(folder, pull),
     "files/s",
   );
+}
+
+/** Pushes and pulls `count` files of one size, on kept connections. */
+async function filesOfSize(
+  { report }: Bench,
+  fleet: Fleet,
+  { bytes, count, lanes }: {
+    readonly bytes: number;
+    readonly count: number;
+    readonly lanes: number;
+  },
+): Promise<void> {
+  const ways = { pushed: "PUT", pulled: "GET" } as const;
+  for (const [node, [done, method]] of Object.entries(ways).entries()) {
+    if (method === "GET" && bytes > 500_000) return; // more than the lean client takes
+    const clients = lending(() => connectLean(fleet.nodes[1 + node]?.url ?? ""));
+    const ask = (at: number) => {
+      const body = method === "PUT" ? randomBytes(bytes) : undefined;
+      return clients.use((client) => client.ask(method, `/api/files/${bytes}/${at}`, body));
+    };
+    // The first half warms the compilers.
+    await inLanes({ count, lanes }, async (at) => void await ask(at));
+    const cpu = fleet.cpuSeconds();
+    const seconds = await inLanes({ count, lanes }, async (at) => void await ask(count + at));
+    const each = (fleet.cpuSeconds() - cpu) / count * 1_000;
+    const note = `${count} files, CPU ${each.toFixed(2)} ms each in all nodes`;
+    report.add(`files of ${formatSize(bytes)} ${done}, HTTP`, count / seconds, "files/s", note);
+    clients.close();
+  }
 }
 
 async function commandLine(folder: string, args: readonly string[]): Promise<number> {

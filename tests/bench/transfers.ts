@@ -1,5 +1,5 @@
 // Files over HTTP for the bench: uploads of bytes that never repeat, downloads that are counted
-// and dropped, many small files on kept connections.
+// and dropped.
 
 import { createPrng } from "../../shared/base/prng.ts";
 import { fetchWithToken as fetch, tokenLine } from "../http/token_fetch.ts";
@@ -168,20 +168,4 @@ export async function inLanes(
   };
   await Promise.all(Array.from({ length: work.lanes }, lane));
   return (performance.now() - startMs) / 1_000;
-}
-
-/** Stores one small file of its own content. */
-export async function pushSmall(url: string, name: string): Promise<void> {
-  const body = new Uint8Array(4_096);
-  crypto.getRandomValues(body);
-  const response = await fetch(`${url}/api/files/${name}`, { method: "PUT", body });
-  const text = await response.text();
-  if (!response.ok) throw new Error(`Cannot push ${name}: ${response.status} ${text}`);
-}
-
-/** Reads one small file. */
-export async function pullSmall(url: string, name: string): Promise<void> {
-  const response = await fetch(`${url}/api/files/${name}`);
-  const { byteLength } = await response.arrayBuffer();
-  if (byteLength !== 4_096) throw new Error(`Cannot pull ${name}: ${response.status}`);
 }
