@@ -29,7 +29,7 @@ export const openSegmentsMax = 64;
 /** Puts that wait or are under way, in blocks and in bytes. More are refused as busy. */
 export const putsWaitingMax = 1_024;
 export const putsWaitingBytesMax = 64 * MiB;
-/** Rows of new blocks wait so long, or for so many, to share a commit. A crash loses no block. */
+/** Rows of new blocks share a commit. They wait at most this long, or until this many wait. */
 export const newRowsWaitMs = 250;
 export const newRowsAtOnce = 256;
 /** More than `callsSlowMax` reads or writes in a row that take this long mean a slow disk. */

@@ -7,7 +7,7 @@ import { type HashedLeaf, hashLeaves, type LeafRange } from "./leaf_worker.ts";
 
 /** One thread hashes so much at a time, in about 10 ms. */
 const partBytes = 8 * MiB;
-/** A thread takes as long to start as hashing half of this does. */
+/** Smaller files use one thread. Starting another takes as long as hashing 32 MiB. */
 const threadedBytesMin = 64 * MiB;
 /** More threads would wait for the disk. The limit counts for all files together. */
 const workersMax = Math.min(4, navigator.hardwareConcurrency) - 1;
@@ -35,7 +35,7 @@ export async function* leavesOf(path: string, chunkBytes: number): AsyncGenerato
   }
 }
 
-/** A thread for one range at a time. After a failure it answers undefined, also for all others. */
+/** A thread for one range at a time. From its first failure on, it answers undefined. */
 function startHelper() {
   const worker = new Worker(new URL("./leaf_worker.ts", import.meta.url), { type: "module" });
   workers++;

@@ -1,5 +1,5 @@
-// Sends one file, link or empty folder, or standard input. If the pool has the content already,
-// even under another name, it only gets the name.
+// Sends one file, link or empty folder, or standard input. If the pool is found to have the
+// content, even under another name, it only gets the name.
 
 import { hasCode } from "../../../shared/base/errors.ts";
 import { chunkBytesLarge, MiB } from "../../../shared/base/limits.ts";
@@ -20,7 +20,7 @@ const chunkBytes = 256 * 1024;
 /** A pool that has just started or lost a node is ready within seconds. */
 const patienceMs = 60_000;
 /**
- * A question to all members costs a fifth of sending a photo. So after a file was new, this many
+ * A question to all members costs a fifth of sending 1 MiB. So after a file was new, this many
  * others are sent without one, unless they are large. The node still finds their blocks.
  */
 const unaskedFiles = 15;

@@ -1,6 +1,6 @@
-// Finds out which blocks of a push the pool has already, so that they are not sent again. While one
-// question is under way, the next blocks gather for the next one. A question also renews the leases
-// of the blocks, like a put.
+// Asks the owners which blocks of a push they have already, so that these are not sent again. While
+// one question is under way, the next blocks gather for the next one. A question also renews the
+// leases of the blocks, like a put.
 //
 // Most content is new. After an answer that nobody has anything, blocks are sent at once: an answer
 // would have to wait behind the blocks before it. Only one of `probeEvery` blocks is still asked

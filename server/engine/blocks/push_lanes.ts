@@ -166,7 +166,7 @@ export class PushLanes {
 
   #putOut(lane: Lane, reason: OutReason): void {
     lane.out = reason;
-    if (lane.sending.size > 0) lane.stop.abort(workIsOver); // an event is dear, even unheard
+    if (lane.sending.size > 0) lane.stop.abort(workIsOver); // abort() is slow
   }
 
   #lane(peer: NodeId): Lane {

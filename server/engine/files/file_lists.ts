@@ -25,8 +25,9 @@ export function createFileLists(ports: FileListsPorts): Pick<Pool, "list" | "fin
   return {
     async list(query) {
       await ports.assertReadable();
-      const { names, prefix, fresh = false } = query;
-      const scope = { kind: "file", prefix: names === undefined ? prefix : "", fresh } as const;
+      const { names, after, fresh = false } = query;
+      const prefix = names === undefined ? query.prefix : "";
+      const scope = { kind: "file", prefix, after, fresh } as const;
       return await freshPage(ports, scope, () => filesOf(ports, query, copyCounts));
     },
 
@@ -43,7 +44,8 @@ export function createFileLists(ports: FileListsPorts): Pick<Pool, "list" | "fin
 
     async entries(query) {
       await ports.assertReadable();
-      const scope = { kind: "file", prefix: query.prefix, fresh: query.fresh ?? false } as const;
+      const { prefix, after, fresh = false } = query;
+      const scope = { kind: "file", prefix, after, fresh } as const;
       return await freshPage(ports, scope, () => entriesOf(ports.catalog, query));
     },
   };

@@ -157,11 +157,8 @@ export function createKeys(ports: KeysPorts): Keys {
 
     async list(query) {
       await ports.assertReadable();
-      const scope = {
-        kind: "key",
-        prefix: query.prefix,
-        fresh: query.after === undefined,
-      } as const;
+      const { prefix, after } = query;
+      const scope = { kind: "key", prefix, after, fresh: after === undefined } as const;
       return await freshPage(ports, scope, () => pageOf(ports, query));
     },
   };

@@ -25,7 +25,6 @@ import { ByteCache } from "../../../shared/base/byte_cache.ts";
 import { ByteWriter } from "../../../shared/base/byte_writer.ts";
 import { type JournalMark, withinPage } from "../../../shared/names/catalog_message.ts";
 import type { CatalogView } from "../../../shared/names/reconcile.ts";
-import { compareBallots } from "../../../shared/consensus/ballot.ts";
 import { registerKey } from "../../../shared/consensus/register_key.ts";
 import type { Ballot, RecordKey, RecordKind } from "../../../shared/consensus/value.ts";
 import { readBallot, readValue, writeValue } from "../../../shared/consensus/value_codec.ts";
@@ -253,22 +252,15 @@ export class Catalog implements CatalogView {
   since(mark: JournalMark): JournalPage | undefined {
     const page = this.#journal.since(mark, (key) => this.getAny(key));
     if (page === undefined || page.more) return page;
-    const changes = [...page.changes, ...this.#waiting()];
+    const changes = [...page.changes, ...this.#entriesOf(this.#queue.open)];
     const fits = changes.length <= catalogPageEntriesMax && withinPage(changes) === changes;
     return fits ? { ...page, changes } : undefined;
   }
 
-  /** Whether a key that matters may have changed after a mark, or waits to. */
+  /** Whether a key that matters may have changed after a mark, or has a change that waits. */
   changedSince(mark: JournalMark, matters: (key: RecordKey) => boolean): boolean {
     return (this.#journal.keysSince(mark)?.some(matters) ?? true) ||
-      this.#waiting().some(({ key }) => matters(key));
-  }
-
-  /** Entries that are new here, and not committed yet. */
-  #waiting(): CatalogEntry[] {
-    return this.#entriesOf(this.#queue.open).filter(({ key, value }) =>
-      compareBallots(value.version, this.versionOf(key) ?? null) > 0
-    );
+      this.#entriesOf(this.#queue.open).some(({ key }) => matters(key));
   }
 
   #entriesOf(merges: readonly Merge[]): CatalogEntry[] {

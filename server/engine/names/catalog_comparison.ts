@@ -15,6 +15,7 @@ import {
   type RangeAnswer,
   type RangeClaim,
 } from "../../../shared/names/reconcile.ts";
+import { compareBallots } from "../../../shared/consensus/ballot.ts";
 import type { OfferedValue } from "../../../shared/consensus/offer.ts";
 import type { RecordKey } from "../../../shared/consensus/value.ts";
 import {
@@ -54,8 +55,8 @@ export class CatalogComparison {
 
   /**
    * One comparison, after which this node has all entries that it lacked. One that is not whole
-   * asks only for the changes since the last one, if the peer still knows them. Those may still
-   * wait for their commit afterwards.
+   * asks only for the changes since the last one, if the peer still knows them. These changes may
+   * still wait for their commit when it returns.
    * @returns the number of entries taken
    * @throws as Channel.request(); {SkyringError} not_ready: one side does not know the other's
    * lineage yet, everything is being copied, or the catalog was emptied; bad_message: wrong answer
@@ -66,7 +67,8 @@ export class CatalogComparison {
     { isWhole = true }: { readonly isWhole?: boolean } = {},
   ): Promise<number> {
     const { era, failures } = this.#options.catalog;
-    const basis = `${era} ${failures}`; // after either, entries before a mark may be missing
+    // After a clear or a failed commit, entries before a mark may be missing.
+    const basis = `${era} ${failures}`;
     const read = this.#read.get(peer);
     let since = isWhole || read?.basis !== basis ? undefined : read.mark;
     let taken = 0;
@@ -157,8 +159,11 @@ export class CatalogComparison {
     const { era } = catalog;
     const request: CatalogRequest = { kind: "compare", claims, since };
     const reply = await this.#ask(peer, { request, expect: "answers", signal });
-    const { changes = [], more = false } = reply;
-    if (more) await catalog.merge(changes, era);
+    // Most changes have come as news already. They must not make a list wait.
+    const changes = (reply.changes ?? []).filter(({ key, value }) =>
+      compareBallots(value.version, catalog.versionOf(key) ?? null) > 0
+    );
+    if (reply.more) await catalog.merge(changes, era);
     else if (changes.length > 0) {
       catalog.mergeSoon(changes, era).catch(() => undefined); // Catalog.failures counts it
     }

@@ -1,6 +1,7 @@
-// The first page of a list, with every change that was answered before (catalog_freshness.ts). The
-// page is read while the other members answer. Mostly their changes concern other names, so the
-// page stays right, and the list waits for no commit. Otherwise the page is read again.
+// A page of a list, with every change that was answered before the list began. The first page is
+// read while the other members tell their changes (catalog_freshness.ts). Mostly these concern
+// other names, so the page stays right and waits for no commit. Otherwise it is read again. Later
+// pages wait for those commits.
 
 import { Buffer } from "node:buffer";
 import { setImmediate as turn } from "node:timers/promises";
@@ -9,13 +10,13 @@ import type { Catalog } from "./catalog.ts";
 
 /**
  * Gets the last changes of all other members, and waits until reads of the catalog see them.
- * `isNeeded` is asked before that wait, and may refuse it.
+ * `isNeeded` is called before that wait. If it returns false, there is no wait.
  * @returns false when changes may be missing
  */
 export type FreshCatalog = (isNeeded?: () => Promise<boolean>) => Promise<boolean>;
 
 export interface FreshPagePorts {
-  readonly catalog: Pick<Catalog, "mark" | "changedSince">;
+  readonly catalog: Pick<Catalog, "mark" | "changedSince" | "settled" | "failures">;
   readonly freshCatalog: FreshCatalog;
 }
 
@@ -23,6 +24,7 @@ export interface FreshPagePorts {
 export interface PageScope {
   readonly kind: RecordKind;
   readonly prefix: string;
+  readonly after: string | undefined;
   readonly fresh: boolean;
 }
 
@@ -35,9 +37,14 @@ export async function freshPage<Page extends { readonly next: string | null }>(
   scope: PageScope,
   read: () => Page | Promise<Page>,
 ): Promise<Page & { readonly stale: boolean }> {
-  if (!scope.fresh) return { ...await read(), stale: false };
+  const isLater = scope.after !== undefined;
+  const isInList = (key: RecordKey) => isOnPage(key, scope, { next: null });
+  if (isLater && catalog.changedSince(catalog.mark, isInList)) await catalog.settled();
+  // A failed commit may have lost changes that the first page got.
+  const asks = scope.fresh || isLater && catalog.failures > 0;
+  if (!asks) return { ...await read(), stale: false };
   const { mark } = catalog;
-  // The questions leave first. After an error, the second read tells it.
+  // The questions leave first. After an error, the second read throws it again.
   const early = turn().then(read).catch(() => undefined);
   let page: Page | undefined;
   const isFresh = await freshCatalog(async () => {

@@ -203,7 +203,7 @@ export class Records {
         if (value === undefined) throw refusal(key, "outcome_unknown");
         const kept = sole === undefined ? undefined : this.#options.second({ key, value }, sole);
         const noted = this.#noted(key, value, era);
-        // Only lists show keys, and they wait for the catalog (catalog_freshness.ts). If a sole
+        // Only lists show keys, and they wait for the catalog (fresh_page.ts). If a sole
         // decider dies, no other node has voted and could tell the key to a list.
         if (key.kind === "key" && sole !== undefined) void this.#options.catalog.settled();
         if (key.kind !== "key" || sole !== undefined) await Promise.all([noted, kept]);

@@ -58,7 +58,10 @@ export function startProviding(options: ProvideOptions): void {
   };
   const { wake } = options.workers.start({ name: "provide", everyMs, step });
   options.catalog.onChange((changes) => {
-    if (!options.needed()) return void (passAt = 0); // the next pass has them, if one is needed
+    if (!options.needed()) {
+      [passAt, after] = [0, undefined]; // a whole pass announces them when that is needed
+      return;
+    }
     const files = changes.filter(({ entry }) => entry.key.kind === "file");
     for (const { entry } of files) {
       const file = decodeFileRecord(entry.value.body);

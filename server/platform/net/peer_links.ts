@@ -1,6 +1,9 @@
 // One outgoing link per peer. It opens at the first use, and again after a failure with a growing
 // delay. When there is a better route, a new link opens and then replaces the old one. Requests on
 // the old one still finish. Channels and the block client use it; `T` is their type of link.
+//
+// A hasty link begins without TLS, because new connections take time. It looks for a better route
+// only when it is used often.
 
 import { SkyringError } from "../../../shared/base/errors.ts";
 import type { NodeId } from "../../../shared/base/ids.ts";
@@ -48,7 +51,7 @@ interface Slot<T> {
 export function createPeerLinks<T extends Closable>(options: {
   readonly streams: StreamPort;
   readonly protocol: string;
-  /** Whether links begin on the route that opens fastest. */
+  /** Whether the links are hasty. */
   readonly isHasty?: boolean;
   readonly attach: (peer: NodeId, stream: ByteStream) => T;
 }): PeerLinks<T> {

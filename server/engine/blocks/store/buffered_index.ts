@@ -44,7 +44,7 @@ export interface IndexOptions {
   readonly onError: (error: unknown) => void;
 }
 
-/** With more blocks, the filter takes too many others for held. */
+/** With more blocks, the filter gives too many false hits. */
 const filteredBlocksMax = 3_000_000;
 
 /** The rows of all held blocks. Methods throw as those of the database do. */

@@ -57,21 +57,22 @@ export async function compact(
   const share = parts.space.isDiskFull() ? segmentWasteShareFull : segmentWasteShare;
   const wasteMax = share * segmentBytes;
   const { segment, end } = writer.end;
-  if (!await isEntered(parts)) return undefined;
-  if (end - usedOf(database, segment) > wasteMax) writer.leaveSegment();
+  // Without room for rows, nothing can move. Segments without blocks can still make room.
+  const mayMove = await isEntered(parts);
+  if (mayMove && end - usedOf(database, segment) > wasteMax) writer.leaveSegment();
   const due = emptiestSegment(database);
   if (due === undefined || (due.id > 0 && segmentBytes - due.used <= wasteMax)) return undefined;
   let bytes = 0;
   const moves: Promise<boolean>[] = [];
   for (const block of lastBlocks(database, { segment: due.id, limit: blocksAtOnce })) {
     bytes += block.bytes;
-    if (bytes > appendBytesMax) break;
+    if (bytes > appendBytesMax || !mayMove) break;
     moves.push(move(parts, { ...block, read }));
   }
   const hadRoom = (await Promise.all(moves)).every(Boolean);
-  if (!await isEntered(parts)) return undefined;
+  const areEntered = mayMove && await isEntered(parts);
   await giveBack(parts, due.id);
-  return hadRoom ? bytes : undefined;
+  return hadRoom && areEntered ? bytes : undefined;
 }
 
 /** Commits the rows that wait in memory. @returns false when the disk is too full for that */

@@ -62,7 +62,13 @@ export function createKeyPool(now: () => number = () => 1_000_000): KeyPool {
   const keys = createKeys({
     ...blocks.ports(0),
     records,
-    catalog: { names, mark: ["", 0], changedSince: () => true },
+    catalog: {
+      names,
+      mark: ["", 0],
+      changedSince: () => true,
+      settled: async () => {},
+      failures: 0,
+    },
     replicas: 3,
     activity: { pushBegan: () => () => undefined },
     members: () => pool.members,

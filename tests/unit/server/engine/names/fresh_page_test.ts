@@ -15,14 +15,14 @@ interface Listed {
 async function withTwo(
   use: (
     nodes: { lister: TestNode; writer: TestNode },
-    list: () => Promise<Listed>,
+    list: (after?: string) => Promise<Listed>,
   ) => Promise<void>,
 ): Promise<void> {
   const wire = new Wire();
   const lister = await openNode("lister", { wire, peers: [], deaf: true });
   const writer = await openNode("writer", { wire, peers: [], deaf: true });
   const { catalog, sync } = lister;
-  const list = async () => {
+  const list = async (after?: string) => {
     let waited = false;
     const freshCatalog: FreshCatalog = async (isNeeded) => {
       await sync.catchUp(asNodeId("writer"), new AbortController().signal);
@@ -32,8 +32,8 @@ async function withTwo(
     };
     const { entries } = await freshPage(
       { catalog, freshCatalog },
-      { kind: "file", prefix: "x/", fresh: true },
-      () => findNames(catalog, { prefix: "x/", words: [], after: undefined, limit: 3 }),
+      { kind: "file", prefix: "x/", after, fresh: after === undefined },
+      () => findNames(catalog, { prefix: "x/", words: [], after, limit: 3 }),
     );
     return { names: entries.map(({ name }) => name.slice(2)), waited };
   };
@@ -48,11 +48,10 @@ async function withTwo(
 }
 
 Deno.test("freshPage() waits for no commit when the changes concern other names", () =>
-  withTwo(async ({ lister, writer }, list) => {
+  withTwo(async ({ writer }, list) => {
     await writer.catalog.merge([entry("a", 1), entry("x/😂", 1)]);
     assert.deepEqual(await list(), { names: ["b", "d", "😀"], waited: false });
-    await lister.catalog.settled();
-    assert.equal(lister.catalog.count("file"), 6);
+    assert.deepEqual((await list("x/😀")).names, ["😁", "😂"], "the next page waits for them");
   }));
 
 Deno.test("freshPage() has changes that still wait for their commit on either node", () =>
@@ -73,14 +72,27 @@ Deno.test("freshPage() misses nothing when more entries wait than one answer hol
 
 Deno.test("freshPage() gets changes again whose commit failed while nobody waited", () =>
   withTwo(async ({ lister, writer }, list) => {
-    await writer.catalog.merge([entry("a", 1)]);
+    await writer.catalog.merge([entry("x/😂", 1)]);
     await lister.execute(`CREATE TRIGGER refuse BEFORE INSERT ON catalog
       BEGIN SELECT raise(ABORT, 'no room'); END`);
     await list();
     await lister.catalog.settled();
     assert.equal(lister.catalog.failures, 1);
     await lister.execute("DROP TRIGGER refuse");
-    await list();
-    await lister.catalog.settled();
-    assert.ok(lister.catalog.get({ kind: "file", name: "a" }));
+    assert.deepEqual((await list("x/😀")).names, ["😁", "😂"]);
+  }));
+
+Deno.test("Catalog.since() tells an entry at every moment of its commit", () =>
+  withTwo(async ({ writer: { catalog } }) => {
+    for (let round = 0; round < 20; round++) {
+      const { mark } = catalog;
+      const name = `y/${round}`;
+      const merged = catalog.merge([entry(name, 1)]);
+      for (let turn = 0; turn < 10; turn++) await Promise.resolve();
+      // The worker commits meanwhile, and this thread does not hear of it.
+      const until = performance.now() + 10;
+      while (performance.now() < until);
+      assert.ok(catalog.since(mark)?.changes.some(({ key }) => key.name === name));
+      await merged;
+    }
   }));

@@ -16,7 +16,7 @@ import {
   segmentOf,
 } from "../../../../../../server/engine/blocks/store/segment_format.ts";
 import { getVerified } from "../../../../../../server/engine/blocks/store/verified_store.ts";
-import { hasCode } from "../../../../../../shared/base/errors.ts";
+import { hasCode, SkyringError } from "../../../../../../shared/base/errors.ts";
 import type { Cid } from "../../../../../../shared/base/ids.ts";
 import { reserveRetryMs } from "../../../../../../shared/base/disk_limits.ts";
 import { KiB, MiB } from "../../../../../../shared/base/limits.ts";
@@ -236,3 +236,21 @@ async function command(program: string, ...args: string[]): Promise<void> {
   const { code, stderr } = await new Deno.Command(program, { args }).output();
   assert.equal(code, 0, `${program} ${args.join(" ")}: ${new TextDecoder().decode(stderr)}`);
 }
+
+Deno.test("compact() frees an unused segment while a new row finds no room", () =>
+  inFolder((folder) =>
+    during(folder, async ({ store, database }) => {
+      const blocks = await fill(store, 2);
+      for (const { cid } of blocks.slice(0, perSegment)) await store.remove(cid);
+      const { write } = database;
+      database.write = () => Promise.reject(new SkyringError("metadata_full", "no room"));
+      const last = testBlock(1_000, blockBytes);
+      await put(store, last);
+      const before = await bytesOnDisk(folder);
+      await assert.rejects(store.compact((cid) => store.get(cid)), { code: "metadata_full" });
+      assert.ok(await bytesOnDisk(folder) < before - segmentBytes / 2);
+      database.write = write;
+      await compactAll(store);
+      await allThere(store, [...blocks.slice(perSegment), last]);
+    })
+  ));
