@@ -148,14 +148,21 @@ Deno.test({
       ] as const
     ) {
       const fault = { calls: syncs, paths: [path], what: `error=EIO:when=${nth}`, lanes: 1 };
-      await runWith(fault, ({ output, exit, log }) => {
-        assert.equal(count(log, "INJECTED"), 1, `the sync was tried again or never:\n${log}`);
-        assert.equal(exit, output.includes("ready") ? diskFailedExit : 1);
-        assert.ok(!output.includes("done"));
-        // One block at a time: what was said last is all that was durable before the fault.
-        const ok = count(output, "ok ");
-        assert.ok(ok < blocks, `${ok} of ${blocks} were acknowledged`);
-      });
+      // Each thread counts its own calls. A run may give each of a few syncs to another thread.
+      let isReached = false;
+      for (let runs = 0; !isReached; runs++) {
+        assert.ok(runs < 8, `sync ${nth} of ${path} was never reached`);
+        await runWith(fault, ({ output, exit, log }) => {
+          isReached = count(log, "INJECTED") > 0;
+          if (!isReached) return;
+          assert.equal(count(log, "INJECTED"), 1, `the sync was tried again:\n${log}`);
+          assert.equal(exit, output.includes("ready") ? diskFailedExit : 1);
+          assert.ok(!output.includes("done"));
+          // One block at a time: what was said last is all that was durable before the fault.
+          const ok = count(output, "ok ");
+          assert.ok(ok < blocks, `${ok} of ${blocks} were acknowledged`);
+        });
+      }
     }
   },
 });

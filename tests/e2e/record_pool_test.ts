@@ -21,6 +21,7 @@ Deno.test("five nodes agree on names", async (test) => {
       test.step({ name, fn: () => run(pool), sanitizeResources: false, sanitizeOps: false });
     await step("a GET through any node sees the version just acknowledged", readYourWrites);
     await step("a list at any node has every name just acknowledged at another", listYourWrites);
+    await step("pages of lists miss no name while others write", pageWhileWriting);
     await step("of two creating PUTs at two nodes exactly one is answered 201", oneWinner);
     await step("a deleted name is gone at every node", deleted);
     await step("a set filled through all nodes at once is proven by each", fillSet);
@@ -52,6 +53,35 @@ async function listYourWrites(pool: NodePool): Promise<void> {
     await store(pool.node(round % 5), name, name);
     const lists = await Promise.all(pool.nodes.map(listed));
     assert.deepEqual(lists, Array(5).fill(round + 1), name);
+  }
+}
+
+/** Files and keys, in pages of two. The pauses let lists meet commits at every moment. */
+async function pageWhileWriting(pool: NodePool): Promise<void> {
+  await Promise.all(["files", "kv", "files", "kv"].map(async (api, lane) => {
+    for (let round = 0; round < rounds; round++) {
+      const prefix = `paged/${lane}/${Math.floor(round / 4)}/`;
+      const url = `${pool.node((round + lane) % 5).url}/api/${api}/${prefix}${round}`;
+      const written = await fetch(url, { method: "PUT", body: "x" });
+      assert.equal(written.status, 201, await written.text());
+      await waitFor(round * 17 % 70);
+      await Promise.all(pool.nodes.map(async (node) => {
+        const count = await countInPages(`${node.url}/api/${api}?prefix=${prefix}&limit=2`);
+        if (count !== undefined) assert.equal(count, round % 4 + 1, `${url} at ${node.name}`);
+      }));
+    }
+  }));
+}
+
+/** The items of all pages; undefined if one says that it may lack some. */
+async function countInPages(url: string): Promise<number | undefined> {
+  for (let count = 0, cursor = "";;) {
+    const response = await fetch(url + cursor);
+    const { items, next } = await response.json();
+    if (response.headers.has("skyring-stale")) return undefined;
+    count += items.length;
+    if (next === null) return count;
+    cursor = `&cursor=${next}`;
   }
 }
 

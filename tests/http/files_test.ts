@@ -240,7 +240,7 @@ Deno.test("HEAD has the headers of GET and no body", async () => {
   ];
   assert.equal(await head.text(), "");
   assert.equal(await get.text(), "hello");
-  assert.deepEqual([...head.headers], [...get.headers]);
+  assert.deepEqual(Object.fromEntries(head.headers), Object.fromEntries(get.headers));
   const digest = createHash("sha256").update("hello").digest("base64");
   assert.equal(get.headers.get("repr-digest"), `sha-256=:${digest}:`);
 });

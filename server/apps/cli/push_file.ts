@@ -25,11 +25,11 @@ const patienceMs = 60_000;
  */
 const unaskedFiles = 15;
 const unaskedBytesMax = 16 * MiB;
-const unaskedLeft = new WeakMap<Command["client"], number>();
+const unaskedLeft = new WeakMap<Command, number>();
 
 /** Pushes one file. While the pool is starting or busy, it tries again for a while. */
 export async function pushFile(
-  { args: { flags }, client }: Command,
+  command: Command,
   { task, encrypt, progress, onlyIf }: {
     readonly task: Task;
     readonly encrypt: EncryptFor | undefined;
@@ -37,6 +37,7 @@ export async function pushFile(
     readonly onlyIf?: WriteOptions["onlyIf"];
   },
 ): Promise<FileInfo> {
+  const { args: { flags }, client } = command;
   const { source, name } = task;
   const replicas = flags.get("replicas");
   const options = {
@@ -53,7 +54,7 @@ export async function pushFile(
     ? task.cid
     : isOwn
     ? undefined
-    : await knownCid(client, source);
+    : await knownCid(command, source);
   if (known !== undefined) {
     const file = await client.files.link(name, known, options).catch(sendInstead);
     if (file !== undefined) {
@@ -81,19 +82,19 @@ export async function pushFile(
  * hash them takes a tenth of the time that sending takes.
  */
 async function knownCid(
-  client: Command["client"],
+  command: Command,
   { local }: Source,
 ): Promise<string | undefined> {
   if (local === undefined || local.size < chunkBytesLarge) return undefined;
-  const left = unaskedLeft.get(client) ?? 0;
-  if (left > 0 && local.size < unaskedBytesMax) return void unaskedLeft.set(client, left - 1);
+  const left = unaskedLeft.get(command) ?? 0;
+  if (left > 0 && local.size < unaskedBytesMax) return void unaskedLeft.set(command, left - 1);
   try {
     const first = firstCidOfLocal(local.path, chunkBytesLarge);
-    await client.request("HEAD", `/api/blocks/${first}`);
-    unaskedLeft.delete(client);
+    await command.client.request("HEAD", `/api/blocks/${first}`);
+    unaskedLeft.delete(command);
     return await cidOfLocal(local, chunkBytesLarge);
   } catch {
-    unaskedLeft.set(client, unaskedFiles);
+    unaskedLeft.set(command, unaskedFiles);
     return undefined; // the pool does not have it, or else sending tells what is wrong
   }
 }
