@@ -125,7 +125,7 @@ async function isSettled(url: string): Promise<boolean> {
 
 /** Times of lists and status from a node that takes small files meanwhile. */
 async function answersWhileWriting({ report }: Bench, fleet: Fleet): Promise<void> {
-  const url = fleet.nodes[1]?.url ?? "";
+  const url = (fleet.nodes[1] ?? fleet.nodes[0])?.url ?? "";
   const paths = ["/health", "/api/status", "/api/files", "/api/files?limit=1000"];
   const rounds = writerPausesMs.flatMap((pauseMs) => paths.map((path) => ({ path, pauseMs })));
   const writing = lending(() => connectLean(url));
