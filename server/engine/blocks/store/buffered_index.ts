@@ -144,7 +144,7 @@ export class BufferedIndex {
   async stop(): Promise<void> {
     this.#isStopped = true;
     await this.#learning;
-    await this.enter().catch(() => undefined);
+    await this.enter().catch(this.#options.onError);
     clearTimeout(this.#timer);
     this.#groups.length = 0;
   }
