@@ -68,14 +68,17 @@ test("DirectWriter tries again after an error that may pass", async (path) => {
 
 test("DirectWriter starts no thread while the process has few files left", async (path) => {
   const writer = new URL("../../../../../server/platform/disk/direct_writer.ts", import.meta.url);
+  // Half a second after its start, Deno opens a socket for signals, and crashes if it cannot.
+  // A listener opens that socket at once, as in a node. The wait is long enough to cover that time.
   await Deno.writeTextFile(
     `${path}.ts`,
     `import { DirectWriter } from "${writer}";
+     Deno.addSignalListener("SIGTERM", () => Deno.exit(1));
      const [writer, files] = [new DirectWriter(4096), []];
      try { for (;;) files.push(Deno.openSync(import.meta.filename)); }
      catch { files.pop().close(); }
      writer.start(import.meta.filename);
-     await new Promise((resolve) => setTimeout(resolve, 200));
+     await new Promise((resolve) => setTimeout(resolve, 800));
      for (const file of files) file.close();
      while (!writer.start(import.meta.filename)) await new Promise((go) => setTimeout(go));
      writer.stop();`,
