@@ -44,6 +44,9 @@ function isWithout({ accepted, value }: RegisterRow, ballot: Ballot): boolean {
   return !value.recent.some((version) => sameBallot(version, ballot));
 }
 
+/** The kinds of messages that a proposer sends, and that decide() handles. */
+export const questions: ReadonlySet<string> = new Set(["get", "prepare", "accept", "create"]);
+
 /** Handles `get`, `prepare`, `accept` and `create`. The reply repeats the request's `epoch`. */
 export function decide(
   core: Core,

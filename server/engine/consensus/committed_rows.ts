@@ -27,6 +27,12 @@ export interface RegisterHead {
   readonly deleted: boolean;
 }
 
+/** The number of the newest committed row; 0 without rows. @throws {SkyringError} corrupt */
+export function readLastRegisterNumber(database: Database): number {
+  const sql = "SELECT max(rowid) AS last FROM register_row";
+  return database.readOne<{ last: number | null }>(sql)?.last ?? 0;
+}
+
 /**
  * One page of the committed rows, in the order in which they were created: so they lie on the disk.
  * @returns `next`: the number after which the next page begins; undefined after the last page

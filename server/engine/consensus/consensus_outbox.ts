@@ -7,6 +7,7 @@
 // write is repeated before any later one. Until it succeeds, this node casts no vote, as if it were
 // cut off.
 
+import { questions } from "../../../shared/consensus/acceptor.ts";
 import type { ConsensusOutput, ConsensusWrite } from "../../../shared/consensus/consensus_port.ts";
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { transactionBytesMax, transactionStatementsMax } from "../../../shared/base/disk_limits.ts";
@@ -62,8 +63,6 @@ interface Waiting {
 /** Pause before a write is repeated when the database's queue is full. */
 const busyRetryMs = 20;
 const fullRetryMs = 500;
-/** Messages of a proposer, which has nothing on disk. */
-const questions: ReadonlySet<string> = new Set(["get", "prepare", "accept", "create"]);
 
 /** An outbox over a database. @throws never */
 export function createOutbox(options: OutboxOptions): Outbox {
@@ -110,7 +109,7 @@ class Fifo implements Outbox {
     if (output.kind !== "send") return output.kind === "result" || output.kind === "decided";
     const { body } = output.message;
     if (body.kind === "have") return !this.#rows.has(body.key);
-    return questions.has(body.kind);
+    return questions.has(body.kind); // a proposer has nothing on disk
   }
 
   /** A disk may stay full for hours. Messages are dropped then, as in a network cut (M2). */

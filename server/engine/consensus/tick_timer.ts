@@ -2,6 +2,7 @@
 // and seldom else: 40 wake-ups a second would cost an idle node a hundredth of a core.
 
 import type { ConsensusInput, ConsensusOutput } from "../../../shared/consensus/consensus_port.ts";
+import { questions } from "../../../shared/consensus/acceptor.ts";
 
 /** A tick must be short beside the first pause of 20 ms. */
 const tickMs = 25;
@@ -69,9 +70,13 @@ export class TickTimer {
   }
 }
 
-/** Whether an input also comes while nothing happens, and at most greets a member. @throws never */
+/**
+ * Whether an input begins nothing that needs the clock. An acceptor only answers. Other such inputs
+ * also come while nothing happens, and at most greet a member. @throws never
+ */
 export function isRoutine(input: ConsensusInput, outputs: readonly ConsensusOutput[]): boolean {
   const { kind } = input;
+  if (kind === "message" && questions.has(input.message.body.kind)) return true;
   return (kind === "tick" || kind === "liveness" || kind === "reports" || isHello(input)) &&
     outputs.every(isHello);
 }

@@ -8,8 +8,9 @@
 // write from before the first can still appear. Then the collector may delete blocks
 // (settlement.ts).
 //
-// While no register is written, a pass would only repeat the last one. Then it counts without
-// reading anything.
+// A pass ends with the last row that existed at its start, so it also ends while clients add rows
+// faster than it reads. While no register is written, a pass would only repeat the last one. Then
+// it counts without reading anything.
 
 import { setImmediate as turn } from "node:timers/promises";
 import { forEachConcurrent } from "../../platform/work/semaphore.ts";
@@ -19,7 +20,11 @@ import { compareBallots } from "../../../shared/consensus/ballot.ts";
 import { recordKeyOf } from "../../../shared/consensus/register_key.ts";
 import type { Ballot, RecordKey } from "../../../shared/consensus/value.ts";
 import type { Database } from "../../platform/disk/database.ts";
-import { readRegisterPage, type RegisterHead } from "../consensus/committed_rows.ts";
+import {
+  readLastRegisterNumber,
+  readRegisterPage,
+  type RegisterHead,
+} from "../consensus/committed_rows.ts";
 import type { Catalog } from "./catalog.ts";
 import { orAborted } from "../../platform/work/until_aborted.ts";
 import type { StepReport, Workers } from "../../platform/work/workers.ts";
@@ -128,6 +133,8 @@ interface State {
 
 interface Pass {
   after: number | undefined;
+  /** The number of the last row at its start. */
+  readonly last: number;
   /** Live rows that the catalog lacked when the pass saw them; undefined if too many. */
   open: Map<string, { readonly key: RecordKey; readonly version: Ballot }> | undefined;
   /** Whether the catalog lacked any row, a deleted one included. */
@@ -147,7 +154,14 @@ async function beginPass(
   const { cleared } = options.catalog;
   const written = await orAborted(options.flushed(), signal);
   const epoch = options.settledIn();
-  return { after: undefined, open: new Map(), lacked: false, beganAt, cleared, written, epoch };
+  const start = {
+    beganAt,
+    cleared,
+    written,
+    epoch,
+    last: readLastRegisterNumber(options.database),
+  };
+  return { ...start, after: undefined, open: new Map(), lacked: false };
 }
 
 /** Whether a pass would read the same rows as an earlier one, and the catalog still has them. */
@@ -173,7 +187,7 @@ async function readOn(
     });
     await readAll(due, options, signal);
     pass.after = next;
-    if (next === undefined) return false;
+    if (next === undefined || next >= pass.last) return false;
   }
   return true;
 }

@@ -100,5 +100,7 @@ Deno.test("isRoutine() tells greetings from messages that begin something", () =
   const ask = (slots: readonly Slot[]) => say({ kind: "settled?", ask: 1, slots }).sent;
   assert.ok(isRoutine(tick, [ask([])]));
   assert.ok(!isRoutine(tick, [ask([asSlot(1)])]));
-  assert.ok(!isRoutine(get.heard, []));
+  const have = say({ kind: "have", ask: 1, key: "k", sole: false, accepted: null, value: null });
+  assert.ok(isRoutine(get.heard, [have.sent]));
+  assert.ok(!isRoutine(have.heard, []));
 });

@@ -35,7 +35,9 @@ interface Sweep {
   readonly settledKeys: string[];
   quietMs(): number | undefined;
   /** Called once, after the next page was read. */
-  onPage: () => void;
+  onPage: () => unknown;
+  /** What the last step reported. */
+  progress: string;
   /** Lets time pass. */
   wait(ms: number): void;
 }
@@ -46,11 +48,7 @@ async function withSweep(names: number, use: (sweep: Sweep) => Promise<void>): P
   const database = await openDatabase({ path: `${folder}/skyring.db`, migrations });
   const rows = new Map<string, Value>();
   for (let at = 0; at < names; at++) rows.set(`f${at}`, valueOf(at + 1));
-  const statements = registerStatements([...rows].map(([name, value]) => ({
-    kind: "row",
-    slot: asSlot(0),
-    row: { key: registerKey(keyOf(name)), promised: null, accepted: value.version, value },
-  })));
+  const statements = rowStatements([...rows]);
   for (let at = 0; at < statements.length; at += 500) {
     await database.write(statements.slice(at, at + 500));
   }
@@ -66,6 +64,7 @@ async function withSweep(names: number, use: (sweep: Sweep) => Promise<void>): P
     settledIn: 1,
     settledKeys: [],
     onPage: () => undefined,
+    progress: "",
     quietMs: () => running?.quietMs(),
     wait: (ms) => void (now += ms),
     async open() {
@@ -102,9 +101,10 @@ async function withSweep(names: number, use: (sweep: Sweep) => Promise<void>): P
       let progress = (await step(AbortSignal.timeout(20_000))).progress;
       const before = progress;
       for (let turn = 0; progress === before && turn * 200 < names; turn++) {
-        sweep.onPage();
+        await sweep.onPage();
         progress = (await step(AbortSignal.timeout(20_000))).progress;
       }
+      sweep.progress = progress;
     },
   };
   try {
@@ -117,6 +117,14 @@ async function withSweep(names: number, use: (sweep: Sweep) => Promise<void>): P
 }
 
 const keyOf = (name: string): RecordKey => ({ kind: "file", name });
+
+function rowStatements(rows: readonly (readonly [string, Value])[]) {
+  return registerStatements(rows.map(([name, value]) => ({
+    kind: "row",
+    slot: asSlot(0),
+    row: { key: registerKey(keyOf(name)), promised: null, accepted: value.version, value },
+  })));
+}
 
 function valueOf(round: number): Value {
   const version = [1, round, node, 1] as const;
@@ -244,4 +252,16 @@ Deno.test("startRecordSweep() reads no register while none is written, and its p
     sweep.written = () => 8;
     await sweep.pass();
     assert.equal(catalog.get(keyOf("f0"))?.value.version[1], 99);
+  }));
+
+Deno.test("startRecordSweep() ends its passes while rows come faster than it reads", () =>
+  withSweep(300, async (sweep) => {
+    await sweep.open();
+    sweep.onPage = async () => {
+      const first = sweep.rows.size;
+      for (let at = first; at < first + 300; at++) sweep.rows.set(`f${at}`, valueOf(at + 1));
+      await sweep.database.write(rowStatements([...sweep.rows].slice(first)));
+    };
+    await sweep.pass();
+    assert.equal(sweep.progress, "1 passes over the registers of this node");
   }));
