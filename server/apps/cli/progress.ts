@@ -18,6 +18,8 @@ export interface Progress {
   skip(bytes: number): void;
   /** What is done now, such as `3 of 120 files`. */
   label(text: string): void;
+  /** Why nothing moves. It replaces the label until the next bytes or the next label. */
+  wait(text: string): void;
   /** Clears the bar. May be called twice. */
   end(): void;
 }
@@ -37,19 +39,21 @@ export function startProgress(options: ProgressOptions): Progress {
   const hidden = terminal.quiet || (terminal.json && !terminal.errorIsTerminal);
   const meter = createMeter(now);
   let { label } = options;
+  let waiting: string | undefined;
   let ended = false;
   let shownAt = terminal.errorIsTerminal ? -Infinity : now();
   const show = (force: boolean) => {
     const every = terminal.errorIsTerminal ? redrawMs : plainLineMs;
     if (hidden || ended || (!force && now() - shownAt < every)) return;
     shownAt = now();
-    const line = progressLine({ label, total, ...meter.read() }, terminal);
+    const line = progressLine({ label: waiting ?? label, total, ...meter.read() }, terminal);
     terminal.complain(terminal.errorIsTerminal ? `\r\x1b[K${line}` : `${line}\n`);
   };
   show(terminal.errorIsTerminal);
   return {
     add: (bytes) => {
       meter.add(bytes);
+      waiting = undefined;
       show(false);
     },
     skip: (bytes) => {
@@ -57,8 +61,12 @@ export function startProgress(options: ProgressOptions): Progress {
       show(false);
     },
     label: (text) => {
-      label = text;
+      [label, waiting] = [text, undefined];
       show(false);
+    },
+    wait: (text) => {
+      waiting = text;
+      show(terminal.errorIsTerminal);
     },
     end: () => {
       if (!ended && !hidden && terminal.errorIsTerminal) terminal.complain("\r\x1b[K");

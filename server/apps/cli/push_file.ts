@@ -46,7 +46,7 @@ export async function pushFile(
     mode: source.local?.mode,
     replicas: replicas === undefined ? undefined : Number(replicas),
     onlyIf: flags.has("no-overwrite") ? "absent" as const : onlyIf,
-    onWait: ({ message }: Error) => progress.label(`${printable(name)} waits: ${message}`),
+    onWait: ({ message }: Error) => progress.wait(printable(`${name} waits: ${message}`)),
   };
   // Encrypted content is new each time, and blocks of another size have other hashes.
   const isOwn = encrypt !== undefined || flags.has("chunk-size");

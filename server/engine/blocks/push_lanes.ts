@@ -6,6 +6,9 @@
 // half the time. Or another node confirmed several blocks while this one confirmed none for 2 s.
 // Without others to compare, a node may take 10 s without progress. If this process was stopped for
 // a while, all nodes start afresh.
+//
+// A long push tries such a node again, after a rest that doubles each time. Otherwise one stall
+// would send all further blocks to stand-ins, and repair would write them a second time.
 
 import type { NodeId } from "../../../shared/base/ids.ts";
 import { pauseMs, pushBehindMs, pushStallMs, putsPerPeerMax } from "../../../shared/base/limits.ts";
@@ -21,6 +24,9 @@ const putTimeoutMs = 300_000;
 const outpacedBlocksMin = 4;
 const busyPauseFirstMs = 25;
 const busyPauseMaxMs = 400;
+/** To try a node that is still behind costs the push about two seconds. */
+const restFirstMs = 8_000;
+const restMaxMs = 256_000;
 
 /** Why a node gets no more copies of this push. */
 export type OutReason = "full" | "refused" | "unreachable" | "timeout" | "behind";
@@ -47,6 +53,9 @@ interface Lane {
   /** How many blocks each other lane has confirmed since then. */
   readonly outpacedBy: Map<Lane, number>;
   out: OutReason | undefined;
+  /** When it went out last; undefined if it never did, or was forgiven. */
+  outAt: number | undefined;
+  restMs: number;
   stop: AbortController;
 }
 
@@ -63,6 +72,11 @@ export class PushLanes {
 
   isOut(peer: NodeId): boolean {
     return this.#lanes.get(peer)?.out !== undefined;
+  }
+
+  /** Whether a node was out, also if it takes copies again. It lacks the blocks of that time. */
+  wasOut(peer: NodeId): boolean {
+    return this.#lanes.get(peer)?.outAt !== undefined;
   }
 
   /** How many nodes refused a copy because they are full. */
@@ -111,13 +125,25 @@ export class PushLanes {
 
   /** Gives nodes that were unreachable or behind another chance, when they are usable now. */
   forgive(): void {
+    for (const lane of this.#lanes.values()) if (this.#reopen(lane)) lane.outAt = undefined;
+  }
+
+  /** The same for those whose rest is over. Call it before each new block. */
+  retryRested(): void {
     for (const lane of this.#lanes.values()) {
-      const passing = lane.out === "unreachable" || lane.out === "timeout" || lane.out === "behind";
-      if (!passing || !this.#ports.ring.isUsable(lane.peer)) continue;
-      lane.out = undefined;
-      lane.stop = new AbortController();
-      matched(lane, this.#ports.clock.now());
+      if (lane.outAt === undefined || this.#ports.clock.now() - lane.outAt < lane.restMs) continue;
+      if (this.#reopen(lane)) lane.restMs = Math.min(restMaxMs, 2 * lane.restMs);
     }
+  }
+
+  /** @returns whether the lane was out, and takes copies again */
+  #reopen(lane: Lane): boolean {
+    const passing = lane.out === "unreachable" || lane.out === "timeout" || lane.out === "behind";
+    if (!passing || !this.#ports.ring.isUsable(lane.peer)) return false;
+    lane.out = undefined;
+    lane.stop = new AbortController();
+    matched(lane, this.#ports.clock.now());
+    return true;
   }
 
   /** Excludes a node that lost a copy after it had confirmed it. */
@@ -166,6 +192,7 @@ export class PushLanes {
 
   #putOut(lane: Lane, reason: OutReason): void {
     lane.out = reason;
+    lane.outAt = this.#ports.clock.now();
     if (lane.sending.size > 0) lane.stop.abort(workIsOver); // abort() is slow
   }
 
@@ -181,6 +208,8 @@ export class PushLanes {
         outpacedAt: undefined,
         outpacedBy: new Map(),
         out: undefined,
+        outAt: undefined,
+        restMs: restFirstMs,
         stop: new AbortController(),
       };
       this.#lanes.set(peer, lane);

@@ -22,6 +22,11 @@ const sweepMs = 250;
 const haveTimeoutMs = 10_000;
 const wantTimeoutMs = 10_000;
 const retryPausesMs = [100, 400, 1_500] as const;
+/**
+ * After those pauses, a push with too few nodes waits as long as it had run before, up to this time.
+ * So a short cut does not end a long upload.
+ */
+const patienceMsMax = 30_000;
 const topUpAtOnce = 8;
 const topUpRounds = 3;
 /** Far below the time for which a put protects its block. */
@@ -68,6 +73,7 @@ export class SentCopies {
 
   /** Adds a block and the nodes that already have it. @returns its row */
   add(cid: Cid, holders: readonly NodeId[] = []): number {
+    this.#lanes.retryRested();
     const row = this.#ledger.add(cid);
     for (const id of holders) this.#ledger.confirm(row, id);
     return row;
@@ -92,6 +98,7 @@ export class SentCopies {
       for (const id of await this.#present.find(cid)) this.#ledger.confirm(row, id);
     }
     if (row === 0 && this.#ledger.countOf(row) === 0) this.#firstSentAt = clock.now();
+    const giveUpAt = clock.now() + Math.min(patienceMsMax, clock.now() - this.#begunAt);
     let isFree = true;
     for (let attempt = 0;; attempt++) {
       const missing = replicas - this.#ledger.countOf(row);
@@ -105,9 +112,10 @@ export class SentCopies {
       const have = this.#ledger.countOf(row);
       const needed = copiesMinimum(ring, replicas);
       if (have >= needed || signal.aborted) return isFree && !signal.aborted;
-      const pause = retryPausesMs[attempt];
-      if (pause === undefined) throw this.#tooFew({ needed, have });
-      await clock.sleep(pause, signal);
+      const failure = this.#tooFew({ needed, have });
+      const mayWait = failure.retriable && clock.now() < giveUpAt;
+      if (attempt >= retryPausesMs.length && !mayWait) throw failure;
+      await clock.sleep(retryPausesMs[attempt] ?? retryPausesMs[2], signal);
       this.#lanes.forgive();
     }
   }
@@ -209,12 +217,12 @@ export class SentCopies {
     return undefined;
   }
 
-  /** As many copies as asked for, or as live nodes accept, but at least the minimum. */
+  /** As many copies as asked for, or as nodes took all the time, but at least the minimum. */
   #needed(): number {
     const { ring } = this.#ports;
     const { replicas } = this.#options;
     const willing = ring.placement().members
-      .filter(({ id }) => ring.isUsable(id) && !this.#lanes.isOut(id)).length;
+      .filter(({ id }) => ring.isUsable(id) && !this.#lanes.wasOut(id)).length;
     return Math.max(copiesMinimum(ring, replicas), Math.min(replicas, willing));
   }
 

@@ -124,6 +124,53 @@ Deno.test("pushBytes() replaces a node that dies in the middle", () =>
     }
   }));
 
+/** Sixty blocks, one each second. `onSecond` may change the pool. */
+function pushSlowly(pool: TestPool, onSecond: (second: number) => void) {
+  const bytes = testBytes(60 * 256 * KiB);
+  const body = async function* () {
+    for (let second = 0; second < 60; second++) {
+      onSecond(second);
+      yield bytes.subarray(second * 256 * KiB, (second + 1) * 256 * KiB);
+      await pool.clock.sleep(1_000);
+    }
+  };
+  return pushBytes(pool.ports(0), body(), { chunkBytes: 256 * KiB });
+}
+
+Deno.test("pushBytes() sends blocks to an owner again after its stall", () =>
+  inVirtualTime(async (clock) => {
+    const pool = createTestPool({ nodes: 3, clock });
+    const result = await pushSlowly(pool, (second) => {
+      pool.node(2).manner = second >= 5 && second < 10 ? "stalled" : "well";
+    });
+    const held = pool.node(2).store.list(undefined, 100).length;
+    assert.ok(held >= 45 && held < 60, `it has ${held} of 61 blocks`);
+    assert.equal(result.least, 2, "repair makes the others");
+  }));
+
+Deno.test("pushBytes() tries a node that stays behind more and more rarely", () =>
+  inVirtualTime(async (clock) => {
+    const pool = createTestPool({ nodes: 3, clock });
+    pool.node(2).manner = "stalled";
+    assert.equal((await pushSlowly(pool, () => undefined)).least, 2);
+    assert.ok(pool.node(2).puts <= 13, `${pool.node(2).puts} puts`);
+  }));
+
+Deno.test("pushBytes() waits through a cut as long as it has run, but not for ever", () =>
+  inVirtualTime(async (clock) => {
+    const pushThroughCut = (cutMs: number) => {
+      const pool = createTestPool({ nodes: 3, clock });
+      const set = (manner: Manner) => [1, 2].forEach((at) => pool.node(at).manner = manner);
+      return pushSlowly(pool, (second) => {
+        if (second !== 40) return;
+        set("unreachable");
+        void clock.sleep(cutMs).then(() => set("well"));
+      });
+    };
+    assert.ok((await pushThroughCut(25_000)).least >= 2);
+    assert.equal((await refusal(pushThroughCut(40_000))).code, "too_few_copies");
+  }));
+
 Deno.test("pushBytes() is acknowledged with two copies where only two nodes live", () =>
   inVirtualTime(async (clock) => {
     const pool = createTestPool({ nodes: 5, clock });
