@@ -131,7 +131,7 @@ async function cut(
     await take(chunker.push(value));
   }
   const last = chunker.end();
-  if (last !== undefined) await take([last]);
+  if (last !== undefined) await take([last.slice()]); // a view would store its whole buffer
   const dag = builder.finish();
   for (const inner of dag.inner) all.push(begin(inner.cid, inner.bytes, "inner"));
   await Promise.all(all);

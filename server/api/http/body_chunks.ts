@@ -1,4 +1,4 @@
-// The chunks of a request body, read only as fast as the reader takes them. The timeout runs only
+// The chunks of an HTTP body, read only as fast as the reader takes them. The timeout runs only
 // while the reader waits for the client. So an upload may last for days, but a client that sends
 // almost nothing is cut off.
 //
@@ -8,10 +8,11 @@
 import type { IncomingMessage } from "node:http";
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { httpBodyBytesPerWindowMin, httpBodyWindowMs } from "../../../shared/base/limits.ts";
+import { adoptPiece } from "../../platform/net/socket_buffers.ts";
 
 /** `onFirstRead` runs once, before the first byte is asked for. */
 export interface BodyOptions {
-  readonly onFirstRead: () => void;
+  readonly onFirstRead?: () => void;
   /** How long to wait for the least number of bytes; the default is in the limits. */
   readonly bodyWindowMs?: number | undefined;
 }
@@ -47,6 +48,7 @@ export function bodyChunks(incoming: IncomingMessage, options: BodyOptions): Chu
       const isLast = incoming.complete && incoming.readableLength === 0;
       stall.took(chunk.length);
       missing -= chunk.length;
+      adoptPiece(chunk);
       if (reader === undefined) {
         held = chunk;
         if (!isLast) incoming.pause();
@@ -93,7 +95,7 @@ export function bodyChunks(incoming: IncomingMessage, options: BodyOptions): Chu
     next() {
       if (started) return more();
       started = true;
-      options.onFirstRead();
+      options.onFirstRead?.();
       // A small body comes with its headers, and is here once the event of the headers is over.
       return Promise.resolve().then(first);
     },

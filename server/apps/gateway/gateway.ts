@@ -9,6 +9,7 @@ import { SkyringError } from "../../../shared/base/errors.ts";
 import type { Connection } from "../../api/http/http_sockets.ts";
 import { checkAccess, isOwnPage, isSecure } from "../../api/http/auth.ts";
 import { type ClusterWord, sealWord } from "../../api/rest/gateway_word.ts";
+import { freeBehind } from "../../platform/net/socket_buffers.ts";
 import { createHttpServer } from "../../api/http/server.ts";
 import { answerLogin, type LoginDesk, loginPage, wantsLogin } from "../../api/dashboard/login.ts";
 import { LoginCodes } from "../../api/http/login_codes.ts";
@@ -84,9 +85,10 @@ export async function startGateway(options: GatewayOptions): Promise<Gateway> {
   const config = accessOf(options);
   const codes = new LoginCodes(() => performance.now());
   const login: LoginDesk = { config, codes, now: Date.now };
+  const signed = createSignedForward(passing);
   const http = createHttpServer((request, connection) => {
     return answer(request, { options, passing, login, connection });
-  }, { host, port, log: debug, signed: createSignedForward(passing), tls: options.tls });
+  }, { host, port, log: debug, signed, tls: options.tls, onWritten: freeBehind });
   const line = createLineServer({
     fetch: (request) => answered(() => forward(request, passing)),
     discover: () => nodes.poll(),

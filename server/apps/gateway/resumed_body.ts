@@ -159,7 +159,8 @@ export async function* resumedBytes(
 async function* restIn(answer: UpstreamAnswer, at: number): AsyncGenerator<Uint8Array> {
   let skipped = answer.status === 200 ? at : 0;
   for await (const bytes of bytesOf(answer.message)) {
-    if (skipped < bytes.length) yield bytes.subarray(skipped);
-    skipped = Math.max(0, skipped - bytes.length);
+    const rest = bytes.subarray(skipped);
+    skipped -= bytes.length - rest.length;
+    if (rest.length > 0) yield rest;
   }
 }

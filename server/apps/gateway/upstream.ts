@@ -8,9 +8,13 @@
 import { type ClientRequest, type IncomingMessage, request as httpRequest } from "node:http";
 import { messageOf } from "../../../shared/base/errors.ts";
 import { firstOf } from "../../api/http/adapter.ts";
+import { bodyChunks } from "../../api/http/body_chunks.ts";
 import { headersAsSent } from "../../api/http/raw_request.ts";
 import { connectToNode } from "../../platform/net/node_socket.ts";
+import { freeBehind } from "../../platform/net/socket_buffers.ts";
 import type { KnownNode } from "./node_set.ts";
+
+const timerMsMax = 2 ** 31 - 1;
 
 /** A body that can be sent again, a body that cannot, or none. */
 export type UpstreamBody =
@@ -132,7 +136,10 @@ async function sendBody(
         request.end();
         return;
       }
-      if (!request.write(value)) await firstOf(request, ["drain", "response", "close"]);
+      const written = (error?: Error | null) => {
+        if (!error) freeBehind(value);
+      };
+      if (!request.write(value, written)) await firstOf(request, ["drain", "response", "close"]);
     }
   } finally {
     reader.cancel().catch(() => undefined); // the error is already known
@@ -149,20 +156,11 @@ function connected(request: ClientRequest): Promise<void> {
   });
 }
 
-/** The bytes of a body, read on demand. @throws when it ends too early */
+/** The bytes of a body, read on demand. @throws {SkyringError} short_body */
 export async function* bytesOf(message: IncomingMessage): AsyncGenerator<Uint8Array> {
-  let length = 0;
   try {
-    for await (const chunk of message) {
-      const bytes = chunk as Uint8Array;
-      length += bytes.length;
-      yield bytes;
-    }
+    yield* bodyChunks(message, { bodyWindowMs: timerMsMax }); // follow() ends a silent answer
   } finally {
     message.destroy();
-  }
-  const announced = message.headers["content-length"];
-  if (!message.complete || (announced !== undefined && Number(announced) !== length)) {
-    throw new Error("Cannot read body: the node broke off");
   }
 }

@@ -30,6 +30,7 @@ import type { HoldersPorts } from "./holders.ts";
 import type { LinkedContent } from "./link.ts";
 import { SentCopies } from "./send_copies.ts";
 import type { TransferShare, TransferShares } from "./transfer_shares.ts";
+import { freeBehind } from "../../platform/net/socket_buffers.ts";
 import { orAborted } from "../../platform/work/until_aborted.ts";
 import { Semaphore } from "../../platform/work/semaphore.ts";
 
@@ -159,7 +160,9 @@ class Push {
         throw failure("bad_request", `more than the announced ${contentLength} bytes came`);
       }
       for (const { hash } of hashes) hash.update(piece);
-      for (const chunk of chunker.push(piece)) await this.#leaf(chunk);
+      const chunks = chunker.push(piece);
+      freeBehind(piece);
+      for (const chunk of chunks) await this.#leaf(chunk);
     }
     if (received < contentLength && contentLength !== Infinity) {
       throw failure("short_body", `${received} of ${contentLength} bytes came`, {

@@ -25,15 +25,16 @@ Deno.test("createChunker() gives one empty chunk when nothing came", () => {
   assert.deepEqual(cut([new Uint8Array(0)], 4).map((chunk) => chunk.length), [0]);
 });
 
-Deno.test("createChunker() hands on a view and copies nothing when a piece holds whole chunks", () => {
-  const piece = new Uint8Array(1_024);
-  const chunks = cut([piece], 256);
-  assert.equal(chunks.length, 4);
-  for (const chunk of chunks) assert.equal(chunk.buffer, piece.buffer);
-});
-
-Deno.test("createChunker() keeps no chunk-sized buffer alive for a short tail", () => {
-  const [tail] = cut([new Uint8Array(10), new Uint8Array(10)], 262_144);
-  assert.equal(tail?.length, 20);
-  assert.equal(tail?.buffer.byteLength, 20);
+Deno.test("createChunker() keeps nothing of a piece, so the caller may reuse it", () => {
+  const chunker = createChunker({ chunkBytes: 4 });
+  const chunks = [Uint8Array.of(1), Uint8Array.of(2, 3, 4, 5, 6, 7, 8, 9)].flatMap((piece) => {
+    const done = chunker.push(piece);
+    piece.fill(0);
+    return done;
+  });
+  assert.deepEqual([...chunks, chunker.end() ?? []].map((chunk) => [...chunk].join("")), [
+    "1234",
+    "5678",
+    "9",
+  ]);
 });
