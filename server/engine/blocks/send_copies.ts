@@ -23,8 +23,8 @@ const haveTimeoutMs = 10_000;
 const wantTimeoutMs = 10_000;
 const retryPausesMs = [100, 400, 1_500] as const;
 /**
- * After those pauses, a push with too few nodes waits as long as it had run before, up to this time.
- * So a short cut does not end a long upload.
+ * A push with too few nodes also waits as long as it has run, up to this time. So a short cut does
+ * not end a long upload.
  */
 const patienceMsMax = 30_000;
 const topUpAtOnce = 8;
