@@ -146,7 +146,9 @@ Deno.test({
       const cluster = spawn(single, ["cluster", "--nodes=2", ...portFlags(freeBasePort(2))]);
       const told = listenTo(cluster);
       try {
-        await until("both nodes", () => /members=2/.test(told.text), { detail: () => told.text });
+        const isReady = () => /the cluster is ready, with 2 nodes/.test(told.text);
+        await until("both nodes", isReady, { detail: () => told.text });
+        assert.match(told.text, /members=2/);
         await run(single, ["push", "a.txt", "b.txt"]);
         assert.equal(await run(single, ["pull", "b.txt", "-"]), "from anywhere");
         assert.match(await run(single, ["cluster", "list"]), /node-2 +running/);

@@ -30,11 +30,13 @@ const unaskedLeft = new WeakMap<Command, number>();
 /** Pushes one file. While the pool is starting or busy, it tries again for a while. */
 export async function pushFile(
   command: Command,
-  { task, encrypt, progress, onlyIf }: {
+  { task, encrypt, progress, onlyIf, onUnsent }: {
     readonly task: Task;
     readonly encrypt: EncryptFor | undefined;
     readonly progress: Progress;
     readonly onlyIf?: WriteOptions["onlyIf"];
+    /** Called if the pool had the content, so that the file only got its name. */
+    readonly onUnsent?: () => void;
   },
 ): Promise<FileInfo> {
   const { args: { flags }, client } = command;
@@ -59,6 +61,7 @@ export async function pushFile(
     const file = await client.files.link(name, known, options).catch(sendInstead);
     if (file !== undefined) {
       progress.skip(source.local?.size ?? 0);
+      onUnsent?.();
       return file;
     }
   }

@@ -3,7 +3,7 @@
 
 import { basename, resolve } from "node:path";
 import { checkMark, checkName } from "../../../shared/base/name.ts";
-import { formatSize } from "../../../shared/base/units.ts";
+import { formatCount, formatSize } from "../../../shared/base/units.ts";
 import { printable } from "../../../shared/base/visible.ts";
 import type { FileInfo } from "../../../web/client/file_info.ts";
 import { CliFailure, exitCodes, misuse } from "./cli_failure.ts";
@@ -37,8 +37,9 @@ export async function push(command: Command): Promise<void> {
   });
   const pushed: FileInfo[] = [];
   let failed: readonly FailedFile[] = [];
+  let unsent = 0;
   const work = async (task: Task) => {
-    const file = await pushFile(command, { task, encrypt, progress });
+    const file = await pushFile(command, { task, encrypt, progress, onUnsent: () => unsent++ });
     pushed.push(file);
     progress.label(label(pushed.length));
     if (!terminal.quiet && sources.length === 1) tell(command, progress, file);
@@ -51,7 +52,7 @@ export async function push(command: Command): Promise<void> {
       terminal.remark(`skipped special files and Skyring's own: ${someOf(skipped)}`);
     }
   }
-  if (!terminal.quiet) tellAll(command, { pushed, plan, isOne: sources.length === 1 });
+  if (!terminal.quiet) tellAll(command, { pushed, unsent, plan, isOne: sources.length === 1 });
   terminal.give(
     args.flags.has("recursive") || sources.length > 1
       ? { items: pushed, same: plan.same, kept: plan.kept, skipped: skipped.length }
@@ -67,8 +68,9 @@ function sizeOf({ local }: Source): number {
 
 function tellAll(
   { terminal }: Command,
-  { pushed, plan: { same, kept }, isOne }: {
+  { pushed, unsent, plan: { same, kept }, isOne }: {
     readonly pushed: readonly FileInfo[];
+    readonly unsent: number;
     readonly plan: PushPlan;
     readonly isOne: boolean;
   },
@@ -77,6 +79,10 @@ function tellAll(
     const bytes = pushed.reduce((sum, { size }) => sum + size, 0);
     const others = same > 0 ? `; the pool has the other ${same}` : "";
     terminal.say(`pushed ${pushed.length} files, ${formatSize(bytes)}${others}`);
+  }
+  if (unsent > 0) {
+    const what = isOne ? "this file" : formatCount(unsent, "file");
+    terminal.remark(`no bytes were sent for ${what}: the pool had the content`);
   }
   if (kept.length > 0) terminal.remark(`not replaced in the pool: ${someOf(kept)}`);
 }

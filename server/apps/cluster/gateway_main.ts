@@ -2,6 +2,7 @@
 // gateway ends when the pipe between them ends.
 
 import { type ErrorCode, hasCode, messageOf } from "../../../shared/base/errors.ts";
+import { formatCount } from "../../../shared/base/units.ts";
 import { startSeated } from "../gateway/gateway_process.ts";
 import { createStderrLog } from "../../platform/work/log.ts";
 import { logUncaught } from "../../platform/work/uncaught.ts";
@@ -10,6 +11,7 @@ import { createLineStream } from "./line_stream.ts";
 import { createRemoteCluster, type FromGateway, type ToGateway } from "./order_line.ts";
 
 const refusals: readonly ErrorCode[] = ["bad_setting", "locked", "conflict"];
+const readyPollMs = 100;
 const stopped = Promise.withResolvers<void>();
 for (const signal of ["SIGTERM", "SIGHUP"] as const) {
   Deno.addSignalListener(signal, () => stopped.resolve());
@@ -30,6 +32,12 @@ async function serve({ gateway }: Extract<ToGateway, { kind: "begin" }>): Promis
   const running = await startSeated({ ...gateway, routes: clusterRoutes(cluster.orders) });
   const { dashboard, line } = running.gateway;
   send({ kind: "ready", dashboard: dashboard(), line });
+  // A push before that would get fewer copies at first.
+  const watch = setInterval(() => {
+    if (!running.gateway.allAreReady()) return;
+    clearInterval(watch);
+    console.log(`the cluster is ready, with ${formatCount(gateway.nodes.length, "node")}`);
+  }, readyPollMs);
   await stopped.promise;
   await running.stop();
 }

@@ -64,6 +64,8 @@ export interface Gateway {
   readonly line: string;
   /** A new address that opens the dashboard once. */
   dashboard(): string;
+  /** Whether all nodes of its settings were ready at the last poll. */
+  allAreReady(): boolean;
   stop(): Promise<void>;
 }
 
@@ -121,6 +123,7 @@ export async function startGateway(options: GatewayOptions): Promise<Gateway> {
   return {
     http: base,
     dashboard: () => `${base}/?token=${codes.make()}`,
+    allAreReady: () => nodes.all().every(({ given, answers, ready }) => !given || answers && ready),
     line: lineAddress(options.lineHost, options.linePort, []),
     stop,
   };

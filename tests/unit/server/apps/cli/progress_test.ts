@@ -38,6 +38,17 @@ Deno.test("startProgress() draws a moving bar with rate and time left on a termi
   assert.equal(written.length, count);
 });
 
+Deno.test("startProgress() shows why it waits only until bytes move again", () => {
+  let now = 0;
+  const { terminal, written } = fakeTerminal();
+  const progress = startProgress({ label: "f", total: 1_000, terminal, now: () => now });
+  progress.wait("f waits: busy");
+  assert.match(written.at(-1) ?? "", /f waits: busy/);
+  now += 1_000;
+  progress.add(1);
+  assert.match(written.at(-1) ?? "", /Kf {2}\[/);
+});
+
 Deno.test("startProgress() redraws no more than ten times a second", () => {
   let now = 0;
   const { terminal, written } = fakeTerminal();

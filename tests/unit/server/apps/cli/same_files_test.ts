@@ -39,9 +39,12 @@ Deno.test("push sends no large content that the pool has under another name", as
   await withVerbs(async ({ folder, pool, run }) => {
     const film = new Uint8Array(3 * 2 ** 20 + 5).map((_, at) => at >> 12);
     await Deno.writeFile(join(folder, "film"), film);
-    await run("push", "film");
+    assert.doesNotMatch((await run("push", "film")).complaints, /no bytes/);
     assert.equal(sentBytes, film.length);
-    await run("push", "film", "copy");
+    assert.match(
+      (await run("push", "film", "copy")).complaints,
+      /no bytes were sent for this file/,
+    );
     assert.equal(sentBytes, film.length);
     assert.equal(pool.files.get("copy")?.cid, pool.files.get("film")?.cid);
     film[film.length - 1] = 1; // the pool has all blocks but the last
