@@ -66,7 +66,7 @@ export interface BytesPushResult extends LinkedContent {
 }
 
 /**
- * Stores a stream as a file's blocks.
+ * Stores a stream as a file's blocks. It frees pieces from a socket (socket_buffers.ts).
  * @throws {SkyringError} short_body, digest_mismatch, too_few_copies, full, bad_request (more bytes
  * than announced), disk_failed; the body's own error; the signal's reason
  */

@@ -24,11 +24,11 @@ const putTimeoutMs = 300_000;
 const outpacedBlocksMin = 4;
 const busyPauseFirstMs = 25;
 const busyPauseMaxMs = 400;
-/** To try a node that is still behind costs the push about two seconds. */
+/** To try a node that is still behind costs the push 2 s, or 10 s without another node. */
 const restFirstMs = 8_000;
 const restMaxMs = 256_000;
 
-/** Why a node gets no more copies of this push. */
+/** Why a node gets no copies of this push at present. */
 export type OutReason = "full" | "refused" | "unreachable" | "timeout" | "behind";
 
 /** A block on its way, with the time of its first remote copy. */

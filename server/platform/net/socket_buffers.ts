@@ -11,9 +11,15 @@ import { KiB } from "../../../shared/base/limits.ts";
 const adoptedBytesMin = 16 * KiB;
 const adopted = new WeakSet<ArrayBufferLike>();
 
-/** Lets freeBehind() free the buffer of a piece that no other code has. @throws never */
+/** Lets freeBehind() free the buffer of a piece that has just come from a socket. @throws never */
 export function adoptPiece({ buffer, length }: Uint8Array): void {
   if (length >= adoptedBytesMin && length === buffer.byteLength) adopted.add(buffer);
+}
+
+/** Undoes that, for code that uses a piece after it has passed it on. @throws never */
+export function keptPiece(piece: Uint8Array): Uint8Array {
+  adopted.delete(piece.buffer);
+  return piece;
 }
 
 /**

@@ -5,6 +5,7 @@ import { once } from "node:events";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { bodyChunks } from "../../../../../server/api/http/body_chunks.ts";
+import { readSmall } from "../../../../../server/api/http/requests.ts";
 import { pushBytes } from "../../../../../server/engine/blocks/push.ts";
 import { adoptPiece, freeBehind } from "../../../../../server/platform/net/socket_buffers.ts";
 import { createTestPool, inVirtualTime, pieces, testBytes } from "../../engine/blocks/test_pool.ts";
@@ -28,6 +29,15 @@ Deno.test("freeBehind() leaves buffers alone that other code may use", () => {
   freeBehind(shared.subarray(bytes));
   assert.deepEqual([foreign.length, shared.length], [bytes, 2 * bytes]);
 });
+
+Deno.test("a small body of one piece stays whole after a push, as the value of a key must", () =>
+  inVirtualTime(async (clock) => {
+    const piece = new Uint8Array(bytes);
+    adoptPiece(piece);
+    const value = await readSmall({ body: ReadableStream.from([piece]) }, bytes);
+    await pushBytes(createTestPool({ nodes: 1, clock }).ports(0), ReadableStream.from([value]));
+    assert.equal(value.length, bytes);
+  }));
 
 Deno.test("a push frees the buffers of an HTTP body, and stores the right bytes", () =>
   inVirtualTime(async (clock) => {
