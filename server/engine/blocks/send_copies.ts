@@ -227,13 +227,14 @@ export class SentCopies {
   }
 
   #tooFew({ needed, have }: { readonly needed: number; readonly have: number }): SkyringError {
-    const text = `Cannot store file: ${have} of ${needed} copies of a block could be made`;
+    const text = `Cannot store file: a block got ${have} of at least ${needed} copies`;
     const full = this.#lanes.fullCount();
     if (full > 0 && have + full >= needed) {
       const data = { needed, have, full };
       return new SkyringError("full", `${text}, ${full} nodes are full`, { data });
     }
-    return new SkyringError("too_few_copies", text, { data: { needed, have }, retriable: true });
+    const message = `${text}, because too few nodes answered in time; try again`;
+    return new SkyringError("too_few_copies", message, { data: { needed, have }, retriable: true });
   }
 
   async #sweep(): Promise<void> {
