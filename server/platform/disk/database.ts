@@ -175,11 +175,11 @@ function statementOf(
   cache: { reader: DatabaseSync; prepared: Map<string, StatementSync> },
   sql: string,
 ): StatementSync {
-  const known = cache.prepared.get(sql);
-  if (known !== undefined) return known;
   if (!cache.reader.isOpen) {
     throw new SkyringError("stopped", "Cannot read: the database is stopped");
   }
+  const known = cache.prepared.get(sql);
+  if (known !== undefined) return known;
   if (cache.prepared.size >= sqlTextsMax) cache.prepared.clear();
   const statement = cache.reader.prepare(sql);
   cache.prepared.set(sql, statement);

@@ -123,6 +123,7 @@ Deno.test("Database.stop() lets queued writes finish and refuses later ones", ()
       { length: 50 },
       (_, id) => database.write([{ sql: insert, params: [id, null, null] }]),
     );
+    database.read(ids); // a statement that is prepared must be refused, too
     await Promise.all([database.stop(), database.stop()]);
     await Promise.all(writes);
     await assert.rejects(
