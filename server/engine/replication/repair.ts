@@ -21,6 +21,7 @@ import {
 import { Budget } from "../../../shared/replication/budget.ts";
 import { fastestSource, rarestFirst, type Sourced } from "../../../shared/replication/plan.ts";
 import type { Activity } from "../files/activity.ts";
+import type { BufferPool } from "../blocks/buffer_pool.ts";
 import { holdersOf, type HoldersPorts } from "../blocks/holders.ts";
 import type { ExtraCopies } from "../blocks/extra_copies.ts";
 import { needsStandIn } from "../blocks/place.ts";
@@ -30,6 +31,7 @@ import { forEachConcurrent, Semaphore } from "../../platform/work/semaphore.ts";
 import type { StepReport, Workers } from "../../platform/work/workers.ts";
 
 export interface RepairOptions extends HoldersPorts {
+  readonly buffers?: BufferPool;
   readonly references: References;
   readonly activity: Pick<Activity, "busy">;
   readonly workers: Pick<Workers, "start">;
@@ -226,7 +228,11 @@ export class Repair {
         continue;
       }
       const got = await this.#want(source, block.cid, signal);
-      if (got !== undefined) return await this.#keep(block, got);
+      if (got !== undefined) {
+        const hadRoom = await this.#keep(block, got);
+        this.#options.buffers?.free(got);
+        return hadRoom;
+      }
       left.splice(left.indexOf(source), 1);
     }
     this.#budget.giveBack(bytes);

@@ -11,7 +11,8 @@ import {
   scrubBytesPerSecond,
 } from "../../../shared/base/limits.ts";
 import type { HeldBlock, VerifiableStore } from "../../../shared/blocks/block_store.ts";
-import { getVerified } from "../blocks/store/verified_store.ts";
+import type { BufferPool } from "../blocks/buffer_pool.ts";
+import { isIntact } from "../blocks/store/verified_store.ts";
 import type { Activity } from "../files/activity.ts";
 import type { Clock } from "../../platform/work/clock.ts";
 import type { StepReport, Workers } from "../../platform/work/workers.ts";
@@ -19,6 +20,7 @@ import type { StepReport, Workers } from "../../platform/work/workers.ts";
 export interface ScrubOptions {
   /** Must report quarantined blocks (repair_service.ts), so that repair fetches them again. */
   readonly store: VerifiableStore;
+  readonly buffers?: BufferPool;
   readonly activity: Pick<Activity, "busy">;
   readonly workers: Pick<Workers, "start">;
   readonly clock: Clock;
@@ -81,7 +83,7 @@ export class Scrub {
   async #check({ cid }: HeldBlock): Promise<boolean> {
     this.#read++;
     try {
-      return await getVerified(this.#options.store, cid) !== undefined;
+      return await isIntact(this.#options, cid);
     } catch (error) {
       if (!hasCode(error, "corrupt")) throw error;
       this.#bad++; // in quarantine: repair fetches it again

@@ -14,7 +14,8 @@ import type { Roster } from "../../../shared/ring/roster.ts";
 import { slotOfCid } from "../../../shared/ring/slot.ts";
 import type { RepairReply, RepairRequest } from "../../../shared/replication/repair_message.ts";
 import { SkyringError } from "../../../shared/base/errors.ts";
-import { getVerified } from "../blocks/store/verified_store.ts";
+import type { BufferPool } from "../blocks/buffer_pool.ts";
+import { isIntact } from "../blocks/store/verified_store.ts";
 import type { Clock } from "../../platform/work/clock.ts";
 import type { RingView } from "../blocks/place.ts";
 import type { References } from "./references.ts";
@@ -24,6 +25,7 @@ import type { StepReport, Workers } from "../../platform/work/workers.ts";
 
 export interface TrimOptions {
   readonly store: VerifiableStore;
+  readonly buffers?: BufferPool;
   readonly ring: RingView;
   readonly references: References;
   readonly talk: RepairTalk;
@@ -87,7 +89,7 @@ export class Trim {
 
   async #verified(cid: Cid): Promise<boolean> {
     try {
-      return await getVerified(this.#options.store, cid) !== undefined;
+      return await isIntact(this.#options, cid);
     } catch (error) {
       if (error instanceof SkyringError) return false; // in quarantine, or the store failed
       throw error;

@@ -10,6 +10,7 @@ import { hasCode, SkyringError } from "../../../../shared/base/errors.ts";
 import type { Cid } from "../../../../shared/base/ids.ts";
 import type { BlockStore } from "../../../../shared/blocks/block_store.ts";
 import { digestOf } from "../../../../shared/blocks/cid.ts";
+import type { BufferPool } from "../buffer_pool.ts";
 
 /** Wraps a store; only get() changes. @throws never */
 export function createVerifiedStore<Store extends BlockStore>(store: Store): Store {
@@ -27,6 +28,19 @@ export async function getVerified(store: BlockStore, cid: Cid): Promise<Uint8Arr
   throw new SkyringError("corrupt", `Cannot read block ${cid}: its bytes do not match`, {
     data: { cid },
   });
+}
+
+/**
+ * Whether a block is held and matches its CID. Its buffer goes back to the pool.
+ * @throws as getVerified()
+ */
+export async function isIntact(
+  { store, buffers }: { readonly store: BlockStore; readonly buffers?: BufferPool },
+  cid: Cid,
+): Promise<boolean> {
+  const bytes = await getVerified(store, cid);
+  if (bytes !== undefined) buffers?.free(bytes);
+  return bytes !== undefined;
 }
 
 async function read(store: BlockStore, cid: Cid): Promise<Uint8Array | undefined> {
