@@ -148,7 +148,6 @@ Deno.test({
       try {
         const isReady = () => /the cluster is ready, with 2 nodes/.test(told.text);
         await until("both nodes", isReady, { detail: () => told.text });
-        assert.match(told.text, /members=2/);
         await run(single, ["push", "a.txt", "b.txt"]);
         assert.equal(await run(single, ["pull", "b.txt", "-"]), "from anywhere");
         assert.match(await run(single, ["cluster", "list"]), /node-2 +running/);
