@@ -147,7 +147,9 @@ Deno.test({
       const told = listenTo(cluster);
       try {
         const isReady = () => /the cluster is ready, with 2 nodes/.test(told.text);
-        await until("both nodes", isReady, { detail: () => told.text });
+        await until("the cluster", isReady, { detail: () => told.text });
+        assert.match(await run(single, ["nodes"]), /node-2 +alive/);
+        await until("both nodes", () => /members=2/.test(told.text), { detail: () => told.text });
         await run(single, ["push", "a.txt", "b.txt"]);
         assert.equal(await run(single, ["pull", "b.txt", "-"]), "from anywhere");
         assert.match(await run(single, ["cluster", "list"]), /node-2 +running/);

@@ -11,7 +11,6 @@ import { asCid, type Cid } from "../../../shared/base/ids.ts";
 import { httpJsonBytesMax, nameBytesMax } from "../../../shared/base/limits.ts";
 import { checkMark, checkName, checkOldName } from "../../../shared/base/name.ts";
 import type { ChangeCaller } from "../../engine/files/pool.ts";
-import { keptPiece } from "../../platform/net/socket_buffers.ts";
 import { chunksOf } from "./plain_request.ts";
 
 /** Identifies a change, so that a repeated request counts once. */
@@ -212,7 +211,7 @@ export async function readSmall(
     }
     chunks.push(chunk);
   }
-  return chunks.length === 1 ? keptPiece(chunks[0] as Uint8Array) : joined(chunks);
+  return joined(chunks); // a copy, since a push would free a piece from a socket
 }
 
 /** Refuses to serve content as a service worker's script. @throws {SkyringError} bad_request */

@@ -39,6 +39,7 @@ async function serve({ gateway }: Extract<ToGateway, { kind: "begin" }>): Promis
     console.log(`the cluster is ready, with ${formatCount(gateway.nodes.length, "node")}`);
   }, readyPollMs);
   await stopped.promise;
+  clearInterval(watch);
   await running.stop();
 }
 

@@ -9,6 +9,7 @@ import type { BlockExchange } from "../../../shared/peer/block_exchange.ts";
 import { heldIn } from "../../../shared/peer/held_blocks.ts";
 import type { Clock } from "../../platform/work/clock.ts";
 import { untilAborted } from "../../platform/work/until_aborted.ts";
+import type { BufferPool } from "./buffer_pool.ts";
 import { type RingView, usableRemotes } from "./place.ts";
 
 export interface HoldersPorts {
@@ -16,6 +17,8 @@ export interface HoldersPorts {
   readonly store: BlockStore;
   readonly exchange: BlockExchange;
   readonly clock: Clock;
+  /** Buffers for blocks; new memory without it. */
+  readonly buffers?: BufferPool;
 }
 
 /** Who holds each of some blocks, in the order of the blocks. */

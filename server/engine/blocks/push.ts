@@ -25,7 +25,6 @@ import { cidOfDigest } from "../../../shared/blocks/cid.ts";
 import { chunkBytesOf, linksMaxOf } from "../../../shared/blocks/file_layout.ts";
 import { createDagBuilder, type DagBuilder } from "../../../shared/blocks/dag_builder.ts";
 import { hashBlock } from "./block_hash.ts";
-import type { BufferPool } from "./buffer_pool.ts";
 import type { HoldersPorts } from "./holders.ts";
 import type { LinkedContent } from "./link.ts";
 import { SentCopies } from "./send_copies.ts";
@@ -36,8 +35,6 @@ import { Semaphore } from "../../platform/work/semaphore.ts";
 
 export interface PushPorts extends HoldersPorts {
   readonly shares: TransferShares;
-  /** Buffers for blocks; new memory without it. */
-  readonly buffers?: BufferPool;
 }
 
 /** How content comes, and how it is stored. */

@@ -154,14 +154,8 @@ async function beginPass(
   const { cleared } = options.catalog;
   const written = await orAborted(options.flushed(), signal);
   const epoch = options.settledIn();
-  const start = {
-    beganAt,
-    cleared,
-    written,
-    epoch,
-    last: readLastRegisterNumber(options.database),
-  };
-  return { ...start, after: undefined, open: new Map(), lacked: false };
+  const last = readLastRegisterNumber(options.database);
+  return { after: 0, last, open: new Map(), lacked: false, beganAt, cleared, written, epoch };
 }
 
 /** Whether a pass would read the same rows as an earlier one, and the catalog still has them. */

@@ -21,7 +21,6 @@ import {
 import { Budget } from "../../../shared/replication/budget.ts";
 import { fastestSource, rarestFirst, type Sourced } from "../../../shared/replication/plan.ts";
 import type { Activity } from "../files/activity.ts";
-import type { BufferPool } from "../blocks/buffer_pool.ts";
 import { holdersOf, type HoldersPorts } from "../blocks/holders.ts";
 import type { ExtraCopies } from "../blocks/extra_copies.ts";
 import { needsStandIn } from "../blocks/place.ts";
@@ -31,7 +30,6 @@ import { forEachConcurrent, Semaphore } from "../../platform/work/semaphore.ts";
 import type { StepReport, Workers } from "../../platform/work/workers.ts";
 
 export interface RepairOptions extends HoldersPorts {
-  readonly buffers?: BufferPool;
   readonly references: References;
   readonly activity: Pick<Activity, "busy">;
   readonly workers: Pick<Workers, "start">;

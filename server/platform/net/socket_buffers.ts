@@ -16,12 +16,6 @@ export function adoptPiece({ buffer, length }: Uint8Array): void {
   if (length >= adoptedBytesMin && length === buffer.byteLength) adopted.add(buffer);
 }
 
-/** Undoes that, for code that uses a piece after it has passed it on. @throws never */
-export function keptPiece(piece: Uint8Array): Uint8Array {
-  adopted.delete(piece.buffer);
-  return piece;
-}
-
 /**
  * Says that nobody needs these bytes of a body any more, nor any before them. It ignores bytes that
  * were not adopted. @throws never

@@ -68,19 +68,20 @@ test("DirectWriter tries again after an error that may pass", async (path) => {
 
 test("DirectWriter starts no thread while the process has few files left", async (path) => {
   const writer = new URL("../../../../../server/platform/disk/direct_writer.ts", import.meta.url);
-  // Half a second after its start, Deno opens a socket for signals, and crashes if it cannot.
-  // A listener opens that socket at once, as in a node. The wait is long enough to cover that time.
+  // The child must not wait while it has no files: Deno may then open a socket, and crash.
   await Deno.writeTextFile(
     `${path}.ts`,
     `import { DirectWriter } from "${writer}";
-     Deno.addSignalListener("SIGTERM", () => Deno.exit(1));
+     let threads = 0;
+     globalThis.Worker = class extends Worker { number = ++threads; };
      const [writer, files] = [new DirectWriter(4096), []];
      try { for (;;) files.push(Deno.openSync(import.meta.filename)); }
      catch { files.pop().close(); }
      writer.start(import.meta.filename);
-     await new Promise((resolve) => setTimeout(resolve, 800));
      for (const file of files) file.close();
+     if (threads !== 0) throw new Error("a thread was started with few files left");
      while (!writer.start(import.meta.filename)) await new Promise((go) => setTimeout(go));
+     if (threads !== 1) throw new Error("the threads were not counted");
      writer.stop();`,
   );
   const args = [
