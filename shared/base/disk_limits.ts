@@ -10,6 +10,8 @@ export const transactionBytesMax = 8 * MiB;
 /** Transactions share one commit up to these limits. More wait for the next commit. */
 export const commitStatementsMax = 4_000;
 export const commitBytesMax = 8 * MiB;
+/** The memory that a commit is passed in. It also has room for the texts of new statements. */
+export const commitMemoryBytes = 2 * commitBytesMax;
 /** Writes that wait for a commit. More are refused as busy. */
 export const queuedStatementsMax = 200_000;
 export const queuedBytesMax = 64 * MiB;
@@ -47,4 +49,5 @@ export const reserveRetryMs = 5_000;
 export const diskReserveBytes = 16 * MiB;
 
 assert(transactionBytesMax <= queuedBytesMax, "a transaction must fit the queue");
+assert(transactionBytesMax <= commitBytesMax, "a transaction must fit a commit");
 assert(valueBytesMax < transactionBytesMax, "a value must fit a transaction");

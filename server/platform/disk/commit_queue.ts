@@ -15,14 +15,8 @@ import {
   transactionBytesMax,
   transactionStatementsMax,
 } from "../../../shared/base/disk_limits.ts";
-import type {
-  DatabaseSizes,
-  Failure,
-  FromWorker,
-  PackedTransaction,
-  Statement,
-  ToWorker,
-} from "./database_messages.ts";
+import type { DatabaseSizes, Failure, FromWorker, Statement } from "./database_messages.ts";
+import { sharedBytesOf, type SqlValue, type ThreadMemory } from "./thread_memory.ts";
 
 /** Whether a commit must be on disk when it resolves; it must, when not said otherwise. */
 export interface WriteOptions {
@@ -31,6 +25,7 @@ export interface WriteOptions {
 
 export interface CommitQueueOptions {
   readonly worker: Worker;
+  readonly memory: ThreadMemory;
   readonly sizes: DatabaseSizes;
   readonly errorOf: (failure: Failure) => SkyringError;
   readonly onFailed: (error: SkyringError) => void;
@@ -62,7 +57,6 @@ export class CommitQueue {
   constructor(options: CommitQueueOptions) {
     this.#options = options;
     this.#sizes = options.sizes;
-    options.worker.onmessage = (event: MessageEvent<FromWorker>) => this.#receive(event.data);
     options.worker.onerror = (event) => {
       event.preventDefault();
       this.#fail({ kind: "disk", message: `the database worker ended: ${event.message}` });
@@ -106,7 +100,7 @@ export class CommitQueue {
     if (this.#failed !== undefined) return Promise.resolve();
     return new Promise((resolve) => {
       this.#onClosed = resolve;
-      this.#options.worker.postMessage({ kind: "stop" } satisfies ToWorker);
+      this.#ask(["stop"]);
     });
   }
 
@@ -145,44 +139,32 @@ export class CommitQueue {
     }
     const group = this.#waiting.splice(0, count);
     this.#underWay = group;
-    const message = this.#pack(group);
-    this.#options.worker.postMessage(message, [message.blobs]);
-  }
-
-  #pack(group: readonly Waiting[]): Extract<ToWorker, { kind: "commit" }> {
-    const blobs = new Uint8Array(group.reduce((sum, each) => sum + each.bytes, 0));
-    const texts: string[] = [];
-    let offset = 0;
-    const transactions = group.map(({ statements }): PackedTransaction => {
-      const items: PackedTransaction["items"][number][] = [];
-      const blobsAt = offset;
+    const question: SqlValue[] = ["commit", group.some((each) => each.synced) ? 1 : 0];
+    for (const { statements } of group) {
+      question.push(statements.length);
       for (const { sql, params } of statements) {
-        items.push(this.#numberOf(sql, texts), params.length);
-        for (let at = 0; at < params.length; at++) {
-          const value = params[at] ?? null;
-          if (typeof value !== "object" || value === null) items.push(value);
-          else {
-            items.push(true, value.length);
-            blobs.set(value, offset);
-            offset += value.length;
-          }
-        }
+        question.push(this.#shortened(sql), params.length);
+        for (let at = 0; at < params.length; at++) question.push(params[at] ?? null);
       }
-      return { items, blobsAt };
-    });
-    const synced = group.some((each) => each.synced);
-    return { kind: "commit", texts, transactions, blobs: blobs.buffer, synced };
+    }
+    this.#ask(question);
   }
 
-  /** The number of an SQL text. A text that the worker does not know yet joins `texts`. */
-  #numberOf(sql: string, texts: string[]): number {
+  /** An SQL text that the worker does not know yet, else its number. */
+  #shortened(sql: string): string | number {
     const known = this.#textNumbers.get(sql);
     if (known !== undefined) return known;
     const number = this.#textNumbers.size;
     assert(number < sqlTextsMax, "too many SQL texts: put the values into parameters");
     this.#textNumbers.set(sql, number);
-    texts.push(sql);
-    return number;
+    return sql;
+  }
+
+  #ask(question: readonly SqlValue[]): void {
+    this.#options.memory.ask(question).then(
+      ([answer]) => this.#receive(JSON.parse(String(answer))),
+      (error) => this.#fail({ kind: "disk", message: String(error) }),
+    );
   }
 
   #receive(message: FromWorker): void {
@@ -198,8 +180,8 @@ export class CommitQueue {
     this.#flush();
     for (const [index, each] of group.entries()) {
       this.#release(each);
-      const failure = message.failures[index];
-      if (failure === undefined) each.resolve();
+      const failure = message.failures[index] ?? null;
+      if (failure === null) each.resolve();
       else each.reject(this.#options.errorOf(failure));
     }
     this.#tellIdle();
@@ -238,10 +220,7 @@ export class CommitQueue {
 function bytesOf(statements: readonly Statement[]): number {
   let bytes = 0;
   for (const { params } of statements) {
-    for (let at = 0; at < params.length; at++) {
-      const value = params[at];
-      if (value instanceof Uint8Array) bytes += value.length;
-    }
+    for (let at = 0; at < params.length; at++) bytes += sharedBytesOf(params[at] ?? null);
   }
   return bytes;
 }

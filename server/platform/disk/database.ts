@@ -10,7 +10,7 @@
 
 import { DatabaseSync, type StatementSync } from "node:sqlite";
 import { SkyringError } from "../../../shared/base/errors.ts";
-import { sqlTextsMax } from "../../../shared/base/disk_limits.ts";
+import { commitMemoryBytes, sqlTextsMax } from "../../../shared/base/disk_limits.ts";
 import { waitFor } from "../../../shared/peer/wait.ts";
 import { CommitQueue, type WriteOptions } from "./commit_queue.ts";
 import type {
@@ -18,14 +18,15 @@ import type {
   Failure,
   FromWorker,
   Migrations,
-  SqlValue,
+  Opening,
   Statement,
-  ToWorker,
 } from "./database_messages.ts";
 import { damageAdvice } from "./renewal.ts";
 import { failureOf } from "./sqlite_failure.ts";
+import { type SqlValue, ThreadMemory } from "./thread_memory.ts";
 
-export type { DatabaseSizes, Migrations, SqlValue, Statement } from "./database_messages.ts";
+export type { DatabaseSizes, Migrations, Statement } from "./database_messages.ts";
+export type { SqlValue } from "./thread_memory.ts";
 
 export interface DatabaseOptions {
   /** The database file. Its folder must exist. */
@@ -84,10 +85,11 @@ const pageRowsDefault = 500;
 export async function openDatabase(options: DatabaseOptions): Promise<Database> {
   const worker = new Worker(new URL("./database_worker.ts", import.meta.url), { type: "module" });
   try {
-    const opened = await openInWorker(worker, options);
+    const memory = new SharedArrayBuffer(commitMemoryBytes);
+    const opened = await openInWorker(worker, { ...options, memory });
     const reader = new DatabaseSync(options.path, { readOnly: true });
     reader.exec("PRAGMA busy_timeout = 5000; PRAGMA cache_size = -8192; PRAGMA query_only = ON");
-    return assemble({ worker, reader, options, opened });
+    return assemble({ worker, memory, reader, options, opened });
   } catch (thrown) {
     worker.terminate();
     throw thrown instanceof SkyringError ? thrown : errorOf(failureOf(thrown), options.path);
@@ -96,7 +98,10 @@ export async function openDatabase(options: DatabaseOptions): Promise<Database> 
 
 type Opened = Extract<FromWorker, { kind: "opened" }>;
 
-function openInWorker(worker: Worker, options: DatabaseOptions): Promise<Opened> {
+function openInWorker(
+  worker: Worker,
+  options: DatabaseOptions & Pick<Opening, "memory">,
+): Promise<Opened> {
   return new Promise((resolve, reject) => {
     worker.onerror = (event) => {
       event.preventDefault();
@@ -107,17 +112,23 @@ function openInWorker(worker: Worker, options: DatabaseOptions): Promise<Opened>
       if (answer.kind === "opened") resolve(answer);
       else if (answer.kind === "refused") reject(errorOf(answer.failure, options.path));
     };
-    const { path, migrations, checkAll = false } = options;
-    worker.postMessage({ kind: "open", path, migrations, checkAll } satisfies ToWorker);
+    const { path, migrations, checkAll = false, memory } = options;
+    worker.postMessage({ path, migrations, checkAll, memory } satisfies Opening);
   });
 }
 
-function assemble(
-  parts: { worker: Worker; reader: DatabaseSync; options: DatabaseOptions; opened: Opened },
-): Database {
-  const { worker, reader, options, opened } = parts;
+interface Parts {
+  readonly worker: Worker;
+  readonly memory: SharedArrayBuffer;
+  readonly reader: DatabaseSync;
+  readonly options: DatabaseOptions;
+  readonly opened: Opened;
+}
+
+function assemble({ worker, memory, reader, options, opened }: Parts): Database {
   const queue = new CommitQueue({
     worker,
+    memory: new ThreadMemory(memory),
     sizes: opened.sizes,
     errorOf: (failure) => errorOf(failure, options.path),
     onFailed: options.onFailed ?? (() => {}),

@@ -1,27 +1,19 @@
-// The messages between the database and its worker. Blobs are packed into one buffer that is
-// transferred. A small view of a large buffer would otherwise be copied with the whole buffer. Each
-// SQL text is sent once, and a number replaces it afterwards.
+// The messages between the database and its worker. Only the opening uses postMessage(). Later
+// questions go through shared memory (thread_memory.ts), each as one flat list:
 //
-// Types only, so that the worker loads just two files and needs few permissions.
+//   "commit", synced (0 or 1), and for each transaction: the number of its statements, and for each
+//             statement: its text, the number of its parameters, and these
+//   "stop"
+//
+// Each SQL text is sent once, and its number in that order replaces it afterwards. An answer is one
+// text: a FromWorker in JSON.
 
-/** A value for a statement. Integers above 2^53 are bigint. */
-export type SqlValue = null | number | bigint | string | Uint8Array;
+import type { SqlValue } from "./thread_memory.ts";
 
 /** One statement of a transaction; `sql` is a constant text, values go into `params`. */
 export interface Statement {
   readonly sql: string;
   readonly params: readonly SqlValue[];
-}
-
-/**
- * A transaction as one flat list, since each nested list costs as much to copy as ten values. A
- * statement is the number of its text, the number of its parameters, and these. `true` and a length
- * stand for the next blob of the message's buffer.
- */
-export interface PackedTransaction {
-  readonly items: readonly (null | number | bigint | string | true)[];
-  /** Where its first blob begins. */
-  readonly blobsAt: number;
 }
 
 /** The tables of one module. Step i changes version i to version i + 1. */
@@ -32,24 +24,15 @@ export interface Migrations {
   readonly steps: readonly string[];
 }
 
-export type ToWorker =
-  | {
-    readonly kind: "open";
-    readonly path: string;
-    readonly migrations: readonly Migrations[];
-    /** Checks the whole file, even if it is large. */
-    readonly checkAll: boolean;
-  }
-  | {
-    readonly kind: "commit";
-    /** New SQL texts, numbered in this order. */
-    readonly texts: readonly string[];
-    readonly transactions: readonly PackedTransaction[];
-    readonly blobs: ArrayBuffer;
-    /** Whether the log must be on disk before the answer. */
-    readonly synced: boolean;
-  }
-  | { readonly kind: "stop" };
+/** The first message to the worker. */
+export interface Opening {
+  readonly path: string;
+  readonly migrations: readonly Migrations[];
+  /** Checks the whole file, even if it is large. */
+  readonly checkAll: boolean;
+  /** For all later questions. */
+  readonly memory: SharedArrayBuffer;
+}
 
 /** Why SQLite refused. With `statement`, only that transaction failed. */
 export interface Failure {
@@ -70,7 +53,7 @@ export type FromWorker =
   /** All transactions are on disk, except those with `failures[i]`, which changed nothing. */
   | {
     readonly kind: "committed";
-    readonly failures: readonly (Failure | undefined)[];
+    readonly failures: readonly (Failure | null)[];
     readonly sizes: DatabaseSizes;
   }
   /** A write or sync failed, so the state on disk after the last commit is unknown. */

@@ -15,10 +15,10 @@ import type {
   Failure,
   FromWorker,
   Migrations,
-  PackedTransaction,
-  ToWorker,
+  Opening,
 } from "./database_messages.ts";
 import { failureOf } from "./sqlite_failure.ts";
+import { type SqlValue, ThreadMemory } from "./thread_memory.ts";
 
 // Limits of the worker alone: importing those of shared/ would need more permission.
 
@@ -43,21 +43,24 @@ const texts: string[] = [];
 const statements = new Map<number, StatementSync>();
 
 if (typeof WorkerGlobalScope !== "undefined" && self instanceof WorkerGlobalScope) {
-  self.onmessage = (event: MessageEvent<ToWorker>) => answer(event.data);
+  const scope = self as DedicatedWorkerGlobalScope;
+  scope.onmessage = ({ data: opening }: MessageEvent<Opening>) => {
+    const opened = attempt(() => open(opening), "refused");
+    scope.postMessage(opened);
+    if (opened.kind === "opened") void new ThreadMemory(opening.memory).serve(answer);
+  };
 }
 
-function send(message: FromWorker): void {
-  (self as DedicatedWorkerGlobalScope).postMessage(message);
+function answer(question: readonly SqlValue[]): SqlValue[] {
+  const work = () => question[0] === "commit" ? commit(question) : stop();
+  return [JSON.stringify(attempt(work, "failed"))];
 }
 
-function answer(message: ToWorker): void {
+function attempt(work: () => FromWorker, kind: "refused" | "failed"): FromWorker {
   try {
-    if (message.kind === "open") open(message);
-    else if (message.kind === "commit") commit(message);
-    else stop();
+    return work();
   } catch (thrown) {
-    const failure = thrown instanceof Refusal ? thrown.failure : failureOf(thrown);
-    send({ kind: message.kind === "open" ? "refused" : "failed", failure });
+    return { kind, failure: thrown instanceof Refusal ? thrown.failure : failureOf(thrown) };
   }
 }
 
@@ -70,7 +73,7 @@ class Refusal extends Error {
   }
 }
 
-function open(message: Extract<ToWorker, { kind: "open" }>): void {
+function open(message: Opening): FromWorker {
   path = message.path;
   // A clean stop removes the log, so a log with content means a crash.
   const wasUnclean = fileBytes(`${path}-wal`) > 0;
@@ -86,7 +89,7 @@ function open(message: Extract<ToWorker, { kind: "open" }>): void {
   migrate(opened, message.migrations);
   checkpoint(opened);
   known = sizes();
-  send({ kind: "opened", sizes: known, wasUnclean });
+  return { kind: "opened", sizes: known, wasUnclean };
 }
 
 function check(opened: DatabaseSync): void {
@@ -120,28 +123,45 @@ function migrate(opened: DatabaseSync, migrations: readonly Migrations[]): void 
   opened.exec("COMMIT");
 }
 
-function commit(message: Extract<ToWorker, { kind: "commit" }>): void {
+function commit(question: readonly SqlValue[]): FromWorker {
   if (database === undefined) throw new Error("Cannot commit: the database is not open");
-  texts.push(...message.texts);
-  if (message.synced !== synced) {
-    synced = message.synced;
+  if ((question[1] === 1) !== synced) {
+    synced = !synced;
     database.exec(`PRAGMA synchronous = ${synced ? "FULL" : "NORMAL"}`);
   }
-  const { transactions } = message;
-  const blobs = new Uint8Array(message.blobs);
-  const failures = commitWhatWorks(database, { transactions, blobs });
-  unchecked += blobs.length / pageBytes;
+  const failures = commitWhatWorks(database, transactionsIn(question));
   if (unchecked >= uncheckedMax) {
     checkpointWhenLong(database);
     known = sizes();
     unchecked = 0;
   }
-  send({ kind: "committed", failures, sizes: known });
+  return { kind: "committed", failures, sizes: known };
 }
 
-interface Group {
-  readonly transactions: readonly PackedTransaction[];
-  readonly blobs: Uint8Array;
+/** Statements by the numbers of their texts. */
+type Transaction = readonly { readonly text: number; readonly values: SQLInputValue[] }[];
+
+function transactionsIn(question: readonly SqlValue[]): Transaction[] {
+  const transactions: Transaction[] = [];
+  for (let at = 2; at < question.length;) {
+    const transaction = [];
+    for (let count = Number(question[at++]); count > 0; count--, unchecked++) {
+      const sql = question[at++];
+      const values: SQLInputValue[] = [];
+      for (let left = Number(question[at++]); left > 0; left--) {
+        const value = question[at++] ?? null;
+        if (value instanceof Uint8Array) unchecked += value.length / pageBytes;
+        // The library binds every number as a float, but expressions need whole ones as integers.
+        values.push(Number.isSafeInteger(value) ? BigInt(value as number) : value);
+      }
+      transaction.push({
+        text: typeof sql === "string" ? texts.push(sql) - 1 : Number(sql),
+        values,
+      });
+    }
+    transactions.push(transaction);
+  }
+  return transactions;
 }
 
 /**
@@ -149,17 +169,21 @@ interface Group {
  * transaction does not fail the others, and a large write does not stop deletes. A savepoint for
  * each transaction would copy every page that it changes.
  */
-function commitWhatWorks(opened: DatabaseSync, group: Group): readonly (Failure | undefined)[] {
-  const { transactions, blobs } = group;
+function commitWhatWorks(
+  opened: DatabaseSync,
+  transactions: readonly Transaction[],
+): readonly (Failure | null)[] {
   /** Only then an unknown error is a statement's. Else it is the database's, such as a lock. */
   let isRunning = false;
   try {
     opened.exec("BEGIN IMMEDIATE");
     isRunning = true;
-    for (const transaction of transactions) run(opened, transaction, blobs);
+    for (const transaction of transactions) {
+      for (const { text, values } of transaction) statementOf(opened, text).run(...values);
+    }
     isRunning = false;
     opened.exec("COMMIT");
-    return transactions.map(() => undefined);
+    return transactions.map(() => null);
   } catch (thrown) {
     const failure = failureOf(thrown);
     if (failure.kind !== "full" && !(isRunning && failure.kind === "statement")) throw thrown;
@@ -168,22 +192,7 @@ function commitWhatWorks(opened: DatabaseSync, group: Group): readonly (Failure 
   }
   const half = Math.ceil(transactions.length / 2);
   return [transactions.slice(0, half), transactions.slice(half)]
-    .flatMap((some) => commitWhatWorks(opened, { transactions: some, blobs }));
-}
-
-function run(opened: DatabaseSync, { items, blobsAt }: PackedTransaction, blobs: Uint8Array): void {
-  let offset = blobsAt;
-  for (let at = 0; at < items.length; unchecked++) {
-    const statement = statementOf(opened, Number(items[at++]));
-    const values: SQLInputValue[] = [];
-    for (let left = Number(items[at++]); left > 0; left--) {
-      const item = items[at++] ?? null;
-      if (item === true) values.push(blobs.subarray(offset, offset += Number(items[at++])));
-      // The library binds every number as a float, but expressions need whole ones as integers.
-      else values.push(Number.isSafeInteger(item) ? BigInt(item as number) : item);
-    }
-    statement.run(...values);
-  }
+    .flatMap((some) => commitWhatWorks(opened, some));
 }
 
 function statementOf(opened: DatabaseSync, text: number): StatementSync {
@@ -218,14 +227,14 @@ function logPages(opened: DatabaseSync): number {
   return Number(row?.["log"] ?? 0) - Number(row?.["checkpointed"] ?? 0);
 }
 
-function stop(): void {
+function stop(): FromWorker {
   // Closing moves and removes the log, which marks a clean stop.
   if (database !== undefined) {
     checkpoint(database);
     database.close();
   }
   database = undefined;
-  send({ kind: "stopped" });
+  return { kind: "stopped" };
 }
 
 function sizes(): DatabaseSizes {
