@@ -13,6 +13,14 @@ import { messageOf } from "../base/errors.ts";
 import { frameDeadlineMs, joinedFramesBytesMax } from "../base/limits.ts";
 import { createFrameScanner, type FrameScanner, type FrameSink } from "./frame.ts";
 
+/** What a stream tells its reader and writer. */
+export interface StreamListener {
+  /** The next bytes, valid until the call ends or the stream is resumed. */
+  onBytes(bytes: Uint8Array | Uint8ArrayList): void;
+  /** The stream can send again. */
+  onDrain(): void;
+}
+
 /** What a link needs of a stream. All streams of libp2p have it. */
 export interface ByteStream extends
   Pick<
@@ -21,6 +29,8 @@ export interface ByteStream extends
     | ("send" | "pause" | "resume" | "abort")
     | ("addEventListener" | "removeEventListener" | "dispatchEvent")
   > {
+  /** Names a listener in the place of the events `message` and `drain`, which cost much more. */
+  listen?(listener: StreamListener): void;
   /** Says how many bytes the present frame still lacks. They may come in fewer pieces then. */
   expect?(bytes: number): void;
   /** Names a listener for each array that the stream has written and needs no more. */
@@ -74,6 +84,7 @@ export class Link {
     this.#options = options;
     const { payloadBytesMax } = options;
     this.#scanner = createFrameScanner(options.sink, { payloadBytesMax });
+    stream.listen?.({ onBytes: this.#onBytes, onDrain: this.#onDrain });
     stream.addEventListener("message", this.#onMessage);
     stream.addEventListener("drain", this.#onDrain);
     stream.addEventListener("close", () => this.#finish("closed"), { once: true });
@@ -167,9 +178,11 @@ export class Link {
     }, stallMs);
   }
 
-  readonly #onMessage = (event: StreamMessageEvent): void => {
-    if (event.data instanceof Uint8Array) this.#arrived.push(event.data);
-    else this.#arrived.push(...event.data);
+  readonly #onMessage = ({ data }: StreamMessageEvent): void => this.#onBytes(data);
+
+  readonly #onBytes = (bytes: Uint8Array | Uint8ArrayList): void => {
+    if (bytes instanceof Uint8Array) this.#arrived.push(bytes);
+    else this.#arrived.push(...bytes);
     this.#scan();
   };
 

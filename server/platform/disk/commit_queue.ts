@@ -15,7 +15,7 @@ import {
   transactionBytesMax,
   transactionStatementsMax,
 } from "../../../shared/base/disk_limits.ts";
-import type { DatabaseSizes, Failure, FromWorker, Statement } from "./database_messages.ts";
+import type { Answer, DatabaseSizes, Failure, Statement } from "./database_messages.ts";
 import { sharedBytesOf, type SqlValue, type ThreadMemory } from "./thread_memory.ts";
 
 /** Whether a commit must be on disk when it resolves; it must, when not said otherwise. */
@@ -162,27 +162,27 @@ export class CommitQueue {
 
   #ask(question: readonly SqlValue[]): void {
     this.#options.memory.ask(question).then(
-      ([answer]) => this.#receive(JSON.parse(String(answer))),
+      (answer) => this.#receive(answer as unknown as Answer),
       (error) => this.#fail({ kind: "disk", message: String(error) }),
     );
   }
 
-  #receive(message: FromWorker): void {
-    if (message.kind === "committed") this.#settle(message);
-    else if (message.kind === "failed") this.#fail(message.failure);
-    else if (message.kind === "stopped") this.#onClosed?.();
+  #receive(answer: Answer): void {
+    if (answer[0] === "committed") this.#settle(answer);
+    else if (answer[0] === "failed") this.#fail({ kind: answer[1], message: answer[2] });
+    else this.#onClosed?.();
   }
 
-  #settle(message: Extract<FromWorker, { kind: "committed" }>): void {
+  #settle([, database, wal, ...failures]: Extract<Answer, { 0: "committed" }>): void {
     const group = this.#underWay ?? [];
     this.#underWay = undefined;
-    this.#sizes = message.sizes;
+    this.#sizes = { database, wal };
     this.#flush();
     for (const [index, each] of group.entries()) {
       this.#release(each);
-      const failure = message.failures[index] ?? null;
-      if (failure === null) each.resolve();
-      else each.reject(this.#options.errorOf(failure));
+      const kind = failures[2 * index] as Failure["kind"] | null;
+      if (kind === null) each.resolve();
+      else each.reject(this.#options.errorOf({ kind, message: failures[2 * index + 1] ?? "" }));
     }
     this.#tellIdle();
   }

@@ -16,8 +16,8 @@ import { CommitQueue, type WriteOptions } from "./commit_queue.ts";
 import type {
   DatabaseSizes,
   Failure,
-  FromWorker,
   Migrations,
+  Opened,
   Opening,
   Statement,
 } from "./database_messages.ts";
@@ -96,21 +96,21 @@ export async function openDatabase(options: DatabaseOptions): Promise<Database> 
   }
 }
 
-type Opened = Extract<FromWorker, { kind: "opened" }>;
+type Open = Extract<Opened, { kind: "opened" }>;
 
 function openInWorker(
   worker: Worker,
   options: DatabaseOptions & Pick<Opening, "memory">,
-): Promise<Opened> {
+): Promise<Open> {
   return new Promise((resolve, reject) => {
     worker.onerror = (event) => {
       event.preventDefault();
       reject(errorOf({ kind: "disk", message: event.message }, options.path));
     };
-    worker.onmessage = (event: MessageEvent<FromWorker>) => {
+    worker.onmessage = (event: MessageEvent<Opened>) => {
       const answer = event.data;
       if (answer.kind === "opened") resolve(answer);
-      else if (answer.kind === "refused") reject(errorOf(answer.failure, options.path));
+      else reject(errorOf(answer.failure, options.path));
     };
     const { path, migrations, checkAll = false, memory } = options;
     worker.postMessage({ path, migrations, checkAll, memory } satisfies Opening);
@@ -122,7 +122,7 @@ interface Parts {
   readonly memory: SharedArrayBuffer;
   readonly reader: DatabaseSync;
   readonly options: DatabaseOptions;
-  readonly opened: Opened;
+  readonly opened: Open;
 }
 
 function assemble({ worker, memory, reader, options, opened }: Parts): Database {

@@ -5,8 +5,7 @@
 //             statement: its text, the number of its parameters, and these
 //   "stop"
 //
-// Each SQL text is sent once, and its number in that order replaces it afterwards. An answer is one
-// text: a FromWorker in JSON.
+// Each SQL text is sent once, and its number in that order replaces it afterwards.
 
 import type { SqlValue } from "./thread_memory.ts";
 
@@ -47,15 +46,18 @@ export interface DatabaseSizes {
   readonly wal: number;
 }
 
-export type FromWorker =
+/** The answer to an Opening. */
+export type Opened =
   | { readonly kind: "opened"; readonly sizes: DatabaseSizes; readonly wasUnclean: boolean }
-  | { readonly kind: "refused"; readonly failure: Failure }
-  /** All transactions are on disk, except those with `failures[i]`, which changed nothing. */
-  | {
-    readonly kind: "committed";
-    readonly failures: readonly (Failure | null)[];
-    readonly sizes: DatabaseSizes;
-  }
+  | { readonly kind: "refused"; readonly failure: Failure };
+
+/** The answer to a later question. */
+export type Answer =
+  /**
+   * The sizes, and then kind and message of a failure for each transaction. Both are null if it is
+   * on disk. Otherwise it changed nothing.
+   */
+  | readonly ["committed", database: number, wal: number, ...failures: (string | null)[]]
   /** A write or sync failed, so the state on disk after the last commit is unknown. */
-  | { readonly kind: "failed"; readonly failure: Failure }
-  | { readonly kind: "stopped" };
+  | readonly ["failed", kind: Failure["kind"], message: string]
+  | readonly ["stopped"];

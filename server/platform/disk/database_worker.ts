@@ -11,10 +11,11 @@
 import { statSync } from "node:fs";
 import { DatabaseSync, type SQLInputValue, type StatementSync } from "node:sqlite";
 import type {
+  Answer,
   DatabaseSizes,
   Failure,
-  FromWorker,
   Migrations,
+  Opened,
   Opening,
 } from "./database_messages.ts";
 import { failureOf } from "./sqlite_failure.ts";
@@ -45,22 +46,22 @@ const statements = new Map<number, StatementSync>();
 if (typeof WorkerGlobalScope !== "undefined" && self instanceof WorkerGlobalScope) {
   const scope = self as DedicatedWorkerGlobalScope;
   scope.onmessage = ({ data: opening }: MessageEvent<Opening>) => {
-    const opened = attempt(() => open(opening), "refused");
-    scope.postMessage(opened);
-    if (opened.kind === "opened") void new ThreadMemory(opening.memory).serve(answer);
+    try {
+      scope.postMessage(open(opening));
+      void new ThreadMemory(opening.memory).serve(answer);
+    } catch (thrown) {
+      const failure = thrown instanceof Refusal ? thrown.failure : failureOf(thrown);
+      scope.postMessage({ kind: "refused", failure } satisfies Opened);
+    }
   };
 }
 
-function answer(question: readonly SqlValue[]): SqlValue[] {
-  const work = () => question[0] === "commit" ? commit(question) : stop();
-  return [JSON.stringify(attempt(work, "failed"))];
-}
-
-function attempt(work: () => FromWorker, kind: "refused" | "failed"): FromWorker {
+function answer(question: readonly SqlValue[]): Answer {
   try {
-    return work();
+    return question[0] === "commit" ? commit(question) : stop();
   } catch (thrown) {
-    return { kind, failure: thrown instanceof Refusal ? thrown.failure : failureOf(thrown) };
+    const { kind, message } = failureOf(thrown);
+    return ["failed", kind, message];
   }
 }
 
@@ -73,7 +74,7 @@ class Refusal extends Error {
   }
 }
 
-function open(message: Opening): FromWorker {
+function open(message: Opening): Opened {
   path = message.path;
   // A clean stop removes the log, so a log with content means a crash.
   const wasUnclean = fileBytes(`${path}-wal`) > 0;
@@ -123,7 +124,7 @@ function migrate(opened: DatabaseSync, migrations: readonly Migrations[]): void 
   opened.exec("COMMIT");
 }
 
-function commit(question: readonly SqlValue[]): FromWorker {
+function commit(question: readonly SqlValue[]): Answer {
   if (database === undefined) throw new Error("Cannot commit: the database is not open");
   if ((question[1] === 1) !== synced) {
     synced = !synced;
@@ -135,7 +136,8 @@ function commit(question: readonly SqlValue[]): FromWorker {
     known = sizes();
     unchecked = 0;
   }
-  return { kind: "committed", failures, sizes: known };
+  const told = failures.flatMap((failure) => [failure?.kind ?? null, failure?.message ?? null]);
+  return ["committed", known.database, known.wal, ...told];
 }
 
 /** Statements by the numbers of their texts. */
@@ -227,14 +229,14 @@ function logPages(opened: DatabaseSync): number {
   return Number(row?.["log"] ?? 0) - Number(row?.["checkpointed"] ?? 0);
 }
 
-function stop(): FromWorker {
+function stop(): Answer {
   // Closing moves and removes the log, which marks a clean stop.
   if (database !== undefined) {
     checkpoint(database);
     database.close();
   }
   database = undefined;
-  return { kind: "stopped" };
+  return ["stopped"];
 }
 
 function sizes(): DatabaseSizes {

@@ -2,6 +2,8 @@
 // only to offer the joined bytes as the place for the plaintext, which node:crypto does not use.
 // At a block's pace that is a quarter of all that the receiver allocates, and collecting it costs
 // more than copying it. The cipher, the order of records and their checks stay noise's own.
+//
+// noise also ends each read with an exception, whose stack costs more than a small message.
 
 import type { Uint8ArrayList } from "uint8arraylist";
 
@@ -14,10 +16,11 @@ type Plaintext = Uint8Array | Uint8ArrayList;
 /** Private fields of noise's encrypted stream. */
 interface NoiseStream {
   readonly handshake: { decrypt(record: Uint8ArrayList, place: Uint8Array): Plaintext };
+  readonly decoder: { lengthDecoder(unread: Uint8ArrayList): number };
   decrypt(record: Uint8ArrayList): Plaintext;
 }
 
-/** Avoids the joined copy. @returns false for another kind of stream, which stays unchanged */
+/** Avoids both costs. @returns false for another kind of stream, which stays unchanged */
 export function decryptLean(stream: object): boolean {
   if (!isNoiseStream(stream)) return false;
   const decrypt = stream.decrypt.bind(stream);
@@ -25,9 +28,12 @@ export function decryptLean(stream: object): boolean {
     record.byteLength < smallRecordBytes
       ? decrypt(record)
       : stream.handshake.decrypt(record, nowhere);
+  // The decoder waits for more bytes in any case, since it lacks the two of the length.
+  stream.decoder.lengthDecoder = (unread) => unread.length < 2 ? 0 : unread.getUint16(0);
   return true;
 }
 
 function isNoiseStream(stream: object): stream is NoiseStream {
-  return "handshake" in stream && "decrypt" in stream && typeof stream.decrypt === "function";
+  return "handshake" in stream && "decoder" in stream && "decrypt" in stream &&
+    typeof stream.decrypt === "function";
 }

@@ -184,8 +184,8 @@ export class PeerStreams implements StreamPort {
 const tlsProtocol = (protocol: string) => `${protocol}/tls`;
 
 /**
- * Counts the bytes of a stream by replacing send() and dispatchEvent(). A `message` listener would
- * take bytes away from the stream's owner, who may listen later.
+ * Counts the bytes of a stream by replacing its methods. A `message` listener would take bytes away
+ * from the stream's owner, who may listen later.
  */
 function countStream(
   stream: ByteStream,
@@ -201,5 +201,14 @@ function countStream(
     if (event instanceof StreamMessageEvent) count.bytesIn += event.data.byteLength;
     return dispatch(event);
   };
+  const listen = stream.listen?.bind(stream);
+  stream.listen = ({ onBytes, onDrain }) =>
+    listen?.({
+      onBytes(bytes) {
+        count.bytesIn += bytes.byteLength;
+        onBytes(bytes);
+      },
+      onDrain,
+    });
   return stream;
 }

@@ -11,13 +11,12 @@ import {
   type MessageStreamStatus,
   type MessageStreamWriteStatus,
   StreamAbortEvent,
-  StreamMessageEvent,
 } from "@libp2p/interface";
 import { TypedEventEmitter } from "@libp2p/interface";
 import { setImmediate as turn } from "node:timers/promises";
 import type { Uint8ArrayList } from "uint8arraylist";
 import { joinedFramesBytesMax, KiB } from "../../../shared/base/limits.ts";
-import type { ByteStream } from "../../../shared/peer/link.ts";
+import type { ByteStream, StreamListener } from "../../../shared/peer/link.ts";
 
 /** Deno returns one TLS record a call, of 16 KiB. Those of a large frame are used together. */
 const pieceBytesMax = 128 * KiB;
@@ -45,6 +44,7 @@ export class TlsStream extends TypedEventEmitter<MessageStreamEvents> implements
   #moved = false;
   #expected = 0;
   #untilTurn = turnBytes;
+  #listener: StreamListener | undefined;
   #onWritten: ((bytes: Uint8Array) => void) | undefined;
 
   constructor(connections: TlsConnections) {
@@ -57,7 +57,7 @@ export class TlsStream extends TypedEventEmitter<MessageStreamEvents> implements
     void this.#read();
   }
 
-  /** Takes all bytes. They must stay unchanged until `drain`. */
+  /** Takes all bytes. They must stay unchanged until `onDrain`. */
   send(data: Uint8Array | Uint8ArrayList): boolean {
     this.writableNeedsDrain = true;
     void this.#write(data);
@@ -74,6 +74,10 @@ export class TlsStream extends TypedEventEmitter<MessageStreamEvents> implements
     if (this.readStatus !== "paused") return;
     this.readStatus = "readable";
     this.#resumed.resolve();
+  }
+
+  listen(listener: StreamListener): void {
+    this.#listener = listener;
   }
 
   expect(bytes: number): void {
@@ -109,10 +113,19 @@ export class TlsStream extends TypedEventEmitter<MessageStreamEvents> implements
         } while (bytes < Math.min(this.#expected, buffer.length));
         if (this.readStatus === "paused") await this.#resumed.promise;
         if (this.status !== "open") return;
-        this.dispatchEvent(new StreamMessageEvent(buffer.subarray(0, bytes)));
+        this.#tell(buffer.subarray(0, bytes));
       }
     } catch (error) {
       this.#fail(error);
+    }
+  }
+
+  /** An error of the listener is a fault of this program. It must not pass for a lost peer. */
+  #tell(bytes: Uint8Array): void {
+    try {
+      this.#listener?.onBytes(bytes);
+    } catch (error) {
+      reportError(error);
     }
   }
 
@@ -128,7 +141,7 @@ export class TlsStream extends TypedEventEmitter<MessageStreamEvents> implements
         this.#onWritten?.(piece);
       }
       this.writableNeedsDrain = false;
-      if (this.status === "open") this.safeDispatchEvent("drain");
+      if (this.status === "open") this.#listener?.onDrain();
     } catch (error) {
       this.#fail(error);
     }

@@ -3,7 +3,10 @@
 import assert from "node:assert/strict";
 import { DatabaseSync } from "node:sqlite";
 import { type ErrorCode, hasCode, SkyringError } from "../../../../../shared/base/errors.ts";
-import { queuedStatementsMax } from "../../../../../shared/base/disk_limits.ts";
+import {
+  queuedStatementsMax,
+  transactionBytesMax,
+} from "../../../../../shared/base/disk_limits.ts";
 import {
   type Database,
   type Migrations,
@@ -56,6 +59,19 @@ Deno.test("Database.write() makes rows readable, with every kind of value", () =
       { id: 3, body: null, text: "" },
     ]);
     assert.equal(database.readOne<FactRow>("SELECT * FROM facts WHERE id = ?", 4), undefined);
+  }));
+
+Deno.test("Database.write() takes the largest transactions, one after another", () =>
+  withDatabase(async (database) => {
+    const body = new Uint8Array(transactionBytesMax - 100).map((_, at) => at % 251);
+    const text = "€".repeat(Math.floor(transactionBytesMax / 3) - 100);
+    await Promise.all([
+      database.write([{ sql: insert, params: [1, body, null] }]),
+      database.write([{ sql: insert, params: [2, null, text] }]),
+      database.write([{ sql: insert, params: [3, body.subarray(7), null] }]),
+    ]);
+    const [first, second, third] = database.read<FactRow>("SELECT * FROM facts ORDER BY id");
+    assert.deepEqual([first?.body, second?.text, third?.body], [body, text, body.subarray(7)]);
   }));
 
 Deno.test("Database.write() keeps the order of calls and groups them", () =>

@@ -109,6 +109,7 @@ Deno.test("gatherWrites() and decryptLean() leave others as they are", () => {
 
 Deno.test("decryptLean() lets a refused record be refused", () => {
   const stream = {
+    decoder: {},
     handshake: {
       decrypt: (_: Uint8ArrayList, place: Uint8Array): Uint8Array => {
         assert.equal(place.length, 0);

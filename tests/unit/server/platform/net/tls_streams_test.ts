@@ -67,38 +67,43 @@ const closed = (stream: ByteStream) =>
     stream.addEventListener("close", () => resolve());
   });
 
-async function send(stream: TlsStream, bytes: Uint8Array | Uint8ArrayList): Promise<void> {
-  const { promise, resolve } = Promise.withResolvers<void>();
-  stream.addEventListener("drain", () => resolve(), { once: true });
-  assert.equal(stream.send(bytes), false);
-  await promise;
-}
-
-/** Collects copies of what arrives, because the stream uses its buffer again. */
-function gather(stream: TlsStream): Uint8ArrayList {
+/** Sends with a stream, and collects copies of what arrives, because it uses its buffer again. */
+function attach(stream: TlsStream) {
   const came = new Uint8ArrayList();
-  stream.addEventListener("message", ({ data }) => came.append(data.slice()));
+  let drained = Promise.withResolvers<void>();
+  stream.listen({
+    onBytes: (bytes) => came.append(bytes.slice()),
+    onDrain: () => drained.resolve(),
+  });
   stream.resume();
-  return came;
+  return {
+    came,
+    send(bytes: Uint8Array | Uint8ArrayList): Promise<void> {
+      drained = Promise.withResolvers();
+      assert.equal(stream.send(bytes), false);
+      return drained.promise;
+    },
+  };
 }
 
 Deno.test("a TLS stream carries every size unchanged, both ways, and can pause", async () => {
   await withStream(async ({ one, other }) => {
-    const [atOne, atOther] = [gather(one), gather(other)];
+    const { came: atOne, send: fromOne } = attach(one);
+    const { came: atOther, send: fromOther } = attach(other);
     const sent = new Uint8ArrayList();
     for (const size of [1, 9, 16_384, 65_536, 65_537, 1_048_576 + 46]) {
       const bytes = new Uint8Array(size).map((_, at) => (at * 31 + size) & 255);
       const list = new Uint8ArrayList(bytes.subarray(0, 9), bytes.subarray(9));
       sent.append(bytes);
-      await Promise.all([send(one, list), send(other, list)]);
+      await Promise.all([fromOne(list), fromOther(list)]);
     }
     await until(() => atOne.length === sent.length, { what: "all bytes at one end" });
     await until(() => atOther.length === sent.length, { what: "all bytes at the other end" });
     assert.deepEqual(atOne.subarray(), sent.subarray());
     assert.deepEqual(atOther.subarray(), sent.subarray());
     other.pause();
-    await send(one, new Uint8Array(3));
-    await send(other, new Uint8Array(5));
+    await fromOne(new Uint8Array(3));
+    await fromOther(new Uint8Array(5));
     await until(() => atOne.length === sent.length + 5, { what: "the answer" });
     assert.equal(atOther.length, sent.length, "nothing arrives while it is paused");
     other.resume();
@@ -108,7 +113,7 @@ Deno.test("a TLS stream carries every size unchanged, both ways, and can pause",
 
 Deno.test("a TLS stream ends with its peer and with the libp2p connection", async () => {
   await withStream(async ({ one, other }) => {
-    gather(other);
+    attach(other);
     one.abort(new Error("it died"));
     await closed(other);
     assert.equal(other.writeStatus, "closed");
