@@ -69,7 +69,8 @@ class PlainHeaders implements HeaderMethods {
 
   *[Symbol.iterator](): Generator<[string, string]> {
     for (const [name, value = []] of Object.entries(this.fields)) {
-      for (const each of [value].flat()) yield [name, each];
+      if (typeof value === "string") yield [name, value];
+      else for (const each of value) yield [name, each];
     }
   }
 }

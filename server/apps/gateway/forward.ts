@@ -8,7 +8,8 @@
 //                          count once, however many nodes execute it
 //   all else               fails, and says that nothing was stored or that nobody knows
 //
-// A refusal by a node that is starting or stopping counts as not reached.
+// A refusal by a node that is starting or stopping counts as not reached. After a kept
+// connection has broken, the same node may get the request again, over a new one.
 
 import { streamOf } from "../../api/http/responses.ts";
 import { messageOf, SkyringError } from "../../../shared/base/errors.ts";
@@ -24,6 +25,7 @@ import { type Pin, pinOf } from "./resumed_body.ts";
 import {
   ask,
   bytesOf,
+  dropAnswer,
   type UpstreamAnswer,
   type UpstreamBody,
   UpstreamFailure,
@@ -41,7 +43,8 @@ export interface ForwardOptions {
 }
 
 /** A request for whichever node answers. */
-export interface Passage extends ForwardOptions, Omit<UpstreamRequest, "body" | "until"> {
+export interface Passage
+  extends ForwardOptions, Omit<UpstreamRequest, "body" | "until" | "reuses"> {
   /** It changes nothing. */
   readonly safe: boolean;
   /** Any node does, not only the one that gets most requests. */
@@ -119,13 +122,13 @@ async function askInTurn(passage: Carried): Promise<Response> {
   let refusals = 0;
   /** This node may have made the change without an answer, so a later refusal proves nothing. */
   let silent: Silence | undefined;
-  for (;;) {
+  for (let reuses = mayRepeat(passage);;) {
     const node = nodes.choose({ spread, except: tried });
     if (node === undefined) break;
     tried.add(node);
     const leave = nodes.occupy(node);
     try {
-      const answer = await askNode(passage, node);
+      const answer = await askNode(passage, { node, reuses });
       if (safe) await refuseOther(passage, answer);
       if (silent !== undefined && answer.status >= 300) {
         answer.message.destroy();
@@ -143,8 +146,9 @@ async function askInTurn(passage: Carried): Promise<Response> {
       if (passage.signal.aborted || !(error instanceof UpstreamFailure)) throw error;
       // The client's own body failed, which is not the node's fault.
       if (error.cause instanceof SkyringError) throw error.cause;
-      passage.log("gateway_node_failed", { node: node.base, error: messageOf(error) });
-      nodes.failed(node);
+      reuses = false;
+      if (error.isStale) tried.delete(node);
+      else noteFailure(passage, { node, error });
       if (error.broken === "not_reached") continue;
       if (!mayRepeat(passage)) throw brokenOff(passage, { node, error });
       if (!safe) silent ??= { node, error };
@@ -171,9 +175,18 @@ async function refuseOther(passage: Passage, answer: UpstreamAnswer): Promise<vo
   throw new UpstreamFailure("unanswered", new Error("it sent other content"));
 }
 
-function askNode(passage: Carried, node: KnownNode): Promise<UpstreamAnswer> {
+function noteFailure({ log, nodes }: Passage, { node, error }: Silence): void {
+  log("gateway_node_failed", { node: node.base, error: messageOf(error) });
+  nodes.failed(node);
+}
+
+function askNode(
+  passage: Carried,
+  { node, reuses }: { readonly node: KnownNode; readonly reuses: boolean },
+): Promise<UpstreamAnswer> {
   return ask(node, {
     ...passage,
+    reuses,
     until: {
       headers: mayRepeat(passage) ? "quiet" : "gone",
       // A download that another node can continue moves on soon; others wait longer.
@@ -215,7 +228,7 @@ interface Refusal {
 
 /** Reads a 503 as a whole, with its code. */
 async function refusalOf({ method }: Passage, answer: UpstreamAnswer): Promise<Refusal> {
-  const headers = answerHeaders(answer.headers);
+  const headers = new Headers(answerHeaders(answer.headers));
   headers.delete("content-length");
   // The bytes of a page are compressed, and pass as they are.
   const bytes = await readSmall({ body: bytesOf(answer.message) }, gatewayAnswerBytesMax)
@@ -239,7 +252,7 @@ function respond(
   const headers = answerHeaders(answer.headers);
   const { status } = answer;
   if (method === "HEAD" || bodiless.has(status)) {
-    answer.message.destroy();
+    dropAnswer(answer.message);
     leave();
     return new Response(null, { status, headers });
   }

@@ -10,6 +10,7 @@
 // after several, so that nothing waits longer. A loopback address counts only if a node on loopback
 // tells it, because on another machine it means that machine.
 
+import type { Agent } from "node:http";
 import * as v from "valibot";
 import { messageOf } from "../../../shared/base/errors.ts";
 import { sha256Text, toHex } from "../../../shared/base/hash.ts";
@@ -28,6 +29,7 @@ import {
 } from "../../api/http/token_proof.ts";
 import { unreachable } from "../../../web/client/answer_error.ts";
 import { isLoopback } from "../../platform/net/loopback.ts";
+import { keptConnections } from "../../platform/net/node_socket.ts";
 
 /** One node as the gateway sees it. */
 export interface KnownNode {
@@ -45,6 +47,8 @@ export interface KnownNode {
   readonly quiet: AbortSignal;
   /** Aborts when it has not answered for a while; replaced when it answers again. */
   readonly gone: AbortSignal;
+  /** Connections that wait for the next request. */
+  readonly connections: Agent;
 }
 
 interface Entry {
@@ -65,6 +69,7 @@ interface Entry {
   leaving: AbortController;
   readonly quiet: AbortSignal;
   readonly gone: AbortSignal;
+  readonly connections: Agent;
 }
 
 export interface NodeSetOptions {
@@ -190,6 +195,7 @@ export class NodeSet {
       failures: 0,
       trusted: given && this.#options.trustGiven,
       isDoubted: false,
+      connections: keptConnections(base),
       silence: new AbortController(),
       leaving: new AbortController(),
       get quiet() {
@@ -277,9 +283,10 @@ export class NodeSet {
     return false;
   }
 
-  #giveUp({ silence, leaving }: Entry): void {
+  #giveUp({ silence, leaving, connections }: Entry): void {
     silence.abort();
     leaving.abort();
+    connections.destroy();
   }
 
   async #netmapOf(node: KnownNode): Promise<Map<string, string> | undefined> {

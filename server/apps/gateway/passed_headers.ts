@@ -46,13 +46,9 @@ function pathIn(address: string, host: string | null): string {
 }
 
 /** The answer's headers for the client. @throws never */
-export function answerHeaders(headers: Headers): Headers {
-  const passed = new Headers();
+export function answerHeaders(headers: Headers): [name: string, value: string][] {
   const dropped = namedIn(headers);
-  for (const [name, value] of headers) {
-    if (!hopByHop.has(name) && !dropped.has(name)) passed.append(name, value);
-  }
-  return passed;
+  return [...headers].filter(([name]) => !hopByHop.has(name) && !dropped.has(name));
 }
 
 function namedIn(headers: Headers): ReadonlySet<string> {

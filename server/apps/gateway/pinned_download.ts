@@ -67,6 +67,7 @@ async function askRest(
       path: pin.path,
       headers: { ...Object.fromEntries(credentials), ...restHeaders(pin, at) },
       body: { kind: "none" },
+      reuses: false,
       until: { headers: "quiet", bytes: () => "quiet" },
       signal: request.signal,
     });
@@ -97,6 +98,7 @@ export async function loadBlock(
         method: "GET",
         path: `/api/blocks/${cid}`,
         headers: { authorization: `Bearer ${token}` },
+        reuses: tried.size === 1,
         body: { kind: "none" },
         until: { headers: "quiet", bytes: () => "quiet" },
         signal: request.signal,

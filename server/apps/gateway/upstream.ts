@@ -4,11 +4,15 @@
 //
 // A stream starts only after the node has consented (Expect: 100-continue). So a refusal comes
 // before the body, and the client gets the reason.
+//
+// A kept connection may have been closed just now, which looks like a broken request. So only
+// requests that may be repeated use one.
 
 import { type ClientRequest, type IncomingMessage, request as httpRequest } from "node:http";
 import { messageOf } from "../../../shared/base/errors.ts";
 import { firstOf } from "../../api/http/adapter.ts";
 import { bodyChunks } from "../../api/http/body_chunks.ts";
+import { plainHeaders } from "../../api/http/plain_headers.ts";
 import { headersAsSent } from "../../api/http/raw_request.ts";
 import { connectToNode } from "../../platform/net/node_socket.ts";
 import { freeBehind } from "../../platform/net/socket_buffers.ts";
@@ -28,6 +32,8 @@ export interface UpstreamRequest {
   readonly path: string;
   readonly headers: Readonly<Record<string, string>>;
   readonly body: UpstreamBody;
+  /** Whether it may use a kept connection. */
+  readonly reuses: boolean;
   /** How long to wait. A read that another node can do moves on sooner. */
   readonly until: {
     readonly headers: "quiet" | "gone";
@@ -49,10 +55,13 @@ export type Broken = "not_reached" | "body_unsent" | "unanswered";
 export class UpstreamFailure extends Error {
   override readonly name = "UpstreamFailure";
   readonly broken: Broken;
+  /** A kept connection has ended. The node itself may be well. */
+  readonly isStale: boolean;
 
-  constructor(broken: Broken, cause: unknown) {
+  constructor(broken: Broken, cause: unknown, isStale = false) {
     super(messageOf(cause), { cause });
     this.broken = broken;
+    this.isStale = isStale;
   }
 }
 
@@ -67,45 +76,77 @@ export function ask(node: KnownNode, options: UpstreamRequest): Promise<Upstream
   const request = httpRequest(node.base.replace(/^https:/, "http:") + options.path, {
     method: options.method,
     headers: { ...options.headers, ...consent },
-    // The node may just have closed a kept connection, which would look like a broken request.
-    createConnection: () => connectToNode(node.base),
+    ...(options.reuses && hasItsLength(options)
+      ? { agent: node.connections }
+      : { createConnection: () => connectToNode(node.base) }),
   });
+  // Deno would repeat a request on a kept connection by itself, and hide that it may have happened.
+  const isReused = request.reusedSocket;
+  request.reusedSocket = false;
   const progress: { broken: Broken } = { broken: "not_reached" };
-  const signal = AbortSignal.any([options.signal, node[options.until.headers]]);
   return new Promise((resolve, reject) => {
-    const fail = (cause: unknown) => {
+    const fail = (cause: unknown, isStale = false) => {
       finish();
       request.destroy();
-      reject(new UpstreamFailure(progress.broken, cause));
+      reject(new UpstreamFailure(progress.broken, cause, isStale));
     };
-    const abort = () => fail(signal.reason);
-    const finish = () => signal.removeEventListener("abort", abort);
-    request.on("error", fail);
-    request.on("close", () => fail(new Error("it closed the connection")));
-    if (signal.aborted) return abort();
-    signal.addEventListener("abort", abort);
+    const broke = (cause?: Error) => fail(cause ?? new Error("it closed the connection"), isReused);
+    let unwatch = (): void => undefined;
+    const finish = () => {
+      unwatch();
+      request.off("close", broke);
+    };
+    request.on("error", broke);
+    request.on("close", broke);
+    unwatch = onAbort([options.signal, node[options.until.headers]], fail);
+    if (request.destroyed) return;
     request.on("response", (message: IncomingMessage) => {
       finish();
       const status = message.statusCode ?? 502;
-      const answer = { status, headers: new Headers(headersAsSent(message)), message };
-      const until = node[options.until.bytes(answer)];
-      follow(message, request, AbortSignal.any([options.signal, until]));
+      const answer = { status, headers: plainHeaders({}), message };
+      for (const [name, value] of headersAsSent(message)) answer.headers.append(name, value);
+      follow(message, request, [options.signal, node[options.until.bytes(answer)]]);
       resolve(answer);
     });
     sendBody(request, { body, progress }).catch(fail);
   });
 }
 
+/** With another length, the node would take the next client's request for a part of this body. */
+function hasItsLength({ body, headers }: UpstreamRequest): boolean {
+  const bytes = body.kind === "held" ? body.bytes.length : 0;
+  return body.kind !== "stream" && (headers["content-length"] ?? "0") === String(bytes);
+}
+
+/**
+ * Calls `action` when a signal aborts. AbortSignal.any() would leave a trace of each request in the
+ * node's signals. @returns a function that stops listening
+ */
+function onAbort(signals: readonly AbortSignal[], action: (reason: unknown) => void): () => void {
+  const abort = () => action(signals.find(({ aborted }) => aborted)?.reason);
+  if (signals.some(({ aborted }) => aborted)) abort();
+  else for (const signal of signals) signal.addEventListener("abort", abort);
+  return () => signals.forEach((signal) => signal.removeEventListener("abort", abort));
+}
+
 /** Stops the answer's body when its client leaves or its node is gone. */
-function follow(message: IncomingMessage, request: ClientRequest, signal: AbortSignal): void {
+function follow(
+  message: IncomingMessage,
+  request: ClientRequest,
+  signals: readonly AbortSignal[],
+): void {
+  message.on("error", () => request.destroy()); // its reader gets the error
   const abort = () => {
     message.destroy(new Error("Cannot go on: the node is gone"));
     request.destroy();
   };
-  if (signal.aborted) return abort();
-  signal.addEventListener("abort", abort);
-  message.once("close", () => signal.removeEventListener("abort", abort));
-  message.on("error", () => request.destroy()); // its reader gets the error
+  message.once("close", onAbort(signals, abort));
+}
+
+/** Ends the use of an answer. If all of it has come, its connection is kept. @throws never */
+export function dropAnswer(message: IncomingMessage): void {
+  if (message.complete) message.resume();
+  else message.destroy();
 }
 
 async function sendBody(
@@ -161,6 +202,6 @@ export async function* bytesOf(message: IncomingMessage): AsyncGenerator<Uint8Ar
   try {
     yield* bodyChunks(message, { bodyWindowMs: timerMsMax }); // follow() ends a silent answer
   } finally {
-    message.destroy();
+    dropAnswer(message);
   }
 }

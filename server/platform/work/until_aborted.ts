@@ -27,7 +27,7 @@ export function orAborted<T>(work: Promise<T>, signal: AbortSignal | undefined):
 /** The result of the work; undefined if it takes longer. @throws what the work throws */
 export async function within<T>(work: Promise<T>, ms: number): Promise<T | undefined> {
   const { promise: late, resolve } = Promise.withResolvers<undefined>();
-  const timer = setTimeout(resolve, ms);
+  const timer = setTimeout(resolve, ms, undefined);
   try {
     return await Promise.race([work, late]);
   } finally {

@@ -1,16 +1,19 @@
 import assert from "node:assert/strict";
 import { createServer, type Server, type ServerResponse } from "node:http";
+import { setImmediate as turn } from "node:timers/promises";
 import { forward } from "../../../../../server/apps/gateway/forward.ts";
 import { createHeldBodies } from "../../../../../server/apps/gateway/held_body.ts";
 import { NodeSet } from "../../../../../server/apps/gateway/node_set.ts";
 import { version } from "../../../../../shared/base/version.ts";
+import { until } from "../../../../e2e/until.ts";
 import { testToken } from "../../../../http/token_fetch.ts";
 
 /** A listener that answers polls as the test says, and all else with `answer`. */
 async function listen(
   options: { readonly ready: () => number | undefined; answer?(response: ServerResponse): void },
 ): Promise<{ readonly server: Server; readonly base: string }> {
-  const server = createServer((request, response): void => {
+  // Only the gateway ends idle connections.
+  const server = createServer({ keepAliveTimeout: 0 }, (request, response): void => {
     if (request.url?.startsWith("/api/nodes")) return void response.writeHead(404).end();
     if (request.url !== "/ready") return options.answer?.(response);
     const status = options.ready();
@@ -112,4 +115,111 @@ Deno.test("forward() asks a node that broke off no more, until a poll finds it a
       await new Promise((resolve) => server.close(resolve));
     }
   }
+});
+
+/** A gateway's requests to one node, which notes the port that each request came from. */
+async function withNode(
+  answer: (response: ServerResponse, ports: readonly number[]) => void,
+  use: (send: (path: string, init?: RequestInit) => Promise<Response>) => Promise<void>,
+): Promise<readonly number[]> {
+  const ports: number[] = [];
+  const { server, base } = await listen({
+    ready: () => 200,
+    answer: (response) => {
+      ports.push(response.req.socket.remotePort ?? 0);
+      response.req.resume();
+      answer(response, ports);
+    },
+  });
+  const nodes = new NodeSet({
+    self: "127.0.0.1:8000",
+    given: [base],
+    token: testToken,
+    trustGiven: true,
+    log: () => undefined,
+    waits: { pollMs: 60_000, timeoutMs: 10_000 },
+  });
+  try {
+    await nodes.poll();
+    const passing = { nodes, bodies: createHeldBodies(), token: testToken, log: () => undefined };
+    await use(async (path, init) => {
+      const response = await forward(new Request(`http://127.0.0.1:8000${path}`, init), passing);
+      await response.clone().arrayBuffer();
+      await turn(); // node:http frees a connection at the end of the turn
+      return response;
+    });
+  } finally {
+    await nodes.stop();
+    server.closeAllConnections();
+    await new Promise((resolve) => server.close(resolve));
+  }
+  return ports;
+}
+
+const smallPut = { method: "PUT", body: "bytes", headers: { "content-length": "5" } };
+const fine = (response: ServerResponse) =>
+  void response.writeHead(200, { "content-length": "6" }).end("answer");
+
+Deno.test("forward() sends requests that may be repeated over one connection", async () => {
+  const ports = await withNode(
+    (response) => response.req.method === "DELETE" ? response.writeHead(204).end() : fine(response),
+    async (send) => {
+      await send("/api/files/f", smallPut);
+      await send("/api/files/f?view=info", { method: "HEAD" });
+      await send("/api/files/f", { method: "DELETE" });
+      assert.equal(await (await send("/api/status")).text(), "answer");
+    },
+  );
+  assert.deepEqual([ports.length, new Set(ports).size], [4, 1]);
+});
+
+Deno.test("forward() opens a connection for orders, streams and false lengths", async () => {
+  const ports = await withNode(fine, async (send) => {
+    await send("/api/status");
+    await send("/api/collect", { method: "POST" });
+    await send("/api/files/f", { method: "PUT", body: "a body without a length" });
+    await send("/api/status", { headers: { "content-length": "40" } });
+    await send("/api/status");
+  });
+  assert.equal(new Set(ports).size, 4);
+  assert.equal(ports[4], ports[0]);
+});
+
+Deno.test("forward() asks the same node again when a kept connection breaks", async () => {
+  const keys: unknown[] = [];
+  const ports = await withNode((response, ports) => {
+    keys.push(response.req.headers["idempotency-key"]);
+    if (ports.length === 2) response.destroy();
+    else fine(response);
+  }, async (send) => {
+    await send("/api/status");
+    assert.equal((await send("/api/files/f", smallPut)).status, 200);
+    assert.equal((await send("/api/status")).status, 200, "the node still gets requests");
+  });
+  assert.ok(ports[1] === ports[0] && ports[2] !== ports[0]);
+  assert.ok(keys[1] !== undefined && keys[2] === keys[1], "the change counts once");
+});
+
+Deno.test("forward() trusts no refusal of a change after a kept connection broke", async () => {
+  await withNode((response, { length }) => {
+    if (length === 2) response.destroy();
+    else response.writeHead(length === 1 ? 200 : 404).end();
+  }, async (send) => {
+    await send("/api/status");
+    await assert.rejects(send("/api/files/f", { method: "DELETE" }), { code: "outcome_unknown" });
+  });
+});
+
+Deno.test("forward() ends an idle connection, but none that waits for its answer", async () => {
+  let kept: ServerResponse["socket"] = null;
+  const ports = await withNode((response, { length }) => {
+    kept = response.socket;
+    // The second answer comes after the time for which a connection may be idle.
+    setTimeout(() => fine(response), length === 1 ? 0 : 2_500);
+  }, async (send) => {
+    await send("/api/status");
+    assert.equal(await (await send("/api/status")).text(), "answer");
+    await until("the end of the idle connection", () => kept?.destroyed === true);
+  });
+  assert.deepEqual(ports, [ports[0], ports[0]]);
 });
