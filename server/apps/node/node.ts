@@ -267,7 +267,7 @@ async function startLoops(parts: NodeParts): Promise<void> {
     workers,
     ready: () => view.ready().ready && !consensus.stuck(),
     settledIn: () => offers.done() ? settledIn(consensus.status()) : undefined,
-    flushed: () => consensus.flushed(),
+    takeWritten: () => consensus.takeWritten(),
     read: (key, options) => records.read(key, options),
   });
   parts.sweeping.contents = startSecondContents({

@@ -1,6 +1,6 @@
 // Reads committed registers, for the catalog. register_rows.ts writes them.
 
-import type { Ballot, Value } from "../../../shared/consensus/value.ts";
+import type { Value } from "../../../shared/consensus/value.ts";
 import {
   decodeValue,
   decodeValueStart,
@@ -10,6 +10,7 @@ import {
 import type { Database } from "../../platform/disk/database.ts";
 import { keyBytes, keyText } from "./register_rows.ts";
 import { ringPlacement } from "./ring_placement.ts";
+import { headOf, type RegisterHead } from "./written_rows.ts";
 
 /** The committed value of a register on this disk. @throws {SkyringError} corrupt */
 export function readRegister(database: Database, key: string): Value | undefined {
@@ -17,14 +18,6 @@ export function readRegister(database: Database, key: string): Value | undefined
   const slot = ringPlacement.slotOf(key);
   const { value } = database.readOne<{ value: Uint8Array | null }>(sql, slot, keyBytes(key)) ?? {};
   return value === null || value === undefined ? undefined : decodeValue(value);
-}
-
-/** A row's key, and the parts of its value that the catalog is compared with. */
-export interface RegisterHead {
-  readonly key: string;
-  readonly version: Ballot | null;
-  readonly stampMs: number;
-  readonly deleted: boolean;
 }
 
 /** The number of the newest committed row; 0 without rows. @throws {SkyringError} corrupt */
@@ -47,15 +40,7 @@ export function readRegisterPage(
     ...[new Uint8Array([storedFormat]), valueStartBytesMax, after, limit],
   );
   return {
-    rows: rows.map(({ key, value }) => {
-      const held = value === null ? null : decodeValueStart(value);
-      return {
-        key: keyText(key),
-        version: held?.version ?? null,
-        stampMs: held?.stamp[0] ?? 0,
-        deleted: held?.deleted ?? false,
-      };
-    }),
+    rows: rows.map(({ key, value }) => headOf(keyText(key), value && decodeValueStart(value))),
     next: rows.length === limit ? rows.at(-1)?.rowid : undefined,
   };
 }

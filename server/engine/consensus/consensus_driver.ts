@@ -35,6 +35,7 @@ import { createOutbox, type Released } from "./consensus_outbox.ts";
 import { acceptedChange, ownChange } from "./own_change.ts";
 import { ringPlacement } from "./ring_placement.ts";
 import { isRoutine, type Later, TickTimer } from "./tick_timer.ts";
+import type { RegisterHead, WrittenRows } from "./written_rows.ts";
 
 /** What this node believes about the members. The driver asks once a second. */
 export interface ConsensusOpinions {
@@ -130,11 +131,8 @@ export interface ConsensusDriver {
   useCatalog(witness: CatalogWitness): void;
   /** Whether this node cannot vote because its disk is full. */
   stuck(): boolean;
-  /**
-   * Resolves when everything decided or accepted so far is on disk and was sent, with the number of
-   * transactions by then.
-   */
-  flushed(): Promise<number>;
+  /** As WrittenRows.take(). It resolves when all that was accepted so far is on disk. */
+  takeWritten(): Promise<Map<string, RegisterHead> | undefined>;
   /** Ends all operations and waits for the writes. It never rejects. */
   stop(): Promise<void>;
 }
@@ -150,6 +148,7 @@ class Driver implements ConsensusDriver {
   readonly #options: ConsensusDriverOptions;
   readonly #machine: Consensus;
   readonly #outbox: ReturnType<typeof createOutbox>;
+  readonly #written: WrittenRows;
   readonly #sendTo: ReturnType<typeof openConsensusChannels>;
   readonly #inbox: ConsensusInput[] = [];
   readonly #open = new BusyMap<number, (outcome: Outcome) => void>();
@@ -173,6 +172,7 @@ class Driver implements ConsensusDriver {
     const isMoving = () => this.#machine.status().settledEpoch !== this.roster()?.epoch;
     this.#timer = new TickTimer({ tick, isAwaited, isMoving, now: options.now, later });
     const table = createRegisterTable(database);
+    this.#written = table.written;
     this.#machine = createConsensus({
       self,
       boot,
@@ -276,7 +276,11 @@ class Driver implements ConsensusDriver {
   }
 
   readonly stuck = () => this.#outbox.stuck();
-  readonly flushed = () => this.#outbox.flushed();
+
+  takeWritten(): ReturnType<ConsensusDriver["takeWritten"]> {
+    const rows = this.#written.take();
+    return this.#outbox.flushed().then(() => rows);
+  }
 
   stop(): Promise<void> {
     return this.#stopping ??= this.#stop();

@@ -31,11 +31,8 @@ export interface Outbox {
   full(): boolean;
   /** Whether the disk has no room for what waits. */
   stuck(): boolean;
-  /**
-   * Resolves when all outputs so far were released, or never can be. @returns the number of
-   * transactions by then: the same number later means that nothing was written meanwhile
-   */
-  flushed(): Promise<number>;
+  /** Resolves when all outputs so far were released, or never can be. */
+  flushed(): Promise<void>;
   /** Like flushed(), but on a full disk it drops what waits, as a crash would. */
   end(): Promise<void>;
 }
@@ -133,10 +130,9 @@ class Fifo implements Outbox {
     await this.flushed();
   }
 
-  flushed(): Promise<number> {
-    const after = this.#written;
+  flushed(): Promise<void> {
     return new Promise((resolve) => {
-      this.#flushing.push({ after, resolve: () => resolve(after) });
+      this.#flushing.push({ after: this.#written, resolve });
       this.#release();
     });
   }

@@ -22,6 +22,7 @@ import { decodeValue, encodeValue } from "../../../shared/consensus/value_codec.
 import type { Database, SqlValue, Statement } from "../../platform/disk/database.ts";
 import { ballotBytes, ballotOf } from "./ballot_bytes.ts";
 import { RowCache } from "./row_cache.ts";
+import { WrittenRows } from "./written_rows.ts";
 
 /** The writes that change these tables. */
 export type RegisterWrite = Extract<
@@ -41,6 +42,8 @@ export type RegisterWrite = Extract<
 /** The rows on disk, with uncommitted writes on top. */
 export interface RegisterTable {
   readonly rows: RegisterRows;
+  /** Gets all that is shown. */
+  readonly written: WrittenRows;
   /** Shows the rows and floors of a transaction until `settled` gets its number. */
   show(writes: readonly ConsensusWrite[], transaction: number): void;
   /** All transactions up to this one are committed. */
@@ -98,9 +101,12 @@ export function createRegisterTable(database: Database): RegisterTable {
     sweptBy: 0,
     committed: 0,
   };
+  const written = new WrittenRows();
   return {
     rows: shownRows(database, overlay),
+    written,
     show(writes, transaction) {
+      written.note(writes);
       for (const write of writes) {
         if (write.kind === "row") {
           const { slot, row } = write;

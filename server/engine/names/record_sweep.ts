@@ -8,9 +8,10 @@
 // write from before the first can still appear. Then the collector may delete blocks
 // (settlement.ts).
 //
-// A pass ends with the last row that existed at its start, so it also ends while clients add rows
-// faster than it reads. While no register is written, a pass would only repeat the last one. Then
-// it counts without reading anything.
+// A whole pass reads the disk. It ends with the last row that existed at its start, so it also ends
+// while clients add rows faster than it reads. Later passes judge only the rows that were written
+// since, and those that the catalog lacked: it still has all others. A whole pass follows a start,
+// an emptied catalog, a handover, and more such rows than the node remembers.
 
 import { setImmediate as turn } from "node:timers/promises";
 import { forEachConcurrent } from "../../platform/work/semaphore.ts";
@@ -20,11 +21,8 @@ import { compareBallots } from "../../../shared/consensus/ballot.ts";
 import { recordKeyOf } from "../../../shared/consensus/register_key.ts";
 import type { Ballot, RecordKey } from "../../../shared/consensus/value.ts";
 import type { Database } from "../../platform/disk/database.ts";
-import {
-  readLastRegisterNumber,
-  readRegisterPage,
-  type RegisterHead,
-} from "../consensus/committed_rows.ts";
+import { readLastRegisterNumber, readRegisterPage } from "../consensus/committed_rows.ts";
+import type { RegisterHead } from "../consensus/written_rows.ts";
 import type { Catalog } from "./catalog.ts";
 import { orAborted } from "../../platform/work/until_aborted.ts";
 import type { StepReport, Workers } from "../../platform/work/workers.ts";
@@ -38,9 +36,10 @@ export interface RecordSweepOptions {
   /** The epoch, if every slot has its registers; undefined while some are being taken over. */
   readonly settledIn: () => number | undefined;
   /**
-   * Resolves when everything accepted here so far is on disk, with the number of transactions.
+   * The rows that were written since the last call, by key; undefined if they are not known. It
+   * resolves when everything accepted here so far is on disk.
    */
-  readonly flushed: () => Promise<number>;
+  readonly takeWritten: () => Promise<Map<string, RegisterHead> | undefined>;
   /** Reads a key through a quorum, and puts the result into the catalog. See Records.read(). */
   readonly read: (key: RecordKey, options: { readonly settle: boolean }) => Promise<unknown>;
   /** Milliseconds that never go back. */
@@ -57,11 +56,13 @@ export interface RecordSweep {
   quietMs(): number | undefined;
 }
 
-/** 800 rows a second: a million in twenty minutes, with about a hundredth of a core. */
+/** A whole pass reads 800 rows a second: a million in twenty minutes, for 1 % of a core. */
 const everyMs = 250;
 const pagesPerStep = 4;
 /** Requests wait while a page is judged, which takes about a millisecond. */
 const pageRows = 50;
+/** The same for rows that lie in memory. */
+const writtenPageRows = 250;
 /** Pause between two passes. */
 const restMs = 5_000;
 /** Time between two quiet passes: longer than an operation and its last messages. */
@@ -70,6 +71,8 @@ const settleApartMs = 2 * operationDeadlineMs;
 const patienceMs = 10_000;
 /** Rows remembered as missing in the catalog. The next pass finds further ones. */
 const behindMax = 10_000;
+/** Rows that a pass leaves to the next one. They may all cost a read, so more are not hurried. */
+const lackedMax = 2_000;
 /** Parallel reads, since an emptied catalog needs every row. */
 const readsAtOnce = 8;
 
@@ -83,7 +86,7 @@ export function startRecordSweep(options: RecordSweepOptions): RecordSweep {
     restUntil: 0,
     pass: undefined,
     ended: undefined,
-    all: undefined,
+    before: undefined,
   };
   const progress = () => `${state.passes} passes over the registers of this node`;
   let quiet: { readonly beganAt: number; readonly endedAt: number } | undefined;
@@ -102,13 +105,11 @@ export function startRecordSweep(options: RecordSweepOptions): RecordSweep {
     if (state.ended !== undefined) await endQuiet(state.ended);
     const left = state.restUntil - now();
     if (left > 0) return { more: false, restMs: left, progress: progress() };
-    const pass = state.pass ??= await beginPass(options, { beganAt: now(), signal });
-    if (!repeats(pass, state.all)) {
-      if (await readOn(options, { pass, isDue, signal })) {
-        return { more: false, progress: progress() };
-      }
-      state.all = pass.lacked ? undefined : pass;
+    const pass = state.pass ??= await beginPass(options, { state, beganAt: now(), signal });
+    if (await readOn(options, { pass, isDue, signal })) {
+      return { more: false, progress: progress() };
     }
+    state.before = pass;
     state.passes++;
     state.restUntil = now() + restMs;
     state.pass = undefined;
@@ -127,40 +128,43 @@ interface State {
   pass: Pass | undefined;
   /** The last complete pass, until it is quiet. */
   ended: Pass | undefined;
-  /** The last pass that read all rows, if the catalog had each of them. */
-  all: Pass | undefined;
+  /** The last complete pass, until the next one begins. */
+  before: Pass | undefined;
 }
 
 interface Pass {
+  /** The rows to judge; undefined in a whole pass. */
+  readonly rows: readonly RegisterHead[] | undefined;
+  /** How far it has come, and the number of the last row at its start. */
   after: number | undefined;
-  /** The number of the last row at its start. */
   readonly last: number;
   /** Live rows that the catalog lacked when the pass saw them; undefined if too many. */
   open: Map<string, { readonly key: RecordKey; readonly version: Ballot }> | undefined;
-  /** Whether the catalog lacked any row, a deleted one included. */
-  lacked: boolean;
+  /** All rows that the catalog lacked, deleted ones included; undefined if too many. */
+  lacked: RegisterHead[] | undefined;
   readonly beganAt: number;
   readonly cleared: number;
-  /** Transactions of registers before it. */
-  readonly written: number;
   /** If the epoch changes, new registers may be in slots that the pass has already read. */
   readonly epoch: number | undefined;
 }
 
 async function beginPass(
   options: RecordSweepOptions,
-  { beganAt, signal }: { readonly beganAt: number; readonly signal: AbortSignal },
+  { state, beganAt, signal }: {
+    readonly state: State;
+    readonly beganAt: number;
+    readonly signal: AbortSignal;
+  },
 ): Promise<Pass> {
   const { cleared } = options.catalog;
-  const written = await orAborted(options.flushed(), signal);
+  const lacked = state.before?.cleared === cleared ? state.before.lacked : undefined;
+  state.before = undefined; // an abort loses the written rows, so that a whole pass must follow
+  const written = await orAborted(options.takeWritten(), signal);
+  const rows = lacked && written &&
+    [...written.values(), ...lacked.filter(({ key }) => !written.has(key))];
   const epoch = options.settledIn();
-  const last = readLastRegisterNumber(options.database);
-  return { after: 0, last, open: new Map(), lacked: false, beganAt, cleared, written, epoch };
-}
-
-/** Whether a pass would read the same rows as an earlier one, and the catalog still has them. */
-function repeats({ written, cleared }: Pass, earlier: Pass | undefined): boolean {
-  return written === earlier?.written && cleared === earlier.cleared;
+  const last = rows === undefined ? readLastRegisterNumber(options.database) : rows.length;
+  return { rows, after: 0, last, open: new Map(), lacked: [], beganAt, cleared, epoch };
 }
 
 /** Judges the next rows of a pass, and reads those that are due. @returns whether more follow */
@@ -176,7 +180,9 @@ async function readOn(
   for (let pages = 0; pages < pagesPerStep; pages++) {
     if (pages > 0) await turn();
     const [due, next] = database.together(() => {
-      const page = readRegisterPage(database, { after: pass.after, limit: pageRows });
+      const page = pass.rows === undefined
+        ? readRegisterPage(database, { after: pass.after, limit: pageRows })
+        : pageOf(pass.rows, pass.after);
       return [judge(page.rows, { pass, catalog, isDue }), page.next];
     });
     await readAll(due, options, signal);
@@ -184,6 +190,11 @@ async function readOn(
     if (next === undefined || next >= pass.last) return false;
   }
   return true;
+}
+
+function pageOf(rows: readonly RegisterHead[], after = 0): ReturnType<typeof readRegisterPage> {
+  const next = after + writtenPageRows;
+  return { rows: rows.slice(after, next), next };
 }
 
 /** A key to read, and the version in this node's row. */
@@ -206,7 +217,7 @@ function judge(
     const key = recordKeyOf(row.key);
     if (key === undefined) continue;
     const behind = isBehind(row.version, catalog.versionOf(key));
-    pass.lacked ||= behind;
+    if (behind && (pass.lacked?.push(row) ?? 0) > lackedMax) pass.lacked = undefined;
     if (behind && !row.deleted && row.version !== null) {
       pass.open?.set(row.key, { key, version: row.version });
       if ((pass.open?.size ?? 0) > behindMax) pass.open = undefined;

@@ -10,6 +10,7 @@ import { consensusMigrations } from "../../../../../server/engine/consensus/cons
 import { catalogMigrations } from "../../../../../server/engine/names/catalog_table.ts";
 import { type Database, openDatabase } from "../../../../../server/platform/disk/database.ts";
 import { registerStatements } from "../../../../../server/engine/consensus/register_rows.ts";
+import { WrittenRows } from "../../../../../server/engine/consensus/written_rows.ts";
 import { Catalog } from "../../../../../server/engine/names/catalog.ts";
 import {
   type RecordSweep,
@@ -29,8 +30,8 @@ interface Sweep {
   pass(failing?: ReadonlySet<string>): Promise<void>;
   /** The epoch in which every slot has its registers. */
   settledIn: number | undefined;
-  /** Transactions of registers so far. Each pass follows one, unless a test holds the number. */
-  written: () => number;
+  /** The rows that were written. They are not known, unless a test says so. */
+  written: () => ReturnType<WrittenRows["take"]>;
   /** Keys that were read without a short cut. */
   readonly settledKeys: string[];
   quietMs(): number | undefined;
@@ -56,9 +57,9 @@ async function withSweep(names: number, use: (sweep: Sweep) => Promise<void>): P
   let catalog: Catalog | undefined;
   let running: RecordSweep | undefined;
   let failing: ReadonlySet<string> = new Set();
-  let [now, written] = [0, 0];
+  let now = 0;
   const sweep: Sweep = {
-    written: () => ++written,
+    written: () => undefined,
     database,
     rows,
     settledIn: 1,
@@ -76,7 +77,7 @@ async function withSweep(names: number, use: (sweep: Sweep) => Promise<void>): P
         ready: () => true,
         now: () => now,
         settledIn: () => sweep.settledIn,
-        flushed: () => Promise.resolve(sweep.written()),
+        takeWritten: async () => await sweep.written(),
         workers: {
           start: (options: { readonly step: typeof step }) => {
             step = options.step;
@@ -226,32 +227,77 @@ Deno.test("startRecordSweep() settles a value that lost and is only in this node
     assert.equal(catalog.get(keyOf("f0"))?.value.version[1], 1);
   }));
 
-Deno.test("startRecordSweep() reads no register while none is written, and its passes count", () =>
+/** Runs the first passes. @returns a function that writes a row as the node does */
+async function afterWholePass(sweep: Sweep) {
+  const written = new WrittenRows();
+  sweep.written = () => written.take();
+  await sweep.pass();
+  await sweep.pass();
+  return async (name: string, value: Value, { isNoted = true } = {}) => {
+    const row = { key: registerKey(keyOf(name)), promised: null, accepted: value.version, value };
+    if (isNoted) written.note([{ kind: "row", slot: asSlot(0), row }]);
+    sweep.rows.set(name, value);
+    await sweep.database.write(rowStatements([[name, value]]));
+  };
+}
+
+const roundOf = (catalog: Catalog, name: string) => catalog.get(keyOf(name))?.value.version[1];
+
+Deno.test("startRecordSweep() judges only written rows after a whole pass, and its passes count", () =>
   withSweep(3, async (sweep) => {
     const catalog = await sweep.open();
-    await sweep.pass();
-    await sweep.pass();
-    sweep.written = () => 7;
-    await sweep.pass();
-    const [row] = registerStatements([{
-      kind: "row",
-      slot: asSlot(0),
-      row: {
-        key: registerKey(keyOf("f0")),
-        promised: null,
-        accepted: [1, 99, node, 1] as const,
-        value: valueOf(99),
-      },
-    }]);
-    assert.ok(row !== undefined);
-    await sweep.database.write([row]);
-    sweep.rows.set("f0", valueOf(99));
-    for (let turn = 0; turn < 4; turn++) await sweep.pass();
-    assert.equal(catalog.get(keyOf("f0"))?.value.version[1], 1, "not read");
+    const write = await afterWholePass(sweep);
+    await write("f0", valueOf(98), { isNoted: false });
+    await write("f1", valueOf(99));
+    for (let turn = 0; turn < 3; turn++) await sweep.pass();
+    assert.deepEqual([roundOf(catalog, "f0"), roundOf(catalog, "f1")], [1, 99]);
     assert.equal(sweep.quietMs(), 12_000);
-    sweep.written = () => 8;
+    sweep.written = () => undefined;
     await sweep.pass();
-    assert.equal(catalog.get(keyOf("f0"))?.value.version[1], 99);
+    assert.equal(roundOf(catalog, "f0"), 98);
+  }));
+
+Deno.test("startRecordSweep() judges a written row in each pass, until the catalog has it", () =>
+  withSweep(3, async (sweep) => {
+    const catalog = await sweep.open();
+    const write = await afterWholePass(sweep);
+    await sweep.pass();
+    await write("new", valueOf(99));
+    for (let turn = 0; turn < 4; turn++) await sweep.pass(new Set(["new"]));
+    assert.equal(sweep.quietMs(), 36_000, "no pass was quiet meanwhile");
+    await sweep.pass();
+    assert.equal(roundOf(catalog, "new"), 99);
+  }));
+
+Deno.test("startRecordSweep() finds all of more written rows than it leaves to the next pass", () =>
+  withSweep(1_000, async (sweep) => {
+    const catalog = await sweep.open();
+    const write = await afterWholePass(sweep);
+    const names = Array.from({ length: 2_300 }, (_, at) => `new${at}`);
+    await Promise.all(names.map((name) => write(name, valueOf(7))));
+    await sweep.pass(new Set(names));
+    for (let turn = 0; turn < 5; turn++) await sweep.pass();
+    assert.equal(catalog.count("file"), 3_300);
+  }));
+
+Deno.test("startRecordSweep() reads all rows again for an emptied catalog, or after an abort", () =>
+  withSweep(3, async (sweep) => {
+    const catalog = await sweep.open();
+    const write = await afterWholePass(sweep);
+    await catalog.clear();
+    await sweep.pass();
+    assert.equal(catalog.count("file"), 3);
+    await sweep.pass();
+    await write("new", valueOf(99));
+    const { written } = sweep;
+    sweep.written = () => {
+      written();
+      throw new Error("aborted");
+    };
+    await assert.rejects(sweep.pass(), /aborted/);
+    sweep.written = written;
+    await sweep.pass();
+    assert.equal(roundOf(catalog, "new"), 99);
   }));
 
 Deno.test("startRecordSweep() ends its passes while rows come faster than it reads", () =>
