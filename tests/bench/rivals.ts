@@ -1,6 +1,7 @@
 // Skyring beside its rivals, in one run on one machine: small values under load and alone, a large
 // file, and the same content again. The stores take turns in short rounds, so that other work on
-// the machine meets them all.
+// the machine meets them all. The first puts and the first large file have rows of their own,
+// because V8 still compiles the code for them.
 
 import type { Contender } from "./contender.ts";
 import { startEtcd } from "./etcd_members.ts";
@@ -87,6 +88,7 @@ async function smallValues(report: Report, contenders: readonly Contender[]): Pr
   };
   for (const contender of contenders) await load(contender, { lanes: 32, job: put });
   const works = [
+    { name: "first 1 KiB puts, 32 clients", lanes: 32, job: put },
     { name: "1 KiB puts, 32 clients", lanes: 32, job: put },
     { name: "1 KiB gets, 32 clients", lanes: 32, job: get },
     { name: "1 KiB puts, one at a time", lanes: 1, job: put },
@@ -154,14 +156,15 @@ function tell(report: Report, name: string, loads: ReadonlyMap<string, Load>): v
   compare(": CPU each", "ms", ({ cpuSeconds, tookMs }) => cpuSeconds / tookMs.length * 1_000);
 }
 
-/** New content, then the same under another name. */
+/** New content twice, then the same under another name. */
 async function largeFile(
   { report, bytes }: Bench,
   contenders: readonly Contender[],
 ): Promise<void> {
-  const file = { bytes, salt: newSalt() };
+  const [first, second] = [newSalt(), newSalt()];
   const gib = (bytes / GiB).toFixed(2);
-  for (const name of ["new", "again"]) {
+  for (const name of ["first", "new", "again"]) {
+    const file = { bytes, salt: name === "first" ? first : second };
     const found: { of: string; rate: number; cpu: number }[] = [];
     for (const contender of contenders) {
       if (contender.write === undefined) continue;
