@@ -35,6 +35,8 @@ export interface ListenerOptions {
   /** Sent as Skyring-Version with answers that have none. */
   readonly version?: string | undefined;
   readonly connectionOf: (socket: Socket) => HttpSocket;
+  /** Whether the server stops. Then no connection is kept for another request. */
+  readonly isStopping: () => boolean;
   /** Called when bytes of a body have left: their buffer may be reused. */
   readonly onWritten?: ((bytes: Uint8Array) => void) | undefined;
   /** See body_chunks.ts; for tests. */
@@ -163,7 +165,7 @@ const keepAlive = `timeout=${httpIdleTimeoutMs / 2_000}`;
 async function send(
   response: Response,
   exchange: Exchange,
-  { log, version, onWritten }: Listener,
+  { log, version, onWritten, isStopping }: Listener,
 ): Promise<void> {
   const { incoming, outgoing } = exchange;
   if (outgoing.destroyed) {
@@ -174,7 +176,7 @@ async function send(
   const closes = exchange.holdsBody || (hasBody(incoming) && !incoming.complete);
   const fields = fieldsOf(response.headers);
   if (version !== undefined) fields["skyring-version"] ??= version;
-  if (closes) fields.connection = "close";
+  if (closes || isStopping()) fields.connection = "close";
   else fields["keep-alive"] = keepAlive;
   const length = closes ? NaN : Number(fields["content-length"] ?? NaN);
   outgoing.writeHead(response.status, fields);
@@ -210,8 +212,8 @@ async function pump(
     reader.cancel().catch(() => undefined); // a failed source is already reported by read()
   };
   outgoing.once("close", gone);
-  // The headers do not wait for a first block that must be fetched.
-  const flush = setTimeout(() => outgoing.flushHeaders(), 0);
+  // The headers do not wait for a first block that must be fetched, unless they are the last bytes.
+  const flush = length === 0 ? undefined : setTimeout(() => outgoing.flushHeaders(), 0);
   let left = length;
   try {
     for (;;) {

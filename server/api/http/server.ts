@@ -87,7 +87,8 @@ export function createHttpServer(handler: FetchHandler, options: HttpServerOptio
   }) as unknown as Server;
   const connectionOf = keepSockets(node, { log, encrypted, ...limits });
   node.setTimeout(limits.idleMs ?? httpIdleTimeoutMs, (socket) => socket.destroy());
-  const given = { log, signed, version, encrypted, onWritten, connectionOf };
+  const isStopping = () => !node.listening;
+  const given = { log, signed, version, encrypted, onWritten, connectionOf, isStopping };
   const serve = createListener(handler, { ...given, ...limits });
   node.on("request", (incoming, outgoing) => serve(incoming, outgoing));
   node.on("checkContinue", (incoming, outgoing) => serve(incoming, outgoing, true));

@@ -11,7 +11,7 @@ import { equalInConstantTime } from "../../platform/net/group_keys.ts";
 import type { KnownNode, NodeSet } from "./node_set.ts";
 import { requestHeaders } from "./passed_headers.ts";
 import { isRest, type Pin, restHeaders, resumedBytes } from "./resumed_body.ts";
-import { ask, bytesOf, type UpstreamAnswer } from "./upstream.ts";
+import { ask, bytesOf, type UpstreamAnswer, UpstreamFailure } from "./upstream.ts";
 
 interface Download {
   readonly request: Request;
@@ -87,7 +87,7 @@ export async function loadBlock(
   cid: Cid,
 ): Promise<Uint8Array> {
   const tried = new Set<KnownNode>();
-  for (;;) {
+  for (let reuses = true;; reuses = false) {
     const node = nodes.choose({ spread: true, except: tried });
     if (node === undefined) {
       throw new SkyringError("unavailable", `Cannot check content: no node sent block ${cid}`);
@@ -98,7 +98,7 @@ export async function loadBlock(
         method: "GET",
         path: `/api/blocks/${cid}`,
         headers: { authorization: `Bearer ${token}` },
-        reuses: tried.size === 1,
+        reuses,
         body: { kind: "none" },
         until: { headers: "quiet", bytes: () => "quiet" },
         signal: request.signal,
@@ -110,7 +110,8 @@ export async function loadBlock(
       log("gateway_no_block", { node: node.base, cid, status: answer.status });
     } catch (error) {
       if (request.signal.aborted) throw error;
-      log("gateway_node_failed", { node: node.base, error: messageOf(error) });
+      if (error instanceof UpstreamFailure && error.isStale) tried.delete(node);
+      else log("gateway_node_failed", { node: node.base, error: messageOf(error) });
     }
   }
 }

@@ -42,7 +42,7 @@ export type RegisterWrite = Extract<
 /** The rows on disk, with uncommitted writes on top. */
 export interface RegisterTable {
   readonly rows: RegisterRows;
-  /** Gets all that is shown. */
+  /** Notes every write that show() gets. */
   readonly written: WrittenRows;
   /** Shows the rows and floors of a transaction until `settled` gets its number. */
   show(writes: readonly ConsensusWrite[], transaction: number): void;

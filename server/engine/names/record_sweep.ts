@@ -10,8 +10,8 @@
 //
 // A whole pass reads the disk. It ends with the last row that existed at its start, so it also ends
 // while clients add rows faster than it reads. Later passes judge only the rows that were written
-// since, and those that the catalog lacked: it still has all others. A whole pass follows a start,
-// an emptied catalog, a handover, and more such rows than the node remembers.
+// since, and those that the catalog lacked, because a catalog drops only old tombstones. A whole
+// pass follows a start, an emptied catalog, a handover, and more such rows than the node remembers.
 
 import { setImmediate as turn } from "node:timers/promises";
 import { forEachConcurrent } from "../../platform/work/semaphore.ts";
@@ -71,7 +71,7 @@ const settleApartMs = 2 * operationDeadlineMs;
 const patienceMs = 10_000;
 /** Rows remembered as missing in the catalog. The next pass finds further ones. */
 const behindMax = 10_000;
-/** Rows that a pass leaves to the next one. They may all cost a read, so more are not hurried. */
+/** Rows that a pass leaves to the next one. With more, a slower whole pass follows. */
 const lackedMax = 2_000;
 /** Parallel reads, since an emptied catalog needs every row. */
 const readsAtOnce = 8;
@@ -159,10 +159,11 @@ async function beginPass(
   const { cleared } = options.catalog;
   const lacked = state.before?.cleared === cleared ? state.before.lacked : undefined;
   state.before = undefined; // an abort loses the written rows, so that a whole pass must follow
+  // A handover may end during the wait, and `written` does not have its rows.
+  const epoch = options.settledIn();
   const written = await orAborted(options.takeWritten(), signal);
   const rows = lacked && written &&
     [...written.values(), ...lacked.filter(({ key }) => !written.has(key))];
-  const epoch = options.settledIn();
   const last = rows === undefined ? readLastRegisterNumber(options.database) : rows.length;
   return { rows, after: 0, last, open: new Map(), lacked: [], beganAt, cleared, epoch };
 }

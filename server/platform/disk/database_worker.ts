@@ -21,7 +21,7 @@ import type {
 import { failureOf } from "./sqlite_failure.ts";
 import { type SqlValue, ThreadMemory } from "./thread_memory.ts";
 
-// Limits of the worker alone: importing those of shared/ would need more permission.
+// Limits of the worker alone.
 
 /** From this length on, the log is moved to the database (checkpoint), which costs a sync. */
 const walPagesCheckpoint = 3_000;
@@ -48,7 +48,7 @@ if (typeof WorkerGlobalScope !== "undefined" && self instanceof WorkerGlobalScop
   scope.onmessage = ({ data: opening }: MessageEvent<Opening>) => {
     try {
       scope.postMessage(open(opening));
-      void new ThreadMemory(opening.memory).serve(answer);
+      void new ThreadMemory(opening.memory).serve(answer, () => database !== undefined);
     } catch (thrown) {
       const failure = thrown instanceof Refusal ? thrown.failure : failureOf(thrown);
       scope.postMessage({ kind: "refused", failure } satisfies Opened);
@@ -65,7 +65,7 @@ function answer(question: readonly SqlValue[]): Answer {
   }
 }
 
-/** Carries a failure to the message loop. */
+/** A reason why the database must not be opened. */
 class Refusal extends Error {
   readonly failure: Failure;
   constructor(failure: Failure) {

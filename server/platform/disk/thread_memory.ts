@@ -4,6 +4,7 @@
 // Invariant: the memory belongs to one thread at a time, and its first word says to which one.
 
 import { Buffer } from "node:buffer";
+import { assert } from "../../../shared/base/assert.ts";
 
 /** A value for a statement. Integers above 2^53 are bigint. */
 export type SqlValue = null | number | bigint | string | Uint8Array;
@@ -15,8 +16,9 @@ const headBytes = 8;
 /** After this time without a question, the worker runs its event loop, where V8 frees memory. */
 const blockedMs = 200;
 
-/** The most bytes that a value takes in the memory. @throws never */
+/** The most bytes that a value takes in the memory. A bigint must fit 64 bits. */
 export function sharedBytesOf(value: SqlValue): number {
+  assert(typeof value !== "bigint" || value === BigInt.asIntN(64, value), "integers have 64 bits");
   if (typeof value === "string") return 5 + 3 * value.length;
   return value instanceof Uint8Array ? 5 + value.length : 9;
 }
@@ -42,7 +44,7 @@ export class ThreadMemory {
    */
   async ask(question: readonly SqlValue[]): Promise<SqlValue[]> {
     this.#write(question, turns.worker);
-    // A late notice of the answer before may end the wait too early.
+    // The notify() of the previous answer may arrive late, and end this wait too early.
     do await Atomics.waitAsync(this.#head, 0, turns.worker).value; while (
       Atomics.load(this.#head, 0) === turns.worker
     );
@@ -50,11 +52,14 @@ export class ThreadMemory {
   }
 
   /**
-   * Answers questions until the thread ends. Blobs are valid only while `answer` runs.
+   * Answers questions while `goesOn` is true. Blobs are valid only while `answer` runs.
    * @throws as `answer` does
    */
-  async serve(answer: (question: readonly SqlValue[]) => readonly SqlValue[]): Promise<never> {
-    for (;;) {
+  async serve(
+    answer: (question: readonly SqlValue[]) => readonly SqlValue[],
+    goesOn: () => boolean,
+  ): Promise<void> {
+    while (goesOn()) {
       if (Atomics.wait(this.#head, 0, turns.asker, blockedMs) === "timed-out") {
         await Atomics.waitAsync(this.#head, 0, turns.asker).value;
       }

@@ -28,7 +28,7 @@ export function decryptLean(stream: object): boolean {
     record.byteLength < smallRecordBytes
       ? decrypt(record)
       : stream.handshake.decrypt(record, nowhere);
-  // The decoder waits for more bytes in any case, since it lacks the two of the length.
+  // With under two bytes, a length of 0 makes the decoder wait for more.
   stream.decoder.lengthDecoder = (unread) => unread.length < 2 ? 0 : unread.getUint16(0);
   return true;
 }

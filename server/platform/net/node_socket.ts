@@ -6,7 +6,7 @@ import { connect as connectTls } from "node:tls";
 
 /** Far below the times after which a node or a NAT ends a silent connection. */
 const idleMs = 2_000;
-/** Twice the transfers of one command line. */
+/** Enough for two command lines, each of which moves 32 files at once. */
 const idleMax = 64;
 
 /**

@@ -300,6 +300,22 @@ Deno.test("startRecordSweep() reads all rows again for an emptied catalog, or af
     assert.equal(roundOf(catalog, "new"), 99);
   }));
 
+Deno.test("startRecordSweep() calls no pass quiet that began before a handover ended", () =>
+  withSweep(3, async (sweep) => {
+    await sweep.open();
+    sweep.settledIn = undefined;
+    await afterWholePass(sweep);
+    const { written } = sweep;
+    sweep.written = () => {
+      sweep.settledIn = 2;
+      return written();
+    };
+    await sweep.pass();
+    sweep.wait(60_000);
+    await sweep.pass();
+    assert.equal(sweep.quietMs(), undefined, "the second pass is the first quiet one");
+  }));
+
 Deno.test("startRecordSweep() ends its passes while rows come faster than it reads", () =>
   withSweep(300, async (sweep) => {
     await sweep.open();

@@ -61,6 +61,13 @@ Deno.test("Database.write() makes rows readable, with every kind of value", () =
     assert.equal(database.readOne<FactRow>("SELECT * FROM facts WHERE id = ?", 4), undefined);
   }));
 
+Deno.test("Database.write() refuses an integer of over 64 bits, and goes on", () =>
+  withDatabase(async (database) => {
+    assert.throws(() => database.write([{ sql: insert, params: [2n ** 63n, null, null] }]), /64/);
+    await database.write([{ sql: insert, params: [1, null, null] }]);
+    assert.equal(database.read(ids).length, 1);
+  }));
+
 Deno.test("Database.write() takes the largest transactions, one after another", () =>
   withDatabase(async (database) => {
     const body = new Uint8Array(transactionBytesMax - 100).map((_, at) => at % 251);

@@ -4,7 +4,9 @@
 import { ThreadMemory } from "../../../../../server/platform/disk/thread_memory.ts";
 
 (self as DedicatedWorkerGlobalScope).onmessage = ({ data }: MessageEvent<SharedArrayBuffer>) => {
-  void new ThreadMemory(data).serve((question) =>
-    question.map((value) => value instanceof Uint8Array ? value.slice() : value).reverse()
+  void new ThreadMemory(data).serve(
+    (question) =>
+      question.map((value) => value instanceof Uint8Array ? value.slice() : value).reverse(),
+    () => true,
   );
 };
