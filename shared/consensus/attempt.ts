@@ -11,6 +11,14 @@ import type { Ballot } from "./value.ts";
 /** Attempts grow to eight times their first length, which fits the deadline of an operation. */
 const attemptDoublingsMax = 3;
 
+/** Rounds that an operation skips after its first refusal. They double up to eight times. */
+const leadRounds = 16;
+const leadDoublingsMax = 8;
+/** After so many refusals, two proposers may be defeating each other. Then each of them waits. */
+const hurriedRefusalsMax = 12;
+/** From this refusal on, each wait is followed by two attempts: the first one learns the round. */
+const starvedRefusals = 6;
+
 /** How long an attempt waits. On a slow disk, short attempts end before the answers. */
 export function attemptMs(
   { prng, settings }: Pick<Core, "prng" | "settings">,
@@ -37,6 +45,22 @@ export function nextBallot(core: Core, operation: Operation): Ballot {
   core.rounds = Math.max(core.rounds, operation.round) + 1;
   operation.round = core.rounds;
   return operation.ballot = [rosterOf(core)?.epoch ?? 0, core.rounds, core.self, core.boot];
+}
+
+/**
+ * P10: plans the attempt after a refused one. The winner may go on to change the key, with a new
+ * round each time. So the next round must be ahead of the one that the deciders named.
+ * @returns when the attempt should begin
+ */
+export function outbid(operation: Operation): "now" | "later" {
+  const { phase, seen, mine } = operation;
+  operation.round += leadRounds * 2 ** Math.min(operation.refusals, leadDoublingsMax);
+  const refusals = ++operation.refusals;
+  // Another node has changed the key since this one did, which is no contest.
+  if (phase === "accept" && seen.size === 0) return "now";
+  // A value that was sent needs its answer soon, since a register lists only its last versions.
+  if (mine.length > 0 && refusals <= hurriedRefusalsMax) return "now";
+  return refusals >= starvedRefusals && refusals % 2 === 0 ? "now" : "later";
 }
 
 /** P9: deciders will have promised the next round, so no prepare may use it. */

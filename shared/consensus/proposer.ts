@@ -20,7 +20,15 @@ import { createKeptBallots } from "./kept_ballots.ts";
 import { judge } from "./operation.ts";
 import { readOrder } from "./read_order.ts";
 import type { RecordBody } from "./register_message.ts";
-import { attemptMs, maySkipAccept, mostArrive, nextBallot, noteKept, shownAt } from "./attempt.ts";
+import {
+  attemptMs,
+  maySkipAccept,
+  mostArrive,
+  nextBallot,
+  noteKept,
+  outbid,
+  shownAt,
+} from "./attempt.ts";
 import {
   clearVotes,
   createOperation,
@@ -319,8 +327,7 @@ export function createProposer(
     operation.refused.add(from);
     const { length } = operation.voters;
     if (operation.refused.size <= length - majority(length)) return;
-    // Another node has changed the key since this one did, which is no contest.
-    if (operation.seen.size === 0 && operation.phase === "accept") start(operation);
+    if (outbid(operation) === "now") start(operation);
     else backOff(operation);
   }
 

@@ -28,6 +28,8 @@ export interface Operation {
   /** Attempts that ended without an outcome, and those of them that ended by time-out. */
   failures: number;
   timeouts: number;
+  /** Attempts that most deciders refused. */
+  refusals: number;
   round: number;
   fastTried: boolean;
   /** Whether it may try to create the register. */
@@ -86,6 +88,7 @@ export function createOperation(
     least: undefined,
     failures: 0,
     timeouts: 0,
+    refusals: 0,
     round: 0,
     fastTried: false,
     isNew,

@@ -9,6 +9,7 @@ import type { Bench } from "./scenarios.ts";
 const lanes = 32;
 const valueBytes = 1_024;
 const aloneCount = 100;
+const contestedCount = 500;
 
 type Ask = (client: LeanClient, at: number) => Promise<unknown>;
 
@@ -35,9 +36,23 @@ export async function keyRates(bench: Bench): Promise<void> {
     report.add("the same keys put again", again.rate, "keys/s", noteOf(again));
     const gets = await measured(many, get);
     report.add("keys of 1 KiB read, 32 clients", gets.rate, "keys/s", noteOf(gets));
+    await oneKey(bench, fleet);
   } finally {
     await fleet.stop();
   }
+}
+
+/** A client at each node changes the same key without a pause. */
+async function oneKey({ report }: Bench, fleet: Fleet): Promise<void> {
+  let failed = 0;
+  const put: Ask = (client, at) =>
+    client.ask("PUT", "/api/kv/contested", valueOf(at)).catch(() => failed++);
+  const each = await Promise.all(
+    fleet.nodes.map(({ url }) => measured({ fleet, url, lanes: 1, count: contestedCount }, put)),
+  );
+  const tookMs = each.flatMap((one) => one.tookMs);
+  const note = `${failed} of ${tookMs.length} failed, or have an unknown outcome`;
+  report.add("one key put through all nodes, slowest put", Math.max(...tookMs), "ms", note);
 }
 
 interface Measured {

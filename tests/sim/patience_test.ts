@@ -1,8 +1,9 @@
 // How long an operation waits while registers are handed over: hardly longer than the handover
-// itself. A refusal makes no attempt longer.
+// itself. A refusal makes no attempt longer. And no other writer makes it wait for ever.
 
 import assert from "node:assert/strict";
-import { createStage } from "./stage.ts";
+import { ask } from "./clients.ts";
+import { createStage, stageKey } from "./stage.ts";
 
 const seeds = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10];
 
@@ -41,5 +42,22 @@ Deno.test("a put waits for nobody while more nodes join the only decider", () =>
     stage.until(() => stage.node(3).machine?.status().arriving === 0, "arrival");
     assert.equal(stage.answered(3, { kind: "get" }).seen, "#1");
     assert.deepEqual(stage.violations(), []);
+  }
+});
+
+Deno.test("a put is done soon while another node changes its key without a pause", () => {
+  for (const seed of seeds) {
+    const stage = createStage(5, { seed });
+    const { world } = stage;
+    const request = { key: stageKey, kind: "put", condition: { kind: "none" } } as const;
+    const then = () => world.queue.put(world.queue.now, putAgain);
+    const putAgain = (): unknown => ask(world, { node: stage.node(1), request, then });
+    putAgain();
+    stage.pass(200);
+    for (let turn = 0; turn < 5; turn++) {
+      const began = world.queue.now;
+      assert.equal(stage.answered(4).outcome, "ok", `seed ${seed}`);
+      assert.ok(world.queue.now - began < 1_000, `seed ${seed}: ${world.queue.now - began} ms`);
+    }
   }
 });

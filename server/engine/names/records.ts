@@ -304,7 +304,8 @@ function decidedCopy(copied: Value | undefined, outcome: Outcome): Value | undef
 
 const reasons = {
   no_quorum: "too few of its owners answered",
-  outcome_unknown: "its owners stopped answering midway, so it may have been written",
+  outcome_unknown:
+    "its owners fell silent or others changed it meanwhile, so it may have been written",
   busy: "too many changes are under way",
 };
 
