@@ -11,10 +11,10 @@ import type { Ballot } from "./value.ts";
 /** Attempts grow to eight times their first length, which fits the deadline of an operation. */
 const attemptDoublingsMax = 3;
 
-/** Rounds that an operation skips after its first refusal. They double up to eight times. */
+/** Rounds that an operation skips after its first refusal. They double, up to 4,096. */
 const leadRounds = 16;
 const leadDoublingsMax = 8;
-/** After so many refusals, two proposers may be defeating each other. Then each of them waits. */
+/** After so many refusals, two proposers may be defeating each other. Then they need pauses. */
 const hurriedRefusalsMax = 12;
 /** From this refusal on, each wait is followed by two attempts: the first one learns the round. */
 const starvedRefusals = 6;
@@ -56,7 +56,7 @@ export function outbid(operation: Operation): "now" | "later" {
   const { phase, seen, mine } = operation;
   operation.round += leadRounds * 2 ** Math.min(operation.refusals, leadDoublingsMax);
   const refusals = ++operation.refusals;
-  // Another node has changed the key since this one did, which is no contest.
+  // P9: the kept ballot was out of date. That does not show that another node is writing now.
   if (phase === "accept" && seen.size === 0) return "now";
   // A value that was sent needs its answer soon, since a register lists only its last versions.
   if (mine.length > 0 && refusals <= hurriedRefusalsMax) return "now";

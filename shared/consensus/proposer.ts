@@ -1,4 +1,4 @@
-// The proposer's part of a register (CONSENSUS.md P1-P6). Each key has one running operation, with
+// The proposer's part of a register (CONSENSUS.md P1-P10). Each key has one running operation with
 // a deadline. A get first tries one round trip. Otherwise an attempt prepares and accepts under a
 // new ballot, until a majority has accepted. A new key first tries one round trip to all deciders.
 // Nothing is on disk here: if a proposer stops, its operations end as unknown.
@@ -6,7 +6,7 @@
 //   fast --majority agree--> done        wait --> prepare --promises--> accept --majority--> done
 //     \--else--> prepare                   ^--- no, timeout, new epoch ---/
 //   create --all accept--> done          a kept ballot: accept at once, without a prepare
-//     \--else--> prepare
+//     \--else--> prepare               after some refusals there is no wait (P10)
 
 import { assert } from "../base/assert.ts";
 import { BusyMap } from "../base/busy_map.ts";

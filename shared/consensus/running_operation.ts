@@ -25,7 +25,7 @@ export interface Operation {
   deadlineAt: number;
   mine: Ballot[];
   least: number | undefined;
-  /** Attempts that ended without an outcome, and those of them that ended by time-out. */
+  /** Attempts that were followed by a wait, and those of them that ended by time-out. */
   failures: number;
   timeouts: number;
   /** Attempts that most deciders refused. */

@@ -59,5 +59,6 @@ Deno.test("a put is done soon while another node changes its key without a pause
       assert.equal(stage.answered(4).outcome, "ok", `seed ${seed}`);
       assert.ok(world.queue.now - began < 1_000, `seed ${seed}: ${world.queue.now - began} ms`);
     }
+    assert.deepEqual(stage.violations(), []);
   }
 });

@@ -2,7 +2,7 @@
 //
 //   epoch u32 | round u32 | node, UTF-8 | 00 | boot u32
 //
-// A pool whose roster never changes may need more rounds in some years. Then the round's place is
+// Nodes that compete for keys can use up 32 bits of rounds within days. Then the round's place is
 // full of ones, and 48 bits of it follow.
 
 import { Buffer } from "node:buffer";
