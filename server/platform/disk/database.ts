@@ -96,12 +96,12 @@ export async function openDatabase(options: DatabaseOptions): Promise<Database> 
   }
 }
 
-type Open = Extract<Opened, { kind: "opened" }>;
+type Ready = Extract<Opened, { kind: "opened" }>;
 
 function openInWorker(
   worker: Worker,
   options: DatabaseOptions & Pick<Opening, "memory">,
-): Promise<Open> {
+): Promise<Ready> {
   return new Promise((resolve, reject) => {
     worker.onerror = (event) => {
       event.preventDefault();
@@ -122,7 +122,7 @@ interface Parts {
   readonly memory: SharedArrayBuffer;
   readonly reader: DatabaseSync;
   readonly options: DatabaseOptions;
-  readonly opened: Open;
+  readonly opened: Ready;
 }
 
 function assemble({ worker, memory, reader, options, opened }: Parts): Database {

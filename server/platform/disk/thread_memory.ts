@@ -45,9 +45,9 @@ export class ThreadMemory {
   async ask(question: readonly SqlValue[]): Promise<SqlValue[]> {
     this.#write(question, turns.worker);
     // The notify() of the previous answer may arrive late, and end this wait too early.
-    do await Atomics.waitAsync(this.#head, 0, turns.worker).value; while (
-      Atomics.load(this.#head, 0) === turns.worker
-    );
+    do {
+      await Atomics.waitAsync(this.#head, 0, turns.worker).value;
+    } while (Atomics.load(this.#head, 0) === turns.worker);
     return this.#read();
   }
 

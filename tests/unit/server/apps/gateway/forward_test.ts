@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { createServer, type Server, type ServerResponse } from "node:http";
 import { setImmediate as turn } from "node:timers/promises";
-import { forward } from "../../../../../server/apps/gateway/forward.ts";
+import { forward, type ForwardOptions } from "../../../../../server/apps/gateway/forward.ts";
 import { createHeldBodies } from "../../../../../server/apps/gateway/held_body.ts";
 import { NodeSet } from "../../../../../server/apps/gateway/node_set.ts";
 import { version } from "../../../../../shared/base/version.ts";
@@ -25,6 +25,34 @@ async function listen(
   return { server, base: `http://127.0.0.1:${address.port}` };
 }
 
+/** Runs `use` after one poll of the listeners, and then closes them. */
+async function withGateway(
+  { listeners, timeoutMs }: {
+    readonly listeners: readonly Awaited<ReturnType<typeof listen>>[];
+    readonly timeoutMs: number;
+  },
+  use: (passing: ForwardOptions) => Promise<void>,
+): Promise<void> {
+  const nodes = new NodeSet({
+    self: "127.0.0.1:8000",
+    given: listeners.map(({ base }) => base),
+    token: testToken,
+    trustGiven: true,
+    log: () => undefined,
+    waits: { pollMs: 60_000, timeoutMs },
+  });
+  try {
+    await nodes.poll();
+    await use({ nodes, bodies: createHeldBodies(), token: testToken, log: () => undefined });
+  } finally {
+    await nodes.stop();
+    for (const { server } of listeners) {
+      server.closeAllConnections();
+      await new Promise((resolve) => server.close(resolve));
+    }
+  }
+}
+
 for (const path of ["/api/ring", "/api/files/f?view=blocks"]) {
   Deno.test(`forward() keeps reading ${path} of a node that missed a poll`, async () => {
     let isSilent = false;
@@ -38,34 +66,18 @@ for (const path of ["/api/ring", "/api/files/f?view=blocks"]) {
       },
     });
     const other = await listen({ ready: () => 503 });
-    const nodes = new NodeSet({
-      self: "127.0.0.1:8000",
-      given: [busy.base, other.base],
-      token: testToken,
-      trustGiven: true,
-      log: () => undefined,
-      waits: { pollMs: 60_000, timeoutMs: 1_000 },
-    });
-    try {
-      await nodes.poll();
-      const passing = { nodes, bodies: createHeldBodies(), token: testToken, log: () => undefined };
+    await withGateway({ listeners: [busy, other], timeoutMs: 1_000 }, async (passing) => {
       const response = await forward(new Request(`http://127.0.0.1:8000${path}`), passing);
       const reader = response.body?.getReader();
       assert.equal(new TextDecoder().decode((await reader?.read())?.value), "half");
       isSilent = true;
-      await nodes.poll();
-      const [node] = nodes.all();
+      await passing.nodes.poll();
+      const [node] = passing.nodes.all();
       assert.ok(node?.quiet.aborted && !node.gone.aborted);
       rest.resolve();
       assert.equal(new TextDecoder().decode((await reader?.read())?.value), "rest");
       assert.equal((await reader?.read())?.done, true);
-    } finally {
-      await nodes.stop();
-      for (const { server } of [busy, other]) {
-        server.closeAllConnections();
-        await new Promise((resolve) => server.close(resolve));
-      }
-    }
+    });
   });
 }
 
@@ -85,17 +97,7 @@ Deno.test("forward() asks a node that broke off no more, until a poll finds it a
       response.writeHead(200).end("answer");
     },
   });
-  const nodes = new NodeSet({
-    self: "127.0.0.1:8000",
-    given: [broken.base, well.base],
-    token: testToken,
-    trustGiven: true,
-    log: () => undefined,
-    waits: { pollMs: 60_000, timeoutMs: 1_000 },
-  });
-  try {
-    await nodes.poll();
-    const passing = { nodes, bodies: createHeldBodies(), token: testToken, log: () => undefined };
+  await withGateway({ listeners: [broken, well], timeoutMs: 1_000 }, async (passing) => {
     const read = async () => {
       const response = await forward(
         new Request("http://127.0.0.1:8000/api/files/f?view=info"),
@@ -105,16 +107,10 @@ Deno.test("forward() asks a node that broke off no more, until a poll finds it a
     };
     for (let turn = 0; turn < 6; turn++) await read();
     assert.deepEqual(asked, { broken: 1, well: 6 });
-    await nodes.poll();
+    await passing.nodes.poll();
     for (let turn = 0; turn < 6; turn++) await read();
     assert.deepEqual(asked, { broken: 2, well: 12 });
-  } finally {
-    await nodes.stop();
-    for (const { server } of [broken, well]) {
-      server.closeAllConnections();
-      await new Promise((resolve) => server.close(resolve));
-    }
-  }
+  });
 });
 
 /** A gateway's requests to one node, which notes the port that each request came from. */
@@ -123,7 +119,7 @@ async function withNode(
   use: (send: (path: string, init?: RequestInit) => Promise<Response>) => Promise<void>,
 ): Promise<readonly number[]> {
   const ports: number[] = [];
-  const { server, base } = await listen({
+  const node = await listen({
     ready: () => 200,
     answer: (response) => {
       ports.push(response.req.socket.remotePort ?? 0);
@@ -131,28 +127,14 @@ async function withNode(
       answer(response, ports);
     },
   });
-  const nodes = new NodeSet({
-    self: "127.0.0.1:8000",
-    given: [base],
-    token: testToken,
-    trustGiven: true,
-    log: () => undefined,
-    waits: { pollMs: 60_000, timeoutMs: 10_000 },
-  });
-  try {
-    await nodes.poll();
-    const passing = { nodes, bodies: createHeldBodies(), token: testToken, log: () => undefined };
+  await withGateway({ listeners: [node], timeoutMs: 10_000 }, async (passing) => {
     await use(async (path, init) => {
       const response = await forward(new Request(`http://127.0.0.1:8000${path}`, init), passing);
       await response.clone().arrayBuffer();
       await turn(); // node:http frees a connection at the end of the turn
       return response;
     });
-  } finally {
-    await nodes.stop();
-    server.closeAllConnections();
-    await new Promise((resolve) => server.close(resolve));
-  }
+  });
   return ports;
 }
 
