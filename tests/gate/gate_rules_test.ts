@@ -126,11 +126,11 @@ Deno.test("staleEntries() finds an entry that is gone", () => {
 
 Deno.test("oversizeFiles() finds long files and wide lines, but no links", () => {
   const sources = tree({
-    "server/long.ts": "// line\n".repeat(401),
-    "server/fits.ts": "// line\n".repeat(400),
+    "server/long.ts": "x();\n".repeat(501),
+    "server/fits.ts": "/**\n * What.\n */\n// Why.\nx();\n\n".repeat(500),
     "server/wide.ts": `// ${"x".repeat(98)}\n// https://example.com/${"x".repeat(98)}\n`,
   });
-  assert.deepEqual(found(oversizeFiles(sources)), ["server/long.ts:401", "server/wide.ts:1"]);
+  assert.deepEqual(found(oversizeFiles(sources)), ["server/long.ts:501", "server/wide.ts:1"]);
 });
 
 Deno.test("longFunctions() finds functions over 70 lines, named inner ones counted apart", () => {

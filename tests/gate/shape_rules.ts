@@ -5,7 +5,8 @@
 import ts from "typescript";
 import { lineOf, type Source, type Violation } from "./source_tree.ts";
 
-export const fileLinesMax = 400;
+/** Lines of code: comments and empty lines do not count, so nobody squeezes them out. */
+export const fileLinesMax = 500;
 export const functionLinesMax = 70;
 /** Width in columns; the formatter leaves long strings and comments alone. */
 export const lineColumnsMax = 100;
@@ -23,8 +24,9 @@ export function oversizeFiles(sources: readonly Source[]): Violation[] {
   const violations: Violation[] = [];
   for (const { path, text } of sources) {
     const lines = text.replace(/\n$/, "").split("\n");
-    if (lines.length > fileLinesMax) {
-      violations.push({ path, line: lines.length, message: `has ${lines.length} lines` });
+    const code = lines.filter((line) => !/^\s*(\/\/|\/?\*|$)/.test(line)).length;
+    if (code > fileLinesMax) {
+      violations.push({ path, line: lines.length, message: `has ${code} lines of code` });
     }
     lines.forEach((line, index) => {
       const width = [...line].length;
