@@ -4,8 +4,8 @@
 
 import { pathToFileURL } from "node:url";
 import process from "node:process";
-import { rightsOfGateway, rightsOfNode, runDeno } from "./apps/node/launch.ts";
-import { sayFailure } from "./apps/node/plain_or_json.ts";
+import { rightsOfGateway, rightsOfNode, runDeno } from "./apps/launch/launch.ts";
+import { sayFailure } from "./apps/launch/plain_or_json.ts";
 import {
   askedPart,
   isProgramName,
@@ -14,7 +14,7 @@ import {
   partFile,
   programFile,
   userDataFolder,
-} from "./apps/node/program.ts";
+} from "./apps/launch/program.ts";
 
 const isDeno = "Deno" in globalThis;
 const words = process.argv.slice(2);

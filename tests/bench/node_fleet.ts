@@ -4,7 +4,7 @@
 
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { nodeRights } from "../../server/apps/node/permissions.ts";
+import { nodeRights } from "../../server/apps/launch/permissions.ts";
 import { freePort } from "../e2e/free_port.ts";
 import { fetchWithToken as fetch, testToken } from "../http/token_fetch.ts";
 import { cpuSecondsOf, peakBytesOf } from "./process_meter.ts";

@@ -4,7 +4,7 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { nodeRights } from "../../server/apps/node/permissions.ts";
+import { nodeRights } from "../../server/apps/launch/permissions.ts";
 import { waitFor } from "../../shared/peer/wait.ts";
 import { fetchWithToken, testToken } from "../http/token_fetch.ts";
 import { until, untilMsMax } from "./until.ts";

@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { holderOf, isHeld } from "../../server/platform/disk/folder_lock.ts";
-import { nodeRights } from "../../server/apps/node/permissions.ts";
+import { nodeRights } from "../../server/apps/launch/permissions.ts";
 import { until } from "./until.ts";
 
 const root = fileURLToPath(new URL("../..", import.meta.url)).replace(/\/$/, "");

@@ -5,7 +5,7 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { startNode } from "../../server/apps/node/node.ts";
 import type { RunningNode } from "../../server/apps/node/node_process.ts";
-import { readProcessConfig } from "../../server/apps/node/process_config.ts";
+import { readProcessConfig } from "../../server/apps/launch/process_config.ts";
 import { type Seat, takeSeat } from "../../server/apps/node/seat.ts";
 import { createStderrLog } from "../../server/platform/work/log.ts";
 import { fetchWithToken, testToken } from "../http/token_fetch.ts";

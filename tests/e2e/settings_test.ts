@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { isHeld } from "../../server/platform/disk/folder_lock.ts";
-import { nodeRights } from "../../server/apps/node/permissions.ts";
+import { nodeRights } from "../../server/apps/launch/permissions.ts";
 import { checkout } from "./node_child.ts";
 import { untilMsMax } from "./until.ts";
 

@@ -4,7 +4,7 @@
 // event loop.
 
 import { runNodeProcess } from "../../server/apps/node/node_process.ts";
-import { tlsOf } from "../../server/apps/node/process_config.ts";
+import { tlsOf } from "../../server/apps/launch/process_config.ts";
 
 const code = await runNodeProcess(({ config, seat }) => {
   const exited = Promise.withResolvers<number>();

@@ -2,7 +2,7 @@
 // them. For an unknown verb or flag, the error suggests the nearest known one.
 
 import { withoutSecrets } from "../../../shared/base/visible.ts";
-import { type Flags, hint, readArguments } from "../node/flags.ts";
+import { type Flags, hint, readArguments } from "../launch/flags.ts";
 import { misuse } from "./cli_failure.ts";
 
 /** A verb's usage, for help and checks. */

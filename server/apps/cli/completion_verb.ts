@@ -1,8 +1,8 @@
 // `completion`: a script by which a shell completes verbs, flags and local files. It is made from
 // the table of verbs, so it knows them all.
 
-import { settingFlags } from "../node/config.ts";
-import type { Flags } from "../node/flags.ts";
+import { settingFlags } from "../launch/config.ts";
+import type { Flags } from "../launch/flags.ts";
 import { commonFlags, type VerbUsage } from "./cli_arguments.ts";
 import { misuse } from "./cli_failure.ts";
 import type { Command } from "./command.ts";

@@ -10,7 +10,7 @@ import { idEnding } from "../../../shared/base/ids.ts";
 import { formatDuration, formatSize } from "../../../shared/base/units.ts";
 import { waitFor } from "../../../shared/peer/wait.ts";
 import { readShape } from "../../../web/client/answer_shape.ts";
-import { homeFolder } from "../node/program.ts";
+import { homeFolder } from "../launch/program.ts";
 import { type ExitCode, exitCodes } from "./cli_failure.ts";
 import type { Command } from "./command.ts";
 import { awaitedNames, undecidedShape } from "./node_verbs.ts";

@@ -9,7 +9,7 @@ import { printable } from "../../../shared/base/visible.ts";
 import { SkyringClient } from "../../../web/client/skyring_client.ts";
 import { helpText, parseCliArguments, verbHelp } from "./cli_arguments.ts";
 import { type ExitCode, exitCodes, failureOf } from "./cli_failure.ts";
-import { homeFolder } from "../node/program.ts";
+import { homeFolder } from "../launch/program.ts";
 import { orAborted } from "../../platform/work/until_aborted.ts";
 import { chooseNode } from "./node_choice.ts";
 import { verbs } from "./verb_table.ts";

@@ -11,9 +11,9 @@ import { waitFor } from "../../../shared/peer/wait.ts";
 import { removeIfThere } from "../../platform/disk/durable_file.ts";
 import { holderOf, isHeld } from "../../platform/disk/folder_lock.ts";
 import { localUrl } from "../../platform/net/http_address.ts";
-import type { Config } from "../node/config.ts";
-import { nodeRights } from "../node/permissions.ts";
-import { partArguments, programFolder } from "../node/program.ts";
+import type { Config } from "../launch/config.ts";
+import { nodeRights } from "../launch/permissions.ts";
+import { partArguments, programFolder } from "../launch/program.ts";
 import {
   clusterNodesMax,
   type ClusterPlan,

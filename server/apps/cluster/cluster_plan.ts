@@ -4,8 +4,8 @@
 import { join } from "node:path";
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { holdsDatabase } from "../../platform/disk/renewal.ts";
-import { takeFlags } from "../node/config.ts";
-import type { Flags } from "../node/flags.ts";
+import { takeFlags } from "../launch/config.ts";
+import type { Flags } from "../launch/flags.ts";
 import { openPort } from "../node/seat.ts";
 
 export const clusterNodesMax = 50;

@@ -3,14 +3,14 @@
 // and the death of its parent. If it is killed, they end too, because they watch its pipes.
 
 import { hasCode, SkyringError } from "../../../shared/base/errors.ts";
-import { type Config, settingsHelp } from "../node/config.ts";
+import { type Config, settingsHelp } from "../launch/config.ts";
 import { ensureSecret } from "../../platform/disk/secret_file.ts";
 import { createStderrLog } from "../../platform/work/log.ts";
 import { isLoopback } from "../../platform/net/loopback.ts";
 import { untilAborted } from "../../platform/work/until_aborted.ts";
 import { logUncaught } from "../../platform/work/uncaught.ts";
-import { namedLine, sayFailure } from "../node/plain_or_json.ts";
-import { readProcessConfig, userFolder } from "../node/process_config.ts";
+import { namedLine, sayFailure } from "../launch/plain_or_json.ts";
+import { readProcessConfig, userFolder } from "../launch/process_config.ts";
 import { type Cluster, type ClusterNode, nodeUrl, startCluster } from "./cluster.ts";
 import { type ClusterPlan, planCluster, plannedNode, requireFreePorts } from "./cluster_plan.ts";
 import { type GatewayChild, startGatewayChild } from "./gateway_child.ts";

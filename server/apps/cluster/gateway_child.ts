@@ -4,8 +4,8 @@
 
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { gatewayFolder } from "../gateway/gateway_folder.ts";
-import { gatewayRights } from "../node/permissions.ts";
-import { partArguments, partFile, programFolder } from "../node/program.ts";
+import { gatewayRights } from "../launch/permissions.ts";
+import { partArguments, partFile, programFolder } from "../launch/program.ts";
 import type { ClusterNode, ClusterOrders } from "./cluster.ts";
 import { carryOut, readFromGateway, type ToGateway } from "./order_line.ts";
 import { superviseNode } from "./supervised_node.ts";

@@ -10,9 +10,9 @@ import { isLoopback } from "../../platform/net/loopback.ts";
 import { createStderrLog } from "../../platform/work/log.ts";
 import { logUncaught } from "../../platform/work/uncaught.ts";
 import { NodeSet } from "../gateway/node_set.ts";
-import { resolveConfig } from "../node/config.ts";
-import { sayFailure } from "../node/plain_or_json.ts";
-import { ownArguments } from "../node/program.ts";
+import { resolveConfig } from "../launch/config.ts";
+import { sayFailure } from "../launch/plain_or_json.ts";
+import { ownArguments } from "../launch/program.ts";
 import { answerAtEdge } from "./edge.ts";
 import { joinAsEdge } from "./edge_blocks.ts";
 

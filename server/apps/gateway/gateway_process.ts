@@ -4,7 +4,7 @@
 import { join } from "node:path";
 import { hasCode, SkyringError } from "../../../shared/base/errors.ts";
 import { withoutSecrets } from "../../../shared/base/visible.ts";
-import { type Config, publicUrlOf, takeFlags } from "../node/config.ts";
+import { type Config, publicUrlOf, takeFlags } from "../launch/config.ts";
 import {
   type FolderHolder,
   type FolderLock,
@@ -13,8 +13,8 @@ import {
 } from "../../platform/disk/folder_lock.ts";
 import { readSecret, writeSecret } from "../../platform/disk/secret_file.ts";
 import { createStderrLog } from "../../platform/work/log.ts";
-import { sayFailure } from "../node/plain_or_json.ts";
-import { readProcessConfig, tlsOf } from "../node/process_config.ts";
+import { sayFailure } from "../launch/plain_or_json.ts";
+import { readProcessConfig, tlsOf } from "../launch/process_config.ts";
 import { logUncaught } from "../../platform/work/uncaught.ts";
 import { gatewayFolder } from "./gateway_folder.ts";
 import { type Gateway, type GatewayOptions, startGateway } from "./gateway.ts";

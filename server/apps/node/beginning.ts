@@ -3,7 +3,7 @@
 import { toHex } from "../../../shared/base/hash.ts";
 import type { ConsensusBeginning } from "../../engine/consensus/consensus_driver.ts";
 import type { Log } from "../../platform/work/log.ts";
-import type { Config } from "./config.ts";
+import type { Config } from "../launch/config.ts";
 import type { NodeDisk } from "./node_disk.ts";
 import type { NodeNetwork } from "./node_network.ts";
 import type { Seat } from "./seat.ts";

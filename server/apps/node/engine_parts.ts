@@ -3,7 +3,7 @@
 import type { Prng } from "../../../shared/base/prng.ts";
 import type { Log } from "../../platform/work/log.ts";
 import type { Workers } from "../../platform/work/workers.ts";
-import type { Config } from "./config.ts";
+import type { Config } from "../launch/config.ts";
 import type { NodeDisk } from "./node_disk.ts";
 import type { NodeNetwork } from "./node_network.ts";
 import type { Timings } from "./node_timings.ts";

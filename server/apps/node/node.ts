@@ -9,7 +9,7 @@ import { createPrng } from "../../../shared/base/prng.ts";
 import type { ConsensusStatus } from "../../../shared/consensus/consensus_port.ts";
 import type { Roster } from "../../../shared/ring/roster.ts";
 import { beginningOf, yieldToOtherPool } from "./beginning.ts";
-import { publicUrlOf } from "./config.ts";
+import { publicUrlOf } from "../launch/config.ts";
 import { disownDatabase } from "../../platform/disk/identity.ts";
 import { startProviding } from "../../engine/replication/provide.ts";
 import { type RestoredDisk, watchRestoredDisk } from "../../engine/consensus/restored_disk.ts";

@@ -3,7 +3,7 @@
 import type { PoolHistory } from "../../../shared/membership/pool_history.ts";
 import { asNodeId } from "../../../shared/base/ids.ts";
 import { encodeInvite, inviteAddressesMax } from "../../../shared/peer/invite.ts";
-import { publicUrlOf } from "./config.ts";
+import { publicUrlOf } from "../launch/config.ts";
 import { createApp } from "./app.ts";
 import type { EventHub } from "../../api/rest/event_hub.ts";
 import type { SignedHandler } from "../../api/http/raw_request.ts";

@@ -5,7 +5,7 @@
 import { hostname } from "node:os";
 import { basename, dirname, join } from "node:path";
 import { readIfThere, writeDurably } from "../../platform/disk/durable_file.ts";
-import type { Config } from "./config.ts";
+import type { Config } from "../launch/config.ts";
 
 const nameFile = "name";
 const lengthMax = 32;

@@ -7,8 +7,8 @@ import type { NodeId } from "../../../shared/base/ids.ts";
 import { version } from "../../../shared/base/version.ts";
 import type { Prng } from "../../../shared/base/prng.ts";
 import type { Speaks } from "../../../shared/peer/admission.ts";
-import type { Config } from "./config.ts";
-import { tlsOf } from "./process_config.ts";
+import type { Config } from "../launch/config.ts";
+import { tlsOf } from "../launch/process_config.ts";
 import { createStartMarks } from "../../engine/consensus/start_marks.ts";
 import {
   type ConsensusDriver,

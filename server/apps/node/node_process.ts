@@ -7,12 +7,12 @@
 
 import { join } from "node:path";
 import { type ErrorCode, hasCode, SkyringError } from "../../../shared/base/errors.ts";
-import { type Config, settingsHelp } from "./config.ts";
+import { type Config, settingsHelp } from "../launch/config.ts";
 import { isDiskFull } from "../../platform/disk/disk_space.ts";
 import { createStderrLog, type Log, type LogFields } from "../../platform/work/log.ts";
 import type { CommonParts } from "./engine_parts.ts";
-import { sayFailure } from "./plain_or_json.ts";
-import { readProcessConfig, tlsOf } from "./process_config.ts";
+import { sayFailure } from "../launch/plain_or_json.ts";
+import { readProcessConfig, tlsOf } from "../launch/process_config.ts";
 import { type Seat, takeSeat } from "./seat.ts";
 import { isLoopback } from "../../platform/net/loopback.ts";
 import { logUncaught } from "../../platform/work/uncaught.ts";

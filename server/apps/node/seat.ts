@@ -12,7 +12,7 @@ import { basename, dirname, join } from "node:path";
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { sha256Text, toHex } from "../../../shared/base/hash.ts";
 import { waitFor } from "../../../shared/peer/wait.ts";
-import type { Config } from "./config.ts";
+import type { Config } from "../launch/config.ts";
 import { nameIn } from "./node_name.ts";
 import { makeRoomToStart } from "../../platform/disk/disk_space.ts";
 import {

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { hostname } from "node:os";
 import { join } from "node:path";
 import { hasCode } from "../../../../../shared/base/errors.ts";
-import { resolveConfig } from "../../../../../server/apps/node/config.ts";
+import { resolveConfig } from "../../../../../server/apps/launch/config.ts";
 import { lockFolder } from "../../../../../server/platform/disk/folder_lock.ts";
 import { nameOfHost } from "../../../../../server/apps/node/node_name.ts";
 import { takeSeat } from "../../../../../server/apps/node/seat.ts";

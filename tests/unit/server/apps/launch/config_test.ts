@@ -5,10 +5,10 @@ import {
   type ConfigSources,
   resolveConfig,
   settingsHelp,
-} from "../../../../../server/apps/node/config.ts";
-import { hint } from "../../../../../server/apps/node/flags.ts";
+} from "../../../../../server/apps/launch/config.ts";
+import { hint } from "../../../../../server/apps/launch/flags.ts";
 import { encodeInvite } from "../../../../../shared/peer/invite.ts";
-import { settingTable } from "../../../../../server/apps/node/setting_table.ts";
+import { settingTable } from "../../../../../server/apps/launch/setting_table.ts";
 
 function resolve(
   args: string[],
