@@ -5,7 +5,7 @@ import { durationExamples, parseDuration } from "../../../shared/base/units.ts";
 import { readShape } from "../../../web/client/answer_shape.ts";
 import { linesToPaste } from "../../../web/pages/access_lines.ts";
 import { misuse } from "./cli_failure.ts";
-import type { Command } from "./command.ts";
+import type { Command, Verb } from "./command.ts";
 import { timeText } from "./terminal.ts";
 
 const keyList = v.array(v.object({
@@ -15,8 +15,18 @@ const keyList = v.array(v.object({
   expires: v.nullable(v.number()),
 }));
 
+/** The verb `access`. */
+export const accessVerb: Verb = {
+  usage: "access [--read] [--expires TIME] [BUCKET] | access --list | access --revoke ID",
+  help: "makes a key for S3 programs (restic, rclone, aws), with lines to paste",
+  examples: ["access backups", "access --read --expires 30d photos"],
+  operands: [0, 1],
+  flags: { read: "switch", expires: "value", list: "switch", revoke: "value" },
+  run: access,
+};
+
 /** Runs `access [BUCKET]`, `access --list` and `access --revoke ID`. @throws {CliFailure} */
-export async function access(command: Command): Promise<void> {
+async function access(command: Command): Promise<void> {
   const { client, terminal, args: { flags, operands } } = command;
   const revoked = flags.get("revoke");
   if (revoked !== undefined) {

@@ -5,7 +5,7 @@ import { asCid, type Cid } from "../../../shared/base/ids.ts";
 import { kindOf } from "../../../shared/names/file_attributes.ts";
 import { bodyOf } from "../../../web/client/sent_body.ts";
 import { CliFailure, exitCodes } from "./cli_failure.ts";
-import { changesAtOnce, type Command } from "./command.ts";
+import { changesAtOnce, type Command, type Verb } from "./command.ts";
 import { lastSegment } from "./local_name.ts";
 import { checkedName, checkedNewName, filesBelow, statFile } from "./remote_file.ts";
 import { fileAt } from "./set_verb.ts";
@@ -17,8 +17,17 @@ import { encodeFolder, type FolderBlock } from "../../../shared/blocks/folder_bl
 import { encodeSymlinkNode, readFolderNode } from "../../../shared/blocks/folder_node.ts";
 import type { KnownFile } from "../../../web/client/file_info.ts";
 
+/** The verb `export`. */
+export const exportVerb: Verb = {
+  usage: "export NAME [FILE]",
+  help: "writes a file or folder as a CAR, which IPFS programs read",
+  examples: ["export photo.jpg", "export photos/ - | ipfs dag import"],
+  operands: [1, 2],
+  run: exportCar,
+};
+
 /** Runs `export NAME [FILE]` for a file or a folder. @throws {CliFailure} */
-export async function exportCar(command: Command): Promise<void> {
+async function exportCar(command: Command): Promise<void> {
   const { args, terminal, signal } = command;
   const [asked = "", target] = args.operands;
   const { name, cid, bytes } = await carOf(command, asked);
@@ -62,8 +71,18 @@ async function fileOrFolder(client: Command["client"], name: string) {
   }
 }
 
+/** The verb `import`. */
+export const importVerb: Verb = {
+  usage: "import [--force] FILE.car [NAME]",
+  help: "stores the file or folder in a CAR; its CIDs stay the same",
+  examples: ["import site.car", "import site.car www"],
+  operands: [1, 2],
+  flags: { force: "switch" },
+  run: importCar,
+};
+
 /** Runs `import FILE [NAME]`: the files of a folder get names below NAME. @throws {CliFailure} */
-export async function importCar(command: Command): Promise<void> {
+async function importCar(command: Command): Promise<void> {
   const { args, client, terminal, signal } = command;
   const [source = "", name = basename(source).replace(/\.car$/, "")] = args.operands;
   const body = bodyOf(await fileAt(resolve(command.userFolder, source)));

@@ -5,7 +5,7 @@ import { SkyringError } from "../../../shared/base/errors.ts";
 import { formatCount } from "../../../shared/base/units.ts";
 import { readShape } from "../../../web/client/answer_shape.ts";
 import { CliFailure, exitCodes, misuse } from "./cli_failure.ts";
-import type { Command } from "./command.ts";
+import type { Command, Verb } from "./command.ts";
 import { agrees } from "./question.ts";
 
 const root = "/api/cluster/nodes";
@@ -19,8 +19,18 @@ const rowSchema = v.object({
   http: v.string(),
 });
 
+/** The verb `cluster`. */
+export const clusterVerb: Verb = {
+  usage: "cluster [list | add | start|stop|kill|pause|resume|remove NAME]",
+  help: "shows or changes the processes of deno task cluster",
+  examples: ["cluster list", "cluster pause node-2"],
+  operands: [0, 2],
+  flags: { force: "switch" },
+  run: cluster,
+};
+
 /** Runs `cluster`: without operands lists the nodes. @throws {CliFailure} */
-export async function cluster(command: Command): Promise<void> {
+async function cluster(command: Command): Promise<void> {
   const { client, terminal, args: { operands } } = command;
   const [action = "list", name] = operands;
   if (action === "list" && name === undefined) return await list(command);

@@ -5,7 +5,7 @@ import { isLoopback } from "../../platform/net/loopback.ts";
 import { forEachConcurrent, Semaphore } from "../../platform/work/semaphore.ts";
 import { readShape } from "../../../web/client/answer_shape.ts";
 import type { SkyringClient } from "../../../web/client/skyring_client.ts";
-import type { CliArguments } from "./cli_arguments.ts";
+import type { CliArguments, VerbUsage } from "./cli_arguments.ts";
 import { CliFailure, type ExitCode, failureOf } from "./cli_failure.ts";
 import type { Terminal } from "./terminal.ts";
 
@@ -32,8 +32,14 @@ export function linkIn(answer: unknown, { url: asked }: Pick<SkyringClient, "url
   return address !== undefined && isLoopback(new URL(asked).hostname) ? address : asked + url;
 }
 
-/** Runs the verb. @returns the exit code, if it is not that of success @throws {CliFailure} */
-export type Verb = (command: Command) => Promise<ExitCode | void>;
+/** A verb of the command line. Its name is the first word of its usage. */
+export interface Verb extends VerbUsage {
+  /** @returns the exit code, if it is not that of success @throws {CliFailure} */
+  readonly run: (command: Command) => Promise<ExitCode | void>;
+}
+
+/** The most operands of a verb that takes many. */
+export const operandsMax = 100_000;
 
 /** Names that are changed at the same time. */
 export const changesAtOnce = 8;

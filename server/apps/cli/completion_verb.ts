@@ -5,7 +5,7 @@ import { settingFlags } from "../launch/config.ts";
 import type { Flags } from "../launch/flags.ts";
 import { commonFlags, type VerbUsage } from "./cli_arguments.ts";
 import { misuse } from "./cli_failure.ts";
-import type { Command } from "./command.ts";
+import type { Command, Verb } from "./command.ts";
 
 interface Word {
   readonly name: string;
@@ -15,8 +15,19 @@ interface Word {
 
 type Verbs = Readonly<Record<string, VerbUsage>>;
 
+/** The verb `completion`, which completes the verbs that `all` gives. */
+export function completionVerb(all: () => Verbs): Verb {
+  return {
+    usage: "completion bash|zsh|fish",
+    help: "prints a script that completes verbs and flags in a shell",
+    examples: ["completion bash > skyring.bash"],
+    operands: [1, 1],
+    run: (command) => completion(command, all()),
+  };
+}
+
 /** Runs `completion SHELL`. @throws {CliFailure} usage, for another shell */
-export async function completion(
+async function completion(
   { args, terminal }: Command,
   verbs: Verbs,
 ): Promise<void> {

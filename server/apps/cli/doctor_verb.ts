@@ -12,7 +12,7 @@ import { waitFor } from "../../../shared/peer/wait.ts";
 import { readShape } from "../../../web/client/answer_shape.ts";
 import { homeFolder } from "../launch/program.ts";
 import { type ExitCode, exitCodes } from "./cli_failure.ts";
-import type { Command } from "./command.ts";
+import type { Command, Verb } from "./command.ts";
 import { awaitedNames, undecidedShape } from "./node_verbs.ts";
 import { tableLines } from "./terminal.ts";
 
@@ -41,8 +41,16 @@ const member = v.object({
 });
 export type Member = v.InferOutput<typeof member>;
 
+/** The verb `doctor`. */
+export const doctorVerb: Verb = {
+  usage: "doctor",
+  help: "checks this machine and the pool, and says what to do",
+  examples: ["doctor"],
+  run: doctor,
+};
+
 /** Runs `doctor`. @returns failed when something is bad */
-export async function doctor(command: Command): Promise<ExitCode> {
+async function doctor(command: Command): Promise<ExitCode> {
   const findings = [...await aboutNode(command), ...await aboutMachine()];
   const rows = findings.map(({ what, state, found }) => [state, what, found]);
   for (const [index, line] of tableLines(rows).entries()) {

@@ -8,7 +8,7 @@ import { dateOf } from "../../../shared/names/file_attributes.ts";
 import type { Doubts, FileInfo } from "../../../web/client/file_info.ts";
 import { CliFailure, exitCodes, misuse } from "./cli_failure.ts";
 import { forEachConcurrent } from "../../platform/work/semaphore.ts";
-import { changesAtOnce, type Command } from "./command.ts";
+import { changesAtOnce, type Command, operandsMax, type Verb } from "./command.ts";
 import { startProgress } from "./progress.ts";
 import { agrees, someOf } from "./question.ts";
 import {
@@ -26,8 +26,17 @@ import { replicasMax } from "../../../shared/base/limits.ts";
 /** `rm` asks before it removes more files than this. */
 const askedFrom = 100;
 
-/** Runs `ls [--words WORDS] [PREFIX]`. @throws {CliFailure} */
-export async function ls(command: Command): Promise<void> {
+/** The verb `ls`. */
+export const lsVerb: Verb = {
+  usage: "ls [--words WORDS] [PREFIX]",
+  help: "lists files; --words finds names that contain all the words",
+  examples: ["ls Pictures/", 'ls --words "summer lake"'],
+  operands: [0, 1],
+  flags: { words: "value" },
+  run: ls,
+};
+
+async function ls(command: Command): Promise<void> {
   const { args, client, terminal } = command;
   const files: FileInfo[] = [];
   const prefix = args.operands[0] ?? "";
@@ -61,8 +70,16 @@ function tellDoubts(terminal: Terminal, { stale, copiesUnknown }: Doubts): void 
   }
 }
 
-/** Runs `stat NAME`. @throws {CliFailure} */
-export async function stat(command: Command): Promise<void> {
+/** The verb `stat`. */
+export const statVerb: Verb = {
+  usage: "stat NAME",
+  help: "shows one file",
+  examples: ["stat photo.jpg"],
+  operands: [1, 1],
+  run: stat,
+};
+
+async function stat(command: Command): Promise<void> {
   const { args, client, terminal } = command;
   const { stale, copiesUnknown, ...file } = await statFile(client, args.operands[0] ?? "");
   const { least, wanted, zones } = file.replicas;
@@ -87,8 +104,18 @@ function sizeInFull(bytes: number): string {
   return `${formatSize(bytes)} (${formatBinarySize(bytes)}, ${bytes} bytes)`;
 }
 
+/** The verb `rm`. */
+export const rmVerb: Verb = {
+  usage: "rm [-r] [--force] NAME...",
+  help: "moves files to the trash; -r whole folders",
+  examples: ["rm photo.jpg", "rm -r Pictures"],
+  operands: [1, operandsMax],
+  flags: { recursive: "switch", force: "switch" },
+  run: rm,
+};
+
 /** Runs `rm NAME...` and `rm -r FOLDER...`. @throws {CliFailure} */
-export async function rm(command: Command): Promise<void> {
+async function rm(command: Command): Promise<void> {
   const { args, client, terminal } = command;
   const names: string[] = [];
   for (const operand of args.operands) {
@@ -121,8 +148,18 @@ export async function rm(command: Command): Promise<void> {
   terminal.report(`moved ${what} to the trash${hint}`, { removed });
 }
 
+/** The verb `mv`. */
+export const mvVerb: Verb = {
+  usage: "mv [--force] OLD NEW",
+  help: "renames a file without moving its bytes",
+  examples: ["mv photo.jpg Pictures/lake.jpg"],
+  operands: [2, 2],
+  flags: { force: "switch" },
+  run: mv,
+};
+
 /** Runs `mv OLD NEW`: refuses to overwrite without --force. @throws {CliFailure} */
-export async function mv(command: Command): Promise<void> {
+async function mv(command: Command): Promise<void> {
   const { args, client, terminal } = command;
   const from = checkedName(args.operands[0] ?? "");
   const to = checkedNewName(args.operands[1] ?? "");
@@ -163,8 +200,18 @@ function dateText(file: FileInfo): string {
   return timeText(at).slice(0, 16).replace("T", " ");
 }
 
+/** The verb `cp`. */
+export const cpVerb: Verb = {
+  usage: "cp [--force] OLD NEW",
+  help: "gives a file a second name without moving its bytes",
+  examples: ["cp photo.jpg Pictures/copy.jpg"],
+  operands: [2, 2],
+  flags: { force: "switch" },
+  run: cp,
+};
+
 /** Runs `cp OLD NEW`: refuses to overwrite without --force. @throws {CliFailure} */
-export async function cp(command: Command): Promise<void> {
+async function cp(command: Command): Promise<void> {
   const from = checkedName(command.args.operands[0] ?? "");
   const to = checkedNewName(command.args.operands[1] ?? "");
   if (from === to) throw misuse("Cannot copy a file onto itself");
@@ -172,8 +219,18 @@ export async function cp(command: Command): Promise<void> {
   return await name(command, { cid, to, replicas: replicas.wanted });
 }
 
+/** The verb `link`. */
+export const linkVerb: Verb = {
+  usage: "link [--force] CID NAME",
+  help: "gives stored content a name",
+  examples: ["link bafkrei... restored.txt"],
+  operands: [2, 2],
+  flags: { force: "switch" },
+  run: link,
+};
+
 /** Runs `link CID NAME`: refuses to overwrite without --force. @throws {CliFailure} */
-export async function link(command: Command): Promise<void> {
+async function link(command: Command): Promise<void> {
   const [cid = "", to = ""] = command.args.operands;
   return await name(command, { cid, to: checkedNewName(to) });
 }
@@ -189,8 +246,16 @@ async function name(
   terminal.report(`${to} names ${file.cid}`, file);
 }
 
-/** Runs `copies NAME COUNT`. @throws {CliFailure} */
-export async function copies({ args, client, terminal }: Command): Promise<void> {
+/** The verb `copies`. */
+export const copiesVerb: Verb = {
+  usage: "copies NAME COUNT",
+  help: "changes how many copies a file has",
+  examples: ["copies photo.jpg 5"],
+  operands: [2, 2],
+  run: copies,
+};
+
+async function copies({ args, client, terminal }: Command): Promise<void> {
   const [text = "", count = ""] = args.operands;
   const wanted = v.safeParse(
     v.pipe(v.string(), v.regex(/^\d$/), v.transform(Number), v.minValue(1)),

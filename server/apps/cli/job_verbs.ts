@@ -12,7 +12,7 @@ import { printable } from "../../../shared/base/visible.ts";
 import { waitFor } from "../../../shared/peer/wait.ts";
 import { readShape } from "../../../web/client/answer_shape.ts";
 import { CliFailure, type ExitCode, exitCodes, misuse } from "./cli_failure.ts";
-import { type Command, linkIn } from "./command.ts";
+import { type Command, linkIn, operandsMax, type Verb } from "./command.ts";
 import { startProgress } from "./progress.ts";
 import { checkedName, orFolder } from "./remote_file.ts";
 
@@ -38,8 +38,18 @@ const missesMax = 20;
 const countTurnsMax = 33;
 const notEnough: ReadonlySet<string> = new Set(["conflict", "full", "no_quorum", "read_only"]);
 
+/** The verb `jobs`. */
+export const jobsVerb: Verb = {
+  usage: "jobs [--cancel] [ID]",
+  help: "lists jobs, shows one, or cancels it",
+  examples: ["jobs"],
+  operands: [0, 1],
+  flags: { cancel: "switch" },
+  run: jobs,
+};
+
 /** Runs `jobs [ID]`; with --cancel it cancels a job. @throws {CliFailure} */
-export async function jobs(command: Command): Promise<void> {
+async function jobs(command: Command): Promise<void> {
   const { client, terminal, args } = command;
   const [id] = args.operands;
   if (id !== undefined) {
@@ -54,8 +64,15 @@ export async function jobs(command: Command): Promise<void> {
   terminal.table(rowsOf(readShape(v.array(jobSchema), items)), { items, next: null });
 }
 
-/** Runs `collect`. @throws {CliFailure} */
-export async function collect(command: Command): Promise<void> {
+/** The verb `collect`. */
+export const collectVerb: Verb = {
+  usage: "collect",
+  help: "deletes unused blocks now",
+  examples: ["collect"],
+  run: collect,
+};
+
+async function collect(command: Command): Promise<void> {
   const answer = await command.client.json("POST", "/api/collect");
   return await followJob(command, readShape(v.object({ job: v.string() }), answer).job);
 }
@@ -125,11 +142,19 @@ const healLine = v.variant("kind", [
   }),
 ]);
 
+/** The verb `heal`. */
+export const healVerb: Verb = {
+  usage: "heal",
+  help: "checks and repairs the pool",
+  examples: ["heal"],
+  run: heal,
+};
+
 /**
  * Runs `heal`. The exit code is 1 when a block is lost for good, or when blocks still have too few
  * copies. @throws {CliFailure}
  */
-export async function heal(command: Command): Promise<ExitCode> {
+async function heal(command: Command): Promise<ExitCode> {
   const { client, terminal, now } = command;
   const response = await client.request("POST", "/api/heal");
   const progress = startProgress({ label: "heals", total: undefined, terminal, now });
@@ -206,8 +231,16 @@ const placeSchema = v.object({
   })),
 });
 
-/** Runs `lookup KEY`. @throws {CliFailure} */
-export async function lookup(command: Command): Promise<void> {
+/** The verb `lookup`. */
+export const lookupVerb: Verb = {
+  usage: "lookup KEY",
+  help: "looks up a name or CID on the ring: slot, owners, the way there, and who has it",
+  examples: ["lookup photo.jpg"],
+  operands: [1, 1],
+  run: lookup,
+};
+
+async function lookup(command: Command): Promise<void> {
   const { client, terminal, args } = command;
   const query = new URLSearchParams({ key: args.operands[0] ?? "" });
   const answer = await client.json("GET", `/api/ring/lookup?${query}`);
@@ -233,8 +266,18 @@ async function nodeNames({ client }: Command): Promise<Map<string, string>> {
   return new Map((await client.nodes.list()).map(({ id, name }) => [id, name]));
 }
 
+/** The verb `share`. */
+export const shareVerb: Verb = {
+  usage: "share [--for TIME] NAME...",
+  help: "prints a link to files or folders (FOLDER/) that needs no token (default 1d)",
+  examples: ["share --for 7d photo.jpg", "share a.txt b.txt photos/"],
+  operands: [1, operandsMax],
+  flags: { for: "value", expires: "value" },
+  run: share,
+};
+
 /** Runs `share NAME...`: prints a link that needs no token. @throws {CliFailure} */
-export async function share(command: Command): Promise<void> {
+async function share(command: Command): Promise<void> {
   const { client, terminal, args: { flags, operands } } = command;
   // Scripts from before `--for` say `--expires`.
   const text = flags.get("for") ?? flags.get("expires") ?? "1d";

@@ -5,12 +5,18 @@ import { resolve } from "node:path";
 import { formatSize } from "../../../shared/base/units.ts";
 import { printable } from "../../../shared/base/visible.ts";
 import { CliFailure, exitCodes, misuse } from "./cli_failure.ts";
-import type { Command } from "./command.ts";
+import type { Command, Verb } from "./command.ts";
 
-const usage = "kv ls [PREFIX] | get KEY [FILE] | set KEY VALUE | rm KEY";
+/** The verb `kv`. */
+export const kvVerb: Verb = {
+  usage: "kv ls [PREFIX] | get KEY [FILE] | set KEY VALUE | rm KEY",
+  help: "keys with small values; the value - is standard input",
+  examples: ["kv set lamp on", "kv get lamp"],
+  operands: [1, 3],
+  run: kv,
+};
 
-/** Runs `kv`. @throws {CliFailure} */
-export async function kv(command: Command): Promise<void> {
+async function kv(command: Command): Promise<void> {
   const [action = "", key, value, ...rest] = command.args.operands;
   if (rest.length === 0) {
     if (action === "ls" && value === undefined) return await list(command, key);
@@ -22,7 +28,7 @@ export async function kv(command: Command): Promise<void> {
       return await remove(command, key);
     }
   }
-  throw misuse(`Cannot run kv: usage is ${usage}`);
+  throw misuse(`Cannot run kv: usage is ${kvVerb.usage}`);
 }
 
 async function list({ client, terminal, signal }: Command, prefix = ""): Promise<void> {

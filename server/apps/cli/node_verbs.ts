@@ -6,7 +6,7 @@ import { formatDuration, formatSize } from "../../../shared/base/units.ts";
 import { idEnding } from "../../../shared/base/ids.ts";
 import { readShape } from "../../../web/client/answer_shape.ts";
 import { type ExitCode, exitCodes, misuse } from "./cli_failure.ts";
-import { type Command, linkIn } from "./command.ts";
+import { type Command, linkIn, type Verb } from "./command.ts";
 
 const nodeSchema = v.object({
   id: v.string(),
@@ -59,8 +59,15 @@ export function awaitedNames(
   ];
 }
 
-/** Runs `status`. @throws {CliFailure} */
-export async function status(command: Command): Promise<void> {
+/** The verb `status`. */
+export const statusVerb: Verb = {
+  usage: "status",
+  help: "shows this node",
+  examples: ["status", "status --json"],
+  run: status,
+};
+
+async function status(command: Command): Promise<void> {
   const { client, terminal } = command;
   const answer = await client.json("GET", "/api/status");
   const node = readShape(statusSchema, answer);
@@ -83,8 +90,15 @@ export async function status(command: Command): Promise<void> {
   terminal.table(rows, answer);
 }
 
-/** Runs `nodes`. @throws {CliFailure} */
-export async function nodes(command: Command): Promise<void> {
+/** The verb `nodes`. */
+export const nodesVerb: Verb = {
+  usage: "nodes",
+  help: "lists the nodes",
+  examples: ["nodes"],
+  run: nodes,
+};
+
+async function nodes(command: Command): Promise<void> {
   const { client, terminal } = command;
   const items = await client.items("/api/nodes");
   const rows = [[
@@ -144,8 +158,17 @@ async function walk({ client, terminal }: Command): Promise<ExitCode | void> {
   return broken === null ? undefined : exitCodes.failed;
 }
 
+/** The verb `ring`. */
+export const ringVerb: Verb = {
+  usage: "ring [--walk]",
+  help: "shows the ring; --walk goes from node to node and says where it breaks",
+  examples: ["ring", "ring --walk"],
+  flags: { walk: "switch" },
+  run: ring,
+};
+
 /** Runs `ring`: nodes in the order of the ring. @throws {CliFailure} */
-export async function ring(command: Command): Promise<ExitCode | void> {
+async function ring(command: Command): Promise<ExitCode | void> {
   const { client, terminal } = command;
   if (command.args.flags.has("walk")) return await walk(command);
   const answer = await client.json("GET", "/api/ring");
@@ -160,16 +183,32 @@ export async function ring(command: Command): Promise<ExitCode | void> {
   terminal.table(rows, answer);
 }
 
+/** The verb `dashboard`. */
+export const dashboardVerb: Verb = {
+  usage: "dashboard",
+  help: "prints an address that logs a browser in once",
+  examples: ["dashboard"],
+  run: dashboard,
+};
+
 /** Runs `dashboard`: prints an address that logs a browser in once. @throws {CliFailure} */
-export async function dashboard({ client, terminal }: Command): Promise<void> {
+async function dashboard({ client, terminal }: Command): Promise<void> {
   const answer = await client.json("POST", "/api/logins");
   const url = linkIn(answer, client);
   terminal.say(url);
   terminal.give({ url });
 }
 
+/** The verb `invite`. */
+export const inviteVerb: Verb = {
+  usage: "invite",
+  help: "prints an invite token for another node",
+  examples: ["invite"],
+  run: invite,
+};
+
 /** Runs `invite`: prints a token for `--join`. @throws {CliFailure} */
-export async function invite(command: Command): Promise<void> {
+async function invite(command: Command): Promise<void> {
   const { client, terminal } = command;
   const answer = await client.json("POST", "/api/invites");
   const token = readShape(v.object({ invite: v.string() }), answer).invite;
@@ -187,8 +226,17 @@ const rowSchema = v.object({
   lastError: v.nullable(v.string()),
 });
 
+/** The verb `workers`. */
+export const workersVerb: Verb = {
+  usage: "workers [pause NAME | resume NAME]",
+  help: "lists the background loops of the node, or pauses one",
+  examples: ["workers", "workers pause scrub"],
+  operands: [0, 2],
+  run: workers,
+};
+
 /** Runs `workers [pause NAME | resume NAME]`: without operands lists them. @throws {CliFailure} */
-export async function workers({ args, client, terminal }: Command): Promise<void> {
+async function workers({ args, client, terminal }: Command): Promise<void> {
   const [action, name] = args.operands;
   if (action === undefined) {
     const answer = await client.json("GET", "/api/workers");

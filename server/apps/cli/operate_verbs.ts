@@ -6,7 +6,7 @@ import { replicasDefault } from "../../../shared/base/limits.ts";
 import { formatSize, parseSize, sizeExamples } from "../../../shared/base/units.ts";
 import { readShape } from "../../../web/client/answer_shape.ts";
 import { CliFailure, exitCodes, failureOf, misuse } from "./cli_failure.ts";
-import type { Command } from "./command.ts";
+import type { Command, Verb } from "./command.ts";
 import { followJob } from "./job_verbs.ts";
 
 const planSchema = v.object({
@@ -42,18 +42,47 @@ const forgottenSchema = v.object({
   }),
 });
 
-/** Runs `leave NODE`. @throws {CliFailure} */
-export function leave(command: Command): Promise<void> {
+const orderFlags = { "dry-run": "switch", "force": "switch", "detach": "switch" } as const;
+
+/** The verb `leave`. */
+export const leaveVerb: Verb = {
+  usage: "leave [--dry-run] [--force] [--detach] NODE",
+  help: "copies a node's blocks to others, then ends it for good",
+  examples: ["leave --dry-run node-3", "leave node-3"],
+  operands: [1, 1],
+  flags: orderFlags,
+  run: leave,
+};
+
+function leave(command: Command): Promise<void> {
   return order(command, { method: "POST", verb: "leave" });
 }
 
-/** Runs `stop NODE`. @throws {CliFailure} */
-export function stop(command: Command): Promise<void> {
+/** The verb `stop`. */
+export const stopVerb: Verb = {
+  usage: "stop [--dry-run] NODE",
+  help: "stops a node; it stays a member",
+  examples: ["stop node-3"],
+  operands: [1, 1],
+  flags: { "dry-run": "switch" },
+  run: stop,
+};
+
+function stop(command: Command): Promise<void> {
   return order(command, { method: "POST", verb: "stop" });
 }
 
-/** Runs `resize NODE SIZE`. @throws {CliFailure} */
-export function resize(command: Command): Promise<void> {
+/** The verb `resize`. */
+export const resizeVerb: Verb = {
+  usage: "resize [--dry-run] [--force] [--detach] NODE SIZE",
+  help: "changes how much space a node offers",
+  examples: ["resize node-3 50GiB"],
+  operands: [2, 2],
+  flags: orderFlags,
+  run: resize,
+};
+
+function resize(command: Command): Promise<void> {
   const text = command.args.operands[1] ?? "";
   const bytes = parseSize(text);
   if (bytes === undefined || bytes < 1) {
@@ -62,8 +91,17 @@ export function resize(command: Command): Promise<void> {
   return order(command, { method: "PUT", verb: "capacity", json: { bytes } });
 }
 
-/** Runs `forget NODE`. @throws {CliFailure} */
-export async function forget(command: Command): Promise<void> {
+/** The verb `forget`. */
+export const forgetVerb: Verb = {
+  usage: "forget [--dry-run] [--force] NODE",
+  help: "removes a dead node from the members, and says what may be lost",
+  examples: ["forget --dry-run node-3"],
+  operands: [1, 1],
+  flags: { "dry-run": "switch", "force": "switch" },
+  run: forget,
+};
+
+async function forget(command: Command): Promise<void> {
   const { client, terminal } = command;
   const path = actionPath(command, "forget");
   const answer = await client.json("POST", path).catch((error) => {

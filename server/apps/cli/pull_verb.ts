@@ -6,7 +6,13 @@ import { printable } from "../../../shared/base/visible.ts";
 import { kindOf } from "../../../shared/names/file_attributes.ts";
 import type { FileInfo, KnownFile } from "../../../web/client/file_info.ts";
 import { CliFailure, exitCodes } from "./cli_failure.ts";
-import { type Command, type FailedFile, requireNoneFailed, transferEach } from "./command.ts";
+import {
+  type Command,
+  type FailedFile,
+  requireNoneFailed,
+  transferEach,
+  type Verb,
+} from "./command.ts";
 import { lastSegment, localPath } from "./local_name.ts";
 import type { Claims } from "./part_file.ts";
 import { type Progress, startProgress } from "./progress.ts";
@@ -16,8 +22,23 @@ import { someOf } from "./question.ts";
 import { checkedName, filesBelow, olderVersion, statFile } from "./remote_file.ts";
 import { decryptionOf } from "./secrets.ts";
 
-/** Runs `pull`. @throws {CliFailure} */
-export async function pull(command: Command): Promise<void> {
+/** The verb `pull`. */
+export const pullVerb: Verb = {
+  usage: "pull [-r] [--decrypt | --identity KEYS] NAME [FILE]",
+  help: "gets a file, or with -r a folder; --force or --skip-existing if others are here",
+  examples: ["pull photo.jpg", "pull -r Pictures back", "pull letters/monday.txt -"],
+  operands: [1, 2],
+  flags: {
+    "recursive": "switch",
+    "decrypt": "switch",
+    "identity": "value",
+    "force": "switch",
+    "skip-existing": "switch",
+  },
+  run: pull,
+};
+
+async function pull(command: Command): Promise<void> {
   return command.args.flags.has("recursive")
     ? await pullFolder(command)
     : await pullSingle(command);

@@ -7,7 +7,14 @@ import { formatCount, formatSize } from "../../../shared/base/units.ts";
 import { printable } from "../../../shared/base/visible.ts";
 import type { FileInfo } from "../../../web/client/file_info.ts";
 import { CliFailure, exitCodes, misuse } from "./cli_failure.ts";
-import { type Command, type FailedFile, requireNoneFailed, transferEach } from "./command.ts";
+import {
+  type Command,
+  type FailedFile,
+  operandsMax,
+  requireNoneFailed,
+  transferEach,
+  type Verb,
+} from "./command.ts";
 import { entryOf, infoAt, readTree } from "./local_tree.ts";
 import { type Progress, startProgress } from "./progress.ts";
 import { localFailure, pushFile } from "./push_file.ts";
@@ -16,8 +23,27 @@ import { someOf } from "./question.ts";
 import { checkedNewName } from "./remote_file.ts";
 import { encryptionOf } from "./secrets.ts";
 
-/** Runs `push`. @throws {CliFailure} */
-export async function push(command: Command): Promise<void> {
+/** The verb `push`. */
+export const pushVerb: Verb = {
+  usage: "push [-r] [--encrypt [--to KEYS]] FILE... | push FILE NAME",
+  help: "stores files; -r folders as DIR/...; --force or --skip-existing if the pool has others",
+  examples: ["push photo.jpg", "push -r Pictures", "push notes.txt letters/monday.txt"],
+  operands: [1, operandsMax],
+  flags: {
+    "recursive": "switch",
+    "as": "value",
+    "replicas": "value",
+    "chunk-size": "value",
+    "no-overwrite": "switch",
+    "force": "switch",
+    "skip-existing": "switch",
+    "encrypt": "switch",
+    "to": "value",
+  },
+  run: push,
+};
+
+async function push(command: Command): Promise<void> {
   const { args, terminal } = command;
   const { sources, skipped, refused, isGuess } = await collect(command);
   const encrypt = await encryptionOf(command);

@@ -5,13 +5,22 @@ import { resolve } from "node:path";
 import { formatCount } from "../../../shared/base/units.ts";
 import type { BlobLike } from "../../../web/client/sent_body.ts";
 import { CliFailure, exitCodes, misuse } from "./cli_failure.ts";
-import type { Command } from "./command.ts";
+import { type Command, operandsMax, type Verb } from "./command.ts";
 import { localFailure } from "./push_file.ts";
 
 const usage = "set ls [PREFIX] | put ID FILE... | get [--root ROOT] ID INDEX [FILE] | rm ID";
 
-/** Runs `set`. @throws {CliFailure} */
-export async function set(command: Command): Promise<void> {
+/** The verb `set`. */
+export const setVerb: Verb = {
+  usage: "set ls | put ID FILE... | get ID INDEX [FILE] | rm ID",
+  help: "file sets: members with proofs; get --root checks against a root that you know",
+  examples: ["set put trip a.jpg b.jpg", "set get trip 1 back.jpg"],
+  operands: [1, operandsMax],
+  flags: { root: "value" },
+  run: set,
+};
+
+async function set(command: Command): Promise<void> {
   const [action = "", ...operands] = command.args.operands;
   const [id, ...rest] = operands;
   if (action === "ls" && rest.length === 0) return await list(command, id);

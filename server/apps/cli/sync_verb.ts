@@ -8,7 +8,7 @@ import { formatCount } from "../../../shared/base/units.ts";
 import { waitFor } from "../../../shared/peer/wait.ts";
 import { readShape } from "../../../web/client/answer_shape.ts";
 import { CliFailure, type ExitCode, exitCodes, failureOf } from "./cli_failure.ts";
-import { type Command, requireNoneFailed } from "./command.ts";
+import { type Command, requireNoneFailed, type Verb } from "./command.ts";
 import { startProgress } from "./progress.ts";
 import { agrees, someOf } from "./question.ts";
 import { checkedNewName } from "./remote_file.ts";
@@ -33,8 +33,17 @@ const restMs = 2_000;
 
 const statusShape = v.object({ roster: v.object({ lineage: v.string() }) });
 
-/** Runs `sync [--once] DIR [FOLDER]`. @throws {CliFailure} */
-export async function sync(command: Command): Promise<ExitCode | void> {
+/** The verb `sync`. */
+export const syncVerb: Verb = {
+  usage: "sync [--once] DIR [FOLDER]",
+  help: "keeps a folder and the pool the same, both ways, until Ctrl-C",
+  examples: ["sync Documents", "sync --once /mnt/photos Pictures"],
+  operands: [1, 2],
+  flags: { once: "switch", force: "switch" },
+  run: sync,
+};
+
+async function sync(command: Command): Promise<ExitCode | void> {
   const { args: { operands: [dir = "", name], flags }, userFolder, signal, terminal } = command;
   const root = resolve(userFolder, dir);
   const folder = checkedNewName((name ?? basename(root)).replace(/\/+$/, ""));

@@ -7,14 +7,22 @@ import type { PastVersion, PastVersions } from "../../../web/client/past_files.t
 import type { SkyringClient } from "../../../web/client/skyring_client.ts";
 import type { TrashOptions } from "../../../web/client/trash.ts";
 import { CliFailure, type ExitCode, exitCodes, misuse } from "./cli_failure.ts";
-import type { Command } from "./command.ts";
+import type { Command, Verb } from "./command.ts";
 import { startProgress } from "./progress.ts";
 import { agrees } from "./question.ts";
 import { checkedName } from "./remote_file.ts";
 import { timeText } from "./terminal.ts";
 
-/** Runs `versions NAME`. @throws {CliFailure} */
-export async function versions({ args, client, terminal }: Command): Promise<void> {
+/** The verb `versions`. */
+export const versionsVerb: Verb = {
+  usage: "versions NAME",
+  help: "lists earlier versions of a file",
+  examples: ["versions notes.txt"],
+  operands: [1, 1],
+  run: versions,
+};
+
+async function versions({ args, client, terminal }: Command): Promise<void> {
   const name = checkedName(args.operands[0] ?? "");
   const found = await client.files.versions(name);
   const { cid, writtenAt, items } = found;
@@ -31,8 +39,17 @@ export async function versions({ args, client, terminal }: Command): Promise<voi
   terminal.table(rows, found);
 }
 
+/** The verb `restore`. */
+export const restoreVerb: Verb = {
+  usage: "restore NAME[@TIME]",
+  help: "brings back a deleted file or its last version; @2h or @2026-12-31 an older one",
+  examples: ["restore notes.txt", "restore notes.txt@2h"],
+  operands: [1, 1],
+  run: restore,
+};
+
 /** Runs `restore NAME[@TIME]`, also for a deleted folder. @throws {CliFailure} */
-export async function restore(command: Command): Promise<ExitCode | void> {
+async function restore(command: Command): Promise<ExitCode | void> {
   const { client, terminal, args: { operands: [operand = ""] } } = command;
   // `photos/` is also the name of the folder's mark, which alone would be an empty folder.
   const isFolder = /[^/]\/$/.test(operand) && await hasDeleted(client, folderOf(operand));
@@ -48,8 +65,17 @@ export async function restore(command: Command): Promise<ExitCode | void> {
   terminal.report(`restored ${name} as of ${timeText(version.writtenAt)}, ${size}`, file);
 }
 
-/** Runs `trash [--restore | --empty] [FOLDER]`. @throws {CliFailure} */
-export async function trash(command: Command): Promise<ExitCode | void> {
+/** The verb `trash`. */
+export const trashVerb: Verb = {
+  usage: "trash [--restore | --empty [--force]] [FOLDER]",
+  help: "lists deleted files, restores them, or deletes them for good",
+  examples: ["trash", "trash --restore Pictures"],
+  operands: [0, 1],
+  flags: { restore: "switch", empty: "switch", force: "switch" },
+  run: trash,
+};
+
+async function trash(command: Command): Promise<ExitCode | void> {
   const { args: { flags, operands: [operand = ""] }, client, terminal } = command;
   const folder = folderOf(operand);
   if (flags.has("restore") && flags.has("empty")) {
