@@ -3,10 +3,10 @@
 // npm package brings Deno with it.
 
 import { spawn } from "node:child_process";
-import { existsSync, readFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { join } from "node:path";
 import process from "node:process";
+import { readTextFile } from "../../platform/disk/text_file.ts";
 import { type Config, resolveConfig, takeFlags } from "./config.ts";
 import { gatewayRights, nodeRights } from "./permissions.ts";
 import { homeFolder, programFolder } from "./program.ts";
@@ -79,7 +79,7 @@ function readSettings(
     home: homeFolder(),
     readFile: (path) => {
       read.push(path);
-      return existsSync(path) ? readFileSync(path, "utf8") : undefined;
+      return readTextFile(path);
     },
   });
   return { config, read: [...read, config.tlsCert, config.tlsKey] };

@@ -1,7 +1,8 @@
 // The settings of a process (node, gateway, cluster), from its command line, its environment and
 // the settings file.
 
-import { messageOf, SkyringError } from "../../../shared/base/errors.ts";
+import { SkyringError } from "../../../shared/base/errors.ts";
+import { readTextFile } from "../../platform/disk/text_file.ts";
 import { type Config, resolveConfig } from "./config.ts";
 import { homeFolder } from "./program.ts";
 import { environmentName, settingTable } from "./setting_table.ts";
@@ -19,21 +20,18 @@ export function readProcessConfig(args: readonly string[]): Config {
     environment: Object.fromEntries(names.map((name) => [name, Deno.env.get(name)])),
     userFolder: userFolder(),
     home: homeFolder(),
-    readFile: readSettingsFile,
+    readFile: readTextFile,
   });
 }
 
-/** The certificate of an HTTPS server and its key; undefined without one. @throws system errors */
+/** The certificate of an HTTPS server and its key; undefined without one. */
 export function tlsOf({ tlsCert, tlsKey }: Config): { cert: string; key: string } | undefined {
   if (tlsCert === undefined || tlsKey === undefined) return undefined;
-  return { cert: Deno.readTextFileSync(tlsCert), key: Deno.readTextFileSync(tlsKey) };
+  return { cert: readPem("tls-cert", tlsCert), key: readPem("tls-key", tlsKey) };
 }
 
-function readSettingsFile(path: string): string | undefined {
-  try {
-    return Deno.readTextFileSync(path);
-  } catch (cause) {
-    if (cause instanceof Deno.errors.NotFound) return undefined;
-    throw new SkyringError("bad_setting", `Cannot read ${path}: ${messageOf(cause)}`, { cause });
-  }
+function readPem(flag: string, path: string): string {
+  const text = readTextFile(path);
+  if (text !== undefined) return text;
+  throw new SkyringError("bad_setting", `Cannot use --${flag} ${path}: no such file`);
 }
