@@ -18,7 +18,7 @@ export interface MemberFacts
 /** One row of the netmap. Capacity and zone come from the roster. @throws never */
 export function netmapRow({ member, profile, ...seen }: MemberFacts): NodeSnapshot {
   const { id, zone, capacity } = member;
-  const { bootId: _boot, ready: _ready, ...told } = profile ?? unheard(id);
+  const { bootId: _boot, ready: _ready, report: _report, ...told } = profile ?? unheard(id);
   return { ...told, ...seen, id, zone, capacity };
 }
 

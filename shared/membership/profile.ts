@@ -1,6 +1,7 @@
 // The facts that a member tells all others about itself. Only the member writes them. Of two
 // versions the newer counts (boot, then count). What others think of the member is not part of it.
 
+import type { NodeReport } from "./node_report.ts";
 import type { NodeFacts } from "./status.ts";
 
 /** Times are milliseconds since the epoch on the member's own clock. */
@@ -9,4 +10,5 @@ export interface Profile extends NodeFacts {
   readonly bootId: string;
   /** Whether it has joined and can write. */
   readonly ready: boolean;
+  readonly report?: NodeReport | undefined;
 }

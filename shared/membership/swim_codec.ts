@@ -14,6 +14,7 @@ import { readMessage } from "../base/cbor.ts";
 import { SkyringError } from "../base/errors.ts";
 import { asNodeId } from "../base/ids.ts";
 import { profileBytesMax, rosterMembersMax } from "../base/limits.ts";
+import { nodeReportShape } from "./node_report.ts";
 import type { Profile } from "./profile.ts";
 import { tabMarksMax } from "./tab_count.ts";
 import type { SwimBody, SwimMessage } from "./swim_message.ts";
@@ -166,6 +167,7 @@ const profileShape = v.object({
   epoch: count,
   arriving: count,
   ready: v.boolean(),
+  report: v.exactOptional(nodeReportShape),
   tabs: v.exactOptional(v.object({
     count,
     marks: v.pipe(v.array(mark), v.maxLength(tabMarksMax)),

@@ -358,6 +358,6 @@ function refresh({ view, network, engines, events, log, again }: NodeParts): voi
     log.info("phase", { phase, because });
     events.publish("phase", { phase, because });
   }
-  network.swim.setProfile(view.profile());
+  network.swim.setProfile({ ...view.profile(), report: network.report.read() });
   network.goodbyes.follow(network.swim.others());
 }

@@ -18,6 +18,7 @@ import { createSteadyClock } from "../../platform/work/clock.ts";
 import { type Goodbyes, openGoodbyes } from "../../engine/membership/goodbyes.ts";
 import { createNetmap, type Netmap } from "../../engine/membership/netmap.ts";
 import { createReach, type Reach } from "../../engine/membership/reach.ts";
+import { createOwnReport, type OwnReport } from "../../engine/membership/own_report.ts";
 import { opinionsOf } from "../../engine/membership/opinions.ts";
 import { VotedChanges } from "../../engine/names/voted_changes.ts";
 import { problemResponse } from "../../api/http/problems.ts";
@@ -62,6 +63,8 @@ export interface NodeNetwork {
   readonly netmap: Netmap;
   /** Members that do not answer this node. */
   readonly reach: Reach;
+  /** What the parts of this node tell the pool about its health. */
+  readonly report: OwnReport;
   readonly consensus: ConsensusDriver;
   readonly votes: VotedChanges;
   /** How long this process has slept since its start, in milliseconds. */
@@ -136,7 +139,7 @@ export async function makeNetwork(options: NodeNetworkOptions): Promise<NodeNetw
   const accessKeys = () => accessKeysOf(keys, lineage());
   const { sleptMs } = steady; // consensus reads this clock all the time
   const parts = { http, host, swim, goodbyes, netmap, reach, consensus, votes };
-  return { self, serve, sleptMs, shareKey, accessKeys, ...parts };
+  return { self, serve, sleptMs, shareKey, accessKeys, report: createOwnReport(), ...parts };
 }
 
 function makeHttp({ config, seat, log, disk: { buffers } }: NodeNetworkOptions) {

@@ -1,0 +1,55 @@
+// What only a member itself can know about its health: its disk, its clock, the work that waits. It
+// travels in the member's profile, so every node judges the pool by the same facts (shared/health/).
+//
+// A field is absent while there is nothing to tell, and nodes of earlier releases send no report.
+// A profile is sent again whenever it changes. So a value must stay the same while its state does:
+// report the time at which something began, never its duration, and round measurements.
+
+import * as v from "valibot";
+
+/** Other nodes that one field may name. The whole profile must fit in `profileBytesMax`. */
+export const reportedNodesMax = 6;
+
+const count = v.pipe(v.number(), v.safeInteger(), v.minValue(0));
+/** Milliseconds since the epoch, on the member's own clock. */
+const time = count;
+/** The end of a node's id: see idEnding(). */
+const node = v.pipe(v.string(), v.maxLength(16));
+const nodes = v.pipe(v.array(node), v.maxLength(reportedNodesMax));
+
+/** A field that this release cannot read is left out, and the rest of the profile still counts. */
+function fact<Shape extends v.GenericSchema>(shape: Shape) {
+  return v.fallback(v.optional(shape), undefined);
+}
+
+/** The shape of a report. */
+export const nodeReportShape = v.object({
+  /** Damaged blocks: found on this disk, those of them not replaced yet, and the last find. */
+  badBlocks: fact(v.object({ found: count, unrepaired: count, lastAt: time })),
+  /** When all blocks had last been read back (null: never), and whether that is too long ago. */
+  scrub: fact(v.object({ lastAt: v.nullable(time), isOverdue: v.boolean() })),
+  /** Present while syncs of the disk are slow: how long a typical one takes. */
+  slowDisk: fact(v.object({ syncMs: count })),
+  /** Present while the file system has no space, whatever the node's capacity says. */
+  diskFull: fact(v.literal(true)),
+  /** Present while the clock is wrong: how far it is ahead of the others (negative: behind). */
+  clock: fact(v.object({ aheadMs: v.pipe(v.number(), v.safeInteger()) })),
+  /** The limit for the profile's `metadata`, in bytes. */
+  metadataMax: fact(count),
+  /** Present while the collector deletes nothing, to be safe. `reason` follows "because". */
+  collectorWaits: fact(v.object({ since: time, reason: v.pipe(v.string(), v.maxLength(160)) })),
+  /** Present while the registers of some slots have not come any closer since that time. */
+  handoverStuck: fact(v.object({ since: time })),
+  /** Nodes that run, and that this one refuses for their version ("" if they do not tell it). */
+  refused: fact(v.pipe(
+    v.array(v.object({ node, version: v.pipe(v.string(), v.maxLength(24)) })),
+    v.maxLength(reportedNodesMax),
+  )),
+  /** Members that answer others, and not this one. */
+  unreached: fact(nodes),
+  /** Former members without which the registers of this node's waiting slots cannot be read. */
+  awaited: fact(nodes),
+});
+
+/** The facts of one member. */
+export type NodeReport = Readonly<v.InferOutput<typeof nodeReportShape>>;
