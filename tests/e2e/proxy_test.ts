@@ -1,4 +1,4 @@
-// The settings for nginx in docs/proxy.md, as they stand there: a real nginx in front of a real
+// The settings for nginx in docs/network.md, as they stand there: a real nginx in front of a real
 // node passes files of any size and WebSockets on, over TLS.
 
 import assert from "node:assert/strict";
@@ -16,7 +16,7 @@ import { until } from "./until.ts";
 const name = "files.example.org";
 
 async function settingsFor(folder: string, ports: { proxy: number; node: number }) {
-  const page = await Deno.readTextFile(join(checkout, "docs/proxy.md"));
+  const page = await Deno.readTextFile(join(checkout, "docs/network.md"));
   const [, server = ""] = /```text\n(server \{.*?)```/s.exec(page) ?? [];
   const changed = server.replace("listen 443", `listen 127.0.0.1:${ports.proxy}`)
     .replace("/etc/ssl/files.pem", join(folder, "cert.pem"))
@@ -73,7 +73,7 @@ async function speaksLibp2p(port: number): Promise<void> {
 }
 
 Deno.test({
-  ...needing(["nginx"], "nginx passes files and WebSockets on, as docs/proxy.md says"),
+  ...needing(["nginx"], "nginx passes files and WebSockets on, as docs/network.md says"),
   fn: async () => {
     const flags = [`--allow-host=${name}`, `--advertise=https://${name}`];
     await NodePool.with({ nodes: 1, flags }, async (pool) => {
