@@ -1,13 +1,17 @@
-// Hybrid logical clock. Its stamps follow the wall clock and never go back, so that people see
-// changes in order. Safety never depends on it: ballots give that.
+// Hybrid logical clock. Its stamps follow the wall clock and grow, so that people see changes in
+// order. Safety never depends on it: ballots give that.
 //
-// Two rules limit the harm of one wrong clock. A node refuses a stamp that is more than
-// `stampAheadMsMax` ahead of its own clock. And it reserves stamps on disk before it uses them, so
-// they grow over restarts even if its clock went back. Source: Kulkarni, Demirbas, Madappa, Avva,
-// Leone, "Logical Physical Clocks" (2014), figure 5.
+// Three rules limit the harm of a wrong clock. A node refuses a stamp that is more than
+// `stampAheadMsMax` ahead of its own clock. It reserves stamps on disk before it uses them, so they
+// grow over restarts even if its clock went back a little. And after a clock was set far back, the
+// stamps go back with it, since all other nodes would refuse them. Source: Kulkarni, Demirbas,
+// Madappa, Avva, Leone, "Logical Physical Clocks" (2014), figure 5.
 
 import { stampAheadMsMax } from "../base/limits.ts";
 import type { Stamp } from "./value.ts";
+
+/** 2020-01-01. A machine without a battery shows an earlier time until it has asked a server. */
+const setClockMsMin = 1_577_836_800_000;
 
 /** The last stamp given or seen. */
 export interface ClockState {
@@ -27,8 +31,20 @@ export function createClock(highWaterMs: number): ClockState {
 /** The next stamp for a local change at wall time `now` (ms), and the clock after it. */
 export function nextStamp(clock: ClockState, now: number): { stamp: Stamp; clock: ClockState } {
   const [wall, counter] = clock.last;
-  const stamp: Stamp = now > wall ? [now, 0] : [wall, counter + 1];
+  // With stamps of 1970, deleted files would leave the trash as soon as the clock is set.
+  const wasSetBack = isFarAhead(wall, now) && isClockSet(now);
+  const stamp: Stamp = now > wall || wasSetBack ? [now, 0] : [wall, counter + 1];
   return { stamp, clock: { last: stamp } };
+}
+
+/** Whether a time is so far after `now` that a member with a slightly late clock may refuse it. */
+export function isFarAhead(wallMs: number, now: number): boolean {
+  return wallMs - now > stampAheadMsMax / 2;
+}
+
+/** Whether a wall time (ms) can be the present time. */
+export function isClockSet(now: number): boolean {
+  return now >= setClockMsMin;
 }
 
 /** Whether this node accepts another node's stamp at wall time `now` (ms). */

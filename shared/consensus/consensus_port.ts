@@ -214,8 +214,8 @@ export type Outcome =
     readonly version: Ballot | undefined;
     readonly sole?: NodeId;
   }
-  /** The condition failed on this value. */
-  | { readonly kind: "failed"; readonly value: Value | undefined }
+  /** The condition failed on this value. `thrown`: the error with which an edit refused it. */
+  | { readonly kind: "failed"; readonly value: Value | undefined; readonly thrown?: unknown }
   /** Nothing was written. `seen`: what single deciders showed to a get. It may be undecided. */
   | { readonly kind: "no_quorum"; readonly seen?: readonly Value[] }
   /** It may have been written, now or later. */

@@ -1,10 +1,16 @@
 // What an attempt makes of the value that it found (CONSENSUS.md P3, P7). proposer.ts runs the
 // attempts.
 
-import { recentVersionsMax, requestMarksMax, stampAheadMsMax } from "../base/limits.ts";
+import { SkyringError } from "../base/errors.ts";
+import {
+  recentVersionsMax,
+  registerContentBytesMax,
+  requestMarksMax,
+  valueBytesMax,
+} from "../base/limits.ts";
 import type { Change, Condition, Outcome } from "./consensus_port.ts";
 import { sameBallot } from "./ballot.ts";
-import { compareStamps } from "./clock.ts";
+import { compareStamps, isFarAhead } from "./clock.ts";
 import type { Ballot, Stamp, Value, Written } from "./value.ts";
 
 /** What an operation remembers between its attempts. */
@@ -51,7 +57,14 @@ export function judge(
     const untold = found === null ? least > 0 : found.n - least > recentVersionsMax;
     if (untold) return { kind: "unknown" };
   }
-  const edited = applyChange(change, current);
+  let edited: Written | undefined;
+  try {
+    edited = applyChange(change, current);
+    if (edited !== undefined) assertFits(edited);
+  } catch (thrown) {
+    // An edit is the caller's code, and it runs inside a step. Its error must end only its change.
+    return keep({ kind: "failed", value: current, thrown });
+  }
   if (edited === undefined) return keep({ kind: "failed", value: current });
   const recent = [...(found?.recent ?? []), ballot].slice(-recentVersionsMax);
   const marks = [...(found?.requests ?? []), ...(request === undefined ? [] : [request])];
@@ -93,8 +106,17 @@ export function holds(condition: Condition, current: Value | undefined): boolean
  */
 function stampAfter(found: Value | null, stamp: Stamp): Stamp {
   if (found === null || compareStamps(stamp, found.stamp) > 0) return stamp;
-  const isFar = found.stamp[0] - stamp[0] > stampAheadMsMax / 2;
-  return isFar ? stamp : [found.stamp[0] + 1, stamp[1]];
+  return isFarAhead(found.stamp[0], stamp[0]) ? stamp : [found.stamp[0] + 1, stamp[1]];
+}
+
+/** No node could read a larger value, neither from a message nor from its own disk. */
+function assertFits({ body, content }: Written): void {
+  const [bytes, limit] = body.length > valueBytesMax
+    ? [body.length, valueBytesMax]
+    : [content?.length ?? 0, registerContentBytesMax];
+  if (bytes <= limit) return;
+  const message = `Cannot store record: it has ${bytes} bytes, at most ${limit} are allowed`;
+  throw new SkyringError("too_large", message, { data: { bytes, limit } });
 }
 
 function applyChange(

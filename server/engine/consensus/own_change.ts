@@ -2,14 +2,25 @@
 // others. Only its own ones count as votes for lists (voted_changes.ts).
 
 import type { NodeId } from "../../../shared/base/ids.ts";
+import { sameBallot } from "../../../shared/consensus/ballot.ts";
 import type {
   ConsensusInput,
   ConsensusMessage,
   ConsensusOutput,
 } from "../../../shared/consensus/consensus_port.ts";
 
-/** A change that the sender made itself; undefined for other messages. @throws never */
-export function ownChange(from: NodeId, { body }: ConsensusMessage) {
+/**
+ * A change that the sender makes now; undefined for other messages. A value that it repeats keeps
+ * its stamp, which may come from a clock that has been corrected since.
+ */
+export function ownChange(from: NodeId, message: ConsensusMessage) {
+  const made = changeBy(from, message);
+  const { body } = message;
+  const isRepeated = body.kind === "accept" && !sameBallot(body.ballot, made?.version ?? null);
+  return isRepeated ? undefined : made;
+}
+
+function changeBy(from: NodeId, { body }: ConsensusMessage) {
   if (body.kind !== "accept" && body.kind !== "create") return undefined;
   if (body.value?.version[2] !== from) return undefined;
   return { key: body.key, version: body.value.version, stamp: body.value.stamp };
@@ -23,7 +34,7 @@ export function acceptedChange(
   { from, message }: Pick<Extract<ConsensusInput, { kind: "message" }>, "from" | "message">,
   outputs: readonly ConsensusOutput[],
 ) {
-  const made = ownChange(from, message);
+  const made = changeBy(from, message);
   const isAccepted = made !== undefined &&
     outputs.some((output) => output.kind === "send" && output.message.body.kind === "accepted");
   return isAccepted ? made : undefined;

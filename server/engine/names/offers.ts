@@ -183,8 +183,12 @@ async function bringOver(
   const isOther = key.kind === "file" && copied !== undefined && areStrangers(copied, latest);
   if (!isOther && (order > 0 || (order === 0 && latest.content === undefined))) return true;
   if (key.kind === "file") return await bringFile(options, key.name, latest);
-  const { kind } = await operate(key, offerOf(latest));
-  return kind === "ok" || kind === "failed";
+  return isDecided(await operate(key, offerOf(latest)));
+}
+
+/** An offer whose edit threw was not compared with the present value, so it stays an offer. */
+function isDecided(outcome: Outcome): boolean {
+  return outcome.kind === "ok" || (outcome.kind === "failed" && !("thrown" in outcome));
 }
 
 /** Offers a file under its name, and under a second one if the pool has another file there. */
@@ -196,10 +200,10 @@ async function bringFile(
   for (let number = 0; number < secondNamesMax; number++) {
     const offer = offerOfFile(latest);
     const as = number === 0 ? name : secondName(name, latest, number);
-    const { kind } = await operate({ kind: "file", name: as }, offer.change);
-    if (kind !== "ok" && kind !== "failed") return false;
+    const outcome = await operate({ kind: "file", name: as }, offer.change);
+    if (!isDecided(outcome)) return false;
     if (offer.isOther() && !latest.deleted) continue;
-    if (kind === "ok" && number > 0) onSecondName(name, as);
+    if (outcome.kind === "ok" && number > 0) onSecondName(name, as);
     return true;
   }
   return false; // it stays an offer

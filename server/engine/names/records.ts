@@ -3,7 +3,7 @@
 // and says that it is stale.
 //
 // This file owns the node's hybrid clock. It reserves stamps on disk before it uses them, so they
-// grow over restarts, whatever the wall clock does.
+// grow over restarts. The mark on disk goes down when the clock was set far back.
 
 import { BusyMap } from "../../../shared/base/busy_map.ts";
 import { SkyringError } from "../../../shared/base/errors.ts";
@@ -16,6 +16,7 @@ import type { CatalogEntry } from "../../../shared/names/catalog_entry.ts";
 import {
   type ClockState,
   createClock,
+  isFarAhead,
   nextStamp,
   observeStamp,
 } from "../../../shared/consensus/clock.ts";
@@ -172,8 +173,8 @@ export class Records {
    * Changes a key by `edit`, applied at most once. This is one operation with one deadline. Time in
    * which the node slept counts, since others may have made the same change meanwhile. For the same
    * reason, an operation that a pause ended is not repeated.
-   * @throws {SkyringError} no_quorum (nothing was written), outcome_unknown, busy, clock_off; the
-   * signal's reason: nothing was written
+   * @throws {SkyringError} no_quorum (nothing was written), outcome_unknown, busy, clock_off,
+   * too_large; the signal's reason or the error of `edit`: nothing was written
    */
   async change(
     key: RecordKey,
@@ -210,6 +211,7 @@ export class Records {
         return { ok: true, value, before, version: outcome.version };
       }
       case "failed":
+        if ("thrown" in outcome) throw outcome.thrown;
         signal?.throwIfAborted();
         return { ok: false, value: live(outcome.value) };
       case "unknown":
@@ -270,6 +272,8 @@ export class Records {
   async #stamp(): Promise<Stamp> {
     const { stamp, clock } = nextStamp(this.#clock, this.#options.now());
     this.#clock = clock;
+    // A mark of a clock that was far ahead would bring that time back at the next start.
+    if (isFarAhead(this.#reserved, stamp[0])) this.#reserved = stamp[0];
     while (stamp[0] >= this.#reserved) {
       this.#reserving ??= this.#reserve(stamp[0] + reserveMs);
       await this.#reserving;

@@ -2,7 +2,12 @@
 
 import assert from "node:assert/strict";
 import { asNodeId } from "../../../../shared/base/ids.ts";
-import { requestMarksMax } from "../../../../shared/base/limits.ts";
+import { hasCode } from "../../../../shared/base/errors.ts";
+import {
+  registerContentBytesMax,
+  requestMarksMax,
+  valueBytesMax,
+} from "../../../../shared/base/limits.ts";
 import type { Change, Condition } from "../../../../shared/consensus/consensus_port.ts";
 import { judge } from "../../../../shared/consensus/operation.ts";
 import type { Ballot, Value } from "../../../../shared/consensus/value.ts";
@@ -100,4 +105,31 @@ Deno.test("judge() stamps a change later than what it replaces, whatever the clo
   assert.deepEqual(stampOver({ ...value(1), stamp: [98, 7] }), [99, 0]);
   assert.deepEqual(stampOver({ ...value(1), stamp: [99, 0] }), [100, 0]);
   assert.deepEqual(stampOver({ ...value(1), stamp: [500, 7] }), [501, 0]);
+});
+
+Deno.test("judge() keeps the value and reports the error when an edit throws", () => {
+  const thrown = new RangeError("too many properties");
+  const edit = () => {
+    throw thrown;
+  };
+  const found = value(3);
+  assert.deepEqual(judge({ kind: "edit", edit }, found, fresh), {
+    kind: "accept",
+    next: found,
+    made: false,
+    outcome: { kind: "failed", value: found, thrown },
+  });
+});
+
+Deno.test("judge() refuses a value that no node could read again", () => {
+  const cases = [
+    { body: new Uint8Array(valueBytesMax + 1) },
+    { body, content: new Uint8Array(registerContentBytesMax + 1) },
+  ];
+  for (const parts of cases) {
+    const edit = () => ({ stamp: [1, 0] as const, deleted: false, ...parts });
+    const verdict = judge({ kind: "edit", edit }, null, fresh);
+    assert(verdict.kind === "accept" && !verdict.made && verdict.outcome.kind === "failed");
+    assert(hasCode(verdict.outcome.thrown, "too_large"));
+  }
 });

@@ -230,3 +230,35 @@ Deno.test("change() counts the time that its node slept after the request came",
     await Deno.remove(folder, { recursive: true });
   }
 });
+
+Deno.test("stamps follow a clock that was set far back, but not one that is not set", () =>
+  inFolder(async (folder) => {
+    const path = `${folder}/skyring.db`;
+    const database = await openDatabase({ path, migrations: [clockMigrations] });
+    /** The stamp of the first change after a start. */
+    const stampAt = async (now: number) => {
+      let stamp = NaN;
+      await new Records({
+        catalog: {} as Catalog,
+        sync: {} as CatalogSync,
+        database,
+        now: () => now,
+        sleptMs: () => 0,
+        second: () => assert.fail("nothing was decided"),
+        operate: (_key, change) => {
+          if (change.kind === "edit") stamp = change.edit(undefined)?.stamp[0] ?? NaN;
+          return Promise.resolve({ kind: "failed", value: undefined });
+        },
+      }).change(key, () => ({ deleted: false, body: new Uint8Array(1) }));
+      return stamp;
+    };
+    const [today, nextYear] = [Date.UTC(2026, 5, 1), Date.UTC(2027, 5, 1)];
+    try {
+      assert.equal(await stampAt(nextYear), nextYear);
+      assert.equal(await stampAt(today), today);
+      assert.equal(await stampAt(today - 5_000), today + 10_000, "a small step keeps the order");
+      assert.equal(await stampAt(60_000), today + 20_000, "1970 is no time to follow");
+    } finally {
+      await database.stop();
+    }
+  }));
