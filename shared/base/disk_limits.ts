@@ -45,7 +45,7 @@ export const callsAsideCount = 64;
 export const quarantinedBlocksMax = 256;
 /** How often a node checks a full disk: another program may have made room. */
 export const reserveRetryMs = 5_000;
-/** An empty file of this size is deleted when the disk is full, so that deletes still work. */
+/** A file of this size is deleted when the disk is full, so that deletes still work. */
 export const diskReserveBytes = 16 * MiB;
 
 assert(transactionBytesMax <= queuedBytesMax, "a transaction must fit the queue");

@@ -18,7 +18,8 @@ import type {
   Opened,
   Opening,
 } from "./database_messages.ts";
-import { failureOf } from "./sqlite_failure.ts";
+import { hasRoomBeside } from "./disk_space.ts";
+import { failureOf, isFailedWrite } from "./sqlite_failure.ts";
 import { type SqlValue, ThreadMemory } from "./thread_memory.ts";
 
 // Limits of the worker alone.
@@ -50,7 +51,7 @@ if (typeof WorkerGlobalScope !== "undefined" && self instanceof WorkerGlobalScop
       scope.postMessage(open(opening));
       void new ThreadMemory(opening.memory).serve(answer, () => database !== undefined);
     } catch (thrown) {
-      const failure = thrown instanceof Refusal ? thrown.failure : failureOf(thrown);
+      const failure = thrown instanceof Refusal ? thrown.failure : judged(thrown);
       scope.postMessage({ kind: "refused", failure } satisfies Opened);
     }
   };
@@ -80,6 +81,8 @@ function open(message: Opening): Opened {
   const wasUnclean = fileBytes(`${path}-wal`) > 0;
   const opened = new DatabaseSync(path);
   database = opened;
+  // On macOS, a plain fsync() leaves the data in the disk's own cache.
+  opened.exec("PRAGMA fullfsync = ON; PRAGMA checkpoint_fullfsync = ON");
   opened.exec(`
     PRAGMA page_size = 4096; PRAGMA busy_timeout = 5000; PRAGMA journal_mode = WAL;
     PRAGMA synchronous = FULL;
@@ -187,7 +190,7 @@ function commitWhatWorks(
     opened.exec("COMMIT");
     return transactions.map(() => null);
   } catch (thrown) {
-    const failure = failureOf(thrown);
+    const failure = judged(thrown);
     if (failure.kind !== "full" && !(isRunning && failure.kind === "statement")) throw thrown;
     if (opened.isTransaction) opened.exec("ROLLBACK");
     if (transactions.length <= 1) return [failure];
@@ -219,7 +222,18 @@ function checkpoint(opened: DatabaseSync, mode: "PASSIVE" | "TRUNCATE" = "PASSIV
   try {
     opened.prepare(`PRAGMA wal_checkpoint(${mode})`).get();
   } catch (thrown) {
-    if (failureOf(thrown).kind !== "full") throw thrown;
+    if (judged(thrown).kind !== "full") throw thrown;
+  }
+}
+
+/** As failureOf(), but a write that a quota refused counts as a full disk. */
+function judged(thrown: unknown): Failure {
+  const failure = failureOf(thrown);
+  if (!isFailedWrite(thrown)) return failure;
+  try {
+    return hasRoomBeside(path) ? failure : { kind: "full", message: "the disk or quota is full" };
+  } catch {
+    return failure; // the probe failed for another reason than space
   }
 }
 

@@ -2,23 +2,60 @@
 // space, so the reserve is given up when the disk is full. A full disk is no failure: the node
 // still reads, and votes wait for space.
 
+import { randomFillSync } from "node:crypto";
 import { statfsSync } from "node:fs";
 import { diskReserveBytes } from "../../../shared/base/disk_limits.ts";
 import { MiB } from "../../../shared/base/limits.ts";
 import { removeIfThere, statIfThere } from "./durable_file.ts";
+
+/** Deno gives EDQUOT no `code`. Only the message has its number. */
+const quotaText = `(os error ${Deno.build.os === "linux" ? 122 : 69})`;
+/** Enough for a start, and for most commits. */
+const probeBytes = 1 * MiB;
 
 /**
  * Bytes that this user may still write on the file system of `path`.
  * Needs `--allow-sys=statfs`. @throws when the path does not exist or the permission is missing
  */
 export function freeBytes(path: string): number {
-  const { bavail, bsize } = statfsSync(path);
-  return bavail * bsize;
+  // `bsize` is the best size of a write: 1 MiB on shared folders of virtual machines.
+  const { bavail, bsize, frsize = 0 }: DiskFacts = statfsSync(path);
+  return bavail * (frsize > 0 ? frsize : bsize);
+}
+
+interface DiskFacts {
+  readonly bavail: number;
+  readonly bsize: number;
+  readonly frsize?: number;
+}
+
+/**
+ * Whether a small file can be written beside `path` now. The free space does not tell: it knows
+ * nothing of a quota. @throws disk errors other than a full disk
+ */
+export function hasRoomBeside(path: string): boolean {
+  const probe = `${path}.probe`;
+  try {
+    Deno.writeFileSync(probe, randomFillSync(new Uint8Array(probeBytes)), { mode: 0o600 });
+    return true;
+  } catch (thrown) {
+    if (!isDiskFull(thrown)) throw thrown;
+    return false;
+  } finally {
+    try {
+      Deno.removeSync(probe);
+    } catch {
+      // It was never made, or the disk is too full even for this. The next probe replaces it.
+    }
+  }
 }
 
 /** Whether an error means that the disk or the user's quota is full. @throws never */
 export function isDiskFull(thrown: unknown): boolean {
-  return hasCode(thrown, ["ENOSPC", "EDQUOT"]);
+  if (hasCode(thrown, ["ENOSPC", "EDQUOT"])) return true;
+  return thrown instanceof Error && thrown.message.includes(quotaText) &&
+    // An error of ours that quotes this text has decided already what it means.
+    thrown.name !== "SkyringError";
 }
 
 /** Whether an error means that too many files are open, which is temporary. @throws never */
@@ -36,7 +73,7 @@ function hasCode(thrown: unknown, codes: readonly string[]): boolean {
   return codes.some((code) => code === thrown.code);
 }
 
-/** A file of zeros that reserves space on the disk. */
+/** A file that reserves space on the disk. Its bytes are random, so no compression removes it. */
 export interface DiskReserve {
   /** Whether the space is reserved. */
   held(): boolean;
@@ -56,8 +93,10 @@ export function blocksFolder(folder: string): string {
  * folder. @throws disk errors other than a full disk
  */
 export async function makeRoomToStart(folder: string): Promise<void> {
-  if (freeBytes(folder) >= diskReserveBytes) return;
-  await giveUp(reservePath(blocksFolder(folder)));
+  const reserve = reservePath(blocksFolder(folder));
+  if (await statIfThere(reserve) === undefined) return;
+  if (freeBytes(folder) >= diskReserveBytes && hasRoomBeside(reserve)) return;
+  await giveUp(reserve);
 }
 
 /** The path of a block folder's reserve. @throws never */
@@ -68,7 +107,7 @@ export function reservePath(blocks: string): string {
 /** Opens the reserve, and fills it if there is space. @throws disk errors other than a full disk */
 export async function openDiskReserve(path: string): Promise<DiskReserve> {
   const isWhole = async () => (await statIfThere(path))?.size === diskReserveBytes;
-  let held = await isWhole();
+  let held = await isWhole() && !await beginsWithZeros(path);
   const release = async () => {
     await giveUp(path);
     held = await isWhole();
@@ -116,6 +155,15 @@ async function fill(path: string): Promise<void> {
   const part = new Uint8Array(1 * MiB);
   using file = await Deno.open(path, { write: true, create: true, truncate: true });
   for (let done = 0; done < diskReserveBytes;) {
+    randomFillSync(part);
     done += await file.write(part.subarray(0, Math.min(part.length, diskReserveBytes - done)));
   }
+}
+
+/** Earlier releases wrote zeros. */
+async function beginsWithZeros(path: string): Promise<boolean> {
+  using file = await Deno.open(path);
+  const start = new Uint8Array(64);
+  await file.read(start);
+  return start.every((byte) => byte === 0);
 }

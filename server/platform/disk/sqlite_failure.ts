@@ -12,6 +12,9 @@ const kindByCode: ReadonlyMap<number, Failure["kind"]> = new Map([
   [26, "corrupt"], // SQLITE_NOTADB
 ]);
 
+/** SQLITE_CANTOPEN, and SQLITE_IOERR with WRITE, TRUNCATE, SHMOPEN and SHMSIZE. */
+const failedWriteCodes: ReadonlySet<number> = new Set([14, 778, 1_546, 4_618, 4_874]);
+
 const kindByText: readonly (readonly [string, Failure["kind"]])[] = [
   ["disk I/O error", "disk"],
   ["database disk image is malformed", "corrupt"],
@@ -28,6 +31,14 @@ export function failureOf(thrown: unknown): Failure {
   const byCode = code === undefined ? undefined : kindByCode.get(code & 0xff);
   const byText = kindByText.find(([text]) => message.includes(text))?.[1];
   return { kind: byCode ?? byText ?? "statement", message };
+}
+
+/**
+ * Whether SQLite could not write, enlarge or make a file. A full quota looks like this, and so does
+ * a broken disk. Unlike a failed sync, it leaves nothing in doubt: the transaction did not happen.
+ */
+export function isFailedWrite(thrown: unknown): boolean {
+  return failedWriteCodes.has(errcodeOf(thrown) ?? 0);
 }
 
 function errcodeOf(thrown: unknown): number | undefined {

@@ -75,7 +75,7 @@ export function createBlockSpace(options: SpaceOptions): BlockSpace {
   };
 
   const recover = async (freed: boolean) => {
-    if (!diskFull || (!freed && now() - triedAt < reserveRetryMs)) return;
+    if (!diskFull || (!freed && Math.abs(now() - triedAt) < reserveRetryMs)) return;
     triedAt = now();
     if (await reserve.restore()) diskFull = false;
   };
