@@ -30,7 +30,7 @@ export function nodeRights(paths: {
 }): string[] {
   return [
     ...trustOf(paths.chain),
-    // Blocks live for a short time. Frequent collections keep memory small (FIGURES.md).
+    // Blocks live for a short time. Frequent collections keep memory small (ARCHITECTURE.md).
     `--v8-flags=${collectorFlags.join(",")},${compilerFlag}`,
     "--no-prompt",
     "--allow-net",
