@@ -1,6 +1,19 @@
-// The version of the program, for people, and of its protocol, for nodes. All nodes of a pool must
-// speak one protocol. Admission compares the numbers before any proof, and both sides log both.
+// The version of the program, for people, and what it speaks and knows, for other nodes.
+// docs/upgrade.md has the rules, and tests/release/ holds the program to them.
 
-export const version = "0.1.0";
-/** Add one with every change that nodes of the version before do not understand. */
-export const protocolVersion = 8;
+/** It rises with every change of a message or a stored format (tests/release/formats_test.ts). */
+export const version = "0.2.0";
+
+/** The newest protocol of this program. Add one when nodes of the last release need to be told. */
+export const protocolVersion = 9;
+/** The oldest protocol that it still speaks. It is never newer than that of the last release. */
+export const protocolOldest = 8;
+/** The first protocol whose rosters can list features. */
+export const protocolOfFeatures = 9;
+
+/**
+ * Abilities that a node without them would damage or ignore, such as rights that it does not check.
+ * A pool switches one on when a user first needs it (server/engine/membership/features.ts). A name
+ * that was released stays here for ever.
+ */
+export const knownFeatures: readonly string[] = [];

@@ -231,6 +231,8 @@ export type Proposal =
   /** This node wants to hand over its blocks, or does not any more. */
   | { readonly kind: "turn"; readonly leaving: boolean }
   | { readonly kind: "forget"; readonly id: NodeId }
+  /** R9: all members of roster `at` know this feature. */
+  | { readonly kind: "feature"; readonly name: string; readonly at: number }
   /** F3: the operator declares these disks lost, and a majority of the council with them. */
   | {
     readonly kind: "force";

@@ -117,6 +117,8 @@ export function createMembership(
       }
       case "forget":
         return proposer.want({ kind: "lost", id: proposal.id }, { own: true, now });
+      case "feature":
+        return proposer.want(proposal, { own: true, now });
       case "force":
         return forcing.begin(proposal);
       default:

@@ -4,11 +4,12 @@
 // A change names the member's `since`; a join names an epoch at which the node was outside. So a
 // late copy neither admits a node that left nor expels one that came back.
 
+import { featuresMax } from "../base/feature_name.ts";
 import { sha256Text, toHex } from "../base/hash.ts";
 import { asLineage, type Lineage, type NodeId } from "../base/ids.ts";
 import { councilMax, forcesKept, rosterMembersMax } from "../base/limits.ts";
 import { placementVersion } from "../ring/placement.ts";
-import type { Member, Roster } from "../ring/roster.ts";
+import type { Feature, Member, Roster } from "../ring/roster.ts";
 import type { RosterChange } from "./roster_message.ts";
 
 /** What a change is checked against. `history` ends with the present roster. */
@@ -17,6 +18,13 @@ export interface ChangeContext {
   readonly alive: ReadonlySet<NodeId>;
   /** Members that sent a message under a roster that lists them. Others may not have joined yet. */
   readonly followers: ReadonlySet<NodeId>;
+}
+
+/** The next roster while changes are applied to it. */
+interface Draft {
+  members: Member[];
+  lost: NodeId[];
+  features: Feature[];
 }
 
 /** Half of `count`, rounded down, plus one. @throws never */
@@ -81,6 +89,7 @@ export function forcedRoster(
     salt,
     parent,
     ...(before.length === 0 ? {} : { older: before.slice(0, forcesKept) }),
+    ...(roster.features === undefined ? {} : { features: roster.features }),
   };
 }
 
@@ -106,6 +115,7 @@ export function isVoid(change: RosterChange, history: readonly Roster[]): boolea
   const roster = history[history.length - 1];
   if (roster === undefined) return true;
   if (change.kind === "lost") return roster.lost.includes(change.id) && !has(roster, change.id);
+  if (change.kind === "feature") return change.at > roster.epoch || !maySwitchOn(roster, change);
   if (change.kind === "join") return joinIsVoid(change, history);
   const member = roster.members.find(({ id, since }) => id === change.id && since === change.since);
   if (member === undefined) return true;
@@ -127,7 +137,7 @@ export function nextRoster(
   if (roster === undefined) return undefined;
   const effective = changes.filter((change) => !isVoid(change, history));
   const epoch = roster.epoch + 1;
-  const draft = { members: [...roster.members], lost: [...roster.lost] };
+  const draft: Draft = { members: [...roster.members], lost: [...roster.lost], features: [...roster.features ?? []] };
   let applied = 0;
   for (const change of effective) applied += applyChange(draft, { change, epoch }) ? 1 : 0;
   const members = draft.members.sort(byStanding);
@@ -135,7 +145,9 @@ export function nextRoster(
   const seated = members.filter(({ id }) => roster.council.includes(id) || followers.has(id));
   const council = councilOf(seated.length === 0 ? members : seated, alive);
   if (applied === 0 && council.length <= roster.council.length) return undefined;
-  return { ...roster, epoch, placement: placementVersion, members, council, lost: draft.lost };
+  const { lost, features } = draft;
+  const next = { ...roster, epoch, placement: placementVersion, members, council, lost };
+  return features.length === 0 ? next : { ...next, features };
 }
 
 /** Whether a pool was founded before another one. This order never changes (F2). */
@@ -167,12 +179,30 @@ function joinIsVoid(
   const roster = history[history.length - 1];
   if (oldest === undefined || roster === undefined || change.at < oldest.epoch - 1) return true;
   if (change.at > roster.epoch || roster.lost.includes(change.id)) return true;
+  if (!hasSeenFeatures(roster, change)) return true;
   return history.some((past) => past.epoch > change.at && has(past, change.id)) ||
     has(roster, change.id);
 }
 
+/** R9: the feature is off, and every member was there when the proposer asked what they know. */
+function maySwitchOn(
+  { members, features = [] }: Pick<Roster, "members" | "features">,
+  { name, at }: Extract<RosterChange, { kind: "feature" }>,
+): boolean {
+  return members.every(({ since }) => since <= at) && features.length < featuresMax &&
+    features.every((feature) => feature.name !== name);
+}
+
+/** R9: the node asked under a roster with all present features, so it was admitted with them. */
+function hasSeenFeatures(
+  { features = [] }: Pick<Roster, "features">,
+  { at }: Extract<RosterChange, { kind: "join" }>,
+): boolean {
+  return features.every(({ since }) => since <= at);
+}
+
 function applyChange(
-  draft: { members: Member[]; lost: NodeId[] },
+  draft: Draft,
   { change, epoch }: { readonly change: RosterChange; readonly epoch: number },
 ): boolean {
   switch (change.kind) {
@@ -180,7 +210,7 @@ function applyChange(
       const { kind: _, at: __, ...entry } = change;
       const { id } = entry;
       if (draft.members.some((member) => member.id === id)) return false;
-      if (draft.members.length >= rosterMembersMax) return false;
+      if (draft.members.length >= rosterMembersMax || !hasSeenFeatures(draft, change)) return false;
       draft.members.push({ ...entry, since: epoch });
       return true;
     }
@@ -216,6 +246,10 @@ function applyChange(
       draft.lost.push(change.id);
       return true;
     }
+    case "feature":
+      if (!maySwitchOn(draft, change)) return false;
+      draft.features.push({ name: change.name, since: epoch });
+      return true;
     default:
       return change satisfies never;
   }

@@ -4,6 +4,7 @@
 
 import { decode, encode } from "cborg";
 import * as v from "valibot";
+import { featureName, featuresMax } from "../base/feature_name.ts";
 import { controlMessageBytesMax, councilMax, rosterMembersMax } from "../base/limits.ts";
 import { forcesKept, rosterLostMax, rostersPerMessageMax } from "../base/limits.ts";
 import type { ConsensusMessage } from "./consensus_port.ts";
@@ -29,6 +30,8 @@ const member = v.strictObject({
 
 const place = v.strictObject({ lineage: lineageText, epoch: whole });
 
+const feature = v.strictObject({ name: featureName, since: whole });
+
 const rosterObject = v.pipe(
   v.strictObject({
     lineage: lineageText,
@@ -44,6 +47,7 @@ const rosterObject = v.pipe(
     into: v.exactOptional(lineageText),
     parent: v.exactOptional(place),
     older: v.exactOptional(v.pipe(v.array(place), v.maxLength(forcesKept))),
+    features: v.exactOptional(v.pipe(v.array(feature), v.maxLength(featuresMax))),
   }),
   v.transform((roster): Roster => roster),
   v.check(isSound, "a roster's council and members do not fit"),
@@ -73,6 +77,7 @@ const change = v.variant("kind", [
   }),
   v.strictObject({ kind: v.literal("resize"), id: nodeIdText, since: whole, capacity: whole }),
   v.strictObject({ kind: v.literal("lost"), id: nodeIdText }),
+  v.strictObject({ kind: v.literal("feature"), name: featureName, at: whole }),
 ]);
 
 const rosterBody = v.pipe(

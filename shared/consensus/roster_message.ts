@@ -34,7 +34,9 @@ export type RosterChange =
     readonly leaving: boolean;
   }
   /** An operator declares this disk lost. The node is removed, and listed as lost. */
-  | { readonly kind: "lost"; readonly id: NodeId };
+  | { readonly kind: "lost"; readonly id: NodeId }
+  /** All members of roster `at` know this feature. Void if a member has entered since (R9). */
+  | { readonly kind: "feature"; readonly name: string; readonly at: number };
 
 export type RosterBody =
   /**

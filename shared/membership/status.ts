@@ -17,6 +17,8 @@ export interface NodeFacts {
   readonly zone: string;
   readonly phase: PhaseNow;
   readonly version: string;
+  /** The features that its program knows. Version 0.1.0 knows none, and does not tell. */
+  readonly features?: readonly string[];
   /** HTTP base URL and address of the line protocol. */
   readonly http: string | null;
   readonly line: string | null;
@@ -45,6 +47,8 @@ export interface NodeSnapshot extends NodeFacts {
   readonly roundTripMs: number | null;
   /** Time of its last message; 0 if there was none since this node started. */
   readonly lastSeenAt: number;
+  /** Set while it runs, but its program and this node's cannot work together. Its state is `left`. */
+  readonly refused?: { readonly version: string; readonly mustUpgrade: "it" | "this node" };
 }
 
 /** One background loop, as /api/workers shows it. */

@@ -12,6 +12,7 @@ import { encode } from "cborg";
 import * as v from "valibot";
 import { readMessage } from "../base/cbor.ts";
 import { SkyringError } from "../base/errors.ts";
+import { featureNames } from "../base/feature_name.ts";
 import { asNodeId } from "../base/ids.ts";
 import { profileBytesMax, rosterMembersMax } from "../base/limits.ts";
 import { nodeReportShape } from "./node_report.ts";
@@ -156,6 +157,7 @@ const profileShape = v.object({
   zone: text(128),
   bootId: text(64),
   version: text(64),
+  features: v.exactOptional(featureNames),
   http: address,
   line: address,
   addresses: v.pipe(v.array(text(256)), v.maxLength(16)),

@@ -18,7 +18,7 @@ import { sha256 } from "@noble/hashes/sha2.js";
 import * as v from "valibot";
 import { assert } from "../base/assert.ts";
 import { admissionMessageBytesMax } from "../base/limits.ts";
-import { protocolVersion, version } from "../base/version.ts";
+import { speaksShape } from "./speech.ts";
 import { bootShape, proofShape, startShape } from "./start_proof.ts";
 
 /** Bytes of a nonce, of a key and of a proof. */
@@ -36,7 +36,7 @@ export const refusalReasons = [
   "not_loopback", // no secret on either side, and the address is not this machine's
   "bad_ticket",
   "expired_ticket",
-  "other_version", // it speaks another protocol
+  "other_version", // its protocols or features do not fit (speech.ts)
   "copied_identity", // the same peer id is connected under another boot id
   "restored_disk", // a later start of this peer id is known, so it lost its later votes
   "too_many_connections",
@@ -50,11 +50,6 @@ export type RefusalReason = typeof refusalReasons[number];
 const bytesOf = (length: number) =>
   v.custom<Uint8Array>((value) => value instanceof Uint8Array && value.length === length);
 const macs = v.pipe(v.array(bytesOf(macBytes)), v.maxLength(secretsMax));
-
-const speaksShape = v.object({
-  protocol: v.pipe(v.number(), v.safeInteger(), v.minValue(1)),
-  version: v.pipe(v.string(), v.regex(/^[0-9A-Za-z.+-]{1,32}$/)),
-});
 
 const ticketShape = v.strictObject({
   expiresAt: v.pipe(v.number(), v.safeInteger(), v.minValue(0)),
@@ -95,17 +90,6 @@ const messageShape = v.variant("t", [
 export type AdmissionMessage = v.InferOutput<typeof messageShape>;
 /** A tab's permit, made by a node for one peer id. `expiresAt` is ms since the epoch. */
 export type Ticket = v.InferOutput<typeof ticketShape>;
-
-/** The protocol of a program. A peer that sends none speaks the first version. */
-export type Speaks = v.InferOutput<typeof speaksShape>;
-
-/** The protocol of this program. */
-export const ownSpeech: Speaks = { protocol: protocolVersion, version };
-
-/** Whether two programs speak the same protocol. @throws never */
-export function understands(own: Speaks, other: Speaks | undefined): boolean {
-  return own.protocol === (other?.protocol ?? 1);
-}
 
 /** What both sides know after hello and challenge. */
 export interface Transcript {

@@ -5,14 +5,12 @@ import {
   encodeAdmission,
   type Equal,
   nonceBytes,
-  ownSpeech,
   proofOf,
   type RefusalReason,
-  type Speaks,
   type Ticket,
   type Transcript,
-  understands,
 } from "./admission.ts";
+import { clashOf, ownSpeech, type Speaks } from "./speech.ts";
 import type { SignedStart, StartProof } from "./start_proof.ts";
 import {
   ended,
@@ -52,7 +50,7 @@ export interface DialContext {
   readonly loopback: boolean;
   /** If set, this side is a tab and shows this permit instead of a secret. */
   readonly ticket?: Ticket;
-  /** The protocol of this program; only tests replace it. */
+  /** What this side speaks and needs now. A tab needs nothing. */
   readonly speaks?: Speaks | undefined;
   /** This start, signed; undefined in a tab. */
   readonly start?: SignedStart | undefined;
@@ -84,7 +82,7 @@ export async function dialExchange(
   const challenge = await hear(mail, "challenge");
   if (!challenge.ok) return ended(mail, challenge);
   const other = challenge.message.speaks;
-  if (!understands(speaks, other)) return refuseVersion(mail, { own: speaks, other });
+  if (clashOf(speaks, other) !== undefined) return refuseVersion(mail, { own: speaks, other });
   const transcript: Transcript = {
     group: context.group,
     role,
@@ -111,7 +109,7 @@ export async function dialExchange(
     if (objection !== undefined) return refuse(mail, objection.reason, objection.proof);
   }
   mail.send(encodeAdmission({ t: "done" }));
-  return { ok: true, role: "member", bootId: beginning.boot, start: beginning.start };
+  return { ok: true, role: "member", bootId: beginning.boot, start: beginning.start, speaks: other };
 }
 
 /** This node's start, as hello and challenge carry it. */

@@ -8,10 +8,10 @@ import {
   type Equal,
   provenKey,
   type RefusalReason,
-  type Speaks,
   type Transcript,
 } from "./admission.ts";
 import type { SignedStart, StartProof } from "./start_proof.ts";
+import type { Speaks } from "./speech.ts";
 import type { PeerRole } from "./caller.ts";
 import type { Mailbox } from "./mailbox.ts";
 
@@ -23,6 +23,7 @@ export type ExchangeOutcome =
     readonly bootId: string;
     /** The member's signed start, if it sent one. */
     readonly start?: SignedStart | undefined;
+    readonly speaks: Speaks | undefined;
   }
   | {
     readonly ok: false;
@@ -115,11 +116,4 @@ export function judgeProofs(
 /** The result of a failed check. */
 export function refused(reason: RefusalReason): Judged {
   return { ok: false, reason };
-}
-
-/** Both versions in one line. @throws never */
-export function otherVersion(own: Speaks, other: Speaks | undefined): string {
-  const { protocol, version } = other ?? { protocol: 1, version: "unknown" };
-  return `other_version: it speaks protocol ${protocol} (version ${version}), ` +
-    `this node ${own.protocol} (version ${own.version})`;
 }

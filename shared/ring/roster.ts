@@ -42,6 +42,14 @@ export interface Roster {
   readonly parent?: Place;
   /** Where the parent had left its own parent, and so on, newest first. */
   readonly older?: readonly Place[];
+  /** Absent until the first one is switched on, so that version 0.1.0 can read the roster (R9). */
+  readonly features?: readonly Feature[];
+}
+
+/** An ability that every member must know, and the epoch in which it was switched on. */
+export interface Feature {
+  readonly name: string;
+  readonly since: number;
 }
 
 /** A lineage and the epoch at which a forced one left it. */
@@ -63,6 +71,7 @@ export function rosterName(roster: Roster): string {
       place.lineage,
       place.epoch,
     ]),
+    ...(roster.features ?? []).map(({ name, since }) => [name, since]),
   ];
   return toHex(sha256Text(JSON.stringify(content)));
 }

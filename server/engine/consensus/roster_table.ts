@@ -16,7 +16,9 @@ import {
   encodeCouncilState,
   encodeRoster,
 } from "../../../shared/consensus/roster_codec.ts";
+import type { Roster } from "../../../shared/ring/roster.ts";
 import type { Database, Statement } from "../../platform/disk/database.ts";
+import { markFeature } from "../../platform/disk/feature_marks.ts";
 import { setAside } from "./offer_table.ts";
 
 /** The writes that change these tables. */
@@ -54,14 +56,14 @@ export function rosterStatements(write: RosterWrite): Statement[] {
       return [{
         sql: "INSERT OR REPLACE INTO roster (epoch, body) VALUES (?, ?)",
         params: [write.roster.epoch, encodeRoster(write.roster)],
-      }];
+      }, ...marksOf(write.roster)];
     case "trim":
       return [{ sql: "DELETE FROM roster WHERE epoch < ?", params: [write.before] }];
     case "council":
       return [{
         sql: "UPDATE agreement_node SET council = ?",
         params: [write.state === null ? null : encodeCouncilState(write.state)],
-      }];
+      }, ...marksOf(write.state?.accepted?.roster)];
     case "node":
       return [{
         sql: "UPDATE agreement_node SET leaving = ?",
@@ -74,6 +76,11 @@ export function rosterStatements(write: RosterWrite): Statement[] {
     default:
       return write satisfies never;
   }
+}
+
+/** An earlier program would take a roster with features for damage, so it must not get that far. */
+function marksOf(roster: Roster | undefined): Statement[] {
+  return (roster?.features ?? []).map(({ name }) => markFeature(name));
 }
 
 /** Number of starts in the database; 0 for a new one. @throws {SkyringError} corrupt */
@@ -121,6 +128,7 @@ function endStatements({ last, late }: Extract<RosterWrite, { kind: "end" }>): S
   return [
     ...setAside({ late }),
     ...emptyChain,
+    ...marksOf(last ?? undefined),
     ...(last === null ? [] : [{
       sql: "INSERT INTO ended_chain (last) VALUES (?)",
       params: [encodeRoster(last)],

@@ -11,6 +11,7 @@
 import { DatabaseSync, type StatementSync } from "node:sqlite";
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { commitMemoryBytes, sqlTextsMax } from "../../../shared/base/disk_limits.ts";
+import { knownFeatures } from "../../../shared/base/version.ts";
 import { waitFor } from "../../../shared/peer/wait.ts";
 import { CommitQueue, type WriteOptions } from "./commit_queue.ts";
 import type {
@@ -113,7 +114,8 @@ function openInWorker(
       else reject(errorOf(answer.failure, options.path));
     };
     const { path, migrations, checkAll = false, memory } = options;
-    worker.postMessage({ path, migrations, checkAll, memory } satisfies Opening);
+    const features = knownFeatures;
+    worker.postMessage({ path, migrations, features, checkAll, memory } satisfies Opening);
   });
 }
 

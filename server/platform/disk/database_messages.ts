@@ -27,6 +27,8 @@ export interface Migrations {
 export interface Opening {
   readonly path: string;
   readonly migrations: readonly Migrations[];
+  /** The features that this program knows (feature_marks.ts). */
+  readonly features: readonly string[];
   /** Checks the whole file, even if it is large. */
   readonly checkAll: boolean;
   /** For all later questions. */

@@ -14,11 +14,11 @@ import type {
   Answer,
   DatabaseSizes,
   Failure,
-  Migrations,
   Opened,
   Opening,
 } from "./database_messages.ts";
 import { hasRoomBeside } from "./disk_space.ts";
+import { featureOfMark } from "./feature_marks.ts";
 import { failureOf, isFailedWrite } from "./sqlite_failure.ts";
 import { type SqlValue, ThreadMemory } from "./thread_memory.ts";
 
@@ -90,7 +90,7 @@ function open(message: Opening): Opened {
     PRAGMA cell_size_check = ON; PRAGMA trusted_schema = OFF; PRAGMA cache_size = -16384;`);
   const isSmall = fileBytes(path) <= checkBytesMax;
   if (message.checkAll || wasUnclean || isSmall) check(opened);
-  migrate(opened, message.migrations);
+  migrate(opened, message);
   checkpoint(opened);
   known = sizes();
   return { kind: "opened", sizes: known, wasUnclean };
@@ -104,7 +104,7 @@ function check(opened: DatabaseSync): void {
   if (result !== "ok") throw new Refusal({ kind: "corrupt", message });
 }
 
-function migrate(opened: DatabaseSync, migrations: readonly Migrations[]): void {
+function migrate(opened: DatabaseSync, { migrations, features }: Opening): void {
   opened.exec("BEGIN IMMEDIATE");
   opened.exec(
     "CREATE TABLE IF NOT EXISTS schema_versions (name TEXT PRIMARY KEY, version INTEGER NOT NULL)",
@@ -116,8 +116,12 @@ function migrate(opened: DatabaseSync, migrations: readonly Migrations[]): void 
   const known = new Map(migrations.map((each) => [each.name, each.steps.length]));
   for (const [name, version] of found) {
     const ours = known.get(name) ?? 0;
-    if (version <= ours) continue;
-    const message = `tables "${name}" have version ${version}, this program knows ${ours}`;
+    const feature = featureOfMark(name);
+    if (feature === undefined ? version <= ours : features.includes(feature)) continue;
+    const why = feature === undefined
+      ? `tables "${name}" have version ${version}, this program knows ${ours}`
+      : `its pool uses the feature ${feature}, which this program does not know`;
+    const message = `${why}. Upgrade Skyring on this machine; the data folder is unchanged`;
     throw new Refusal({ kind: "newer", message });
   }
   for (const { name, steps } of migrations) {

@@ -14,9 +14,7 @@ import { admissionDeadlineMs, admissionMessageBytesMax } from "../../../shared/b
 import { tabConnectionsMax, tabsMax } from "../../../shared/base/tab_limits.ts";
 import {
   admissionProtocol,
-  ownSpeech,
   type RefusalReason,
-  type Speaks,
   type Ticket,
 } from "../../../shared/peer/admission.ts";
 import { isRestored, type StartProof } from "../../../shared/peer/start_proof.ts";
@@ -26,7 +24,8 @@ import {
   type Objection,
   type PeerStart,
 } from "../../../shared/peer/admission_dial.ts";
-import { type ExchangeOutcome, otherVersion } from "../../../shared/peer/admission_words.ts";
+import type { ExchangeOutcome } from "../../../shared/peer/admission_words.ts";
+import { clashOf, otherVersion, ownSpeech, type Speaks, type VersionClash } from "../../../shared/peer/speech.ts";
 import type { PeerRole } from "../../../shared/peer/caller.ts";
 import { createMailbox } from "../../../shared/peer/mailbox.ts";
 import { dialOrder } from "./address.ts";
@@ -61,8 +60,8 @@ export interface AdmissionOptions {
   readonly deadlineMs?: number;
   /** If set, this side is a tab with this permit. */
   readonly ticket?: Ticket;
-  /** The protocol of this program; only tests replace it. */
-  readonly speaks?: Speaks | undefined;
+  /** What this node speaks, and which features its pool needs now. */
+  readonly speech?: () => Speaks;
   /** Signs and checks starts, and knows those of members. */
   readonly proofs: StartProofs;
   /** The last known starts of members. */
@@ -73,6 +72,8 @@ export interface AdmissionOptions {
 interface Entry {
   standing: ConnectionStanding;
   asked: boolean;
+  /** What an admitted peer said about its program. */
+  speaks?: Speaks | undefined;
   readonly settled: PromiseWithResolvers<ConnectionStanding>;
   readonly over: AbortController;
   readonly timer: ReturnType<typeof setTimeout>;
@@ -161,6 +162,18 @@ export class Admission {
     return this.#penalties.leftMs(peer, this.#options.now());
   }
 
+  /** Ends the connections of peers that lack a feature which the pool has just switched on. */
+  dismissUnfit(): void {
+    for (const [connection, { standing, speaks }] of this.#entries) {
+      if (standing.kind !== "admitted" || clashOf(this.#speech(), speaks) === undefined) continue;
+      connection.abort(new Error(`Cannot keep connection: ${otherVersion(this.#speech(), speaks)}`));
+    }
+  }
+
+  #speech(): Speaks {
+    return this.#options.speech?.() ?? ownSpeech;
+  }
+
   #roleOf(connection: Connection): PeerRole | undefined {
     const standing = this.#entries.get(connection)?.standing;
     return standing?.kind === "admitted" ? standing.role : undefined;
@@ -196,7 +209,12 @@ export class Admission {
 
   #turnAway(
     connection: Connection,
-    why: { reason: RefusalReason; by: "us" | "them"; detail?: string },
+    { clash, ...why }: {
+      reason: RefusalReason;
+      by: "us" | "them";
+      detail?: string;
+      clash?: VersionClash | undefined;
+    },
   ) {
     const entry = this.#entries.get(connection);
     if (entry === undefined || entry.standing.kind !== "pending") return;
@@ -207,6 +225,7 @@ export class Admission {
       kind: "refused",
       id: peerOf(connection),
       reason: why.by === "us" ? text : `refused by peer: ${text}`,
+      ...(clash === undefined ? {} : { clash }),
     });
     connection.close().catch((error) => connection.abort(error));
   }
@@ -296,6 +315,7 @@ export class Admission {
       ...this.#options,
       ...this.#options.keys,
       equal: equalInConstantTime,
+      speaks: this.#speech(),
       remoteId: peerOf(connection),
       loopback: this.#options.isLoopback(connection.remoteAddr),
       start: this.#options.proofs.own,
@@ -315,21 +335,28 @@ export class Admission {
   }
 
   #conclude(connection: Connection, outcome: ExchangeOutcome): void {
+    // A feature may have been switched on during the exchange.
+    const clash = clashOf(this.#speech(), outcome.speaks);
+    if (outcome.ok ? clash !== undefined : outcome.reason === "other_version") {
+      const detail = otherVersion(this.#speech(), outcome.speaks);
+      const by = outcome.ok ? "us" : outcome.by;
+      return this.#turnAway(connection, { reason: "other_version", by, detail, clash });
+    }
     if (outcome.ok) {
-      const { role, bootId, start } = outcome;
+      const { role, bootId, start, speaks } = outcome;
       const peer = peerOf(connection);
       // Checked again, because other peers may have been admitted since.
       const isInbound = connection.direction === "inbound";
       const refusal = isInbound ? this.#refusalOf(peer, role) : undefined;
       if (refusal !== undefined) return this.#turnAway(connection, { reason: refusal, by: "us" });
       if (start !== undefined) this.#options.marks?.note(peer, start);
+      const entry = this.#entries.get(connection);
+      if (entry !== undefined) entry.speaks = speaks;
       return this.#settle(connection, { kind: "admitted", role, bootId });
     }
-    const { reason, by, speaks, proof } = outcome;
+    const { reason, by, proof } = outcome;
     if (proof !== undefined) void this.#weigh(proof, connection);
-    const own = this.#options.speaks ?? ownSpeech;
-    const detail = reason === "other_version" ? { detail: otherVersion(own, speaks) } : {};
-    this.#turnAway(connection, { reason, by, ...detail });
+    this.#turnAway(connection, { reason, by });
   }
 
   async #converse(

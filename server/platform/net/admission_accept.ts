@@ -5,12 +5,10 @@ import {
   encodeAdmission,
   judgeTicket,
   nonceBytes,
-  ownSpeech,
   proofOf,
   type RefusalReason,
   type Ticket,
   type Transcript,
-  understands,
 } from "../../../shared/peer/admission.ts";
 import { beginningOf, type DialContext, toldStart } from "../../../shared/peer/admission_dial.ts";
 import {
@@ -23,6 +21,7 @@ import {
   refused,
   refuseVersion,
 } from "../../../shared/peer/admission_words.ts";
+import { clashOf, ownSpeech } from "../../../shared/peer/speech.ts";
 import type { PeerRole } from "../../../shared/peer/caller.ts";
 import type { Mailbox } from "../../../shared/peer/mailbox.ts";
 
@@ -44,7 +43,7 @@ export async function acceptExchange(
   if (!hello.ok) return ended(mail, hello);
   const speaks = context.speaks ?? ownSpeech;
   const other = hello.message.speaks;
-  if (!understands(speaks, other)) return refuseVersion(mail, { own: speaks, other });
+  if (clashOf(speaks, other) !== undefined) return refuseVersion(mail, { own: speaks, other });
   const { proofs } = context;
   if (proofs.length === 0 && !context.loopback) return refuse(mail, "not_loopback");
   const nonce = crypto.getRandomValues(new Uint8Array(nonceBytes));
@@ -78,7 +77,8 @@ export async function acceptExchange(
   const done = await hear(mail, "done");
   if (!done.ok) return ended(mail, done);
   const { role, boot, start } = beginning;
-  return { ok: true, role, bootId: boot, start: role === "member" ? start : undefined };
+  const signed = role === "member" ? start : undefined;
+  return { ok: true, role, bootId: boot, start: signed, speaks: other };
 }
 
 function judgeTab(ticket: Ticket | undefined, context: AcceptContext): Judged {

@@ -48,7 +48,7 @@ import type { UpgradePort } from "./upgrade_listener.ts";
 export interface HostOptions
   extends
     Pick<Libp2pOptions, "privateKey" | "bootId" | "listen" | "announce" | "profile">,
-    Pick<AdmissionOptions, "group" | "public" | "ticket" | "speaks" | "marks"> {
+    Pick<AdmissionOptions, "group" | "public" | "ticket" | "speech" | "marks"> {
   /** Newest first. If empty, only this machine can connect. */
   readonly secrets: readonly string[];
   /** The HTTP server that accepts WebSocket peers on `/`. */
@@ -264,6 +264,11 @@ export class Host implements Network {
   /** Ends a tab's connections and blocks it for a while. */
   punish(tab: NodeId, reason: string): void {
     this.#admission.punish(tab, reason);
+  }
+
+  /** Ends the connections of peers that lack a feature which the pool has just switched on. */
+  dismissUnfit(): void {
+    this.#admission.dismissUnfit();
   }
 
   /** Connections refused since the start, by reason. */

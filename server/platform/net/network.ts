@@ -3,6 +3,7 @@
 
 import type { NodeId } from "../../../shared/base/ids.ts";
 import type { PeerRole } from "../../../shared/peer/caller.ts";
+import type { VersionClash } from "../../../shared/peer/speech.ts";
 
 /**
  * One message protocol, `/skyring/<group>/<name>/1.0.0`, over one long-lived stream per peer and
@@ -82,7 +83,13 @@ export interface Network {
 export type PeerEvent =
   | { readonly kind: "admitted"; readonly id: NodeId; readonly role: PeerRole }
   | { readonly kind: "gone"; readonly id: NodeId }
-  | { readonly kind: "refused"; readonly id: NodeId | undefined; readonly reason: string }
+  | {
+    readonly kind: "refused";
+    readonly id: NodeId | undefined;
+    readonly reason: string;
+    /** Set if the reason is the version of one of the two programs. */
+    readonly clash?: VersionClash;
+  }
   /** Another running process has our key, so the data folder was copied. */
   | { readonly kind: "copied_identity"; readonly address: string }
   /** A member showed a later start with our signature, so the data folder was restored. */

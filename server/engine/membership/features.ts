@@ -1,0 +1,76 @@
+// Switches on a feature that an older node would damage (CONSENSUS.md R9). A service calls use()
+// before it stores the first thing that needs the feature. Until then, the pool can go back one
+// release. Afterwards older programs are not admitted (shared/peer/speech.ts), and refuse the data
+// folder (server/platform/disk/feature_marks.ts).
+
+import { SkyringError } from "../../../shared/base/errors.ts";
+import { operationDeadlineMs } from "../../../shared/base/limits.ts";
+import type { NodeSnapshot } from "../../../shared/membership/status.ts";
+import type { Clock } from "../../platform/work/clock.ts";
+import type { ConsensusDriver } from "../consensus/consensus_driver.ts";
+
+export interface FeaturePorts {
+  readonly consensus: Pick<ConsensusDriver, "roster" | "propose">;
+  /** A row for each member, with the last profile that this node knows of it. */
+  readonly members: () => readonly Pick<NodeSnapshot, "id" | "name" | "version" | "features">[];
+  readonly clock: Clock;
+}
+
+/** How often use() looks at the roster. It runs once in the life of a pool. */
+const lookMs = 50;
+
+/** The features of this node's pool. */
+export class Features {
+  readonly #ports: FeaturePorts;
+
+  constructor(ports: FeaturePorts) {
+    this.#ports = ports;
+  }
+
+  /** Whether the pool has switched a feature on. */
+  isOn(name: string): boolean {
+    return this.#ports.consensus.roster()?.features?.some((one) => one.name === name) ?? false;
+  }
+
+  /**
+   * Resolves once the feature is on.
+   * @throws {SkyringError} conflict (data.upgrade names the nodes that lack it), not_ready,
+   * outcome_unknown (it may be switched on later); the signal's reason
+   */
+  async use(name: string, signal: AbortSignal): Promise<void> {
+    const { clock } = this.#ports;
+    const deadlineAt = clock.now() + operationDeadlineMs;
+    while (!this.isOn(name)) {
+      signal.throwIfAborted();
+      const refusal = this.propose(name);
+      if (refusal !== undefined) throw refusal;
+      if (clock.now() >= deadlineAt) {
+        const text = `Cannot switch on ${name} now: too few nodes answered in time`;
+        throw new SkyringError("outcome_unknown", text, { retriable: true });
+      }
+      await clock.sleep(lookMs, signal);
+    }
+  }
+
+  /** Asks the council for a feature, without waiting. @returns why it cannot be switched on */
+  propose(name: string): SkyringError | undefined {
+    const { consensus, members } = this.#ports;
+    const roster = consensus.roster();
+    const rows = new Map(members().map((row) => [row.id, row]));
+    if (roster === undefined || !roster.members.every(({ id }) => rows.has(id))) {
+      const text = `Cannot switch on ${name}: this node has not joined yet`;
+      return new SkyringError("not_ready", text, { retriable: true });
+    }
+    const lacking = [...rows.values()].filter(({ features }) => !features?.includes(name));
+    if (lacking.length === 0) {
+      return void consensus.propose({ kind: "feature", name, at: roster.epoch });
+    }
+    const named = lacking.map((row) =>
+      `${row.name} (${row.version === "" ? "version unknown" : row.version})`
+    );
+    const text = `Cannot switch on ${name}: every node must know it, also a stopped one. ` +
+      `Upgrade and start ${named.join(", ")}`;
+    const upgrade = lacking.map((row) => row.name);
+    return new SkyringError("conflict", text, { data: { feature: name, upgrade } });
+  }
+}

@@ -1,0 +1,27 @@
+// Marks a database with the features that its pool uses, so that a program without one of them
+// refuses the data folder. A mark is a row among the versions of the tables, because version 0.1.0
+// refuses every row there that it does not know. It prints the row's name, so the name is a hint.
+// Marks are never removed: the data that a feature wrote stays.
+
+import type { Statement } from "./database_messages.ts";
+
+const markPattern = /^feature (\S+) /;
+
+/** The statement that marks a feature. */
+export function markFeature(name: string): Statement {
+  return {
+    sql: "INSERT OR IGNORE INTO schema_versions VALUES (?, 1)",
+    params: [`feature ${name} (upgrade Skyring: the pool of this data folder uses it)`],
+  };
+}
+
+/** The feature that a row of `schema_versions` marks; undefined for the row of some tables. */
+export function featureOfMark(rowName: string): string | undefined {
+  return markPattern.exec(rowName)?.[1];
+}
+
+/** The marked features of a database. @throws as Database.read() */
+export function markedFeatures(database: { read<Row>(sql: string): Row[] }): string[] {
+  return database.read<{ name: string }>("SELECT name FROM schema_versions")
+    .flatMap(({ name }) => featureOfMark(name) ?? []);
+}

@@ -1,0 +1,12 @@
+// The names of features (version.ts), as messages and rosters carry them.
+
+import * as v from "valibot";
+
+/** Features of one program. With the longest names, two such lists fit an admission message. */
+export const featuresMax = 24;
+
+/** One name. */
+export const featureName = v.pipe(v.string(), v.regex(/^[a-z0-9-]{1,20}$/));
+
+/** A list of names. */
+export const featureNames = v.pipe(v.array(featureName), v.maxLength(featuresMax), v.readonly());

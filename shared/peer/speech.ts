@@ -1,0 +1,86 @@
+// Decides whether two programs can work together, from what each says in admission.
+//
+// A program speaks a range of protocols and knows some features. It needs the features that its
+// pool has switched on. Two programs fit if their ranges overlap and each knows what the other
+// needs. Version 0.1.0 reads only `protocol`, and wants it equal to its own. That is why `protocol`
+// is the lower end of the range.
+
+import * as v from "valibot";
+import { featureNames } from "../base/feature_name.ts";
+import {
+  knownFeatures,
+  protocolOfFeatures,
+  protocolOldest,
+  protocolVersion,
+  version,
+} from "../base/version.ts";
+
+const protocolNumber = v.pipe(v.number(), v.safeInteger(), v.minValue(1));
+
+/** Unknown fields are ignored: a later version may say more. */
+export const speaksShape = v.object({
+  /** The oldest protocol that it speaks, and the newest if that is another one. */
+  protocol: protocolNumber,
+  newest: v.exactOptional(protocolNumber),
+  version: v.pipe(v.string(), v.regex(/^[0-9A-Za-z.+-]{1,32}$/)),
+  knows: v.exactOptional(featureNames),
+  needs: v.exactOptional(featureNames),
+});
+
+/** What a program says about itself. */
+export type Speaks = v.InferOutput<typeof speaksShape>;
+
+/** This program, in a pool without features. */
+export const ownSpeech: Speaks = {
+  protocol: protocolOldest,
+  newest: protocolVersion,
+  version,
+  knows: knownFeatures,
+};
+
+/** Why two programs do not fit. */
+export interface VersionClash {
+  /** The other program's version; "" if it does not tell. */
+  readonly version: string;
+  readonly mustUpgrade: "it" | "this node";
+  /** The features that the older one lacks. Empty if their protocols are too far apart. */
+  readonly lacks: readonly string[];
+}
+
+/** A program that says nothing speaks the first protocol. */
+const silent: Speaks = { protocol: 1, version: "" };
+
+/** What a program says once its pool has switched these features on. */
+export function needing(speaks: Speaks, needs: readonly string[]): Speaks {
+  if (needs.length === 0) return speaks;
+  return { ...speaks, protocol: Math.max(speaks.protocol, protocolOfFeatures), needs };
+}
+
+/** Why `other` cannot work with this program; undefined if it can. */
+export function clashOf(own: Speaks, other: Speaks = silent): VersionClash | undefined {
+  const itLacks = shortfall(other, { of: own });
+  const lacks = itLacks ?? shortfall(own, { of: other });
+  if (lacks === undefined) return undefined;
+  return { version: other.version, mustUpgrade: itLacks ? "it" : "this node", lacks };
+}
+
+/** The features that a program lacks for a peer; undefined if it is new enough for that peer. */
+function shortfall(program: Speaks, { of }: { readonly of: Speaks }): string[] | undefined {
+  const lacks = (of.needs ?? []).filter((name) => !program.knows?.includes(name));
+  const isTooOld = (program.newest ?? program.protocol) < of.protocol;
+  return isTooOld || lacks.length > 0 ? lacks : undefined;
+}
+
+/** Both versions and what to do, in one line for the log. */
+export function otherVersion(own: Speaks, other: Speaks = silent): string {
+  const both = `other_version: it speaks protocol ${described(other)}, this node ${described(own)}`;
+  const clash = clashOf(own, other);
+  if (clash === undefined) return both;
+  const why = clash.lacks.length === 0 ? "" : `, since the pool uses ${clash.lacks.join(", ")}`;
+  return `${both}; upgrade ${clash.mustUpgrade}${why}`;
+}
+
+function described({ protocol, newest = protocol, version }: Speaks): string {
+  const range = newest === protocol ? protocol : `${protocol} to ${newest}`;
+  return `${range} (version ${version || "unknown"})`;
+}
