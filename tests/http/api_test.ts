@@ -4,8 +4,6 @@ import assert from "node:assert/strict";
 import type { Walk } from "../../server/engine/chord/ring_walk.ts";
 import { asNodeId } from "../../shared/base/ids.ts";
 import { createApp } from "../../server/apps/node/app.ts";
-import { operations } from "../../server/api/rest/operations.ts";
-import { registered } from "../../server/api/rest/openapi.ts";
 import { createEventHub } from "../../server/api/rest/event_hub.ts";
 import { eventStream } from "../../server/api/rest/events.ts";
 import { challengeHeader, newChallenge, proofHeader } from "../../server/api/http/token_proof.ts";
@@ -133,14 +131,14 @@ Deno.test("the page escapes names and forbids scripts", async () => {
 
 Deno.test("the description has every route, and no route that is not there", async () => {
   const { ask, app } = createFixture();
-  const present = registered(app);
-  const listed = new Set(operations.map((each) => `${each.method} ${each.route}`));
-  assert.deepEqual([...present].sort(), [...listed].sort());
-  const document = await (await ask("/api/openapi.json")).json();
-  assert.equal(document.openapi, "3.1.0");
-  for (const { method, path } of operations) {
-    assert.ok(document.paths[path]?.[method.toLowerCase()], `${method} ${path}`);
-  }
+  const present = app.routes
+    .filter(({ method, path }) => !/ALL|OPTIONS/.test(method) && !/^\/(ui|static)\//.test(path))
+    .map(({ method, path }) => `${method} ${path}`);
+  assert.deepEqual([...new Set(present)].sort(), app.operations.map(({ at }) => at).sort());
+  const { openapi, paths } = await (await ask("/api/openapi.json")).json();
+  assert.equal(openapi, "3.1.0");
+  const described = Object.keys(paths).flatMap((path) => Object.keys(paths[path]));
+  assert.equal(described.filter((method) => method !== "head").length, app.operations.length);
 });
 
 Deno.test("a wrong method is told which ones the path takes", async () => {
@@ -164,28 +162,11 @@ Deno.test("an encoded slash in a file name is a slash, as generated clients writ
   assert.equal(await (await ask("/api/files/a/b")).text(), "x");
 });
 
-Deno.test("routes of absent services are absent, in the app and in the description", async () => {
-  const { services } = createFixture();
-  const { ring: _ring, peers: _peers, workers: _workers, ...rest } = services;
-  const app = createApp(rest);
-  const ask = (path: string) =>
-    app.request(`http://127.0.0.1:7000${path}`, { headers: tokenHeader });
-  for (
-    const path of ["/api/ring", "/api/ring.dot", "/api/ring.svg", "/api/peers", "/api/workers"]
-  ) {
-    assert.equal((await ask(path)).status, 404, path);
-  }
-  const answer = await ask("/api/openapi.json");
-  const { paths } = await answer.json();
-  assert.equal(paths["/api/ring"], undefined);
-  assert.ok(paths["/api/nodes"]);
-});
-
 Deno.test("/api/peers tells what carries a connection and how fast it is, between two looks", async () => {
   let time = 1_000;
   let bytesIn = 0;
   const { services } = createFixture();
-  const [peer] = services.peers?.() ?? [];
+  const [peer] = services.peers();
   assert.ok(peer);
   const app = createApp({ ...services, now: () => time, peers: () => [{ ...peer, bytesIn }] });
   const look = async () => {

@@ -101,7 +101,7 @@ export interface Fixture {
   askAsStranger: Fixture["ask"];
 }
 
-/** An app with every optional service; `config` and `services` override. */
+/** An app with a default for every service; `config` and `services` override. */
 export function createFixture(
   config: Partial<HttpConfig> = {},
   services: Partial<Services> = {},
@@ -184,6 +184,9 @@ export function createFixture(
         node: null,
       }),
     heal: healLines,
+    fingers: () => Promise.resolve(null),
+    fileCount: () => 0,
+    metrics: () => [],
     ...services,
   };
   const app = createApp(full);

@@ -91,7 +91,11 @@ function writes(
     const old = files.get(name);
     const [replacedAt, keptUntil] = [now(), now() + 86_400_000];
     const version = old && {
-      ...old,
+      cid: old.cid,
+      size: old.size,
+      blocks: old.blocks,
+      chunkBytes: old.chunkBytes,
+      ...knownAttributes(old),
       replicas: old.replicas.wanted,
       writtenAt: old.modifiedAt,
       replacedAt,
@@ -212,7 +216,10 @@ function reads(
         return { items, next, ...(pieces ? { pieces: items.map(() => [1]) } : {}) };
       }),
     find: (names) =>
-      attempt(() => ({ items: names.flatMap((name) => files.get(name) ?? []), stale: false })),
+      attempt(() => {
+        const found = names.flatMap((name) => files.get(name) ?? []);
+        return { items: found.map(({ replicas: _, stale: __, ...known }) => known), stale: false };
+      }),
     entries: ({ prefix, delimiter = "", after = "", limit }) =>
       attempt(() => {
         const all = new Map<string, EntryPage["items"][number]>();

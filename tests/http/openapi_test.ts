@@ -2,8 +2,8 @@
 
 import assert from "node:assert/strict";
 import * as v from "valibot";
-import { answerShapes } from "../../server/api/rest/answer_shapes.ts";
-import { operations } from "../../server/api/rest/operations.ts";
+import { pathsOf } from "../../server/api/rest/openapi.ts";
+import type { Operation } from "../../server/api/rest/routes.ts";
 import { openSetNodes } from "../unit/server/engine/sets/set_nodes.ts";
 import { createFixture } from "./app_fixture.ts";
 
@@ -57,12 +57,17 @@ const requests: readonly (readonly [operation: string, path: string, json?: unkn
     .map((path) => [`GET ${path}`, path] as const),
 ];
 
+function nameOf(operation: Operation): string {
+  return `${operation.at.split(" ")[0]} ${Object.keys(pathsOf([operation]))[0]}`;
+}
+
 Deno.test("the description says exactly which fields the answers have", async () => {
   const setNodes = await openSetNodes(1);
   try {
-    const { ask } = createFixture({}, { sets: setNodes.node(0).sets });
+    const { ask, app } = createFixture({}, { sets: setNodes.node(0).sets });
     const document = await (await ask("/api/openapi.json")).json();
     const asked = new Set<string>();
+    const shapes = new Map(app.operations.map((one) => [nameOf(one), one.gives]));
     for (const [operation, path, json] of requests) {
       const [method = ""] = operation.split(" ");
       const answer = await ask(path, {
@@ -76,14 +81,13 @@ Deno.test("the description says exactly which fields the answers have", async ()
       const described = document.paths[operation.slice(method.length + 1)][method.toLowerCase()];
       assert.ok(answer.status in described.responses, `${operation}: ${answer.status} ${text}`);
       asked.add(operation);
-      const gives = operations.find((one) => `${one.method} ${one.path}` === operation)?.gives;
+      const gives = shapes.get(operation);
       if (gives === undefined) continue;
       const value = JSON.parse(text);
       // Shapes drop the fields that they do not have.
-      assert.deepEqual(v.parse(answerShapes[gives], value), value, operation);
+      assert.deepEqual(v.parse(gives, value), value, operation);
     }
-    const json = operations.filter(({ gives }) => gives !== undefined)
-      .map(({ method, path }) => `${method} ${path}`);
+    const json = app.operations.filter(({ gives }) => gives !== undefined).map(nameOf);
     assert.deepEqual(json.filter((each) => !asked.has(each)), [], "every JSON answer was checked");
   } finally {
     await setNodes.stop();
@@ -101,11 +105,11 @@ Deno.test("each reference in the description leads to a schema, and no schema is
 });
 
 Deno.test("/api/docs shows every operation with its fields", async () => {
-  const { ask } = createFixture();
+  const { ask, app } = createFixture();
   const answer = await ask("/api/docs", { headers: { accept: "text/html" } });
   assert.match(answer.headers.get("content-type") ?? "", /^text\/html/);
   const page = await answer.text();
-  for (const { method, path } of operations) assert.ok(page.includes(`${method} ${path}</code>`));
+  for (const one of app.operations) assert.ok(page.includes(`${nameOf(one)}</code>`));
   assert.match(page, /items\[\]\.replicas\.wanted/);
   assert.match(page, /<td>body<\/td><td><code>setCount<\/code>/);
   assert.match(page, /integer from 1 to 1000/);

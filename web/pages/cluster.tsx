@@ -159,7 +159,7 @@ export function ClusterOrderPage(
       words={said}
       about={order === "add" ? "the cluster" : name}
       refusal={pool.cluster?.refusal ?? null}
-      ways={order === "stop" && node !== null && pool.takesOrders
+      ways={order === "stop" && node !== null
         ? { now: clusterHref(order, name), good: orderHref(node.id, "leave"), is: "now" }
         : null}
     >

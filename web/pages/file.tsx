@@ -32,9 +32,9 @@ export function FilePage({ view, frame }: PageProps<FileView>) {
       <div class={`cols block ${preview === "none" ? "" : "cols-21"}`}>
         <Preview view={view} />
         <div class={`facts ${preview === "none" ? "facts-wide" : ""}`}>
-          {view.canShare && <ShareBox {...view} nodes={view.nodes.size} />}
+          <ShareBox {...view} nodes={view.nodes.size} />
           <About view={view} />
-          {frame.pages.includes("tab") && <KeepInTab name={file.name} />}
+          {frame.canSeed && <KeepInTab name={file.name} />}
           {view.decryptScript !== null && (
             <DecryptBox name={file.name} script={view.decryptScript} />
           )}

@@ -32,7 +32,6 @@ export interface FileView {
   /** Whether this node could ask who holds the blocks. Right after its start, it cannot. */
   readonly copiesKnown: boolean;
   readonly preview: PreviewKind;
-  readonly canShare: boolean;
   readonly share: ShareLink | null;
   /** The script that decrypts a file in the browser; null when it was not made. */
   readonly decryptScript: string | null;

@@ -1,5 +1,4 @@
-// The frame of every page: head, navigation, live parts, and the footer with the theme. The
-// navigation has only the pages that this node can show.
+// The frame of every page: head, navigation, live parts, and the footer with the theme.
 
 import { raw } from "hono/html";
 import type { Child } from "hono/jsx";
@@ -8,22 +7,23 @@ import { FindBox } from "./find.tsx";
 import { Glyph } from "./picture.tsx";
 import { capital } from "./words.ts";
 
-/** Address and name of each page of the navigation. */
-const names = {
-  overview: ["/", "Overview"],
-  nodes: ["/ui/nodes", "Nodes"],
-  files: ["/ui/files", "Files"],
-  sets: ["/ui/sets", "Sets"],
-  keys: ["/ui/keys", "Keys"],
-  access: ["/ui/access", "S3"],
-  ring: ["/ui/ring", "Ring"],
-  wanted: ["/ui/wanted", "Wanted"],
-  peers: ["/ui/peers", "Peers"],
-  workers: ["/ui/workers", "Workers"],
-  jobs: ["/ui/jobs", "Jobs"],
-  tab: ["/ui/tab", "This tab"],
-} as const;
-export type PageName = keyof typeof names;
+/** All pages. The navigation has one entry for each group, and the group's pages stand below it. */
+const pages = [
+  { page: "overview", href: "/", name: "Overview", group: "Overview" },
+  { page: "files", href: "/ui/files", name: "Files", group: "Files" },
+  { page: "sets", href: "/ui/sets", name: "Sets", group: "Files" },
+  { page: "keys", href: "/ui/keys", name: "Keys", group: "Files" },
+  { page: "access", href: "/ui/access", name: "S3", group: "Files" },
+  { page: "nodes", href: "/ui/nodes", name: "Nodes", group: "Nodes" },
+  { page: "ring", href: "/ui/ring", name: "Ring", group: "Nodes" },
+  { page: "peers", href: "/ui/peers", name: "Peers", group: "Nodes" },
+  { page: "jobs", href: "/ui/jobs", name: "Jobs", group: "Activity" },
+  { page: "wanted", href: "/ui/wanted", name: "Wanted", group: "Activity" },
+  { page: "workers", href: "/ui/workers", name: "Workers", group: "Activity" },
+  { page: "tab", href: "/ui/tab", name: "This tab", group: "This tab" },
+] as const;
+type Place = (typeof pages)[number];
+export type PageName = Place["page"];
 export type Theme = "auto" | "light" | "dark";
 
 export interface FrameView {
@@ -32,7 +32,8 @@ export interface FrameView {
   readonly node: { readonly name: string; readonly id: string; readonly sign: Sign };
   readonly epoch: number;
   readonly theme: Theme;
-  readonly pages: readonly PageName[];
+  /** Whether the node has the scripts of the page "This tab". */
+  readonly canSeed: boolean;
   /** The address of this page; a form returns to it. */
   readonly here: string;
   /** Addresses of scripts and style, with the hash of their content. */
@@ -55,19 +56,10 @@ export interface PageProps<View> {
   readonly frame: FrameView;
 }
 
-/** Address and name of each page that this node can show. @throws never */
-export function placesOf({ pages }: FrameView): (readonly [href: string, name: string])[] {
-  return pages.map((page) => names[page]);
+/** The pages that this node can show. */
+export function placesOf({ canSeed }: FrameView): readonly Place[] {
+  return pages.filter(({ page }) => page !== "tab" || canSeed);
 }
-
-/** The navigation has one entry for each group. The others of a group stand below it. */
-const groups: readonly (readonly [string, readonly PageName[]])[] = [
-  ["Overview", ["overview"]],
-  ["Files", ["files", "sets", "keys", "access"]],
-  ["Nodes", ["nodes", "ring", "peers"]],
-  ["Activity", ["jobs", "wanted", "workers"]],
-  ["This tab", ["tab"]],
-];
 
 /** htmx must not run text as code or add inline styles; the policy forbids both. */
 const htmxConfig = JSON.stringify({
@@ -128,14 +120,12 @@ function Top({ view, page }: Pick<FrameProps, "view" | "page">) {
       </a>
       <nav class="nav" aria-label="Pages">
         <ul>
-          {groups.map(([label, group]) => {
-            const [first] = group.filter((name) => view.pages.includes(name));
-            if (first === undefined) return null;
-            const isHere = page !== null && group.includes(page);
-            const current = first === page ? "page" : "true";
+          {[...Map.groupBy(placesOf(view), ({ group }) => group)].map(([label, group]) => {
+            const isHere = group.some((each) => each.page === page);
+            const current = group[0]?.page === page ? "page" : "true";
             return (
               <li>
-                <a href={names[first][0]} aria-current={isHere ? current : undefined}>{label}</a>
+                <a href={group[0]?.href} aria-current={isHere ? current : undefined}>{label}</a>
               </li>
             );
           })}
@@ -153,16 +143,16 @@ function Top({ view, page }: Pick<FrameProps, "view" | "page">) {
 
 /** The pages of the present group, if it has several. */
 function Group({ view, page }: Pick<FrameProps, "view" | "page">) {
-  const group = groups.find(([, pages]) => page !== null && pages.includes(page))?.[1] ?? [];
-  const present = group.filter((name) => view.pages.includes(name));
+  const group = pages.find((each) => each.page === page)?.group;
+  const present = placesOf(view).filter((each) => each.group === group);
   if (present.length < 2) return null;
   return (
     <nav class="nav nav-group" aria-label="More pages">
       <ul>
-        {present.map((name) => (
+        {present.map((each) => (
           <li>
-            <a href={names[name][0]} aria-current={name === page ? "page" : undefined}>
-              {names[name][1]}
+            <a href={each.href} aria-current={each.page === page ? "page" : undefined}>
+              {each.name}
             </a>
           </li>
         ))}

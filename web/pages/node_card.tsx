@@ -84,12 +84,12 @@ function ordersFor({ node, view }: NodeView): readonly [OrderLink[], OrderLink[]
   const takes = (names: readonly ClusterOrder[]) =>
     ofProcess.filter(({ name }) => names.includes(name));
   first.push(...takes(["resume", "start"]));
-  if (view.takesOrders && isGone) first.push(order("Forget…", "forget"));
+  if (isGone) first.push(order("Forget…", "forget"));
   else if (first.length === 0 && node.phase.phase !== "leaving") {
     // A cluster has its own stop, which also tells the supervisor not to start the node again.
     const [stop] = takes(["stop"]);
-    if (view.takesOrders) first.push(order("Resize…", "resize"));
-    if (stop !== undefined || view.takesOrders) first.push(stop ?? order("Switch off…", "stop"));
+    first.push(order("Resize…", "resize"));
+    first.push(stop ?? order("Switch off…", "stop"));
   }
   const hrefs = first.map(({ href }) => href);
   rest.push(...ofProcess.filter(({ href }) => !hrefs.includes(href)));

@@ -32,8 +32,7 @@ export interface InviteView {
 
 /** The whole page. `invite` is a new token, and `told` an order that a process just got. */
 export function NodesPage(
-  { view, frame, canInvite, invite = null, told = null }: PageProps<PoolView> & {
-    readonly canInvite: boolean;
+  { view, frame, invite = null, told = null }: PageProps<PoolView> & {
     readonly invite?: InviteView | null;
     readonly told?: { readonly order: ClusterOrder; readonly name: string } | null;
   },
@@ -42,8 +41,8 @@ export function NodesPage(
     <Page view={frame} title="Nodes" page="nodes">
       <div class="asides">
         {view.cluster !== null && <a class="btn" href="/ui/cluster?order=add">Add a node…</a>}
-        {canInvite && <Invite invite={invite} start={view.cluster === null ? "node" : "cluster"} />}
-        {view.heals && <Heal />}
+        <Invite invite={invite} start={view.cluster === null ? "node" : "cluster"} />
+        <Heal />
       </div>
       {told !== null && <Told {...told} />}
       <Live part="/ui/part/nodes">
@@ -132,7 +131,7 @@ function NodeRows({ view }: { readonly view: PoolView }) {
         ["Held", "num hide-s"],
         ["Wanted", "num hide-s"],
         ["Round trip", "num hide-s"],
-        ...(view.takesOrders || view.cluster !== null ? [["Actions", "hide-s sr"] as const] : []),
+        ["Actions", "hide-s sr"],
       ]}
     >
       {busyFirst.map((node) => <NodeRow node={node} view={view} />)}
@@ -163,11 +162,9 @@ function NodeRow({ node, view }: { readonly node: NodeSnapshot; readonly view: P
       <td class="num hide-s">{whole(node.blocks.held)}</td>
       <td class="num hide-s">{whole(node.blocks.wanted)}</td>
       <td class="num hide-s">{roundTrip(node.roundTripMs)}</td>
-      {(view.takesOrders || view.cluster !== null) && (
-        <td class={`row-orders${quiet}`}>
-          <OrderLinks node={node} view={view} />
-        </td>
-      )}
+      <td class={`row-orders${quiet}`}>
+        <OrderLinks node={node} view={view} />
+      </td>
     </tr>
   );
 }

@@ -38,9 +38,6 @@ export interface PoolView {
   readonly settled: boolean;
   /** Long jobs of all nodes that have not ended. */
   readonly jobs: readonly JobSnapshot[];
-  /** Whether this page can order nodes to leave, stop or resize, and the pool to heal. */
-  readonly takesOrders: boolean;
-  readonly heals: boolean;
   /** The processes of a cluster; null when the page did not come through its gateway. */
   readonly cluster: ClusterView | null;
 }

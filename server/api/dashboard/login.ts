@@ -4,11 +4,13 @@
 
 import { hasCode, SkyringError } from "../../../shared/base/errors.ts";
 import { LoginPage, type LoginRefusal } from "../../../web/pages/login.tsx";
+import { loginAnswer } from "../../../shared/api/node_answers.ts";
+import type { Shaped } from "../../../shared/api/fields.ts";
 import { isSecure, placeOf } from "../http/auth.ts";
 import type { LoginCodes } from "../http/login_codes.ts";
 import { readSmall } from "../http/requests.ts";
-import { jsonResponse, textResponse } from "../http/responses.ts";
-import type { App } from "../rest/routes.ts";
+import { type JsonResponse, jsonResponse, textResponse } from "../http/responses.ts";
+import { type App, route } from "../rest/routes.ts";
 import type { HttpConfig } from "../http/auth.ts";
 import { endOfSessions, hasSession, sessionCookie } from "../http/session.ts";
 import { styleSheet } from "./static_files.ts";
@@ -26,12 +28,31 @@ export interface LoginDesk {
 
 /** Adds the routes. They come before the pages, because `/` is one of them. @throws never */
 export function routeLogin(app: App, desk: LoginDesk): void {
-  for (const path of ["/", "/login"]) {
-    app.get(path, async ({ req }, next) => await answerLogin(req.raw, desk) ?? await next());
-  }
-  for (const path of ["/login", "/logout", "/api/logins"]) {
-    app.post(path, async ({ req }, next) => await answerLogin(req.raw, desk) ?? await next());
-  }
+  app.get("/", async ({ req }, next) => await answerLogin(req.raw, desk) ?? await next());
+  route(app, "GET /login", {
+    summary: "The form that asks for the token",
+    answers: "text/html",
+    open: true,
+    handle: ({ req }) => loginPage(200, req.raw, desk),
+  });
+  route(app, "POST /login", {
+    summary: "Logs in with the token",
+    takes: "application/x-www-form-urlencoded",
+    statuses: [303],
+    open: true,
+    handle: ({ req }) => logInByForm(req.raw, desk),
+  });
+  route(app, "POST /logout", {
+    summary: "Ends this browser's session",
+    statuses: [303],
+    handle: ({ req }) => logOut(req.raw.headers, desk),
+  });
+  route(app, "POST /api/logins", {
+    summary: "Makes an address that opens the dashboard once",
+    gives: loginAnswer,
+    statuses: [201],
+    handle: () => newLogin(desk),
+  });
 }
 
 /**
@@ -50,14 +71,12 @@ export async function answerLogin(
     }
     case "GET /login":
       return loginPage(200, request, desk);
-    case "POST /login": {
-      const { token, next } = await readLogin(request);
-      return logIn(token, request.headers, desk, ownPath(next));
-    }
+    case "POST /login":
+      return await logInByForm(request, desk);
     case "POST /logout":
       return logOut(request.headers, desk);
     case "POST /api/logins":
-      return jsonResponse(placeOf(`/?token=${desk.codes.make()}`, desk.config), { status: 201 });
+      return newLogin(desk);
     default:
       return undefined;
   }
@@ -107,6 +126,15 @@ export function loginPage(
 function ownPath(path: string): string {
   const isOwn = /^\/(?![/\\])[\x21-\x7e]*$/.test(path) && !path.startsWith("/login");
   return isOwn && !new URL(path, "http://own").searchParams.has("token") ? path : "/";
+}
+
+function newLogin({ codes, config }: LoginDesk): JsonResponse<Shaped<typeof loginAnswer>> {
+  return jsonResponse(placeOf(`/?token=${codes.make()}`, config), { status: 201 });
+}
+
+async function logInByForm(request: Request, desk: LoginDesk): Promise<Response> {
+  const { token, next } = await readLogin(request);
+  return logIn(token, request.headers, desk, ownPath(next));
 }
 
 /** 303 to where the visitor wanted to go, with the session cookie. */

@@ -18,7 +18,6 @@ import { previewKind } from "./ui_preview.ts";
 /** Adds the route, which must come before that of the bytes. @throws never */
 export function routeSharePage(app: App, services: Services): void {
   const { shareKey, pool, now } = services;
-  if (shareKey === undefined) return;
   app.get("/s/*", async ({ req }, next) => {
     const { pathname } = new URL(req.url);
     const isList = pathname.endsWith("/");
@@ -77,7 +76,7 @@ async function nameToSeed(
   { request, name, cid }: { readonly request: Request; readonly name: string; readonly cid: Cid },
 ): Promise<string | null> {
   const { config: { token }, now, pool } = services;
-  if (!canSeed(services) || !hasSession(request.headers, { token, now: now() })) return null;
+  if (!canSeed() || !hasSession(request.headers, { token, now: now() })) return null;
   const words = name.split(/\s+/);
   const { items } = await pool.list({
     prefix: "",

@@ -8,7 +8,6 @@ import { fileURLToPath } from "node:url";
 import { brotliDecompressSync } from "node:zlib";
 import { fromString } from "uint8arrays/from-string";
 import * as v from "valibot";
-import type { Services } from "../rest/services.ts";
 
 /** The file with the scripts; git ignores its folder. */
 export const bundlePath: string = fileURLToPath(
@@ -85,7 +84,6 @@ export function decryptAddress(): string | null {
 }
 
 /** Whether this node has the page. @throws never */
-export function canSeed(services: Services): boolean {
-  return services.tabs !== undefined && services.peers !== undefined &&
-    readTabBundle() !== undefined;
+export function canSeed(): boolean {
+  return readTabBundle() !== undefined;
 }

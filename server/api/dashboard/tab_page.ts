@@ -38,10 +38,10 @@ const paths: Readonly<Record<BundleName, string>> = {
 /** Names in the list of suggestions; the user can type others. */
 const namesMax = 200;
 
-/** Adds the page, when this node lets tabs in and the scripts were made. @throws never */
+/** Adds the page. @throws never */
 export function routeTabPage(app: App, ui: Ui): void {
   const { services } = ui;
-  if (!canSeed(services)) return;
+  if (!canSeed()) return;
   app.get("/ui/tab", ({ req }) =>
     page(ui, req.raw, async (frame) => {
       const { items } = await services.pool.list({
@@ -78,8 +78,8 @@ function scriptOf(name: BundleName): TabScript {
 }
 
 /** The address of the script that checks proofs; undefined when nobody made it. @throws never */
-export function checkAddress(services: Services): string | undefined {
-  return canSeed(services) ? addressOf("check.js") : undefined;
+export function checkAddress(): string | undefined {
+  return canSeed() ? addressOf("check.js") : undefined;
 }
 
 function addressOf(name: BundleName): string {
@@ -89,7 +89,7 @@ function addressOf(name: BundleName): string {
 /** WebSockets of other nodes that the page of this request may open; none through a proxy. */
 function reachOf(services: Services, headers: Headers): string[] {
   const proxied = headers.has(gatewayHeader) || isProxied(headers.keys());
-  if (proxied || services.tabs === undefined) return [];
+  if (proxied) return [];
   const addresses = nodesFor(services, services.tabs).flatMap((node) => node.addresses);
   const urls = addresses.flatMap((address) => {
     const url = socketUrl(address);

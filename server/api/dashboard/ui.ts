@@ -3,10 +3,9 @@
 //
 // The server renders all pages (Hono JSX, htmx for the live parts), so they work without scripts.
 
-import { Hono } from "hono";
 import { isRefusal } from "../../../shared/base/errors.ts";
 import { FailurePage } from "../../../web/pages/failure.tsx";
-import type { App } from "../rest/routes.ts";
+import { type App, emptyApp } from "../rest/routes.ts";
 import type { Services } from "../rest/services.ts";
 import { routeStatic } from "./static_files.ts";
 import { routeTabPage } from "./tab_page.ts";
@@ -29,9 +28,8 @@ import { routeTrashPages } from "./ui_trash.ts";
 import { createViews } from "./ui_views.ts";
 
 /**
- * Adds all routes of the dashboard for which the services are there.
- * @returns the page for people at an address that no route takes; undefined for programs. @throws
- * never
+ * Adds all routes of the dashboard.
+ * @returns the page for people at an address that no route takes; undefined for programs
  */
 export function routeUi(
   app: App,
@@ -39,7 +37,7 @@ export function routeUi(
 ): (request: Request) => Promise<Response | undefined> {
   const views = createViews(services);
   const ui = { services, views, files: createFileViews(services, views) };
-  const pages: App = new Hono();
+  const pages = emptyApp(app.operations);
   // The visitor sees why a page or form was refused. A part leaves the open page as it is.
   pages.onError((error, { req }) => {
     if (!isRefusal(error) || req.path.startsWith("/ui/part/")) throw error;

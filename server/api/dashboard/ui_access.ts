@@ -14,10 +14,9 @@ import { page, type Ui } from "./ui_pages.ts";
 
 const dayMs = 86_400_000;
 
-/** Adds the page, when the node has access keys. @throws never */
+/** Adds the page. @throws never */
 export function routeAccessPage(app: App, ui: Ui): void {
   const ports = keyPortsOf(ui.services);
-  if (ports === undefined) return;
   const show = (request: Request, made: NewKey | null) =>
     page(ui, request, async (frame) => {
       const { items, next, stale } = await listKeys(ports, pageOf(request.url));

@@ -43,28 +43,23 @@ export function routeActions(app: App, ui: Ui): void {
   routeFileForms(app, ui);
   routeShareForm(app, ui);
   const { invite, workers } = services;
-  if (invite !== undefined) {
-    app.post("/ui/invite", async ({ req }) => {
-      const token = await invite();
-      const view = ui.views.pool(req.raw);
-      const frame = ui.views.frame(req.raw);
-      const html = NodesPage({
-        view,
-        frame: { ...frame, here: "/ui/nodes" },
-        canInvite: true,
-        invite: { token, isLocal: isOnlyLocal(ui.services.status()) },
-      });
-      return uiResponse(String(html), { request: req.raw });
+  app.post("/ui/invite", async ({ req }) => {
+    const token = await invite();
+    const view = ui.views.pool(req.raw);
+    const frame = ui.views.frame(req.raw);
+    const html = NodesPage({
+      view,
+      frame: { ...frame, here: "/ui/nodes" },
+      invite: { token, isLocal: isOnlyLocal(ui.services.status()) },
     });
-  }
-  if (workers !== undefined) {
-    app.post("/ui/workers/:verb{pause|resume}", async ({ req }) => {
-      const name = (await readForm(req.raw)).get("worker") ?? "";
-      const known = req.param("verb") === "pause" ? workers.pause(name) : workers.resume(name);
-      if (!known) throw new SkyringError("not_found", "Cannot find that worker");
-      return seeOther("/ui/workers");
-    });
-  }
+    return uiResponse(String(html), { request: req.raw });
+  });
+  app.post("/ui/workers/:verb{pause|resume}", async ({ req }) => {
+    const name = (await readForm(req.raw)).get("worker") ?? "";
+    const known = req.param("verb") === "pause" ? workers.pause(name) : workers.resume(name);
+    if (!known) throw new SkyringError("not_found", "Cannot find that worker");
+    return seeOther("/ui/workers");
+  });
 }
 
 function routeFileForms(app: App, ui: Ui): void {
@@ -172,7 +167,6 @@ function isOnlyLocal({ addresses, http }: StatusSnapshot): boolean {
 
 function routeShareForm(app: App, ui: Ui): void {
   const { shareKey, pool, now } = ui.services;
-  if (shareKey === undefined) return;
   app.post("/ui/share", async ({ req }) => {
     const fields = await readForm(req.raw);
     const name = nameIn(fields, "name");

@@ -57,7 +57,6 @@ type Told = Pick<ClusterOrderView, "plan" | "unknown">;
 async function planOf({ nodeActions }: Services, node: NodeSnapshot | null): Promise<Told> {
   if (node === null) return untold("it is not in the roster");
   if (node.state !== "alive") return untold("it does not answer");
-  if (nodeActions === undefined) return untold("this node is not ready");
   try {
     const ordered = await nodeActions.stop(node.id, { dryRun: true, force: false });
     return ordered.kind === "plan"

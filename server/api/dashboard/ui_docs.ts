@@ -3,8 +3,8 @@
 import * as v from "valibot";
 import { ApiDocsPage, type DocsRow, type DocsView } from "../../../web/pages/api_docs.tsx";
 import { originOf } from "../http/auth.ts";
-import { describe, registered } from "../rest/openapi.ts";
-import type { App } from "../rest/routes.ts";
+import { describe } from "../rest/openapi.ts";
+import { type App, route } from "../rest/routes.ts";
 import { page, type Ui } from "./ui_pages.ts";
 
 /** The part of JSON Schema that the description uses. */
@@ -48,14 +48,18 @@ const headings: readonly (readonly [part: string, heading: string])[] = [
   ...[["ring", "Ring"], ["blocks", "Blocks"], ["", "Other"]] as const,
 ];
 
-/** Adds the page. @throws never */
+/** Adds the page. */
 export function routeDocs(app: App, ui: Ui): void {
-  app.get("/api/docs", ({ req }) =>
-    page(ui, req.raw, (frame) => {
-      const document = describe(registered(app), ui.services.config.version);
-      const base = originOf({ headers: req.raw.headers, url: new URL(req.raw.url) });
-      return ApiDocsPage({ groups: docsOf(document), base, frame });
-    }));
+  route(app, "GET /api/docs", {
+    summary: "The same as a page to read",
+    answers: "text/html",
+    handle: ({ req }) =>
+      page(ui, req.raw, (frame) => {
+        const document = describe(app.operations, ui.services.config.version);
+        const base = originOf({ headers: req.raw.headers, url: new URL(req.raw.url) });
+        return ApiDocsPage({ groups: docsOf(document), base, frame });
+      }),
+  });
 }
 
 /** The description in words. @throws {v.ValiError} when it is none */

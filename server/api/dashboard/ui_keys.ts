@@ -14,10 +14,9 @@ import { page, type Ui } from "./ui_pages.ts";
 /** A longer value is not shown in the form, in bytes. */
 const shownBytesMax = 16_384;
 
-/** Adds the pages, when the node has keys. @throws never */
+/** Adds the pages. @throws never */
 export function routeKeyPages(app: App, ui: Ui): void {
   const { keys, now } = ui.services;
-  if (keys === undefined) return;
   app.get("/ui/keys", ({ req }) =>
     page(ui, req.raw, async (frame) => {
       const asked = new URL(req.url).searchParams;

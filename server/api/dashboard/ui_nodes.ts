@@ -19,14 +19,14 @@ export function routeNodePages(app: App, ui: Ui): void {
     page(ui, req.raw, (frame) => {
       const view = views.pool(req.raw);
       const told = toldOf(view, new URL(req.url).searchParams);
-      return NodesPage({ view, frame, canInvite: services.invite !== undefined, told });
+      return NodesPage({ view, frame, told });
     }));
   app.get("/ui/part/nodes", ({ req }) => part(req.raw, NodesPart({ view: views.pool(req.raw) })));
   const looks = createSharedAnswers<NodeLook | null>(services.now);
   /** What a node does now. */
   const lookAt = ({ id, state }: NodeSnapshot): Promise<NodeLook | null> =>
     looks(id, async () => {
-      if (state !== "alive" || services.nodeActions === undefined) return null;
+      if (state !== "alive") return null;
       return await services.nodeActions.look(asNodeId(id)).catch(nullIfRefused);
     });
   app.get("/ui/nodes/:name", ({ req }) =>

@@ -26,10 +26,9 @@ import { page, routeLive, type Ui } from "./ui_pages.ts";
 
 const kinds = ["leave", "stop", "resize", "forget"] as const;
 
-/** Adds the routes, when the node takes orders. @throws never */
+/** Adds the routes. @throws never */
 export function routeOrders(app: App, ui: Ui): void {
   const { nodeActions: actions } = ui.services;
-  if (actions === undefined) return;
   app.get("/ui/node", ({ req }) =>
     page(ui, req.raw, async (frame) => {
       const query = new URL(req.url).searchParams;

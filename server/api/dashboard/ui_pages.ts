@@ -24,13 +24,14 @@ import {
 import { WorkersPage, WorkersPart } from "../../../web/pages/workers.tsx";
 import { statusOf } from "../http/problems.ts";
 import { queryInteger } from "../http/requests.ts";
-import type { App } from "../rest/routes.ts";
+import { type App, route } from "../rest/routes.ts";
 import { wordsOf } from "../rest/file_views.ts";
 import type { Services } from "../rest/services.ts";
 import type { FileViews } from "./ui_files.ts";
 import { uiResponse } from "./ui_answer.ts";
 import type { Views } from "./ui_views.ts";
 import { repairRetryMs } from "../../../shared/base/limits.ts";
+import { text } from "../../../shared/api/fields.ts";
 import { createSharedAnswers } from "./shared_answers.ts";
 
 export interface Ui {
@@ -44,7 +45,7 @@ type Markup = { toString(): string } | Promise<{ toString(): string }>;
 
 const foundFilesMax = 12;
 
-/** Adds the pages that this node can fill. @throws never */
+/** Adds the pages. */
 export function routePages(app: App, ui: Ui): void {
   const { services, views, files } = ui;
   const steady = createSteadyHealth();
@@ -56,9 +57,15 @@ export function routePages(app: App, ui: Ui): void {
     const past = ring === undefined ? null : { ago, ring };
     return { view, health: steady(healthOf(view), view.now), past, room: views.room() };
   };
-  app.get("/", ({ req: { raw } }) => (
-    page(ui, raw, (frame) => OverviewPage({ ...overview(raw), frame }))
-  ));
+  route(app, "GET /", {
+    summary: "The dashboard",
+    query: { token: text },
+    answers: "text/html",
+    statuses: [200, 303],
+    handle: ({ req: { raw } }) => (
+      page(ui, raw, (frame) => OverviewPage({ ...overview(raw), frame }))
+    ),
+  });
   app.get("/ui/part/overview", ({ req }) => part(req.raw, OverviewPart(overview(req.raw))));
   routeLive(app, ui, { path: "files", read: files.list, Page: FilesPage, Part: FilesPart });
   app.get("/ui/file", ({ req }) =>
@@ -77,10 +84,8 @@ export function routePages(app: App, ui: Ui): void {
     return part(req.raw, ShareState({ file, nodes: views.members().size, copiesKnown }));
   });
   app.get("/ui/part/find", async ({ req }) => part(req.raw, FoundPart(await found(ui, req.raw))));
-  if (services.ring !== undefined) {
-    const read = (request: Request) => ringView(ui, request);
-    routeLive(app, ui, { path: "ring", read, Page: RingPage, Part: RingPart });
-  }
+  const read = (request: Request) => ringView(ui, request);
+  routeLive(app, ui, { path: "ring", read, Page: RingPage, Part: RingPart });
   routeListPages(app, ui);
 }
 
@@ -91,7 +96,8 @@ async function found({ services, views }: Ui, request: Request): Promise<FoundVi
   if (query === "") return { query, places: [], files: [] };
   const members = services.nodes();
   const nodes = members.map((node) => [nodeHref(node, members), node.name] as const);
-  const places = [...placesOf(views.frame(request)), ...nodes].filter(([, name]) =>
+  const pages = placesOf(views.frame(request)).map(({ href, name }) => [href, name] as const);
+  const places = [...pages, ...nodes].filter(([, name]) =>
     words.every((word) => foldName(name).includes(foldName(word)))
   );
   const files = await services.pool.list({
@@ -107,20 +113,21 @@ async function found({ services, views }: Ui, request: Request): Promise<FoundVi
 
 function routeListPages(app: App, ui: Ui): void {
   const { services, views } = ui;
-  const { peers, workers, wanted } = services;
-  if (peers !== undefined) {
-    const read = () => ({ pool: views.pool(), peers: peers() });
-    routeLive(app, ui, { path: "peers", read, Page: PeersPage, Part: PeersPart });
-  }
-  if (workers !== undefined) {
-    const { now, status } = services;
-    const read = () => ({ now: now(), node: status().name, workers: workers.list() });
-    routeLive(app, ui, { path: "workers", read, Page: WorkersPage, Part: WorkersPart });
-  }
-  if (wanted !== undefined) {
-    const read = createWantedReader(services, views, wanted);
-    routeLive(app, ui, { path: "wanted", read, Page: WantedPage, Part: WantedPart });
-  }
+  const { peers, workers, now, status } = services;
+  routeLive(app, ui, {
+    path: "peers",
+    read: () => ({ pool: views.pool(), peers: peers() }),
+    Page: PeersPage,
+    Part: PeersPart,
+  });
+  routeLive(app, ui, {
+    path: "workers",
+    read: () => ({ now: now(), node: status().name, workers: workers.list() }),
+    Page: WorkersPage,
+    Part: WorkersPart,
+  });
+  const read = createWantedReader(services, views);
+  routeLive(app, ui, { path: "wanted", read, Page: WantedPage, Part: WantedPart });
 }
 
 /** Adds a page and its part, for which open pages ask again. */
@@ -180,16 +187,16 @@ function windowOf(request: Request): { readonly from: number } {
 async function ringView(ui: Ui, request: Request): Promise<RingPageView> {
   const { services, views } = ui;
   const pool = views.pool(request);
-  if (views.ring === undefined || pool.ring === null) {
+  if (pool.ring === null) {
     throw new SkyringError("not_ready", "Cannot show the ring: the node has not joined a pool yet");
   }
   const query = new URL(request.url).searchParams;
   const key = (query.get("key") ?? "").trim().normalize("NFC");
   const answer = key === "" ? undefined : views.ring.lookup(key);
   const node = pool.nodes.find(({ id }) => id === query.get("node"))?.id;
-  const fingers = node === undefined ? null : await services.fingers?.(node) ?? null;
+  const fingers = node === undefined ? null : await services.fingers(node);
   const cid = answer?.what === "block" ? asCid(key) : undefined;
-  const found = answer === undefined ? undefined : await services.lookup?.(key, cid);
+  const found = answer === undefined ? undefined : await services.lookup(key, cid);
   const base = {
     pool,
     ring: pool.ring,
@@ -223,13 +230,12 @@ type Holders = readonly (readonly string[])[];
 export function createWantedReader(
   services: Services,
   views: Views,
-  wanted: NonNullable<Services["wanted"]>,
 ): () => Promise<WantedPageView> {
   const shared = createSharedAnswers<Holders>(services.now);
   const holdersOf = (cids: readonly Cid[]): Promise<Holders> =>
-    shared(cids.join(), async () => await services.holders?.(cids) ?? []);
+    shared(cids.join(), () => services.holders(cids));
   return async () => {
-    const { items, next } = wanted(undefined, shownMax);
+    const { items, next } = services.wanted(undefined, shownMax);
     const now = services.now();
     const pool = views.pool();
     const members = views.members();
@@ -242,7 +248,7 @@ export function createWantedReader(
       kind,
       replicas,
       lost,
-      slot: views.ring?.lookup(cid)?.slot ?? null,
+      slot: views.ring.lookup(cid)?.slot ?? null,
       from: (holders[index] ?? []).filter((id) => id !== self).map(nameOf),
       againAt: triedAt === null ? null : Math.max(now, triedAt + repairRetryMs),
     }));

@@ -158,7 +158,6 @@ async function listAfter(
 
 async function share(ui: Ui, order: Order): Promise<Response> {
   const { shareKey, pool, now } = ui.services;
-  if (shareKey === undefined) throw new SkyringError("not_ready", "Cannot make a link yet");
   const expiresAt = now() + linkMs(order.fields);
   const files = await filesUnder(pool, { ...order, limit: sharedFilesMax });
   const { url, count } = await shareFiles(files, {

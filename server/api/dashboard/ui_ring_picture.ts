@@ -4,28 +4,31 @@
 import { ring, standalone } from "../../../web/charts/ring.ts";
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { textResponse } from "../http/responses.ts";
-import type { App } from "../rest/routes.ts";
+import { type App, route } from "../rest/routes.ts";
 import type { Ui } from "./ui_pages.ts";
 
-/** Adds the route, when the node has a ring. @throws never */
-export function routeRingPicture(app: App, { services, views }: Ui): void {
-  if (services.ring === undefined) return;
-  app.get("/api/ring.svg", () => {
-    const pool = views.pool();
-    if (pool.ring === null) {
-      throw new SkyringError(
-        "not_ready",
-        "Cannot draw the ring: the node has not joined a pool yet",
-      );
-    }
-    const { arcs, slotCount, epoch } = pool.ring;
-    const title = `The ring of ${pool.status.group} at epoch ${epoch}`;
-    const centre = [String(slotCount), "slots", `epoch ${epoch}`];
-    return textResponse(standalone(ring(arcs, { title, centre })), {
-      type: "image/svg+xml",
-      headers: {
-        "content-security-policy": "default-src 'none'; style-src 'unsafe-inline'; sandbox",
-      },
-    });
+/** Adds the route. */
+export function routeRingPicture(app: App, { views }: Ui): void {
+  route(app, "GET /api/ring.svg", {
+    summary: "The ring as a picture",
+    answers: "image/svg+xml",
+    handle: () => {
+      const pool = views.pool();
+      if (pool.ring === null) {
+        throw new SkyringError(
+          "not_ready",
+          "Cannot draw the ring: the node has not joined a pool yet",
+        );
+      }
+      const { arcs, slotCount, epoch } = pool.ring;
+      const title = `The ring of ${pool.status.group} at epoch ${epoch}`;
+      const centre = [String(slotCount), "slots", `epoch ${epoch}`];
+      return textResponse(standalone(ring(arcs, { title, centre })), {
+        type: "image/svg+xml",
+        headers: {
+          "content-security-policy": "default-src 'none'; style-src 'unsafe-inline'; sandbox",
+        },
+      });
+    },
   });
 }

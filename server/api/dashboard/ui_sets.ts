@@ -17,10 +17,9 @@ import { readForm } from "./ui_form.ts";
 import { routeLive, type Ui } from "./ui_pages.ts";
 import { checkAddress } from "./tab_page.ts";
 
-/** Adds the pages, when the node has sets. @throws never */
+/** Adds the pages. @throws never */
 export function routeSetPages(app: App, ui: Ui): void {
   const { sets, now } = ui.services;
-  if (sets === undefined) return;
   const list = async ({ url }: Request) => {
     const asked = new URL(url).searchParams;
     const prefix = (asked.get("prefix") ?? "").normalize("NFC");
@@ -29,7 +28,7 @@ export function routeSetPages(app: App, ui: Ui): void {
     return { now: now(), prefix, cursor, items: items.map(rowOf), next: encodeCursor(next) };
   };
   routeLive(app, ui, { path: "sets", read: list, Page: SetsPage, Part: SetsPart });
-  const script = checkAddress(ui.services);
+  const script = checkAddress();
   const one = (request: Request) => setView(sets, { request, now: now(), script });
   routeLive(app, ui, { path: "set", read: one, Page: SetPage, Part: SetPart });
   app.post("/ui/set/delete", async ({ req }) => {

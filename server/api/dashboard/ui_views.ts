@@ -1,7 +1,7 @@
 // Turns snapshots of the node's parts into the plain views of web/pages/. Pages read nothing
 // themselves.
 
-import type { FrameView, PageName, Theme } from "../../../web/pages/frame.tsx";
+import type { FrameView, Theme } from "../../../web/pages/frame.tsx";
 import type { ClusterView, PoolView, RingSummary } from "../../../web/pages/pool_view.ts";
 import { signOf } from "../../../web/charts/glyph.ts";
 import { readWord } from "../rest/gateway_word.ts";
@@ -22,7 +22,7 @@ const minuteMs = 60_000;
 const ringsMax = 60;
 
 export interface Views {
-  readonly ring: RingReader | undefined;
+  readonly ring: RingReader;
   /** The ring at the worst moment of a past minute; undefined if nobody saw it. */
   ringAt(minutesAgo: number): RingSummary | undefined;
   /** The pool; `request` tells how the visitor reached the page. */
@@ -39,7 +39,7 @@ export interface Views {
 /** The views of a node's services. @throws never */
 export function createViews(services: Services): Views {
   const traffic = createTrafficLog();
-  const ring = services.ring === undefined ? undefined : createRingReader(services.ring);
+  const ring = createRingReader(services.ring);
   const rings = new Map<number, RingSummary>();
   services.history.onMinute((from) => {
     const { ring: now } = look(null);
@@ -59,7 +59,7 @@ export function createViews(services: Services): Views {
       return since === null || node.lastSeenAt === 0 ? node : { ...node, lastSeenAt: since };
     });
     const seen = { cluster, settled: isSettled(status, members, now) };
-    const shape = ring?.view(members, { ...status.roster, now, ...seen }) ?? null;
+    const shape = ring.view(members, { ...status.roster, now, ...seen });
     return { now, status, ...seen, nodes: members, ring: shape };
   };
   return {
@@ -68,17 +68,15 @@ export function createViews(services: Services): Views {
       rings.get((Math.floor(services.now() / minuteMs) - minutesAgo) * minuteMs),
     pool(request) {
       const word = request && readWord(request.headers, services.config.token);
-      const peers = services.peers?.() ?? [];
+      const peers = services.peers();
       const seen = look(word?.cluster ?? null);
       return {
         ...seen,
         traffic: traffic.sample(seen.now, { wanted: wantedOf(seen.nodes), peers }),
         incidents: services.history.incidents(),
         minutes: services.history.minutes(),
-        files: services.fileCount?.() ?? null,
-        jobs: services.nodeActions?.jobs().filter((job) => !jobEnded(job)) ?? [],
-        takesOrders: services.nodeActions !== undefined,
-        heals: services.heal !== undefined,
+        files: services.fileCount(),
+        jobs: services.nodeActions.jobs().filter((job) => !jobEnded(job)),
       };
     },
     frame: (request) => frameOf(services, request),
@@ -92,21 +90,6 @@ export function createViews(services: Services): Views {
 function frameOf(services: Services, request: Request): FrameView {
   const status = services.status();
   const url = new URL(request.url);
-  const present: Readonly<Record<PageName, boolean>> = {
-    overview: true,
-    nodes: true,
-    files: true,
-    sets: services.sets !== undefined,
-    keys: services.keys !== undefined,
-    access: services.accessKeys !== undefined,
-    ring: services.ring !== undefined,
-    wanted: services.wanted !== undefined,
-    peers: services.peers !== undefined,
-    workers: services.workers !== undefined,
-    jobs: services.nodeActions !== undefined,
-    tab: canSeed(services),
-  };
-  const names = Object.keys(present) as PageName[];
   return {
     version: services.config.version,
     group: status.group,
@@ -117,7 +100,7 @@ function frameOf(services: Services, request: Request): FrameView {
     },
     epoch: status.roster.epoch,
     theme: themeOf(request.headers.get("cookie") ?? ""),
-    pages: names.filter((name) => present[name]),
+    canSeed: canSeed(),
     here: request.method === "GET" ? url.pathname + url.search : "/",
     assets: assetAddresses,
   };

@@ -86,11 +86,21 @@ class WholeResponse implements ResponseParts {
   }
 }
 
+declare const bodyType: unique symbol;
+
+/** An answer whose body the type check knows. */
+export type JsonResponse<Body> = Response & { readonly [bodyType]: Body };
+
+/** An answer of a JSON route that does not have its shape, since the client asked for another. */
+export function inOtherForm(response: Response): JsonResponse<never> {
+  return response as JsonResponse<never>;
+}
+
 /** `value` as JSON. @throws TypeError on a value that JSON cannot hold */
-export function jsonResponse(
-  value: unknown,
+export function jsonResponse<const Body>(
+  value: Body,
   options: { readonly status?: number; readonly headers?: Readonly<Record<string, string>> } = {},
-): Response {
+): JsonResponse<Body> {
   return bytesResponse(utf8Of(JSON.stringify(value)), {
     status: options.status ?? 200,
     headers: {
@@ -98,7 +108,7 @@ export function jsonResponse(
       "cache-control": "no-store",
       ...options.headers,
     },
-  });
+  }) as JsonResponse<Body>;
 }
 
 /** Text of any type. @throws never */

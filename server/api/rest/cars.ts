@@ -4,14 +4,15 @@
 import { CarBlockIterator } from "@ipld/car/iterator";
 import { messageOf, SkyringError } from "../../../shared/base/errors.ts";
 import type { Cid } from "../../../shared/base/ids.ts";
-import { blockBytesMax, folderDepthMax } from "../../../shared/base/limits.ts";
+import { blockBytesMax, folderDepthMax, replicasMax } from "../../../shared/base/limits.ts";
+import { whole } from "../../../shared/api/fields.ts";
 import type { GivenBlock } from "../../engine/blocks/store_blocks.ts";
 import { contentLength, parseCid } from "../http/requests.ts";
 import { streamOf } from "../http/responses.ts";
 import { chunksOf } from "../http/plain_request.ts";
 import { replicasIn } from "./file_push.ts";
 import { itemsOf, nodeAt } from "./ipfs_path.ts";
-import type { App } from "./routes.ts";
+import { type App, route } from "./routes.ts";
 import type { Services } from "./services.ts";
 
 type LoadBlock = (cid: Cid) => Promise<Uint8Array>;
@@ -22,20 +23,26 @@ interface FoundFile {
   readonly cid: Cid;
 }
 
-/** Adds the route. @throws never */
+/** Adds the route. */
 export function routeCars(app: App, { pool }: Services): void {
-  app.post("/api/cars", async (context) => {
-    const request = context.req.raw;
-    const { signal } = request;
-    const replicas = replicasIn(new URL(request.url).searchParams);
-    const { roots, blocks } = await readCar(chunksOf(request));
-    await pool.storeBlocks(blocks, {
-      signal,
-      contentLength: contentLength(request.headers),
-      replicas,
-    });
-    const lines = linesOf(roots, (cid) => pool.block(cid, signal));
-    return new Response(streamOf(lines), { headers: { "content-type": "application/x-ndjson" } });
+  route(app, "POST /api/cars", {
+    summary: "Stores the blocks of a CAR, and lists the files in it",
+    query: { replicas: whole(1, replicasMax) },
+    takes: "application/vnd.ipld.car",
+    answers: "application/x-ndjson",
+    handle: async (context) => {
+      const request = context.req.raw;
+      const { signal } = request;
+      const replicas = replicasIn(new URL(request.url).searchParams);
+      const { roots, blocks } = await readCar(chunksOf(request));
+      await pool.storeBlocks(blocks, {
+        signal,
+        contentLength: contentLength(request.headers),
+        replicas,
+      });
+      const lines = linesOf(roots, (cid) => pool.block(cid, signal));
+      return new Response(streamOf(lines), { headers: { "content-type": "application/x-ndjson" } });
+    },
   });
 }
 

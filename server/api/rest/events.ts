@@ -4,15 +4,19 @@
 
 import { eventHeartbeatMs } from "../../../shared/base/limits.ts";
 import { waitFor } from "../../../shared/peer/wait.ts";
-import type { App } from "./routes.ts";
+import { type App, route } from "./routes.ts";
 import type { EventHub, SentEvent, Subscription } from "./event_hub.ts";
 import type { Services } from "./services.ts";
 
-/** Adds the route. @throws never */
+/** Adds the route. */
 export function routeEvents(app: App, services: Services): void {
-  app.get("/api/events", (context) => {
-    const lastId = context.req.header("last-event-id");
-    return eventResponse(eventStream(services.events, lastId));
+  route(app, "GET /api/events", {
+    summary: "Server-Sent Events",
+    answers: "text/event-stream",
+    handle: (context) => {
+      const lastId = context.req.header("last-event-id");
+      return eventResponse(eventStream(services.events, lastId));
+    },
   });
 }
 

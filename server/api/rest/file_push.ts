@@ -10,7 +10,7 @@ import {
   modeMax,
   mtimeMax,
 } from "../../../shared/names/file_attributes.ts";
-import type { Pool, PushOptions, PushResult } from "../../engine/files/pool.ts";
+import type { FileInfo, Pool, PushOptions, PushResult } from "../../engine/files/pool.ts";
 import { etagOf, writeCondition } from "../http/conditions.ts";
 import { requestDigests } from "../http/digests.ts";
 import {
@@ -21,7 +21,7 @@ import {
   queryInteger,
 } from "../http/requests.ts";
 import { chunksOf, urlOf } from "../http/plain_request.ts";
-import { jsonResponse } from "../http/responses.ts";
+import { type JsonResponse, jsonResponse } from "../http/responses.ts";
 
 const chunkSizes: ReadonlyMap<string, number> = new Map([
   ["256KiB", chunkBytesDefault],
@@ -32,7 +32,7 @@ const chunkSizes: ReadonlyMap<string, number> = new Map([
 const pathSkip = 2;
 
 /** Stores or links, and answers 201 or 200. @throws {SkyringError} of the request or the pool */
-export async function pushFile(request: Request, pool: Pool): Promise<Response> {
+export async function pushFile(request: Request, pool: Pool): Promise<JsonResponse<FileInfo>> {
   const query = urlOf(request).searchParams;
   const options = pushOptions(request, query);
   const from = query.get("from");
@@ -97,7 +97,7 @@ function attributesIn(query: URLSearchParams): FileAttributes {
   return { ...(mtime === null ? {} : { mtime: ms }), ...(mode === null ? {} : { mode: number }) };
 }
 
-function answerOf(result: PushResult): Response {
+function answerOf(result: PushResult): JsonResponse<FileInfo> {
   const { info, created } = result;
   const headers: Record<string, string> = { etag: etagOf(info.cid) };
   if (created) headers["location"] = `/api/files/${encodeName(info.name)}`;

@@ -2,11 +2,13 @@
 
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { nameBytesMax } from "../../../shared/base/limits.ts";
+import type { fileListAnswer } from "../../../shared/api/file_answers.ts";
+import type { Shaped } from "../../../shared/api/fields.ts";
 import type { FileInfo, Pool } from "../../engine/files/pool.ts";
 import { etagOf } from "../http/conditions.ts";
 import { staleHeader } from "./file_pull.ts";
 import { encodeCursor, pageOf } from "../http/requests.ts";
-import { jsonResponse } from "../http/responses.ts";
+import { type JsonResponse, jsonResponse } from "../http/responses.ts";
 import { versionsResponse } from "./trash.ts";
 
 /** Most words in one search. */
@@ -17,7 +19,7 @@ export const wordsCharactersMax = 256;
 export async function listFiles(
   request: Request,
   { pool, known }: { readonly pool: Pool; readonly known: boolean },
-): Promise<Response> {
+): Promise<JsonResponse<Shaped<typeof fileListAnswer>>> {
   const { limit, after } = pageOf(request.url);
   const prefix = new URL(request.url).searchParams.get("prefix") ?? "";
   if (new TextEncoder().encode(prefix).length > nameBytesMax) {

@@ -3,7 +3,9 @@
 
 import * as v from "valibot";
 import { nameBytesMax, namesAtOnceMax, replicasMax } from "../../../shared/base/limits.ts";
-import type { App } from "./routes.ts";
+import { fileAnswer, fileListAnswer, foundFilesAnswer } from "../../../shared/api/file_answers.ts";
+import { isOn, text, whole } from "../../../shared/api/fields.ts";
+import { type App, bytesType, pageQuery, route } from "./routes.ts";
 import { etagOf, writeCondition } from "../http/conditions.ts";
 import { pullFile, staleHeader } from "./file_pull.ts";
 import { pushFile } from "./file_push.ts";
@@ -15,12 +17,12 @@ import { jsonResponse } from "../http/responses.ts";
 import type { Services } from "./services.ts";
 
 /** The body of PATCH. */
-export const patchBody = v.strictObject({
+const patchBody = v.strictObject({
   replicas: v.pipe(v.number(), v.integer(), v.minValue(1), v.maxValue(replicasMax)),
 });
 
 /** The body of POST: names to find. */
-export const findBody = v.strictObject({
+const findBody = v.strictObject({
   names: v.pipe(v.array(v.string()), v.maxLength(namesAtOnceMax)),
 });
 
@@ -30,37 +32,83 @@ const findBytesMax = 2 * namesAtOnceMax * nameBytesMax;
 /** Segments before the name: `api`, `files`. */
 export const filePathSkip = 2;
 
-/** Adds the routes. @throws never */
+/** Adds the routes. */
 export function routeFiles(app: App, services: Services): void {
   const { pool } = services;
   const copiesKnown = createCopiesKnown(services);
-  app.get("/api/files", ({ req }) => listFiles(req.raw, { pool, known: copiesKnown() }));
-  app.post("/api/files", async (context) => {
-    const { names } = await readJson(context.req.raw, findBody, findBytesMax);
-    const { items, stale } = await pool.find(names);
-    return jsonResponse({ items }, { headers: staleHeader({ stale }) });
+  route(app, "GET /api/files", {
+    summary: "Names",
+    query: { prefix: text, words: text, copies: text, ...pageQuery },
+    gives: fileListAnswer,
+    handle: ({ req }) => listFiles(req.raw, { pool, known: copiesKnown() }),
   });
-  app.put("/api/files/*", (context) => pushFile(context.req.raw, pool));
+  route(app, "POST /api/files", {
+    summary: "What the pool has under the given names",
+    body: findBody,
+    gives: foundFilesAnswer,
+    handle: async (context) => {
+      const { names } = await readJson(context.req.raw, findBody, findBytesMax);
+      const { items, stale } = await pool.find(names);
+      return jsonResponse({ items }, { headers: staleHeader({ stale }) });
+    },
+  });
+  route(app, "PUT /api/files/*", {
+    summary: "Stores a file, or names content that the pool has",
+    query: {
+      replicas: whole(1, replicasMax),
+      "chunk-size": v.picklist(["256KiB", "1MiB"]),
+      from: text,
+      formerly: text,
+      mtime: text,
+      mode: text,
+    },
+    takes: bytesType,
+    gives: fileAnswer,
+    statuses: [200, 201],
+    handle: (context) => pushFile(context.req.raw, pool),
+  });
   // The framework routes HEAD to GET.
-  app.get("/api/files/*", (context) => {
-    const request = context.req.raw;
-    const name = nameFromPath(request.url, filePathSkip);
-    const view = urlOf(request).searchParams.get("view");
-    return view === null
-      ? pullFile(name, { request, pool })
-      : viewFile(name, { request, pool, view, known: copiesKnown() });
+  route(app, "GET /api/files/*", {
+    summary: "A file's bytes, or with view its record, versions or block map",
+    query: {
+      view: v.picklist(["info", "blocks", "versions"]),
+      version: text,
+      download: text,
+      ...pageQuery,
+    },
+    answers: bytesType,
+    statuses: [200, 206, 304],
+    head: true,
+    handle: (context) => {
+      const request = context.req.raw;
+      const name = nameFromPath(request.url, filePathSkip);
+      const view = urlOf(request).searchParams.get("view");
+      return view === null
+        ? pullFile(name, { request, pool })
+        : viewFile(name, { request, pool, view, known: copiesKnown() });
+    },
   });
-  app.delete("/api/files/*", async (context) => {
-    const name = nameFromPath(context.req.url, filePathSkip);
-    const condition = writeCondition(context.req.raw.headers);
-    const moved = context.req.query("moved") === "1";
-    await pool.remove(name, { ...callerOf(context.req.raw), condition, moved });
-    return new Response(null, { status: 204 });
+  route(app, "DELETE /api/files/*", {
+    summary: "Moves a file to the trash; with moved, its content has another name",
+    query: { moved: isOn },
+    statuses: [204],
+    handle: async (context) => {
+      const name = nameFromPath(context.req.url, filePathSkip);
+      const condition = writeCondition(context.req.raw.headers);
+      const moved = context.req.query("moved") === "1";
+      await pool.remove(name, { ...callerOf(context.req.raw), condition, moved });
+      return new Response(null, { status: 204 });
+    },
   });
-  app.patch("/api/files/*", async (context) => {
-    const name = nameFromPath(context.req.url, filePathSkip);
-    const { replicas } = await readJson(context.req.raw, patchBody);
-    const info = await pool.setReplicas(name, replicas, callerOf(context.req.raw));
-    return jsonResponse(info, { headers: { etag: etagOf(info.cid) } });
+  route(app, "PATCH /api/files/*", {
+    summary: "Changes how many copies a file has",
+    body: patchBody,
+    gives: fileAnswer,
+    handle: async (context) => {
+      const name = nameFromPath(context.req.url, filePathSkip);
+      const { replicas } = await readJson(context.req.raw, patchBody);
+      const info = await pool.setReplicas(name, replicas, callerOf(context.req.raw));
+      return jsonResponse(info, { headers: { etag: etagOf(info.cid) } });
+    },
   });
 }

@@ -3,24 +3,35 @@
 // private.
 
 import { SkyringError } from "../../../shared/base/errors.ts";
-import type { App } from "./routes.ts";
-import { jsonResponse } from "../http/responses.ts";
+import { okAnswer } from "../../../shared/api/node_answers.ts";
+import { type App, route } from "./routes.ts";
+import { inOtherForm, jsonResponse } from "../http/responses.ts";
 import type { Services } from "./services.ts";
 import { isLoopback, isProxied } from "../../platform/net/loopback.ts";
 import { problemResponse } from "../http/problems.ts";
 import { challengeHeader, proofHeader } from "../http/token_proof.ts";
 
-/** Adds the routes. @throws never */
+/** Adds the routes. */
 export function routeHealth(app: App, services: Services): void {
-  app.get("/health", () => jsonResponse({ ok: true }));
-  app.get("/ready", async ({ req, env }) => {
-    const headers = await proofOf(req.raw, { ...services, client: env?.remoteAddress ?? "" });
-    const ready = services.ready();
-    if (ready.ready) return jsonResponse({ ok: true }, { headers });
-    const error = new SkyringError("not_ready", ready.reason, { data: { ok: false } });
-    const response = problemResponse(error);
-    for (const [name, value] of Object.entries(headers)) response.headers.set(name, value);
-    return response;
+  route(app, "GET /health", {
+    summary: "Whether the process answers",
+    gives: okAnswer,
+    open: true,
+    handle: () => jsonResponse({ ok: true }),
+  });
+  route(app, "GET /ready", {
+    summary: "Whether the node has joined and takes writes",
+    gives: okAnswer,
+    open: true,
+    handle: async ({ req, env }) => {
+      const headers = await proofOf(req.raw, { ...services, client: env?.remoteAddress ?? "" });
+      const ready = services.ready();
+      if (ready.ready) return jsonResponse({ ok: true }, { headers });
+      const error = new SkyringError("not_ready", ready.reason, { data: { ok: false } });
+      const response = problemResponse(error);
+      for (const [name, value] of Object.entries(headers)) response.headers.set(name, value);
+      return inOtherForm(response);
+    },
   });
 }
 

@@ -7,8 +7,9 @@ import type { Cid } from "../../../shared/base/ids.ts";
 import { encodeCarProbe } from "../../../shared/blocks/car.ts";
 import type { FolderNode } from "../../../shared/blocks/folder_node.ts";
 import { FolderPage } from "../../../web/pages/ipfs_folder.tsx";
+import { text } from "../../../shared/api/fields.ts";
 import type { FileInfo, OpenFile } from "../../engine/files/pool.ts";
-import type { App } from "./routes.ts";
+import { type App, bytesType, route } from "./routes.ts";
 import { rawBlockType } from "./blocks.ts";
 import { lasting } from "../http/caching.ts";
 import { sendFile } from "./file_pull.ts";
@@ -27,60 +28,81 @@ export const probePath = "/ipfs/bafkqaaa";
 /** Names on the page of one folder. */
 const itemsMax = 2_000;
 
-/** Adds the routes. @throws never */
+/** Adds the routes. */
 export function routeIpfs(app: App, services: Services): void {
-  app.get("/ipns/*", () => {
-    const error = new SkyringError(
-      "bad_request",
-      "Cannot resolve IPNS names: only CIDs are served",
-    );
-    return problemResponse(error, 501);
+  route(app, "GET /ipns/*", {
+    summary: "Refused: no IPNS",
+    statuses: [501],
+    handle: () => {
+      const error = new SkyringError(
+        "bad_request",
+        "Cannot resolve IPNS names: only CIDs are served",
+      );
+      return problemResponse(error, 501);
+    },
   });
-  app.get("/ipfs/*", async (context) => {
-    const request = context.req.raw;
-    refuseServiceWorker(request.headers);
-    const format = formatOf(request);
-    if (format === "refused") {
-      const text = "Cannot answer in that format: expected raw, car, or none for a file";
-      return problemResponse(new SkyringError("bad_request", text), 406);
-    }
-    const path = new URL(request.url).pathname;
-    const open = {
-      ...lasting({ open: services.config.isPublic }),
-      // Any web page can read what this header opens, so only --public sends it.
-      ...(services.config.isPublic ? { "access-control-allow-origin": "*" } : {}),
-    };
-    if (path === probePath) return answerProbe(format, open);
-    const { root, segments } = pathBelowCid(request.url);
-    refuseUncached(request, { root, services });
-    const block = (cid: Cid) => orNotFound(cid, services.pool.block(cid, request.signal));
-    const resolved = await resolvePath(root, { segments, block });
-    const { cid, roots } = resolved;
-    refuseUncached(request, { root: cid, services });
-    const headers = {
-      ...open,
-      "x-ipfs-path": path,
-      "x-ipfs-roots": roots.join(","),
-      ...locationOf(request, format),
-    };
-    const options = { request, headers, block };
-    if (format === "raw") return await sendRaw(cid, options);
-    if (format === "car") {
-      return await sendCar(resolved, {
-        ...options,
-        name: fileNameOf(request) ?? `${cid}.car`,
-      });
-    }
-    const node = await nodeAt(cid, block);
-    const name = segments.at(-1) ?? cid;
-    if (node?.kind !== "folder" && node?.kind !== "shard") {
-      return await sendContent({ cid, node }, { ...options, services, name });
-    }
-    if (!path.endsWith("/")) return redirectTo(`${path}/`, request);
-    const index = await indexOf(cid, block);
-    if (index === undefined) return await sendFolder({ cid, node }, options);
-    const page = { cid: index, node: await nodeAt(index, block) };
-    return await sendContent(page, { ...options, services, name: "index.html" });
+  route(app, "GET /ipfs/*", {
+    summary: "IPFS gateway: raw blocks, CARs, files with ranges, and folders",
+    path: "/ipfs/{path}",
+    query: {
+      format: text,
+      filename: text,
+      download: text,
+      "dag-scope": text,
+      "entity-bytes": text,
+      "car-version": text,
+      "car-order": text,
+      "car-dups": text,
+    },
+    answers: bytesType,
+    statuses: [200, 206, 304],
+    head: true,
+    handle: async (context) => {
+      const request = context.req.raw;
+      refuseServiceWorker(request.headers);
+      const format = formatOf(request);
+      if (format === "refused") {
+        const text = "Cannot answer in that format: expected raw, car, or none for a file";
+        return problemResponse(new SkyringError("bad_request", text), 406);
+      }
+      const path = new URL(request.url).pathname;
+      const open = {
+        ...lasting({ open: services.config.isPublic }),
+        // Any web page can read what this header opens, so only --public sends it.
+        ...(services.config.isPublic ? { "access-control-allow-origin": "*" } : {}),
+      };
+      if (path === probePath) return answerProbe(format, open);
+      const { root, segments } = pathBelowCid(request.url);
+      refuseUncached(request, { root, services });
+      const block = (cid: Cid) => orNotFound(cid, services.pool.block(cid, request.signal));
+      const resolved = await resolvePath(root, { segments, block });
+      const { cid, roots } = resolved;
+      refuseUncached(request, { root: cid, services });
+      const headers = {
+        ...open,
+        "x-ipfs-path": path,
+        "x-ipfs-roots": roots.join(","),
+        ...locationOf(request, format),
+      };
+      const options = { request, headers, block };
+      if (format === "raw") return await sendRaw(cid, options);
+      if (format === "car") {
+        return await sendCar(resolved, {
+          ...options,
+          name: fileNameOf(request) ?? `${cid}.car`,
+        });
+      }
+      const node = await nodeAt(cid, block);
+      const name = segments.at(-1) ?? cid;
+      if (node?.kind !== "folder" && node?.kind !== "shard") {
+        return await sendContent({ cid, node }, { ...options, services, name });
+      }
+      if (!path.endsWith("/")) return redirectTo(`${path}/`, request);
+      const index = await indexOf(cid, block);
+      if (index === undefined) return await sendFolder({ cid, node }, options);
+      const page = { cid: index, node: await nodeAt(index, block) };
+      return await sendContent(page, { ...options, services, name: "index.html" });
+    },
   });
 }
 
@@ -140,7 +162,7 @@ function refuseUncached(
 ): void {
   const control = request.headers.get("cache-control") ?? "";
   if (!/(^|,)\s*only-if-cached\s*(,|$)/i.test(control)) return;
-  if (options.services.holds?.(options.root) === true) return;
+  if (options.services.holds(options.root)) return;
   throw new SkyringError("precondition_failed", "Cannot answer from this node alone");
 }
 

@@ -4,54 +4,90 @@ import * as v from "valibot";
 import { hasCode, SkyringError } from "../../../shared/base/errors.ts";
 import { httpJsonBytesMax, keyBytesMax, valueBytesMax } from "../../../shared/base/limits.ts";
 import { keyTypeCharactersMax } from "../../../shared/names/key_record.ts";
+import { keyAnswer, keyListAnswer } from "../../../shared/api/key_answers.ts";
+import { isOn, type Shaped, text } from "../../../shared/api/fields.ts";
 import type { KeyInfo, Keys } from "../../engine/keys/keys.ts";
 import { etagOf, judgeRead, keyCondition } from "../http/conditions.ts";
 import { contentHeaders } from "../http/media_types.ts";
 import { callerOf, encodeCursor, pageOf, readJson, readSmall } from "../http/requests.ts";
 import { refuseServiceWorker } from "../http/requests.ts";
-import { bytesResponse, jsonResponse } from "../http/responses.ts";
+import { bytesResponse, type JsonResponse, jsonResponse } from "../http/responses.ts";
 import { urlOf } from "../http/plain_request.ts";
 import { staleHeader } from "./file_pull.ts";
-import type { App } from "./routes.ts";
+import { type App, bytesType, pageQuery, route } from "./routes.ts";
 import type { Services } from "./services.ts";
+
+type ShownKey = Shaped<typeof keyAnswer>;
 
 const prefixPath = "/api/kv/";
 /** The body of POST: a key with a text. */
-export const newKey = v.strictObject({ key: v.string(), value: v.string() });
+const newKey = v.strictObject({ key: v.string(), value: v.string() });
 /** JSON may write a byte as six characters. */
 const newKeyBytesMax = httpJsonBytesMax + 6 * valueBytesMax;
 const textType = "text/plain; charset=utf-8";
-const bytesType = "application/octet-stream";
 
-/** Adds the routes. @throws never */
+/** Adds the routes. */
 export function routeKeys(app: App, { keys }: Pick<Services, "keys">): void {
-  if (keys === undefined) return;
-  app.get("/api/kv", (context) => listKeys(context.req.raw, keys));
-  app.post("/api/kv", (context) => createKey(context.req.raw, keys));
-  // The framework routes HEAD to GET.
-  app.get("/api/kv/*", (context) => readKey(context.req.raw, keys));
-  app.put("/api/kv/*", async (context) => {
-    const request = context.req.raw;
-    const caller = callerOf(request);
-    const { created, info } = await keys.put({
-      signal: caller.signal,
-      request: caller.request,
-      key: keyFromPath(request),
-      type: typeOf(request.headers),
-      condition: keyCondition(request.headers),
-      bytes: await readSmall(request, valueBytesMax),
-    });
-    return written(info, created ? 201 : 200);
+  route(app, "GET /api/kv", {
+    summary: "Keys",
+    query: { prefix: text, ...pageQuery },
+    gives: keyListAnswer,
+    handle: (context) => listKeys(context.req.raw, keys),
   });
-  app.delete("/api/kv/*", async (context) => {
-    const request = context.req.raw;
-    const condition = keyCondition(request.headers);
-    await keys.remove(keyFromPath(request), { ...callerOf(request), condition });
-    return new Response(null, { status: 204 });
+  route(app, "POST /api/kv", {
+    summary: "Creates a key with a text as its value",
+    body: newKey,
+    gives: keyAnswer,
+    statuses: [201],
+    handle: (context) => createKey(context.req.raw, keys),
+  });
+  // The framework routes HEAD to GET.
+  route(app, "GET /api/kv/*", {
+    summary: "A key's value",
+    path: "/api/kv/{key}",
+    query: { stale: isOn },
+    answers: bytesType,
+    statuses: [200, 304],
+    head: true,
+    handle: (context) => readKey(context.req.raw, keys),
+  });
+  route(app, "PUT /api/kv/*", {
+    summary: "Sets a key's value",
+    path: "/api/kv/{key}",
+    takes: bytesType,
+    gives: keyAnswer,
+    statuses: [200, 201],
+    handle: async (context) => {
+      const request = context.req.raw;
+      const caller = callerOf(request);
+      const { created, info } = await keys.put({
+        signal: caller.signal,
+        request: caller.request,
+        key: keyFromPath(request),
+        type: typeOf(request.headers),
+        condition: keyCondition(request.headers),
+        bytes: await readSmall(request, valueBytesMax),
+      });
+      return written(info, created ? 201 : 200);
+    },
+  });
+  route(app, "DELETE /api/kv/*", {
+    summary: "Deletes a key",
+    path: "/api/kv/{key}",
+    statuses: [204],
+    handle: async (context) => {
+      const request = context.req.raw;
+      const condition = keyCondition(request.headers);
+      await keys.remove(keyFromPath(request), { ...callerOf(request), condition });
+      return new Response(null, { status: 204 });
+    },
   });
 }
 
-async function listKeys(request: Request, keys: Keys): Promise<Response> {
+async function listKeys(
+  request: Request,
+  keys: Keys,
+): Promise<JsonResponse<Shaped<typeof keyListAnswer>>> {
   const { limit, after } = pageOf(request.url);
   const prefix = urlOf(request).searchParams.get("prefix") ?? "";
   if (new TextEncoder().encode(prefix).length > keyBytesMax) {
@@ -63,7 +99,7 @@ async function listKeys(request: Request, keys: Keys): Promise<Response> {
   return jsonResponse({ items, next: encodeCursor(page.next) }, { headers: staleHeader(page) });
 }
 
-async function createKey(request: Request, keys: Keys): Promise<Response> {
+async function createKey(request: Request, keys: Keys): Promise<JsonResponse<ShownKey>> {
   const { key, value } = await readJson(request, newKey, newKeyBytesMax);
   const bytes = new TextEncoder().encode(value);
   try {
@@ -96,14 +132,14 @@ async function readKey(request: Request, keys: Keys): Promise<Response> {
   return bytesResponse(value.bytes, { status: 200, headers });
 }
 
-function written(info: KeyInfo, status: 200 | 201): Response {
+function written(info: KeyInfo, status: 200 | 201): JsonResponse<ShownKey> {
   const headers: Record<string, string> = {};
   if (info.version !== undefined) headers["etag"] = etagOf(info.version);
   if (status === 201) headers["location"] = prefixPath + encodeURIComponent(info.key);
   return jsonResponse(shown(info), { status, headers });
 }
 
-function shown({ key, type, size, modifiedAt, version }: KeyInfo): Record<string, unknown> {
+function shown({ key, type, size, modifiedAt, version }: KeyInfo): ShownKey {
   return { key, type, size, modifiedAt, etag: version === undefined ? null : etagOf(version) };
 }
 

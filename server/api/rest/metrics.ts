@@ -2,7 +2,7 @@
 // engines.
 
 import type { Liveness, StatusSnapshot } from "../../../shared/membership/status.ts";
-import type { App } from "./routes.ts";
+import { type App, route } from "./routes.ts";
 import { type MetricFamily, type MetricSample, metricsText } from "./metrics_text.ts";
 import { textResponse } from "../http/responses.ts";
 import type { Services } from "./services.ts";
@@ -35,22 +35,26 @@ export function createRequestCounter(): RequestCounter {
   };
 }
 
-/** Adds the route. @throws never */
+/** Adds the route. */
 export function routeMetrics(
   app: App,
   options: { readonly services: Services; readonly counter: RequestCounter },
 ): void {
   const { services, counter } = options;
-  app.get("/metrics", () => {
-    const families = [
-      ...statusFamilies(services.status()),
-      nodesFamily(services),
-      readyFamily(services),
-      ...connectionFamilies(services),
-      counter.family(),
-      ...(services.metrics?.() ?? []),
-    ];
-    return textResponse(metricsText(families), { type: "text/plain; version=0.0.4" });
+  route(app, "GET /metrics", {
+    summary: "Metrics as Prometheus text",
+    answers: "text/plain",
+    handle: () => {
+      const families = [
+        ...statusFamilies(services.status()),
+        nodesFamily(services),
+        readyFamily(services),
+        ...connectionFamilies(services),
+        counter.family(),
+        ...services.metrics(),
+      ];
+      return textResponse(metricsText(families), { type: "text/plain; version=0.0.4" });
+    },
   });
 }
 
@@ -104,7 +108,6 @@ function nodesFamily(services: Services): MetricFamily {
 
 /** Connections by role. Tabs are also counted, since one tab may have two connections. */
 function connectionFamilies({ peers, tabs }: Services): readonly MetricFamily[] {
-  if (peers === undefined) return [];
   const open = peers();
   const samples = (["member", "tab", "stranger"] as const).map((role) => ({
     labels: { role },
@@ -114,10 +117,8 @@ function connectionFamilies({ peers, tabs }: Services): readonly MetricFamily[] 
   const here = new Set(open.filter(({ role }) => role === "tab").map(({ id }) => id)).size;
   return [
     { name: "skyring_connections", help, type: "gauge", samples },
-    ...(tabs === undefined ? [] : [
-      gauge("skyring_tabs", "Tabs connected to this node", here),
-      gauge("skyring_tabs_max", "Tabs that this node lets in at once", tabs.max),
-    ]),
+    gauge("skyring_tabs", "Tabs connected to this node", here),
+    gauge("skyring_tabs_max", "Tabs that this node lets in at once", tabs.max),
   ];
 }
 

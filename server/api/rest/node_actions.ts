@@ -5,50 +5,80 @@
 
 import * as v from "valibot";
 import { SkyringError } from "../../../shared/base/errors.ts";
+import {
+  forgottenAnswer,
+  jobAnswer,
+  jobListAnswer,
+  orderedAnswer,
+  startedJobAnswer,
+} from "../../../shared/api/job_answers.ts";
+import { isOn, type Shaped } from "../../../shared/api/fields.ts";
 import type { NodeActions, Ordered, OrderOptions } from "../../engine/admin/node_actions.ts";
 import { decodeSegments, readJson } from "../http/requests.ts";
-import { jsonResponse, streamOf } from "../http/responses.ts";
-import type { App } from "./routes.ts";
+import { type JsonResponse, jsonResponse, streamOf } from "../http/responses.ts";
+import { type App, pageQuery, route } from "./routes.ts";
 import type { Services } from "./services.ts";
 import type { HealLine } from "../../engine/replication/heal.ts";
 import { listOf } from "./nodes.ts";
 
+const orderQuery = { "dry-run": isOn, force: isOn };
+
 /** The space that a node shall offer. */
-export const capacityBody = v.strictObject({
+const capacityBody = v.strictObject({
   bytes: v.pipe(v.number(), v.safeInteger("must be a whole number of bytes"), v.minValue(1)),
 });
 
-/** Adds the routes, when the node takes orders. @throws never */
+/** Adds the routes. */
 export function routeNodeActions(app: App, { nodeActions: actions }: Services): void {
-  if (actions === undefined) return;
-  for (const verb of ["leave", "stop"] as const) {
-    app.post(`/api/nodes/:id/${verb}`, async ({ req }) => {
-      const given = optionsOf(req.url);
-      return answerOf(await actions[verb](nodeOf(req.url), given));
-    });
-  }
-  app.post("/api/nodes/:id/forget", async ({ req }) => {
-    return jsonResponse(await actions.forget(nodeOf(req.url), optionsOf(req.url)));
+  route(app, "POST /api/nodes/:id/leave", {
+    summary: "Copies all blocks to other nodes, then ends the node for good",
+    query: orderQuery,
+    gives: orderedAnswer,
+    statuses: [200, 202],
+    handle: async ({ req }) => answerOf(await actions.leave(nodeOf(req.url), optionsOf(req.url))),
   });
-  app.put("/api/nodes/:id/capacity", async ({ req }) => {
-    const given = optionsOf(req.url);
-    const { bytes } = await readJson(req.raw, capacityBody);
-    return answerOf(await actions.resize(nodeOf(req.url), bytes, given));
+  route(app, "POST /api/nodes/:id/stop", {
+    summary: "Ends the node, which stays in the roster",
+    query: orderQuery,
+    gives: orderedAnswer,
+    statuses: [200, 202],
+    handle: async ({ req }) => answerOf(await actions.stop(nodeOf(req.url), optionsOf(req.url))),
+  });
+  route(app, "POST /api/nodes/:id/forget", {
+    summary: "Takes a dead node from the roster",
+    query: orderQuery,
+    gives: forgottenAnswer,
+    handle: async ({ req }) =>
+      jsonResponse(await actions.forget(nodeOf(req.url), optionsOf(req.url))),
+  });
+  route(app, "PUT /api/nodes/:id/capacity", {
+    summary: "Offers more or less space",
+    query: orderQuery,
+    body: capacityBody,
+    gives: orderedAnswer,
+    statuses: [200, 202],
+    handle: async ({ req }) => {
+      const given = optionsOf(req.url);
+      const { bytes } = await readJson(req.raw, capacityBody);
+      return answerOf(await actions.resize(nodeOf(req.url), bytes, given));
+    },
   });
 }
 
-/** An accepted job: its id, its state, and the address of its progress. @throws never */
-export function jobAnswer(job: Extract<Ordered, { kind: "job" }>["job"]): Response {
+/** An accepted job: its id, its state, and the address of its progress. */
+function startedJob(
+  job: Extract<Ordered, { kind: "job" }>["job"],
+): JsonResponse<Shaped<typeof startedJobAnswer>> {
   const location = `/api/jobs/${job.id}`;
   return jsonResponse({ ...job, job: job.id }, { status: 202, headers: { location } });
 }
 
-function answerOf(ordered: Ordered): Response {
+function answerOf(ordered: Ordered): JsonResponse<Shaped<typeof orderedAnswer>> {
   switch (ordered.kind) {
     case "plan":
       return jsonResponse({ plan: ordered.plan });
     case "job":
-      return jobAnswer(ordered.job);
+      return startedJob(ordered.job);
     case "done":
       return jsonResponse({ stopping: true }, { status: 202 });
     default:
@@ -73,28 +103,44 @@ function flagOf(query: URLSearchParams, name: string): boolean {
   throw new SkyringError("bad_setting", `Cannot use ${name}: expected 1 or 0`);
 }
 
-/** Adds the routes, as far as the node has what they need. @throws never */
+/** Adds the routes. */
 export function routeJobs(app: App, services: Services): void {
   const { nodeActions: actions, heal } = services;
-  if (actions !== undefined) {
-    app.get("/api/jobs", ({ req }) => {
+  route(app, "GET /api/jobs", {
+    summary: "Long work of all nodes",
+    query: pageQuery,
+    gives: jobListAnswer,
+    handle: ({ req }) => {
       const keyOf = (job: { readonly startedAt: number; readonly id: string }) =>
         `${String(job.startedAt).padStart(16, "0")} ${job.id}`;
       return listOf(actions.jobs(), { url: req.url, keyOf });
-    });
-    app.get("/api/jobs/:id", async ({ req }) => jsonResponse(await actions.job(req.param("id"))));
-    app.delete("/api/jobs/:id", async ({ req }) => {
-      return jsonResponse(await actions.cancel(req.param("id")));
-    });
-    app.post("/api/collect", async () => jobAnswer(await actions.collect()));
-  }
-  if (heal !== undefined) {
-    app.post("/api/heal", ({ req }) => {
+    },
+  });
+  route(app, "GET /api/jobs/:id", {
+    summary: "One job",
+    gives: jobAnswer,
+    handle: async ({ req }) => jsonResponse(await actions.job(req.param("id"))),
+  });
+  route(app, "DELETE /api/jobs/:id", {
+    summary: "Cancels a job",
+    gives: jobAnswer,
+    handle: async ({ req }) => jsonResponse(await actions.cancel(req.param("id"))),
+  });
+  route(app, "POST /api/collect", {
+    summary: "Deletes unreferenced blocks on all nodes now",
+    gives: startedJobAnswer,
+    statuses: [202],
+    handle: async () => startedJob(await actions.collect()),
+  });
+  route(app, "POST /api/heal", {
+    summary: "Checks every node and block, repairs, and reports",
+    answers: "application/x-ndjson",
+    handle: ({ req }) => {
       return new Response(streamOf(linesOf(heal(req.raw.signal))), {
         headers: { "content-type": "application/x-ndjson", "cache-control": "no-store" },
       });
-    });
-  }
+    },
+  });
 }
 
 /** One JSON document per line. When healing fails, the stream breaks off. */

@@ -1,43 +1,69 @@
 // This node, the netmap, connections, background loops and invites, as JSON.
 
+import * as v from "valibot";
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { endsAs } from "../../../shared/base/ids.ts";
 import { jobEnded } from "../../../shared/admin/job.ts";
-import type { App } from "./routes.ts";
+import { type App, pageQuery, route } from "./routes.ts";
 import type { Connection } from "../http/http_sockets.ts";
 import { decodeSegments, encodeCursor, pageOf } from "../http/requests.ts";
-import { jsonResponse } from "../http/responses.ts";
+import { type JsonResponse, jsonResponse } from "../http/responses.ts";
 import type { NodeSnapshot, StatusSnapshot } from "../../../shared/membership/status.ts";
+import {
+  inviteAnswer,
+  nodeAnswer,
+  nodeListAnswer,
+  peerListAnswer,
+  statusAnswer,
+  workerAnswer,
+  workerListAnswer,
+} from "../../../shared/api/node_answers.ts";
 import { httpFrom } from "../../platform/net/http_address.ts";
 import { isLoopback, isProxied } from "../../platform/net/loopback.ts";
 import type { PeerInfo } from "../../platform/net/network.ts";
-import type { Services, WorkerControl } from "./services.ts";
+import type { Page, Services, WorkerControl } from "./services.ts";
 import { createTrafficLog } from "./traffic_log.ts";
 
-/** Adds the routes. @throws never */
+/** Adds the routes. */
 export function routeNodes(app: App, services: Services): void {
   const { peers, workers, invite } = services;
-  app.get("/api/status", (context) => {
-    const jobs = services.nodeActions?.jobs().filter((job) => !jobEnded(job));
-    const status = services.status();
-    const [own = status] = seenFrom(context, { here: status, nodes: [status] });
-    return jsonResponse({ ...own, ...(jobs === undefined ? {} : { jobs }) });
+  route(app, "GET /api/status", {
+    summary: "This node",
+    gives: statusAnswer,
+    handle: (context) => {
+      const jobs = services.nodeActions.jobs().filter((job) => !jobEnded(job));
+      const status = services.status();
+      const [own = status] = seenFrom(context, { here: status, nodes: [status] });
+      return jsonResponse({ ...own, jobs });
+    },
   });
-  app.get("/api/nodes", (context) => {
-    const rows = seenFrom(context, { here: services.status(), nodes: services.nodes() });
-    return listOf(rows, { url: context.req.url, keyOf: (node) => node.id });
+  route(app, "GET /api/nodes", {
+    summary: "The netmap",
+    query: pageQuery,
+    gives: nodeListAnswer,
+    handle: (context) => {
+      const rows = seenFrom(context, { here: services.status(), nodes: services.nodes() });
+      return listOf(rows, { url: context.req.url, keyOf: (node) => node.id });
+    },
   });
-  app.get("/api/nodes/:id", (context) => {
-    const id = decodeSegments(context.req.url, 2).join("/");
-    const rows = seenFrom(context, { here: services.status(), nodes: services.nodes() });
-    const node = rows.find((each) => each.id === id || each.name === id) ??
-      rows.find((each) => endsAs(each.id, id));
-    if (node === undefined) throw new SkyringError("not_found", "Cannot find that node");
-    return jsonResponse(node);
+  route(app, "GET /api/nodes/:id", {
+    summary: "One node by id or name",
+    gives: nodeAnswer,
+    handle: (context) => {
+      const id = decodeSegments(context.req.url, 2).join("/");
+      const rows = seenFrom(context, { here: services.status(), nodes: services.nodes() });
+      const node = rows.find((each) => each.id === id || each.name === id) ??
+        rows.find((each) => endsAs(each.id, id));
+      if (node === undefined) throw new SkyringError("not_found", "Cannot find that node");
+      return jsonResponse(node);
+    },
   });
-  if (peers !== undefined) {
-    const traffic = createTrafficLog();
-    app.get("/api/peers", (context) => {
+  const traffic = createTrafficLog();
+  route(app, "GET /api/peers", {
+    summary: "Connections",
+    query: pageQuery,
+    gives: peerListAnswer,
+    handle: (context) => {
       const open = peers();
       const { peers: rates } = traffic.sample(services.now(), { wanted: 0, peers: open });
       const rows = open.map((peer) => ({ ...peer, ...howFast(peer, rates.get(peer.id)) }));
@@ -45,12 +71,15 @@ export function routeNodes(app: App, services: Services): void {
         url: context.req.url,
         keyOf: (peer) => `${peer.id} ${peer.address}`,
       });
-    });
-  }
-  if (workers !== undefined) routeWorkers(app, workers);
-  if (invite !== undefined) {
-    app.post("/api/invites", async () => jsonResponse({ invite: await invite() }, { status: 201 }));
-  }
+    },
+  });
+  routeWorkers(app, workers);
+  route(app, "POST /api/invites", {
+    summary: "Makes an invite token",
+    gives: inviteAnswer,
+    statuses: [201],
+    handle: async () => jsonResponse({ invite: await invite() }, { status: 201 }),
+  });
 }
 
 /** A client on this machine reaches the nodes here as it reaches this one, at loopback. */
@@ -77,15 +106,27 @@ function howFast(
 }
 
 function routeWorkers(app: App, workers: WorkerControl): void {
-  app.get("/api/workers", (context) => {
-    return listOf(workers.list(), { url: context.req.url, keyOf: (worker) => worker.name });
+  route(app, "GET /api/workers", {
+    summary: "Background loops",
+    query: pageQuery,
+    gives: workerListAnswer,
+    handle: (context) =>
+      listOf(workers.list(), { url: context.req.url, keyOf: (worker) => worker.name }),
   });
-  app.post("/api/workers/:name/:verb{pause|resume}", (context) => {
-    const name = context.req.param("name");
-    const pausing = context.req.param("verb") === "pause";
-    const known = pausing ? workers.pause(name) : workers.resume(name);
-    if (!known) throw new SkyringError("not_found", "Cannot find that worker");
-    return jsonResponse(workers.list().find((worker) => worker.name === name) ?? { name });
+  route(app, "POST /api/workers/:name/:verb{pause|resume}", {
+    summary: "Pauses or resumes a background loop",
+    params: { verb: v.picklist(["pause", "resume"]) },
+    gives: workerAnswer,
+    handle: (context) => {
+      const name = context.req.param("name");
+      const pausing = context.req.param("verb") === "pause";
+      const known = pausing ? workers.pause(name) : workers.resume(name);
+      const worker = workers.list().find((each) => each.name === name);
+      if (!known || worker === undefined) {
+        throw new SkyringError("not_found", "Cannot find that worker");
+      }
+      return jsonResponse(worker);
+    },
   });
 }
 
@@ -93,7 +134,7 @@ function routeWorkers(app: App, workers: WorkerControl): void {
 export function listOf<Item>(
   items: readonly Item[],
   options: { readonly url: string; readonly keyOf: (item: Item) => string },
-): Response {
+): JsonResponse<Page<Item>> {
   const { limit, after } = pageOf(options.url);
   const keyed = items
     .map((item) => ({ item, key: options.keyOf(item) }))

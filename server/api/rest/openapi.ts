@@ -1,43 +1,35 @@
-// /api/openapi.json: the API as OpenAPI 3.1. operations.ts lists the operations by hand, and this
-// node shows those whose routes it has. The schemas of bodies are those that check them. Tests hold
-// the description, the routes and real answers together.
+// /api/openapi.json: the API as OpenAPI 3.1, made from the operations that the routes declare. The
+// schemas of bodies are those that check them, and those of answers type the handlers.
 
 import { toJsonSchema } from "@valibot/to-json-schema";
 import type * as v from "valibot";
-import { answerShapes } from "./answer_shapes.ts";
-import { type Operation, operations, parameterShapes } from "./operations.ts";
+import { descriptionAnswer } from "../../../shared/api/node_answers.ts";
 import { jsonResponse } from "../http/responses.ts";
-import type { App } from "./routes.ts";
+import { type App, type Operation, route } from "./routes.ts";
 import type { Services } from "./services.ts";
 
-/** Adds the route; call last, when all others are there. @throws never */
+/** Adds the route. */
 export function routeOpenapi(app: App, services: Services): void {
-  app.get("/api/openapi.json", () => {
-    return jsonResponse(describe(registered(app), services.config.version));
+  route(app, "GET /api/openapi.json", {
+    summary: "This description",
+    gives: descriptionAnswer,
+    handle: () => jsonResponse(describe(app.operations, services.config.version)),
   });
 }
 
-/** `METHOD /path` of every route of the API, without those of the dashboard. @throws never */
-export function registered(app: App): ReadonlySet<string> {
-  return new Set(
-    app.routes.filter(({ method, path }) =>
-      !["ALL", "OPTIONS"].includes(method) && !/^\/(ui|static)\//.test(path)
-    )
-      .map((route) => `${route.method} ${route.path}`),
-  );
-}
-
-/** The document for the routes in `present`. @throws never */
-export function describe(present: ReadonlySet<string>, version: string): Record<string, unknown> {
-  const paths = pathsOf(
-    operations.filter(({ method, route }) => present.has(`${method} ${route}`)),
-  );
+/** The document for these operations. */
+export function describe(
+  operations: readonly Operation[],
+  version: string,
+): { readonly openapi: string; readonly [part: string]: unknown } {
+  const shapes = operations.flatMap(({ gives }) => gives ?? []);
+  const schemas = Object.fromEntries(shapes.map((shape) => [shape.title, schemaOf(shape)]));
   return {
     openapi: "3.1.0",
     info: { title: "Skyring", version, description: "A peer-to-peer storage pool" },
-    paths,
+    paths: pathsOf(operations),
     components: {
-      schemas: { Problem: problemSchema, ...answerSchemas() },
+      schemas: { Problem: problemSchema, ...schemas },
       securitySchemes: { token: { type: "http", scheme: "bearer" } },
     },
     security: [{ token: [] }],
@@ -50,8 +42,9 @@ export function pathsOf(
 ): Record<string, Record<string, unknown>> {
   const paths: Record<string, Record<string, unknown>> = {};
   for (const operation of shown) {
-    const path = paths[operation.path] ??= {};
-    path[operation.method.toLowerCase()] = operationObject(operation);
+    const [method, written] = methodAndPath(operation);
+    const path = paths[written] ??= {};
+    path[method.toLowerCase()] = operationObject(operation);
     if (operation.head === true) {
       path["head"] = operationObject(operation, {});
     }
@@ -76,10 +69,9 @@ const problem = {
   content: { "application/problem+json": { schema: { $ref: "#/components/schemas/Problem" } } },
 };
 
-function answerSchemas(): Record<string, unknown> {
-  return Object.fromEntries(
-    Object.entries(answerShapes).map(([name, shape]) => [name, schemaOf(shape)]),
-  );
+function methodAndPath({ at, path }: Operation): readonly [method: string, path: string] {
+  const [method = "", route = ""] = at.split(" ");
+  return [method, path ?? route.replace(/:(\w+)(\{[^}]*\})?/g, "{$1}").replace("*", "{name}")];
 }
 
 /** A schema without the line that names its dialect, which is that of the whole document. */
@@ -100,7 +92,7 @@ function operationObject(
   operation: Operation,
   answer = answerOf(operation),
 ): Record<string, unknown> {
-  const { summary, statuses } = operation;
+  const { summary, statuses = [200] } = operation;
   const success = statuses.map((status) => [
     String(status),
     {
@@ -120,7 +112,7 @@ function operationObject(
 
 function answerOf({ gives, answers }: Operation): Record<string, unknown> {
   if (gives !== undefined) {
-    const schema = { $ref: `#/components/schemas/${gives}` };
+    const schema = { $ref: `#/components/schemas/${gives.title}` };
     return { content: { "application/json": { schema } } };
   }
   if (answers === undefined) return {};
@@ -141,7 +133,9 @@ function schemaOfType(type: string): Record<string, unknown> {
   return isText.test(type) ? textSchema : bytesSchema;
 }
 
-function parametersOf({ method, path, query = [], head }: Operation): readonly unknown[] {
+function parametersOf(operation: Operation): readonly unknown[] {
+  const { query = {}, params, head } = operation;
+  const [method, path] = methodAndPath(operation);
   const inPath = [...path.matchAll(/\{(\w+)\}/g)].map((match) => match[1] ?? "");
   const isVersioned = /^\/api\/(files|kv)\/\{/.test(path);
   const inHeader = [
@@ -149,10 +143,10 @@ function parametersOf({ method, path, query = [], head }: Operation): readonly u
     ...(isVersioned && method !== "GET" ? ["If-Match", "Idempotency-Key"] : []),
     ...(isVersioned && method === "PUT" ? ["If-None-Match"] : []),
   ];
-  const all = [["path", inPath], ["query", query], ["header", inHeader]] as const;
+  const all = [["path", inPath], ["query", Object.keys(query)], ["header", inHeader]] as const;
   return all.flatMap(([place, names]) =>
     names.map((name) => {
-      const shape = parameterShapes[name];
+      const shape = query[name] ?? params?.[name];
       const schema = shape === undefined ? textSchema : schemaOf(shape);
       return { name, in: place, required: place === "path", schema };
     })

@@ -5,37 +5,52 @@
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { keyBytesMax } from "../../../shared/base/limits.ts";
 import { allowed, checkOldName } from "../../../shared/base/name.ts";
+import { lookupAnswer, ringAnswer } from "../../../shared/api/ring_answers.ts";
+import { isOn, text } from "../../../shared/api/fields.ts";
 import { parseCid } from "../http/requests.ts";
 import type { Walk } from "../../engine/chord/ring_walk.ts";
-import type { App } from "./routes.ts";
-import { jsonResponse, textResponse } from "../http/responses.ts";
+import { type App, route } from "./routes.ts";
+import { inOtherForm, jsonResponse, textResponse } from "../http/responses.ts";
 import type { RingSnapshot, Services } from "./services.ts";
 
-/** Adds the routes, when the node has a ring to show. @throws never */
+/** Adds the routes. */
 export function routeRing(app: App, services: Services): void {
   const { ring, lookup } = services;
-  if (lookup !== undefined) {
-    app.get("/api/ring/lookup", async (context) => {
+  route(app, "GET /api/ring/lookup", {
+    summary: "Where a key belongs, and the way there",
+    query: { key: text },
+    gives: lookupAnswer,
+    handle: async (context) => {
       const key = context.req.query("key") ?? "";
       if (key === "" || new TextEncoder().encode(key).length > keyBytesMax) {
         const text = `Cannot look up key: expected key= with 1 to ${keyBytesMax} bytes`;
         throw new SkyringError("bad_setting", text, { data: { limit: keyBytesMax } });
       }
       return jsonResponse(await lookup(key, cidOf(key)));
-    });
-  }
-  if (ring === undefined) return;
-  app.get("/api/ring", async (context) => {
-    return jsonResponse(context.req.query("walk") === "1" ? await walkOf(services) : ring());
+    },
   });
-  app.get("/api/ring.dot", async (context) => {
-    const walk = context.req.query("walk") === "1" ? await walkOf(services) : null;
-    return textResponse(ringDot(ring(), walk), { type: "text/vnd.graphviz; charset=utf-8" });
+  route(app, "GET /api/ring", {
+    summary: "Tokens, slots, owners and neighbours; with walk=1, a walk from node to node",
+    query: { walk: isOn },
+    gives: ringAnswer,
+    handle: async (context) => {
+      if (context.req.query("walk") !== "1") return jsonResponse(ring());
+      return inOtherForm(jsonResponse(await walkOf(services)));
+    },
+  });
+  route(app, "GET /api/ring.dot", {
+    summary: "The ring by the roster as Graphviz; with walk=1, as the nodes know it",
+    query: { walk: isOn },
+    answers: "text/vnd.graphviz",
+    handle: async (context) => {
+      const walk = context.req.query("walk") === "1" ? await walkOf(services) : null;
+      return textResponse(ringDot(ring(), walk), { type: "text/vnd.graphviz; charset=utf-8" });
+    },
   });
 }
 
 async function walkOf({ walk }: Services): Promise<Walk> {
-  const walked = await walk?.() ?? null;
+  const walked = await walk();
   if (walked !== null) return walked;
   const text = "Cannot walk the ring: the node has not joined it yet";
   throw new SkyringError("not_ready", text, { retriable: true });

@@ -1,8 +1,72 @@
-// The type to which every resource adds its routes. It is not in app.ts, because app.ts imports
-// them all.
+// The app to which every resource adds its routes. A route of the API is added together with its
+// description, from which openapi.ts makes the document.
 
-import type { Hono } from "hono";
+import { type Context, type Handler, Hono } from "hono";
+import type * as v from "valibot";
+import { type AnswerShape, type Shaped, text, whole } from "../../../shared/api/fields.ts";
 import type { Connection } from "../http/http_sockets.ts";
+import { pageLimitMax } from "../http/requests.ts";
+import type { JsonResponse } from "../http/responses.ts";
+
+type Method = "GET" | "PUT" | "POST" | "PATCH" | "DELETE";
+type Parameters = Readonly<Record<string, v.GenericSchema>>;
 
 /** The HTTP app; its bindings say what the socket knows of a request. */
-export type App = Hono<{ Bindings: Connection }>;
+export type App = Hono<{ Bindings: Connection }> & { readonly operations: Operation[] };
+
+/** What a route takes and what it answers. */
+export interface Operation {
+  /** The method, and the path as the router reads it. */
+  readonly at: `${Method} /${string}`;
+  readonly summary: string;
+  /** The path as people write it, if `*` does not stand for `{name}`. */
+  readonly path?: string;
+  /** Parameters of the path that are not just text. */
+  readonly params?: Parameters;
+  readonly query?: Parameters;
+  /** The schema of a JSON body. */
+  readonly body?: v.GenericSchema;
+  /** The media type of a body that is not JSON. */
+  readonly takes?: string;
+  /** The shape of a JSON answer. */
+  readonly gives?: AnswerShape | undefined;
+  /** The media type of an answer without a shape. */
+  readonly answers?: string;
+  /** Successful statuses; 200 by default. */
+  readonly statuses?: readonly number[];
+  readonly head?: boolean;
+  /** Needs no token. */
+  readonly open?: boolean;
+}
+
+/** The query of a list. */
+export const pageQuery: Readonly<Record<"limit" | "cursor", v.GenericSchema>> = {
+  limit: whole(1, pageLimitMax),
+  cursor: text,
+};
+
+/** The media type of bytes. */
+export const bytesType = "application/octet-stream";
+
+/** An app without routes. A part of another app shares its `operations`. */
+export function emptyApp(operations: Operation[] = []): App {
+  return Object.assign(new Hono<{ Bindings: Connection }>(), { operations });
+}
+
+type Reply<Shape> = Shape extends AnswerShape ? JsonResponse<Shaped<Shape>> : Response;
+
+/** Adds a route of the API. Its handler must answer JSON of the shape that it `gives`. */
+export function route<Path extends `/${string}`, Shape extends AnswerShape | undefined = undefined>(
+  app: App,
+  at: `${Method} ${Path}`,
+  { handle, ...operation }: Omit<Operation, "at" | "gives"> & {
+    readonly gives?: Shape;
+    readonly handle: (
+      context: Context<{ Bindings: Connection }, Path>,
+    ) => NoInfer<Reply<Shape> | Promise<Reply<Shape>>>;
+  },
+): void {
+  const [method, path] = at.split(" ") as [Method, Path];
+  app.operations.push({ ...operation, at: at as Operation["at"] });
+  app.on(method, path, handle as Handler);
+}

@@ -2,10 +2,12 @@
 // the pool has the content, this node can serve it by /ipfs, so it names itself first.
 // Source: specs.ipfs.tech/routing/http-routing-v1, IPIP-484 (filters), IPIP-513 (empty lists)
 
+import { providersAnswer } from "../../../shared/api/ring_answers.ts";
+import { text } from "../../../shared/api/fields.ts";
 import { brief } from "../http/caching.ts";
-import type { App } from "./routes.ts";
+import { type App, route } from "./routes.ts";
 import { parseCid } from "../http/requests.ts";
-import { jsonResponse, textResponse } from "../http/responses.ts";
+import { inOtherForm, jsonResponse, textResponse } from "../http/responses.ts";
 import type { Services } from "./services.ts";
 
 const keptSeconds = 15;
@@ -18,26 +20,30 @@ interface PeerRecord {
   readonly Protocols: readonly string[];
 }
 
-/** Adds the route, when the node can look providers up. @throws never */
+/** Adds the route. */
 export function routeRouting(app: App, services: Services): void {
   const { providers, holders } = services;
-  if (providers === undefined) return;
-  app.get("/routing/v1/providers/:cid", async (context) => {
-    const request = context.req.raw;
-    const cid = parseCid(context.req.param("cid"));
-    const url = new URL(request.url);
-    const [held = []] = await holders?.([cid]) ?? [];
-    const found = await providers(cid, request.signal);
-    const records = [
-      ...(held.length === 0 ? [] : [gatewayRecord(services.status().id, url)]),
-      ...found.map(({ id, addresses }) => recordOf(id, addresses)),
-    ].flatMap((record) => filtered(record, url.searchParams));
-    const headers = brief(keptSeconds, { open: services.config.isPublic });
-    if (/application\/x-ndjson/i.test(request.headers.get("accept") ?? "")) {
-      const lines = records.map((record) => `${JSON.stringify(record)}\n`).join("");
-      return textResponse(lines, { type: "application/x-ndjson", headers });
-    }
-    return jsonResponse({ Providers: records }, { headers });
+  route(app, "GET /routing/v1/providers/:cid", {
+    summary: "Delegated Routing V1",
+    query: { "filter-addrs": text, "filter-protocols": text },
+    gives: providersAnswer,
+    handle: async (context) => {
+      const request = context.req.raw;
+      const cid = parseCid(context.req.param("cid"));
+      const url = new URL(request.url);
+      const [held = []] = await holders([cid]);
+      const found = await providers(cid, request.signal);
+      const records = [
+        ...(held.length === 0 ? [] : [gatewayRecord(services.status().id, url)]),
+        ...found.map(({ id, addresses }) => recordOf(id, addresses)),
+      ].flatMap((record) => filtered(record, url.searchParams));
+      const headers = brief(keptSeconds, { open: services.config.isPublic });
+      if (/application\/x-ndjson/i.test(request.headers.get("accept") ?? "")) {
+        const lines = records.map((record) => `${JSON.stringify(record)}\n`).join("");
+        return inOtherForm(textResponse(lines, { type: "application/x-ndjson", headers }));
+      }
+      return jsonResponse({ Providers: records }, { headers });
+    },
   });
 }
 

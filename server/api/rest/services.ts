@@ -1,6 +1,4 @@
 // What the HTTP app needs of a node, besides the pool. The node's composition root fills it in.
-// When an optional member is absent, its routes do not exist: they answer 404 and are not in the
-// API description.
 
 import type { Cid } from "../../../shared/base/ids.ts";
 import type {
@@ -102,8 +100,8 @@ export type Ready = { readonly ready: true } | { readonly ready: false; readonly
 
 export interface Services {
   readonly pool: Pool;
-  readonly sets?: Sets;
-  readonly keys?: Keys;
+  readonly sets: Sets;
+  readonly keys: Keys;
   readonly config: HttpConfig;
   readonly log: HttpLog;
   readonly now: () => number;
@@ -116,37 +114,37 @@ export interface Services {
   readonly status: () => StatusSnapshot;
   readonly nodes: () => readonly NodeSnapshot[];
   readonly ready: () => Ready;
-  readonly ring?: () => RingSnapshot;
+  readonly ring: () => RingSnapshot;
   /** The nodes in a node's finger table; null if it does not answer. */
-  readonly fingers?: (node: string) => Promise<readonly string[] | null>;
+  readonly fingers: (node: string) => Promise<readonly string[] | null>;
   /** Walks the Chord ring over the network; null before this node has joined it. */
-  readonly walk?: () => Promise<Walk | null>;
-  readonly peers?: () => readonly PeerInfo[];
+  readonly walk: () => Promise<Walk | null>;
+  readonly peers: () => readonly PeerInfo[];
   /** What pages that seed need. */
-  readonly tabs?: TabService;
-  readonly workers?: WorkerControl;
+  readonly tabs: TabService;
+  readonly workers: WorkerControl;
   /** A token with addresses and secret; null when the node has no secret to share. */
-  readonly invite?: () => Promise<string>;
+  readonly invite: () => Promise<string>;
   /** Names in the catalog, without walking it. */
-  readonly fileCount?: () => number;
-  readonly wanted?: (after: string | undefined, limit: number) => Page<MissingBlock>;
+  readonly fileCount: () => number;
+  readonly wanted: (after: string | undefined, limit: number) => Page<MissingBlock>;
   /** The answering nodes that hold each block, in the order of the blocks. */
-  readonly holders?: (cids: readonly Cid[]) => Promise<readonly (readonly string[])[]>;
+  readonly holders: (cids: readonly Cid[]) => Promise<readonly (readonly string[])[]>;
   /** Whether a block lies on this node (`Cache-Control: only-if-cached`). */
-  readonly holds?: (cid: Cid) => boolean;
-  readonly providers?: (cid: Cid, signal: AbortSignal) => Promise<readonly ContentProvider[]>;
+  readonly holds: (cid: Cid) => boolean;
+  readonly providers: (cid: Cid, signal: AbortSignal) => Promise<readonly ContentProvider[]>;
   /** The secret key of the group's share links, 32 bytes. @throws {SkyringError} not_ready */
-  readonly shareKey?: () => Uint8Array;
+  readonly shareKey: () => Uint8Array;
   /** Makes the secrets of access keys, the newest first. @throws {SkyringError} not_ready */
-  readonly accessKeys?: () => readonly Uint8Array[];
+  readonly accessKeys: () => readonly Uint8Array[];
   /** What operators do to nodes; and jobs. */
-  readonly nodeActions?: NodeActions;
+  readonly nodeActions: NodeActions;
   /** Where a key belongs; `cid` is the key as a CID, when it is one. */
-  readonly lookup?: (key: string, cid: Cid | undefined) => Promise<Lookup>;
+  readonly lookup: (key: string, cid: Cid | undefined) => Promise<Lookup>;
   /** Checks and repairs the whole pool; the last line is the report. */
-  readonly heal?: (signal: AbortSignal) => AsyncIterable<HealLine>;
+  readonly heal: (signal: AbortSignal) => AsyncIterable<HealLine>;
   /** Metrics of the engines. */
-  readonly metrics?: () => readonly MetricFamily[];
+  readonly metrics: () => readonly MetricFamily[];
 }
 
 export interface WorkerControl {

@@ -5,6 +5,8 @@
 
 import { streamOf } from "../http/responses.ts";
 import { SkyringError } from "../../../shared/base/errors.ts";
+import type { memberAnswer } from "../../../shared/api/set_answers.ts";
+import type { Shaped } from "../../../shared/api/fields.ts";
 import type { OpenMember, Sets } from "../../engine/sets/sets.ts";
 import { etagOf, judgeRead, rangeApplies } from "../http/conditions.ts";
 import { hexOf, plainHexOf } from "../http/hex.ts";
@@ -13,10 +15,10 @@ import { chooseRange } from "../http/ranges.ts";
 import { refuseServiceWorker } from "../http/requests.ts";
 import { staleHeader } from "./file_pull.ts";
 import { indexOf } from "./set_push.ts";
+import { bytesType } from "./routes.ts";
 
 /** The proof of a member that is sent as bytes: the same JSON as in the other answer. */
 const proofHeader = "skyring-proof";
-const bytesType = "application/octet-stream";
 
 /** Answers with a member. @throws {SkyringError} as Sets.open() */
 export async function pullMember(
@@ -102,5 +104,6 @@ function sendJson(member: OpenMember, { request, headers }: Sending): Response {
 
 /** {"proof":["0x.."],"index":0,"treeSize":13} */
 function proofText({ proof: { path, index, treeSize } }: OpenMember): string {
-  return JSON.stringify({ proof: path.map(hexOf), index, treeSize });
+  const proof: Shaped<typeof memberAnswer>["proof"] = { proof: path.map(hexOf), index, treeSize };
+  return JSON.stringify(proof);
 }

@@ -8,13 +8,15 @@ import {
   setJsonBytesMax,
   setMembersMax,
 } from "../../../shared/base/limits.ts";
+import type { addedAnswer, addedManyAnswer } from "../../../shared/api/set_answers.ts";
+import type { Shaped } from "../../../shared/api/fields.ts";
 import { smallBytesMax } from "../../engine/sets/member_store.ts";
 import type { Sets, WholeMember } from "../../engine/sets/sets.ts";
 import { formParts } from "../http/form_parts.ts";
 import { bytesOfHex, hexOf } from "../http/hex.ts";
 import { chunksOf } from "../http/plain_request.ts";
 import { contentLength, queryInteger, readJson, typeOf } from "../http/requests.ts";
-import { jsonResponse } from "../http/responses.ts";
+import { type JsonResponse, jsonResponse } from "../http/responses.ts";
 
 /** One member as hex. Unknown fields are ignored, because earlier clients may send some. */
 export const memberBody = v.object({ content: v.string(), setCount: v.number() });
@@ -24,6 +26,8 @@ export const batchBody = v.array(v.object({
   content: v.string(),
   setCount: v.optional(v.number()),
 }));
+
+type Added = JsonResponse<Shaped<typeof addedAnswer>>;
 
 interface Upload {
   readonly request: Request;
@@ -35,7 +39,7 @@ export async function pushHex(
   id: string,
   index: string,
   { request, sets }: Upload,
-): Promise<Response> {
+): Promise<Added> {
   const { content, setCount } = await readJson(request, memberBody, setJsonBytesMax);
   const bytes = bytesOfHex(content);
   const member = { index: indexOf(index), count: setCount, contentLength: bytes.length };
@@ -47,7 +51,7 @@ export async function pushMember(
   id: string,
   index: string,
   { request, sets }: Upload,
-): Promise<Response> {
+): Promise<Added> {
   const member = {
     index: indexOf(index),
     count: countIn(request),
@@ -62,7 +66,11 @@ export async function pushMember(
  * with another name follows the one before. If one member is refused, others may have been added.
  * @throws {SkyringError} bad_request, and as Sets.add()
  */
-export async function pushBatch(id: string, request: Request, sets: Sets): Promise<Response> {
+export async function pushBatch(
+  id: string,
+  request: Request,
+  sets: Sets,
+): Promise<JsonResponse<Shaped<typeof addedManyAnswer>>> {
   const batch = new Batch(id, { request, sets });
   if (typeOf(request) === "multipart/form-data") await takeForm(batch, request);
   else await takeJson(batch, request);
@@ -142,7 +150,7 @@ class Batch {
   }
 }
 
-function added(leaf: Uint8Array): Response {
+function added(leaf: Uint8Array): Added {
   return jsonResponse({ success: true, hash: hexOf(leaf) });
 }
 

@@ -1,43 +1,89 @@
 // /api/sets: file sets with Merkle proofs. Uploads are in set_push.ts, downloads in set_pull.ts.
 
+import {
+  addedAnswer,
+  addedManyAnswer,
+  memberAnswer,
+  setAnswer,
+  setListAnswer,
+} from "../../../shared/api/set_answers.ts";
+import { text, whole } from "../../../shared/api/fields.ts";
+import { setMembersMax } from "../../../shared/base/limits.ts";
 import type { SetInfo, SetState } from "../../engine/sets/sets.ts";
 import { hexOf } from "../http/hex.ts";
 import { callerOf, decodeSegments, encodeCursor, pageOf } from "../http/requests.ts";
-import { jsonResponse } from "../http/responses.ts";
+import { inOtherForm, jsonResponse } from "../http/responses.ts";
 import { staleHeader } from "./file_pull.ts";
-import type { App } from "./routes.ts";
+import { type App, bytesType, pageQuery, route } from "./routes.ts";
 import type { Services } from "./services.ts";
 import { pullMember } from "./set_pull.ts";
-import { pushBatch, pushHex, pushMember } from "./set_push.ts";
+import { batchBody, memberBody, pushBatch, pushHex, pushMember } from "./set_push.ts";
 
-/** Adds the routes, when the node has sets. @throws never */
+const memberParams = { index: whole(0, setMembersMax - 1) };
+
+/** Adds the routes. */
 export function routeSets(app: App, { sets }: Services): void {
-  if (sets === undefined) return;
-  app.get("/api/sets", async ({ req: { url } }) => {
-    const { limit, after } = pageOf(url);
-    const prefix = (new URL(url).searchParams.get("prefix") ?? "").normalize("NFC");
-    const page = await sets.list({ prefix, after, limit, fresh: after === undefined });
-    const shown = { items: page.items.map(shownSet), next: encodeCursor(page.next) };
-    return jsonResponse(shown, { headers: staleHeader(page) });
+  route(app, "GET /api/sets", {
+    summary: "File sets",
+    query: { prefix: text, ...pageQuery },
+    gives: setListAnswer,
+    handle: async ({ req: { url } }) => {
+      const { limit, after } = pageOf(url);
+      const prefix = (new URL(url).searchParams.get("prefix") ?? "").normalize("NFC");
+      const page = await sets.list({ prefix, after, limit, fresh: after === undefined });
+      const shown = { items: page.items.map(shownSet), next: encodeCursor(page.next) };
+      return jsonResponse(shown, { headers: staleHeader(page) });
+    },
   });
-  app.get("/api/sets/:id", async ({ req: { url } }) => {
-    const state = await sets.stat(setIdIn(url));
-    return jsonResponse(shownState(state), { headers: staleHeader(state) });
+  route(app, "GET /api/sets/:id", {
+    summary: "A set's root, or its missing members",
+    gives: setAnswer,
+    handle: async ({ req: { url } }) => {
+      const state = await sets.stat(setIdIn(url));
+      return jsonResponse(shownState(state), { headers: staleHeader(state) });
+    },
   });
-  app.delete("/api/sets/:id", async ({ req: { url, raw } }) => {
-    await sets.remove(setIdIn(url), callerOf(raw));
-    return new Response(null, { status: 204 });
+  route(app, "DELETE /api/sets/:id", {
+    summary: "Deletes a set",
+    statuses: [204],
+    handle: async ({ req: { url, raw } }) => {
+      await sets.remove(setIdIn(url), callerOf(raw));
+      return new Response(null, { status: 204 });
+    },
   });
-  app.post("/api/sets/:id", ({ req: { url, raw } }) => pushBatch(setIdIn(url), raw, sets));
+  route(app, "POST /api/sets/:id", {
+    summary: "Adds many members: a JSON array, or a form whose parts are named by their index",
+    query: { count: whole(1, setMembersMax) },
+    body: batchBody,
+    takes: "multipart/form-data",
+    gives: addedManyAnswer,
+    handle: ({ req: { url, raw } }) => pushBatch(setIdIn(url), raw, sets),
+  });
   // The framework routes HEAD to GET.
-  app.get("/api/sets/:id/files/:index", ({ req: { url, raw } }) => {
-    return pullMember(setIdIn(url), memberIn(url), { request: raw, sets });
+  route(app, "GET /api/sets/:id/files/:index", {
+    summary: "A member of a complete set with its Merkle proof",
+    params: memberParams,
+    gives: memberAnswer,
+    statuses: [200, 206, 304],
+    head: true,
+    handle: async ({ req: { url, raw } }) =>
+      inOtherForm(await pullMember(setIdIn(url), memberIn(url), { request: raw, sets })),
   });
-  app.put("/api/sets/:id/files/:index", ({ req: { url, raw } }) => {
-    return pushMember(setIdIn(url), memberIn(url), { request: raw, sets });
+  route(app, "PUT /api/sets/:id/files/:index", {
+    summary: "Adds a member of any size",
+    params: memberParams,
+    query: { count: whole(1, setMembersMax) },
+    takes: bytesType,
+    gives: addedAnswer,
+    handle: ({ req: { url, raw } }) =>
+      pushMember(setIdIn(url), memberIn(url), { request: raw, sets }),
   });
-  app.post("/api/sets/:id/files/:index", ({ req: { url, raw } }) => {
-    return pushHex(setIdIn(url), memberIn(url), { request: raw, sets });
+  route(app, "POST /api/sets/:id/files/:index", {
+    summary: "Adds a member: its content as hex, and the number of members",
+    params: memberParams,
+    body: memberBody,
+    gives: addedAnswer,
+    handle: ({ req: { url, raw } }) => pushHex(setIdIn(url), memberIn(url), { request: raw, sets }),
   });
 }
 

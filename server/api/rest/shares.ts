@@ -6,6 +6,9 @@ import * as v from "valibot";
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { shareLifetimeMsMax } from "../../../shared/base/limits.ts";
 import { allowed, checkMark, checkOldName } from "../../../shared/base/name.ts";
+import { shareAnswer } from "../../../shared/api/file_answers.ts";
+import { text } from "../../../shared/api/fields.ts";
+import { formatCount } from "../../../shared/base/units.ts";
 import { type Pool, requireCurrent } from "../../engine/files/pool.ts";
 import { forEachConcurrent } from "../../platform/work/semaphore.ts";
 import { sendFile } from "./file_pull.ts";
@@ -13,7 +16,7 @@ import { placeOf } from "../http/auth.ts";
 import { contentHeaders } from "../http/media_types.ts";
 import { decodeSegments, nameFromPath, readJson, refuseServiceWorker } from "../http/requests.ts";
 import { jsonResponse } from "../http/responses.ts";
-import type { App } from "./routes.ts";
+import { type App, bytesType, route } from "./routes.ts";
 import type { Services } from "./services.ts";
 import { openGrant } from "./share_grant.ts";
 import {
@@ -33,7 +36,7 @@ const expires = v.union([v.number(), v.string()]);
  * A client names a file, or files and folders, whose names end with a slash. `expires` holds
  * milliseconds since the epoch, or a date and time of ISO 8601.
  */
-export const shareBody = v.union([
+const shareBody = v.union([
   v.strictObject({ name: v.string(), expires }),
   v.strictObject({
     names: v.pipe(v.array(v.string()), v.minLength(1), v.maxLength(sharedFilesMax)),
@@ -41,34 +44,51 @@ export const shareBody = v.union([
   }),
 ]);
 
-/** Adds the routes, when the node has a key for links. @throws never */
+/** Adds the routes. */
 export function routeShares(app: App, services: Services): void {
   const { shareKey, pool } = services;
-  if (shareKey === undefined) return;
-  app.post("/api/shares", async (context) => {
-    const body = await readJson(context.req.raw, shareBody);
-    const names = "names" in body ? body.names : [body.name];
-    const [now, key] = [services.now(), shareKey()];
-    const expiresAt = expiryOf(body.expires, now);
-    const picked = pickedAs(names);
-    const files = await currentFiles(pool, picked);
-    const link = { pool, key, now, expiresAt, name: titleOf(picked) };
-    const { url, cid } = await shareFiles(files, link);
-    return jsonResponse({ ...placeOf(url, services.config), cid, expires: expiresAt }, {
-      status: 201,
-      headers: { location: url },
-    });
+  route(app, "POST /api/shares", {
+    summary: `Makes a link to ${formatCount(sharedFilesMax, "file")} at most, which needs no token`,
+    body: shareBody,
+    gives: shareAnswer,
+    statuses: [201],
+    handle: async (context) => {
+      const body = await readJson(context.req.raw, shareBody);
+      const names = "names" in body ? body.names : [body.name];
+      const [now, key] = [services.now(), shareKey()];
+      const expiresAt = expiryOf(body.expires, now);
+      const picked = pickedAs(names);
+      const files = await currentFiles(pool, picked);
+      const link = { pool, key, now, expiresAt, name: titleOf(picked) };
+      const { url, cid } = await shareFiles(files, link);
+      return jsonResponse({ ...placeOf(url, services.config), cid, expires: expiresAt }, {
+        status: 201,
+        headers: { location: url },
+      });
+    },
   });
-  app.get("/s/*", async (context) => {
-    const request = context.req.raw;
-    refuseServiceWorker(request.headers);
-    const [text = ""] = decodeSegments(request.url, 1);
-    const name = nameFromPath(request.url, 2);
-    const grant = openGrant(text, { name, key: shareKey(), now: services.now() });
-    const file = await pool.openCid(grant.cid, request.signal);
-    const download = new URL(request.url).searchParams.has("download");
-    const headers = { ...contentHeaders(name, { download }), "cache-control": "private, no-cache" };
-    return await sendFile(file, { request, headers });
+  route(app, "GET /s/*", {
+    summary: "The file that a share link opens",
+    path: "/s/{grant}/{name}",
+    query: { download: text },
+    answers: bytesType,
+    statuses: [200, 206, 304],
+    head: true,
+    open: true,
+    handle: async (context) => {
+      const request = context.req.raw;
+      refuseServiceWorker(request.headers);
+      const [text = ""] = decodeSegments(request.url, 1);
+      const name = nameFromPath(request.url, 2);
+      const grant = openGrant(text, { name, key: shareKey(), now: services.now() });
+      const file = await pool.openCid(grant.cid, request.signal);
+      const download = new URL(request.url).searchParams.has("download");
+      const headers = {
+        ...contentHeaders(name, { download }),
+        "cache-control": "private, no-cache",
+      };
+      return await sendFile(file, { request, headers });
+    },
   });
 }
 

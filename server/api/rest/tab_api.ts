@@ -7,51 +7,67 @@ import * as v from "valibot";
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { encodeTicket } from "../../../shared/peer/ticket_text.ts";
 import type { NodeSnapshot } from "../../../shared/membership/status.ts";
+import { rareBlocksAnswer, tabListAnswer, ticketAnswer } from "../../../shared/api/tab_answers.ts";
+import { text } from "../../../shared/api/fields.ts";
 import type { PeerInfo } from "../../platform/net/network.ts";
 import { listOf } from "./nodes.ts";
 import { queryInteger, readJson } from "../http/requests.ts";
 import { jsonResponse } from "../http/responses.ts";
-import type { App } from "./routes.ts";
+import { type App, pageQuery, route } from "./routes.ts";
 import type { Services, TabService } from "./services.ts";
 
 /** Whom a ticket admits. */
-export const ticketBody = v.strictObject({ peer: v.pipe(v.string(), v.maxLength(128)) });
+const ticketBody = v.strictObject({ peer: v.pipe(v.string(), v.maxLength(128)) });
 const rareLimitDefault = 256;
 const rareLimitMax = 1_024;
 const seedMax = 2 ** 31 - 1;
 /** A tab stops dialling when a few nodes have answered. */
 const nodesMax = 16;
 
-/** Adds the routes, when this node lets tabs in. @throws never */
+/** Adds the routes. */
 export function routeTabs(app: App, services: Services): void {
   const { tabs, peers } = services;
-  if (tabs === undefined || peers === undefined) return;
-  app.post("/api/tab/ticket", async ({ req }) => {
-    const { peer } = await readJson(req.raw, ticketBody);
-    const ticket = tabs.ticket(peerId(peer));
-    return jsonResponse({
-      ticket: encodeTicket(ticket),
-      expiresAt: ticket.expiresAt,
-      group: services.status().group,
-      nodes: nodesFor(services, tabs),
-    });
+  route(app, "POST /api/tab/ticket", {
+    summary: "Makes a ticket that admits a tab for a day",
+    body: ticketBody,
+    gives: ticketAnswer,
+    handle: async ({ req }) => {
+      const { peer } = await readJson(req.raw, ticketBody);
+      const ticket = tabs.ticket(peerId(peer));
+      return jsonResponse({
+        ticket: encodeTicket(ticket),
+        expiresAt: ticket.expiresAt,
+        group: services.status().group,
+        nodes: nodesFor(services, tabs),
+      });
+    },
   });
-  app.get("/api/tab/rare", async ({ req }) => {
-    const limit = queryInteger(req.query("limit") ?? String(rareLimitDefault), {
-      name: "limit",
-      min: 1,
-      max: rareLimitMax,
-    });
-    const seed = queryInteger(req.query("seed") ?? String(services.now() % seedMax), {
-      name: "seed",
-      min: 0,
-      max: seedMax,
-    });
-    return jsonResponse({ items: await tabs.rare({ limit, seed }) });
+  route(app, "GET /api/tab/rare", {
+    summary: "Blocks of this node with the fewest copies",
+    query: { limit: pageQuery.limit, seed: text },
+    gives: rareBlocksAnswer,
+    handle: async ({ req }) => {
+      const limit = queryInteger(req.query("limit") ?? String(rareLimitDefault), {
+        name: "limit",
+        min: 1,
+        max: rareLimitMax,
+      });
+      const seed = queryInteger(req.query("seed") ?? String(services.now() % seedMax), {
+        name: "seed",
+        min: 0,
+        max: seedMax,
+      });
+      return jsonResponse({ items: await tabs.rare({ limit, seed }) });
+    },
   });
-  app.get("/api/tabs", ({ req }) => {
-    const rows = tabRows(peers());
-    return listOf(rows, { url: req.url, keyOf: (tab) => `${tab.id} ${tab.address}` });
+  route(app, "GET /api/tabs", {
+    summary: "Connected tabs",
+    query: pageQuery,
+    gives: tabListAnswer,
+    handle: ({ req }) => {
+      const rows = tabRows(peers());
+      return listOf(rows, { url: req.url, keyOf: (tab) => `${tab.id} ${tab.address}` });
+    },
   });
 }
 

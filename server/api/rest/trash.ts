@@ -2,27 +2,44 @@
 // files ends after a page, and the answer says where to go on.
 
 import { SkyringError } from "../../../shared/base/errors.ts";
+import { deletedListAnswer, trashDoneAnswer } from "../../../shared/api/file_answers.ts";
+import { text } from "../../../shared/api/fields.ts";
 import type { Pool, TrashCursor } from "../../engine/files/pool.ts";
 import { emptyTrash, restoreFiles } from "../../engine/files/trash.ts";
 import { encodeCursor, pageOf } from "../http/requests.ts";
 import { jsonResponse } from "../http/responses.ts";
 import { staleHeader } from "./file_pull.ts";
-import type { App } from "./routes.ts";
+import { type App, pageQuery, route } from "./routes.ts";
 import type { Services } from "./services.ts";
 
 /** Adds the routes of the trash. @throws never */
 export function routeTrash(app: App, { pool }: Services): void {
-  app.get("/api/trash", async ({ req }) => {
-    const { items, next } = await pool.deleted(trashPage(req.raw));
-    return jsonResponse({ items, next: wireCursor(next) });
+  route(app, "GET /api/trash", {
+    summary: "Deleted files",
+    query: { prefix: text, ...pageQuery },
+    gives: deletedListAnswer,
+    handle: async ({ req }) => {
+      const { items, next } = await pool.deleted(trashPage(req.raw));
+      return jsonResponse({ items, next: wireCursor(next) });
+    },
   });
-  app.post("/api/trash", async ({ req }) => {
-    const done = await restoreFiles(pool, { ...trashPage(req.raw), signal: req.raw.signal });
-    return jsonResponse({ ...done, next: wireCursor(done.next) });
+  route(app, "POST /api/trash", {
+    summary: "Restores a page of deleted files",
+    query: { prefix: text, ...pageQuery },
+    gives: trashDoneAnswer,
+    handle: async ({ req }) => {
+      const done = await restoreFiles(pool, { ...trashPage(req.raw), signal: req.raw.signal });
+      return jsonResponse({ ...done, next: wireCursor(done.next) });
+    },
   });
-  app.delete("/api/trash", async ({ req }) => {
-    const done = await emptyTrash(pool, { ...trashPage(req.raw), signal: req.raw.signal });
-    return jsonResponse({ ...done, next: wireCursor(done.next) });
+  route(app, "DELETE /api/trash", {
+    summary: "Gives up a page of deleted files for good",
+    query: { prefix: text, ...pageQuery },
+    gives: trashDoneAnswer,
+    handle: async ({ req }) => {
+      const done = await emptyTrash(pool, { ...trashPage(req.raw), signal: req.raw.signal });
+      return jsonResponse({ ...done, next: wireCursor(done.next) });
+    },
   });
 }
 

@@ -5,7 +5,7 @@
 import { isRefusal, SkyringError } from "../../../shared/base/errors.ts";
 import type { OwnRoutes } from "../gateway/gateway.ts";
 import { decodeSegments } from "../../api/http/requests.ts";
-import { type Operation, operation } from "../../api/rest/operations.ts";
+import type { Operation } from "../../api/rest/routes.ts";
 import { wrongMethod } from "../../api/http/problems.ts";
 import { jsonResponse } from "../../api/http/responses.ts";
 import type { ClusterWord } from "../../api/rest/gateway_word.ts";
@@ -20,17 +20,19 @@ type Verb = (typeof verbs)[number];
 
 const answers = "application/json";
 const operations: readonly Operation[] = [
-  operation(`GET ${root}`, "The processes of the cluster", { answers }),
-  operation(`POST ${root}`, "Adds a node and starts it", { answers, statuses: [201] }),
-  operation(`GET ${root}/:name`, "One process", { answers }),
-  operation(
-    `DELETE ${root}/:name`,
-    "Stops a node and removes it from the cluster; its data stay",
-    { statuses: [204] },
-  ),
-  ...verbs.map((verb) =>
-    operation(`POST ${root}/:name/${verb}`, `Orders a process to ${verb}`, { answers })
-  ),
+  { at: `GET ${root}`, summary: "The processes of the cluster", answers },
+  { at: `POST ${root}`, summary: "Adds a node and starts it", answers, statuses: [201] },
+  { at: `GET ${root}/:name`, summary: "One process", answers },
+  {
+    at: `DELETE ${root}/:name`,
+    summary: "Stops a node and removes it from the cluster; its data stay",
+    statuses: [204],
+  },
+  ...verbs.map((verb): Operation => ({
+    at: `POST ${root}/:name/${verb}`,
+    summary: `Orders a process to ${verb}`,
+    answers,
+  })),
 ];
 
 const forms = "/ui/cluster/";

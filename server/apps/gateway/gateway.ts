@@ -14,7 +14,7 @@ import { createHttpServer } from "../../api/http/server.ts";
 import { answerLogin, type LoginDesk, loginPage, wantsLogin } from "../../api/dashboard/login.ts";
 import { LoginCodes } from "../../api/http/login_codes.ts";
 import { pathsOf } from "../../api/rest/openapi.ts";
-import type { Operation } from "../../api/rest/operations.ts";
+import type { Operation } from "../../api/rest/routes.ts";
 import { problemResponse } from "../../api/http/problems.ts";
 import { jsonResponse } from "../../api/http/responses.ts";
 import type { HttpConfig } from "../../api/http/auth.ts";

@@ -1,7 +1,6 @@
 // The HTTP app: access rules, common headers, errors, and the resources, each in its own file. It
 // handles fetch requests only, so tests can call it without sockets.
 
-import { Hono } from "hono";
 import { messageOf, SkyringError } from "../../../shared/base/errors.ts";
 import type { Connection } from "../../api/http/http_sockets.ts";
 import { checkAccess } from "../../api/http/auth.ts";
@@ -23,7 +22,7 @@ import { routeOpenapi } from "../../api/rest/openapi.ts";
 import { problemResponse, wrongMethod } from "../../api/http/problems.ts";
 import { urlOf } from "../../api/http/plain_request.ts";
 import { routeRing } from "../../api/rest/ring.ts";
-import type { App } from "../../api/rest/routes.ts";
+import { type App, emptyApp } from "../../api/rest/routes.ts";
 import { routeRouting } from "../../api/rest/routing.ts";
 import { routeShares } from "../../api/rest/shares.ts";
 import { routeSets } from "../../api/rest/sets.ts";
@@ -36,7 +35,7 @@ import { routeUi } from "../../api/dashboard/ui.ts";
 /** The whole app over services; call `app.fetch(request, connection)`. @throws never */
 export function createApp(given: Services): App {
   const services: Services = { ...given, pool: inEitherForm(given.pool) };
-  const app: App = new Hono<{ Bindings: Connection }>();
+  const app = emptyApp();
   const counter = createRequestCounter();
   routeHealth(app, services);
   routeMetrics(app, { services, counter });

@@ -37,8 +37,6 @@ function view(rest: Partial<PoolView> = {}): PoolView {
     minutes: [],
     files: null,
     jobs: [],
-    takesOrders: false,
-    heals: false,
     settled: true,
     cluster: null,
     ...rest,

@@ -140,22 +140,6 @@ Deno.test("every page has the strict policy, and pages in the navigation exist",
   }
 });
 
-Deno.test("pages of absent services are absent, in the navigation too", async () => {
-  const { services } = createFixture();
-  const { ring: _r, peers: _p, workers: _w, wanted: _a, invite: _i, shareKey: _s, ...rest } =
-    services;
-  const { createApp } = await import("../../../server/apps/node/app.ts");
-  const app = createApp(rest);
-  const ask = (path: string) =>
-    app.request(`http://127.0.0.1:7000${path}`, { headers: tokenHeader });
-  const html = await (await ask("/")).text();
-  for (const path of ["/ui/ring", "/ui/peers", "/ui/workers", "/ui/wanted"]) {
-    assert.equal((await ask(path)).status, 404, path);
-    assert.ok(!html.includes(`href="${path}"`), path);
-  }
-  assert.ok(!(await (await ask("/ui/nodes")).text()).includes("Invite"));
-});
-
 Deno.test("an unchanged part answers 304 without a body, a changed one 200", async () => {
   const fixture = createFixture();
   for (const path of ["/ui/part/overview", "/ui/part/nodes", "/ui/part/files", "/ui/part/ring"]) {

@@ -1,0 +1,58 @@
+// The parts from which the shapes of the API are made. A shape is the one description of a JSON
+// answer: it types the handler, gives the schema in /api/openapi.json, and readers pick their
+// fields from it. Later versions may add fields and values, and never take one away.
+
+import * as v from "valibot";
+
+/** The shape of an answer, with the name of its schema in the API's description. */
+export type AnswerShape = v.GenericSchema & { readonly title: string };
+
+/** A value that has this shape. */
+export type Shaped<Shape extends v.GenericSchema> = DeepReadonly<v.InferOutput<Shape>>;
+
+type DeepReadonly<T> = T extends object ? { readonly [Key in keyof T]: DeepReadonly<T[Key]> } : T;
+
+/** Any string. */
+export const text = v.string();
+/** A list of strings. */
+export const texts = v.array(text);
+/** A whole number from 0. */
+export const count = v.pipe(v.number(), v.integer(), v.minValue(0));
+/** A size. */
+export const bytes = v.pipe(count, v.description("Bytes"));
+/** A point in time. */
+export const time = v.pipe(count, v.description("Milliseconds since the epoch"));
+/** A part of a whole. */
+export const share = v.pipe(v.number(), v.description("From 0 to 1"));
+/** The id of content. */
+export const cid = v.pipe(text, v.description("CIDv1 in base32"));
+/** An object whose fields the API does not promise. */
+export const anyObject: v.GenericSchema<object> = v.looseObject({});
+/** A switch in a query. */
+export const isOn = v.literal("1");
+/** The fields of an address that people open. */
+export const link = {
+  url: v.pipe(text, v.description("The path on the node that answered")),
+  address: v.optional(v.pipe(text, v.description("The same under --advertise"))),
+};
+
+/** A whole number from `min` to `max`. */
+export function whole(min: number, max: number): v.GenericSchema<number> {
+  return v.pipe(v.number(), v.integer(), v.minValue(min), v.maxValue(max));
+}
+
+/** The shape of an answer. */
+export function answer<Shape extends v.GenericSchema>(
+  title: string,
+  shape: Shape,
+): Shape & { readonly title: string } {
+  return { ...shape, title };
+}
+
+/** The shape of one page of a list. */
+export function listOf<Item extends v.GenericSchema>(item: Item) {
+  return v.object({
+    items: v.array(item),
+    next: v.nullable(v.pipe(text, v.description("The cursor of the next page"))),
+  });
+}

@@ -1,0 +1,51 @@
+// The answers about files, the trash and share links.
+
+import * as v from "valibot";
+import { answer, bytes, cid, count, link, listOf, text, texts, time } from "./fields.ts";
+
+const content = {
+  cid,
+  size: bytes,
+  blocks: count,
+  chunkBytes: bytes,
+  mtime: v.optional(v.number()),
+  mode: v.optional(count),
+};
+const known = { name: text, ...content, modifiedAt: time, writer: text };
+const version = { ...content, replicas: count, writtenAt: time, replacedAt: time, keptUntil: time };
+
+/** The record of a file. */
+export const fileAnswer = answer(
+  "File",
+  v.object({
+    ...known,
+    stale: v.boolean(),
+    replicas: v.object({ wanted: count, least: count, zones: count }),
+  }),
+);
+
+/** A page of files. */
+export const fileListAnswer = answer("FileList", listOf(fileAnswer));
+
+/** The files that have the given names. */
+export const foundFilesAnswer = answer("FoundFiles", v.object({ items: v.array(v.object(known)) }));
+
+/** A page of the trash. */
+export const deletedListAnswer = answer(
+  "DeletedList",
+  listOf(v.object({ name: text, ...version, deletedAt: time })),
+);
+
+/** What was restored from the trash, or given up. */
+export const trashDoneAnswer = answer(
+  "TrashDone",
+  v.object({
+    files: count,
+    bytes,
+    next: v.nullable(text),
+    taken: v.pipe(texts, v.description("Names that have another file now")),
+  }),
+);
+
+/** A link that needs no token. */
+export const shareAnswer = answer("Share", v.object({ ...link, cid, expires: time }));
