@@ -1,6 +1,6 @@
 // Tells the DHT which roots this group has. With --public, this lets peers outside the netmap find
-// them. In a large group it replaces asking every member. The owners of a root announce it when it
-// is new, and again before its record expires.
+// them, and /routing answers from it. No pull asks the DHT: the ring says who owns a block. The
+// owners of a root announce it when it is new, and again before its record expires.
 
 import type { Cid } from "../../../shared/base/ids.ts";
 import { slotOfCid } from "../../../shared/ring/slot.ts";

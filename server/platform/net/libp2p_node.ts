@@ -35,6 +35,7 @@ import type { OnAnnounced } from "./found_peers.ts";
 import type { HandshakePlaces } from "./handshake_places.ts";
 import { lanDiscovery } from "./lan_discovery.ts";
 import { loopbackDiscovery } from "./loopback_discovery.ts";
+import { patchedEncrypter } from "./patched_encrypter.ts";
 import { createProviderRecords } from "./provider_records.ts";
 import { type SelfSighting, watchedEncrypter } from "./self_watch.ts";
 import type { UpgradePort } from "./upgrade_listener.ts";
@@ -94,7 +95,7 @@ export async function createNode(options: Libp2pOptions) {
       (components) => handshakes.guard(websocketTransport(options.upgrade)(components)),
     ],
     connectionEncrypters: [(components) =>
-      watchedEncrypter(noise()(components), {
+      watchedEncrypter(patchedEncrypter(noise()(components)), {
         selfId: components.peerId,
         bootId: options.bootId,
         onSelf: options.onSelf,

@@ -14,8 +14,6 @@ import { byteStream } from "@libp2p/utils";
 import { fromString } from "uint8arrays/from-string";
 import { toString } from "uint8arrays/to-string";
 import { messageOf } from "../../../shared/base/errors.ts";
-import { gatherWrites } from "./gathered_writes.ts";
-import { decryptLean } from "./lean_decrypt.ts";
 
 const sayWithinMs = 1_000;
 const bootBytes = 8;
@@ -41,10 +39,7 @@ export function watchedEncrypter(
 ): ConnectionEncrypter {
   type Secure = ConnectionEncrypter["secureInbound"];
   const watch = (secure: Secure): Secure => async (connection, secureOptions) => {
-    gatherWrites(connection);
     const secured: SecuredConnection = await secure.call(encrypter, connection, secureOptions);
-    decryptLean(secured.connection);
-    endByLateSends(secured.connection);
     if (secured.remotePeer.equals(options.selfId)) {
       const address = (connection as MultiaddrConnection).remoteAddr?.toString() ?? "unknown";
       options.onSelf({ address, bootId: await exchangeBoots(secured.connection, options.bootId) });
@@ -73,21 +68,4 @@ async function exchangeBoots(
     connection.log("it did not name its start: %s", messageOf(error));
     return undefined;
   }
-}
-
-/**
- * Makes a connection end when it can send no more, in place of an error for the sender. A peer that
- * dies closes its end a moment before the connection ends here. yamux 8.0.3 announces a stream that
- * is opened in this moment one microtask later. The send throws there, where nobody can catch it.
- */
-function endByLateSends(connection: MessageStream): void {
-  const send = connection.send.bind(connection);
-  connection.send = (data) => {
-    try {
-      return send(data);
-    } catch (error) {
-      connection.abort(error instanceof Error ? error : new Error(String(error)));
-      return true;
-    }
-  };
 }

@@ -1,16 +1,16 @@
 import assert from "node:assert/strict";
-import type { ConnectionEncrypter, MessageStream, PeerId } from "@libp2p/interface";
+import type { ConnectionEncrypter, MessageStream } from "@libp2p/interface";
 import { noise } from "@libp2p/noise";
 import { tcp } from "@libp2p/tcp";
 import { yamux } from "@libp2p/yamux";
 import { createLibp2p } from "libp2p";
-import { watchedEncrypter } from "../../../../../server/platform/net/self_watch.ts";
+import { patchedEncrypter } from "../../../../../server/platform/net/patched_encrypter.ts";
 import { makeRawPeer, rawDial } from "./raw_peer.ts";
 
 Deno.test("a stream opened while its connection ends is refused, and throws nowhere else", async () => {
   let encrypted: MessageStream | undefined;
-  const watched = (encrypter: ConnectionEncrypter, selfId: PeerId) => {
-    const watch = watchedEncrypter(encrypter, { selfId, bootId: "00", onSelf: () => undefined });
+  const watched = (encrypter: ConnectionEncrypter) => {
+    const watch = patchedEncrypter(encrypter);
     const secureOutbound: typeof watch.secureOutbound = async (...given) => {
       const secured = await watch.secureOutbound(...given);
       encrypted = secured.connection;
@@ -20,7 +20,7 @@ Deno.test("a stream opened while its connection ends is refused, and throws nowh
   };
   const node = await createLibp2p({
     transports: [tcp()],
-    connectionEncrypters: [(parts) => watched(noise()(parts), parts.peerId)],
+    connectionEncrypters: [(parts) => watched(noise()(parts))],
     streamMuxers: [yamux()],
   });
   const peer = await makeRawPeer(undefined, ["/ip4/127.0.0.1/tcp/0"]);
