@@ -1,21 +1,19 @@
 // Makes the part of a node that knows names: the catalog, its comparison with other nodes, and the
 // records behind it.
 
-import { hasCode, messageOf } from "../../../shared/base/errors.ts";
+import { messageOf } from "../../../shared/base/errors.ts";
 import { recordMessageBytesMax, tombstoneAgeMs } from "../../../shared/base/limits.ts";
 import type { NodeId } from "../../../shared/base/ids.ts";
 import { Catalog } from "../../engine/names/catalog.ts";
 import { createCatalogWitness } from "../../engine/names/catalog_witness.ts";
-import { createFreshness } from "../../engine/names/catalog_freshness.ts";
+import { createFreshCatalog } from "../../engine/names/fresh_catalog.ts";
 import { CatalogSync, type CatalogSyncOptions } from "../../engine/names/catalog_sync.ts";
 import type { FreshCatalog } from "../../engine/names/fresh_page.ts";
 import { systemClock } from "../../platform/work/clock.ts";
-import { hearsCouncil } from "../../engine/membership/opinions.ts";
 import { requireCurrent } from "../../engine/files/pool.ts";
 import { createOffers, type Offers } from "../../engine/names/offers.ts";
 import { type Operate, Records } from "../../engine/names/records.ts";
 import { createSecondCatalog } from "../../engine/names/second_catalog.ts";
-import { orAborted } from "../../platform/work/until_aborted.ts";
 import type { Channel } from "../../platform/net/network.ts";
 import type { NodeNetwork } from "./node_network.ts";
 import { timed } from "./node_timings.ts";
@@ -43,7 +41,7 @@ export interface NodeCatalog {
 
 /** Opens the catalog and connects it. @throws as Catalog.open() */
 export async function makeCatalog(options: EngineParts): Promise<NodeCatalog> {
-  const { disk: { database }, network: { host, votes } } = options;
+  const { disk: { database }, network: { host, votes, netmap, reach }, log } = options;
   const catalog = await Catalog.open({ database, tombstoneAgeMs, now: Date.now });
   const channel = host.channel("catalog", catalogChannel);
   const settle = async (makers: readonly NodeId[]) => {
@@ -57,7 +55,7 @@ export async function makeCatalog(options: EngineParts): Promise<NodeCatalog> {
   const offers = makeOffers(options, { catalog, sync });
   const records = makeRecords(options, { catalog, channel, sync, operate: offers.operate });
   serveCatalog(options, { sync, catalog });
-  const freshCatalog = makeFreshness(options, { sync, settle, catalog });
+  const freshCatalog = createFreshCatalog({ netmap, reach, log, sync, settle, catalog });
   return { catalog, sync, offers, records, settle, freshCatalog };
 }
 
@@ -182,46 +180,4 @@ function serveCatalog(
     roster: () => consensus.roster(),
     living: () => netmap.aliveOthers(),
   }));
-}
-
-function makeFreshness(
-  { network: { self, netmap, reach }, log }: EngineParts,
-  { sync, settle, catalog }: {
-    readonly sync: CatalogSync;
-    readonly settle: Settle;
-    readonly catalog: Pick<Catalog, "settled" | "failures">;
-  },
-): FreshCatalog {
-  const members = () => netmap.roster()?.members ?? [];
-  const doubt = (peer: NodeId) => reach.doubt(peer, (signal) => sync.ping(peer, signal));
-  netmap.onEvent((event) => {
-    if (event.kind === "relayed") doubt(event.id);
-  });
-  const peers = () => netmap.aliveOthers().filter((id) => !reach.isSilent(id));
-  const away = () => {
-    const answering = new Set([self, ...peers()]);
-    return members().map(({ id }) => id).filter((id) => !answering.has(id));
-  };
-  const compared = createFreshness({
-    peers,
-    away,
-    // Of a name's three deciders, two know its last change. The others tell it if one is silent.
-    knowAll: () =>
-      away().length < 2 && peers().length > 0 ||
-      netmap.aliveOthers().every((id) => !reach.isSilent(id)),
-    settle: (peer, makers, signal) =>
-      peer === undefined ? orAborted(settle(makers), signal) : sync.settleAt(peer, makers, signal),
-    catchUp: (peer, signal) => sync.catchUp(peer, signal),
-    onFailed: (peer, error) => {
-      log.debug("list_not_fresh", { peer, error });
-      if (peer !== undefined && hasCode(error, "timeout", "unreachable")) doubt(peer);
-    },
-  });
-  return async (isNeeded) => {
-    const { failures } = catalog;
-    const lacksOffers = members().some(({ offers }) => offers === true);
-    const isFresh = await compared();
-    if (await isNeeded?.() ?? true) await catalog.settled();
-    return isFresh && failures === catalog.failures && !lacksOffers && hearsCouncil(netmap);
-  };
 }

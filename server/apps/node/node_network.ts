@@ -1,7 +1,6 @@
 // Makes the network of a node without starting it: the HTTP port, libp2p over that port and TCP,
 // liveness, the netmap and consensus.
 
-import type { IncomingHttpHeaders } from "node:http";
 import { SkyringError } from "../../../shared/base/errors.ts";
 import type { NodeId } from "../../../shared/base/ids.ts";
 import { version } from "../../../shared/base/version.ts";
@@ -32,8 +31,8 @@ import { createHost, type Host } from "../../platform/net/host.ts";
 import { swimChannelLimits, SwimDriver } from "../../engine/membership/swim_driver.ts";
 import type { NodeDisk } from "./node_disk.ts";
 import { type Seat } from "./seat.ts";
-import { isHttpHost } from "../../platform/net/http_address.ts";
-import { isLoopback, isProxied } from "../../platform/net/loopback.ts";
+import { maySocketOpen } from "../../api/http/socket_origins.ts";
+import { isLoopback } from "../../platform/net/loopback.ts";
 
 const startingAnswer = (resource: string) =>
   errorAnswer(asS3Error(starting), { resource, requestId: "" });
@@ -183,46 +182,19 @@ async function makeHost(
     announce: config.advertise.filter((address) => address.startsWith("/")),
     upgrade: {
       server: http.node,
-      allows: ({ origin, ...headers }) =>
-        (origin === undefined || isOwnOrigin(origin, seat, origins()) ||
-          isOriginOfHost(origin, headers.host, config)) &&
-        (seat.secrets !== undefined || comesDirectly(headers)),
+      allows: (headers) =>
+        maySocketOpen(headers, {
+          host: config.host,
+          port: seat.port,
+          allowHosts: config.allowHosts,
+          hasSecret: seat.secrets !== undefined,
+          members: () => origins().snapshot(),
+        }),
     },
     mdns: !config.noMdns,
     public: config.public,
     profile: isLoopback(config.host) ? "local" : "normal",
   });
-}
-
-/**
- * A group without a secret admits every peer of this machine, and a peer behind a local proxy looks
- * like one. So only peers that surely come directly are admitted.
- */
-function comesDirectly(headers: IncomingHttpHeaders): boolean {
-  const host = `http://${headers.host ?? ""}`;
-  return URL.canParse(host) && isLoopback(new URL(host).hostname) &&
-    !isProxied(Object.keys(headers));
-}
-
-/** A page may open a socket only if this node or another member served it. */
-function isOwnOrigin(origin: string, seat: Seat, netmap: Netmap): boolean {
-  if (!URL.canParse(origin)) return false;
-  const { hostname, port, host, protocol } = new URL(origin);
-  if (isLoopback(hostname) && port === String(seat.port)) return true;
-  return netmap.snapshot().some(({ http, addresses }) =>
-    http?.startsWith(protocol) && isHttpHost({ http, addresses }, host)
-  );
-}
-
-/**
- * A page may also open a socket to the host name that served it: one of the network or of
- * --allow-host. On loopback, only names that HTTP accepts count. Otherwise an attacker could use
- * any name that points here.
- */
-function isOriginOfHost(origin: string, host: string | undefined, config: Config): boolean {
-  if (!URL.canParse(origin) || new URL(origin).host !== host?.toLowerCase()) return false;
-  const { hostname } = new URL(origin);
-  return !isLoopback(config.host) || isLoopback(hostname) || config.allowHosts.includes(hostname);
 }
 
 function listenAddress(host: string, port: number): string {

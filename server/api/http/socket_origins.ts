@@ -1,0 +1,56 @@
+// Who may open a WebSocket to a node. Browsers let every page try, so its origin decides.
+
+import type { IncomingHttpHeaders } from "node:http";
+import type { NodeSnapshot } from "../../../shared/membership/status.ts";
+import { isHttpHost } from "../../platform/net/http_address.ts";
+import { isLoopback, isProxied } from "../../platform/net/loopback.ts";
+
+/** The node that is asked. It listens at `host` and `port`. */
+interface SocketHost {
+  readonly host: string;
+  readonly port: number;
+  readonly allowHosts: readonly string[];
+  readonly hasSecret: boolean;
+  readonly members: () => readonly Pick<NodeSnapshot, "http" | "addresses">[];
+}
+
+/** Whether a request with these headers may become a WebSocket. */
+export function maySocketOpen(
+  { origin, ...headers }: IncomingHttpHeaders,
+  node: SocketHost,
+): boolean {
+  const isKnown = origin === undefined || isOwnOrigin(origin, node) ||
+    isOriginOfHost(origin, headers.host, node);
+  return isKnown && (node.hasSecret || comesDirectly(headers));
+}
+
+/**
+ * A group without a secret admits every peer of this machine, and a peer behind a local proxy looks
+ * like one. So only peers that surely come directly are admitted.
+ */
+function comesDirectly(headers: IncomingHttpHeaders): boolean {
+  const host = `http://${headers.host ?? ""}`;
+  return URL.canParse(host) && isLoopback(new URL(host).hostname) &&
+    !isProxied(Object.keys(headers));
+}
+
+/** A page may open a socket only if this node or another member served it. */
+function isOwnOrigin(origin: string, node: SocketHost): boolean {
+  if (!URL.canParse(origin)) return false;
+  const { hostname, port, host, protocol } = new URL(origin);
+  if (isLoopback(hostname) && port === String(node.port)) return true;
+  return node.members().some(({ http, addresses }) =>
+    http?.startsWith(protocol) && isHttpHost({ http, addresses }, host)
+  );
+}
+
+/**
+ * A page may also open a socket to the host name that served it: one of the network or of
+ * --allow-host. On loopback, only names that HTTP accepts count. Otherwise an attacker could use
+ * any name that points here.
+ */
+function isOriginOfHost(origin: string, host: string | undefined, node: SocketHost): boolean {
+  if (!URL.canParse(origin) || new URL(origin).host !== host?.toLowerCase()) return false;
+  const { hostname } = new URL(origin);
+  return !isLoopback(node.host) || isLoopback(hostname) || node.allowHosts.includes(hostname);
+}
