@@ -219,7 +219,7 @@ async function startParts(parts: NodeParts, stopping: (() => unknown)[]): Promis
     engines.sync.stop();
   });
   stopping.push(async () => {
-    engines.ring.stop();
+    engines.chord.stop();
     await workers.stop();
   });
   await startLoops(parts);
@@ -248,7 +248,7 @@ async function startLoops(parts: NodeParts): Promise<void> {
   const { database } = parts.disk;
   const { catalog, offers, records } = engines;
   engines.mesh.start();
-  engines.ring.start();
+  engines.chord.start();
   await engines.sync.start();
   engines.repair.start();
   engines.sets.start();

@@ -280,6 +280,6 @@ function lookupPorts(options: NodeControlOptions) {
     replicas,
     replicasOf: (cid: Cid) => repair.replicasOf(cid),
     hasRoster: () => netmap.roster() !== undefined,
-    findOwner: (position: bigint) => engines.ring.lookup(position),
+    findOwner: (position: bigint) => engines.chord.lookup(position),
   };
 }

@@ -1,10 +1,9 @@
 // Makes the engines of a node over its disk and network, and the pool that the API uses.
 
-import { SkyringError } from "../../../shared/base/errors.ts";
 import type { Cid } from "../../../shared/base/ids.ts";
 import type { BlockStore } from "../../../shared/blocks/block_store.ts";
-import { Activity, countedPool } from "../../engine/files/activity.ts";
-import { withTrashHint } from "../../engine/files/trash.ts";
+import { Activity } from "../../engine/files/activity.ts";
+import { assertRoom, assertRoster } from "../../engine/files/readiness.ts";
 import { type Holders, holdersOf } from "../../engine/blocks/holders.ts";
 import { systemClock } from "../../platform/work/clock.ts";
 import { startCompactor } from "../../engine/replication/compactor.ts";
@@ -21,7 +20,6 @@ import {
 import { createSets, type SetService } from "../../engine/sets/set_service.ts";
 import { setChannelLimits } from "../../engine/sets/set_talk.ts";
 import type { TabBlocks } from "../../engine/tabs/tab_blocks.ts";
-import type { NodeNetwork } from "./node_network.ts";
 import { makeRing } from "./node_ring.ts";
 import type { ChordNode } from "../../engine/chord/chord_node.ts";
 import { makeCatalog, type NodeCatalog } from "./node_catalog.ts";
@@ -33,7 +31,7 @@ export interface NodeEngines extends NodeCatalog {
   readonly exchange: NodeBlocks["ports"]["exchange"];
   readonly tabs: TabBlocks;
   readonly mesh: Mesh;
-  readonly ring: ChordNode;
+  readonly chord: ChordNode;
   readonly repair: RepairService;
   readonly pool: Pool;
   readonly sets: SetService;
@@ -59,17 +57,19 @@ export async function makeEngines(options: EngineParts): Promise<NodeEngines> {
     ...named,
     activity,
     replicas: config.replicas,
-    assertReadable: () => assertRoster(network, joinsUntil),
+    assertReadable: () => assertRoster(network.netmap, joinsUntil),
     assertWritable: options.assertWritable,
-    assertRoom: (contentLength: number | undefined) => assertRoom(options, contentLength ?? 0),
+    assertRoom: (contentLength: number | undefined) =>
+      assertRoom(contentLength ?? 0, { use: options.disk.blocks.use(), netmap: network.netmap }),
   };
-  const pool = withTrashHint(createPool({
+  const pool = createPool({
     ...service,
     nodeName: options.seat.name,
     sleptMs: network.sleptMs,
     keepVersionsMs: config.keepVersionsMs,
     now: Date.now,
-  }));
+    timings: options.timings,
+  });
   const channel = network.host.channel("sets", setChannelLimits);
   const members = () => network.netmap.roster()?.members.length ?? 0;
   return {
@@ -79,8 +79,8 @@ export async function makeEngines(options: EngineParts): Promise<NodeEngines> {
     tabs,
     repair,
     mesh: makeMesh(options),
-    ring: makeRing(options),
-    pool: countedPool(pool, activity),
+    chord: makeRing(options),
+    pool,
     sets: createSets({ ...service, workers, writable, channel }),
     keys: createKeys({ ...service, members }),
     holdersOf: (cids) => holdersOf(ports, cids, { lease: false }),
@@ -132,47 +132,4 @@ function makeMesh(options: EngineParts): Mesh {
     toMeet: () => consensus.status().toMeet,
     find: (id, signal) => host.providers.findPeer(id, signal),
   });
-}
-
-/** A new node finds or founds a pool within seconds. Requests wait for that. */
-async function assertRoster({ netmap, self }: NodeNetwork, until: number): Promise<void> {
-  if (netmap.roster() !== undefined) return;
-  const { promise: joined, resolve } = Promise.withResolvers<void>();
-  const unlisten = netmap.onEvent((event) => {
-    if (event.kind === "roster" && event.roster.members.some(({ id }) => id === self)) resolve();
-  });
-  const late = setTimeout(resolve, Math.max(0, until - performance.now()));
-  await joined;
-  clearTimeout(late);
-  unlisten();
-  if (netmap.roster() !== undefined) return;
-  throw new SkyringError("not_ready", "Cannot serve files: this node has not joined a pool yet", {
-    retriable: true,
-  });
-}
-
-/** Refuses a new file when this node's metadata or the pool's capacity has no space for it. */
-function assertRoom({ disk, network }: EngineParts, contentLength: number): void {
-  const use = disk.blocks.use();
-  if (use.metadataBytes >= use.metadataBytesMax) {
-    throw new SkyringError(
-      "metadata_full",
-      "Cannot store file: this node has no space for its metadata",
-      {
-        data: { usedBytes: use.metadataBytes, limit: use.metadataBytesMax },
-      },
-    );
-  }
-  const { self, netmap } = network;
-  let freeBytes = 0;
-  for (const { id, capacity } of netmap.roster()?.members ?? []) {
-    if (netmap.stateOf(id) !== "alive") continue;
-    const used = id === self ? use.blockBytes : netmap.profileOf(id)?.used ?? 0;
-    freeBytes += Math.max(0, capacity - used);
-  }
-  if (contentLength > freeBytes) {
-    throw new SkyringError("full", "Cannot store file: the pool has too little free space", {
-      data: { freeBytes, needed: contentLength },
-    });
-  }
 }

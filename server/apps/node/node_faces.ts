@@ -18,7 +18,7 @@ import type { NodeControl } from "./node_control.ts";
 import type { NodeEngines } from "./node_engines.ts";
 import { pointersOf, ringFamily } from "./node_ring.ts";
 import { makeTabService } from "./node_tabs.ts";
-import { timedPool, timingFamilies } from "./node_timings.ts";
+import { timingFamilies } from "./node_timings.ts";
 import { version } from "../../../shared/base/version.ts";
 import type { NodeView } from "./node_view.ts";
 import { isHttpHost } from "../../platform/net/http_address.ts";
@@ -40,7 +40,7 @@ const providersMax = 20;
 export function makeApp(options: NodeFacesOptions): App {
   const { config, seat, log, disk, network, engines, workers, view, events } = options;
   const services: Services = {
-    pool: timedPool(engines.pool, options.timings),
+    pool: engines.pool,
     sets: engines.sets,
     keys: engines.keys,
     events,
@@ -67,9 +67,9 @@ export function makeApp(options: NodeFacesOptions): App {
     status: () => view.status(),
     nodes: () => view.nodes(),
     ready: () => view.ready(),
-    ring: () => ({ ...view.ring(), chord: pointersOf(engines.ring) }),
-    walk: () => engines.ring.walk(),
-    fingers: (node) => engines.ring.fingersOf(asNodeId(node)),
+    ring: () => ({ ...view.ring(), chord: pointersOf(engines.chord) }),
+    walk: () => engines.chord.walk(),
+    fingers: (node) => engines.chord.fingersOf(asNodeId(node)),
     peers: () => network.host.peers(),
     tabs: makeTabService(network.host, {
       store: engines.store,
@@ -85,7 +85,7 @@ export function makeApp(options: NodeFacesOptions): App {
     invite: () => Promise.resolve(inviteOf(options)),
     wanted: (after, limit) => engines.repair.wantedPage(after, limit),
     holders: (cids) => engines.holdersOf(cids),
-    metrics: () => [...timingFamilies(options.timings), ringFamily(engines.ring)],
+    metrics: () => [...timingFamilies(options.timings), ringFamily(engines.chord)],
     holds: (cid) => disk.blocks.has(cid),
     fileCount: () =>
       engines.catalog.count("file") - engines.catalog.bodyBytes("file", ".skyring/").count,
@@ -102,13 +102,13 @@ export function makeApp(options: NodeFacesOptions): App {
 
 /** What answers S3 clients. */
 export function makeS3Face(
-  { engines, network, timings, log }: Pick<
+  { engines, network, log }: Pick<
     NodeFacesOptions,
-    "engines" | "network" | "timings" | "log"
+    "engines" | "network" | "log"
   >,
 ): SignedHandler {
   return createS3Face({
-    pool: timedPool(engines.pool, timings),
+    pool: engines.pool,
     poolKeys: () => network.accessKeys(),
     now: Date.now,
     log: (event, fields) => log.warn(event, fields),

@@ -2,7 +2,6 @@
 // /metrics shows them as histograms. Failed work is not counted.
 
 import type { MetricFamily } from "../../api/rest/metrics_text.ts";
-import type { Pool } from "../../engine/files/pool.ts";
 import { Durations } from "../../platform/work/durations.ts";
 
 const families = {
@@ -31,42 +30,6 @@ export async function timed<T>(durations: Durations, work: () => Promise<T>): Pr
   const result = await work();
   durations.add(performance.now() - startedAt);
   return result;
-}
-
-/** Wraps a pool, so that the times of its pushes and pulls are counted. @throws never */
-export function timedPool(pool: Pool, timings: Timings): Pool {
-  const timeReads = <Open extends Awaited<ReturnType<Pool["open"]>>>(
-    open: Open,
-    startedAt: number,
-  ): Open => ({
-    ...open,
-    read: (range, signal) => timeRead(open.read(range, signal), { timings, startedAt }),
-  });
-  return {
-    ...pool,
-    push: (body, options) => timed(timings.push, () => pool.push(body, options)),
-    open: async (name) => {
-      const startedAt = performance.now();
-      return timeReads(await pool.open(name), startedAt);
-    },
-    openCid: async (cid, signal) => {
-      const startedAt = performance.now();
-      return timeReads(await pool.openCid(cid, signal), startedAt);
-    },
-  };
-}
-
-async function* timeRead(
-  bytes: AsyncIterable<Uint8Array>,
-  { timings, startedAt }: { readonly timings: Timings; readonly startedAt: number },
-): AsyncGenerator<Uint8Array, void, void> {
-  let isFirst = true;
-  for await (const piece of bytes) {
-    if (isFirst) timings.first_byte.add(performance.now() - startedAt);
-    isFirst = false;
-    yield piece;
-  }
-  timings.pull.add(performance.now() - startedAt);
 }
 
 /** The histograms for /metrics. @throws never */

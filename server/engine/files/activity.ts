@@ -1,8 +1,6 @@
 // Counts running pushes and pulls on this node. Repair is slow while there are any. The collector
 // never removes blocks that a running push has stored.
 
-import type { Pool } from "./pool.ts";
-
 /** A pull counts as running for this long after its last byte. */
 const readLingerMs = 500;
 
@@ -50,23 +48,6 @@ export class Activity {
     for (const { startedAt } of this.#pushes) oldest = Math.min(oldest, startedAt);
     return this.#now() - oldest;
   }
-}
-
-/** Wraps a pool, so that its pushes and pulls are counted. */
-export function countedPool(pool: Pool, activity: Activity): Pool {
-  const counted = <T>(work: () => Promise<T>) => activity.countPush(work);
-  const countReads = <Open extends Awaited<ReturnType<Pool["open"]>>>(open: Open): Open => ({
-    ...open,
-    read: (range, signal) => readCounted(open.read(range, signal), activity),
-  });
-  return {
-    ...pool,
-    push: (body, options) => counted(() => pool.push(body, options)),
-    link: (cid, options) => counted(() => pool.link(cid, options)),
-    join: (parts, options) => counted(() => pool.join(parts, options)),
-    open: async (name) => countReads(await pool.open(name)),
-    openCid: async (cid, signal) => countReads(await pool.openCid(cid, signal)),
-  };
 }
 
 /** The same bytes; each piece counts as activity. @throws as the bytes */

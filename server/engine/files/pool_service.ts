@@ -2,6 +2,8 @@
 // reads the name through a quorum and then streams blocks.
 //
 // Invariant: a name points only to content whose blocks all had their copies confirmed just before.
+// From the first block until the name is decided, the work counts as a push: the collector relies
+// on that.
 
 import { assert } from "../../../shared/base/assert.ts";
 import { toHex } from "../../../shared/base/hash.ts";
@@ -21,6 +23,9 @@ import type { Value } from "../../../shared/consensus/value.ts";
 import type { Catalog } from "../names/catalog.ts";
 import { holdersOf, weakest } from "../blocks/holders.ts";
 import { batchesOf, blocksOf } from "../blocks/dag_blocks.ts";
+import type { Durations } from "../../platform/work/durations.ts";
+import type { Activity } from "./activity.ts";
+import { withTrashSize } from "./trash.ts";
 import { blockRows } from "./block_rows.ts";
 import { createFileHeaders, headersAfter } from "./file_headers.ts";
 import { conditionFailed, fileOf, infoOf, notFound, ownersUsable } from "./file_info.ts";
@@ -54,6 +59,9 @@ export interface PoolPorts
   /** How long this process has slept since its start, in milliseconds. */
   readonly sleptMs: () => number;
   readonly freshCatalog: FreshCatalog;
+  readonly activity: Pick<Activity, "countPush" | "readOn">;
+  /** Gets the times of work that succeeds. */
+  readonly timings: Readonly<Record<"push" | "pull" | "first_byte", Durations>>;
 }
 
 /** Creates the pool on top of its engines. */
@@ -149,67 +157,85 @@ export function createPool(ports: PoolPorts): Pool {
     return await decide({ ...options, sleptMs }, file, copies, versions);
   };
 
+  const push: Pool["push"] = async (body, options) => {
+    const sleptMs = ports.sleptMs();
+    await refuseEarly(options);
+    ports.assertRoom(options.contentLength);
+    const replicas = copiesFor(options);
+    const { contentLength, digests, signal } = options;
+    const stored = await pushBytes(ports, body, {
+      replicas,
+      chunkBytes: options.chunkBytes,
+      contentLength,
+      digests,
+      signal,
+    });
+    const sha256 = digests?.find(({ algorithm }) => algorithm === "sha-256")?.digest;
+    const file: FileRecord = {
+      cid: stored.root,
+      size: stored.size,
+      blocks: stored.blocks,
+      chunkBytes: stored.chunkBytes,
+      replicas,
+      writer: ports.nodeName,
+      ...knownAttributes(options),
+      ...(sha256 === undefined ? {} : { sha256: toHex(sha256) }),
+      ...options.labels?.(),
+    };
+    return await decide({ ...options, sleptMs }, file, stored);
+  };
+
+  const pastFiles = createPastFiles(ports);
+
   return {
-    link,
+    link: (cid, options) => ports.activity.countPush(() => link(cid, options)),
 
     async join([first, ...others], options) {
       await refuseEarly(options);
       assert(first !== undefined, "a file is joined from one part at least");
       const { signal } = options;
       const replicas = copiesFor(options);
-      const cid = await joinContent(ports, { parts: [first, ...others], replicas, signal });
-      return await link(cid, options);
+      const parts = [first, ...others] as const;
+      return await ports.activity.countPush(async () =>
+        await link(await joinContent(ports, { parts, replicas, signal }), options)
+      );
     },
 
     async push(body, options) {
-      const sleptMs = ports.sleptMs();
-      await refuseEarly(options);
-      ports.assertRoom(options.contentLength);
-      const replicas = copiesFor(options);
-      const { contentLength, digests, signal } = options;
-      const stored = await pushBytes(ports, body, {
-        replicas,
-        chunkBytes: options.chunkBytes,
-        contentLength,
-        digests,
-        signal,
-      });
-      const sha256 = digests?.find(({ algorithm }) => algorithm === "sha-256")?.digest;
-      const file: FileRecord = {
-        cid: stored.root,
-        size: stored.size,
-        blocks: stored.blocks,
-        chunkBytes: stored.chunkBytes,
-        replicas,
-        writer: ports.nodeName,
-        ...knownAttributes(options),
-        ...(sha256 === undefined ? {} : { sha256: toHex(sha256) }),
-        ...options.labels?.(),
-      };
-      return await decide({ ...options, sleptMs }, file, stored);
+      const startedAt = performance.now();
+      try {
+        const result = await ports.activity.countPush(() => push(body, options));
+        ports.timings.push.add(performance.now() - startedAt);
+        return result;
+      } catch (error) {
+        throw await withTrashSize(error, pastFiles);
+      }
     },
 
     async storeBlocks(blocks, { replicas = ports.replicas, contentLength, signal }) {
       await ports.assertReadable();
       ports.assertWritable();
       ports.assertRoom(contentLength);
-      await storeBlocks(ports, blocks, { replicas, signal });
+      await ports.activity.countPush(() => storeBlocks(ports, blocks, { replicas, signal }));
     },
 
     async open(name) {
+      const startedAt = performance.now();
       const { file, value, stale } = await read(name);
       const copies = ownersUsable(ports, file);
-      return { info: infoOf(name, { file, value, stale, copies }), ...contentOf(ports, file) };
+      const info = infoOf(name, { file, value, stale, copies });
+      return { info, ...contentOf(ports, { file, startedAt }) };
     },
 
     async openCid(cid, signal) {
+      const startedAt = performance.now();
       await ports.assertReadable();
       const dag = await openDag(ports, cid, { signal });
       const known = { cid, size: dag.size, blocks: 0, chunkBytes: 0, replicas: ports.replicas };
       const file: FileRecord = { ...known, writer: "" };
       const copies = ownersUsable(ports, file);
       const info = infoOf("", { file, value: undefined, stale: false, copies });
-      return { info, load: () => Promise.resolve(), read: dag.read };
+      return { info, ...contentOf(ports, { file, startedAt, dag }) };
     },
 
     async stat(name) {
@@ -252,7 +278,7 @@ export function createPool(ports: PoolPorts): Pool {
 
     ...createFolderLevels(ports),
 
-    ...createPastFiles(ports),
+    ...pastFiles,
 
     async blocks(name, page) {
       const { file, stale } = await read(name);
@@ -268,16 +294,26 @@ export function createPool(ports: PoolPorts): Pool {
 
 /** The bytes of a file, opened when they are needed. */
 function contentOf(
-  ports: PullPorts,
-  { cid, replicas }: FileRecord,
+  ports: PoolPorts,
+  { file: { cid, replicas }, startedAt, dag }: {
+    readonly file: FileRecord;
+    readonly startedAt: number;
+    readonly dag?: OpenDag;
+  },
 ): Pick<OpenFile, "load" | "read"> {
-  let dag: OpenDag | undefined;
   const opened = async (signal?: AbortSignal) =>
     dag ??= await openDag(ports, cid, { replicas, signal });
   return {
     load: async (signal) => void await opened(signal),
     async *read(range, signal) {
-      yield* (await opened(signal)).read(range, signal);
+      let isFirst = true;
+      for await (const piece of (await opened(signal)).read(range, signal)) {
+        if (isFirst) ports.timings.first_byte.add(performance.now() - startedAt);
+        isFirst = false;
+        ports.activity.readOn();
+        yield piece;
+      }
+      ports.timings.pull.add(performance.now() - startedAt);
     },
   };
 }

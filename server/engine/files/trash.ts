@@ -44,23 +44,17 @@ export function emptyTrash(
   return changeEach(pool, order, ({ name, deletedAt }) => pool.giveUp(name, deletedAt));
 }
 
-/** A pool that says how much the trash holds when it refuses a file for lack of space. */
-export function withTrashHint(pool: Pool): Pool {
-  return {
-    ...pool,
-    push: async (body, options) => {
-      try {
-        return await pool.push(body, options);
-      } catch (error) {
-        const isFull = hasCode(error, "full");
-        const { bytes } = isFull ? await pool.trashSize("") : { bytes: 0 };
-        if (!isFull || bytes === 0) throw error;
-        const message = `${error.message}; the trash holds ${formatSize(bytes)}`;
-        const data = { ...error.data, trashBytes: bytes };
-        throw new SkyringError("full", message, { data, cause: error });
-      }
-    },
-  };
+/** Adds what the trash holds to the refusal of a full pool, because emptying it makes room. */
+export async function withTrashSize(
+  error: unknown,
+  pool: Pick<Pool, "trashSize">,
+): Promise<unknown> {
+  if (!hasCode(error, "full")) return error;
+  const { bytes } = await pool.trashSize("");
+  if (bytes === 0) return error;
+  const message = `${error.message}; the trash holds ${formatSize(bytes)}`;
+  const data = { ...error.data, trashBytes: bytes };
+  return new SkyringError("full", message, { data, cause: error });
 }
 
 async function changeEach(

@@ -2,6 +2,9 @@
 
 import assert from "node:assert/strict";
 import { createPool, type PoolPorts } from "../../../../../server/engine/files/pool_service.ts";
+import { createTimings } from "../../../../../server/apps/node/node_timings.ts";
+import { Activity } from "../../../../../server/engine/files/activity.ts";
+import { withPoolPorts } from "./real_pool.ts";
 import { pushBytes } from "../../../../../server/engine/blocks/push.ts";
 import { decodeFileRecord, encodeFileRecord } from "../../../../../shared/names/file_record.ts";
 import type { Records } from "../../../../../server/engine/names/records.ts";
@@ -94,6 +97,8 @@ Deno.test("push() keeps a file's number of copies, and the register judges its c
       records,
       catalog: { get: () => ({ key, value }) },
       nodeName: "a",
+      activity: new Activity(() => 0),
+      timings: createTimings(),
       replicas: 3,
       assertWritable: () => undefined,
       now: () => 1,
@@ -106,3 +111,28 @@ Deno.test("push() keeps a file's number of copies, and the register judges its c
     await pool.push(body, { name: "there", condition: { kind: "absent" } });
     assert.deepEqual(judged, [undefined, 1]);
   }));
+
+Deno.test("the pool counts as busy while it stores blocks or is read, and notes its times", () => {
+  let now = Date.now();
+  return withPoolPorts(() => now, async (ports) => {
+    const pool = createPool(ports);
+    const seen: boolean[] = [];
+    async function* watched<Item>(items: readonly Item[]): AsyncGenerator<Item> {
+      seen.push(ports.activity.busy);
+      yield* items;
+    }
+    const bytes = new Uint8Array(3);
+    const { info: { cid } } = await pool.push(watched([bytes]), { name: "a" });
+    await pool.storeBlocks(watched([{ cid, bytes }]), { contentLength: 3 });
+    assert.deepEqual([...seen, ports.activity.busy], [true, true, false]);
+    const file = await pool.open("a");
+    for (const { read } of [file, await pool.openCid(file.info.cid)]) {
+      await Array.fromAsync(read({ start: 0, end: 3 }));
+      assert.ok(ports.activity.busy);
+      now += 1_000;
+    }
+    const counts = (["push", "first_byte", "pull"] as const)
+      .map((kind) => ports.timings[kind].read().counts.reduce((sum, count) => sum + count));
+    assert.deepEqual(counts, [1, 2, 2]);
+  });
+});

@@ -2,26 +2,27 @@
 
 import assert from "node:assert/strict";
 import { SkyringError } from "../../../../../shared/base/errors.ts";
-import type { Pool } from "../../../../../server/engine/files/pool.ts";
-import { withTrashHint } from "../../../../../server/engine/files/trash.ts";
+import { createPool } from "../../../../../server/engine/files/pool_service.ts";
+import { pieces } from "../blocks/test_pool.ts";
+import { withPoolPorts } from "./real_pool.ts";
 
-Deno.test("withTrashHint() names the size of the trash when a file finds no space", async () => {
-  let [bytes, code] = [3_000_000, "full" as "full" | "busy"];
-  const pool = withTrashHint({
-    push: () => Promise.reject(new SkyringError(code, "No space", { data: { freeBytes: 5 } })),
-    trashSize: () => Promise.resolve({ files: 1, bytes }),
-  } as Partial<Pool> as Pool);
-  const refused = async () => {
-    try {
-      await pool.push(ReadableStream.from([]), { name: "a" });
-    } catch (error) {
-      if (error instanceof SkyringError) return [error.message, error.code, error.data];
-    }
-  };
-  const data = { freeBytes: 5, trashBytes: 3_000_000 };
-  assert.deepEqual(await refused(), ["No space; the trash holds 3.00 MB", "full", data]);
-  bytes = 0;
-  assert.deepEqual(await refused(), ["No space", "full", { freeBytes: 5 }]);
-  [bytes, code] = [3_000_000, "busy"];
-  assert.deepEqual(await refused(), ["No space", "busy", { freeBytes: 5 }]);
-});
+Deno.test("push() names the size of the trash when a file finds no space", () =>
+  withPoolPorts(Date.now, async (ports) => {
+    const data = { freeBytes: 5 };
+    const refused = (code: "full" | "busy") => {
+      const assertRoom = () => {
+        throw new SkyringError(code, "No space", { data });
+      };
+      return createPool({ ...ports, assertRoom }).push(pieces(new Uint8Array(1)), { name: "b" });
+    };
+    await assert.rejects(refused("full"), { message: "No space", code: "full", data });
+    const pool = createPool(ports);
+    await pool.push(pieces(new Uint8Array(3_000_000)), { name: "a" });
+    await pool.remove("a");
+    await assert.rejects(refused("full"), {
+      message: "No space; the trash holds 3.00 MB",
+      code: "full",
+      data: { ...data, trashBytes: 3_000_000 },
+    });
+    await assert.rejects(refused("busy"), { message: "No space", code: "busy", data });
+  }));
