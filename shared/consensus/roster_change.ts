@@ -137,7 +137,11 @@ export function nextRoster(
   if (roster === undefined) return undefined;
   const effective = changes.filter((change) => !isVoid(change, history));
   const epoch = roster.epoch + 1;
-  const draft: Draft = { members: [...roster.members], lost: [...roster.lost], features: [...roster.features ?? []] };
+  const draft: Draft = {
+    members: [...roster.members],
+    lost: [...roster.lost],
+    features: [...roster.features ?? []],
+  };
   let applied = 0;
   for (const change of effective) applied += applyChange(draft, { change, epoch }) ? 1 : 0;
   const members = draft.members.sort(byStanding);

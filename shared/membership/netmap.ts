@@ -13,13 +13,18 @@ export interface MemberFacts
   extends Pick<NodeSnapshot, "state" | "tokens" | "share" | "roundTripMs" | "lastSeenAt"> {
   readonly member: Member;
   readonly profile: Profile | undefined;
+  readonly clash?: NodeSnapshot["refused"];
 }
 
 /** One row of the netmap. Capacity and zone come from the roster. @throws never */
-export function netmapRow({ member, profile, ...seen }: MemberFacts): NodeSnapshot {
+export function netmapRow({ member, profile, clash, ...seen }: MemberFacts): NodeSnapshot {
   const { id, zone, capacity } = member;
   const { bootId: _boot, ready: _ready, report: _report, ...told } = profile ?? unheard(id);
-  return { ...told, ...seen, id, zone, capacity };
+  const row = { ...told, ...seen, id, zone, capacity };
+  if (clash === undefined) return row;
+  // Its last profile is from the program that it ran before.
+  const { version, mustUpgrade } = clash;
+  return { ...row, version, features: [], refused: { version, mustUpgrade } };
 }
 
 /**

@@ -109,7 +109,13 @@ export async function dialExchange(
     if (objection !== undefined) return refuse(mail, objection.reason, objection.proof);
   }
   mail.send(encodeAdmission({ t: "done" }));
-  return { ok: true, role: "member", bootId: beginning.boot, start: beginning.start, speaks: other };
+  return {
+    ok: true,
+    role: "member",
+    bootId: beginning.boot,
+    start: beginning.start,
+    speaks: other,
+  };
 }
 
 /** This node's start, as hello and challenge carry it. */

@@ -165,9 +165,13 @@ async function otherVersion(pool: NodePool): Promise<void> {
     await until(
       "both versions on both sides",
       () =>
-        new RegExp(`speaks protocol ${protocolVersion} .*, this node ${next} .*2\\.0\\.0-test`)
+        new RegExp(
+          `speaks protocol \\d+ to ${protocolVersion} .*, this node ${next} .*2\\.0\\.0-test`,
+        )
           .test(later.output()) &&
-        new RegExp(`speaks protocol ${next} .*2\\.0\\.0-test.*, this node ${protocolVersion} `)
+        new RegExp(
+          `speaks protocol ${next} .*2\\.0\\.0-test.*, this node \\d+ to ${protocolVersion} `,
+        )
           .test(pool.nodes.map((node) => node.output()).join("")),
     );
     const { items } = await pool.node(0).json("/api/nodes");

@@ -49,14 +49,13 @@ export function NodeCard({ node, view }: NodeView) {
   );
 }
 
-/** What people would look for in a row of equal cards. */
+/** What people would look for in a row of equal cards, such as the next node to upgrade. */
 function differences({ node, view: { nodes } }: NodeView): string[] {
-  const isUsual = (key: "zone" | "version") =>
-    nodes.every((other) => other[key] === node[key] || other[key] === "");
+  const isUsual = nodes.every(({ zone }) => zone === node.zone || zone === "");
   const tabs = node.state === "alive" ? node.tabs?.count ?? 0 : 0;
   return [
-    ...(isUsual("zone") ? [] : [`zone ${node.zone}`]),
-    ...(isUsual("version") || node.version === "" ? [] : [`version ${node.version}`]),
+    ...(isUsual ? [] : [`zone ${node.zone}`]),
+    ...(node.version === "" ? [] : [`version ${node.version}`]),
     ...(tabs === 0 ? [] : [`${counted(tabs, "tab")} connected`]),
   ];
 }
@@ -124,6 +123,8 @@ export function PhaseWords({ node, view }: NodeView) {
     }`
     : isAwaited(node, view)
     ? "this node has just started and has not heard from it yet"
+    : node.refused !== undefined
+    ? `it runs, but cannot work with this node. Upgrade ${node.refused.mustUpgrade}`
     : node.state === "left"
     ? "it stays a member until you forget it"
     : silent

@@ -156,6 +156,7 @@ export function NodeGone({ name }: { readonly name: string }) {
 function nodeSentence({ node, view }: NodeView): string {
   const { name, blocks: { held, wanted }, phase: { phase } } = node;
   if (isPaused(node, view)) return `${name} is paused.`;
+  if (node.refused !== undefined) return `${name} runs a version that this node cannot work with.`;
   if (node.state === "left") return `${name} is switched off.`;
   if (!answers(node, view)) {
     return view.settled ? `${name} does not answer.` : `${name} has not been heard yet.`;

@@ -59,6 +59,7 @@ export function phaseWord(node: NodeSnapshot, seen: Seen): string {
   if (isAwaited(node, seen)) return "Not heard yet";
   if (node.state === "suspect") return "Not answering";
   if (node.state === "dead") return "Dead";
+  if (node.refused !== undefined) return "Other version";
   if (node.state === "left") return "Switched off";
   return node.phase.phase.charAt(0).toUpperCase() + node.phase.phase.slice(1);
 }
@@ -71,7 +72,7 @@ export function ringNote(node: NodeSnapshot, at: Seen & Pick<PoolView, "now">): 
     // One word, because there is no room for more beside a ring on a phone.
     return node.phase.phase === "seeding" ? "" : node.phase.phase.replace(/ .*/, "");
   }
-  if (node.state === "left") return "off";
+  if (node.state === "left") return node.refused === undefined ? "off" : "other version";
   return `${node.state === "suspect" ? "silent" : node.state}${silence(node, at)}`;
 }
 

@@ -106,6 +106,7 @@ function silentSentence(view: PoolView): string {
   const said = silent.slice(0, 4).map((node) => {
     const { name, state, lastSeenAt } = node;
     if (isPaused(node, view)) return `${name} (paused)`;
+    if (node.refused !== undefined) return `${name} (runs another version)`;
     if (state === "left") return `${name} (switched off)`;
     return lastSeenAt > 0 ? `${name} for ${sinceText(now - lastSeenAt)}` : name;
   });

@@ -19,6 +19,8 @@ const nodeSchema = v.object({
   used: v.number(),
   share: v.number(),
   roundTripMs: v.nullish(v.number()),
+  version: v.string(),
+  refused: v.optional(v.object({})),
 });
 
 /** Names that wait for dead or stopped nodes. Nodes of earlier versions do not tell. */
@@ -27,7 +29,6 @@ export const undecidedShape = v.object({ share: v.number(), waitsFor: v.array(v.
 const statusSchema = v.object({
   ...nodeSchema.entries,
   group: v.string(),
-  version: v.string(),
   addresses: v.array(v.string()),
   startedAt: v.number(),
   writable: v.boolean(),
@@ -111,13 +112,14 @@ async function nodes(command: Command): Promise<void> {
     "ping",
     "address",
     "id ends",
+    "version",
   ]];
   for (const node of items.map((item) => readShape(nodeSchema, item))) {
     const isGone = node.state === "dead" || node.state === "left";
     rows.push([
       node.name,
       // A node in state "left" said goodbye, and is still a member.
-      node.state === "left" ? "stopped" : node.state,
+      node.refused ? "other-version" : node.state === "left" ? "stopped" : node.state,
       isGone ? "-" : node.phase.phase,
       formatSize(node.used),
       formatSize(node.capacity),
@@ -127,6 +129,7 @@ async function nodes(command: Command): Promise<void> {
         : formatDuration(node.roundTripMs),
       node.http ?? "-",
       idEnding(node.id),
+      node.version || "-",
     ]);
   }
   terminal.table(rows, { items, next: null });

@@ -16,6 +16,7 @@ import { type RestoredDisk, watchRestoredDisk } from "../../engine/consensus/res
 import { type RecordSweep, startRecordSweep } from "../../engine/names/record_sweep.ts";
 import { type SecondContents, startSecondContents } from "../../engine/names/second_contents.ts";
 import { copiesKnown } from "../../api/rest/copies_known.ts";
+import type { Features } from "../../engine/membership/features.ts";
 import { startHistory } from "../../engine/membership/history_loop.ts";
 import { withSingles } from "../../../shared/replication/copy_count.ts";
 import { PoolHistory } from "../../../shared/membership/pool_history.ts";
@@ -59,7 +60,9 @@ const newsMs = 60_000;
 const endMsMax = 10_000;
 
 /** Opens and starts a node. @throws {SkyringError} corrupt, disk_failed, bad_setting, conflict */
-export async function startNode(options: NodeOptions): Promise<RunningNode> {
+export async function startNode(
+  options: NodeOptions,
+): Promise<RunningNode & { readonly features: Features }> {
   const exit = Promise.withResolvers<number | "again">();
   const fail = (error: unknown) => {
     options.log.error("node_failed", { error });
@@ -108,7 +111,8 @@ export async function startNode(options: NodeOptions): Promise<RunningNode> {
   const { http, local, line } = reach;
   const dashboard = () => `${http}/?token=${parts.codes.make()}`;
   const invite = () => inviteOf({ ...parts, http: () => parts.reach.http });
-  return { id, bootId, http: local, dashboard, invite, p2p, line, exited: exit.promise, stop };
+  const running = { id, bootId, http: local, dashboard, invite, p2p, line, stop };
+  return { ...running, features: network.features, exited: exit.promise };
 }
 
 async function makeParts(
@@ -360,4 +364,5 @@ function refresh({ view, network, engines, events, log, again }: NodeParts): voi
   }
   network.swim.setProfile({ ...view.profile(), report: network.report.read() });
   network.goodbyes.follow(network.swim.others());
+  network.features.carryOver();
 }

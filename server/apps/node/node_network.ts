@@ -5,7 +5,7 @@ import { SkyringError } from "../../../shared/base/errors.ts";
 import type { NodeId } from "../../../shared/base/ids.ts";
 import { version } from "../../../shared/base/version.ts";
 import type { Prng } from "../../../shared/base/prng.ts";
-import type { Speaks } from "../../../shared/peer/admission.ts";
+import { needing, ownSpeech, type Speaks } from "../../../shared/peer/speech.ts";
 import type { Config } from "../launch/config.ts";
 import { tlsOf } from "../launch/process_config.ts";
 import { createStartMarks } from "../../engine/consensus/start_marks.ts";
@@ -13,9 +13,12 @@ import {
   type ConsensusDriver,
   createConsensusDriver,
 } from "../../engine/consensus/consensus_driver.ts";
-import { createSteadyClock } from "../../platform/work/clock.ts";
+import { createSteadyClock, systemClock } from "../../platform/work/clock.ts";
 import { type Goodbyes, openGoodbyes } from "../../engine/membership/goodbyes.ts";
 import { createNetmap, type Netmap } from "../../engine/membership/netmap.ts";
+import { Features } from "../../engine/membership/features.ts";
+import { RefusedMembers } from "../../engine/membership/refused_members.ts";
+import { markedFeatures } from "../../platform/disk/feature_marks.ts";
 import { createReach, type Reach } from "../../engine/membership/reach.ts";
 import { createOwnReport, type OwnReport } from "../../engine/membership/own_report.ts";
 import { opinionsOf } from "../../engine/membership/opinions.ts";
@@ -65,6 +68,7 @@ export interface NodeNetwork {
   /** What the parts of this node tell the pool about its health. */
   readonly report: OwnReport;
   readonly consensus: ConsensusDriver;
+  readonly features: Features;
   readonly votes: VotedChanges;
   /** How long this process has slept since its start, in milliseconds. */
   readonly sleptMs: () => number;
@@ -90,7 +94,10 @@ export async function makeNetwork(options: NodeNetworkOptions): Promise<NodeNetw
     channel: host.channel("swim", swimChannelLimits),
   });
   const reach = createReach(() => performance.now());
+  const refused = new RefusedMembers(() => performance.now());
+  host.onPeer((event) => refused.note(event));
   const netmap: Netmap = createNetmap({
+    clashWith: (id) => refused.clashWith(id),
     liveness: swim,
     goodbyes,
     connected: (id) => host.connected().includes(id),
@@ -136,8 +143,15 @@ export async function makeNetwork(options: NodeNetworkOptions): Promise<NodeNetw
   };
   const shareKey = () => shareKeyOf(keys, lineage());
   const accessKeys = () => accessKeysOf(keys, lineage());
+  const features = new Features({
+    consensus,
+    members: netmap.snapshot,
+    marked: () => markedFeatures(database),
+    clock: systemClock,
+  });
+  consensus.onRoster(({ features }) => features && host.dismissUnfit());
   const { sleptMs } = steady; // consensus reads this clock all the time
-  const parts = { http, host, swim, goodbyes, netmap, reach, consensus, votes };
+  const parts = { http, host, swim, goodbyes, netmap, reach, consensus, features, votes };
   return { self, serve, sleptMs, shareKey, accessKeys, report: createOwnReport(), ...parts };
 }
 
@@ -177,7 +191,7 @@ async function makeHost(
     holds: (cid) => blocks.has(cid),
     onChannelFailure: (channel, error) => log.warn("channel_failed", { channel, error }),
     marks: createStartMarks(database, (error) => log.warn("start_mark_failed", { error })),
-    speaks,
+    speech: () => needing(speaks ?? ownSpeech, markedFeatures(database)),
     listen: [listenAddress(config.host, seat.p2pPort)],
     announce: config.advertise.filter((address) => address.startsWith("/")),
     upgrade: {

@@ -10,7 +10,7 @@ import type { NodeSnapshot, StatusSnapshot, TabSketch } from "../../../shared/me
 import type { ConsensusDriver } from "../../engine/consensus/consensus_driver.ts";
 import type { Catalog } from "../../engine/names/catalog.ts";
 import type { CatalogSync } from "../../engine/names/catalog_sync.ts";
-import { version } from "../../../shared/base/version.ts";
+import { knownFeatures, version } from "../../../shared/base/version.ts";
 import type { Netmap } from "../../engine/membership/netmap.ts";
 import { createPhaseHolder, type PhaseFacts } from "../../engine/membership/phases.ts";
 import type { CopyCount } from "../../../shared/replication/copy_count.ts";
@@ -82,6 +82,7 @@ export function createNodeView(options: NodeViewOptions): NodeView {
       zone: options.zone,
       bootId: options.bootId,
       version,
+      features: knownFeatures,
       http: http && httpForOthers({ http, addresses }),
       line: options.line(),
       addresses,

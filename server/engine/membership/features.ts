@@ -13,6 +13,8 @@ export interface FeaturePorts {
   readonly consensus: Pick<ConsensusDriver, "roster" | "propose">;
   /** A row for each member, with the last profile that this node knows of it. */
   readonly members: () => readonly Pick<NodeSnapshot, "id" | "name" | "version" | "features">[];
+  /** The features that this node's data folder is marked with. */
+  readonly marked: () => readonly string[];
   readonly clock: Clock;
 }
 
@@ -42,7 +44,7 @@ export class Features {
     const deadlineAt = clock.now() + operationDeadlineMs;
     while (!this.isOn(name)) {
       signal.throwIfAborted();
-      const refusal = this.propose(name);
+      const refusal = this.#propose(name);
       if (refusal !== undefined) throw refusal;
       if (clock.now() >= deadlineAt) {
         const text = `Cannot switch on ${name} now: too few nodes answered in time`;
@@ -52,8 +54,16 @@ export class Features {
     }
   }
 
+  /**
+   * Asks for the features that this node's data need, if the pool lacks them. That happens when a
+   * pool with features has joined one without (CONSENSUS.md F2). Call it now and then.
+   */
+  carryOver(): void {
+    for (const name of this.#ports.marked()) if (!this.isOn(name)) this.#propose(name);
+  }
+
   /** Asks the council for a feature, without waiting. @returns why it cannot be switched on */
-  propose(name: string): SkyringError | undefined {
+  #propose(name: string): SkyringError | undefined {
     const { consensus, members } = this.#ports;
     const roster = consensus.roster();
     const rows = new Map(members().map((row) => [row.id, row]));

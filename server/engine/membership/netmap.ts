@@ -8,6 +8,7 @@ import { replicasDefault, rosterMembersMax, slotCount } from "../../../shared/ba
 import { netmapRow, withOwnNames } from "../../../shared/membership/netmap.ts";
 import { allSlots, decidersOf, type Placement, placement } from "../../../shared/ring/placement.ts";
 import type { Profile } from "../../../shared/membership/profile.ts";
+import type { VersionClash } from "../../../shared/peer/speech.ts";
 import type { Roster } from "../../../shared/ring/roster.ts";
 import { slotOfKey } from "../../../shared/ring/slot.ts";
 import type { Liveness, NodeSnapshot } from "../../../shared/membership/status.ts";
@@ -77,6 +78,8 @@ export interface NetmapOptions {
   readonly liveness: SwimDriver;
   /** Facts from before this start. An excused member counts as `left`, not as dead. */
   readonly goodbyes: Pick<Goodbyes, "excuses" | "lastWord">;
+  /** Why a member is refused, if it is for its version. It counts as `left` then, too. */
+  readonly clashWith?: (id: NodeId) => VersionClash | undefined;
   /** Whether a member is connected and admitted now. */
   readonly connected?: (id: NodeId) => boolean;
   /** Whether a member does not answer this node, whatever others hear. */
@@ -116,7 +119,7 @@ export function createNetmap(options: NetmapOptions): Netmap {
     emit(event.kind === "state" ? { ...event, state: shown(event.id, event.state) } : event);
   });
   const shown = (id: NodeId, state: Liveness): Liveness =>
-    state === "dead" && options.goodbyes.excuses(id) ? "left" : state;
+    state === "dead" && (options.goodbyes.excuses(id) || options.clashWith?.(id)) ? "left" : state;
   let full: ReadonlySet<NodeId> | undefined;
   const fullMembers = () => {
     full ??= new Set(
@@ -221,6 +224,7 @@ function rowsOf(
   view: {
     readonly liveness: SwimDriver;
     readonly goodbyes: NetmapOptions["goodbyes"];
+    readonly clashWith?: NetmapOptions["clashWith"];
     readonly placed: Placement;
     readonly peers: readonly Pick<PeerInfo, "id" | "address">[];
     readonly wallNow: number;
@@ -241,6 +245,7 @@ function rowsOf(
     );
     return netmapRow({
       member,
+      clash: state === "left" ? view.clashWith?.(member.id) : undefined,
       state,
       profile: profile && reachedAt(profile, reached),
       tokens: placed.tokenCountOf(member.id),

@@ -10,13 +10,7 @@
 
 import { statSync } from "node:fs";
 import { DatabaseSync, type SQLInputValue, type StatementSync } from "node:sqlite";
-import type {
-  Answer,
-  DatabaseSizes,
-  Failure,
-  Opened,
-  Opening,
-} from "./database_messages.ts";
+import type { Answer, DatabaseSizes, Failure, Opened, Opening } from "./database_messages.ts";
 import { hasRoomBeside } from "./disk_space.ts";
 import { featureOfMark } from "./feature_marks.ts";
 import { failureOf, isFailedWrite } from "./sqlite_failure.ts";

@@ -25,7 +25,13 @@ import {
   type PeerStart,
 } from "../../../shared/peer/admission_dial.ts";
 import type { ExchangeOutcome } from "../../../shared/peer/admission_words.ts";
-import { clashOf, otherVersion, ownSpeech, type Speaks, type VersionClash } from "../../../shared/peer/speech.ts";
+import {
+  clashOf,
+  otherVersion,
+  ownSpeech,
+  type Speaks,
+  type VersionClash,
+} from "../../../shared/peer/speech.ts";
 import type { PeerRole } from "../../../shared/peer/caller.ts";
 import { createMailbox } from "../../../shared/peer/mailbox.ts";
 import { dialOrder } from "./address.ts";
@@ -166,7 +172,9 @@ export class Admission {
   dismissUnfit(): void {
     for (const [connection, { standing, speaks }] of this.#entries) {
       if (standing.kind !== "admitted" || clashOf(this.#speech(), speaks) === undefined) continue;
-      connection.abort(new Error(`Cannot keep connection: ${otherVersion(this.#speech(), speaks)}`));
+      connection.abort(
+        new Error(`Cannot keep connection: ${otherVersion(this.#speech(), speaks)}`),
+      );
     }
   }
 

@@ -5,6 +5,7 @@ import { asNodeId, asSlot } from "../../../../shared/base/ids.ts";
 import { decidersOf } from "../../../../shared/ring/placement.ts";
 import {
   councilOf,
+  forcedRoster,
   foundingRoster,
   isVoid,
   majority,
@@ -152,4 +153,26 @@ Deno.test("nextRoster() lets one member leave at a time", () => {
   assert.equal(isVoid(turn("C", 3, false), begun), true);
   const next = chain(join("B", 1), join("C", 2), turn("B", 2), turn("B", 2, false), turn("C", 3));
   assert.deepEqual(whoLeaves(next), ["C"]);
+});
+
+const feature = (at: number): RosterChange => ({ kind: "feature", name: "accounts", at });
+
+Deno.test("a feature is switched on once, and stays through later rosters and a force (R9)", () => {
+  const history = chain(join("B", 1), feature(2), feature(3), join("C", 3));
+  const on = [{ name: "accounts", since: 3 }];
+  assert.deepEqual(history.map(({ features }) => features), [undefined, undefined, on, on]);
+  assert.ok(!("features" in (history[1] as Roster)), "version 0.1.0 refuses unknown fields");
+  const force = { by: id("C"), lost: [id("A")], foundedAt: 2, salt: "", alive: everyone };
+  assert.deepEqual(forcedRoster(history[3] as Roster, force).features, on);
+});
+
+Deno.test("a feature and a node that was not asked about it never meet in a roster (R9)", () => {
+  const before = chain(join("B", 1));
+  const context = { history: before, alive: everyone, followers: everyone };
+  const orders = [[feature(2), join("C", 2)], [join("C", 2), feature(2)]];
+  const outcomes = orders.flatMap((changes) => [
+    nextRoster(changes, context),
+    chain(join("B", 1), ...changes).at(-1),
+  ]).map((roster) => [roster?.members.length, roster?.features?.length]);
+  assert.deepEqual(outcomes, [[2, 1], [2, 1], [3, undefined], [3, undefined]]);
 });

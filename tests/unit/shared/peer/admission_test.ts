@@ -7,12 +7,11 @@ import {
   encodeAdmission,
   judgeTicket,
   makeTicket,
-  ownSpeech,
   proofOf,
   provenKey,
   type Transcript,
-  understands,
 } from "../../../../shared/peer/admission.ts";
+import { clashOf, ownSpeech } from "../../../../shared/peer/speech.ts";
 
 const bytes = (fill: number) => new Uint8Array(32).fill(fill);
 const equal = (left: Uint8Array, right: Uint8Array) => left.join() === right.join();
@@ -81,13 +80,13 @@ Deno.test("decodeAdmission() gives back every message, and nothing of other byte
 
 Deno.test("decodeAdmission() reads first messages of a later version, so that it can be told", () => {
   const later = { t: "hello", nonce: bytes(3), boot: "0".repeat(16), role: "member", more: [1] };
-  const speaks = { protocol: 9, version: "9.0.0", and: "so on" };
+  const speaks = { protocol: 99, version: "9.0.0", and: "so on" };
   const read = decodeAdmission(encode({ ...later, speaks }));
   assert.ok(read?.t === "hello");
-  assert.deepEqual(read.speaks, { protocol: 9, version: "9.0.0" });
-  assert.ok(!understands(ownSpeech, read.speaks));
+  assert.deepEqual(read.speaks, { protocol: 99, version: "9.0.0" });
+  assert.equal(clashOf(ownSpeech, read.speaks)?.mustUpgrade, "this node");
   assert.ok(
-    understands({ protocol: 1, version: "a" }, undefined),
+    clashOf({ protocol: 1, version: "a" }, undefined) === undefined,
     "who says nothing speaks the first",
   );
   assert.equal(

@@ -8,8 +8,8 @@ import {
   admissionProtocol,
   decodeAdmission,
   encodeAdmission,
-  ownSpeech,
 } from "../../../../../shared/peer/admission.ts";
+import { ownSpeech } from "../../../../../shared/peer/speech.ts";
 import { encodeFrame, frameHeaderBytes } from "../../../../../shared/peer/frame.ts";
 import type { Host } from "../../../../../server/platform/net/host.ts";
 import { makeRawPeer, rawDial, record } from "./raw_peer.ts";

@@ -9,9 +9,9 @@ import {
   type AdmissionMessage,
   admissionProtocol,
   encodeAdmission,
-  ownSpeech,
   proofOf,
 } from "../../../../../shared/peer/admission.ts";
+import { needing, ownSpeech } from "../../../../../shared/peer/speech.ts";
 import { encodeFrame } from "../../../../../shared/peer/frame.ts";
 import { handshakesMax } from "../../../../../shared/base/connection_limits.ts";
 import { rawSocket } from "../../../../http/socket.ts";
@@ -81,7 +81,7 @@ for (const [what, dialler, acceptor, expected] of cases) {
 Deno.test("dial() names both versions on both sides when a peer speaks another protocol", () =>
   withHosts(async (make) => {
     const next = protocolVersion + 1;
-    const later = { speaks: { protocol: next, version: "2.0.0" } };
+    const later = { speech: () => ({ protocol: next, version: "2.0.0" }) };
     for (const [dialler, acceptor] of [[later, {}], [{}, later]]) {
       const [a, b] = [await make(dialler), await make(acceptor)];
       await a.host.start();
@@ -91,14 +91,31 @@ Deno.test("dial() names both versions on both sides when a peer speaks another p
       for (const { host, events } of [a, b]) {
         const refused = events.find((event) => event.kind === "refused");
         assert.ok(refused?.kind === "refused");
-        assert.match(refused.reason, /speaks protocol \d \(version \d.*, this node \d \(version/);
-        const said = (protocol: number, version: string) =>
-          new RegExp(`(protocol|this node) ${protocol} \\(version ${version}`);
-        assert.match(refused.reason, said(next, "2\\.0\\.0"));
-        assert.match(refused.reason, said(protocolVersion, ""));
+        assert.ok(refused.reason.includes(`${next} (version 2.0.0)`), refused.reason);
+        assert.ok(refused.reason.includes(`${protocolVersion} (version ${ownSpeech.version})`));
+        const isLater = refused.clash?.version === ownSpeech.version;
+        assert.match(refused.reason, isLater ? /upgrade it$/ : /upgrade this node$/);
         assert.equal(host.connected().length, 0);
       }
     }
+  }));
+
+Deno.test("a peer that lacks a feature is dismissed when the pool switches it on", () =>
+  withHosts(async (make) => {
+    let needs: string[] = [];
+    const a = await make({ speech: () => needing({ ...ownSpeech, knows: ["accounts"] }, needs) });
+    const b = await make({});
+    await a.host.start();
+    await b.host.start();
+    assert.equal(await outcomeOf(a.host, b.host), "admitted");
+    a.host.dismissUnfit();
+    assert.equal(a.host.connected().length, 1);
+    needs = ["accounts"];
+    a.host.dismissUnfit();
+    await until(() => b.host.connected().length === 0, { what: "b: dismissed" });
+    assert.equal(await outcomeOf(b.host, a.host), "other_version");
+    const refused = b.events.findLast((event) => event.kind === "refused");
+    assert.match(refused?.reason ?? "", /upgrade this node, since the pool uses accounts$/);
   }));
 
 Deno.test("dial() refuses a group of another name", () =>
