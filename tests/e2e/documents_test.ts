@@ -1,54 +1,58 @@
-// Every command on the pages of docs/ runs, in the order of the page, as a user would type it.
-// Pages that begin with the same command share what it starts, and a home with a few files. Their
-// network is their own, so its ports are free. Commands that need a Docker engine, systemd or a
-// mounted drive are in blocks of plain text.
+// Every command in an `sh` block of the manual runs, in the order of its page, as a user would type
+// it. Each page has a shell and a folder of its own, with a few files. Pages that begin with the
+// same program share what it starts, and a home. Their network is their own, so its ports are free.
+// After the comment `<!-- test: start again -->`, the rest of a page counts as another page.
+// Commands that need a Docker engine, systemd or a mounted drive are in `text` blocks.
 
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { needing } from "../gate/needs.ts";
+import { commandsOf, readPages } from "../manual/pages.ts";
 import { checkout } from "./node_child.ts";
 
-const docs = join(checkout, "docs");
 const pageMsMax = 120_000;
 /** These programs run until they are stopped. */
-const lasting = /^skyring (node|cluster|gateway|edge)\b/;
+const lasting = /^skyring (node|cluster|gateway|edge)( -|$)/;
 
-/** The commands of a page, one a line. */
-function commandsOf(page: string): string[] {
-  const blocks = [...page.matchAll(/```sh\n(.*?)```/gs)].map(([, text = ""]) => text);
-  const lines = blocks.join("").replaceAll("\\\n", " ").trimEnd().split("\n");
-  return lines.map((line) => line.replace(/\s+#\s.*$/, ""));
+/** The commands of a page, or of a part of it. */
+interface Part {
+  readonly name: string;
+  readonly commands: readonly string[];
 }
 
-/** Commands as one script. All that it starts ends with its process namespace. */
-function scriptOf(commands: readonly string[]): string {
+/** Parts with the same beginning as one script. All that it starts ends with its namespace. */
+function scriptOf(parts: readonly Part[]): string {
+  const common = parts[0]?.commands.slice(0, 1).filter((first) => lasting.test(first)) ?? [];
   return [
     "set -e",
     // Each page of a checkout is read where the user stands.
     `deno() { (export INIT_CWD=$PWD; cd '${checkout}'; command deno "$@"); }`,
-    "said=0",
     "await_said() {",
-    "  for ((turn = 0; turn < 600; turn++)); do",
-    '    grep -m 1 "$1" "$HOME/said-$said" && return',
+    "  for ((turn = 0; turn < 1200; turn++)); do",
+    '    grep -m 1 "$1" "$said" && return',
     "    sleep 0.1",
     "  done",
-    '  cat "$HOME/said-$said"; exit 1',
+    '  cat "$said"; exit 1',
     "}",
-    ...commands.flatMap((command) => {
-      if (!lasting.test(command)) return [`echo '+' ${quoted(command)}`, command];
-      return [
-        `echo '+' ${quoted(command)}`,
-        'said=$((said + 1)); : > "$HOME/said-$said"',
-        `${command} > "$HOME/said-$said" 2>&1 &`,
-        `await_said ${quoted(signOf(command))}`,
-      ];
-    }),
+    ...common.flatMap(linesOf),
+    ...parts.flatMap(({ name, commands }) => [
+      `(echo '===' ${quoted(name)}; cd "$(mktemp -d -p ~)"; cp -r ~/Documents ~/Pictures .`,
+      ...commands.slice(common.length).flatMap(linesOf),
+      ")",
+    ]),
   ].join("\n");
 }
 
-/** What a program says when the next command can use it. A cluster's gateway is there first. */
+function linesOf(command: string): string[] {
+  const shown = `echo '+' ${quoted(command)}`;
+  if (!lasting.test(command)) return [shown, command];
+  const start = `said=$(mktemp -p ~); ${command} > "$said" 2>&1 &`;
+  return [shown, start, `await_said ${quoted(signOf(command))}`];
+}
+
+/** What a program says when the next command can use it. */
 function signOf(command: string): string {
-  return command.includes("cluster") ? "phase=seeding" : "dashboard  *http\\|node_listens";
+  return command.startsWith("skyring cluster") ? "is ready" : "dashboard  *http\\|node_listens";
 }
 
 function quoted(text: string): string {
@@ -91,25 +95,24 @@ async function runPages(script: string, msMax: number): Promise<void> {
   }
 }
 
-const pages = [...Deno.readDirSync(docs)].map(({ name }) => name).toSorted().flatMap((name) => {
-  const page = name.endsWith(".md") ? Deno.readTextFileSync(join(docs, name)) : "";
-  return page.includes("```sh\n") ? [{ name, commands: commandsOf(page) }] : [];
-});
+// The README comes after the pages of docs/, so it may kill a node of their cluster.
+const parts = readPages().flatMap(({ path, text }) =>
+  text.split("<!-- test: start again -->").map((part, index) => ({
+    name: index === 0 ? path : `${path} (part ${index + 1})`,
+    commands: commandsOf(part, "sh"),
+  }))
+).filter(({ commands }) => commands.length > 0);
 const groups = Map.groupBy(
-  pages,
+  parts,
   ({ name, commands: [first = ""] }) => lasting.test(first) ? first : name,
 );
 for (const group of groups.values()) {
-  const [first, ...others] = group;
-  const script = scriptOf([
-    ...first?.commands ?? [],
-    ...others.flatMap(({ commands }) => commands.slice(1)),
-  ]);
+  const script = scriptOf(group);
   const programs = (["restic", "rclone", "aws", "s3cmd"] as const)
     .filter((program) => script.includes(`\n${program} `));
-  const names = group.map(({ name }) => `docs/${name}`).join(", ");
+  const names = group.map(({ name }) => name).join(", ");
   Deno.test({
     ...needing(["ip", "nc", ...programs], `the commands of ${names} run`),
-    fn: () => runPages(script, group.length * pageMsMax),
+    fn: () => runPages(script, (group.length + 1) * pageMsMax),
   });
 }

@@ -15,6 +15,8 @@ export interface VerbUsage {
   readonly operands?: readonly [number, number];
   /** The verb's own flags; "value" means that the flag takes one. */
   readonly flags?: Flags;
+  /** What flags mean that `usage` and `help` do not explain. Keys are as typed: "--as NAME". */
+  readonly flagHelp?: Readonly<Record<string, string>>;
 }
 
 /** A parsed command line. */
@@ -32,6 +34,15 @@ export const commonFlags: Flags = {
   quiet: "switch",
   "hide-names": "switch",
   help: "switch",
+};
+
+/** What the flags of every verb mean. */
+export const commonFlagHelp: Readonly<Record<string, string>> = {
+  "--node URL|FOLDER": "the node, or its data folder (else SKYRING_NODE, else one on this machine)",
+  "--token TOKEN": "the admin token (else SKYRING_TOKEN, else that of a node on this machine)",
+  "--json": "prints JSON, for scripts",
+  "--quiet": "prints no progress and no notes",
+  "--hide-names": "encrypts names, with SKYRING_PASSPHRASE or a passphrase that you type",
 };
 
 /** Parses a command line against the verbs. @throws {SkyringError} bad_setting */
@@ -63,9 +74,20 @@ export function parseCliArguments(
 }
 
 /** The help text of one verb. @throws never */
-export function verbHelp({ usage, help, examples }: VerbUsage): string {
-  const lines = examples.map((example) => `  deno task cli ${example}`);
-  return [`Usage: deno task cli ${usage}`, `  ${help}`, "", "Examples:", ...lines].join("\n");
+export function verbHelp({ usage, help, examples, flagHelp }: VerbUsage): string {
+  return [
+    `Usage: deno task cli ${usage}`,
+    `  ${help}`,
+    ...flagHelp === undefined ? [] : ["", ...flagLines(flagHelp)],
+    "",
+    "Examples:",
+    ...examples.map((example) => `  deno task cli ${example}`),
+  ].join("\n");
+}
+
+function flagLines(help: Readonly<Record<string, string>>): string[] {
+  const width = Math.max(...Object.keys(help).map((flag) => flag.length));
+  return Object.entries(help).map(([flag, meaning]) => `  ${flag.padEnd(width)}  ${meaning}`);
 }
 
 /** The help text of all verbs. */
@@ -80,9 +102,9 @@ export function helpText(verbs: Readonly<Record<string, VerbUsage>>): string {
     "VERB --help shows examples. `deno task node --help` explains how to run a node; `cluster` and",
     "`gateway` are programs, too.",
     "",
-    "Every verb takes --node URL or data folder (else SKYRING_NODE, else the gateway or first node",
-    "running under data/), --token TOKEN, --json and --quiet. With --hide-names, nodes see only",
-    "encrypted names. The passphrase comes from SKYRING_PASSPHRASE, or the command asks for it.",
+    "Every verb takes:",
+    ...flagLines(commonFlagHelp),
+    "",
     "Exit codes: 0 done, 1 failed, 2 usage, 3 not found, 4 not enough nodes, copies or space,",
     "5 not allowed, 130 interrupted",
   ].join("\n");

@@ -26,6 +26,7 @@ export const clusterVerb: Verb = {
   examples: ["cluster list", "cluster pause node-2"],
   operands: [0, 2],
   flags: { force: "switch" },
+  flagHelp: { "--force": "removes a node even if it has the last copy of something" },
   run: cluster,
 };
 

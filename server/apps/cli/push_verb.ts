@@ -40,6 +40,14 @@ export const pushVerb: Verb = {
     "encrypt": "switch",
     "to": "value",
   },
+  flagHelp: {
+    "--as NAME": "stores the file or folder under this name",
+    "--replicas N": "keeps this many copies instead of the pool's default",
+    "--no-overwrite": "fails if the name exists, also if another writer has just made it",
+    "--chunk-size SIZE": "cuts files into blocks of 256KiB or 1MiB; this changes their CIDs",
+    "--encrypt": "encrypts with a passphrase before the upload",
+    "--to KEYS": "encrypts for these public keys of age instead",
+  },
   run: push,
 };
 

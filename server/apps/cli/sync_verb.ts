@@ -40,6 +40,10 @@ export const syncVerb: Verb = {
   examples: ["sync Documents", "sync --once /mnt/photos Pictures"],
   operands: [1, 2],
   flags: { once: "switch", force: "switch" },
+  flagHelp: {
+    "--once": "ends when both sides are the same",
+    "--force": "does not ask before it deletes most of a folder",
+  },
   run: sync,
 };
 

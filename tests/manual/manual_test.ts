@@ -1,0 +1,87 @@
+// What a machine can check in the documents without starting a node. tests/e2e/documents_test.ts
+// runs their commands.
+
+import assert from "node:assert/strict";
+import { existsSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { commonFlags } from "../../server/apps/cli/cli_arguments.ts";
+import { verbs } from "../../server/apps/cli/verb_table.ts";
+import { settingFlags } from "../../server/apps/launch/config.ts";
+import { isProgramName } from "../../server/apps/launch/program.ts";
+import { anchorsOf, codeSpansOf, commandsOf, linksOf, readPages, root } from "./pages.ts";
+import { makeReferencePages } from "./reference_pages.ts";
+
+const pages = readPages();
+const textOf = (path: string) => pages.find((page) => page.path === path)?.text ?? "";
+
+Deno.test("the pages of commands and settings are what `deno task docs` makes", async () => {
+  for (const { path, text } of await makeReferencePages()) {
+    assert.equal(textOf(path), text, `${path} is out of date: run deno task docs`);
+  }
+});
+
+Deno.test("the help of a verb names each of its flags", () => {
+  const unnamed = Object.entries(verbs).flatMap(([name, { usage, help, flags, flagHelp }]) => {
+    const text = [usage, help, ...Object.keys(flagHelp ?? {})].join(" ");
+    const named = flagsIn(text.replace(/-r\b/, "--recursive"));
+    return Object.keys(flags ?? {}).filter((flag) => !named.includes(flag))
+      .map((flag) => `${name} --${flag}`);
+  });
+  assert.deepEqual(unnamed, []);
+});
+
+Deno.test("every link leads to a file, and to a heading in it", () => {
+  const links = pages.flatMap(({ path, text }) =>
+    linksOf(text).filter((target) => !/^https?:/.test(target)).map((target) => ({ path, target }))
+  );
+  assert.ok(links.length > 100, `${links.length} links`);
+  const broken = links.filter(({ path, target }) => {
+    const [file = "", anchor] = target.split("#");
+    const place = file === "" ? path : join(dirname(path), file);
+    if (anchor === undefined) return !existsSync(join(root, place));
+    return !anchorsOf(textOf(place)).includes(anchor);
+  });
+  assert.deepEqual(broken, []);
+});
+
+Deno.test("the README is short, and links to every page of the manual", () => {
+  const readme = textOf("README.md");
+  assert.ok(readme.split("\n").length <= 130);
+  const linked = linksOf(readme);
+  const unlinked = pages.map(({ path }) => path)
+    .filter((path) => path.startsWith("docs/") && !linked.includes(path));
+  assert.deepEqual(unlinked, []);
+});
+
+Deno.test("every source file and folder that a document names is there", () => {
+  const missing = pages.flatMap(({ path, text }) =>
+    codeSpansOf(text).flatMap((code) => code.split(" "))
+      .filter((word) => /^(server|shared|web|tests|docs)\/[\w./-]*$/.test(word))
+      .filter((word) => !existsSync(join(root, word)))
+      .map((word) => `${path}: ${word}`)
+  );
+  assert.deepEqual(missing, []);
+});
+
+Deno.test("commands that no test runs have verbs and flags that exist", () => {
+  const programHelp = /## Programs.*?\n## /s.exec(textOf("docs/commands.md"))?.[0] ?? "";
+  const programFlags = [...Object.keys(settingFlags), ...flagsIn(programHelp), "help"];
+  const wrong = pages.flatMap(({ path, text }) =>
+    [...codeSpansOf(text), ...commandsOf(text, "text")].flatMap((line) => {
+      const [, name, rest = ""] = /^(?:sudo )?skyring ([a-z]+)\b([^|;]*)/.exec(line) ?? [];
+      if (name === undefined) return [];
+      const verb = verbs[name];
+      if (verb === undefined && !isProgramName(name)) return [`${path}: ${line}`];
+      const known = [
+        ...verb === undefined ? [] : Object.keys({ ...commonFlags, ...verb.flags }),
+        ...isProgramName(name) ? programFlags : [],
+      ];
+      return flagsIn(rest).every((flag) => known.includes(flag)) ? [] : [`${path}: ${line}`];
+    })
+  );
+  assert.deepEqual(wrong, []);
+});
+
+function flagsIn(text: string): string[] {
+  return [...text.matchAll(/(?<![\w-])--([a-z][a-z0-9-]*)/g)].map(([, flag = ""]) => flag);
+}

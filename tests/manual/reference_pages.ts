@@ -1,0 +1,148 @@
+// Makes docs/commands.md and docs/settings.md from the tables that the program itself reads, so the
+// manual cannot differ from `--help`.
+
+import { execFile } from "node:child_process";
+import { join } from "node:path";
+import { promisify } from "node:util";
+import { commonFlagHelp, type VerbUsage } from "../../server/apps/cli/cli_arguments.ts";
+import { exitCodes } from "../../server/apps/cli/cli_failure.ts";
+import { verbs } from "../../server/apps/cli/verb_table.ts";
+import { type Setting, settingTable } from "../../server/apps/launch/setting_table.ts";
+import { type Page, root } from "./pages.ts";
+
+const exitMeanings: Readonly<Record<keyof typeof exitCodes, string>> = {
+  done: "done",
+  failed: "failed",
+  usage: "the command line is wrong",
+  notFound: "not found",
+  notEnough: "not enough nodes, copies or space",
+  notAllowed: "not allowed: the token is missing or wrong",
+  interrupted: "interrupted by Ctrl-C",
+};
+
+/** Both pages, as `deno fmt` writes them. */
+export function makeReferencePages(): Promise<Page[]> {
+  return Promise.all([
+    commandsPage().then((text) => finished("docs/commands.md", text)),
+    finished("docs/settings.md", settingsPage()),
+  ]);
+}
+
+async function commandsPage(): Promise<string> {
+  const all = Object.entries(verbs).toSorted(([left], [right]) => left < right ? -1 : 1);
+  const [cluster, gateway, edge] = await Promise.all(["cluster", "gateway", "edge"].map(helpOf));
+  return `# Commands
+
+\`skyring --help\` prints a short form of this page, and \`skyring VERB --help\` one verb.
+
+${all.map(([name]) => `[${name}](#${name})`).join(" · ")}
+
+## Programs
+
+These run until they are stopped. \`skyring node\` runs one node, and takes the
+[settings](settings.md).
+
+${block([cluster?.split("\n\n")[0], gateway, edge].join("\n\n"))}
+
+## Flags of every verb
+
+${table(["flag", "meaning"], flagRows(commonFlagHelp))}
+
+## Exit codes
+
+${
+    table(
+      ["code", "meaning"],
+      Object.entries(exitMeanings).map(([key, meaning]) => [
+        String(exitCodes[key as keyof typeof exitCodes]),
+        meaning,
+      ]),
+    )
+  }
+
+## Verbs
+
+${all.map(([name, verb]) => verbSection(name, verb)).join("\n\n")}
+`;
+}
+
+function verbSection(name: string, verb: VerbUsage): string {
+  const { usage, help, examples, flagHelp } = verb;
+  return [
+    `### ${name}`,
+    `\`skyring ${usage}\``,
+    `${sentence(help)}.`,
+    flagHelp === undefined ? "" : table(["flag", "meaning"], flagRows(flagHelp)),
+    block(examples.map((example) => `skyring ${example}`).join("\n")),
+  ].join("\n\n");
+}
+
+function flagRows(help: Readonly<Record<string, string>>): string[][] {
+  return Object.entries(help).map(([flag, meaning]) => [`\`${flag}\``, marked(meaning)]);
+}
+
+function settingsPage(): string {
+  const settings: readonly Setting<unknown>[] = Object.values(settingTable);
+  const entries = settings.map(({ flag, takes, help, allowed }) => {
+    const usage = takes === "switch" ? `--${flag}` : `--${flag} ${takes}`;
+    const isListed = takes === "switch" || takes.includes("|") || takes === "FILE";
+    return `- **\`${usage}\`**: ${marked(help)}.${isListed ? "" : ` Allowed: ${marked(allowed)}.`}`;
+  });
+  return `# Settings
+
+A node needs no settings. \`skyring node --help\` lists those that it takes. There are three ways to
+give one, and the first that is given counts:
+
+| way | example |
+| --- | --- |
+| a flag | \`skyring node --keep-versions 90d\` |
+| an environment variable | \`SKYRING_KEEP_VERSIONS=90d\` |
+| a key of \`skyring.json\` in [Skyring's home](install.md), or of the file that \`--config\` names | \`{ "keep-versions": "90d" }\` |
+
+A flag without a value, such as \`--public\`, is \`true\` or \`false\` in a variable or the file. A
+node reads its settings when it starts.
+
+${entries.join("\n")}
+`;
+}
+
+function sentence(text: string): string {
+  return marked(text.charAt(0).toUpperCase() + text.slice(1));
+}
+
+/** Help text as Markdown: flags become code, and nothing becomes HTML or emphasis. */
+function marked(text: string): string {
+  return text.split(/(`[^`]*`)/).map((part, index) =>
+    index % 2 === 1
+      ? part
+      : part.replace(/[<*]/g, "\\$&").replace(/(?<![\w-])(--[a-z][\w-]*|-[a-z]\b)/g, "`$1`")
+  ).join("");
+}
+
+function block(text: string): string {
+  return ["```text", text, "```"].join("\n");
+}
+
+function table(head: readonly string[], rows: readonly (readonly string[])[]): string {
+  return [head, head.map(() => "---"), ...rows]
+    .map((cells) => `| ${cells.map((cell) => cell.replaceAll("|", "\\|")).join(" | ")} |`)
+    .join("\n");
+}
+
+function helpOf(program: string): Promise<string> {
+  const command = join(root, "server/skyring_main.ts");
+  return deno(["run", "--quiet", "-A", "--no-check", command, program, "--help"]);
+}
+
+/** The manual names the installed command, as the package does (server/package_main.ts). */
+async function finished(path: string, text: string): Promise<Page> {
+  const note = "<!-- Made by `deno task docs` from the program's tables. Do not edit. -->";
+  const named = text.replace(/deno task (cli )?/g, "skyring ");
+  return { path, text: `${await deno(["fmt", "--ext=md", "-"], `${note}\n\n${named}`)}\n` };
+}
+
+async function deno(args: readonly string[], input = ""): Promise<string> {
+  const running = promisify(execFile)(Deno.execPath(), args, { cwd: root, timeout: 120_000 });
+  running.child.stdin?.end(input);
+  return (await running).stdout.trimEnd();
+}
