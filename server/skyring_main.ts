@@ -15,12 +15,15 @@ import {
   programFile,
   userDataFolder,
 } from "./apps/launch/program.ts";
+import { variableValue } from "./apps/launch/typed_values.ts";
 
 const isDeno = "Deno" in globalThis;
 const words = process.argv.slice(2);
 const [name, ...args] = words;
 // A task keeps its data in the checkout. The installed command never does.
-if (process.env.SKYRING_CWD === undefined) process.env.SKYRING_HOME ??= userDataFolder();
+if (process.env.SKYRING_CWD === undefined) {
+  process.env.SKYRING_HOME = variableValue(process.env.SKYRING_HOME) ?? userDataFolder();
+}
 
 const rightsOf = {
   node: rightsOfNode,

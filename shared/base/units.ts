@@ -1,52 +1,110 @@
 // Reads and writes sizes, durations, rates and times left. The API uses bytes and milliseconds.
-// People may write `512MiB`, `2GB` or `1.5GiB`: GB is 10^9 bytes, GiB is 2^30.
+// People may write `512MiB`, `2GB`, `10g` or `1h 30 min`. GB is 10^9 bytes; GiB and a lone G are
+// 2^30, as in Docker and rclone. What has two meanings is not read, and an advice says why.
 
 /** undefined when the text is not a number with a known unit. */
 type Read = number | undefined;
 
-const byteUnits: Readonly<Record<string, number>> = {
-  "": 1,
-  b: 1,
-  kb: 1e3,
-  mb: 1e6,
-  gb: 1e9,
-  tb: 1e12,
-  pb: 1e15,
-  kib: 2 ** 10,
-  mib: 2 ** 20,
-  gib: 2 ** 30,
-  tib: 2 ** 40,
-  pib: 2 ** 50,
-};
+const sizePrefixes = ["kilo", "mega", "giga", "tera", "peta"];
+const byteUnits: ReadonlyMap<string, number> = new Map([
+  ...spelled(1, ["", "b", "byte", "bytes"]),
+  ...sizePrefixes.flatMap((prefix, index) => {
+    const letter = prefix.charAt(0);
+    return [
+      ...spelled(1_000 ** (index + 1), [`${letter}b`, `${prefix}byte`, `${prefix}bytes`]),
+      ...spelled(1_024 ** (index + 1), [letter, `${letter}i`, `${letter}ib`]),
+    ];
+  }),
+]);
 
-const durationUnits: Readonly<Record<string, number>> = {
-  ms: 1,
-  s: 1_000,
-  m: 60_000,
-  h: 3_600_000,
-  d: 86_400_000,
-};
+const dayMs = 86_400_000;
+const durationUnits: ReadonlyMap<string, number> = new Map([
+  ...spelled(1, ["ms", "msec", "millisecond", "milliseconds"]),
+  ...spelled(1_000, ["s", "sec", "secs", "second", "seconds"]),
+  ...spelled(60_000, ["m", "min", "mins", "minute", "minutes"]),
+  ...spelled(3_600_000, ["h", "hr", "hrs", "hour", "hours"]),
+  ...spelled(dayMs, ["d", "day", "days"]),
+  ...spelled(7 * dayMs, ["w", "wk", "wks", "week", "weeks"]),
+  ...spelled(30 * dayMs, ["mo", "month", "months"]),
+  ...spelled(365 * dayMs, ["y", "yr", "yrs", "year", "years"]),
+]);
+
+function spelled(value: number, names: readonly string[]): (readonly [string, number])[] {
+  return names.map((name) => [name, value]);
+}
+
+const amount = String.raw`(\d{1,16}(?:\.\d{1,6})?|\.\d{1,6})\s*([a-zA-Z]*)`;
+const commaAdvice = "a comma has two meanings; write 1.5 with a point, and 1500 without a comma";
 
 /** Examples for messages about a size or a duration that cannot be read. */
 export const sizeExamples = "a size such as 512MiB, 2GB or a number of bytes";
-export const durationExamples = "a duration such as 500ms, 30s, 10m, 24h or 7d";
+export const durationExamples = "a duration such as 30s, 10m, 1h30m, 7d or 2w";
 
-/** Reads a size: a number with B, kB ... PB, KiB ... PiB or nothing, in any case. @returns bytes */
+/** Reads a size: a number with B, kB ... PB, KiB ... PiB, K ... P or nothing. @returns bytes */
 export function parseSize(text: string): Read {
-  return readWithUnit(text, byteUnits);
+  const [, number, unit = "?"] = new RegExp(`^${amount}$`).exec(text.trim()) ?? [];
+  return whole(Number(number) * (byteUnits.get(unit.toLowerCase()) ?? NaN));
 }
 
-/** Reads a duration: a number with ms, s, m, h or d; 0 needs no unit. @returns milliseconds */
+/** Reads a rate: a size with or without `/s`, or `100Mbit/s`, `100Mbps`. @returns bytes a second */
+export function parseRate(text: string): Read {
+  if (rateDoubt(text) !== undefined) return undefined;
+  const size = text.trim().replace(/\s*\/s(?:ec)?$/i, "").replace(/Bps$/, "B");
+  const inBits = /(?:[bB]its?|bps)$/;
+  if (!inBits.test(size)) return parseSize(size);
+  return whole((parseSize(size.replace(inBits, "B")) ?? NaN) / 8);
+}
+
+/** Reads a duration: numbers with units, the longest unit first; 0 needs none. @returns ms */
 export function parseDuration(text: string): Read {
-  return text.trim() === "0" ? 0 : readWithUnit(text, durationUnits);
+  const rest = text.trim();
+  if (rest === "0") return 0;
+  if (durationDoubt(rest) !== undefined) return undefined;
+  let [total, read, unitBefore] = [0, 0, Infinity];
+  for (const [part, number, name = ""] of rest.matchAll(new RegExp(`${amount}\\s*`, "gy"))) {
+    const unit = durationUnits.get(name.toLowerCase());
+    if (unit === undefined || unit >= unitBefore) return undefined;
+    [total, read, unitBefore] = [total + Number(number) * unit, read + part.length, unit];
+  }
+  return read > 0 && read === rest.length ? whole(total) : undefined;
 }
 
-function readWithUnit(text: string, units: Readonly<Record<string, number>>): Read {
-  const match = /^(\d{1,16}(?:\.\d{1,6})?)\s?([a-z]*)$/i.exec(text.trim());
-  const unit = units[match?.[2]?.toLowerCase() ?? "?"];
-  if (match?.[1] === undefined || unit === undefined) return undefined;
-  const value = Math.round(Number(match[1]) * unit);
-  return Number.isSafeInteger(value) ? value : undefined;
+function whole(value: number): Read {
+  return Number.isSafeInteger(Math.round(value)) ? Math.round(value) : undefined;
+}
+
+/** Why a size has two meanings; undefined when that is not its fault. */
+export function sizeDoubt(text: string): string | undefined {
+  return /\d,\d/.test(text) ? commaAdvice : undefined;
+}
+
+/** The same for a rate. */
+export function rateDoubt(text: string): string | undefined {
+  const [, letter] = /([KMG])b(?:\/s(?:ec)?)?\s*$/.exec(text) ?? [];
+  if (letter === undefined) return sizeDoubt(text);
+  return `${letter}b could be bits or bytes; write ${letter}bit/s or ${letter}B/s`;
+}
+
+/** The same for a duration. */
+export function durationDoubt(text: string): string | undefined {
+  // After hours, as in 1H30M, it can only be minutes.
+  const [, count] = /^[^hH]*?([\d.]+)\s*M(?![a-zA-Z])/.exec(text) ?? [];
+  if (count !== undefined) return `M could be minutes or months; write ${count}min or ${count}mo`;
+  const number = text.trim();
+  if (/^[\d.]+$/.test(number) && number !== "0") {
+    return `the unit is missing; write ${number}s, ${number}m, ${number}h or ${number}d`;
+  }
+  return sizeDoubt(text);
+}
+
+/** What to tell somebody whose size cannot be read. */
+export function sizeAdvice(text: string): string {
+  return sizeDoubt(text) ?? `expected ${sizeExamples}`;
+}
+
+/** What to tell somebody whose duration cannot be read. */
+export function durationAdvice(text: string): string {
+  return durationDoubt(text) ?? `expected ${durationExamples}`;
 }
 
 /** Bytes in units of 1000 for people: `0 B`, `999 B`, `1.50 GB`. @param bytes finite, 0 or more */

@@ -4,7 +4,7 @@
 import { isRefusal, SkyringError } from "../../../shared/base/errors.ts";
 import { asNodeId } from "../../../shared/base/ids.ts";
 import { replicasDefault } from "../../../shared/base/limits.ts";
-import { parseSize, sizeExamples } from "../../../shared/base/units.ts";
+import { parseSize, sizeAdvice } from "../../../shared/base/units.ts";
 import { placement } from "../../../shared/ring/placement.ts";
 import type { NodeSnapshot } from "../../../shared/membership/status.ts";
 import { clusterHref } from "../../../web/pages/cluster.tsx";
@@ -168,5 +168,5 @@ async function refused(
 function bytesOf(size: string): number {
   const bytes = parseSize(size);
   if (bytes !== undefined && bytes > 0) return bytes;
-  throw new SkyringError("bad_setting", `Cannot use size: expected ${sizeExamples}`);
+  throw new SkyringError("bad_setting", `Cannot use size: ${sizeAdvice(size)}`);
 }

@@ -1,7 +1,7 @@
 // `access`: makes, lists and revokes keys for programs that speak S3, and prints what to paste.
 
 import * as v from "valibot";
-import { durationExamples, parseDuration } from "../../../shared/base/units.ts";
+import { durationAdvice, parseDuration } from "../../../shared/base/units.ts";
 import { readShape } from "../../../web/client/answer_shape.ts";
 import { linesToPaste } from "../../../web/pages/access_lines.ts";
 import { misuse } from "./cli_failure.ts";
@@ -56,5 +56,5 @@ function expiryOf(text: string | undefined): number | null {
   if (text === undefined) return null;
   const ms = parseDuration(text);
   if (ms !== undefined && ms > 0) return Date.now() + ms;
-  throw misuse(`Cannot use --expires ${text}: expected ${durationExamples}`);
+  throw misuse(`Cannot use --expires ${text}: ${durationAdvice(text)}`);
 }

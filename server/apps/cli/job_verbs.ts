@@ -3,7 +3,7 @@
 import * as v from "valibot";
 import { encodeName } from "../../../shared/base/name.ts";
 import {
-  durationExamples,
+  durationAdvice,
   formatDuration,
   formatSize,
   parseDuration,
@@ -283,7 +283,7 @@ async function share(command: Command): Promise<void> {
   const text = flags.get("for") ?? flags.get("expires") ?? "1d";
   const ms = parseDuration(text);
   if (ms === undefined || ms <= 0) {
-    throw misuse(`Cannot use --for ${text}: expected ${durationExamples}`);
+    throw misuse(`Cannot use --for ${text}: ${durationAdvice(text)}`);
   }
   const names = operands.map((name) => name.endsWith("/") ? name : checkedName(name));
   const [name = ""] = names;

@@ -3,7 +3,7 @@
 
 import * as v from "valibot";
 import { replicasDefault } from "../../../shared/base/limits.ts";
-import { formatSize, parseSize, sizeExamples } from "../../../shared/base/units.ts";
+import { formatSize, parseSize, sizeAdvice } from "../../../shared/base/units.ts";
 import { readShape } from "../../../web/client/answer_shape.ts";
 import { CliFailure, exitCodes, failureOf, misuse } from "./cli_failure.ts";
 import type { Command, Verb } from "./command.ts";
@@ -86,7 +86,7 @@ function resize(command: Command): Promise<void> {
   const text = command.args.operands[1] ?? "";
   const bytes = parseSize(text);
   if (bytes === undefined || bytes < 1) {
-    throw misuse(`Cannot use size ${text}: expected ${sizeExamples}, at least 1 MiB`);
+    throw misuse(`Cannot use size ${text}: ${sizeAdvice(text)}, at least 1 MiB`);
   }
   return order(command, { method: "PUT", verb: "capacity", json: { bytes } });
 }

@@ -6,6 +6,7 @@ import { SkyringError } from "../../../shared/base/errors.ts";
 import { holdsDatabase } from "../../platform/disk/renewal.ts";
 import { takeFlags } from "../launch/config.ts";
 import type { Flags } from "../launch/flags.ts";
+import { readWhole, unquoted } from "../launch/typed_values.ts";
 import { openPort } from "../node/seat.ts";
 
 export const clusterNodesMax = 50;
@@ -105,8 +106,8 @@ function refuseTwice(plan: ClusterPlan): void {
 }
 
 function toInteger(name: string, text: string, max: number): number {
-  const value = /^\d{1,6}$/.test(text) ? Number(text) : NaN;
-  if (value >= 1 && value <= max) return value;
+  const value = readWhole(unquoted(text), { min: 1, max });
+  if (value !== undefined) return value;
   throw new SkyringError(
     "bad_setting",
     `Cannot use ${name} "${text}": allowed is 1 to ${max}`,

@@ -13,6 +13,7 @@ import { NodeSet } from "../gateway/node_set.ts";
 import { resolveConfig } from "../launch/config.ts";
 import { sayFailure } from "../launch/plain_or_json.ts";
 import { ownArguments } from "../launch/program.ts";
+import { variableValue } from "../launch/typed_values.ts";
 import { answerAtEdge } from "./edge.ts";
 import { joinAsEdge } from "./edge_blocks.ts";
 
@@ -28,9 +29,14 @@ const help = `Usage: deno task edge --join URL,URL --token TOKEN [flags]
 async function run(args: readonly string[]): Promise<void> {
   const config = resolveConfig({
     args,
-    environment: { SKYRING_CAPACITY: "256MiB", ...Deno.env.toObject() },
+    environment: {
+      ...Deno.env.toObject(),
+      SKYRING_CAPACITY: variableValue(Deno.env.get("SKYRING_CAPACITY")) ?? "256MiB",
+    },
     userFolder: "/",
     home: "/",
+    tildeFolder: () => "/",
+    exists: () => false,
     readFile: () => undefined,
   });
   const { token, host, port = defaultPort } = config;

@@ -15,6 +15,7 @@ import { readSecret, writeSecret } from "../../platform/disk/secret_file.ts";
 import { createStderrLog } from "../../platform/work/log.ts";
 import { sayFailure } from "../launch/plain_or_json.ts";
 import { readProcessConfig, tlsOf } from "../launch/process_config.ts";
+import { itemsOf, readOrigin } from "../launch/typed_values.ts";
 import { logUncaught } from "../../platform/work/uncaught.ts";
 import { gatewayFolder } from "./gateway_folder.ts";
 import { type Gateway, type GatewayOptions, startGateway } from "./gateway.ts";
@@ -159,11 +160,10 @@ async function publish(
 }
 
 function originsOf(text: string): readonly string[] {
-  const items = text.split(",").map((item) => item.trim()).filter((item) => item !== "");
-  const origins = items.map((item) => {
-    const url = /^https?:\/\//.test(item) ? item : `http://${item}`;
-    if (URL.canParse(url)) return new URL(url).origin;
-    throw badNodes(item);
+  const origins = itemsOf(text).map((item) => {
+    const origin = readOrigin(item);
+    if (origin === undefined) throw badNodes(item);
+    return origin;
   });
   if (origins.length === 0) throw badNodes(text);
   return [...new Set(origins)];

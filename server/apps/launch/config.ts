@@ -5,12 +5,21 @@
 // Relative paths start at the user's folder. The default skyring.json and data/ are in the home
 // folder of the program: see program.ts.
 
-import { isAbsolute, join, resolve } from "node:path";
-import { messageOf, SkyringError } from "../../../shared/base/errors.ts";
-import { withoutSecrets } from "../../../shared/base/visible.ts";
+import { join } from "node:path";
+import { SkyringError } from "../../../shared/base/errors.ts";
+import { escaped, withoutSecrets } from "../../../shared/base/visible.ts";
 import { decodeInvite, isInvite } from "../../../shared/peer/invite.ts";
 import { type Flags, hint, readArguments } from "./flags.ts";
 import { environmentName, type Setting, type SettingKey, settingTable } from "./setting_table.ts";
+import { settingsIn } from "./settings_file.ts";
+import {
+  type PathPlaces,
+  readBoolean,
+  readPath,
+  trimmed,
+  unquoted,
+  variableValue,
+} from "./typed_values.ts";
 
 /** The value of each setting, as its `read` function returns it. */
 type Values = {
@@ -26,11 +35,10 @@ export interface Config extends Omit<Values, "secretFile" | "tokenFile" | "group
 }
 
 /** The sources of the settings. `readFile` returns undefined when there is no such file. */
-export interface ConfigSources {
+export interface ConfigSources extends PathPlaces {
   readonly args: readonly string[];
   readonly environment: Readonly<Record<string, string | undefined>>;
-  /** The user's folder, and the folder of data/ and skyring.json, both absolute. */
-  readonly userFolder: string;
+  /** The folder of data/ and skyring.json; absolute. */
   readonly home: string;
   readonly readFile: (path: string) => string | undefined;
 }
@@ -52,11 +60,11 @@ export function resolveConfig(sources: ConfigSources): Config {
   const environment = readEnvironment(sources.environment);
   const file = readSettingsFile({ ...environment, ...flags }, sources);
   const given = override(override(file, environment), flags);
-  const values = readValues(given);
-  const absolute = (path: string | undefined) =>
-    path === undefined ? undefined : toAbsolute(path, sources.userFolder);
+  const values = Object.fromEntries(
+    keys.map((key) => [key, readValue(key, given[key], sources)]),
+  ) as Values;
   const { secretFile, tokenFile, ...rest } = values;
-  const invited = acceptInvites(values.join, given);
+  const invited = acceptInvites(values.join, given.group && values.group);
   const config: Config = {
     ...rest,
     group: invited.group ?? values.group ?? "skyring",
@@ -64,10 +72,6 @@ export function resolveConfig(sources: ConfigSources): Config {
     join: invited.addresses,
     secrets: values.secrets ?? fromFile("secrets", secretFile, sources) ?? invited.secrets,
     token: values.token ?? fromFile("token", tokenFile, sources),
-    data: absolute(values.data),
-    config: absolute(values.config),
-    tlsCert: absolute(values.tlsCert),
-    tlsKey: absolute(values.tlsKey),
     dataRoot: join(sources.home, "data"),
   };
   checkTogether(config);
@@ -109,7 +113,10 @@ function readFlags(args: readonly string[]): GivenSettings {
   const { flags, operands: [stray] } = readArguments(args, settingFlags);
   if (stray !== undefined) {
     const shown = withoutSecrets(stray);
-    throw badUse(`Cannot use argument "${shown}": a flag begins with --`, shown);
+    const advice = readBoolean(stray) === undefined
+      ? "a flag begins with --, and a value with spaces needs quotes"
+      : `a switch takes its value after "=", as in --public=${shown}`;
+    throw badUse(`Cannot use argument "${shown}": ${advice}`, shown);
   }
   const origin = "the command line";
   return Object.fromEntries(
@@ -121,68 +128,50 @@ function readEnvironment(environment: ConfigSources["environment"]): GivenSettin
   const given: GivenSettings = {};
   for (const key of keys) {
     const name = environmentName(settingTable[key].flag);
-    const text = environment[name];
-    if (text !== undefined) given[key] = { text, origin: `environment ${name}` };
+    const text = variableValue(environment[name]);
+    // Kubernetes sets SKYRING_PORT=tcp://... in all pods beside a service named skyring.
+    if (text === undefined || (name.endsWith("_PORT") && text.startsWith("tcp://"))) continue;
+    given[key] = { text, origin: `environment ${name}` };
   }
   return given;
 }
 
 function readSettingsFile(given: GivenSettings, sources: ConfigSources): GivenSettings {
-  const asked = given.config?.text;
-  const path = asked === undefined
-    ? join(sources.home, "skyring.json")
-    : toAbsolute(asked, sources.userFolder);
+  const asked = readValue("config", given.config, sources);
+  const path = asked ?? join(sources.home, "skyring.json");
   const text = sources.readFile(path);
   if (text === undefined) {
     if (asked === undefined) return {};
     throw badUse(`Cannot read settings file ${path}: no such file`, path);
   }
   const found: GivenSettings = {};
-  for (const [name, value] of Object.entries(parseObject(text, path))) {
+  for (const [name, value] of settingsIn(text, path)) {
     const key = keyOfFlag.get(name);
     if (key === undefined || key === "config") {
       const near = hint(name, Object.keys(settingFlags));
       throw badUse(`Cannot use "${name}" in ${path}: unknown${near}`, name);
     }
-    found[key] = { text: settingText(value, { name, path }), origin: path };
+    if (value !== undefined) found[key] = { text: value, origin: path };
   }
   return found;
 }
 
-function parseObject(text: string, path: string): Record<string, unknown> {
-  let parsed: unknown;
-  try {
-    parsed = JSON.parse(text);
-  } catch (error) {
-    throw badUse(`Cannot read settings file ${path}: ${messageOf(error)}`, path);
+function readValue<Key extends SettingKey>(
+  key: Key,
+  given: Given | undefined,
+  places: PathPlaces,
+): Values[Key] {
+  const setting: Setting<unknown> = settingTable[key];
+  if (given === undefined) return setting.fallback as Values[Key];
+  let text = setting.isSecret ? trimmed(given.text) : unquoted(given.text);
+  if (setting.takes === "FILE") {
+    const read = readPath(given.text, places);
+    if ("doubt" in read) throw badValue(setting, given, read.doubt);
+    text = read.path;
   }
-  if (typeof parsed === "object" && parsed !== null && !Array.isArray(parsed)) {
-    return parsed as Record<string, unknown>;
-  }
-  throw badUse(`Cannot read settings file ${path}: it holds no JSON object`, path);
-}
-
-function settingText(value: unknown, where: { name: string; path: string }): string {
-  if (["string", "number", "boolean"].includes(typeof value)) return String(value);
-  if (Array.isArray(value) && value.every((item) => typeof item === "string")) {
-    return value.join(",");
-  }
-  throw badUse(
-    `Cannot use "${where.name}" in ${where.path}: expected text, number, boolean or list of texts`,
-    where.name,
-  );
-}
-
-function readValues(given: GivenSettings): Values {
-  const values: Record<string, unknown> = {};
-  for (const key of keys) {
-    const setting: Setting<unknown> = settingTable[key];
-    const text = given[key]?.text;
-    const value = text === undefined ? setting.fallback : setting.read(text);
-    if (text !== undefined && value === undefined) throw badValue(key, given[key], setting.allowed);
-    values[key] = value;
-  }
-  return values as Values;
+  const value = setting.read(text);
+  if (value === undefined) throw badValue(setting, given, setting.doubt?.(text));
+  return value as Values[Key];
 }
 
 function fromFile<Key extends "secrets" | "token">(
@@ -191,22 +180,15 @@ function fromFile<Key extends "secrets" | "token">(
   sources: ConfigSources,
 ): Values[Key] | undefined {
   if (path === undefined) return undefined;
-  const whole = toAbsolute(path, sources.userFolder);
-  const text = sources.readFile(whole)?.trim();
-  if (text === undefined) {
-    const flag = `${settingTable[key].flag}-file`;
-    throw badUse(`Cannot use --${flag} ${whole}: no such file`, whole);
-  }
-  const setting: Setting<unknown> = settingTable[key];
-  const value = setting.read(text);
-  if (value === undefined) throw badValue(key, { text: "", origin: whole }, setting.allowed);
-  return value as Values[Key];
+  const text = sources.readFile(path);
+  if (text !== undefined) return readValue(key, { text, origin: path }, sources);
+  throw badUse(`Cannot use --${settingTable[key].flag}-file ${path}: no such file`, path);
 }
 
 /** Takes addresses, group and secret from the invite tokens in `join`. */
 function acceptInvites(
   join: readonly string[],
-  given: GivenSettings,
+  givenGroup: string | undefined,
 ): { addresses: string[]; group: string | undefined; secrets: string[] | undefined } {
   const addresses: string[] = [];
   let group: string | undefined;
@@ -218,7 +200,7 @@ function acceptInvites(
     }
     const read = decodeInvite(item);
     if (!read.ok) throw badUse(read.message, "join");
-    const wanted = given.group?.text ?? group ?? read.invite.group;
+    const wanted = givenGroup ?? group ?? read.invite.group;
     if (wanted !== read.invite.group) {
       throw badUse(
         `Cannot join group ${read.invite.group}: this node belongs to ${wanted}`,
@@ -246,25 +228,22 @@ function checkTogether(config: Config): void {
   }
 }
 
-function badValue(key: SettingKey, given: Given | undefined, allowed: string): SkyringError {
-  const { flag } = settingTable[key];
+function badValue(
+  { flag, allowed, isSecret }: Setting<unknown>,
+  { text, origin }: Given,
+  doubt: string | undefined,
+): SkyringError {
   // An error never contains a secret, because logs and terminals show it.
-  const shown = ["secrets", "token", "readToken"].includes(key)
-    ? "(not shown)"
-    : `"${withoutSecrets(given?.text ?? "")}"`;
+  const shown = isSecret ? "(not shown)" : `"${escaped(withoutSecrets(text))}"`;
   return new SkyringError(
     "bad_setting",
-    `Cannot use ${flag} ${shown} from ${given?.origin}: allowed is ${allowed}`,
-    { data: { setting: flag, value: shown, origin: given?.origin ?? "", allowed } },
+    `Cannot use ${flag} ${shown} from ${origin}: ${doubt ?? `allowed is ${allowed}`}`,
+    { data: { setting: flag, value: shown, origin, allowed } },
   );
 }
 
 function badUse(message: string, value: string): SkyringError {
   return new SkyringError("bad_setting", message, { data: { value } });
-}
-
-function toAbsolute(path: string, folder: string): string {
-  return isAbsolute(path) ? path : resolve(folder, path);
 }
 
 /** The address that people use, if --advertise names one. */

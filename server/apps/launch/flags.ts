@@ -35,7 +35,12 @@ export function readArguments(
       throw refusal(rawName, `unknown${hint(name, Object.keys(known), "--")}`);
     }
     if (flags.has(name)) throw refusal(rawName, "it is given twice");
-    if (takes === "value" && value === undefined) throw refusal(rawName, "its value is missing");
+    // In `--data $UNSET --public`, the next flag is no name of a folder.
+    const isFlag = token.inlineValue === false &&
+      Object.hasOwn(known, /^--([^=]+)/.exec(value ?? "")?.[1] ?? "");
+    if (takes === "value" && (value === undefined || isFlag)) {
+      throw refusal(rawName, "its value is missing");
+    }
     if (takes === "switch" && value !== undefined) throw refusal(rawName, "it takes no value");
     flags.set(name, value ?? "true");
   }

@@ -9,7 +9,7 @@ import process from "node:process";
 import { readTextFile } from "../../platform/disk/text_file.ts";
 import { type Config, resolveConfig, takeFlags } from "./config.ts";
 import { gatewayRights, nodeRights } from "./permissions.ts";
-import { homeFolder, programFolder } from "./program.ts";
+import { homeFolder, pathPlaces, programFolder } from "./program.ts";
 
 /** A second signal within this time is the same Ctrl-C, which `deno task` has forwarded. */
 const echoMs = 700;
@@ -75,7 +75,7 @@ function readSettings(
   const config = resolveConfig({
     args,
     environment: process.env,
-    userFolder: process.env.SKYRING_CWD ?? process.cwd(),
+    ...pathPlaces(),
     home: homeFolder(),
     readFile: (path) => {
       read.push(path);

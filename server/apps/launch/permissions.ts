@@ -1,7 +1,7 @@
-// The permissions of a node: all addresses, its folders, three facts of the system, and its own
-// environment variables. The facts are the host name (for the zone), the network interfaces and the
-// free space. It may start no process and load no foreign code. --ignore-env hides other variables,
-// because some dependencies would fail without permission.
+// The permissions of a node: all addresses, its folders, four facts of the system, and its own
+// environment variables. The facts are the host name (for the zone), the network interfaces, the
+// free space, and the folder that `~` stands for. It may start no process and load no foreign code.
+// --ignore-env hides other variables, because some dependencies would fail without permission.
 
 import { existsSync, realpathSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
@@ -34,7 +34,7 @@ export function nodeRights(paths: {
     `--v8-flags=${collectorFlags.join(",")},${compilerFlag}`,
     "--no-prompt",
     "--allow-net",
-    "--allow-sys=hostname,networkInterfaces,statfs",
+    "--allow-sys=hostname,networkInterfaces,statfs,homedir",
     "--allow-env=SKYRING_*",
     "--ignore-env",
     `--allow-read=${listOf(paths.read)}`,
@@ -42,7 +42,7 @@ export function nodeRights(paths: {
   ];
 }
 
-/** Flags of `deno run` for a gateway, without facts of the system. */
+/** Flags of `deno run` for a gateway. */
 export function gatewayRights(paths: {
   readonly read: readonly (string | undefined)[];
   readonly write: string;
@@ -50,8 +50,13 @@ export function gatewayRights(paths: {
 }): string[] {
   return [
     ...trustOf(paths.chain),
-    ...["--no-prompt", "--allow-net", "--allow-env=SKYRING_*", "--ignore-env"],
-    ...[`--allow-read=${listOf(paths.read)}`, `--allow-write=${listOf([paths.write])}`],
+    "--no-prompt",
+    "--allow-net",
+    "--allow-sys=homedir",
+    "--allow-env=SKYRING_*",
+    "--ignore-env",
+    `--allow-read=${listOf(paths.read)}`,
+    `--allow-write=${listOf([paths.write])}`,
   ];
 }
 
@@ -66,7 +71,7 @@ function trustOf(chain: string | undefined): string[] {
  */
 function listOf(paths: readonly (string | undefined)[]): string {
   const all = new Set(paths.flatMap((path) => path === undefined ? [] : [path, realPathOf(path)]));
-  return [...all].map((path) => path.replace(/\/[^/]*,.*$/, "") || "/").join(",");
+  return [...all].map((path) => path.replace(/[/\\][^/\\]*,.*$/, "") || "/").join(",");
 }
 
 /** Where a path leads. It need not exist yet. */

@@ -4,11 +4,12 @@
 import process from "node:process";
 import { messageOf } from "../../../shared/base/errors.ts";
 import { createLog } from "../../platform/work/log.ts";
+import { unquoted } from "./typed_values.ts";
 
 /** Whether arguments or environment ask for JSON. Wrong settings are no reason to throw. */
 export function wantsJson(args: readonly string[]): boolean {
   const given = /(?:^| )--log[= ](\w+)/.exec(args.join(" "))?.[1];
-  return (given ?? process.env.SKYRING_LOG) === "json";
+  return unquoted(given ?? process.env.SKYRING_LOG ?? "").toLowerCase() === "json";
 }
 
 /** Says on standard error why a program ends. @throws never */

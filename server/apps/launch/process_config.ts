@@ -4,13 +4,8 @@
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { readTextFile } from "../../platform/disk/text_file.ts";
 import { type Config, resolveConfig } from "./config.ts";
-import { homeFolder } from "./program.ts";
+import { homeFolder, pathPlaces } from "./program.ts";
 import { environmentName, settingTable } from "./setting_table.ts";
-
-/** The user's folder, which is not the current one: the tasks run in the checkout. @throws never */
-export function userFolder(): string {
-  return Deno.env.get("SKYRING_CWD") ?? Deno.cwd();
-}
 
 /** Resolves `args` with this process's environment and files. @throws {SkyringError} bad_setting */
 export function readProcessConfig(args: readonly string[]): Config {
@@ -18,7 +13,7 @@ export function readProcessConfig(args: readonly string[]): Config {
   return resolveConfig({
     args,
     environment: Object.fromEntries(names.map((name) => [name, Deno.env.get(name)])),
-    userFolder: userFolder(),
+    ...pathPlaces(),
     home: homeFolder(),
     readFile: readTextFile,
   });

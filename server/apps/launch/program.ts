@@ -2,10 +2,13 @@
 // a checkout, a package of bundled scripts, and a single file made by `deno compile`. Node.js also
 // loads this file: see launch.ts.
 
+import { existsSync } from "node:fs";
 import { join, resolve } from "node:path";
 import process from "node:process";
 import { homedir } from "node:os";
 import { fileURLToPath } from "node:url";
+import { SkyringError } from "../../../shared/base/errors.ts";
+import { type PathPlaces, readPath, variableValue } from "./typed_values.ts";
 
 const isCheckout = import.meta.url.endsWith(".ts");
 /** Whether this is a program that `deno compile` made. Its scripts are inside, not on the disk. */
@@ -61,16 +64,38 @@ export function ownArguments(): readonly string[] {
 
 /**
  * The folder that holds `data/` and `skyring.json`: SKYRING_HOME, else the checkout, else the
- * user's folder for the data of programs. @throws never
+ * user's folder for the data of programs. @throws {SkyringError} bad_setting
  */
 export function homeFolder(): string {
-  return process.env.SKYRING_HOME ?? (isCheckout ? programFolder : userDataFolder());
+  const text = variableValue(process.env.SKYRING_HOME);
+  if (text === undefined) return isCheckout ? programFolder : userDataFolder();
+  const read = readPath(text, pathPlaces());
+  if ("path" in read) return read.path;
+  throw new SkyringError("bad_setting", `Cannot use SKYRING_HOME "${text}": ${read.doubt}`);
+}
+
+/** The user's folder, which is not the current one: the tasks run in the checkout. */
+export function userFolder(): string {
+  return process.env.SKYRING_CWD || process.cwd();
+}
+
+/** Where the paths start that the user gave to this process. */
+export function pathPlaces(): PathPlaces {
+  return { userFolder: userFolder(), tildeFolder: homedir, exists };
+}
+
+function exists(path: string): boolean {
+  try {
+    return existsSync(path);
+  } catch {
+    return false; // the launcher lets a node see each path that it has found
+  }
 }
 
 /** Source: the XDG Base Directory Specification, and the habits of macOS and Windows. */
 export function userDataFolder(): string {
   const { XDG_DATA_HOME, LOCALAPPDATA } = process.env;
-  if (process.platform === "win32") return join(LOCALAPPDATA ?? homedir(), "skyring");
+  if (process.platform === "win32") return join(LOCALAPPDATA || homedir(), "skyring");
   if (process.platform === "darwin") return join(homedir(), "Library/Application Support/skyring");
   // The specification says to ignore a relative path.
   const isSet = XDG_DATA_HOME !== undefined && XDG_DATA_HOME.startsWith("/");

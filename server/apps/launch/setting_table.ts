@@ -2,14 +2,19 @@
 // environment variable and the key in skyring.json: `p2p-port` is SKYRING_P2P_PORT and "p2p-port".
 // Only config.ts reads this table.
 
-import { isIP } from "node:net";
+import { Buffer } from "node:buffer";
 import { GiB, replicasDefault, replicasMax } from "../../../shared/base/limits.ts";
 import {
+  durationDoubt,
   durationExamples,
   parseDuration,
+  parseRate,
   parseSize,
+  rateDoubt,
+  sizeDoubt,
   sizeExamples,
 } from "../../../shared/base/units.ts";
+import { itemsOf, readBoolean, readHost, readOrigin, readPort, readWhole } from "./typed_values.ts";
 
 /** One setting. `read` returns undefined for a value that is not allowed. */
 export interface Setting<T> {
@@ -18,13 +23,17 @@ export interface Setting<T> {
   readonly takes: string | "switch";
   readonly allowed: string;
   readonly help: string;
+  /** Gets the text without spaces and quotes around it. A FILE is an absolute path by then. */
   readonly read: (text: string) => T | undefined;
+  /** Why a text was not read, where that says more than `allowed`. */
+  readonly doubt?: (text: string) => string | undefined;
+  /** No message shows it, and quotes are part of it. */
+  readonly isSecret?: true;
   readonly fallback: T;
 }
 
-const portsMax = 65_535;
-const labelPattern = /^[A-Za-z0-9](?:[A-Za-z0-9._-]{0,61}[A-Za-z0-9])?$/;
-const hostPattern = /^[A-Za-z0-9](?:[A-Za-z0-9.-]{0,251}[A-Za-z0-9])?$/;
+const labelBytesMax = 63;
+const labelPattern = /^[\p{L}\p{N}](?:[\p{L}\p{M}\p{N}._-]*[\p{L}\p{M}\p{N}])?$/u;
 
 function setting<T>(
   flag: string,
@@ -35,16 +44,34 @@ function setting<T>(
 }
 
 function label(flag: string, help: string): Setting<string | undefined> {
-  const allowed = "1 to 63 letters, digits, '.', '_' or '-', with a letter or digit at both ends";
-  const read = (text: string) => labelPattern.test(text) ? text : undefined;
-  return setting<string | undefined>(flag, "NAME", { allowed, help, read, fallback: undefined });
+  return setting<string | undefined>(flag, "NAME", {
+    allowed: `letters, digits, '.', '_' or '-', with a letter or digit at both ends, in at most ` +
+      `${labelBytesMax} bytes`,
+    help,
+    read: readLabel,
+    fallback: undefined,
+  });
 }
+
+function readLabel(text: string): string | undefined {
+  const name = text.normalize("NFC");
+  return labelPattern.test(name) && Buffer.byteLength(name) <= labelBytesMax ? name : undefined;
+}
+
+/** The group is part of the names of protocols, which are ASCII. */
+const groupSetting = setting<string | undefined>("group", "NAME", {
+  allowed: `1 to ${labelBytesMax} of A-Z, a-z, 0-9, '.', '_' or '-', with a letter or digit at ` +
+    "both ends",
+  help: "group of nodes that share storage",
+  read: (text) => /^[\w.-]+$/.test(text) ? readLabel(text) : undefined,
+  fallback: "skyring",
+});
 
 function port(flag: string, help: string): Setting<number | undefined> {
   return setting<number | undefined>(flag, "PORT", {
-    allowed: `0 (any free port) to ${portsMax}`,
+    allowed: "0 (any free port) to 65535",
     help,
-    read: (text) => /^\d{1,5}$/.test(text) && Number(text) <= portsMax ? Number(text) : undefined,
+    read: readPort,
     fallback: undefined,
   });
 }
@@ -53,7 +80,11 @@ function host(flag: string, help: string): Setting<string> {
   return setting<string>(flag, "ADDRESS", {
     allowed: "an IP address or a host name",
     help,
-    read: (text) => isIP(text) !== 0 || hostPattern.test(text) ? text : undefined,
+    read: readHost,
+    doubt: (text) =>
+      /:\d+\/?$/.test(text)
+        ? `write the address alone, and the port in --${flag.replace("host", "port")}`
+        : undefined,
     fallback: "127.0.0.1",
   });
 }
@@ -62,7 +93,7 @@ function file(flag: string, help: string): Setting<string | undefined> {
   return setting<string | undefined>(flag, "FILE", {
     allowed: "a path",
     help,
-    read: (text) => text === "" || text.includes("\0") ? undefined : text,
+    read: (path) => path,
     fallback: undefined,
   });
 }
@@ -75,7 +106,8 @@ function size(
   return setting<number | undefined>(flag, "SIZE", {
     allowed: `${sizeExamples}, at least ${range.min}`,
     help,
-    read: (text) => within(parseSize(text.replace(/\/s$/, "")), range.min),
+    read: (text) => within(parseSize(text), range.min),
+    doubt: sizeDoubt,
     fallback: range.fallback,
   });
 }
@@ -89,6 +121,7 @@ function duration(
     allowed: `${durationExamples}, at least ${range.minMs / 1_000}s`,
     help,
     read: (text) => within(parseDuration(text), range.minMs),
+    doubt: durationDoubt,
     fallback: range.fallback,
   });
 }
@@ -99,12 +132,9 @@ function within(value: number | undefined, min: number): number | undefined {
 
 function toggle(flag: string, help: string): Setting<boolean> {
   return setting<boolean>(flag, "switch", {
-    allowed: "true, false, 1, 0, on, off or no value",
+    allowed: "true, false, yes, no, on, off, 1 or 0",
     help,
-    read: (text) => {
-      if (["", "1", "true", "on"].includes(text)) return true;
-      return ["0", "false", "off"].includes(text) ? false : undefined;
-    },
+    read: readBoolean,
     fallback: false,
   });
 }
@@ -117,19 +147,23 @@ function oneOf<const T extends string>(
   return setting<T>(flag, choices.join("|"), {
     allowed: choices.join(", "),
     help: `${help} (default ${choices[0]})`,
-    read: (text) => choices.find((choice) => choice === text),
+    read: (text) =>
+      choices.find((choice) => choice === text.toLowerCase().replace(/^warning$/, "warn")),
     fallback: choices[0],
   });
 }
 
-/** A comma-separated list; spaces around the items are dropped. */
 function list(
   flag: string,
-  rest: { readonly help: string; readonly allowed: string; readonly fits: RegExp },
+  rest: {
+    readonly help: string;
+    readonly allowed: string;
+    readonly readItem: (text: string) => string | undefined;
+  },
 ): Setting<readonly string[]> {
   const read = (text: string) => {
-    const items = text.split(",").map((item) => item.trim()).filter((item) => item !== "");
-    return items.every((item) => rest.fits.test(item)) ? items : undefined;
+    const items = itemsOf(text).map(rest.readItem);
+    return items.every((item) => item !== undefined) ? items : undefined;
   };
   return setting<readonly string[]>(flag, "LIST", {
     allowed: rest.allowed,
@@ -137,6 +171,22 @@ function list(
     read,
     fallback: [],
   });
+}
+
+/** A multiaddr, a URL without a path, or `host:port`. A host alone leaves the port open. */
+function readAddress(text: string): string | undefined {
+  if (/^(?:https?:\/\/[^\s/?]+\/?|\/(?:ip4|ip6|dns4?|dns6)\/\S+)$/.test(text)) return text;
+  return /^(?:[a-z]+:\/\/[^/]+|[^/]+:\d+)\/?(?:\?.*)?$/i.test(text) ? readOrigin(text) : undefined;
+}
+
+function readJoined(text: string): string | undefined {
+  return /^(?:sky1[a-z0-9]+|\/dnsaddr\/\S+)$/i.test(text) ? text : readAddress(text);
+}
+
+/** A host name, also from a URL: HTTP accepts it on every port. */
+function readHostName(text: string): string | undefined {
+  const origin = readOrigin(text);
+  return readHost(text) ?? (origin && readHost(new URL(origin).hostname));
 }
 
 /** Strangers see proofs made with a secret or token, and could guess a shorter one from them. */
@@ -147,10 +197,11 @@ const secretSetting = setting<readonly string[] | undefined>("secret", "TEXT", {
   allowed: `${secretCharactersMin} to 256 characters without commas or spaces, or new,old`,
   help: "group secret that peers on other machines must prove; new,old to change it",
   read: (text) => {
-    const parts = text.split(",");
+    const parts = text.split(",").map((part) => part.trim());
     const isStrong = (parts[0] ?? "").length >= secretCharactersMin;
     return parts.length <= 2 && isStrong && parts.every(isPrintable) ? parts : undefined;
   },
+  isSecret: true,
   fallback: undefined,
 });
 
@@ -158,6 +209,7 @@ const tokenSetting = setting<string | undefined>("token", "TEXT", {
   allowed: `${secretCharactersMin} to 256 characters without commas or spaces`,
   help: `admin token, ${secretCharactersMin} characters or more (default: made at the first start)`,
   read: (text) => text.length >= secretCharactersMin && isPrintable(text) ? text : undefined,
+  isSecret: true,
   fallback: undefined,
 });
 
@@ -174,7 +226,7 @@ function isPrintable(text: string): boolean {
 /** All settings by their key in Config, in the order of the help text. */
 export const settingTable = {
   name: label("name", "node name (default: the name of this machine)"),
-  group: { ...label("group", "group of nodes that share storage"), fallback: "skyring" },
+  group: groupSetting,
   secrets: secretSetting,
   secretFile: file("secret-file", "file that holds the group secret"),
   token: tokenSetting,
@@ -188,8 +240,8 @@ export const settingTable = {
   lineAuth: toggle("line-auth", "the line protocol also needs AUTH on loopback"),
   join: list("join", {
     help: "nodes to join: URLs, multiaddrs or invite tokens, separated by commas",
-    allowed: "URLs (http://...), multiaddrs (/ip4/...) or invite tokens (sky1...)",
-    fits: /^(?:https?:\/\/[^\s/]+\/?|\/(?:ip4|ip6|dns4?|dns6|dnsaddr)\/\S+|sky1[a-z0-9]+)$/,
+    allowed: "host:port, URLs (http://...), multiaddrs (/ip4/...) or invite tokens (sky1...)",
+    readItem: readJoined,
   }),
   data: file("data", "data folder (default data/<name>; without a name data/node-1, node-2 ...)"),
   capacity: size("capacity", "space for blocks; the node never uses more (default 10GiB)", {
@@ -199,14 +251,15 @@ export const settingTable = {
   replicas: setting<number>("replicas", "N", {
     allowed: `1 to ${replicasMax}`,
     help: `copies of each block (default ${replicasDefault})`,
-    read: (text) => /^[1-9]$/.test(text) && Number(text) <= replicasMax ? Number(text) : undefined,
+    read: (text) => readWhole(text, { min: 1, max: replicasMax }),
     fallback: replicasDefault,
   }),
-  zone: { ...label("zone", "failure domain (default: this machine)"), flag: "zone" },
+  zone: label("zone", "failure domain (default: this machine)"),
   graceMs: setting<number | undefined>("grace", "TIME", {
     allowed: `${durationExamples}, at least 1s`,
     help: "time until a dead node is replaced (default 30s on one machine, 10m between machines)",
     read: (text) => within(parseDuration(text), 1_000),
+    doubt: durationDoubt,
     fallback: undefined,
   }),
   awayMs: duration("away", "time until a node that was stopped in order is replaced (default 7d)", {
@@ -229,24 +282,27 @@ export const settingTable = {
     allowed: "0 to 100, in percent",
     help: "space of the pool that replaced and deleted files may take (default 50)",
     read: (text) => {
-      const percent = /^\d{1,3}%?$/.test(text) ? parseInt(text) : NaN;
-      return percent <= 100 ? percent / 100 : undefined;
+      const percent = readWhole(text.replace(/\s*%$/, ""), { min: 0, max: 100 });
+      return percent === undefined ? undefined : percent / 100;
     },
     fallback: 0.5,
   }),
-  repairRate: size("repair-rate", "bytes per second for repair (default unlimited)", {
-    min: 2 ** 16,
+  repairRate: setting<number | undefined>("repair-rate", "SIZE", {
+    allowed: "a rate such as 10MB/s or 100Mbit/s, at least 64KiB/s",
+    help: "bytes per second for repair (default unlimited)",
+    read: (text) => within(parseRate(text), 2 ** 16),
+    doubt: rateDoubt,
     fallback: undefined,
   }),
   allowHosts: list("allow-host", {
     help: "other host names that HTTP accepts",
     allowed: "host names separated by commas",
-    fits: hostPattern,
+    readItem: readHostName,
   }),
   advertise: list("advertise", {
     help: "URLs or multiaddrs at which others reach this node",
     allowed: "URLs (http://...) or multiaddrs (/ip4/...) separated by commas",
-    fits: /^(?:https?:\/\/[^\s/]+\/?|\/(?:ip4|ip6|dns4?|dns6)\/\S+)$/,
+    readItem: readAddress,
   }),
   public: toggle("public", "anyone may read content by CID, without a token"),
   control: oneOf("control", ["any", "self"], "who may stop, resize or remove this node"),

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
 import {
+  durationAdvice,
   formatBinarySize,
   formatCount,
   formatDuration,
@@ -8,6 +9,7 @@ import {
   formatSize,
   formatTimeLeft,
   parseDuration,
+  parseRate,
   parseSize,
 } from "../../../../shared/base/units.ts";
 
@@ -31,7 +33,47 @@ Deno.test("parseDuration() reads units and demands one", () => {
   assert.equal(parseDuration("24h"), 86_400_000);
   assert.equal(parseDuration("1.5m"), 90_000);
   assert.equal(parseDuration("0"), 0);
-  for (const text of ["30", "", "h", "-1s", "1 year"]) assert.equal(parseDuration(text), undefined);
+  for (const text of ["30", "", "h", "-1s", "1 age"]) assert.equal(parseDuration(text), undefined);
+});
+
+Deno.test("parseSize() reads a lone letter as Docker does", () => {
+  for (const text of ["10g", "10G", "10Gi", "10\u00a0GiB"]) {
+    assert.equal(parseSize(text), 10 * 2 ** 30);
+  }
+  assert.equal(parseSize(".5 terabytes"), 5e11);
+  assert.equal(parseSize("1constructor"), undefined);
+});
+
+Deno.test("parseRate() tells bits from bytes", () => {
+  for (const text of ["10MB", "10 MB/s", "10mb/s", "10MBps", "80Mbit/s", "80 Mbps"]) {
+    assert.equal(parseRate(text), 1e7, text);
+  }
+  assert.equal(parseRate("80Mb/s"), undefined);
+});
+
+Deno.test("parseDuration() reads words and sums, and what formatDuration() writes", () => {
+  const minutes = {
+    "30 min": 30,
+    "1h30m": 90,
+    "1H30M": 90,
+    "1 hour 30 minutes": 90,
+    "30 Days": 43_200,
+    "2w": 20_160,
+    "6mo": 259_200,
+    "1y": 525_600,
+    "60000MS": 1,
+    [formatDuration(187_200_000)]: 3_120,
+  };
+  for (const [text, count] of Object.entries(minutes)) {
+    assert.equal(parseDuration(text), count * 60_000, text);
+  }
+  for (
+    const text of ["6M", "1y6M", "1h30", "1m1h", "1h1h", "1,5h", "1h!", "1.2.3h", "2026-12-31"]
+  ) {
+    assert.equal(parseDuration(text), undefined, text);
+  }
+  assert.equal(durationAdvice("6M"), "M could be minutes or months; write 6min or 6mo");
+  assert.match(durationAdvice("30"), /the unit is missing/);
 });
 
 Deno.test("formatSize() and formatBinarySize() keep their units apart", () => {

@@ -8,7 +8,7 @@ import {
 } from "../../../../../server/apps/launch/config.ts";
 import { hint } from "../../../../../server/apps/launch/flags.ts";
 import { encodeInvite } from "../../../../../shared/peer/invite.ts";
-import { settingTable } from "../../../../../server/apps/launch/setting_table.ts";
+import { environmentName, settingTable } from "../../../../../server/apps/launch/setting_table.ts";
 
 function resolve(
   args: string[],
@@ -19,6 +19,8 @@ function resolve(
     environment: {},
     userFolder: "/home/user",
     home: "/skyring",
+    tildeFolder: () => "/home/me",
+    exists: () => false,
     readFile: (path) => rest.files?.[path],
     ...rest,
   });
@@ -117,7 +119,7 @@ Deno.test("resolveConfig() refuses every bad value of every setting", () => {
     group: ["a b", "é"],
     host: ["", "a_b", "::zz"],
     "p2p-port": ["-1", "65536", "abc", ""],
-    join: ["ftp://x", "sky2abc", "host:80"],
+    join: ["ftp://x", "sky2abc", "host"],
     replicas: ["0", "10", "3.5"],
     grace: ["0", "5", "500ms"],
     keep: ["soon"],
@@ -187,6 +189,96 @@ Deno.test("resolveConfig() takes addresses, group and secret out of an invite to
   ]);
   assert.match(refusal(() => resolve([`--join=${token}`, "--group=work"])), /join group home/);
   assert.match(refusal(() => resolve([`--join=${token}a`])), /Cannot read invite token/);
+});
+
+Deno.test("resolveConfig() takes an empty variable as not set, whatever the setting", () => {
+  for (const empty of ["", " ", "\r", '""']) {
+    const names = Object.values(settingTable).map(({ flag }) => environmentName(flag));
+    const environment = Object.fromEntries(names.map((name) => [name, empty]));
+    assert.deepEqual(resolve([], { environment }), resolve([]));
+  }
+  const files = { "/skyring/skyring.json": '{"public": "", "name": null}' };
+  assert.deepEqual(resolve([], { files }), resolve([]));
+  assert.equal(resolve([], { environment: { SKYRING_PORT: "tcp://10.0.0.1:80" } }).port, undefined);
+});
+
+Deno.test("resolveConfig() reads values as people type them", () => {
+  const token = "a-token-that-is-long";
+  const cases: readonly (readonly [string, string, Partial<Config>])[] = [
+    ["capacity", "10g", { capacity: 10 * 2 ** 30 }],
+    ["keep-versions", '"30 min"', { keepVersionsMs: 1_800_000 }],
+    ["versions-share", "25 %", { versionsShare: 0.25 }],
+    ["repair-rate", "80Mbit/s", { repairRate: 1e7 }],
+    ["log-level", "WARN", { logLevel: "warn" }],
+    ["log-level", "Warning", { logLevel: "warn" }],
+    ["public", "True", { public: true }],
+    ["public", "No\r", { public: false }],
+    ["host", "[::]", { host: "::" }],
+    ["port", ":9000", { port: 9000 }],
+    ["name", "Ku\u0308che", { name: "Küche" }],
+    ["zone", "東京", { zone: "東京" }],
+    ["token", `${token}\r\n`, { token }],
+    ["token", `"${token}"`, { token: `"${token}"` }],
+    ["secret", `${token}, old\n`, { secrets: [token, "old"] }],
+    ["join", "a:8080 [::1]:1;sky1.lan:2", {
+      join: ["http://a:8080", "http://[::1]:1", "http://sky1.lan:2"],
+    }],
+    ["join", "HTTP://A:1/?token=x,b:443", { join: ["http://a:1", "https://b"] }],
+    ["allow-host", "https://files.example:8443/ nas", { allowHosts: ["files.example", "nas"] }],
+    ["data", "~/pool", { data: "/home/me/pool" }],
+    ["data", '"/my disk"\r', { data: "/my disk" }],
+  ];
+  for (const [flag, text, values] of cases) {
+    const expected = { ...resolve([]), ...values };
+    assert.deepEqual(resolve([`--${flag}=${text}`]), expected);
+    assert.deepEqual(resolve([], { environment: { [environmentName(flag)]: text } }), expected);
+    const files = { "/skyring/skyring.json": JSON.stringify({ [flag]: text }) };
+    assert.deepEqual(resolve([], { files }), expected);
+  }
+  const invite = encodeInvite({ group: "home", addresses: ["http://a:1"], secret: token });
+  const mailed = `S${invite.slice(1, 30)}\r\n${invite.slice(30, 60)}\n ${invite.slice(60)} b:2`;
+  assert.deepEqual(resolve(["--join", mailed]).join, ["http://a:1", "http://b:2"]);
+});
+
+Deno.test("resolveConfig() refuses what has two meanings, with the reason", () => {
+  const cases: readonly (readonly [string[], RegExp])[] = [
+    [["--keep-versions=6M"], /minutes or months; write 6min or 6mo/],
+    [["--keep=30"], /unit is missing/],
+    [["--capacity=1,5TB"], /1\.5 with a point/],
+    [["--repair-rate=80Mb/s"], /bits or bytes/],
+    [["--public="], /Cannot use public ""/],
+    [["--public", "false"], /--public=false/],
+    [["--data", "--public"], /--data: its value is missing/],
+    [["--host=0.0.0.0:8080"], /port in --port/],
+    [["--data=$HOME/pool"], /variables are not replaced/],
+    [["--data=~anna/pool"], /write the whole path/],
+    [["--data=C:\temp"], /control character/],
+  ];
+  for (const [args, reason] of cases) assert.match(refusal(() => resolve(args)), reason);
+});
+
+Deno.test("resolveConfig() keeps to a data folder that is really named ~", () => {
+  const exists = (path: string) => path === "/home/user/~/pool";
+  assert.equal(resolve(["--data=~/pool"], { exists }).data, "/home/user/~/pool");
+});
+
+Deno.test("resolveConfig() reads comments in skyring.json, and names the line of a fault", () => {
+  const read = (text: string) => resolve([], { files: { "/skyring/skyring.json": text } });
+  const config = read(
+    '// mine\n{ "p2pPort": 1, /* why */ "LINE_PORT": 2, "join": ["http://a:1",],\n}',
+  );
+  assert.deepEqual([config.p2pPort, config.linePort, config.join], [1, 2, ["http://a:1"]]);
+  assert.deepEqual(read("// nothing yet\n"), resolve([]));
+  const faults = {
+    '{\n"port": 1\n"name": "a"}': /line 3 is not JSON; a comma/,
+    '{\n"data": "D:\\pool"}': /line 2 is not JSON; write each \\ of a path/,
+    '{\n"token": hush-hush-hush-hush}': /line 2 is not JSON; names and texts need [^:]*: "name"$/,
+    '{"port": 1, "port": 2}': /"port" is given twice/,
+    '{"token": 12345678901234567890}': /loses digits/,
+  };
+  for (const [text, reason] of Object.entries(faults)) {
+    assert.match(refusal(() => read(text)), reason);
+  }
 });
 
 Deno.test("settingsHelp() names every flag", () => {

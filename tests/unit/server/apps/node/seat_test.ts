@@ -18,6 +18,8 @@ function configOf(checkout: string, args: string[] = []) {
     environment: {},
     userFolder: checkout,
     home: checkout,
+    tildeFolder: () => "/",
+    exists: () => false,
     readFile: () => undefined,
   });
 }
