@@ -22,6 +22,19 @@ function fact<Shape extends v.GenericSchema>(shape: Shape) {
   return v.fallback(v.optional(shape), undefined);
 }
 
+/** The owner's decision to keep a pool as it is. Of two, the higher `version` counts. */
+export const acceptanceShape = v.object({
+  version: count,
+  /** The beginning of the roster's lineage, and its epoch at that time. */
+  lineage: v.pipe(v.string(), v.maxLength(16)),
+  epoch: count,
+  /** A hash of the members and their zones; "" when the owner took the decision back. */
+  members: v.pipe(v.string(), v.maxLength(16)),
+});
+
+/** See `acceptanceShape`. */
+export type Acceptance = Readonly<v.InferOutput<typeof acceptanceShape>>;
+
 /** The shape of a report. */
 export const nodeReportShape = v.object({
   /** Damaged blocks: found on this disk, those of them not replaced yet, and the last find. */
@@ -48,7 +61,26 @@ export const nodeReportShape = v.object({
   /** Members that answer others, and not this one. */
   unreached: fact(nodes),
   /** Former members without which the registers of this node's waiting slots cannot be read. */
-  awaited: fact(nodes),
+  awaited: fact(v.pipe(
+    v.array(v.object({ node, name: v.pipe(v.string(), v.maxLength(128)) })),
+    v.maxLength(reportedNodesMax),
+  )),
+  /** Background loops that are paused, or whose last step failed. */
+  stoppedWorkers: fact(v.pipe(
+    v.array(v.pipe(v.string(), v.maxLength(64))),
+    v.maxLength(reportedNodesMax),
+  )),
+  /** The newest acceptance that this member knows. */
+  accepted: fact(acceptanceShape),
+  /**
+   * Present with --notify. `target` is a hash of the URL, and `posted` has the keys of the problems
+   * that this member has posted and not ended, joined (shared/health/notices.ts).
+   */
+  notify: fact(v.object({
+    target: v.pipe(v.string(), v.maxLength(16)),
+    posted: v.pipe(v.string(), v.maxLength(256)),
+    isFailing: v.boolean(),
+  })),
 });
 
 /** The facts of one member. */

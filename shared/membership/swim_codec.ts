@@ -183,13 +183,18 @@ const profileShape = v.object({
 });
 
 /**
- * A profile as bytes. If it is too long, its last addresses are left out.
+ * A profile as bytes. If it is too long, its last addresses are left out. The report goes
+ * before the first address does, since nobody could dial the member without one.
  * @throws {SkyringError} too_large
  */
 export function encodeProfile(facts: Profile): Uint8Array {
-  for (let kept = Math.min(16, facts.addresses.length); kept >= 0; kept--) {
-    const bytes = encode({ ...facts, addresses: facts.addresses.slice(0, kept) });
+  const { report, ...plain } = facts;
+  const addresses = Math.min(16, facts.addresses.length);
+  for (let kept = addresses; kept >= 0; kept--) {
+    const told = report === undefined ? plain : facts;
+    const bytes = encode({ ...told, addresses: facts.addresses.slice(0, kept) });
     if (bytes.length <= profileBytesMax) return bytes;
+    if (told === facts && kept <= 1) return encodeProfile(plain);
   }
   throw new SkyringError("too_large", "Cannot send this node's profile: it is too long", {
     data: { limit: profileBytesMax },

@@ -1,46 +1,16 @@
 // Writes numbers, times and commands for people. Times are coarse: the same state gives the same
 // words a minute later, so an unchanged page answers 304.
 
-import { formatDuration, formatSize } from "../../shared/base/units.ts";
+import { formatSize } from "../../shared/base/units.ts";
+import { whole } from "../../shared/base/words.ts";
 
-/** A whole number with thousands apart: `12,345`. @throws never */
-export function whole(value: number): string {
-  return Math.round(value).toString().replace(/\B(?=(\d{3})+(?!\d))/g, ",");
-}
-
-/** `1 block`, `12,345 blocks`. @throws never */
-export function counted(count: number, noun: string): string {
-  if (count === 1) return `1 ${noun}`;
-  const plural = /[^aeiou]y$/.test(noun)
-    ? `${noun.slice(0, -1)}ies`
-    : `${noun}${/sh$/.test(noun) ? "es" : "s"}`;
-  return `${whole(count)} ${plural}`;
-}
-
-/** The same text with a capital letter first. @throws never */
-export function capital(text: string): string {
-  return text.charAt(0).toUpperCase() + text.slice(1);
-}
-
-/** A share of 0 to 1 as `42 %`; never 0 % or 100 % by rounding. @throws never */
-export function percent(share: number): string {
-  if (share > 0 && share < .01) return "under 1 %";
-  if (share < 1 && share > .99) return "99 %";
-  return `${Math.round(share * 100)} %`;
-}
+export { capital, counted, listed, percent, sinceText, whole } from "../../shared/base/words.ts";
 
 /** `3.2 of 30 GB` when both have one unit, else `312 MB of 30 GB`. @throws never */
 export function sizeOf(part: number, total: number): string {
   const [amount = "", unit] = formatSize(part).split(" ");
   const text = formatSize(total);
   return text.endsWith(` ${unit}`) ? `${amount} of ${text}` : `${formatSize(part)} of ${text}`;
-}
-
-/** The time since an event in one unit: `9 s`, `4 m`, `6 d`. @throws never */
-export function sinceText(ms: number): string {
-  const [first = "0", unit = "s"] = formatDuration(Math.max(1_000, ms)).split(" ");
-  const names: Record<string, string> = { m: "min", d: Number(first) === 1 ? "day" : "days" };
-  return `${first} ${names[unit] ?? unit}`;
 }
 
 // Locale formatting costs 0.1 ms per time, and a page has hundreds of them.
@@ -60,12 +30,6 @@ export function withTimes(text: string): string {
     const at = Date.parse(time);
     return Number.isNaN(at) ? time : exactTime(at);
   });
-}
-
-/** A list as people say it: `a`, `a and b`, `a, b and c`. @throws never */
-export function listed(items: readonly string[]): string {
-  if (items.length < 2) return items[0] ?? "";
-  return `${items.slice(0, -1).join(", ")} and ${items.at(-1)}`;
 }
 
 /** A round trip in coarse steps, so that it does not change with every probe. @throws never */

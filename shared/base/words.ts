@@ -1,0 +1,42 @@
+// Numbers, times and lists inside sentences, for the dashboard and the health report.
+
+import { formatDuration } from "./units.ts";
+
+/** A whole number with thousands apart: `12,345`. */
+export function whole(value: number): string {
+  return Math.round(value).toString().replace(/\B(?=(\d{3})+(?!\d))/g, ",");
+}
+
+/** `1 block`, `12,345 blocks`. */
+export function counted(count: number, noun: string): string {
+  if (count === 1) return `1 ${noun}`;
+  const plural = /[^aeiou]y$/.test(noun)
+    ? `${noun.slice(0, -1)}ies`
+    : `${noun}${/sh$/.test(noun) ? "es" : "s"}`;
+  return `${whole(count)} ${plural}`;
+}
+
+/** The same text with a capital letter first. */
+export function capital(text: string): string {
+  return text.charAt(0).toUpperCase() + text.slice(1);
+}
+
+/** A share of 0 to 1 as `42 %`; never 0 % or 100 % by rounding. */
+export function percent(share: number): string {
+  if (share > 0 && share < .01) return "under 1 %";
+  if (share < 1 && share > .99) return "99 %";
+  return `${Math.round(share * 100)} %`;
+}
+
+/** The time since an event in one unit: `9 s`, `4 m`, `6 d`. */
+export function sinceText(ms: number): string {
+  const [first = "0", unit = "s"] = formatDuration(Math.max(1_000, ms)).split(" ");
+  const names: Record<string, string> = { m: "min", d: Number(first) === 1 ? "day" : "days" };
+  return `${first} ${names[unit] ?? unit}`;
+}
+
+/** A list as people say it: `a`, `a and b`, `a, b and c`. */
+export function listed(items: readonly string[], last: "and" | "or" = "and"): string {
+  if (items.length < 2) return items[0] ?? "";
+  return `${items.slice(0, -1).join(", ")} ${last} ${items.at(-1)}`;
+}

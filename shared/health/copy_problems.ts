@@ -1,0 +1,134 @@
+// Problems of copies: blocks that have too few, and what a single failure would lose.
+
+import { capital, counted, percent, whole } from "../base/words.ts";
+import { shareOf } from "./layout.ts";
+import { type Problem, problem } from "./problem.ts";
+import { isFull } from "./room.ts";
+import { namesOf, type Survey, verbFor } from "./survey.ts";
+
+/** Blocks that cannot be read, have too few copies, or move. */
+export function copyProblems(pool: Survey): Problem[] {
+  return [...unavailable(pool), ...missing(pool)];
+}
+
+function unavailable(pool: Survey): Problem[] {
+  const { copies, away, layout, unreadableFiles: files } = pool;
+  const none = copies?.blocks[0] ?? 0;
+  const isAway = new Set(away.map(({ id }) => id));
+  // Nobody counts the blocks of which no owner answers.
+  const uncovered = layout.owners.filter(({ nodes }) => nodes.every((id) => isAway.has(id)));
+  if (none === 0 && (uncovered.length === 0 || !pool.hasFiles)) return [];
+  const nodes = [...away, ...pool.expelled];
+  return [problem("blocks_unavailable", {
+    nodes,
+    files,
+    message: none > 0
+      ? `Some files cannot be read: no node that answers has ${counted(none, "block")} of them.`
+      : `Some files may be unreadable: for ${percent(shareOf(uncovered))} of all blocks, every ` +
+        "node that should hold them is away.",
+    action: nodes.length > 0
+      ? `Start ${namesOf(nodes)} again, with ${verbFor(nodes, ["its disk", "their disks"])}.`
+      : "Run `skyring heal`. Store the files again that stay unreadable, or delete them.",
+  })];
+}
+
+function missing(pool: Survey): Problem[] {
+  const { copies, present, away } = pool;
+  const fetching = present.filter((node) => node.blocks.wanted > 0 && !isFull(node));
+  const wanted = fetching.reduce((sum, { blocks }) => sum + blocks.wanted, 0);
+  const fetch = `${namesOf(fetching)} ${verbFor(fetching, ["fetches", "fetch"])} ` +
+    counted(wanted, "copy");
+  if (copies === undefined) {
+    return [problem("counting", {
+      message: wanted > 0 ? `${fetch}, and the nodes count again.` : "The nodes count the copies.",
+      action: "Wait. In a large pool this takes some minutes.",
+    })];
+  }
+  const short = copies.short - copies.blocks[0];
+  if (short <= 0) {
+    if (wanted === 0 || copies.short > 0) return [];
+    const action = "Wait. Every block keeps all its copies while they move.";
+    return [problem("moving_copies", { nodes: fetching, message: `${fetch}.`, action })];
+  }
+  const full = present.filter(isFull);
+  const isBlocked = full.length > 0 && present.length - full.length < pool.replicas;
+  const last = Math.min(short, copies.blocks[1]);
+  const worst = last === 0 ? "" : last === short ? ": only one" : `, and ${whole(last)} only one`;
+  const [nodes, action] = isBlocked
+    ? [full, `Repair has no space on ${namesOf(full)}. Add space or a node, or delete files.`]
+    : away.length > 0
+    ? [away, `Start ${namesOf(away)} again.`]
+    : wanted > 0
+    ? [fetching, `Wait for the repair: ${fetch}.`]
+    : [[], "Wait for the repair, or start it now with `skyring heal`."];
+  const have = short === 1 ? "has" : "have";
+  const message = `${counted(short, "block")} ${have} too few copies${worst}.`;
+  return [problem("copies_missing", { nodes, message, action })];
+}
+
+/** What one failure would lose, because of how the pool is built. */
+export function designProblems(pool: Survey): Problem[] {
+  return [...fewCopies(pool), ...singleZone(pool)];
+}
+
+const orAccept = "To keep the pool as it is, run `skyring health --accept`.";
+
+function fewCopies(pool: Survey): Problem[] {
+  const { members, replicas } = pool;
+  if (members.length >= replicas && replicas > 1) return [];
+  const more = counted(Math.max(1, replicas - members.length), "more node");
+  const action = replicas === 1
+    ? `Start the nodes with a higher --replicas. ${orAccept}`
+    : `Add ${more}; \`skyring invite\` helps with that. ${orAccept}`;
+  const message = members.length === 1
+    ? `${namesOf(members)} is the only node: if its disk fails, all files are lost.`
+    : replicas === 1
+    ? "Files have one copy: if any disk fails, some are lost."
+    : `Files have ${members.length} of ${replicas} copies${soleDecider(pool, ", and ")}.`;
+  return [problem("few_copies", { nodes: members, message, action })];
+}
+
+/** In a pool of two, the elder decides all names alone. */
+function soleDecider({ members, layout }: Survey, before: string): string {
+  const [id, second] = layout.deciders[0]?.nodes ?? [];
+  const sole = members.find((one) => one.id === id);
+  if (sole === undefined || second !== undefined) return "";
+  return `${before}nothing can be saved while ${sole.name} is off`;
+}
+
+function singleZone({ members, layout, replicas }: Survey): Problem[] {
+  if (members.length < 2 || replicas < 2) return [];
+  const zoneOf = new Map(members.map(({ id, zone }) => [id, zone]));
+  const alone = layout.owners.filter(({ nodes }) =>
+    nodes.every((id) => zoneOf.get(id) === zoneOf.get(nodes[0] ?? ""))
+  );
+  return [...Map.groupBy(alone, ({ nodes }) => zoneOf.get(nodes[0] ?? ""))].map(
+    ([zone, groups]) => {
+      const nodes = members.filter((one) => one.zone === zone);
+      const isAll = nodes.length === members.length;
+      return problem("single_zone", {
+        nodes,
+        message: isAll
+          ? "All nodes are on one machine or in one zone: if it fails, all files are lost."
+          : `${capital(percent(shareOf(groups)))} of all blocks have every copy in zone ${zone}: ` +
+            "if it fails, their files are lost.",
+        action: isAll
+          ? `Start a node on another machine. ${orAccept}`
+          : `Add space outside of zone ${zone}. ${orAccept}`,
+      });
+    },
+  );
+}
+
+/** What a pool without problems can bear. `accepted` are its accepted problems. */
+export function wellSummary(pool: Survey, accepted: readonly Problem[]): string {
+  const { members, copies } = pool;
+  const least = copies?.blocks.findIndex((count) => count > 0) ?? -1;
+  const stored = least < 0
+    ? "Nothing is stored yet."
+    : `Every block has ${least >= 3 ? "3" : "all its"} copies.`;
+  if (accepted.length > 0) return stored;
+  if (least === 1) return `${stored} Some files were stored with only one.`;
+  if (members.length < 3) return `${stored}${soleDecider(pool, " But ")}.`.replace("..", ".");
+  return `${stored} Any one node can be off.`;
+}

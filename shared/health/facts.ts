@@ -1,0 +1,87 @@
+// The facts from which the health of a pool follows. A node gathers them from its parts. The
+// command line makes them from the status and the netmap of a node that has no /api/health.
+
+import { asLineage, asNodeId } from "../base/ids.ts";
+import { replicasDefault } from "../base/limits.ts";
+import type { Acceptance, NodeReport } from "../membership/node_report.ts";
+import type { NodeSnapshot, StatusSnapshot } from "../membership/status.ts";
+import type { Roster } from "../ring/roster.ts";
+import { type Layout, layoutOf } from "./layout.ts";
+import type { NamedNode } from "./problem.ts";
+import type { Refusal } from "./readiness.ts";
+
+/** What the netmap says of a member, and what the member reports. */
+export interface MemberFacts extends
+  Pick<
+    NodeSnapshot,
+    | "id"
+    | "name"
+    | "zone"
+    | "state"
+    | "phase"
+    | "version"
+    | "capacity"
+    | "used"
+    | "metadata"
+    | "blocks"
+    | "epoch"
+    | "arriving"
+    | "lastSeenAt"
+  > {
+  readonly copies?: NodeSnapshot["copies"] | undefined;
+  readonly report?: NodeReport | undefined;
+}
+
+/** A former member, and the first epoch without it. */
+export interface ExpelledNode extends NamedNode {
+  readonly epoch: number;
+}
+
+/** The pool as one node knows it. */
+export interface PoolFacts {
+  /** Milliseconds since the epoch. */
+  readonly now: number;
+  readonly self: NamedNode;
+  /** Whether this node has run long enough to have heard from the others. */
+  readonly settled: boolean;
+  /** Why this node is not ready; undefined when it is. */
+  readonly refusal: Refusal | undefined;
+  readonly roster: Pick<Roster, "lineage" | "epoch" | "council"> | undefined;
+  readonly members: readonly MemberFacts[];
+  readonly layout: Layout;
+  /** The copies that a file should have. */
+  readonly replicas: number;
+  readonly expelled: readonly ExpelledNode[];
+  /** Peers with which this node has a connection, members or not. */
+  readonly connected: readonly string[];
+  readonly acceptance: Acceptance | undefined;
+  readonly hasFiles: boolean;
+  /** Files with a block that this node wants and has found nowhere. */
+  readonly unreadableFiles: readonly string[];
+}
+
+/** The facts that /api/status and /api/nodes hold. They lack reports and former members. */
+export function factsOfSnapshots(
+  status: Pick<StatusSnapshot, "id" | "name" | "roster">,
+  given: Pick<PoolFacts, "now" | "members" | "refusal" | "settled">,
+): PoolFacts {
+  const { lineage, epoch, council } = status.roster;
+  // Only the order of entry matters, and only in a pool of two, whose council is its elder.
+  const members = given.members.map(({ id, zone, capacity }) => {
+    return { id: asNodeId(id), zone, capacity, since: council.includes(id) ? 1 : 2 };
+  });
+  return {
+    ...given,
+    self: status,
+    roster: members.length === 0
+      ? undefined
+      : { lineage: asLineage(lineage), epoch, council: council.map(asNodeId) },
+    layout: layoutOf({ members }, replicasDefault),
+    replicas: replicasDefault,
+    expelled: [],
+    connected: [],
+    acceptance: undefined,
+    hasFiles: false,
+    unreadableFiles: [],
+  };
+}

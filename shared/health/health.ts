@@ -1,0 +1,61 @@
+// The health of a pool: one pure function from its facts to a list of problems. The dashboard,
+// /api/health, /metrics, notifications and the verbs all show this list, and judge nothing
+// themselves. /ready shows the part that concerns one node (readiness.ts).
+//
+// Invariant: the status is "ok" only if every member answers and can write, every name has its
+// deciders, and the members have counted all copies of every block. What is not known is a problem.
+
+import { isEpochAccepted, isPoolAccepted } from "./acceptance.ts";
+import { copyProblems, designProblems, wellSummary } from "./copy_problems.ts";
+import type { PoolFacts } from "./facts.ts";
+import { memberProblems } from "./member_problems.ts";
+import { nodeProblems, ownProblems } from "./node_problems.ts";
+import { type HealthReport, type Problem, problem, problemCodes } from "./problem.ts";
+import { roomOf } from "./room.ts";
+import { surveyOf } from "./survey.ts";
+
+/** Judges a pool. */
+export function healthOf(facts: PoolFacts): HealthReport {
+  const pool = surveyOf(facts);
+  const room = roomOf(facts);
+  const isKnown = facts.settled && facts.roster !== undefined;
+  const design = isKnown ? designProblems(pool) : [];
+  const accepted = isPoolAccepted(facts) ? design : [];
+  const found = !isKnown ? [starting(facts)] : [
+    ...memberProblems(pool),
+    ...copyProblems(pool),
+    ...nodeProblems(pool, room),
+    ...design.filter((one) => !accepted.includes(one)),
+  ];
+  const problems = [...found, ...isKnown ? ownProblems(facts, found) : []].sort(byRank);
+  return {
+    status: problems[0]?.severity ?? "ok",
+    summary: problems[0]?.message ?? wellSummary(pool, accepted),
+    problems,
+    accepted,
+    expelled: facts.expelled.filter(({ epoch }) => !isEpochAccepted(facts, epoch))
+      .map(({ id, name }) => ({ id, name })),
+    room,
+    blocksShort: isKnown ? pool.copies?.short ?? null : null,
+  };
+}
+
+/** Before a node has heard from the others, it says nothing about them. */
+function starting({ self, roster, settled }: PoolFacts): Problem {
+  if (roster === undefined && settled) {
+    return problem("node_read_only", {
+      nodes: [self],
+      message: `${self.name} has not found its pool, so nothing can be saved or read through it.`,
+      action: "Check its --join address, its secret and its network. Its log has the reason.",
+    });
+  }
+  return problem("starting", {
+    nodes: [self],
+    message: `${self.name} has just started.`,
+    action: "In a few seconds it knows which nodes answer, and how many copies exist.",
+  });
+}
+
+function byRank(one: Problem, other: Problem): number {
+  return problemCodes.indexOf(one.code) - problemCodes.indexOf(other.code);
+}

@@ -1,0 +1,54 @@
+// What the placement of a roster means for its health: which nodes decide names and hold blocks
+// together, and how much of each file a node gets. It walks all slots, so a caller keeps it for as
+// long as the roster.
+
+import type { Slot } from "../base/ids.ts";
+import { allSlots, decidersOf, placement } from "../ring/placement.ts";
+import type { Roster } from "../ring/roster.ts";
+
+/** Nodes that have some slots in common, and the part of all slots that these are. */
+export interface Group {
+  readonly nodes: readonly string[];
+  readonly share: number;
+}
+
+/** The placement, without the single slots. */
+export interface Layout {
+  readonly deciders: readonly Group[];
+  readonly owners: readonly Group[];
+  /** For each member, the bytes that it gets of one byte of a file: 0 to 1. */
+  readonly loads: ReadonlyMap<string, number>;
+}
+
+/** The layout of a roster whose files have `replicas` copies. */
+export function layoutOf(roster: Pick<Roster, "members">, replicas: number): Layout {
+  if (roster.members.length === 0) return { deciders: [], owners: [], loads: new Map() };
+  const placed = placement(roster);
+  const owners = groupsOf(allSlots(), (slot) => placed.ownersOf(slot, replicas));
+  const loads = new Map<string, number>();
+  for (const { nodes, share } of owners) {
+    for (const id of nodes) loads.set(id, (loads.get(id) ?? 0) + share);
+  }
+  return { deciders: groupsOf(allSlots(), (slot) => decidersOf(roster, slot)), owners, loads };
+}
+
+/** The distinct sets of nodes that slots have. */
+export function groupsOf(
+  slots: readonly Slot[],
+  nodesOf: (slot: Slot) => readonly string[],
+): Group[] {
+  const groups = new Map<string, { nodes: readonly string[]; share: number }>();
+  for (const slot of slots) {
+    const nodes = nodesOf(slot).toSorted();
+    const key = nodes.join();
+    const group = groups.get(key) ?? { nodes, share: 0 };
+    group.share += 1 / slots.length;
+    groups.set(key, group);
+  }
+  return [...groups.values()];
+}
+
+/** The part of all slots that these groups have. */
+export function shareOf(groups: readonly Group[]): number {
+  return groups.reduce((sum, { share }) => sum + share, 0);
+}

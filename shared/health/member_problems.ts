@@ -1,0 +1,152 @@
+// Problems of membership: nodes that are away or cannot reach each other, and the names that cannot
+// be changed without them.
+
+import { idEnding } from "../base/ids.ts";
+import { capital, listed, percent, sinceText } from "../base/words.ts";
+import { isEpochAccepted } from "./acceptance.ts";
+import type { MemberFacts } from "./facts.ts";
+import { shareOf } from "./layout.ts";
+import { type NamedNode, type Problem, problem } from "./problem.ts";
+import { forgetCommand, mayForget, namesOf, type Survey, verbFor } from "./survey.ts";
+
+/** All problems of membership. */
+export function memberProblems(pool: Survey): Problem[] {
+  return [
+    ...pool.lacksQuorum ? [noQuorum(pool)] : namesBlocked(pool),
+    ...pool.away.filter(({ id }) => !pool.refused.has(idEnding(id))).map((one) => away(pool, one)),
+    ...refusedVersions(pool),
+    ...expelled(pool),
+    ...brokenLinks(pool),
+  ];
+}
+
+function noQuorum(pool: Survey): Problem {
+  const council: readonly string[] = pool.roster?.council ?? [];
+  const nodes = pool.members.filter(({ id, state }) => state !== "alive" && council.includes(id));
+  const needed = Math.max(1, nodes.length - Math.floor(council.length / 2));
+  const who = nodes.length === 0
+    ? "more nodes answer"
+    : needed === 1
+    ? `${namesOf(nodes, "or")} is back`
+    : `${needed} of ${namesOf(nodes)} are back`;
+  // From here, a dead machine and a broken network look the same. So the advice names no node.
+  return problem("no_quorum", {
+    nodes,
+    message: `Nothing can be saved until ${who}.`,
+    action: `Start ${verbFor(nodes, ["it", "them"])} again, or repair the network of ` +
+      `${pool.self.name}. Only for a machine that is lost for good: ` +
+      "`skyring forget --force NODE`.",
+  });
+}
+
+function namesBlocked(pool: Survey): Problem[] {
+  const isAway = new Set(pool.away.map(({ id }) => id));
+  const blocked = pool.layout.deciders.filter(({ nodes }) =>
+    nodes.filter((id) => isAway.has(id)).length * 2 > nodes.length
+  );
+  const needed = new Set(blocked.flatMap(({ nodes }) => nodes));
+  const former = awaitedNodes(pool);
+  const nodes = [...pool.away.filter(({ id }) => needed.has(id)), ...former];
+  if (nodes.length === 0) return [];
+  const forget = nodes.filter((node) => mayForget(pool, node));
+  const some = former.length > 0 ? "Some" : capital(percent(shareOf(blocked))) + " of all";
+  const until = nodes.length <= 2
+    ? `${namesOf(nodes, "or")} is back`
+    : `more of ${namesOf(nodes)} are back`;
+  const commands = listed(forget.slice(0, 3).map((node) => forgetCommand(pool, node)));
+  const otherwise = forget.length === 0
+    ? ""
+    : ` If ${verbFor(forget, ["its disk is", "their disks are"])} lost, run ${commands}.`;
+  return [problem("names_blocked", {
+    nodes,
+    forget,
+    message: `${some} files cannot be saved or deleted until ${until}.`,
+    action: `Start ${namesOf(nodes, nodes.length <= 2 ? "or" : "and")} again.${otherwise}`,
+  })];
+}
+
+/** Former members whose registers the present ones still need. */
+function awaitedNodes({ present, members, expelled }: Survey): NamedNode[] {
+  const told = present.flatMap(({ report }) => report?.awaited ?? [])
+    .filter(({ node }) => !members.some(({ id }) => id.endsWith(node)));
+  const nodes = Map.groupBy(told, ({ node }) => node);
+  return [...nodes].map(([ending, names]) => ({
+    id: expelled.find(({ id }) => id.endsWith(ending))?.id ?? ending,
+    name: names.find(({ name }) => name !== ending)?.name ?? ending,
+  })).sort((one, other) => one.name < other.name ? -1 : 1);
+}
+
+function away(pool: Survey, node: MemberFacts): Problem {
+  const { name, state, lastSeenAt } = node;
+  if (state === "left") {
+    return problem("node_stopped", {
+      nodes: [node],
+      message: `${name} is switched off.`,
+      action: "Start it again. If it stays off for some days (--away), the pool expels it.",
+    });
+  }
+  const forget = mayForget(pool, node) ? [node] : [];
+  const otherwise = forget.length === 0
+    ? ""
+    : " If it stays silent (--grace), the pool expels it. If its disk is lost, run " +
+      `${forgetCommand(pool, node)}.`;
+  return problem("node_down", {
+    nodes: [node],
+    forget,
+    message: lastSeenAt > 0
+      ? `${name} has not answered for ${sinceText(pool.now - lastSeenAt)}.`
+      : `${name} does not answer.`,
+    action: `Start ${name} again, or repair its network.${otherwise}`,
+  });
+}
+
+function refusedVersions(pool: Survey): Problem[] {
+  return [...pool.refused].map(([ending, version]) => {
+    const node = [...pool.members, ...pool.expelled].find(({ id }) => id.endsWith(ending)) ??
+      { id: ending, name: `Node ${ending}` };
+    const runs = version === "" ? "a version" : `version ${version},`;
+    return problem("version_refused", {
+      nodes: [node],
+      message: `${node.name} runs ${runs} ${version === "" ? "that" : "which"} this pool cannot ` +
+        "work with.",
+      action: "Install the version of the other nodes on it, and start it again. Keep its data.",
+    });
+  });
+}
+
+function expelled(pool: Survey): Problem[] {
+  const { members, replicas } = pool;
+  const isOpen = (node: Survey["expelled"][number]) =>
+    !isEpochAccepted(pool, node.epoch) && !pool.refused.has(idEnding(node.id));
+  const left = members.length < replicas
+    ? `, so files have ${members.length} of ${replicas} copies`
+    : " for its silence";
+  return pool.expelled.filter(isOpen).map((node) =>
+    problem("node_expelled", {
+      nodes: [node],
+      forget: mayForget(pool, node) ? [node] : [],
+      message: `${node.name} was expelled${left}.`,
+      action: `Start ${node.name} again, or add another node. To go on without it, run ` +
+        "`skyring health --accept`.",
+    })
+  );
+}
+
+function brokenLinks({ present }: Survey): Problem[] {
+  const alive = present.filter(({ state }) => state === "alive");
+  const misses = (one: MemberFacts, other: MemberFacts) =>
+    one.report?.unreached?.includes(idEnding(other.id)) === true;
+  const tellers = alive.filter(({ report }) => report?.unreached !== undefined);
+  return tellers.flatMap((one) =>
+    alive.filter((other) => misses(one, other) && (one.name < other.name || !misses(other, one)))
+      .map((other) => {
+        const nodes = one.name < other.name ? [one, other] : [other, one];
+        return problem("link_broken", {
+          nodes,
+          message: `${namesOf(nodes)} cannot reach each other, so requests through them may fail.`,
+          action: "Check the network and the firewalls between the two machines. Until then, " +
+            "use another node.",
+        });
+      })
+  );
+}

@@ -1,0 +1,192 @@
+// Problems of single nodes that answer: space, disks, clocks, versions, and work under way. Most
+// come from the nodes' own reports.
+
+import { formatDuration, formatSize } from "../base/units.ts";
+import { capital, counted, listed, percent, sinceText } from "../base/words.ts";
+import type { MemberFacts } from "./facts.ts";
+import { type Problem, problem, type ProblemCode, type Room } from "./problem.ts";
+import { isFull } from "./room.ts";
+import { namesOf, type Survey, verbFor } from "./survey.ts";
+
+const metadataLowShare = 0.8;
+/** A disk that damaged blocks stays suspect for a day after their repair. */
+const badBlocksMs = 24 * 3_600_000;
+
+/** The message and the action, if the node has this problem. */
+type Rule = (node: MemberFacts, pool: Survey) => readonly [string, string] | undefined;
+
+const rules: Partial<Record<ProblemCode, Rule>> = {
+  disk_full: ({ name, report }) =>
+    report?.diskFull && [
+      `The disk of ${name} is full, so it takes no new copies.`,
+      `Free some space on that disk, or delete files and run \`skyring trash --empty\`.`,
+    ],
+  node_full: (node) =>
+    !isFull(node) || node.report?.diskFull ? undefined : [
+      `${node.name} is full, so it takes no new copies.`,
+      "Give it more space with `skyring resize`, add a node, or delete files.",
+    ],
+  metadata_full: (node) =>
+    metadataShare(node) < 1 ? undefined : [
+      `${node.name} has no space left for metadata, so no file can be saved through it.`,
+      metadataAction,
+    ],
+  metadata_low: (node) => {
+    const share = metadataShare(node);
+    if (share < metadataLowShare || share >= 1) return undefined;
+    return [`${node.name} has used ${percent(share)} of its space for metadata.`, metadataAction];
+  },
+  clock_wrong: ({ name, report }) =>
+    report?.clock && [
+      `The clock of ${name} is ${formatDuration(Math.abs(report.clock.aheadMs))} ` +
+      `${report.clock.aheadMs > 0 ? "ahead" : "behind"}, so nothing can be saved through it.`,
+      clockAction,
+    ],
+  disk_slow: ({ name, report }) =>
+    report?.slowDisk && [
+      `The disk of ${name} is slow: a sync takes ${formatDuration(report.slowDisk.syncMs)}.`,
+      "Look for other programs that keep it busy. Check it with `smartctl`: it may be failing.",
+    ],
+  bad_blocks: ({ name, report }, { now }) => {
+    const { found = 0, unrepaired = 0, lastAt = 0 } = report?.badBlocks ?? {};
+    if (unrepaired === 0 && (found === 0 || now - lastAt > badBlocksMs)) return undefined;
+    const state = unrepaired > 0 ? `${unrepaired} not repaired yet` : "all repaired";
+    return [
+      `${name} has found ${counted(found, "damaged block")} on its disk (${state}).`,
+      "Check the disk with `smartctl`. To replace it, add a node and let this one leave.",
+    ];
+  },
+  scrub_overdue: ({ name, report }, { now }) =>
+    !report?.scrub?.isOverdue ? undefined : [
+      report.scrub.lastAt === null
+        ? `${name} has never finished checking its blocks for damage.`
+        : `${name} has not checked all its blocks for ${sinceText(now - report.scrub.lastAt)}.`,
+      "Look at the scrubber in `skyring workers` on that node, and leave the node running.",
+    ],
+  collector_waits: ({ name, report }) =>
+    report?.collectorWaits && [
+      `${name} deletes no unused blocks, because ${report.collectorWaits.reason}.`,
+      "Run `skyring rescue` to see what they hold. `skyring collect --force` deletes them.",
+    ],
+  worker_stopped: ({ name, report }) =>
+    report?.stoppedWorkers && [
+      `Background work on ${name} is paused or fails: ${listed(report.stoppedWorkers)}.`,
+      "Run `skyring workers` on that node. It shows the error, and can resume a paused worker.",
+    ],
+  notify_failed: ({ name, report }) =>
+    !report?.notify?.isFailing ? undefined : [
+      `${name} cannot post notifications.`,
+      "Check its --notify address. Its log has the reason.",
+    ],
+  handover_stuck: ({ name, report }, { now }) =>
+    !report?.handoverStuck || report.awaited ? undefined : [
+      `${name} has made no progress in taking over its names for ` +
+      `${sinceText(now - report.handoverStuck.since)}, so some files may not be saved.`,
+      "Check that all nodes run, reach each other and are not overloaded.",
+    ],
+  node_leaving: ({ name, phase }) =>
+    phase.phase !== "leaving" ? undefined : [
+      `${name} is handing over its copies.`,
+      "Wait. It leaves the pool when the other nodes have everything that it holds.",
+    ],
+};
+
+const metadataAction = "Delete files, or give it more capacity with `skyring resize`: " +
+  "metadata may take a tenth of that.";
+const clockAction = "Let the system set the clock, for example with `timedatectl set-ntp true`.";
+
+/** All problems of the nodes that answer. */
+export function nodeProblems(pool: Survey, room: Room): Problem[] {
+  const ofEach = pool.present.flatMap((node) =>
+    Object.entries(rules).flatMap(([code, rule]) => {
+      const [message, action] = rule(node, pool) ?? [];
+      if (message === undefined || action === undefined) return [];
+      return [problem(code as ProblemCode, { nodes: [node], message, action })];
+    })
+  );
+  return [...ofEach, ...space(pool, room), ...versions(pool), ...underWay(pool)];
+}
+
+/** The problem that keeps this node from serving, unless `others` name it already. */
+export function ownProblems(
+  { self, refusal }: Pick<Survey, "self" | "refusal">,
+  others: readonly Problem[],
+): Problem[] {
+  if (refusal === undefined) return [];
+  const { code, reason } = refusal;
+  const isOwn = (one: Problem) =>
+    code === "no_quorum" || one.nodes.some(({ id }) => id === self.id);
+  if (others.some((one) => one.code === code && isOwn(one))) return [];
+  const message = reason.startsWith("this node")
+    ? `${reason.replace("this node", self.name)}.`
+    : `${self.name} takes no changes. ${capital(reason)}.`;
+  const action = code === "clock_wrong"
+    ? clockAction
+    : code === "node_read_only"
+    ? "Use another node, and read the log of this one."
+    : "Wait. If this lasts for minutes, check that it reaches the other nodes.";
+  return [problem(code, { nodes: [self], message, action })];
+}
+
+function metadataShare({ metadata, report }: MemberFacts): number {
+  return metadata / (report?.metadataMax ?? Infinity);
+}
+
+function space({ present, members, replicas }: Survey, room: Room): Problem[] {
+  const full = present.filter(isFull);
+  const action = "Add a node, give one more space with `skyring resize`, or delete files and run " +
+    "`skyring trash --empty`.";
+  const copiesMin = Math.min(replicas, members.length <= 2 ? 1 : 2);
+  if (full.length > 0 && present.length - full.length < copiesMin) {
+    const message = `No file can be saved: ${namesOf(full)} ${verbFor(full, ["is", "are"])} full.`;
+    return [problem("pool_full", { nodes: full, message, action })];
+  }
+  if (room.free > 0 || present.length === 0) return [];
+  const nodes = present.filter(({ name }) => name === room.limitedBy);
+  const [small] = nodes;
+  const message = small === undefined
+    ? "More than 90 % of the pool's space are used."
+    : `There is no room for more files with ${counted(room.copies, "copy")}: ${small.name} holds ` +
+      `${formatSize(small.used)} of ${formatSize(small.capacity)}, and limits the pool.`;
+  return [problem("space_low", { nodes, message, action })];
+}
+
+function versions({ present }: Survey): Problem[] {
+  const told = Map.groupBy(present.filter(({ version }) => version !== ""), (one) => one.version);
+  if (told.size < 2) return [];
+  const parts = [...told].map(([version, nodes]) => `${version} on ${namesOf(nodes)}`);
+  return [problem("version_differs", {
+    nodes: [...told.values()].flat(),
+    message: `The nodes run different versions: ${parts.join("; ")}.`,
+    action: "Finish the upgrade, one node after the other.",
+  })];
+}
+
+/** What nodes do that cannot serve everything yet. */
+const doing: Partial<Record<MemberFacts["phase"]["phase"], string>> = {
+  "looking for peers": "is looking for the other nodes",
+  "joining": "is joining the pool",
+  "fetching metadata": "is fetching the list of files",
+  "read-only": "takes no changes yet",
+  "picking blocks": "is finding out which blocks to fetch",
+};
+
+function underWay({ present, roster, lacksQuorum, away }: Survey): Problem[] {
+  if (lacksQuorum) return [];
+  const action = "Wait. If this lasts for minutes, look at the node's log.";
+  const starting = present.flatMap((node) => {
+    const { phase } = node.phase;
+    // Long after its start, a node without peers only misses those that are away.
+    const isAlone = phase === "looking for peers" && away.length > 0 && present.length === 1;
+    if (doing[phase] === undefined || isAlone) return [];
+    const message = `${node.name} ${doing[phase]}.`;
+    return [problem("starting", { nodes: [node], message, action })];
+  });
+  const nodes = present.filter(({ arriving, epoch, report }) =>
+    (arriving > 0 || epoch !== roster?.epoch) && !report?.awaited && !report?.handoverStuck
+  );
+  if (nodes.length === 0) return starting;
+  const message = `${namesOf(nodes)} ${verbFor(nodes, ["is", "are"])} taking over names after a ` +
+    "change of members, so some writes wait.";
+  return [...starting, problem("handover", { nodes, message, action })];
+}

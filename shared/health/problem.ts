@@ -1,0 +1,128 @@
+// What can be wrong with a pool: the codes, and the report that lists them. Codes are part of the
+// API, and alert rules use them. So a code is never renamed, and docs/monitoring.md explains each.
+
+/**
+ * `critical`: requests fail now. `warning`: they work, but somebody must act. `info`: the pool is
+ * at work, and this ends by itself.
+ */
+export type Severity = "critical" | "warning" | "info";
+
+/** The verdict on a pool: the severity of its worst problem. */
+export type HealthStatus = Severity | "ok";
+
+/** From good to bad. /metrics gives a status as its index here. */
+export const healthStatuses = ["ok", "info", "warning", "critical"] as const;
+
+/** Every problem, in the order in which people should read them. */
+export const problemKinds = {
+  no_quorum: { severity: "critical", title: "Read-only" },
+  node_read_only: { severity: "critical", title: "Read-only" },
+  blocks_unavailable: { severity: "critical", title: "Files unreadable" },
+  names_blocked: { severity: "critical", title: "Partly read-only" },
+  pool_full: { severity: "critical", title: "Full" },
+  metadata_full: { severity: "critical", title: "Metadata full" },
+  clock_wrong: { severity: "critical", title: "Wrong clock" },
+  version_refused: { severity: "warning", title: "Version refused" },
+  node_down: { severity: "warning", title: "Node down" },
+  node_stopped: { severity: "warning", title: "Node switched off" },
+  node_expelled: { severity: "warning", title: "Node expelled" },
+  link_broken: { severity: "warning", title: "Network broken" },
+  handover_stuck: { severity: "warning", title: "Handover stuck" },
+  disk_full: { severity: "warning", title: "Disk full" },
+  node_full: { severity: "warning", title: "Node full" },
+  copies_missing: { severity: "warning", title: "Copies missing" },
+  bad_blocks: { severity: "warning", title: "Damaged blocks" },
+  space_low: { severity: "warning", title: "Little space" },
+  metadata_low: { severity: "warning", title: "Little space for metadata" },
+  disk_slow: { severity: "warning", title: "Slow disk" },
+  collector_waits: { severity: "warning", title: "Collector waits" },
+  scrub_overdue: { severity: "warning", title: "Scrub overdue" },
+  worker_stopped: { severity: "warning", title: "Worker stopped" },
+  notify_failed: { severity: "warning", title: "Notifications fail" },
+  version_differs: { severity: "warning", title: "Versions differ" },
+  few_copies: { severity: "warning", title: "Few copies" },
+  single_zone: { severity: "warning", title: "Copies in one place" },
+  starting: { severity: "info", title: "Starting" },
+  node_leaving: { severity: "info", title: "Handing over" },
+  handover: { severity: "info", title: "Moving names" },
+  moving_copies: { severity: "info", title: "Moving copies" },
+  counting: { severity: "info", title: "Counting" },
+} as const satisfies Record<string, { severity: Severity; title: string }>;
+
+/** The stable name of a kind of problem. */
+export type ProblemCode = keyof typeof problemKinds;
+
+/** All codes, the worst first. */
+export const problemCodes = Object.keys(problemKinds) as readonly ProblemCode[];
+
+/** A present or former member. */
+export interface NamedNode {
+  readonly id: string;
+  readonly name: string;
+}
+
+/** One thing that is not as it should be. */
+export interface Problem {
+  readonly code: ProblemCode;
+  readonly severity: Severity;
+  readonly nodes: readonly NamedNode[];
+  /** Some of the files concerned, if this node knows any. */
+  readonly files: readonly string[];
+  /** What is wrong, and what to do, in plain sentences. */
+  readonly message: string;
+  readonly action: string;
+  /** Nodes that `forget` may be used on, if their disks are lost. Never one that runs. */
+  readonly forget: readonly NamedNode[];
+}
+
+/** Bytes of files, each counted once however many copies it has. */
+export interface Room {
+  readonly used: number;
+  readonly free: number;
+  /** The copies that a new file gets within that room. */
+  readonly copies: number;
+  /** The node that is full first, if much of the others' space is of no use then. */
+  readonly limitedBy: string | null;
+}
+
+/** The answer of /api/health. */
+export interface HealthReport {
+  readonly status: HealthStatus;
+  /** The message of the worst problem; without one, what the pool can bear. */
+  readonly summary: string;
+  /** The worst first. */
+  readonly problems: readonly Problem[];
+  /** Problems that the owner has accepted. They do not count for the status. */
+  readonly accepted: readonly Problem[];
+  /** Former members that the pool gave up for their silence, and that nothing has replaced. */
+  readonly expelled: readonly NamedNode[];
+  readonly room: Room;
+  /** Blocks with too few copies; null while the members count. */
+  readonly blocksShort: number | null;
+}
+
+/** A problem of this code. */
+export function problem(
+  code: ProblemCode,
+  parts: Pick<Problem, "message" | "action"> & Partial<Pick<Problem, "nodes" | "files" | "forget">>,
+): Problem {
+  const { message, action, nodes = [], files = [], forget = [] } = parts;
+  const named = (some: readonly NamedNode[]) => some.map(({ id, name }) => ({ id, name }));
+  const { severity } = problemKinds[code];
+  return { code, severity, nodes: named(nodes), files, message, action, forget: named(forget) };
+}
+
+/** Whether the problem is how the pool was built, and not something that broke. */
+export function isByDesign(code: string): boolean {
+  return code === "few_copies" || code === "single_zone";
+}
+
+/** Whether the owner can accept this problem, and keep the pool as it is. */
+export function isAcceptable(code: string): boolean {
+  return isByDesign(code) || code === "node_expelled";
+}
+
+/** Whether `health`, `doctor` and `heal` exit with an error for it. A small pool is no error. */
+export function isFault({ code, severity }: { code: string; severity: string }): boolean {
+  return severity !== "info" && !isByDesign(code);
+}
