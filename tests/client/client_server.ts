@@ -7,6 +7,7 @@ import { createHttpServer } from "../../server/api/http/server.ts";
 import { createFixture } from "../http/app_fixture.ts";
 import { createKeyPool } from "../unit/server/engine/keys/key_pool.ts";
 import { openSetNodes } from "../unit/server/engine/sets/set_nodes.ts";
+import { unreadLog } from "../http/test_logs.ts";
 
 /** Bytes that a node under /breaks sends before it breaks off. */
 const breaksAfter = 400_000;
@@ -97,7 +98,7 @@ export async function withClientServer(
     const act = faults[fault];
     if (act === undefined) throw new Error(`Cannot act as ${fault}: unknown fault`);
     return await act(inner, answer, kind);
-  }, { host: "127.0.0.1", port, log: () => undefined });
+  }, { host: "127.0.0.1", port, log: unreadLog });
   await server.start();
   try {
     await use(`http://127.0.0.1:${port}`);

@@ -14,6 +14,7 @@ import { testToken } from "../http/token_fetch.ts";
 import { freePort } from "./free_port.ts";
 import { until } from "./until.ts";
 import { createMemoryPool, type MemoryPool } from "../http/memory_pool.ts";
+import { unreadLog } from "../http/test_logs.ts";
 
 const root = fileURLToPath(new URL("../..", import.meta.url));
 const flags = ["run", "--quiet", "--no-prompt", "--no-check", "--allow-net"];
@@ -50,7 +51,7 @@ async function withServer(
     {
       host: "127.0.0.1",
       port,
-      log: () => undefined,
+      log: unreadLog,
     },
   );
   await server.start();

@@ -10,6 +10,7 @@ import type { JobSnapshot } from "../../shared/admin/job.ts";
 import { createFixture } from "../http/app_fixture.ts";
 import { testToken } from "../http/token_fetch.ts";
 import { createFakeActions, job } from "../http/fake_actions.ts";
+import { unreadLog } from "../http/test_logs.ts";
 import { freePort } from "./free_port.ts";
 
 const root = fileURLToPath(new URL("../..", import.meta.url));
@@ -35,7 +36,7 @@ async function withServer(
   const { app } = createFixture({ port }, { nodeActions, ...heal });
   const server = createHttpServer(
     async (request, connection) => await app.fetch(request, connection),
-    { host: "127.0.0.1", port, log: () => undefined },
+    { host: "127.0.0.1", port, log: unreadLog },
   );
   await server.start();
   const cli: Cli = async (...args) => {

@@ -7,6 +7,7 @@ import { createHttpServer } from "../../server/api/http/server.ts";
 import { createFixture, type Fixture, fixturePort, now } from "./app_fixture.ts";
 import { rawSocket } from "./socket.ts";
 import { testToken, tokenHeader, tokenLine } from "./token_fetch.ts";
+import { unreadLog } from "./test_logs.ts";
 
 const beyond = { loopback: false };
 /** The headers that browsers send from one of our pages. */
@@ -15,7 +16,7 @@ const ownPage = { "sec-fetch-site": "same-origin" };
 async function withPort(fixture: Fixture, use: (port: number) => Promise<void>): Promise<void> {
   const server = createHttpServer(
     async (request, connection) => await fixture.app.fetch(request, connection),
-    { host: "127.0.0.1", port: 0, log: () => undefined },
+    { host: "127.0.0.1", port: 0, log: unreadLog },
   );
   const port = await server.start();
   try {
@@ -339,7 +340,7 @@ Deno.test("every answer has Skyring-Version, errors and unknown paths too", asyn
   const app = createFixture().app;
   const server = createHttpServer(
     (request, connection) => Promise.resolve(app.fetch(request, connection)),
-    { host: "127.0.0.1", port: 0, log: () => undefined, version: "1.2.3" },
+    { host: "127.0.0.1", port: 0, log: unreadLog, version: "1.2.3" },
   );
   const port = await server.start();
   try {
@@ -361,7 +362,7 @@ Deno.test("a bug is answered as internal, logged, and shows nothing of itself", 
   const answer = await fixture.ask("/api/status");
   assert.equal(answer.status, 500);
   assert.doesNotMatch(await answer.text(), /secret|TypeError|\.ts/);
-  assert.match(fixture.logged.join(), /http\.bug .*inner secret/);
+  assert.match(fixture.logged.join(), /http_failed .*inner secret/);
 });
 
 Deno.test("createApp() keeps the places of connections that have shown a valid token", async () => {

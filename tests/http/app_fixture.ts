@@ -13,10 +13,12 @@ import type { Sets } from "../../server/engine/sets/sets.ts";
 import { PoolHistory } from "../../shared/membership/pool_history.ts";
 import { asCid, asNodeId } from "../../shared/base/ids.ts";
 import { SkyringError } from "../../shared/base/errors.ts";
+import { createRequestEnd } from "../../server/api/http/request_end.ts";
 import { createKeyPool } from "../unit/server/engine/keys/key_pool.ts";
 import { createFakeActions, healLines } from "./fake_actions.ts";
 import { createMemoryPool, type MemoryPool } from "./memory_pool.ts";
 import { testToken } from "./token_fetch.ts";
+import { logInto } from "./test_logs.ts";
 
 export const fixturePort = 7_000;
 /** Shared by all tests, because its key is slow to compute. */
@@ -108,6 +110,8 @@ export function createFixture(
 ): Fixture {
   const pool = createMemoryPool(() => now);
   const logged: string[] = [];
+  const log = logInto(logged);
+  const end = createRequestEnd(log);
   const paused = new Set<string>();
   const full: Services = {
     pool,
@@ -123,7 +127,8 @@ export function createFixture(
       isPublic: false,
       ...config,
     },
-    log: (event, fields) => void logged.push(`${event} ${JSON.stringify(fields)}`),
+    log,
+    requests: () => end.counts(),
     now: () => now,
     codes: new LoginCodes(() => now),
     prover: config.token === undefined ? fixtureProver : new TokenProver(config.token),
@@ -192,7 +197,8 @@ export function createFixture(
   const app = createApp(full);
   const askAsStranger: Fixture["ask"] = async (path, init = {}) => {
     const url = path.startsWith("http") ? path : `http://127.0.0.1:${fixturePort}${path}`;
-    return await app.request(new Request(url, init));
+    const request = new Request(url, init);
+    return end.finish(request, await app.request(request));
   };
   const ask: Fixture["ask"] = (path, init = {}) => {
     const headers = { authorization: `Bearer ${full.config.token}`, ...init.headers };

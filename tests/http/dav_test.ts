@@ -4,9 +4,11 @@ import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import { SkyringError } from "../../shared/base/errors.ts";
 import { answerInTime, type Outcome } from "../../server/api/dav/dav_answers.ts";
+import type { Log } from "../../server/platform/work/log.ts";
 import { createFixture, type Fixture, now } from "./app_fixture.ts";
 import { createMemoryPool } from "./memory_pool.ts";
 import { testToken } from "./token_fetch.ts";
+import { unreadLog } from "./test_logs.ts";
 
 type Headers = Readonly<Record<string, string>>;
 
@@ -210,7 +212,7 @@ Deno.test("a move that broke off goes on, and what was moved stays as it is now"
 });
 
 Deno.test("a change that takes long says so until its outcome is known", async () => {
-  const wait = { href: "/dav/a&b", log: () => undefined, beatMs: 1 };
+  const wait = { href: "/dav/a&b", log: unreadLog, beatMs: 1 };
   const outcomes: readonly (readonly [Outcome | Error, RegExp])[] = [
     [{ status: 201, failures: [] }, /a&#38;b<.* 201 Created</],
     [{ status: 204, failures: ["<failed/>"] }, /^<failed\/><\/D:multistatus>$/],
@@ -236,7 +238,7 @@ Deno.test("a change that takes long says so until its outcome is known", async (
 Deno.test("a long change that fails by a bug is logged, also when its client has left", async () => {
   const { promise, reject } = Promise.withResolvers<Outcome>();
   const logged = Promise.withResolvers<unknown>();
-  const log = (_: string, { error }: Readonly<Record<string, unknown>>) => logged.resolve(error);
+  const log: Log = { ...unreadLog, error: (_, fields) => logged.resolve(fields?.["error"]) };
   const response = await answerInTime(promise, { href: "/dav/a", log, beatMs: 1 });
   await response.body?.cancel();
   const bug = new TypeError("not a function");

@@ -6,8 +6,9 @@ import { createHttpServer } from "../../server/api/http/server.ts";
 import { until } from "../e2e/until.ts";
 import { rawSocket } from "./socket.ts";
 import { testTls } from "./test_certificate.ts";
+import { unreadLog } from "./test_logs.ts";
 
-const log = () => undefined;
+const log = unreadLog;
 
 Deno.test("createHttpServer() has room for others when one opens connections without end", async () => {
   const handler: FetchHandler = (request, { trust }) => {

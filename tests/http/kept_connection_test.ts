@@ -5,8 +5,9 @@ import assert from "node:assert/strict";
 import { createHttpServer } from "../../server/api/http/server.ts";
 import { waitFor } from "../../shared/peer/wait.ts";
 import { rawSocket } from "./socket.ts";
+import { unreadLog } from "./test_logs.ts";
 
-const options = { host: "127.0.0.1", port: 0, log: () => undefined };
+const options = { host: "127.0.0.1", port: 0, log: unreadLog };
 const request = "GET / HTTP/1.1\r\nHost: x\r\n\r\n";
 
 Deno.test("createListener() sends the headers of an empty stream only at its end", async () => {

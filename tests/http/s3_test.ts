@@ -28,7 +28,6 @@ async function client(fixture: Fixture, wish: object = {}): Promise<Ask & { read
   const face = createS3Face({
     pool: fixture.pool,
     now: () => now,
-    log: (event) => assert.fail(event),
     poolKeys: () => [new Uint8Array(32).fill(8)],
   });
   const ask: Ask = async (method, target, { headers = {}, body } = {}) => {
@@ -62,6 +61,7 @@ async function client(fixture: Fixture, wish: object = {}): Promise<Ask & { read
       headers: [...all, ["authorization", `AWS4-HMAC-SHA256 ${claim}`]],
       body: body === undefined ? null : new Response(body).body,
     });
+    assert.notEqual(response.status, 500, `${method} ${target}`);
     const text = await response.text();
     return { status: response.status, headers: response.headers, text };
   };

@@ -9,6 +9,7 @@ import {
 import type { FetchHandler } from "../../server/api/http/adapter.ts";
 import { standingStill, until } from "../e2e/until.ts";
 import { rawSocket } from "./socket.ts";
+import { unreadLog } from "./test_logs.ts";
 
 const KiB = 1024;
 
@@ -20,7 +21,7 @@ async function withServer(
   const server = createHttpServer(handler, {
     host: "127.0.0.1",
     port: 0,
-    log: () => undefined,
+    log: unreadLog,
     limits,
   });
   const port = await server.start();
@@ -332,7 +333,7 @@ Deno.test("createHttpServer() closes a client that stops reading its download", 
 
 Deno.test("stop() ends streams under way and refuses new connections", async () => {
   const handler: FetchHandler = () => Promise.resolve(new Response(new ReadableStream()));
-  const server = createHttpServer(handler, { host: "127.0.0.1", port: 0, log: () => undefined });
+  const server = createHttpServer(handler, { host: "127.0.0.1", port: 0, log: unreadLog });
   const port = await server.start();
   const client = await rawSocket(port);
   client.write("GET / HTTP/1.1\r\nHost: x\r\n\r\n");
@@ -347,7 +348,7 @@ Deno.test("start() says which port is in use", async () => {
     const other = createHttpServer(() => Promise.resolve(text("no")), {
       host: "127.0.0.1",
       port,
-      log: () => undefined,
+      log: unreadLog,
     });
     await assert.rejects(other.start(), (error: Error) => error.message.includes(String(port)));
   });

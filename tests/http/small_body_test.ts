@@ -7,6 +7,7 @@ import { Readable } from "node:stream";
 import { bodyChunks } from "../../server/api/http/body_chunks.ts";
 import { createHttpServer } from "../../server/api/http/server.ts";
 import { rawSocket } from "./socket.ts";
+import { unreadLog } from "./test_logs.ts";
 
 Deno.test("createListener() gives a small body whole that came in pieces", async () => {
   const asked = Promise.withResolvers<void>();
@@ -16,7 +17,7 @@ Deno.test("createListener() gives a small body whole that came in pieces", async
     asked.resolve();
     await sent.promise;
     return new Response(await new Response(body).text());
-  }, { host: "127.0.0.1", port: 0, log: () => undefined });
+  }, { host: "127.0.0.1", port: 0, log: unreadLog });
   const port = await server.start();
   /** The server has read what was sent before. */
   const caughtUp = async () => {

@@ -8,6 +8,7 @@ import { createFixture } from "./app_fixture.ts";
 import { createMemoryPool, type MemoryPool } from "./memory_pool.ts";
 import { rawSocket } from "./socket.ts";
 import { fetchWithToken as fetch, tokenHeader, tokenLine } from "./token_fetch.ts";
+import { unreadLog } from "./test_logs.ts";
 
 async function withPool(
   make: (inner: MemoryPool) => Pool,
@@ -17,7 +18,7 @@ async function withPool(
   const { app } = createFixture({}, { pool: make(inner) });
   const server = createHttpServer(
     async (request, connection) => await app.fetch(request, connection),
-    { host: "127.0.0.1", port: 0, log: () => undefined },
+    { host: "127.0.0.1", port: 0, log: unreadLog },
   );
   const port = await server.start();
   try {

@@ -5,6 +5,7 @@ import assert from "node:assert/strict";
 import { createHttpServer } from "../../server/api/http/server.ts";
 import { freePort } from "../e2e/free_port.ts";
 import { files, openFolders } from "./ipfs_folders.ts";
+import { unreadLog } from "./test_logs.ts";
 
 const program = `
 import { Buffer } from "node:buffer";
@@ -60,7 +61,7 @@ for (const shards of [false, true]) {
     const { app, root } = await openFolders({ shards, port });
     const server = createHttpServer(
       async (request, connection) => await app.fetch(request, connection),
-      { host: "127.0.0.1", port, log: () => undefined },
+      { host: "127.0.0.1", port, log: unreadLog },
     );
     await server.start();
     try {

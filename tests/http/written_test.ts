@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import { createHttpServer } from "../../server/api/http/server.ts";
 import { standingStill, until } from "../e2e/until.ts";
 import { rawSocket } from "./socket.ts";
+import { unreadLog } from "./test_logs.ts";
 
 const pieceBytes = 256 * 1024;
 /** More than the sockets of both sides can hold. */
@@ -31,7 +32,7 @@ async function withPieces(use: (port: number, seen: Seen) => Promise<void>): Pro
     {
       host: "127.0.0.1",
       port: 0,
-      log: () => undefined,
+      log: unreadLog,
       onWritten: (bytes) => void seen.written.push(bytes),
     },
   );

@@ -1,9 +1,9 @@
 // Answers of WebDAV in XML: the outcome for each of several resources, and errors with the name of
 // the condition that was not met. Source: RFC 4918, 13 and 16
 
-import type { HttpLog } from "../http/http_sockets.ts";
 import { messageOf, SkyringError } from "../../../shared/base/errors.ts";
 import { within } from "../../platform/work/until_aborted.ts";
+import type { Log } from "../../platform/work/log.ts";
 import { statusOf } from "../http/problems.ts";
 import { bytesResponse, streamOf } from "../http/responses.ts";
 import { element, text } from "../http/xml.ts";
@@ -59,7 +59,7 @@ export async function answerInTime(
   change: Promise<Outcome>,
   { href, log, beatMs = silentMsMax }: {
     readonly href: string;
-    readonly log: HttpLog;
+    readonly log: Log;
     readonly beatMs?: number;
   },
 ): Promise<Response> {
@@ -76,7 +76,7 @@ export async function answerInTime(
     (error) => [failureOf(href, error)],
   );
   // The client may have left, so a broken answer alone would tell nobody.
-  told.catch((error) => log("dav_change_failed", { href, error }));
+  told.catch((error) => log.error("dav_change_failed", { href, error }));
   async function* responses(): AsyncGenerator<string> {
     let ended: readonly string[] | undefined;
     while (ended === undefined) {

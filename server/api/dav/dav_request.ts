@@ -1,11 +1,11 @@
 // Requests of WebDAV, and the addresses of files and folders below /dav/. With and without the last
 // slash, a path means the same.
 
-import type { HttpLog } from "../http/http_sockets.ts";
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { allowed, checkOldName, encodeName } from "../../../shared/base/name.ts";
 import type { PoolRoom } from "../../../shared/membership/status.ts";
 import type { ChangeCaller, Pool } from "../../engine/files/pool.ts";
+import type { Log } from "../../platform/work/log.ts";
 import { callerOf, decodeSegments, readSmall } from "../http/requests.ts";
 import { type Element, parseXml } from "../http/xml.ts";
 
@@ -28,7 +28,7 @@ export interface DavPorts {
   readonly pool: Pool;
   /** Wall time in milliseconds. */
   readonly now: () => number;
-  readonly log: HttpLog;
+  readonly log: Log;
   readonly room: () => PoolRoom;
 }
 

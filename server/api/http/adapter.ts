@@ -9,20 +9,22 @@
 
 import type { ClientRequest, IncomingMessage, ServerResponse } from "node:http";
 import type { Socket } from "node:net";
-import { messageOf, SkyringError } from "../../../shared/base/errors.ts";
+import { SkyringError } from "../../../shared/base/errors.ts";
 import {
   httpIdleTimeoutMs,
   httpLingerBytesMax,
   httpLingerMs,
 } from "../../../shared/base/limits.ts";
+import type { Log } from "../../platform/work/log.ts";
 import { bodyChunks, type Chunks } from "./body_chunks.ts";
-import type { Connection, HttpLog, HttpSocket } from "./http_sockets.ts";
+import type { Connection, HttpSocket } from "./http_sockets.ts";
 import { fieldsOf, plainHeaders } from "./plain_headers.ts";
 import { plainRequest } from "./plain_request.ts";
 import { problemResponse } from "./problems.ts";
 import { headersAsSent, isSigned, type SignedHandler } from "./raw_request.ts";
 import { streamOf, wholeBodyOf } from "./responses.ts";
 import { type TargetReader, targetReader } from "./target.ts";
+import { loggedOf, type RequestEnd } from "./request_end.ts";
 
 /** Answers one request. If it throws, the answer is `internal`. */
 export type FetchHandler = (request: Request, connection: Connection) => Promise<Response>;
@@ -30,7 +32,8 @@ export type FetchHandler = (request: Request, connection: Connection) => Promise
 export interface ListenerOptions {
   /** Answers signed requests; without it, they are like all others. */
   readonly signed?: SignedHandler | undefined;
-  readonly log: HttpLog;
+  readonly log: Log;
+  readonly end: RequestEnd;
   readonly encrypted: boolean;
   /** Sent as Skyring-Version with answers that have none. */
   readonly version?: string | undefined;
@@ -93,11 +96,13 @@ function signalOf(exchange: Exchange): AbortSignal {
 
 /** Never throws. */
 async function answer(exchange: Exchange, listener: Listener): Promise<void> {
+  const { incoming, outgoing } = exchange;
   try {
-    await send(await responseTo(exchange, listener), exchange, listener);
+    const response = await responseTo(exchange, listener);
+    await send(listener.end.finish(incoming, response, outgoing.destroyed), exchange, listener);
   } catch (error) {
-    listener.log("http.answer_failed", { error: messageOf(error) });
-    exchange.outgoing.destroy();
+    listener.log.error("http_answer_failed", { ...loggedOf(incoming), error });
+    outgoing.destroy();
   }
 }
 
@@ -111,9 +116,6 @@ async function responseTo(exchange: Exchange, listener: Listener): Promise<Respo
   try {
     return await listener.handler(readRequest(exchange, listener), connection);
   } catch (error) {
-    if (!(error instanceof SkyringError)) {
-      listener.log("http.handler_failed", { error: messageOf(error) });
-    }
     return problemResponse(error);
   }
 }
@@ -189,7 +191,7 @@ async function send(
     else await pump(response.body, { outgoing, onWritten, length });
     if (!outgoing.destroyed) await end(exchange, closes);
   } catch (error) {
-    if (!outgoing.destroyed) log("http.body_failed", { error: messageOf(error) });
+    if (!outgoing.destroyed) log.warn("http_body_failed", { ...loggedOf(incoming), error });
     outgoing.destroy();
     incoming.socket.destroy();
   }

@@ -4,10 +4,10 @@
 
 import type { Server, ServerResponse } from "node:http";
 import type { Socket } from "node:net";
-import { messageOf } from "../../../shared/base/errors.ts";
 import { connectionsMax as peerConnectionsMax } from "../../../shared/base/connection_limits.ts";
 import { httpConnectionsMax } from "../../../shared/base/limits.ts";
 import { Places } from "../../../shared/base/places.ts";
+import type { Log } from "../../platform/work/log.ts";
 
 /** Facts about the socket that the request does not hold. */
 export interface Connection {
@@ -16,9 +16,6 @@ export interface Connection {
   /** Called when a request has shown a valid token, so that its connection keeps its place. */
   readonly trust?: () => void;
 }
-
-/** Event name and fields; the composition root gives the real log. */
-export type HttpLog = (event: string, fields: Readonly<Record<string, unknown>>) => void;
 
 /** What the server knows of one connection. */
 export interface HttpSocket extends Connection {
@@ -38,7 +35,7 @@ export interface HttpSocket extends Connection {
 export function keepSockets(
   node: Server,
   options: {
-    readonly log: HttpLog;
+    readonly log: Log;
     readonly encrypted: boolean;
     /** For tests. */
     readonly connectionsMax?: number;
@@ -77,7 +74,7 @@ export function keepSockets(
   // Up to this limit, the code below chooses what to close. Above it, node:http refuses.
   node.maxConnections = connectionsMax + peerConnectionsMax;
   const hear = (socket: Socket) =>
-    void socket.on("error", (error) => log("http.socket_error", { error: messageOf(error) }));
+    void socket.on("error", (error) => log.debug("http_socket_error", { error }));
   node.on("secureConnection", (socket: Socket) => {
     hear(socket);
     const own = open.get(addressOf(socket));
@@ -94,7 +91,7 @@ export function keepSockets(
     });
     const victim = places.enter(own, own.remoteAddress);
     if (victim === undefined) return;
-    log("http.no_place", { closed: victim.remoteAddress, for: key });
+    log.warn("http_no_place", { closed: victim.remoteAddress, for: key });
     victim.close();
   });
   return (socket) => known.get(socket) ?? keep(socket);

@@ -4,6 +4,7 @@
 
 import { type ErrorCode, SkyringError } from "../../../shared/base/errors.ts";
 import { bytesResponse } from "./responses.ts";
+import { causedBy } from "./request_end.ts";
 
 interface ProblemKind {
   readonly status: number;
@@ -95,8 +96,6 @@ export function problemResponse(thrown: unknown, status?: number): Response {
   if (used === 401) {
     headers["www-authenticate"] = `${error.data["scheme"] ?? "Bearer"} realm="skyring"`;
   }
-  return bytesResponse(new TextEncoder().encode(JSON.stringify(problem)), {
-    status: used,
-    headers,
-  });
+  const body = new TextEncoder().encode(JSON.stringify(problem));
+  return causedBy(bytesResponse(body, { status: used, headers }), thrown);
 }

@@ -8,7 +8,7 @@
 import { createServer, type IncomingMessage, type Server } from "node:http";
 import { createServer as createTlsServer } from "node:https";
 import type { AddressInfo, Socket } from "node:net";
-import { messageOf, SkyringError } from "../../../shared/base/errors.ts";
+import { SkyringError } from "../../../shared/base/errors.ts";
 import {
   httpHeaderBytesMax,
   httpHeadersTimeoutMs,
@@ -16,9 +16,11 @@ import {
   httpLingerMs,
   httpStopGraceMs,
 } from "../../../shared/base/limits.ts";
-import { type HttpLog, keepSockets } from "./http_sockets.ts";
+import type { Log } from "../../platform/work/log.ts";
+import { keepSockets } from "./http_sockets.ts";
 import { createListener, type FetchHandler } from "./adapter.ts";
 import type { SignedHandler } from "./raw_request.ts";
+import { createRequestEnd, type RequestEnd } from "./request_end.ts";
 
 /** Parser errors that have an HTTP status of their own. */
 const clientErrors: ReadonlyMap<string, string> = new Map([
@@ -29,6 +31,8 @@ const clientErrors: ReadonlyMap<string, string> = new Map([
 /** A running or startable server; the listener for upgrades uses `node`. */
 export interface HttpServer {
   readonly node: Server;
+  /** Counts and logs its answers. */
+  readonly end: RequestEnd;
   /** Listens; resolves with the port in use. @throws {SkyringError} conflict: port in use */
   start(): Promise<number>;
   /** Stops accepting, waits a moment for running answers, then closes the rest. */
@@ -47,7 +51,7 @@ export interface HttpServerOptions {
   readonly host: string;
   /** 0 takes any free port. */
   readonly port: number;
-  readonly log: HttpLog;
+  readonly log: Log;
   /** Answers signed requests. */
   readonly signed?: SignedHandler;
   /** Sent as Skyring-Version with answers that the handler did not make. */
@@ -88,13 +92,14 @@ export function createHttpServer(handler: FetchHandler, options: HttpServerOptio
   const connectionOf = keepSockets(node, { log, encrypted, ...limits });
   node.setTimeout(limits.idleMs ?? httpIdleTimeoutMs, (socket) => socket.destroy());
   const isStopping = () => !node.listening;
-  const given = { log, signed, version, encrypted, onWritten, connectionOf, isStopping };
+  const end = createRequestEnd(log);
+  const given = { log, end, signed, version, encrypted, onWritten, connectionOf, isStopping };
   const serve = createListener(handler, { ...given, ...limits });
   node.on("request", (incoming, outgoing) => serve(incoming, outgoing));
   node.on("checkContinue", (incoming, outgoing) => serve(incoming, outgoing, true));
   node.on("clientError", (error, socket) => {
     const code = String(Reflect.get(error, "code"));
-    options.log("http.client_error", { error: messageOf(error), code });
+    log.debug("http_client_error", { error });
     // In the middle of an answer, the client would take this text for a part of the body.
     if (!socket.writable || connectionOf(socket as Socket).isAnswered()) {
       return void socket.destroy();
@@ -108,7 +113,7 @@ export function createHttpServer(handler: FetchHandler, options: HttpServerOptio
     const late = setTimeout(() => socket.destroy(), httpLingerMs);
     socket.once("close", () => clearTimeout(late));
   });
-  return { node, start: () => listen(node, options), stop: () => close(node) };
+  return { node, end, start: () => listen(node, options), stop: () => close(node) };
 }
 
 function listen(node: Server, options: HttpServerOptions): Promise<number> {
@@ -121,7 +126,7 @@ function listen(node: Server, options: HttpServerOptions): Promise<number> {
     node.once("error", failed);
     node.listen(options.port, options.host, () => {
       node.off("error", failed);
-      node.on("error", (error) => options.log("http.server_error", { error: messageOf(error) }));
+      node.on("error", (error) => options.log.error("http_server_error", { error }));
       resolve((node.address() as AddressInfo).port);
     });
   });

@@ -4,9 +4,10 @@
 // a socket, and a node may not read it.
 
 import { type AddressInfo, createServer, type Server } from "node:net";
-import { messageOf, SkyringError } from "../../../shared/base/errors.ts";
+import { SkyringError } from "../../../shared/base/errors.ts";
 import { lineConnectionsMax } from "../../../shared/base/limits.ts";
 import { Places } from "../../../shared/base/places.ts";
+import type { Log } from "../../platform/work/log.ts";
 import { createLineService, type LineServiceOptions } from "./line_service.ts";
 import { runSession } from "./line_session.ts";
 import { LineSocket } from "./line_socket.ts";
@@ -17,7 +18,7 @@ export interface LineServerOptions extends LineServiceOptions {
   readonly port: number;
   /** Whether connections need no AUTH. */
   readonly open: boolean;
-  readonly log: (event: string, fields: Readonly<Record<string, unknown>>) => void;
+  readonly log: Log;
   /** Called when bytes of a file have left: their buffer may be reused. */
   readonly onWritten?: (bytes: Uint8Array) => void;
   /** Smaller, for tests. */
@@ -49,7 +50,7 @@ export function createLineServer(options: LineServerOptions): LineServer {
       onBusy: (busy) => places.setBusy(socket, busy),
     })
       .catch((error) => {
-        options.log("line.session_failed", { error: messageOf(error) });
+        options.log.debug("line_session_failed", { error });
         socket.reset();
       })
       .finally(() => {
@@ -80,7 +81,7 @@ function listen(server: Server, options: LineServerOptions): Promise<number> {
     server.once("error", failed);
     server.listen(port, host, () => {
       server.off("error", failed);
-      server.on("error", (error) => options.log("line.server_error", { error: messageOf(error) }));
+      server.on("error", (error) => options.log.error("line_server_error", { error }));
       resolve((server.address() as AddressInfo).port);
     });
   });

@@ -3,54 +3,29 @@
 
 import type { Liveness, StatusSnapshot } from "../../../shared/membership/status.ts";
 import { type App, route } from "./routes.ts";
-import { type MetricFamily, type MetricSample, metricsText } from "./metrics_text.ts";
+import { type MetricFamily, metricsText } from "./metrics_text.ts";
 import { textResponse } from "../http/responses.ts";
 import type { Services } from "./services.ts";
 
-/** Counts answers by method and status, few of both. */
-export interface RequestCounter {
-  count(method: string, status: number): void;
-  family(): MetricFamily;
-}
-
-const methods: ReadonlySet<string> = new Set(["GET", "HEAD", "PUT", "POST", "PATCH", "DELETE"]);
 const states: readonly Liveness[] = ["alive", "suspect", "dead", "left"];
 
-/** A counter that starts at zero. @throws never */
-export function createRequestCounter(): RequestCounter {
-  const counts = new Map<string, number>();
-  return {
-    count(method, status) {
-      const key = `${methods.has(method) ? method : "other"} ${status}`;
-      counts.set(key, (counts.get(key) ?? 0) + 1);
-    },
-    family() {
-      const samples: MetricSample[] = [...counts].map(([key, value]) => {
-        const [method = "", status = ""] = key.split(" ");
-        return { labels: { method, status }, value };
-      });
-      const help = "HTTP answers by method and status";
-      return { name: "skyring_http_requests_total", help, type: "counter", samples };
-    },
-  };
-}
-
 /** Adds the route. */
-export function routeMetrics(
-  app: App,
-  options: { readonly services: Services; readonly counter: RequestCounter },
-): void {
-  const { services, counter } = options;
+export function routeMetrics(app: App, services: Services): void {
   route(app, "GET /metrics", {
     summary: "Metrics as Prometheus text",
     answers: "text/plain",
     handle: () => {
-      const families = [
+      const families: MetricFamily[] = [
         ...statusFamilies(services.status()),
         nodesFamily(services),
         readyFamily(services),
         ...connectionFamilies(services),
-        counter.family(),
+        {
+          name: "skyring_http_requests_total",
+          help: "HTTP answers by method and status",
+          type: "counter",
+          samples: services.requests(),
+        },
         ...services.metrics(),
       ];
       return textResponse(metricsText(families), { type: "text/plain; version=0.0.4" });

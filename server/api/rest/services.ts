@@ -17,12 +17,13 @@ import type { Pool } from "../../engine/files/pool.ts";
 import type { Sets } from "../../engine/sets/sets.ts";
 import type { RareBlock } from "../../engine/tabs/rare_blocks.ts";
 import type { PeerInfo } from "../../platform/net/network.ts";
-import type { HttpLog } from "../http/http_sockets.ts";
+import type { Log } from "../../platform/work/log.ts";
 import type { EventHub } from "./event_hub.ts";
 import type { HttpConfig } from "../http/auth.ts";
 import type { LoginCodes } from "../http/login_codes.ts";
 import type { MetricFamily } from "./metrics_text.ts";
 import type { TokenProver } from "../http/token_proof.ts";
+import type { AnswerCount } from "../http/request_end.ts";
 
 /** One page of a list whose cursor is the last item's own key. */
 export interface Page<Item> {
@@ -103,7 +104,7 @@ export interface Services {
   readonly sets: Sets;
   readonly keys: Keys;
   readonly config: HttpConfig;
-  readonly log: HttpLog;
+  readonly log: Log;
   readonly now: () => number;
   readonly codes: LoginCodes;
   readonly prover: TokenProver;
@@ -143,6 +144,8 @@ export interface Services {
   readonly lookup: (key: string, cid: Cid | undefined) => Promise<Lookup>;
   /** Checks and repairs the whole pool; the last line is the report. */
   readonly heal: (signal: AbortSignal) => AsyncIterable<HealLine>;
+  /** The answers that the HTTP server has given. */
+  readonly requests: () => readonly AnswerCount[];
   /** Metrics of the engines. */
   readonly metrics: () => readonly MetricFamily[];
 }

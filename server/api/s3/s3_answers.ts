@@ -1,6 +1,6 @@
 // Answers of the S3 face: XML documents, and errors with the pool's own messages.
 
-import { messageOf, SkyringError } from "../../../shared/base/errors.ts";
+import { SkyringError } from "../../../shared/base/errors.ts";
 import type { ErrorCode } from "../../../shared/base/errors.ts";
 import { bytesResponse } from "../http/responses.ts";
 import { type S3Code, S3Error } from "./s3_error.ts";
@@ -65,12 +65,6 @@ export function asS3Error(thrown: unknown): S3Error {
     if (code !== undefined) return new S3Error(code, thrown.message);
   }
   return new S3Error("InternalError", "Cannot answer: an internal error was logged");
-}
-
-/** Whether an error is a bug, with what the log should say of it. @throws never */
-export function bugIn(thrown: unknown): string | undefined {
-  if (asS3Error(thrown).code !== "InternalError") return undefined;
-  return thrown instanceof Error ? thrown.stack ?? thrown.message : messageOf(thrown);
 }
 
 /** The document of an error. @throws never */

@@ -4,9 +4,10 @@
 import { randomBytes } from "node:crypto";
 import type { Pool } from "../../engine/files/pool.ts";
 import type { RawRequest, SignedHandler } from "../http/raw_request.ts";
+import { causedBy } from "../http/request_end.ts";
 import { type AccessRights, revokedFolder, rightsOf, secretOf } from "./access_keys.ts";
 import { operationOf } from "./operations.ts";
-import { asS3Error, bugIn, errorAnswer } from "./s3_answers.ts";
+import { asS3Error, errorAnswer } from "./s3_answers.ts";
 import { S3Error } from "./s3_error.ts";
 import { pathOf, type S3Ports, type S3Request } from "./s3_request.ts";
 import { checkSignature, checkTime, headerOf, queryOf, readClaim } from "./signature.ts";
@@ -16,7 +17,6 @@ export interface S3FaceOptions {
   /** The pool's keys for access keys, the newest first. */
   readonly poolKeys: () => readonly Uint8Array[];
   readonly now: () => number;
-  readonly log: (event: string, fields: Readonly<Record<string, unknown>>) => void;
 }
 
 /** The face over a pool. @throws never */
@@ -31,9 +31,7 @@ export function createS3Face(options: S3FaceOptions): SignedHandler {
         ? preflight(request)
         : await answer(request, { options, ports });
     } catch (thrown) {
-      const bug = bugIn(thrown);
-      if (bug !== undefined) options.log("s3.bug", { requestId, resource, error: bug });
-      response = errorAnswer(asS3Error(thrown), { resource, requestId });
+      response = causedBy(errorAnswer(asS3Error(thrown), { resource, requestId }), thrown);
     }
     response.headers.set("x-amz-request-id", requestId);
     if (headerOf(request, "origin") !== undefined) {

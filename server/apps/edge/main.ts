@@ -9,6 +9,7 @@ import { localUrl } from "../../platform/net/http_address.ts";
 import { isLoopback } from "../../platform/net/loopback.ts";
 import { createStderrLog } from "../../platform/work/log.ts";
 import { logUncaught } from "../../platform/work/uncaught.ts";
+import { createRequestEnd } from "../../api/http/request_end.ts";
 import { NodeSet } from "../gateway/node_set.ts";
 import { resolveConfig } from "../launch/config.ts";
 import { sayFailure } from "../launch/plain_or_json.ts";
@@ -53,7 +54,7 @@ async function run(args: readonly string[]): Promise<void> {
     given: nodes,
     trustGiven: true,
     token,
-    log: (event, fields) => log.warn(event, fields),
+    log,
   });
   await known.start();
   const blocks = await joinAsEdge({ nodes, token, bytesMax: config.capacity });
@@ -71,6 +72,7 @@ async function run(args: readonly string[]): Promise<void> {
       isPublic: config.public,
     },
   };
+  const end = createRequestEnd(log);
   Deno.serve({
     hostname: host,
     port,
@@ -92,7 +94,7 @@ async function run(args: readonly string[]): Promise<void> {
       nodes: known,
       blocks,
       upgrade: () => Deno.upgradeWebSocket(request),
-    }).then(platformResponse);
+    }).then((response) => platformResponse(end.finish(asked, response, left.signal.aborted)));
   });
 }
 

@@ -16,6 +16,7 @@ import { messageOf, SkyringError } from "../../../shared/base/errors.ts";
 import { gatewayAnswerBytesMax } from "../../../shared/base/limits.ts";
 import { gatewayHeader } from "../../api/rest/gateway_word.ts";
 import { readSmall, requestKeyHeader } from "../../api/http/requests.ts";
+import type { Log } from "../../platform/work/log.ts";
 import type { HeldBodies } from "./held_body.ts";
 import type { KnownNode, NodeSet } from "./node_set.ts";
 import { answerHeaders, requestHeaders } from "./passed_headers.ts";
@@ -39,7 +40,7 @@ export interface ForwardOptions {
   readonly token: string;
   /** What the node learns about the visitor, sealed. */
   readonly word?: string;
-  readonly log: (event: string, fields: Readonly<Record<string, unknown>>) => void;
+  readonly log: Log;
 }
 
 /** A request for whichever node answers. */
@@ -176,7 +177,7 @@ async function refuseOther(passage: Passage, answer: UpstreamAnswer): Promise<vo
 }
 
 function noteFailure({ log, nodes }: Passage, { node, error }: Silence): void {
-  log("gateway_node_failed", { node: node.base, error: messageOf(error) });
+  log.warn("gateway_node_failed", { node: node.base, error: messageOf(error) });
   nodes.failed(node);
 }
 

@@ -2,10 +2,10 @@
 // headers, so they pass as they came, and the gateway judges nothing. Downloads that break are not
 // taken up here: these clients do it themselves.
 
-import { messageOf } from "../../../shared/base/errors.ts";
 import { requestKeyHeader } from "../../api/http/requests.ts";
 import type { RawRequest, SignedHandler } from "../../api/http/raw_request.ts";
 import { asS3Error, errorAnswer } from "../../api/s3/s3_answers.ts";
+import { causedBy } from "../../api/http/request_end.ts";
 import { carry, type ForwardOptions } from "./forward.ts";
 import { hopByHop } from "./passed_headers.ts";
 
@@ -29,9 +29,8 @@ export function createSignedForward(options: ForwardOptions): SignedHandler {
       const passage = { ...options, method, path, headers, signal, safe, spread, repeatable: true };
       return await carry(source, passage);
     } catch (error) {
-      if (!signal.aborted) options.log("gateway_s3_failed", { error: messageOf(error) });
       const resource = target.split("?", 1)[0] ?? "";
-      return errorAnswer(asS3Error(error), { resource, requestId: "" });
+      return causedBy(errorAnswer(asS3Error(error), { resource, requestId: "" }), error);
     }
   };
 }

@@ -71,34 +71,35 @@ export interface Gateway {
 
 /** Starts a gateway. @throws {SkyringError} bad_setting, conflict: nothing is left open */
 export async function startGateway(options: GatewayOptions): Promise<Gateway> {
-  const { host, port, token } = options;
-  const debug = (event: string, fields: Readonly<Record<string, unknown>>) =>
-    options.log.debug(event, fields);
-  const warn = (event: string, fields: Readonly<Record<string, unknown>>) =>
-    options.log.warn(event, fields);
+  const { host, port, token, log } = options;
   const nodes = new NodeSet({
     self: `${host}:${port}`,
     given: options.nodes,
     trustGiven: options.trustNodes,
     token,
-    log: warn,
+    log,
   });
-  const passing: ForwardOptions = { nodes, bodies: createHeldBodies(), token, log: warn };
+  const passing: ForwardOptions = { nodes, bodies: createHeldBodies(), token, log };
   const config = accessOf(options);
   const codes = new LoginCodes(() => performance.now());
   const login: LoginDesk = { config, codes, now: Date.now };
   const signed = createSignedForward(passing);
   const http = createHttpServer((request, connection) => {
     return answer(request, { options, passing, login, connection });
-  }, { host, port, log: debug, signed, tls: options.tls, onWritten: freeBehind });
+  }, { host, port, log, signed, tls: options.tls, onWritten: freeBehind });
   const line = createLineServer({
-    fetch: (request) => answered(() => forward(request, passing)),
+    fetch: async (request) =>
+      http.end.finish(
+        request,
+        await answered(() => forward(request, passing)),
+        request.signal.aborted,
+      ),
     discover: () => nodes.poll(),
     host: options.lineHost,
     port: options.linePort,
     token,
     open: isLoopback(options.lineHost) && !options.lineAuth,
-    log: debug,
+    log,
   });
   const leaveUpgrades = joinUpgrades(http.node, {
     nodes,
@@ -170,8 +171,6 @@ async function answer(request: Request, desk: Desk): Promise<Response> {
     else headers.delete("sec-fetch-site");
     return await ownAnswer(request, url, desk) ?? await pass(request, url, desk);
   }, (error) => {
-    const expected = error instanceof SkyringError || request.signal.aborted;
-    if (!expected) desk.passing.log("gateway_failed", { error });
     return wantsLogin(error, request) ? loginPage(401, request, desk.login) : undefined;
   });
   if (!response.headers.has("skyring-version")) response.headers.set("skyring-version", version);

@@ -30,6 +30,7 @@ import {
 import { unreachable } from "../../../web/client/answer_error.ts";
 import { isLoopback } from "../../platform/net/loopback.ts";
 import { keptConnections } from "../../platform/net/node_socket.ts";
+import type { Log } from "../../platform/work/log.ts";
 
 /** One node as the gateway sees it. */
 export interface KnownNode {
@@ -81,7 +82,7 @@ export interface NodeSetOptions {
   readonly trustGiven: boolean;
   /** The token for the gateway's own requests, never for those of clients. */
   readonly token: string;
-  readonly log: (event: string, fields: Readonly<Record<string, unknown>>) => void;
+  readonly log: Log;
   /** Shorter, for tests. */
   readonly waits?: { readonly pollMs: number; readonly timeoutMs: number };
 }
@@ -324,6 +325,6 @@ export class NodeSet {
 
   #log(event: string, node: { readonly base: string }, error: unknown): void {
     if (this.#stopping.signal.aborted) return;
-    this.#options.log(event, { node: node.base, error: messageOf(error) });
+    this.#options.log.warn(event, { node: node.base, error: messageOf(error) });
   }
 }

@@ -8,6 +8,7 @@ import { digestOf } from "../../../shared/blocks/cid.ts";
 import { readSmall } from "../../api/http/requests.ts";
 import { hashBlock } from "../../engine/blocks/block_hash.ts";
 import { equalInConstantTime } from "../../platform/net/group_keys.ts";
+import type { Log } from "../../platform/work/log.ts";
 import type { KnownNode, NodeSet } from "./node_set.ts";
 import { requestHeaders } from "./passed_headers.ts";
 import { isRest, type Pin, restHeaders, resumedBytes } from "./resumed_body.ts";
@@ -18,7 +19,7 @@ interface Download {
   readonly nodes: NodeSet;
   /** The token for the gateway's own requests for blocks, which the client does not see. */
   readonly token: string;
-  readonly log: (event: string, fields: Readonly<Record<string, unknown>>) => void;
+  readonly log: Log;
 }
 
 /** All bytes of the answer, each one checked. Other nodes send what the first does not. */
@@ -35,7 +36,12 @@ export function pinnedDownload(
     signal: request.signal,
     load: (cid) => loadBlock(download, cid),
     onResume: (at, error) => {
-      log("gateway_goes_on", { path: pin.path, at, left: current.base, why: messageOf(error) });
+      log.warn("gateway_goes_on", {
+        path: pin.path,
+        at,
+        left: current.base,
+        why: messageOf(error),
+      });
       except.add(current);
     },
     reopen: async (at) => {
@@ -72,10 +78,10 @@ async function askRest(
       signal: request.signal,
     });
     if (isRest(answer, pin, at)) return answer;
-    log("gateway_rest_refused", { node: node.base, status: answer.status });
+    log.warn("gateway_rest_refused", { node: node.base, status: answer.status });
     answer.message.destroy();
   } catch (error) {
-    log("gateway_node_failed", { node: node.base, error: messageOf(error) });
+    log.warn("gateway_node_failed", { node: node.base, error: messageOf(error) });
     nodes.failed(node);
   }
   return undefined;
@@ -107,11 +113,11 @@ export async function loadBlock(
       const isRight = answer.status === 200 &&
         equalInConstantTime(hashBlock(bytes), digestOf(cid));
       if (isRight) return bytes;
-      log("gateway_no_block", { node: node.base, cid, status: answer.status });
+      log.warn("gateway_no_block", { node: node.base, cid, status: answer.status });
     } catch (error) {
       if (request.signal.aborted) throw error;
       if (error instanceof UpstreamFailure && error.isStale) tried.delete(node);
-      else log("gateway_node_failed", { node: node.base, error: messageOf(error) });
+      else log.warn("gateway_node_failed", { node: node.base, error: messageOf(error) });
     }
   }
 }

@@ -1,7 +1,7 @@
 // The HTTP app: access rules, common headers, errors, and the resources, each in its own file. It
 // handles fetch requests only, so tests can call it without sockets.
 
-import { messageOf, SkyringError } from "../../../shared/base/errors.ts";
+import { SkyringError } from "../../../shared/base/errors.ts";
 import type { Connection } from "../../api/http/http_sockets.ts";
 import { checkAccess } from "../../api/http/auth.ts";
 import { routeBlocks } from "../../api/rest/blocks.ts";
@@ -16,7 +16,7 @@ import { routeKeys } from "../../api/rest/keys.ts";
 import { routeSharePage } from "../../api/dashboard/share_page.ts";
 import { loginPage, routeLogin, wantsLogin } from "../../api/dashboard/login.ts";
 import { routeJobs, routeNodeActions } from "../../api/rest/node_actions.ts";
-import { createRequestCounter, routeMetrics } from "../../api/rest/metrics.ts";
+import { routeMetrics } from "../../api/rest/metrics.ts";
 import { routeNodes } from "../../api/rest/nodes.ts";
 import { routeOpenapi } from "../../api/rest/openapi.ts";
 import { problemResponse, wrongMethod } from "../../api/http/problems.ts";
@@ -36,9 +36,8 @@ import { routeUi } from "../../api/dashboard/ui.ts";
 export function createApp(given: Services): App {
   const services: Services = { ...given, pool: inEitherForm(given.pool) };
   const app = emptyApp();
-  const counter = createRequestCounter();
   routeHealth(app, services);
-  routeMetrics(app, { services, counter });
+  routeMetrics(app, services);
   routeNodes(app, services);
   routeNodeActions(app, services);
   routeJobs(app, services);
@@ -66,7 +65,7 @@ export function createApp(given: Services): App {
   app.onError((error) => {
     throw error; // finished() makes an answer of it, as of a refusal.
   });
-  return finished(app, { services, counter });
+  return finished(app, services);
 }
 
 function noRoute({ router }: App, method: string, path: string): SkyringError {
@@ -75,17 +74,6 @@ function noRoute({ router }: App, method: string, path: string): SkyringError {
     .flatMap((each) => each === "GET" ? ["GET", "HEAD"] : [each]);
   if (allow.length > 0) return wrongMethod(method, allow);
   return new SkyringError("not_found", "Cannot find that path");
-}
-
-/** Every error ends here. The client sees known errors; others are logged and hidden. */
-function lastResort(error: unknown, services: Services): Response {
-  if (error instanceof SkyringError) {
-    if (error.code === "internal") services.log("http.internal", { error: messageOf(error) });
-    return problemResponse(error);
-  }
-  const stack = error instanceof Error ? error.stack : undefined;
-  services.log("http.bug", { error: messageOf(error), stack });
-  return problemResponse(error);
 }
 
 /** Pages of other origins learn nothing from an answer, not even whether content exists. */
@@ -99,10 +87,7 @@ const closed: readonly (readonly [string, string])[] = [
  * Wraps `fetch`: the access rules come first, and every answer has the common headers, also an
  * error. As a middleware, both cost more than finding the route.
  */
-function finished(
-  app: App,
-  { services, counter }: { services: Services; counter: ReturnType<typeof createRequestCounter> },
-): App {
+function finished(app: App, services: Services): App {
   const route = app.fetch;
   app.fetch = async (request, connection, execution) => {
     let response: Response;
@@ -112,9 +97,8 @@ function finished(
     } catch (error) {
       response = wantsLogin(error, request)
         ? loginPage(401, request, services)
-        : lastResort(error, services);
+        : problemResponse(error);
     }
-    counter.count(request.method, response.status);
     const { headers } = response;
     headers.set("skyring-version", services.config.version);
     for (const [name, value] of closed) if (!headers.has(name)) headers.set(name, value);

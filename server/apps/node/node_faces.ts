@@ -52,7 +52,7 @@ export function makeApp(options: NodeFacesOptions): App {
       const addresses = network.host.addresses();
       return isOwnHost(host, { port: seat.port, http: options.http(), addresses });
     },
-    log: (event, fields) => log.debug(event, fields),
+    log,
     config: {
       version,
       port: seat.port,
@@ -64,6 +64,7 @@ export function makeApp(options: NodeFacesOptions): App {
       isPublic: config.public,
       publicUrl: publicUrlOf(config),
     },
+    requests: () => network.http.end.counts(),
     status: () => view.status(),
     nodes: () => view.nodes(),
     ready: () => view.ready(),
@@ -102,16 +103,15 @@ export function makeApp(options: NodeFacesOptions): App {
 
 /** What answers S3 clients. */
 export function makeS3Face(
-  { engines, network, log }: Pick<
+  { engines, network }: Pick<
     NodeFacesOptions,
-    "engines" | "network" | "log"
+    "engines" | "network"
   >,
 ): SignedHandler {
   return createS3Face({
     pool: engines.pool,
     poolKeys: () => network.accessKeys(),
     now: Date.now,
-    log: (event, fields) => log.warn(event, fields),
   });
 }
 
@@ -125,14 +125,15 @@ export function makeLine(
 ): LineServer | undefined {
   if (seat.linePort === undefined) return undefined;
   return createLineServer({
-    fetch: (request) => app.fetch(request),
+    fetch: async (request) =>
+      network.http.end.finish(request, await app.fetch(request), request.signal.aborted),
     discover: () => network.swim.discover(),
     onWritten: disk.buffers.giveBack,
     host: config.lineHost,
     port: seat.linePort,
     token: seat.token,
     open: isLoopback(config.lineHost) && !config.lineAuth,
-    log: (event, fields) => log.debug(event, fields),
+    log,
   });
 }
 

@@ -165,7 +165,7 @@ function makeHttp({ config, seat, log, disk: { buffers } }: NodeNetworkOptions) 
       host: config.host,
       port: seat.port,
       version,
-      log: (event, fields) => log.debug(event, fields),
+      log,
       onWritten: buffers.giveBack,
       signed: (request) => s3?.(request) ?? Promise.resolve(startingAnswer(request.target)),
       tls: tlsOf(config),

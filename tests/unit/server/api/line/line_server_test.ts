@@ -12,6 +12,7 @@ import {
   createLineServer,
   type LineServerOptions,
 } from "../../../../../server/api/line/line_server.ts";
+import { createLog } from "../../../../../server/platform/work/log.ts";
 import { standingStill } from "../../../../e2e/until.ts";
 import { createMemoryPool, type MemoryPool } from "../../../../http/memory_pool.ts";
 import { createFixture, node, status } from "../../../../http/app_fixture.ts";
@@ -62,7 +63,7 @@ async function withLine(use: (bench: Bench) => Promise<void>, options: BenchOpti
     port: 0,
     token: testToken,
     open: options.open ?? true,
-    log: (event, fields) => assert.fail(`${event} ${JSON.stringify(fields)}`),
+    log: createLog({ format: "text", level: "debug", now: () => 0, write: assert.fail }),
     ...options.limits,
   });
   const port = await server.start();

@@ -10,6 +10,7 @@ import { freePort } from "../../../../e2e/free_port.ts";
 import { createFixture } from "../../../../http/app_fixture.ts";
 import type { MemoryPool } from "../../../../http/memory_pool.ts";
 import { testToken } from "../../../../http/token_fetch.ts";
+import { unreadLog } from "../../../../http/test_logs.ts";
 
 export interface VerbBench {
   /** The user's folder. */
@@ -38,7 +39,7 @@ export async function withVerbs(
   const { app, pool } = createFixture({ port });
   const server = createHttpServer(
     async (request, connection) => await forge(request) ?? await app.fetch(request, connection),
-    { host: "127.0.0.1", port, log: () => undefined },
+    { host: "127.0.0.1", port, log: unreadLog },
   );
   await server.start();
   const ending = new AbortController();

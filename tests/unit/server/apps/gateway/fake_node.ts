@@ -7,6 +7,7 @@ import type { Services } from "../../../../../server/api/rest/services.ts";
 import { freePort } from "../../../../e2e/free_port.ts";
 import { createFixture } from "../../../../http/app_fixture.ts";
 import { createMemoryPool, type MemoryPool } from "../../../../http/memory_pool.ts";
+import { unreadLog } from "../../../../http/test_logs.ts";
 
 export interface FakeNode {
   readonly base: string;
@@ -51,7 +52,7 @@ export async function startFake(options: FakeOptions = {}): Promise<FakeNode> {
     }
     const answer = await app.fetch(request, connection);
     return options.instead?.(request, answer) ?? answer;
-  }, { host: "127.0.0.1", port, log: () => undefined });
+  }, { host: "127.0.0.1", port, log: unreadLog });
   await http.start();
   const stop = () => http.stop();
   return { base: `http://127.0.0.1:${port}`, port, pool, http, asked, stop };

@@ -7,6 +7,7 @@ import { NodeSet } from "../../../../../server/apps/gateway/node_set.ts";
 import { version } from "../../../../../shared/base/version.ts";
 import { until } from "../../../../e2e/until.ts";
 import { testToken } from "../../../../http/token_fetch.ts";
+import { unreadLog } from "../../../../http/test_logs.ts";
 
 /** A listener that answers polls as the test says, and all else with `answer`. */
 async function listen(
@@ -38,12 +39,12 @@ async function withGateway(
     given: listeners.map(({ base }) => base),
     token: testToken,
     trustGiven: true,
-    log: () => undefined,
+    log: unreadLog,
     waits: { pollMs: 60_000, timeoutMs },
   });
   try {
     await nodes.poll();
-    await use({ nodes, bodies: createHeldBodies(), token: testToken, log: () => undefined });
+    await use({ nodes, bodies: createHeldBodies(), token: testToken, log: unreadLog });
   } finally {
     await nodes.stop();
     for (const { server } of listeners) {

@@ -5,6 +5,7 @@ import { until } from "../../../../e2e/until.ts";
 import { newChallenge, TokenProver } from "../../../../../server/api/http/token_proof.ts";
 import { fixtureProver } from "../../../../http/app_fixture.ts";
 import { testToken } from "../../../../http/token_fetch.ts";
+import { unreadLog } from "../../../../http/test_logs.ts";
 import { type FakeNode, type FakeOptions, startFake } from "./fake_node.ts";
 
 async function withNodes(
@@ -21,7 +22,7 @@ async function withNodes(
     token: testToken,
     trustGiven: false,
     ...more,
-    log: () => undefined,
+    log: unreadLog,
     waits: { pollMs: 20, timeoutMs: 1_000 },
   });
   try {

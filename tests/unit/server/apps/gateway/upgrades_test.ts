@@ -7,6 +7,7 @@ import { NodeSet } from "../../../../../server/apps/gateway/node_set.ts";
 import { joinUpgrades } from "../../../../../server/apps/gateway/upgrades.ts";
 import { until } from "../../../../e2e/until.ts";
 import { testToken } from "../../../../http/token_fetch.ts";
+import { unreadLog } from "../../../../http/test_logs.ts";
 import { type FakeNode, startFake } from "./fake_node.ts";
 
 interface Client {
@@ -24,7 +25,7 @@ async function withDoor(
     given: [node.base],
     trustGiven: true,
     token: testToken,
-    log: () => undefined,
+    log: unreadLog,
     waits: { pollMs: 60_000, timeoutMs: 5_000 },
   });
   await nodes.poll();

@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import { createHttpServer } from "../../../../../server/api/http/server.ts";
 import { rawSocket } from "../../../../http/socket.ts";
 import { until } from "../../../../e2e/until.ts";
+import { unreadLog } from "../../../../http/test_logs.ts";
 import { withHosts } from "./test_hosts.ts";
 
 interface Port {
@@ -22,7 +23,7 @@ async function withPort(run: (port: Port) => Promise<void>): Promise<void> {
   const server = createHttpServer(handler, {
     host: "127.0.0.1",
     port: 0,
-    log: (event) => void events.push(event),
+    log: { ...unreadLog, debug: (event) => void events.push(event) },
   });
   const port = await server.start();
   try {
@@ -58,7 +59,7 @@ Deno.test("a reset after a WebSocket upgrade, refused or taken, is logged and en
       await client.closed();
       await until("the server to have lost it", async () => await open() === 0);
     }
-    assert.deepEqual([...new Set(events)], ["http.socket_error"]);
+    assert.deepEqual([...new Set(events)], ["http_socket_error"]);
     assert.equal((await fetch(`http://127.0.0.1:${port}/`)).status, 200);
   }));
 
