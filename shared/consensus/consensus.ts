@@ -328,6 +328,7 @@ export function createConsensus(options: ConsensusOptions): Consensus {
       member: isMember(core),
       arriving: handover.remaining() + core.slots.unready.size,
       waiting: handover.waiting(waitingShown),
+      awaited: handover.awaited(),
       unsettled,
       mayExit: mayExit(roster, unsettled),
       livingCouncil: livingCouncil(core),

@@ -315,6 +315,8 @@ export interface ConsensusStatus {
   readonly arriving: number;
   /** The first slots that this node waits for, with the members that have not answered. */
   readonly waiting: readonly { readonly slot: Slot; readonly for: readonly NodeId[] }[];
+  /** Nodes that are away and that slots wait for, each with the oldest epoch that needs it. */
+  readonly awaited: ReadonlyMap<NodeId, number>;
   /** Slots that it does not decide any more, but still keeps or answers questions about. */
   readonly unsettled: number;
   /** It has left, and all its former slots are settled: it may exit for good (R8). */

@@ -7,8 +7,9 @@
 // then its own catalog (H5). A catalog entry wins over single rows. Then it asks living deciders of
 // older configurations for the contents that catalogs lack. A member that leaves may be one.
 //
-// A bounded number of slots is read at a time, with one message to each peer. A slot without
-// answers starts again later from its newest configuration.
+// A bounded number of slots is read at a time, with one message to each peer. A slot keeps its
+// progress while its witnesses answer, however slowly. If it needs one that is silent, it rests and
+// costs no work. Later it starts again from its newest configuration, where a no may have changed.
 
 import type { NodeId, Slot } from "../base/ids.ts";
 import { isCreated, sameBallot } from "./ballot.ts";
@@ -40,8 +41,9 @@ interface Walk {
   levels: Level[];
   /** Versions of first values (P8) that deciders have shown, by key. Kept while disks are lost. */
   readonly created: Map<string, Ballot>;
-  retryAt: number;
-  restarted: number;
+  /** When to look whether it still gets answers. */
+  checkAt: number;
+  rests: number;
 }
 
 export interface Handover {
@@ -52,6 +54,8 @@ export interface Handover {
   /** The first `limit` slots that are still being read, with the members that have not answered. */
   waiting(limit: number): { readonly slot: Slot; readonly for: readonly NodeId[] }[];
   remaining(): number;
+  /** Nodes that are away and that slots wait for, each with the oldest epoch that needs it. */
+  awaited(): ReadonlyMap<NodeId, number>;
 }
 
 /** Looking at all walks is expensive, and their time-outs are much longer. */
@@ -59,6 +63,10 @@ const lookEveryMs = 100;
 
 /** Time-outs grow to four times their first length. */
 const doublingsMax = 2;
+/** They grow further for a peer whose answers come late, since a repeated question loads it more. */
+const lateDoublingsMax = 3;
+/** A rest for nodes that are away grows to a minute. Their return ends it at once. */
+const restDoublingsMax = 6;
 /** After so many questions without an answer, a living member is not waited for (H5). */
 const unansweredMax = 5;
 
@@ -70,19 +78,23 @@ export function createHandover(
   const walks = new Map<Slot, Walk>();
   const outstanding = new Map<Witness, { readonly ask: number; readonly until: number }>();
   /** In reverse order: removing the first of thousands would move all others. */
-  let queue: Slot[] = [];
+  let queue: (Slot | Walk)[] = [];
+  let resting: Walk[] = [];
+  let wakeAt = Infinity;
+  const awaited = new Map<NodeId, number>();
   let lookedAt = 0;
   let lastOf: (slot: Slot) => number = () => 0;
   const lost = () => rosterOf(core)?.lost ?? [];
   /** Number of questions in a row that a peer did not answer in time. */
   const unanswered = new Map<Witness, number>();
   /** Longer after each failure: on a busy machine, short time-outs end before the answers. */
-  const retryIn = (failures: number) =>
-    core.now +
-    core.prng.between(...core.settings.handoverRetryMs) * 2 ** Math.min(failures, doublingsMax);
+  const retryIn = (doublings: number) =>
+    core.now + core.prng.between(...core.settings.handoverRetryMs) * 2 ** doublings;
+  /** How often a peer's time-out is doubled because it answered late. */
+  const lateness = new Map<Witness, number>();
 
   function open(slot: Slot): void {
-    const walk: Walk = { slot, levels: [], created: new Map(), retryAt: retryIn(0), restarted: 0 };
+    const walk: Walk = { slot, levels: [], created: new Map(), checkAt: retryIn(0), rests: 0 };
     walks.set(slot, walk);
     core.write({ kind: "unstage", slot });
     addLevel(walk, lastOf(slot));
@@ -133,26 +145,55 @@ export function createHandover(
 
   const isHeard = (id: NodeId) => core.alive.has(id) && (unanswered.get(id) ?? 0) < unansweredMax;
 
+  /** The deciders of a walk's oldest configuration whose answers are missing. */
+  function missing({ levels }: Walk): NodeId[] {
+    const level = levels.at(-1);
+    return level?.configuration.deciders.filter((id) => !level.answers.has(id)) ?? [];
+  }
+
+  /** Lets a walk rest if it can only go on with nodes that do not answer. */
+  function check(walk: Walk): void {
+    const level = walk.levels.at(-1);
+    const silent = missing(walk).filter((id) => !lost().includes(id));
+    const goesOn = level !== undefined && (level.completes || level.isLast ||
+      core.now - level.since <= core.settings.handoverPatienceMs || silent.some(isHeard));
+    if (goesOn) return void (walk.checkAt = retryIn(0));
+    const away = silent.filter((id) => !core.alive.has(id));
+    const last = level?.configuration.last ?? 0;
+    for (const id of away) awaited.set(id, Math.min(awaited.get(id) ?? last, last));
+    const isAway = away.length > 0 && away.length === silent.length;
+    const doublings = Math.min(walk.rests++, isAway ? restDoublingsMax : doublingsMax);
+    wakeAt = Math.min(wakeAt, retryIn(doublings));
+    walks.delete(walk.slot);
+    resting.push(walk);
+  }
+
+  /** Ends all rests when their time is over, or an awaited node is back. */
+  function wake(): void {
+    const back = [...awaited.keys()].filter((id) => core.alive.has(id));
+    for (const id of back) awaited.delete(id);
+    if (back.length === 0 && core.now < wakeAt) return;
+    queue = [...resting.toReversed(), ...queue];
+    resting = [];
+    wakeAt = Infinity;
+  }
+
   /** Starts again from the newest configuration. A yes stays valid, a no may have changed. */
-  function restart(walk: Walk): void {
+  function resume(walk: Walk): void {
     const [newest] = walk.levels;
-    if (walk.levels.at(-1)?.completes) return;
-    walk.restarted += 1;
-    walk.retryAt = retryIn(walk.restarted);
+    walk.checkAt = retryIn(0);
+    walks.set(walk.slot, walk);
     if (newest === undefined) return addLevel(walk, lastOf(walk.slot));
     for (const [id, yes] of newest.answers) if (!yes) newest.answers.delete(id);
     walk.levels = [{ ...newest, since: core.now }];
-    if (queue.length > 0 && walk.restarted > 2) {
-      walks.delete(walk.slot);
-      queue.unshift(walk.slot);
-    }
   }
 
   function fill(): void {
     while (walks.size < core.settings.handoverSlots) {
-      const slot = queue.pop();
-      if (slot === undefined) return;
-      open(slot);
+      const next = queue.pop();
+      if (next === undefined) return;
+      if (typeof next === "number") open(next);
+      else resume(next);
     }
   }
 
@@ -180,17 +221,32 @@ export function createHandover(
       const number = core.ask();
       const failures = outstanding.has(to) ? (unanswered.get(to) ?? 0) + 1 : 0;
       unanswered.set(to, failures);
-      outstanding.set(to, { ask: number, until: retryIn(failures) });
+      const doublings = Math.min(failures, doublingsMax) + (lateness.get(to) ?? 0);
+      outstanding.set(to, { ask: number, until: retryIn(doublings) });
       if (to === "catalog") core.emit({ kind: "catalog read", ask: number, slots });
       else core.send(to, { kind: "slot-read", ask: number, slots });
     }
   }
+
+  /** Any answer shows that a peer is there. One to an earlier question shows that it is slow. */
+  function noteAnswer(from: Witness, number: number): void {
+    const asked = outstanding.get(from);
+    if ((unanswered.get(from) ?? 0) >= unansweredMax) wakeAt = core.now;
+    unanswered.delete(from);
+    if (asked === undefined) return;
+    const late = lateness.get(from) ?? 0;
+    if (asked.ask === number) outstanding.delete(from);
+    else if (asked.ask > number) lateness.set(from, Math.min(lateDoublingsMax, late + 1));
+  }
+
+  const remaining = () => walks.size + queue.length + resting.length;
 
   /** Looks only at these walks: there are thousands, and a message changes few. */
   function settle(changed: Iterable<Walk>): void {
     const complete = [...changed].filter(advance);
     for (const walk of complete) walks.delete(walk.slot);
     if (complete.length > 0) arrived(complete.map((walk) => walk.slot));
+    if (remaining() === 0) awaited.clear();
     fill();
     ask();
   }
@@ -200,12 +256,16 @@ export function createHandover(
       walks.clear();
       outstanding.clear();
       unanswered.clear();
+      lateness.clear();
+      awaited.clear();
+      resting = [];
+      wakeAt = Infinity;
       queue = slots.toReversed();
       lastOf = last;
       settle(walks.values());
     },
     rows(from, body) {
-      if (outstanding.get(from)?.ask === body.ask) outstanding.delete(from);
+      noteAnswer(from, body.ask);
       const changed = new Set<Walk>();
       for (const { slot, last, after, yes, rows, next } of body.slots) {
         const walk = walks.get(slot);
@@ -226,19 +286,17 @@ export function createHandover(
     },
     tick() {
       const looked = core.now >= lookedAt && core.now - lookedAt < lookEveryMs;
-      if (walks.size === 0 || looked) return;
+      if (remaining() === 0 || looked) return;
       lookedAt = core.now;
-      for (const walk of [...walks.values()]) if (core.now >= walk.retryAt) restart(walk);
+      wake();
       settle(walks.values());
+      for (const walk of [...walks.values()]) if (core.now >= walk.checkAt) check(walk);
     },
-    waiting(limit) {
-      return [...walks.values()].slice(0, limit).map(({ slot, levels }) => {
-        const level = levels[levels.length - 1];
-        const deciders = level?.configuration.deciders ?? [];
-        return { slot, for: deciders.filter((id) => !level?.answers.has(id)) };
-      });
-    },
-    remaining: () => walks.size + queue.length,
+    waiting: (limit) =>
+      [...resting.slice(0, limit), ...walks.values().take(limit)].slice(0, limit)
+        .map((walk) => ({ slot: walk.slot, for: missing(walk) })),
+    remaining,
+    awaited: () => awaited,
   };
 }
 

@@ -9,6 +9,8 @@ import * as v from "valibot";
 
 /** Other nodes that one field may name. The whole profile must fit in `profileBytesMax`. */
 export const reportedNodesMax = 6;
+/** Characters of another node's version. */
+export const reportedVersionMax = 24;
 
 const count = v.pipe(v.number(), v.safeInteger(), v.minValue(0));
 /** Milliseconds since the epoch, on the member's own clock. */
@@ -55,7 +57,7 @@ export const nodeReportShape = v.object({
   handoverStuck: fact(v.object({ since: time })),
   /** Nodes that run, and that this one refuses for their version ("" if they do not tell it). */
   refused: fact(v.pipe(
-    v.array(v.object({ node, version: v.pipe(v.string(), v.maxLength(24)) })),
+    v.array(v.object({ node, version: v.pipe(v.string(), v.maxLength(reportedVersionMax)) })),
     v.maxLength(reportedNodesMax),
   )),
   /** Members that answer others, and not this one. */
@@ -65,6 +67,8 @@ export const nodeReportShape = v.object({
     v.array(v.object({ node, name: v.pipe(v.string(), v.maxLength(128)) })),
     v.maxLength(reportedNodesMax),
   )),
+  /** The oldest roster whose deciders it must read for that. */
+  awaitedEpoch: fact(count),
   /** Background loops that are paused, or whose last step failed. */
   stoppedWorkers: fact(v.pipe(
     v.array(v.pipe(v.string(), v.maxLength(64))),

@@ -16,6 +16,7 @@ import {
 import { createSteadyClock, systemClock } from "../../platform/work/clock.ts";
 import { type Goodbyes, openGoodbyes } from "../../engine/membership/goodbyes.ts";
 import { createNetmap, type Netmap } from "../../engine/membership/netmap.ts";
+import { handoverReport } from "../../engine/consensus/handover_report.ts";
 import { Features } from "../../engine/membership/features.ts";
 import { RefusedMembers } from "../../engine/membership/refused_members.ts";
 import { markedFeatures } from "../../platform/disk/feature_marks.ts";
@@ -97,6 +98,7 @@ export async function makeNetwork(options: NodeNetworkOptions): Promise<NodeNetw
   const refused = new RefusedMembers(() => performance.now());
   host.onPeer((event) => refused.note(event));
   const netmap: Netmap = createNetmap({
+    history: () => consensus.history(),
     clashWith: (id) => refused.clashWith(id),
     liveness: swim,
     goodbyes,
@@ -150,9 +152,12 @@ export async function makeNetwork(options: NodeNetworkOptions): Promise<NodeNetw
     clock: systemClock,
   });
   consensus.onRoster(({ features }) => features && host.dismissUnfit());
+  const report = createOwnReport();
+  report.add(handoverReport(() => consensus.status(), { now: Date.now, nameOf: netmap.nameOf }));
+  report.add(() => ({ refused: refused.among(netmap.roster()?.members ?? []) }));
   const { sleptMs } = steady; // consensus reads this clock all the time
   const parts = { http, host, swim, goodbyes, netmap, reach, consensus, features, votes };
-  return { self, serve, sleptMs, shareKey, accessKeys, report: createOwnReport(), ...parts };
+  return { self, serve, sleptMs, shareKey, accessKeys, report, ...parts };
 }
 
 function makeHttp({ config, seat, log, disk: { buffers } }: NodeNetworkOptions) {

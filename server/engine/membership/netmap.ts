@@ -3,16 +3,16 @@
 // Only setRoster() changes owners, never SWIM.
 
 import { assert } from "../../../shared/base/assert.ts";
-import { idEnding, type NodeId, type Slot } from "../../../shared/base/ids.ts";
-import { replicasDefault, rosterMembersMax, slotCount } from "../../../shared/base/limits.ts";
+import { idEnding, type NodeId } from "../../../shared/base/ids.ts";
+import { replicasDefault, rosterMembersMax } from "../../../shared/base/limits.ts";
 import { netmapRow, withOwnNames } from "../../../shared/membership/netmap.ts";
-import { allSlots, decidersOf, type Placement, placement } from "../../../shared/ring/placement.ts";
+import { type Placement, placement } from "../../../shared/ring/placement.ts";
 import type { Profile } from "../../../shared/membership/profile.ts";
 import type { VersionClash } from "../../../shared/peer/speech.ts";
 import type { Roster } from "../../../shared/ring/roster.ts";
-import { slotOfKey } from "../../../shared/ring/slot.ts";
 import type { Liveness, NodeSnapshot } from "../../../shared/membership/status.ts";
 import type { LivenessEvent, SwimDriver } from "./swim_driver.ts";
+import { createUndecided, type Undecided } from "./undecided.ts";
 import type { Goodbyes } from "./goodbyes.ts";
 import { hostsOf, httpAt } from "../../platform/net/http_address.ts";
 import { isLoopback } from "../../platform/net/loopback.ts";
@@ -36,7 +36,7 @@ export interface Netmap extends RingView {
    * connected member is usable.
    */
   isUsable(id: NodeId): boolean;
-  /** The dead or stopped deciders of a name, if they are most of them; else none. */
+  /** The nodes without which a name cannot be decided: dead, stopped or expelled ones. */
   awaitedFor(key: { readonly kind: string; readonly name: string }): readonly NodeId[];
   /** Which part of all names cannot be decided now, from 0 to 1, and for whom they wait. */
   undecided(): Undecided;
@@ -68,16 +68,12 @@ export interface Netmap extends RingView {
   onEvent(listener: (event: NetmapEvent) => void): () => void;
 }
 
-/** Names whose deciders are mostly dead or stopped. */
-export interface Undecided {
-  readonly share: number;
-  readonly waitsFor: readonly NodeId[];
-}
-
 export interface NetmapOptions {
   readonly liveness: SwimDriver;
   /** Facts from before this start. An excused member counts as `left`, not as dead. */
   readonly goodbyes: Pick<Goodbyes, "excuses" | "lastWord">;
+  /** The rosters that this node keeps, oldest first. */
+  readonly history?: () => readonly Roster[];
   /** Why a member is refused, if it is for its version. It counts as `left` then, too. */
   readonly clashWith?: (id: NodeId) => VersionClash | undefined;
   /** Whether a member is connected and admitted now. */
@@ -152,23 +148,13 @@ export function createNetmap(options: NetmapOptions): Netmap {
     const state = states.get(id);
     return state === undefined ? undefined : shown(id, state);
   };
-  const awaitedIn = (slot: Slot) => {
-    const deciders = roster === undefined ? [] : decidersOf(roster, slot);
-    const lost = deciders.filter((id) => ["dead", "left"].includes(stateOf(id) ?? "alive"));
-    return lost.length * 2 > deciders.length ? lost : [];
-  };
-  let counted: { readonly of: string; readonly found: Undecided } | undefined;
-  const undecided = () => {
-    const of = `${roster?.epoch} ${roster?.lineage} ${[...gone.keys()]}`;
-    if (counted?.of !== of) {
-      const slots = gone.size === 0 ? [] : allSlots();
-      const lost = slots.map(awaitedIn).filter(({ length }) => length > 0);
-      const waitsFor = [...new Set(lost.flat())];
-      counted = { of, found: { share: lost.length / slotCount, waitsFor } };
-    }
-    return counted.found;
-  };
   const profileOf = (id: NodeId) => id === self ? liveness.ownProfile() : liveness.profileOf(id);
+  const undecided = createUndecided({
+    history: options.history ?? (() => []),
+    roster: () => roster,
+    stateOf,
+    reportOf: (id) => profileOf(id)?.report,
+  });
   const alive = () =>
     (roster?.members ?? []).map((one) => one.id).filter((id) => stateOf(id) === "alive");
   const goneFor = (id: NodeId) => options.now() - (gone.get(id)?.since ?? options.now());
@@ -182,8 +168,8 @@ export function createNetmap(options: NetmapOptions): Netmap {
     isUsable: (id) =>
       id === self || states.get(id) === "alive" && options.isCut?.(id) !== true ||
       (isOutside(roster, self) && options.connected?.(id) === true),
-    awaitedFor: (key) => gone.size === 0 ? [] : awaitedIn(slotOfKey(key)),
-    undecided,
+    awaitedFor: undecided.awaitedFor,
+    undecided: undecided.count,
     stateOf,
     alive,
     aliveOthers: () => alive().filter((id) => id !== self),

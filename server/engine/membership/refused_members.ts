@@ -1,8 +1,13 @@
 // Remembers which nodes were refused for their version. Such a member is silent, but it runs and
 // has its data. So it is not dead: nobody expels it after the grace, or advises to forget it.
 
-import type { NodeId } from "../../../shared/base/ids.ts";
+import { idEnding, type NodeId } from "../../../shared/base/ids.ts";
 import { rosterMembersMax } from "../../../shared/base/limits.ts";
+import {
+  type NodeReport,
+  reportedNodesMax,
+  reportedVersionMax,
+} from "../../../shared/membership/node_report.ts";
 import type { VersionClash } from "../../../shared/peer/speech.ts";
 import type { PeerEvent } from "../../platform/net/network.ts";
 
@@ -28,6 +33,15 @@ export class RefusedMembers {
     // Versions are compared before any proof, so strangers can cause such events.
     const [oldest] = this.#last.keys();
     if (oldest !== undefined && this.#last.size > rosterMembersMax) this.#last.delete(oldest);
+  }
+
+  /** The refused ones of these members, for the node's report. */
+  among(members: readonly { readonly id: NodeId }[]): NodeReport["refused"] {
+    const found = members.flatMap(({ id }) => {
+      const version = this.clashWith(id)?.version.slice(0, reportedVersionMax);
+      return version === undefined ? [] : [{ node: idEnding(id), version }];
+    });
+    return found.length === 0 ? undefined : found.slice(0, reportedNodesMax);
   }
 
   /** Why a node is refused; undefined if it is not. */

@@ -30,6 +30,8 @@ interface Walk {
   say(from: string, last: number, yes: boolean): void;
   /** The configuration in each node's newest question. */
   asked(): Record<string, number>;
+  /** How many questions it has sent. */
+  questions(): number;
   wait(ms: number): void;
 }
 
@@ -57,6 +59,7 @@ function walk(lost: readonly string[] = []): Walk {
     },
   });
   let arrived = false;
+  let questions = 0;
   const asked: Record<string, number> = {};
   const handover = createHandover(core, () => {
     arrived = true;
@@ -67,6 +70,7 @@ function walk(lost: readonly string[] = []): Walk {
         for (const { last } of output.slots) asked["catalog"] = last;
       }
       if (output.kind !== "send" || output.message.body.kind !== "slot-read") continue;
+      questions += 1;
       for (const question of output.message.body.slots) asked[output.to] = question.last;
     }
   };
@@ -77,6 +81,7 @@ function walk(lost: readonly string[] = []): Walk {
     handover,
     arrived: () => arrived,
     asked: () => asked,
+    questions: () => questions,
     say(from, last, yes) {
       const answer = { slot, last, after: "", yes, rows: [], next: null };
       const witness = from === "catalog" ? from : id(from);
@@ -164,4 +169,30 @@ Deno.test("createHandover() counts each responder once when answers are doubled"
   reader.say("B", 3, true);
   reader.say("X", 3, true);
   assert.equal(reader.arrived(), false);
+});
+
+Deno.test("createHandover() keeps its progress while a witness is only slow", () => {
+  const reader = walk();
+  reader.core.alive = new Set([..."ABCDE"].map(id));
+  for (const name of "BCD") reader.say(name, 3, false);
+  for (let tenth = 0; tenth < 100; tenth++) reader.wait(100);
+  reader.say("A", 1, true);
+  assert.equal(reader.arrived(), true);
+});
+
+Deno.test("createHandover() rests while the nodes that it needs are away, and names them", () => {
+  const reader = walk();
+  reader.core.alive = new Set([..."BE"].map(id));
+  reader.say("B", 3, true);
+  for (let tenth = 0; tenth < 3_000; tenth++) reader.wait(100);
+  assert.deepEqual([...reader.handover.awaited()], [["C", 3], ["D", 3]]);
+  const before = reader.questions();
+  for (let tenth = 0; tenth < 3_000; tenth++) reader.wait(100);
+  assert.ok(reader.questions() - before <= 14, `${reader.questions() - before} in five minutes`);
+
+  reader.core.alive = new Set([..."BCE"].map(id));
+  reader.wait(100);
+  reader.say("C", 3, true);
+  assert.equal(reader.arrived(), true);
+  assert.equal(reader.handover.awaited().size, 0);
 });

@@ -108,6 +108,7 @@ Deno.test("a peer that lacks a feature is dismissed when the pool switches it on
     await a.host.start();
     await b.host.start();
     assert.equal(await outcomeOf(a.host, b.host), "admitted");
+    await until(() => b.host.connected().length === 1, { what: "b: admitted" });
     a.host.dismissUnfit();
     assert.equal(a.host.connected().length, 1);
     needs = ["accounts"];
