@@ -10,6 +10,7 @@ import {
   type RepairService,
   watchLosses,
 } from "../../engine/replication/repair_service.ts";
+import { SlowNodes } from "../../engine/blocks/slow_nodes.ts";
 import { createTransferShares } from "../../engine/blocks/transfer_shares.ts";
 import { BlockDriver } from "../../engine/blocks/block_driver.ts";
 import { makeTabBlocks } from "./node_tabs.ts";
@@ -56,6 +57,7 @@ export function makeBlocks(options: EngineParts, repair: () => RepairService) {
     clock: systemClock,
     extra: createExtraCopies({ ring, exchange: driver, tabs, clock: systemClock }),
     shares: createTransferShares(),
+    slow: new SlowNodes(),
     buffers,
   };
   return { tabs, watched, ports };

@@ -11,6 +11,7 @@ import type { Clock } from "../../platform/work/clock.ts";
 import { untilAborted } from "../../platform/work/until_aborted.ts";
 import type { BufferPool } from "./buffer_pool.ts";
 import { type RingView, usableRemotes } from "./place.ts";
+import type { SlowNodes } from "./slow_nodes.ts";
 
 export interface HoldersPorts {
   readonly ring: RingView;
@@ -19,6 +20,8 @@ export interface HoldersPorts {
   readonly clock: Clock;
   /** Buffers for blocks; new memory without it. */
   readonly buffers?: BufferPool;
+  /** What earlier pushes learned. Without it, each one begins without knowledge. */
+  readonly slow?: SlowNodes;
 }
 
 /** Who holds each of some blocks, in the order of the blocks. */

@@ -7,6 +7,9 @@
 // Without others to compare, a node may take 10 s without progress. If this process was stopped for
 // a while, all nodes start afresh.
 //
+// A small push is in a hurry. Once a block has two copies, a further node gets
+// a second, or almost no time if it was too slow for that lately (slow_nodes.ts).
+//
 // A long push tries such a node again, after a rest that doubles each time. Otherwise one stall
 // would send all further blocks to stand-ins, and repair would write them a second time.
 
@@ -17,6 +20,7 @@ import { workIsOver } from "../../../shared/peer/wait.ts";
 import { Semaphore } from "../../platform/work/semaphore.ts";
 import { untilAborted } from "../../platform/work/until_aborted.ts";
 import type { HoldersPorts } from "./holders.ts";
+import { SlowNodes } from "./slow_nodes.ts";
 
 /** Only an upper bound: a full window on a slow line takes minutes. sweep() judges earlier. */
 const putTimeoutMs = 300_000;
@@ -35,6 +39,8 @@ export type OutReason = "full" | "refused" | "unreachable" | "timeout" | "behind
 export interface Flight extends NewBlock {
   /** When the first remote copy was confirmed, and how long it took. */
   first: { readonly at: number; readonly tookMs: number } | undefined;
+  /** When the block got its second copy. */
+  safeAt?: number;
 }
 
 interface Sending {
@@ -63,10 +69,12 @@ interface Lane {
 export class PushLanes {
   readonly #ports: HoldersPorts;
   readonly #lanes = new Map<NodeId, Lane>();
+  readonly #slow: SlowNodes;
   #sweptAt: number;
 
   constructor(ports: HoldersPorts) {
     this.#ports = ports;
+    this.#slow = ports.slow ?? new SlowNodes();
     this.#sweptAt = ports.clock.now();
   }
 
@@ -105,7 +113,7 @@ export class PushLanes {
   }
 
   /** Excludes nodes that are behind or no longer usable. */
-  sweep(): void {
+  sweep({ isSmall = false }: { readonly isSmall?: boolean } = {}): void {
     const { clock, ring } = this.#ports;
     const now = clock.now();
     const paused = now - this.#sweptAt > pauseMs;
@@ -118,6 +126,11 @@ export class PushLanes {
       } else if (!ring.isUsable(lane.peer)) {
         this.#putOut(lane, "unreachable");
       } else if (isBehind(lane, now)) {
+        this.#putOut(lane, "behind");
+      } else if (
+        isSmall && holdsUp(lane, { now, patienceMs: this.#slow.patienceMs(lane.peer, now) })
+      ) {
+        this.#slow.missed(lane.peer, now);
         this.#putOut(lane, "behind");
       }
     }
@@ -182,6 +195,9 @@ export class PushLanes {
     const now = this.#ports.clock.now();
     matched(lane, now);
     if (!lane.remote) return;
+    if (now - sending.startedAt < this.#slow.patienceMs(lane.peer, now)) {
+      this.#slow.keptUp(lane.peer);
+    }
     sending.flight.first ??= { at: now, tookMs: now - sending.startedAt };
     for (const other of this.#lanes.values()) {
       if (other === lane || other.sending.size === 0) continue;
@@ -236,4 +252,16 @@ function isBehind(lane: Lane, now: number): boolean {
     if (outpaced || late || stalled) return true;
   }
   return false;
+}
+
+/** Whether only safe blocks wait for a lane, for at least as long as they took to become safe. */
+function holdsUp(
+  { sending }: Lane,
+  { now, patienceMs }: { readonly now: number; readonly patienceMs: number },
+): boolean {
+  return sending.size > 0 &&
+    [...sending].every(({ flight: { safeAt }, startedAt }) =>
+      safeAt !== undefined &&
+      now - Math.max(safeAt, startedAt) >= Math.max(patienceMs, safeAt - startedAt)
+    );
 }

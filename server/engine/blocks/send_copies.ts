@@ -17,8 +17,12 @@ import { type CopyCount, heldBy, type HoldersPorts, weakest } from "./holders.ts
 import { copiesMinimum, targetsOf } from "./place.ts";
 import { PresentCopies } from "./present_copies.ts";
 import { type Flight, PushLanes } from "./push_lanes.ts";
+import { slowPatienceMs } from "./slow_nodes.ts";
 
+const safeCopies = 2;
 const sweepMs = 250;
+/** A push of so few blocks is small: under 1 MiB in leaves of 256 KiB, and their root. */
+const smallRowsMax = 5;
 const haveTimeoutMs = 10_000;
 const wantTimeoutMs = 10_000;
 const retryPausesMs = [100, 400, 1_500] as const;
@@ -158,6 +162,8 @@ export class SentCopies {
       if (this.#lanes.isOut(id) || this.#ledger.has(row, id)) continue;
       if (await this.#lanes.send(id, flight)) {
         this.#ledger.confirm(row, id);
+        // In a pool of two, one copy is enough for an answer, but the second is worth a wait.
+        if (this.#ledger.countOf(row) >= safeCopies) flight.safeAt ??= this.#ports.clock.now();
         break;
       }
       isFree = false;
@@ -238,11 +244,13 @@ export class SentCopies {
   }
 
   async #sweep(): Promise<void> {
-    const { clock } = this.#ports;
+    const { clock, slow } = this.#ports;
     const { signal } = this;
+    const isSmall = () => this.#ledger.rows <= smallRowsMax;
     while (!signal.aborted) {
-      await clock.sleep(sweepMs, signal);
-      this.#lanes.sweep();
+      const hurries = isSmall() && slow?.any(clock.now()) === true;
+      await clock.sleep(hurries ? slowPatienceMs : sweepMs, signal);
+      this.#lanes.sweep({ isSmall: isSmall() });
     }
   }
 }
