@@ -5,6 +5,9 @@
 //   vouch   [0, lineage, epoch, [[cid, replicas], ...]]   -> [0, [mine, ...]]
 //   heal    [1, begin]          walk and repair now        -> [1, done, wanted, restored, lost]
 //   pushes  [2]                 what may still be written  -> [2, oldest push, quiet pass: ms ago]
+//   read    [3, after]          read the next blocks back  -> [3, next, read, held, bad]
+//
+// Nodes of the release before `read` do not answer it.
 
 import { encode } from "cborg";
 import * as v from "valibot";
@@ -29,7 +32,25 @@ export type RepairRequest =
   }
   /** `begin` starts a walk and repair now. Without it, the node only reports its progress. */
   | { readonly kind: "heal"; readonly begin: boolean }
-  | { readonly kind: "pushes" };
+  | { readonly kind: "pushes" }
+  /** Reads blocks back for about a second, in the order of their CIDs. null: from the first. */
+  | { readonly kind: "read"; readonly after: Cid | null };
+
+export interface BlockAmount {
+  readonly blocks: number;
+  readonly bytes: number;
+}
+
+/** What one step of a full check did on a node. */
+export interface ReadStep {
+  /** Where the next step begins; null after the last block. */
+  readonly next: Cid | null;
+  readonly read: BlockAmount;
+  /** Everything that the node holds. */
+  readonly held: BlockAmount;
+  /** Blocks of this step that were damaged. */
+  readonly bad: number;
+}
 
 /** How far a node is with a healing. Counts are blocks. */
 export interface HealState {
@@ -49,6 +70,7 @@ export type RepairReply =
    */
   | { readonly kind: "vouched"; readonly mine: readonly boolean[] }
   | { readonly kind: "healing"; readonly state: HealState }
+  | { readonly kind: "read"; readonly step: ReadStep }
   /**
    * `oldestMs`: ms since the oldest running push began, 0 when none runs. `quietMs`: ms since the
    * last quiet pass over the registers began, null without one (settlement.ts).
@@ -69,6 +91,11 @@ const copies = v.pipe(v.number(), v.integer(), v.minValue(1), v.maxValue(replica
 const lineage = v.pipe(v.string(), v.maxLength(128), v.transform(asLineage));
 const block = v.strictTuple([cid, copies]);
 
+const amount = v.pipe(
+  v.strictTuple([count, count]),
+  v.transform(([blocks, bytes]): BlockAmount => ({ blocks, bytes })),
+);
+
 const request = v.union([
   v.pipe(
     v.strictTuple([
@@ -85,8 +112,19 @@ const request = v.union([
     v.transform(([, begin]): RepairRequest => ({ kind: "heal", begin })),
   ),
   v.pipe(v.strictTuple([v.literal(2)]), v.transform((): RepairRequest => ({ kind: "pushes" }))),
+  v.pipe(
+    v.strictTuple([v.literal(3), v.nullable(cid)]),
+    v.transform(([, after]): RepairRequest => ({ kind: "read", after })),
+  ),
 ]);
 const reply = v.union([
+  v.pipe(
+    v.strictTuple([v.literal(3), v.nullable(cid), amount, amount, count]),
+    v.transform(([, next, read, held, bad]): RepairReply => ({
+      kind: "read",
+      step: { next, read, held, bad },
+    })),
+  ),
   v.pipe(
     v.strictTuple([v.literal(0), v.pipe(v.array(v.boolean()), v.maxLength(vouchBlocksMax))]),
     v.transform(([, mine]): RepairReply => ({ kind: "vouched", mine })),
@@ -118,6 +156,8 @@ export function encodeRepairRequest(asked: RepairRequest): Uint8Array {
       return encode([1, asked.begin]);
     case "pushes":
       return encode([2]);
+    case "read":
+      return encode([3, asked.after && cidToBytes(asked.after)]);
   }
 }
 
@@ -137,6 +177,11 @@ export function encodeRepairReply(answer: RepairReply): Uint8Array {
     }
     case "pushing":
       return encode([2, answer.oldestMs, answer.quietMs]);
+    case "read": {
+      const { next, read, held, bad } = answer.step;
+      const amounts = [read, held].map(({ blocks, bytes }) => [blocks, bytes]);
+      return encode([3, next && cidToBytes(next), ...amounts, bad]);
+    }
   }
 }
 

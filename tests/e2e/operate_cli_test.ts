@@ -9,7 +9,7 @@ import type { Services } from "../../server/api/rest/services.ts";
 import type { JobSnapshot } from "../../shared/admin/job.ts";
 import { createFixture } from "../http/app_fixture.ts";
 import { testToken } from "../http/token_fetch.ts";
-import { createFakeActions, job } from "../http/fake_actions.ts";
+import { createFakeActions, healReport, job } from "../http/fake_actions.ts";
 import { unreadLog } from "../http/test_logs.ts";
 import { freePort } from "./free_port.ts";
 
@@ -126,8 +126,7 @@ Deno.test("cli heal shows the report, and exits with 1 when a block is lost", as
   }, {
     heal: async function* () {
       await Promise.resolve();
-      const counts = { nodesChecked: 2, nodesDead: 0, blocksRestored: 0, blocksLost: 1 };
-      yield { kind: "report", ...counts };
+      yield { ...healReport, blocksLost: 1, filesLost: 1, files: ["team/report.pdf"] };
     },
   });
   await withServer(async (cli) => {

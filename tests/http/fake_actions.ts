@@ -1,7 +1,7 @@
 // Node actions that record their orders, for tests of the routes.
 
 import type { NodeActions, OrderOptions } from "../../server/engine/admin/node_actions.ts";
-import type { HealLine } from "../../server/engine/replication/heal.ts";
+import type { HealLine, HealReport } from "../../server/engine/replication/heal.ts";
 import { SkyringError } from "../../shared/base/errors.ts";
 import type { JobSnapshot, MovePlan } from "../../shared/admin/job.ts";
 
@@ -97,12 +97,26 @@ export function createFakeActions(): FakeActions {
     job: async (id) => await Promise.resolve(known(id)),
     cancel: async (id) => await Promise.resolve({ ...known(id), state: "cancelled" as const }),
     collect: () => Promise.resolve({ ...job, kind: "collect" }),
+    checkAll: () => Promise.resolve({ ...job, kind: "heal" }),
   };
 }
+
+/** The end of a healing that lost nothing. */
+export const healReport: HealReport = {
+  kind: "report",
+  nodesChecked: 2,
+  nodesDead: 0,
+  blocksRestored: 1,
+  blocksLost: 0,
+  filesLost: 0,
+  files: [],
+  complete: true,
+  lastCheckAt: null,
+};
 
 /** A heal order with two lines. */
 export async function* healLines(): AsyncGenerator<HealLine> {
   await Promise.resolve();
   yield { kind: "progress", nodesDone: 0, nodes: 2, blocksWanted: 1, blocksRestored: 0 };
-  yield { kind: "report", nodesChecked: 2, nodesDead: 0, blocksRestored: 1, blocksLost: 0 };
+  yield healReport;
 }

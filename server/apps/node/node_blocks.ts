@@ -48,11 +48,15 @@ export function makeBlocks(options: EngineParts, repair: () => RepairService) {
     log.warn("block_quarantined", { cid, bytes });
     repair().lost(cid, bytes);
   });
+  if (blocks.missingAtStart > 0) {
+    const help = "segment files are gone or too short; repair fetches these blocks again";
+    log.error("blocks_missing", { blocks: blocks.missingAtStart, help });
+  }
   const { exchange, ring } = makeDoubting(options, { driver, repair });
   const ports = {
     ring,
     store: createVerifiedStore(watched),
-    unchecked: blocks,
+    unchecked: watched,
     exchange,
     clock: systemClock,
     extra: createExtraCopies({ ring, exchange: driver, tabs, clock: systemClock }),

@@ -96,6 +96,7 @@ export function makeControl(options: NodeControlOptions): NodeControl {
       peers: () => options.network.netmap.aliveOthers(),
       collect: (signal) => engines.repair.collect(signal),
     }));
+  jobs.register("heal", (run) => engines.repair.checkAll(run));
   const changed = (job: JobSnapshot) => {
     events.publish("job", { ...job });
     if (job.kind === "leave" && job.state === "done") void farewell(options, control, job);
@@ -116,6 +117,7 @@ export function makeControl(options: NodeControlOptions): NodeControl {
     nameOf: (id) => options.network.netmap.nameOf(id),
   });
   const clock = makeClock(options, control);
+  reportFacts(options, clock);
   return {
     actions,
     clock,
@@ -130,6 +132,15 @@ export function makeControl(options: NodeControlOptions): NodeControl {
     },
     stop: () => jobs.stop(),
   };
+}
+
+/** Tells the pool about this node's blocks, disk and clock. */
+function reportFacts({ network, engines, disk }: NodeControlOptions, clock: ClockWatch): void {
+  network.report.add(() => ({
+    ...engines.repair.report(),
+    diskFull: disk.blocks.isDiskFull() || undefined,
+    clock: clock.report(),
+  }));
 }
 
 /** What this node tells the pages of others. Texts are cut, because they may name files. */

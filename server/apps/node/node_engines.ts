@@ -6,6 +6,8 @@ import { Activity } from "../../engine/files/activity.ts";
 import { assertRoom, assertRoster } from "../../engine/files/readiness.ts";
 import { type Holders, holdersOf } from "../../engine/blocks/holders.ts";
 import { systemClock } from "../../platform/work/clock.ts";
+import { blocksFolder } from "../../platform/disk/disk_space.ts";
+import { openCheckMark } from "../../engine/replication/check_mark.ts";
 import { startCompactor } from "../../engine/replication/compactor.ts";
 import { createKeys, type Keys } from "../../engine/keys/keys.ts";
 import { Mesh } from "../../engine/membership/mesh.ts";
@@ -49,7 +51,7 @@ export async function makeEngines(options: EngineParts): Promise<NodeEngines> {
   const activity = new Activity(() => performance.now());
   const named = await makeCatalog(options);
   const { tabs, watched, ports } = makeBlocks(options, () => repair);
-  const repair = makeRepair(options, { named, blocks: { watched, ports }, activity });
+  const repair = await makeRepair(options, { named, blocks: { watched, ports }, activity });
   startCompactor({ blocks: watched, activity, workers, clock: systemClock });
   const joinsUntil = performance.now() + joinMsMax;
   const service = {
@@ -87,14 +89,15 @@ export async function makeEngines(options: EngineParts): Promise<NodeEngines> {
   };
 }
 
-function makeRepair(
+async function makeRepair(
   { config, network: { host, netmap }, workers, ...options }: EngineParts,
   { named: { catalog, sync }, blocks: { watched, ports }, activity }: {
     readonly named: NodeCatalog;
     readonly blocks: Pick<NodeBlocks, "watched" | "ports">;
     readonly activity: Activity;
   },
-): RepairService {
+): Promise<RepairService> {
+  const checkMark = await openCheckMark(`${blocksFolder(options.seat.lock.folder)}/checked`);
   return createRepairService({
     ...ports,
     store: watched,
@@ -106,6 +109,11 @@ function makeRepair(
     bytesPerSecond: config.repairRate ?? Infinity,
     monotonic: () => performance.now(),
     channel: host.channel("repair", repairChannelLimits),
+    checkMark,
+    missingAtStart: watched.missingAtStart,
+    lastCheckOf: (id) =>
+      id === netmap.self ? checkMark.lastAt() : netmap.profileOf(id)?.report?.scrub?.lastAt ?? null,
+    nameOf: netmap.nameOf,
     roster: netmap.roster,
     stateOf: netmap.stateOf,
     lacksNothing: netmap.lacksNothing,

@@ -55,6 +55,8 @@ export interface NodeActions {
   cancel(id: string): Promise<JobSnapshot>;
   /** Starts to remove unreferenced blocks on all nodes. */
   collect(): Promise<JobSnapshot>;
+  /** Starts to read back all blocks on all nodes, unless this node runs that job already. */
+  checkAll(): Promise<JobSnapshot>;
   /** What a node does now. @throws {SkyringError} when it does not tell */
   look(node: NodeId): Promise<NodeLook>;
 }
@@ -149,6 +151,8 @@ export function createNodeActions(options: NodeActionsOptions): NodeActions {
         : await control.ask(asNodeId(job.node), given, { timeoutMs: orderMsMax });
       return reply.kind === "job" ? reply.job : job;
     },
+    checkAll: async () =>
+      jobs.unfinished("heal")[0]?.snapshot ?? await jobs.start("heal", { what: "read all blocks" }),
     collect: () => jobs.start("collect", { what: "remove unreferenced blocks" }),
   };
 }

@@ -63,6 +63,12 @@ export class ClockWatch {
     return `clock off: it jumped by ${formatDuration(Math.abs(jump))} and is being compared`;
   }
 
+  /** How far this clock is ahead while it is wrong, in steps of ten seconds. */
+  report(): { readonly aheadMs: number } | undefined {
+    if (this.#aheadMs === undefined) return undefined;
+    return { aheadMs: Math.round(this.#aheadMs / 10_000) * 10_000 };
+  }
+
   /** @throws {SkyringError} clock_off */
   assertRight(): void {
     const fault = this.fault();

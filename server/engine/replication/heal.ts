@@ -1,11 +1,16 @@
-// Checks and repairs the whole pool now. The node that starts this asks every node to walk all
-// files, compare its blocks, and fetch what it lacks. It follows their progress and reports it.
+// Repairs the whole pool now. The node that starts this asks every node to walk all files, and to
+// fetch the blocks that it lacks. It follows their progress and reports it. No held block is read:
+// full_check.ts does that.
 // Nodes that do not answer are reported dead. Other nodes replace their blocks only after the
 // roster expels them (--grace), so a healing right after a death does not include that.
 
 import type { Cid, NodeId } from "../../../shared/base/ids.ts";
+import { lostCidsMax } from "../../../shared/base/limits.ts";
+import type { BlockStore } from "../../../shared/blocks/block_store.ts";
 import type { HealState, RepairReply } from "../../../shared/replication/repair_message.ts";
 import type { Clock } from "../../platform/work/clock.ts";
+import type { Catalog } from "../names/catalog.ts";
+import { filesWith } from "./losses.ts";
 import type { ReferenceSweep } from "./reference_sweep.ts";
 import type { References } from "./references.ts";
 import type { Repair } from "./repair.ts";
@@ -22,6 +27,11 @@ export interface HealOptions {
   readonly members: () => readonly NodeId[];
   /** Compares the catalog with another node soon. */
   readonly compare: () => void;
+  readonly store: Pick<BlockStore, "use">;
+  readonly catalog: Pick<Catalog, "names">;
+  readonly fetchInner: (cid: Cid, signal: AbortSignal) => Promise<Uint8Array>;
+  /** When a member last ended a check of all its blocks; null if never, or if it does not tell. */
+  readonly lastCheckOf: (id: NodeId) => number | null;
 }
 
 /** One line of output: progress lines first, then one report. */
@@ -33,15 +43,26 @@ export type HealLine =
     readonly blocksWanted: number;
     readonly blocksRestored: number;
   }
-  | {
-    readonly kind: "report";
-    readonly nodesChecked: number;
-    readonly nodesDead: number;
-    readonly blocksRestored: number;
-    /** Wanted blocks that no answering node has. They are lost for good when no node was dead. */
-    readonly blocksLost: number;
-  };
+  | HealReport;
 
+export interface HealReport {
+  readonly kind: "report";
+  readonly nodesChecked: number;
+  readonly nodesDead: number;
+  readonly blocksRestored: number;
+  /** Wanted blocks that no answering node has. They are lost for good when no node was dead. */
+  readonly blocksLost: number;
+  /** Files, keys and sets with lost blocks, and the first names. Earlier versions do not count. */
+  readonly filesLost: number;
+  readonly files: readonly string[];
+  /** False when more blocks or files may be lost than are counted here. */
+  readonly complete: boolean;
+  /** Since when every answering node has ended a check of all its blocks; null if one never has. */
+  readonly lastCheckAt: number | null;
+}
+
+/** The search for the files of lost blocks sends no lines, and a silent HTTP request ends. */
+const searchMsMax = 20_000;
 const pollMs = 500;
 /** A member that misses so many polls counts as dead in this healing. */
 const silentPollsMax = 4;
@@ -89,7 +110,29 @@ export class Heal {
       await clock.sleep(pollMs, signal);
       signal.throwIfAborted();
     }
-    yield reportOf(patients);
+    yield await this.#report(patients, signal);
+  }
+
+  /** A block that several nodes miss counts as lost once. */
+  async #report(patients: readonly Patient[], signal: AbortSignal): Promise<HealReport> {
+    const { catalog, clock, fetchInner, lastCheckOf } = this.#options;
+    const alive = patients.filter(({ dead }) => !dead);
+    const lists = alive.map(({ state }) => state?.lost ?? []);
+    const cids = new Set(lists.flat());
+    const loadInner = (cid: Cid) => fetchInner(cid, signal);
+    const found = await filesWith({ catalog, clock, loadInner }, { cids, withinMs: searchMsMax });
+    signal.throwIfAborted();
+    const checks = alive.flatMap(({ id }) => lastCheckOf(id) ?? []);
+    return {
+      kind: "report",
+      nodesChecked: patients.length,
+      nodesDead: patients.length - alive.length,
+      blocksRestored: patients.reduce((sum, { state }) => sum + (state?.restored ?? 0), 0),
+      blocksLost: cids.size,
+      ...found,
+      complete: found.complete && lists.every(({ length }) => length < lostCidsMax),
+      lastCheckAt: checks.length > 0 && checks.length === alive.length ? Math.min(...checks) : null,
+    };
   }
 
   #begin(): void {
@@ -100,12 +143,14 @@ export class Heal {
   }
 
   #state(): HealState {
-    const { references: { wanted }, sweep, repair } = this.#options;
+    const { references: { wanted }, sweep, repair, store } = this.#options;
     const lost = wanted.lost();
     const mine = this.#mine;
     const walked = mine !== undefined && (sweep.whole?.pass ?? -1) >= mine.pass;
+    // A full node would never get the blocks that it wants.
+    const isStuck = wanted.size > 0 && store.use().full;
     return {
-      done: walked && wanted.size === lost.length && repair.idle,
+      done: walked && (isStuck || (wanted.size === lost.length && repair.idle)),
       wanted: wanted.size,
       restored: repair.counts.blocks - (mine?.before ?? repair.counts.blocks),
       lost,
@@ -133,17 +178,5 @@ function progressOf(patients: readonly Patient[]): HealLine {
     nodes: patients.length,
     blocksWanted: known.reduce((sum, { state }) => sum + (state?.wanted ?? 0), 0),
     blocksRestored: known.reduce((sum, { state }) => sum + (state?.restored ?? 0), 0),
-  };
-}
-
-/** A block that several nodes miss counts as lost once. */
-function reportOf(patients: readonly Patient[]): HealLine {
-  const lost = new Set<Cid>(patients.flatMap(({ state, dead }) => dead ? [] : state?.lost ?? []));
-  return {
-    kind: "report",
-    nodesChecked: patients.length,
-    nodesDead: patients.filter(({ dead }) => dead).length,
-    blocksRestored: patients.reduce((sum, { state }) => sum + (state?.restored ?? 0), 0),
-    blocksLost: lost.size,
   };
 }

@@ -74,6 +74,50 @@ export async function lossesOf(
   return { ...found, files, ...lostRegisters(ports, { rosters, gone }), slots: slotCount };
 }
 
+/** Files with lost blocks. */
+export interface DamagedFiles {
+  /** The first names of files, keys and sets. */
+  readonly files: readonly string[];
+  readonly filesLost: number;
+  /** False when there may be more, because the search ran out of time. */
+  readonly complete: boolean;
+}
+
+/** Finds the files that have one of these blocks. @throws as the catalog */
+export async function filesWith(
+  ports: Pick<LossesPorts, "loadInner" | "clock"> & { readonly catalog: Pick<Catalog, "names"> },
+  { cids, withinMs }: { readonly cids: ReadonlySet<Cid>; readonly withinMs: number },
+): Promise<DamagedFiles> {
+  const { clock, loadInner } = ports;
+  const until = clock.now() + withinMs;
+  const files: string[] = [];
+  let [filesLost, walked] = [0, 0];
+  for (const entry of cids.size === 0 ? [] : entriesOf(ports.catalog)) {
+    if (++walked % pageRecords === 0) await clock.sleep(0);
+    if (clock.now() > until) return { files, filesLost, complete: false };
+    if (!await hasAny(contentsOf(entry), { cids, loadInner })) continue;
+    if (++filesLost <= namesMax) files.push(entry.key.name);
+  }
+  return { files, filesLost, complete: true };
+}
+
+async function hasAny(
+  contents: readonly Content[],
+  { cids, loadInner }: Pick<LossesPorts, "loadInner"> & { readonly cids: ReadonlySet<Cid> },
+): Promise<boolean> {
+  try {
+    for (const { cid: root, size } of contents) {
+      for await (const { cid } of blocksOf({ root, size }, loadInner)) {
+        if (cids.has(cid)) return true;
+      }
+    }
+    return false;
+  } catch (error) {
+    if (!(error instanceof SkyringError)) throw error;
+    return true; // nobody gave one of its inner blocks
+  }
+}
+
 /** All live records with content, page by page. */
 function* entriesOf(catalog: Pick<Catalog, "names">): Generator<CatalogEntry> {
   for (const kind of contentKinds) {

@@ -5,8 +5,13 @@ import { hasCode } from "../../../shared/base/errors.ts";
 import { asCid, type Cid, type NodeId } from "../../../shared/base/ids.ts";
 import type { VerifiableStore } from "../../../shared/blocks/block_store.ts";
 import { parseCid } from "../../../shared/blocks/cid.ts";
+import type { RepairReply, RepairRequest } from "../../../shared/replication/repair_message.ts";
 import { SlotHolds } from "../../../shared/replication/trim_rule.ts";
 import type { Channel } from "../../platform/net/network.ts";
+import type { NodeReport } from "../../../shared/membership/node_report.ts";
+import type { JobRun } from "../admin/jobs.ts";
+import { BadBlocks } from "./bad_blocks.ts";
+import { checkAllBlocks } from "./full_check.ts";
 import { type Collected, type CollectOptions, Collector } from "./collect.ts";
 import { CopyCounter, type CopyCounterOptions } from "./copy_counter.ts";
 import type { CopyCount } from "../../../shared/replication/copy_count.ts";
@@ -37,6 +42,9 @@ export interface RepairServiceOptions
   readonly channel: Channel;
   /** Whether the catalog was compared with another node since the start. */
   readonly synced: () => boolean;
+  readonly nameOf: (id: NodeId) => string;
+  /** Blocks whose bytes were gone at the start. */
+  readonly missingAtStart?: number;
 }
 
 export interface RepairService {
@@ -61,8 +69,12 @@ export interface RepairService {
   copies(): CopyCount | undefined;
   /** The most copies that any file with this block wants; 0 when none is known. */
   replicasOf(cid: Cid): number;
-  /** Checks and repairs the whole pool; the last line is the report. */
+  /** Fetches what is missing in the whole pool; the last line is the report. */
   heal(signal: AbortSignal): AsyncIterable<HealLine>;
+  /** The job in which all members read their blocks back. @throws as checkAllBlocks() */
+  checkAll(run: JobRun): Promise<void>;
+  /** What this node knows about the state of its blocks. */
+  report(): Pick<NodeReport, "badBlocks" | "scrub">;
   /** Removes unreferenced blocks of this node now. @throws as Collector.now() */
   collect(signal?: AbortSignal): Promise<Collected>;
 }
@@ -85,22 +97,10 @@ export function createRepairService(options: RepairServiceOptions): RepairServic
   const heal = new Heal({ ...upkeep, self, members });
   const scrub = new Scrub(options);
   const copies = new CopyCounter({ ...options, references, known: () => sweep.known });
+  const isWanted = (cid: Cid) => references.wanted.has(cid);
+  const bad = new BadBlocks({ ...options, isWanted, now: () => options.clock.now() });
   let full = "";
-  talk.answer(async (asked) => {
-    switch (asked.kind) {
-      case "vouch":
-        return await trim.vouch(asked);
-      case "heal":
-        return heal.answer(asked.begin);
-      case "pushes": {
-        const oldestMs = Math.ceil(options.activity.oldestPushMs());
-        // While the catalog is rebuilt, only this node's registers may know some files.
-        const quietMs = rebuilding() ? undefined : options.quietMs();
-        const quiet = quietMs === undefined ? null : Math.ceil(quietMs);
-        return { kind: "pushing", oldestMs, quietMs: quiet };
-      }
-    }
-  });
+  talk.answer((asked) => answer(asked, { options, trim, heal, scrub }));
   return {
     view: sweep,
     start: () => {
@@ -121,7 +121,19 @@ export function createRepairService(options: RepairServiceOptions): RepairServic
       // Others stand in for full and missed members now, and may drop copies when these are back.
       sweep.request();
     },
-    lost: (cid, bytes) => references.lost(cid, bytes),
+    lost: (cid, bytes) => {
+      references.lost(cid, bytes);
+      bad.note(cid);
+    },
+    report: () => ({ badBlocks: bad.report(), scrub: scrub.report() }),
+    checkAll: (run) =>
+      checkAllBlocks(run, {
+        ...upkeep,
+        self,
+        members,
+        readAfter: (after) => scrub.readAfter(after),
+        heal: (signal) => heal.run(signal),
+      }),
     wantedPage: (after, limit) => {
       const some = references.wanted.page(after, limit + 1);
       const items = some.slice(0, limit);
@@ -139,6 +151,33 @@ export function createRepairService(options: RepairServiceOptions): RepairServic
     heal: (signal) => heal.run(signal),
     collect: (signal) => collector.now(signal),
   };
+}
+
+/** Answers another member. */
+async function answer(
+  asked: RepairRequest,
+  { options, trim, heal, scrub }: {
+    readonly options: RepairServiceOptions;
+    readonly trim: Trim;
+    readonly heal: Heal;
+    readonly scrub: Scrub;
+  },
+): Promise<RepairReply | undefined> {
+  switch (asked.kind) {
+    case "vouch":
+      return await trim.vouch(asked);
+    case "heal":
+      return heal.answer(asked.begin);
+    case "read":
+      return { kind: "read", step: await scrub.readAfter(asked.after) };
+    case "pushes": {
+      const oldestMs = Math.ceil(options.activity.oldestPushMs());
+      // While the catalog is rebuilt, only this node's registers may know some files.
+      const quietMs = options.catalog.rebuilding ? undefined : options.quietMs();
+      const quiet = quietMs === undefined ? null : Math.ceil(quietMs);
+      return { kind: "pushing", oldestMs, quietMs: quiet };
+    }
+  }
 }
 
 /**

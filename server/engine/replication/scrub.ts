@@ -2,24 +2,33 @@
 // quarantine, and repair fetches it again. Each round follows the order of the CIDs and skips
 // recently verified blocks, so a restart does not read them twice. The next round begins when the
 // oldest verification of the last one is due again: every newer block was verified later.
+//
+// A full check (full_check.ts) skips nothing, and goes as fast as the disk allows. The node that
+// runs it asks for one step after the other, so nothing of it is kept here.
 
-import { hasCode } from "../../../shared/base/errors.ts";
+import { hasCode, undefinedIf } from "../../../shared/base/errors.ts";
 import type { Cid } from "../../../shared/base/ids.ts";
 import {
+  chunkBytesDefault,
   collectPageBlocks,
+  compactBusyBytesPerSecond,
   scrubAgainMs,
   scrubBytesPerSecond,
 } from "../../../shared/base/limits.ts";
 import type { HeldBlock, VerifiableStore } from "../../../shared/blocks/block_store.ts";
+import type { NodeReport } from "../../../shared/membership/node_report.ts";
+import type { ReadStep } from "../../../shared/replication/repair_message.ts";
 import type { BufferPool } from "../blocks/buffer_pool.ts";
 import { isIntact } from "../blocks/store/verified_store.ts";
 import type { Activity } from "../files/activity.ts";
 import type { Clock } from "../../platform/work/clock.ts";
 import type { StepReport, Workers } from "../../platform/work/workers.ts";
+import type { CheckMark } from "./check_mark.ts";
 
 export interface ScrubOptions {
   /** Must report quarantined blocks (repair_service.ts), so that repair fetches them again. */
-  readonly store: VerifiableStore;
+  readonly store: VerifiableStore & { readonly doubtCache?: () => void };
+  readonly checkMark: CheckMark;
   readonly buffers?: BufferPool;
   readonly activity: Pick<Activity, "busy">;
   readonly workers: Pick<Workers, "start">;
@@ -30,6 +39,12 @@ const everyMs = 60_000;
 /** After so many blocks, the results are saved and other work gets its turn. */
 const stepBlocks = 16;
 const busyPauseMs = 500;
+/** One step of a full check. Its answer must come well within the time of a request. */
+const readStepMs = 1_000;
+/** A block that nobody has read for this long means that the scrubber does not keep up. */
+const overdueMs = 4 * scrubAgainMs;
+/** A verification that lies further in the future comes from a wrong clock. */
+const aheadMsMax = 3_600_000;
 
 /** The loop that reads blocks back. */
 export class Scrub {
@@ -38,6 +53,9 @@ export class Scrub {
   #oldest = Infinity;
   /** The oldest verification of any block in the last round, ms since the epoch. */
   #verifiedSince: number | undefined;
+  /** Whether this round has read a block, and the oldest earlier verification that it met. */
+  #hasRead = false;
+  #oldestMet = Infinity;
   #read = 0;
   #bad = 0;
 
@@ -50,10 +68,54 @@ export class Scrub {
     this.#options.workers.start({ name: "scrubber", everyMs, step });
   }
 
+  /** When the last check of all blocks ended, and whether some block has waited too long. */
+  report(): NonNullable<NodeReport["scrub"]> {
+    const { checkMark, clock } = this.#options;
+    const lastAt = checkMark.lastAt();
+    const since = Math.max(lastAt ?? -Infinity, this.#verifiedSince ?? this.#oldestMet);
+    return { lastAt, isOverdue: clock.now() - since > overdueMs };
+  }
+
+  /** One step of a full check: reads the next blocks after a CID. @throws as the store */
+  async readAfter(after: Cid | null): Promise<ReadStep> {
+    const { store, clock, activity, checkMark } = this.#options;
+    if (after === null) store.doubtCache?.();
+    const page = store.list(after ?? undefined, collectPageBlocks);
+    const began = clock.now();
+    const verified: Cid[] = [];
+    const read = { blocks: 0, bytes: 0 };
+    let bad = 0;
+    for (const held of page) {
+      const verdict = await this.#check(held);
+      if (verdict === "good") verified.push(held.cid);
+      if (verdict === "bad") bad++;
+      read.blocks++;
+      read.bytes += held.bytes;
+      // Reads may run on this thread, so requests get their turn after each large block.
+      const pauseMs = activity.busy ? held.bytes / compactBusyBytesPerSecond * 1_000 : 0;
+      if (held.bytes >= chunkBytesDefault || read.blocks % stepBlocks === 0) {
+        await clock.sleep(pauseMs);
+      }
+      if (Math.abs(clock.now() - began) >= readStepMs) break;
+    }
+    // A full disk must not keep anybody from checking it.
+    await undefinedIf("metadata_full", store.markVerified(verified));
+    const isEnd = read.blocks === page.length && page.length < collectPageBlocks;
+    if (isEnd) await checkMark.note(clock.now());
+    const { blocks, blockBytes: bytes } = store.use();
+    const next = isEnd ? null : page[read.blocks - 1]?.cid ?? null;
+    return { next, read, held: { blocks, bytes }, bad };
+  }
+
+  /** Whether a verification at this time still counts. */
+  #isRecent(at: number | undefined): boolean {
+    const ageMs = this.#options.clock.now() - (at ?? -Infinity);
+    return ageMs < scrubAgainMs && ageMs > -aheadMsMax;
+  }
+
   async #step(signal: AbortSignal): Promise<StepReport> {
     const { store, clock, activity } = this.#options;
-    const again = clock.now() - scrubAgainMs;
-    if (this.#after === undefined && (this.#verifiedSince ?? -Infinity) > again) {
+    if (this.#after === undefined && this.#isRecent(this.#verifiedSince)) {
       return { more: false, progress: this.#progress() };
     }
     if (activity.busy) await clock.sleep(busyPauseMs, signal);
@@ -63,38 +125,45 @@ export class Scrub {
     for (const held of page) {
       if (signal.aborted || verified.length >= stepBlocks) break;
       this.#after = held.cid;
-      if (held.verifiedAt >= again) {
+      if (this.#isRecent(held.verifiedAt)) {
         this.#oldest = Math.min(this.#oldest, held.verifiedAt);
         continue;
       }
       bytes += held.bytes;
       this.#oldest = Math.min(this.#oldest, clock.now());
-      if (await this.#check(held)) verified.push(held.cid);
+      this.#hasRead = true;
+      // A block that a start has entered has no verification, but it is as old as its lease.
+      this.#oldestMet = Math.min(this.#oldestMet, held.verifiedAt || held.touchedAt);
+      if (await this.#check(held) === "good") verified.push(held.cid);
     }
     await store.markVerified(verified);
     const last = page.at(-1)?.cid;
     const ended = page.length < collectPageBlocks && (last === undefined || this.#after === last);
-    if (ended) this.#endRound();
+    if (ended) await this.#endRound();
     // Even without bytes to wait for, other work gets its turn here.
     await this.#pace(bytes, signal);
     return { more: !ended && !signal.aborted, progress: this.#progress() };
   }
 
-  async #check({ cid }: HeldBlock): Promise<boolean> {
+  async #check({ cid }: HeldBlock): Promise<"good" | "bad" | "removed"> {
     this.#read++;
     try {
-      return await isIntact(this.#options, cid);
+      return await isIntact(this.#options, cid) ? "good" : "removed";
     } catch (error) {
       if (!hasCode(error, "corrupt")) throw error;
       this.#bad++; // in quarantine: repair fetches it again
-      return false;
+      return "bad";
     }
   }
 
-  #endRound(): void {
-    this.#verifiedSince = Math.min(this.#options.clock.now(), this.#oldest);
+  async #endRound(): Promise<void> {
+    const { clock, checkMark } = this.#options;
+    this.#verifiedSince = Math.min(clock.now(), this.#oldest);
     this.#after = undefined;
     this.#oldest = Infinity;
+    // A round that found only new blocks has checked nothing.
+    if (this.#hasRead) await checkMark.note(clock.now());
+    this.#hasRead = false;
   }
 
   async #pace(bytes: number, signal: AbortSignal): Promise<void> {

@@ -39,6 +39,7 @@ import {
 } from "../../../platform/disk/disk_space.ts";
 import { createKeyedTurns } from "./keyed_turns.ts";
 import { readSmallBlock } from "./loose_blocks.ts";
+import { dropMissingBlocks } from "./missing_segments.ts";
 import { offsetOf, recordHeaderBytes, segmentOf } from "./segment_format.ts";
 import { SegmentWriter } from "./segment_writer.ts";
 import { matches } from "./verified_store.ts";
@@ -59,6 +60,12 @@ export interface BlockFiles extends VerifiableStore {
    * Call this when the disk is full for other rows. Frees the reserve and refuses blocks meanwhile.
    */
   noteDiskFull(): Promise<void>;
+  /** Whether the file system had no space at the last attempt, whatever the capacity says. */
+  isDiskFull(): boolean;
+  /** How many blocks the index had at this start, and the segments had not. */
+  readonly missingAtStart: number;
+  /** Makes the next reads ask the disk: an open file or the page cache may hide a fault. */
+  doubtCache(): void;
   /**
    * Does one bounded step of compaction, which returns the space of removed blocks.
    * @returns bytes moved, or undefined when there is nothing to do
@@ -82,6 +89,7 @@ export async function openBlockFiles(options: BlockFilesOptions): Promise<BlockF
   const { database, now, segmentBytes = segmentBytesMax } = options;
   const paths = createBlockPaths(options.root);
   const end = await recoverBlocks({ database, paths, now });
+  const missingAtStart = await dropMissingBlocks({ database, paths });
   const reserve = await openDiskReserve(reservePath(options.root));
   const onFailed = (error: SkyringError) => {
     parts.failed ??= error;
@@ -111,10 +119,10 @@ export async function openBlockFiles(options: BlockFilesOptions): Promise<BlockF
     failed: undefined,
     stopping: false,
   };
-  return storeOf(parts);
+  return { ...storeOf(parts), missingAtStart };
 }
 
-function storeOf(parts: Parts): BlockFiles {
+function storeOf(parts: Parts): Omit<BlockFiles, "missingAtStart"> {
   const { index, now } = parts;
   return {
     put: (cid, bytes, kind) => put(parts, { cid, bytes, kind }),
@@ -132,8 +140,15 @@ function storeOf(parts: Parts): BlockFiles {
     },
     list: (after, limit) => index.list(after, limit),
     noteDiskFull: async () => void await parts.space.noteDiskFull(),
+    isDiskFull: () => parts.space.isDiskFull(),
+    doubtCache: () => {
+      parts.reader.doubtCache();
+      parts.reader.close();
+    },
     compact: async (read) => {
       throwIfOver(parts);
+      // Nobody sends blocks to a full node, so no put would notice that there is space again.
+      await parts.space.recover(false);
       return await compact(parts, read);
     },
     use: () => parts.space.use(),
@@ -221,7 +236,11 @@ async function getBytes(parts: Parts, cid: Cid): Promise<Uint8Array | undefined>
     if (bytes !== undefined) return bytes;
     // The block was moved, removed or lost during the read. Its present row tells which.
     const again = parts.index.find(cid);
-    if (again?.place === row.place) throw await missing(parts, cid);
+    if (again?.place === row.place) {
+      // Somebody removed or cut this file, so blocks that are appended to it would be lost, too.
+      if (segmentOf(row.place) === parts.writer.end.segment) parts.writer.leaveSegment();
+      throw await missing(parts, cid);
+    }
     row = again;
   }
   return undefined;

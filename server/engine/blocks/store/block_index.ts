@@ -187,6 +187,16 @@ export function deleteBlock(cid: Cid, touchedBefore = Number.MAX_SAFE_INTEGER): 
   return { sql, params: [cid, touchedBefore] };
 }
 
+/** Removes the rows of a segment whose records do not end within `size` bytes. */
+export function deleteBlocksBeyond(
+  { segment, size }: { readonly segment: number; readonly size: number },
+): Statement {
+  return {
+    sql: "DELETE FROM blocks WHERE place >= ? AND place < ? AND place + 48 + bytes > ?",
+    params: [placeAt(segment, 0), placeAt(segment + 1, 0), placeAt(segment, size)],
+  };
+}
+
 /** Notes that every record before this place has been entered. @throws never */
 export function markIndexed(place: bigint): Statement {
   return { sql: "UPDATE indexed SET place = ?", params: [place] };
@@ -256,7 +266,8 @@ export function touchBlocks(cids: readonly Cid[], at: number): Statement {
 /** Notes that blocks were read back and are correct. @throws never */
 export function verifyBlocks(cids: readonly Cid[], at: number): Statement {
   return {
-    sql: `UPDATE blocks SET verified_at = max(verified_at, ?)
+    // The old time may come from a clock that was ahead.
+    sql: `UPDATE blocks SET verified_at = ?
       WHERE cid IN (SELECT value FROM json_each(?))`,
     params: [at, JSON.stringify(cids)],
   };

@@ -20,6 +20,7 @@ export interface BlockReader {
   doubtCache(): void;
   /** Closes a file before its removal, so that the disk gets the space back. */
   forget(path: string): void;
+  /** Closes all files. A later read opens its file again. */
   close(): void;
 }
 

@@ -3,11 +3,20 @@
 // verified, so the scrubber reads them first.
 
 import { codecOf } from "../../../../shared/blocks/cid.ts";
-import { listSegments, markIndexed, placeBlock, readIndexed, readTotals } from "./block_index.ts";
+import {
+  addBlock,
+  type BlockEntry,
+  listSegments,
+  markIndexed,
+  placeBlock,
+  readIndexed,
+  readTotals,
+  usedOf,
+} from "./block_index.ts";
 import { type BlockPaths, openFolders } from "./block_paths.ts";
 import type { Database, Statement } from "../../../platform/disk/database.ts";
 import { adoptLooseFiles, looseFolders } from "./loose_blocks.ts";
-import { offsetOf, placeAt, scanRecords, segmentOf } from "./segment_format.ts";
+import { type FoundRecord, offsetOf, placeAt, scanRecords, segmentOf } from "./segment_format.ts";
 import type { SegmentEnd } from "./segment_writer.ts";
 
 interface Recovery {
@@ -40,16 +49,39 @@ export async function recoverBlocks(recovery: Recovery): Promise<SegmentEnd> {
   const known = new Set(listSegments(database).map(({ id }) => id));
   let last: SegmentEnd | undefined;
   for (const segment of segments) {
+    const isBack = !known.has(segment) && segment <= segmentOf(indexed);
+    if (isBack) await enterAgain(recovery, segment);
     if (segment >= segmentOf(indexed)) {
       const from = segment === segmentOf(indexed) ? offsetOf(indexed) : 0;
       last = await enterRecords(recovery, { segment, end: from });
-    } else if (!known.has(segment)) {
-      // This file was removed. It is back because the system crashed before the folder was synced.
+    } else if (isBack && usedOf(database, segment) === 0) {
       await Deno.remove(paths.segment(segment));
     }
   }
   // Nothing is appended after a torn record, or in a file that has become shorter.
   return last ?? { segment: Math.max(segmentOf(indexed), segments.at(-1) ?? 0) + 1, end: 0 };
+}
+
+/**
+ * Enters the blocks of a segment that an earlier start missed, unless repair has brought them
+ * meanwhile.
+ */
+async function enterAgain({ database, paths, now }: Recovery, segment: number): Promise<void> {
+  using file = await Deno.open(paths.segment(segment));
+  const rows: Statement[] = [];
+  for (const record of scanRecords(file, 0)) {
+    rows.push(addBlock(entryOf(record, { segment, at: now() })));
+    if (rows.length === entriesAtOnce) await database.write(rows.splice(0));
+  }
+  await database.write(rows);
+}
+
+function entryOf(
+  { cid, bytes, offset }: FoundRecord,
+  { segment, at }: { readonly segment: number; readonly at: number },
+): BlockEntry {
+  const kind = codecOf(cid) === "raw" ? "leaf" : "inner";
+  return { cid, kind, bytes, place: placeAt(segment, offset), touchedAt: at, verifiedAt: 0 };
 }
 
 /**
@@ -67,11 +99,7 @@ async function enterRecords(
   const rows: Statement[] = [];
   const enter = () => database.write([...rows.splice(0), markIndexed(placeAt(segment, end))]);
   for (const record of scanRecords(file, from)) {
-    const { cid, bytes } = record;
-    const kind = codecOf(cid) === "raw" ? "leaf" : "inner";
-    const stamps = { touchedAt: now(), verifiedAt: 0 };
-    const place = placeAt(segment, record.offset);
-    rows.push(placeBlock({ cid, kind, bytes, place, ...stamps }));
+    rows.push(placeBlock(entryOf(record, { segment, at: now() })));
     end = record.end;
     if (rows.length === entriesAtOnce) await enter();
   }

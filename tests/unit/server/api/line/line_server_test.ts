@@ -18,6 +18,7 @@ import { createMemoryPool, type MemoryPool } from "../../../../http/memory_pool.
 import { createFixture, node, status } from "../../../../http/app_fixture.ts";
 import { rawSocket } from "../../../../http/socket.ts";
 import { testToken } from "../../../../http/token_fetch.ts";
+import { healReport } from "../../../../http/fake_actions.ts";
 
 interface Bench {
   readonly pool: MemoryPool;
@@ -78,7 +79,7 @@ async function withLine(use: (bench: Bench) => Promise<void>, options: BenchOpti
 async function* reportOf(blocksLost: number): AsyncGenerator<HealLine> {
   const done = { nodesDone: 1, nodes: 2, blocksWanted: 0, blocksRestored: 0 };
   yield await Promise.resolve({ kind: "progress", ...done });
-  yield { kind: "report", nodesChecked: 2, nodesDead: 0, blocksRestored: 3, blocksLost };
+  yield { ...healReport, nodesChecked: 2, nodesDead: 0, blocksRestored: 3, blocksLost };
 }
 
 function converse(port: number, parts: readonly (string | Uint8Array)[], halfClose = true) {

@@ -260,6 +260,10 @@ Deno.test("Heal repairs every node and reports", () =>
       nodesDead: 1,
       blocksRestored: damaged,
       blocksLost: 0,
+      filesLost: 0,
+      files: [],
+      complete: true,
+      lastCheckAt: null,
     });
     assert.ok(lines.slice(0, -1).every(({ kind }) => kind === "progress"));
   }));

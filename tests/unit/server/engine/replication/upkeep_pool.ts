@@ -94,6 +94,8 @@ export function createUpkeepPool(
     page: ({ after, limit }: { after: RecordKey | null; limit: number }) =>
       [...entries.values()].filter(({ key }) => after === null || key.name > after.name)
         .sort((one, other) => one.key.name < other.key.name ? -1 : 1).slice(0, limit),
+    names: (kind: string) =>
+      [...entries.values()].filter(({ key, value }) => key.kind === kind && !value.deleted),
     count: () => entries.size,
     getAny: ({ name }: { name: string }) => entries.get(name),
     onChange: (listener: Parameters<Catalog["onChange"]>[0]) => listeners.push(listener),
@@ -200,6 +202,7 @@ function makeNode(
     new Set(pool.nodes.filter(({ store }) => store.use().full).map(({ id }) => id));
   const ring = { ...base.ring, placement: () => placement(roster()), fullMembers };
   const state = { writable: true, quietMs: 0 as number | undefined, compares: true };
+  let checkedAt: number | null = null;
   const service = createRepairService({
     store,
     ring,
@@ -226,6 +229,9 @@ function makeNode(
     compare: () => undefined,
     bytesPerSecond: Infinity,
     synced: () => true,
+    nameOf: (id) => id,
+    checkMark: { lastAt: () => checkedAt, note: (at) => Promise.resolve(void (checkedAt = at)) },
+    lastCheckOf: () => checkedAt,
     writable: () => state.writable,
     fetchInner: (cid, signal) => fetchBlock({ ...base, ring }, cid, { signal }),
   });

@@ -208,14 +208,14 @@ Deno.test("get() of a block whose bytes are gone is corrupt", () =>
     await during(folder, async ({ store }) => {
       for (const seed of [1, 2]) await put(store, large(seed));
     });
-    await Deno.truncate(path, 2 * (64 * KiB + recordHeaderBytes) - 1);
     await during(folder, async ({ store }) => {
+      await Deno.truncate(path, 2 * (64 * KiB + recordHeaderBytes) - 1);
       await assert.rejects(store.get(large(2).cid), failsWith("corrupt"));
       assert.deepEqual(await put(store, large(2)), { ok: true, fresh: true });
       assert.deepEqual(await store.get(large(2).cid), large(2).bytes);
     });
-    await Deno.remove(path);
     await during(folder, async ({ store }) => {
+      await Deno.remove(path);
       await assert.rejects(store.get(large(1).cid), failsWith("corrupt"));
       await store.quarantine(large(1).cid);
       assert.equal(store.has(large(1).cid), false);
@@ -297,5 +297,42 @@ Deno.test("openBlockFiles() holds a reserve on disk", () =>
   inFolder((folder) =>
     during(folder, async () => {
       assert.equal((await Deno.stat(`${folder}/blocks/reserve`)).size, diskReserveBytes);
+    })
+  ));
+
+Deno.test("openBlockFiles() does not hold blocks whose segment is gone or too short", () =>
+  inFolder(async (folder) => {
+    const path = `${folder}/blocks/segments/1`;
+    const held = (store: BlockFiles) => [1, 2, 3].filter((seed) => store.has(large(seed).cid));
+    await during(folder, async ({ store }) => {
+      for (const seed of [1, 2, 3]) await put(store, large(seed));
+    });
+    await Deno.truncate(path, 3 * (64 * KiB + recordHeaderBytes) - 1);
+    await during(folder, async ({ store }) => {
+      assert.deepEqual([held(store), store.missingAtStart], [[1, 2], 1]);
+      await put(store, small(1));
+    });
+    await Deno.rename(path, `${folder}/elsewhere`);
+    await during(folder, async ({ store }) => {
+      assert.deepEqual([held(store), store.missingAtStart], [[], 2]);
+      assert.equal(store.use().blockBytes, 1 * KiB);
+      assert.deepEqual(await put(store, large(2)), { ok: true, fresh: true });
+      await Deno.rename(`${folder}/elsewhere`, path);
+      while (await store.compact((cid) => getVerified(store, cid)) !== undefined);
+    });
+    await during(folder, async ({ store }) => {
+      assert.deepEqual([held(store), store.missingAtStart], [[1, 2], 0], "it came back");
+      assert.deepEqual(await getVerified(store, large(1).cid), large(1).bytes);
+    });
+  }));
+
+Deno.test("put() leaves a segment that was removed while the store was open", () =>
+  inFolder((folder) =>
+    during(folder, async ({ store }) => {
+      await put(store, large(1));
+      await Deno.remove(`${folder}/blocks/segments/1`);
+      await assert.rejects(getVerified(store, large(1).cid), failsWith("corrupt"));
+      await put(store, large(1));
+      assert.deepEqual(await getVerified(store, large(1).cid), large(1).bytes);
     })
   ));

@@ -1,0 +1,33 @@
+// Remembers over restarts when this node last ended a check of all its blocks.
+
+import { SkyringError } from "../../../shared/base/errors.ts";
+import { readIfThere, writeDurably } from "../../platform/disk/durable_file.ts";
+
+export interface CheckMark {
+  /** Milliseconds since the epoch; null when no check has ended yet. */
+  lastAt(): number | null;
+  /** Notes the end of a check. If the disk refuses, the time is known until the next start. */
+  note(at: number): Promise<void>;
+}
+
+/** The mark in a file. @throws {SkyringError} disk_failed */
+export async function openCheckMark(path: string): Promise<CheckMark> {
+  const saved = Date.parse(new TextDecoder().decode(await readIfThere(path)).trim());
+  let lastAt = saved >= 0 ? saved : null;
+  let writing = Promise.resolve();
+  const write = async (at: number) => {
+    const text = `${new Date(at).toISOString()}\n`;
+    try {
+      await writeDurably(path, new TextEncoder().encode(text), { mode: 0o600 });
+    } catch (error) {
+      if (!(error instanceof SkyringError)) throw error;
+    }
+  };
+  return {
+    lastAt: () => lastAt,
+    note: (at) => {
+      lastAt = Math.floor(at);
+      return writing = writing.then(() => write(at));
+    },
+  };
+}
