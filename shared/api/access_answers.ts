@@ -20,3 +20,13 @@ export const accessKeyListAnswer = answer(
     madeAt: time,
   })),
 );
+
+/** A page of the pool's own records. A backup keeps each item with all its fields. */
+export const savedRecordListAnswer = answer(
+  "SavedRecordList",
+  v.object({
+    items: v.array(v.looseObject({ name: text })),
+    unreadable: v.pipe(v.array(text), v.description("Records whose content no node has")),
+    next: v.nullable(text),
+  }),
+);

@@ -4,6 +4,7 @@
 // Invariants: memory is limited, and files never push news of nodes out. A silence that ends within
 // five seconds is no incident. Pure: the caller gives the time.
 
+import { isOwnName } from "../names/own_names.ts";
 import type { Liveness } from "./status.ts";
 
 /** Times in ms since the epoch; null while it goes on. */
@@ -111,7 +112,7 @@ export class PoolHistory {
   /** Notes a stored or deleted file. */
   file(name: string, { deleted, now }: { readonly deleted: boolean; readonly now: number }): void {
     // Marks of folders, and files of the pool itself, are no news.
-    if (name.endsWith("/") || name.startsWith(".skyring/")) return;
+    if (name.endsWith("/") || isOwnName(name)) return;
     const folder = name.slice(0, name.indexOf("/") + 1);
     const same = this.#files.find((one) =>
       one.folder === folder && one.deleted === deleted && now - one.until < sameFilesMs

@@ -8,6 +8,7 @@ import { TokenProver } from "../../server/api/http/token_proof.ts";
 import type { App } from "../../server/api/rest/routes.ts";
 import type { HttpConfig } from "../../server/api/http/auth.ts";
 import type { Services, TabService } from "../../server/api/rest/services.ts";
+import { OwnRecords } from "../../server/engine/own/own_records.ts";
 import { unknownSet } from "../../server/engine/sets/set_refusals.ts";
 import type { Sets } from "../../server/engine/sets/sets.ts";
 import { PoolHistory } from "../../shared/membership/pool_history.ts";
@@ -115,6 +116,7 @@ export function createFixture(
   const paused = new Set<string>();
   const full: Services = {
     pool,
+    own: new OwnRecords(services.pool ?? pool),
     sets: noSets,
     keys: createKeyPool(() => now).keys,
     config: {

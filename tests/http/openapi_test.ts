@@ -15,6 +15,7 @@ const requests: readonly (readonly [operation: string, path: string, json?: unkn
   ["GET /api/files", "/api/files"],
   ["POST /api/access", "/api/access", { bucket: "photos", rights: "read" }],
   ["GET /api/access", "/api/access"],
+  ["GET /api/records", "/api/records"],
   ["POST /api/shares", "/api/shares", { name: "a", expires: "2023-11-15T00:00:00Z" }],
   ["PUT /api/files/{name}", "/api/files/b"],
   ["DELETE /api/files/{name}", "/api/files/b"],

@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import { SkyringError } from "../../shared/base/errors.ts";
 import { createHttpServer } from "../../server/api/http/server.ts";
 import { createS3Face } from "../../server/api/s3/s3_face.ts";
+import { OwnRecords } from "../../server/engine/own/own_records.ts";
 import { createFixture, now } from "./app_fixture.ts";
 import { logInto } from "./test_logs.ts";
 import { fetchWithToken } from "./token_fetch.ts";
@@ -27,7 +28,12 @@ async function withFailing(error: Error, use: (served: Served) => Promise<void>)
       host: "127.0.0.1",
       port: 0,
       log: logInto(logged),
-      signed: createS3Face({ pool, now: () => now, poolKeys: () => [] }),
+      signed: createS3Face({
+        own: new OwnRecords(pool),
+        pool,
+        now: () => now,
+        poolKeys: () => [],
+      }),
     },
   );
   const base = `http://127.0.0.1:${await server.start()}`;

@@ -3,6 +3,7 @@
 import assert from "node:assert/strict";
 import { sharedFilesMax, shareFiles } from "../../server/api/rest/shared_files.ts";
 import { createFixture, now } from "./app_fixture.ts";
+import { OwnRecords } from "../../server/engine/own/own_records.ts";
 import { createMemoryPool } from "./memory_pool.ts";
 import { testSession } from "./token_fetch.ts";
 
@@ -146,7 +147,12 @@ Deno.test("shareFiles() removes expired lists, also when another node is faster"
   const late = { ...pool, entries: () => Promise.resolve(seen) };
   for (let turn = 0; turn < 2; turn++) {
     const grant = { name: "2 files", expiresAt: now + 60_000 };
-    const { url } = await shareFiles(files, { pool: late, key: new Uint8Array(32), now, ...grant });
+    const { url } = await shareFiles(files, {
+      own: new OwnRecords(late),
+      key: new Uint8Array(32),
+      now,
+      ...grant,
+    });
     assert.match(url, /^\/s\/.*\/2%20files\/$/);
     assert.ok(!pool.files.has(expired));
   }

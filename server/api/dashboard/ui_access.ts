@@ -7,7 +7,7 @@ import type { NewKey } from "../../../web/pages/access_lines.ts";
 import { encodeCursor, pageOf } from "../http/requests.ts";
 import { endpointOf, keyPortsOf } from "../rest/access.ts";
 import type { App } from "../rest/routes.ts";
-import { type KeyPorts, listKeys, makeKey, revokeKey } from "../s3/made_keys.ts";
+import { type KeyPorts, listKeys, makeKey, revokeKey } from "../../engine/buckets/made_keys.ts";
 import { seeOther } from "./ui_answer.ts";
 import { readForm } from "./ui_form.ts";
 import { page, type Ui } from "./ui_pages.ts";

@@ -161,7 +161,7 @@ async function share(ui: Ui, order: Order): Promise<Response> {
   const expiresAt = now() + linkMs(order.fields);
   const files = await filesUnder(pool, { ...order, limit: sharedFilesMax });
   const { url, count } = await shareFiles(files, {
-    pool,
+    own: ui.services.own,
     key: shareKey(),
     now: now(),
     expiresAt,

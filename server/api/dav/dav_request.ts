@@ -4,6 +4,7 @@
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { allowed, checkOldName, encodeName } from "../../../shared/base/name.ts";
 import type { PoolRoom } from "../../../shared/membership/status.ts";
+import { isOwnName, ownNameRefused } from "../../../shared/names/own_names.ts";
 import type { ChangeCaller, Pool } from "../../engine/files/pool.ts";
 import type { Log } from "../../platform/work/log.ts";
 import { callerOf, decodeSegments, readSmall } from "../http/requests.ts";
@@ -41,9 +42,7 @@ export function pathOf(url: string): DavPath {
   const written = hasSlash ? text.slice(0, -1) : text;
   if (text === "") return { name: "", written, hasSlash: true };
   const name = allowed(checkOldName(written.normalize("NFC")));
-  if (/^\.skyring(\/|$)/.test(name)) {
-    throw new SkyringError("forbidden", "Cannot open .skyring: it has records of the pool itself");
-  }
+  if (isOwnName(`${name}/`)) throw ownNameRefused(name);
   return { name, written, hasSlash };
 }
 

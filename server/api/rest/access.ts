@@ -5,7 +5,7 @@ import { accessKeyAnswer, accessKeyListAnswer } from "../../../shared/api/access
 import { originOf } from "../http/auth.ts";
 import { encodeCursor, pageOf, readJson } from "../http/requests.ts";
 import { jsonResponse } from "../http/responses.ts";
-import { type KeyPorts, listKeys, makeKey, revokeKey } from "../s3/made_keys.ts";
+import { type KeyPorts, listKeys, makeKey, revokeKey } from "../../engine/buckets/made_keys.ts";
 import { staleHeader } from "./file_pull.ts";
 import { readWord } from "./gateway_word.ts";
 import { type App, pageQuery, route } from "./routes.ts";
@@ -19,8 +19,8 @@ const accessBody = v.strictObject({
 });
 
 /** What access keys need of a node. @throws never */
-export function keyPortsOf({ accessKeys, pool, now }: Services): KeyPorts {
-  return { pool, poolKeys: accessKeys, now };
+export function keyPortsOf({ accessKeys, own, now }: Services): KeyPorts {
+  return { own, poolKeys: accessKeys, now };
 }
 
 /** Adds the routes. */

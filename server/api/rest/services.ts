@@ -14,6 +14,7 @@ import type { Lookup } from "../../engine/files/lookup.ts";
 import type { NodeActions } from "../../engine/admin/node_actions.ts";
 import type { Keys } from "../../engine/keys/keys.ts";
 import type { Pool } from "../../engine/files/pool.ts";
+import type { OwnRecords } from "../../engine/own/own_records.ts";
 import type { Sets } from "../../engine/sets/sets.ts";
 import type { RareBlock } from "../../engine/tabs/rare_blocks.ts";
 import type { PeerInfo } from "../../platform/net/network.ts";
@@ -101,6 +102,7 @@ export type Ready = { readonly ready: true } | { readonly ready: false; readonly
 
 export interface Services {
   readonly pool: Pool;
+  readonly own: OwnRecords;
   readonly sets: Sets;
   readonly keys: Keys;
   readonly config: HttpConfig;

@@ -2,20 +2,22 @@
 // name in such a link ends with a slash, so a link to one file never opens as a list.
 
 import * as v from "valibot";
-import { SkyringError, undefinedIf } from "../../../shared/base/errors.ts";
+import { SkyringError } from "../../../shared/base/errors.ts";
 import type { Cid } from "../../../shared/base/ids.ts";
 import { formatCount } from "../../../shared/base/units.ts";
 import { dateOf } from "../../../shared/names/file_attributes.ts";
+import { ownFolders } from "../../../shared/names/own_names.ts";
 import { baseOf } from "../../../web/pages/move.tsx";
 import { pickedFiles } from "../../engine/files/picked_files.ts";
 import type { FileInfo, Pool } from "../../engine/files/pool.ts";
+import type { OwnRecords } from "../../engine/own/own_records.ts";
 import { dispositionOf } from "../http/media_types.ts";
 import { streamOf } from "../http/responses.ts";
 import { sharePath, signGrant } from "./share_grant.ts";
 import { type ZipEntry, zipLength, zipOf } from "./zip.ts";
 
 /** Expiry in seconds in base 36, a hyphen, and a random part. */
-const shares = ".skyring/shares/";
+const shares = { folder: ownFolders.shares, shape: v.object({}) };
 const cleanedAtOnce = 100;
 /** Files behind one link, however they were picked. Its page lists them all. */
 export const sharedFilesMax = 1_000;
@@ -77,8 +79,8 @@ export function titleOf({ picks: [only = "", ...others], folder }: Picked): stri
  */
 export async function shareFiles(
   picked: readonly PickedFile[],
-  { pool, key, now, expiresAt, name }: {
-    readonly pool: Pool;
+  { own, key, now, expiresAt, name }: {
+    readonly own: OwnRecords;
     readonly key: Uint8Array;
     readonly now: number;
     readonly expiresAt: number;
@@ -92,11 +94,11 @@ export async function shareFiles(
     throw new SkyringError("bad_request", "Cannot share an empty folder");
   }
   if (count === 1) return { url: sharePath({ ...only, expiresAt }, key), cid: only.cid, count };
-  await removeExpired(pool, now);
+  await removeExpired(own, now);
   const list = new Blob([JSON.stringify(files)]);
   const expiry = Math.ceil(expiresAt / 1_000).toString(36);
-  const { info: { cid } } = await pool.push(list.stream(), {
-    name: `${shares}${expiry}-${crypto.randomUUID()}`,
+  const { info: { cid } } = await own.files.push(list.stream(), {
+    name: `${shares.folder}${expiry}-${crypto.randomUUID()}`,
     contentLength: list.size,
   });
   const title = name ?? formatCount(count, "file");
@@ -104,15 +106,9 @@ export async function shareFiles(
   return { url: `/s/${signed}/${encodeURIComponent(title)}/`, cid, count };
 }
 
-async function removeExpired(pool: Pool, now: number): Promise<void> {
-  const { items } = await pool.entries({ prefix: shares, limit: cleanedAtOnce });
-  for (const entry of items) {
-    if (entry.kind !== "file") continue;
-    const [expiry = ""] = entry.info.name.slice(shares.length).split("-");
-    if (parseInt(expiry, 36) * 1_000 >= now) continue;
-    // Another node may just have removed it.
-    await undefinedIf("not_found", pool.remove(entry.info.name, { moved: true }));
-  }
+async function removeExpired(own: OwnRecords, now: number): Promise<void> {
+  const { items } = await own.list(shares, { limit: cleanedAtOnce });
+  for (const { id } of items) if (parseInt(id, 36) * 1_000 < now) await own.remove(shares, id);
 }
 
 /** The files behind such a link. @throws {SkyringError} not_found, and as Pool.openCid() */

@@ -59,7 +59,7 @@ export function routeShares(app: App, services: Services): void {
       const expiresAt = expiryOf(body.expires, now);
       const picked = pickedAs(names);
       const files = await currentFiles(pool, picked);
-      const link = { pool, key, now, expiresAt, name: titleOf(picked) };
+      const link = { own: services.own, key, now, expiresAt, name: titleOf(picked) };
       const { url, cid } = await shareFiles(files, link);
       return jsonResponse({ ...placeOf(url, services.config), cid, expires: expiresAt }, {
         status: 201,

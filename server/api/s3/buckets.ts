@@ -1,18 +1,15 @@
-// Buckets: the first folders of names. A bucket exists as long as any name is under it; its folder
-// mark `BUCKET/` keeps an empty one.
+// The operations of S3 on buckets: list, create, head and delete.
 
-import { SkyringError } from "../../../shared/base/errors.ts";
+import { isBucketName } from "../../../shared/names/bucket_name.ts";
+import { hasBucket, removeBucket } from "../../engine/buckets/buckets.ts";
 import { keepFolder } from "../../engine/files/folder_marks.ts";
-import { openIfThere, type Pool, requireWhole } from "../../engine/files/pool.ts";
+import { requireWhole } from "../../engine/files/pool.ts";
 import { emptyAnswer, xmlAnswer } from "./s3_answers.ts";
 import { S3Error } from "./s3_error.ts";
 import { countOf, type S3Ports, type S3Request } from "./s3_request.ts";
-import { dropUploads } from "./upload_records.ts";
 import { element, text } from "../http/xml.ts";
 
 const bucketsMax = 1_000;
-/** What existing folders must match to be shown. New buckets follow the stricter rule of S3. */
-const shownName = /^[A-Za-z0-9][A-Za-z0-9._-]{2,254}$/;
 const newName =
   /^(?=.{3,63}$)[a-z0-9](?:[a-z0-9-]*[a-z0-9])?(?:\.[a-z0-9](?:[a-z0-9-]*[a-z0-9])?)*$/;
 const address = /^\d+\.\d+\.\d+\.\d+$/;
@@ -22,23 +19,8 @@ export const ownerXml = element("Owner", text("ID", "skyring"), text("DisplayNam
 
 /** @throws {S3Error} NoSuchBucket; {SkyringError} when nobody can tell */
 export async function requireBucket(bucket: string, { pool }: S3Ports): Promise<void> {
-  if (await firstNameIn(bucket, { pool, fresh: false }) !== undefined) return;
-  // Another node may have created it just now.
-  if (await firstNameIn(bucket, { pool, fresh: true }) !== undefined) return;
+  if (await hasBucket(pool, { bucket })) return;
   throw new S3Error("NoSuchBucket", "The specified bucket does not exist", { BucketName: bucket });
-}
-
-async function firstNameIn(
-  bucket: string,
-  { pool, fresh }: { readonly pool: Pool; readonly fresh: boolean },
-): Promise<{ readonly name: string; readonly modifiedAt: number } | undefined> {
-  if (!shownName.test(bucket)) return undefined;
-  const { items, stale } = await pool.entries({ prefix: `${bucket}/`, limit: 1, fresh });
-  const [first] = items;
-  if (first === undefined && stale) {
-    throw new SkyringError("no_quorum", "Cannot tell whether this bucket exists: ask again");
-  }
-  return first?.kind === "file" ? first.info : undefined;
 }
 
 /** GET /: the buckets that the key may read. @throws {S3Error}, {SkyringError} */
@@ -57,7 +39,7 @@ export async function listBuckets(request: S3Request, { pool }: S3Ports): Promis
       if (found.length === limit) break;
       after = entry.kind === "prefix" ? entry.prefix : entry.info.name;
       const name = after.slice(0, -1);
-      if (entry.kind === "file" || !shownName.test(name)) continue;
+      if (entry.kind === "file" || !isBucketName(name)) continue;
       if ((request.rights.bucket ?? name) !== name) continue;
       const created = new Date(entry.first.modifiedAt).toISOString();
       found.push(element("Bucket", text("Name", name), text("CreationDate", created)));
@@ -74,7 +56,7 @@ export async function listBuckets(request: S3Request, { pool }: S3Ports): Promis
 /** PUT /B: clients call it before uploads, so an existing bucket is no error. @throws {S3Error} */
 export async function createBucket(request: S3Request, ports: S3Ports): Promise<Response> {
   const { bucket } = request;
-  if (!await isThere(bucket, ports)) {
+  if (!await hasBucket(ports.pool, { bucket, isSure: true })) {
     if (!newName.test(bucket) || address.test(bucket)) {
       throw new S3Error(
         "InvalidBucketName",
@@ -87,13 +69,6 @@ export async function createBucket(request: S3Request, ports: S3Ports): Promise<
   return emptyAnswer(200, { location: `/${bucket}` });
 }
 
-/** Whether a bucket exists, also when another node deleted it just now. @throws {SkyringError} */
-async function isThere(bucket: string, { pool }: S3Ports): Promise<boolean> {
-  const first = await firstNameIn(bucket, { pool, fresh: false });
-  if (first !== undefined && await openIfThere(first.name, pool) !== undefined) return true;
-  return await firstNameIn(bucket, { pool, fresh: true }) !== undefined;
-}
-
 /** HEAD /B. @throws {S3Error} NoSuchBucket */
 export async function headBucket({ bucket }: S3Request, ports: S3Ports): Promise<Response> {
   await requireBucket(bucket, ports);
@@ -102,17 +77,9 @@ export async function headBucket({ bucket }: S3Request, ports: S3Ports): Promise
 
 /** DELETE /B: only an empty one. @throws {S3Error} NoSuchBucket, BucketNotEmpty */
 export async function deleteBucket({ bucket }: S3Request, ports: S3Ports): Promise<Response> {
-  const { pool } = ports;
   await requireBucket(bucket, ports);
-  const mark = `${bucket}/`;
-  const page = await pool.entries({ prefix: mark, after: mark, limit: 1, fresh: true });
-  if (page.items.length > 0) {
-    throw new S3Error("BucketNotEmpty", "The bucket you tried to delete is not empty", {
-      BucketName: bucket,
-    });
-  }
-  requireWhole(page);
-  await dropUploads(mark, ports);
-  await pool.remove(mark, { moved: true });
-  return emptyAnswer(204);
+  if (await removeBucket(ports, bucket)) return emptyAnswer(204);
+  throw new S3Error("BucketNotEmpty", "The bucket you tried to delete is not empty", {
+    BucketName: bucket,
+  });
 }

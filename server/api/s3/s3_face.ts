@@ -2,26 +2,29 @@
 // error of S3. A request's signature is its only authority.
 
 import { randomBytes } from "node:crypto";
+import { secretOf } from "../../engine/buckets/access_keys.ts";
+import { type KeyPorts, liveRights } from "../../engine/buckets/made_keys.ts";
 import type { Pool } from "../../engine/files/pool.ts";
 import type { RawRequest, SignedHandler } from "../http/raw_request.ts";
 import { causedBy } from "../http/request_end.ts";
-import { type AccessRights, revokedFolder, rightsOf, secretOf } from "./access_keys.ts";
 import { operationOf } from "./operations.ts";
 import { asS3Error, errorAnswer } from "./s3_answers.ts";
 import { S3Error } from "./s3_error.ts";
 import { pathOf, type S3Ports, type S3Request } from "./s3_request.ts";
 import { checkSignature, checkTime, headerOf, queryOf, readClaim } from "./signature.ts";
 
-export interface S3FaceOptions {
+export interface S3FaceOptions extends KeyPorts {
   readonly pool: Pool;
-  /** The pool's keys for access keys, the newest first. */
-  readonly poolKeys: () => readonly Uint8Array[];
-  readonly now: () => number;
 }
 
 /** The face over a pool. @throws never */
 export function createS3Face(options: S3FaceOptions): SignedHandler {
-  const ports: S3Ports = { pool: options.pool, now: options.now, held: { bytes: 0 } };
+  const ports: S3Ports = {
+    pool: options.pool,
+    own: options.own,
+    now: options.now,
+    held: { bytes: 0 },
+  };
   return async (request) => {
     const requestId = randomBytes(8).toString("hex");
     const resource = request.target.split("?", 1)[0] ?? "";
@@ -47,7 +50,12 @@ async function answer(
   { options, ports }: { readonly options: S3FaceOptions; readonly ports: S3Ports },
 ): Promise<Response> {
   const claim = readClaim(request);
-  const rights = await liveRights(claim.id, options);
+  const rights = await liveRights(options, claim.id);
+  if (rights === undefined) {
+    throw new S3Error("InvalidAccessKeyId", "This access key is unknown, expired or revoked", {
+      AWSAccessKeyId: claim.id,
+    });
+  }
   checkTime(claim, options.now());
   const secrets = options.poolKeys().map((key) => secretOf(claim.id, key));
   const seal = checkSignature(request, { claim, secrets });
@@ -67,19 +75,6 @@ async function answer(
     throw new S3Error("AccessDenied", "Cannot do this: the key has no right to it");
   }
   return await operation(full, ports);
-}
-
-/** @throws {S3Error} InvalidAccessKeyId when the key is unknown, expired or revoked */
-async function liveRights(id: string, { pool, now }: S3FaceOptions): Promise<AccessRights> {
-  const rights = rightsOf(id);
-  if (rights !== undefined && now() < (rights.expiresAt ?? Infinity)) {
-    const name = revokedFolder + id;
-    const [found] = (await pool.entries({ prefix: name, limit: 1 })).items;
-    if (found?.kind !== "file" || found.info.name !== name) return rights;
-  }
-  throw new S3Error("InvalidAccessKeyId", "This access key is unknown, expired or revoked", {
-    AWSAccessKeyId: id,
-  });
 }
 
 /** A page's question whether it may ask. No cookie counts here, so any page may. */

@@ -1,8 +1,10 @@
 // A request to S3 whose signature is verified: what it names, and who asks.
 
+import { isOwnName } from "../../../shared/names/own_names.ts";
+import type { AccessRights } from "../../engine/buckets/access_keys.ts";
+import type { OwnRecords } from "../../engine/own/own_records.ts";
 import type { Pool } from "../../engine/files/pool.ts";
 import type { RawRequest } from "../http/raw_request.ts";
-import type { AccessRights } from "./access_keys.ts";
 import type { HeldChunks } from "./chunk_frames.ts";
 import { S3Error } from "./s3_error.ts";
 import { type Claim, headerOf, type Seal } from "./signature.ts";
@@ -21,6 +23,7 @@ export interface S3Request extends RawRequest {
 /** What the operations need. */
 export interface S3Ports {
   readonly pool: Pool;
+  readonly own: OwnRecords;
   /** Wall time in ms. */
   readonly now: () => number;
   readonly held: HeldChunks;
@@ -37,6 +40,9 @@ export function pathOf(target: string): { readonly bucket: string; readonly key:
   } catch (cause) {
     if (!(cause instanceof URIError)) throw cause;
     throw new S3Error("InvalidArgument", "Cannot read the path: it is not percent-encoded UTF-8");
+  }
+  if (isOwnName(`${path}/`)) {
+    throw new S3Error("AccessDenied", "Cannot use this bucket: it has the pool's own records");
   }
   const slash = path.indexOf("/");
   if (slash === -1) return { bucket: path, key: "" };

@@ -1,31 +1,24 @@
 // Lists of unfinished uploads, and of the parts of one.
 
 import { Buffer } from "node:buffer";
+import { partName, uploadsTo } from "../../engine/buckets/uploads.ts";
 import { ownerXml, requireBucket } from "./buckets.ts";
 import { versionXml } from "./objects.ts";
 import { xmlAnswer } from "./s3_answers.ts";
 import { countOf, type S3Ports, type S3Request } from "./s3_request.ts";
-import {
-  keyHeader,
-  openUpload,
-  partName,
-  placeOf,
-  uploadsFolder,
-  uploadsTo,
-} from "./upload_records.ts";
+import { openUpload } from "./uploads.ts";
 import { element, text } from "../http/xml.ts";
 
 const pageNames = 1_000;
 
 /** GET ?uploadId: the parts that have come. @throws {S3Error} NoSuchUpload */
 export async function listParts(request: S3Request, ports: S3Ports): Promise<Response> {
-  await openUpload(request, ports);
+  const { place } = await openUpload(request, ports);
   const { bucket, key, query } = request;
   const marker = Number(query.get("part-number-marker") || 0);
   const most = countOf(request, { name: "max-parts", most: pageNames });
-  const place = placeOf(request);
-  const after = place + partName(marker);
-  const { items, next } = await ports.pool.entries({
+  const after = partName({ place }, marker);
+  const { items, next } = await ports.own.files.entries({
     prefix: place,
     after,
     limit: most,
@@ -56,13 +49,10 @@ export async function listUploads(request: S3Request, ports: S3Ports): Promise<R
   const idMarker = query.get("upload-id-marker") ?? "";
   const most = countOf(request, { name: "max-uploads", most: pageNames });
   const found: { readonly key: string; readonly id: string; readonly at: number }[] = [];
-  const place = `${uploadsFolder}${bucket}/`;
-  for await (const { name, headers, modifiedAt } of uploadsTo(bucket, ports)) {
-    const key = headers?.[keyHeader];
-    const id = name.slice(place.length, name.lastIndexOf("/"));
-    if (key === undefined || !key.startsWith(prefix)) continue;
+  for await (const { key, id, begunAt } of uploadsTo(ports.own, bucket)) {
+    if (!key.startsWith(prefix)) continue;
     const order = Buffer.compare(Buffer.from(key), Buffer.from(keyMarker));
-    if (order > 0 || (order === 0 && id > idMarker)) found.push({ key, id, at: modifiedAt });
+    if (order > 0 || (order === 0 && id > idMarker)) found.push({ key, id, at: begunAt });
   }
   found.sort((one, other) =>
     Buffer.compare(Buffer.from(one.key), Buffer.from(other.key)) || (one.id < other.id ? -1 : 1)

@@ -1,9 +1,16 @@
 // Uploads in parts: begin, take parts, and join them. Joining moves no byte.
 
 import { Buffer } from "node:buffer";
-import { createHash, randomBytes } from "node:crypto";
-import { nothing } from "../../../shared/base/bytes.ts";
+import { createHash } from "node:crypto";
 import { chunkBytesLarge } from "../../../shared/base/limits.ts";
+import {
+  beginUpload,
+  dropUpload,
+  findUpload,
+  partName,
+  recordsOf,
+  type Upload,
+} from "../../engine/buckets/uploads.ts";
 import { type FileInfo, openIfThere } from "../../engine/files/pool.ts";
 import { forEachConcurrent } from "../../platform/work/semaphore.ts";
 import { requireBucket } from "./buckets.ts";
@@ -15,16 +22,6 @@ import { bareTag, changeCondition } from "./s3_conditions.ts";
 import { S3Error } from "./s3_error.ts";
 import { callerOf, nameOf, type S3Ports, type S3Request } from "./s3_request.ts";
 import { headerOf } from "./signature.ts";
-import {
-  drop,
-  dropIdle,
-  filesBelow,
-  keyHeader,
-  openUpload,
-  partName,
-  placeOf,
-  uploadsFolder,
-} from "./upload_records.ts";
 import { type Element, text, textOf } from "../http/xml.ts";
 
 const partsMax = 10_000;
@@ -36,17 +33,20 @@ export async function createUpload(request: S3Request, ports: S3Ports): Promise<
   refuseUnknown(request);
   const { bucket, key } = request;
   await requireBucket(bucket, ports);
-  await dropIdle(ports);
-  const id = randomBytes(24).toString("base64url");
-  const headers = { ...keptHeaders(request), [keyHeader]: key };
-  await ports.pool.push(nothing(), {
-    name: `${uploadsFolder}${bucket}/${id}/${partName(0)}`,
-    contentLength: 0,
-    ...callerOf(request),
-    labels: () => ({ headers }),
-  });
+  const headers = keptHeaders(request);
+  const id = await beginUpload(ports, { bucket, key, headers, ...callerOf(request) });
   const inner = [text("Bucket", bucket), text("Key", key), text("UploadId", id)];
   return xmlAnswer("InitiateMultipartUploadResult", inner.join(""));
+}
+
+/** The upload that a request names. @throws {S3Error} NoSuchUpload */
+export async function openUpload(
+  { bucket, key, query }: S3Request,
+  { own }: S3Ports,
+): Promise<Upload> {
+  const upload = await findUpload(own, { bucket, id: query.get("uploadId") ?? "" });
+  if (upload?.key === key) return upload;
+  throw new S3Error("NoSuchUpload", "The upload does not exist: it was ended or aborted");
 }
 
 /** PUT ?partNumber: the body, or a range of another object. @throws {S3Error}, {SkyringError} */
@@ -55,15 +55,13 @@ export async function putPart(request: S3Request, ports: S3Ports): Promise<Respo
   if (!Number.isInteger(number) || number < 1 || number > partsMax) {
     throw new S3Error("InvalidArgument", `Cannot use partNumber: expected 1 to ${partsMax}`);
   }
-  const name = placeOf(request) + partName(number);
   const isCopy = headerOf(request, "x-amz-copy-source") !== undefined;
   const body = isCopy ? await copiedBody(request, ports) : checkedBody(request, {
     ...request,
     held: ports.held,
   });
-  await openUpload(request, ports);
-  const { info } = await ports.pool.push(body.bytes, {
-    name,
+  const { info } = await ports.own.files.push(body.bytes, {
+    name: partName(await openUpload(request, ports), number),
     chunkBytes: chunkBytesLarge,
     ...callerOf(request),
     contentLength: body.length,
@@ -118,7 +116,7 @@ export async function completeUpload(request: S3Request, ports: S3Ports): Promis
     ];
     return xmlAnswer("CompleteMultipartUploadResult", inner.join(""));
   };
-  let upload: FileInfo;
+  let upload: Upload;
   try {
     upload = await openUpload(request, ports);
   } catch (error) {
@@ -128,15 +126,14 @@ export async function completeUpload(request: S3Request, ports: S3Ports): Promis
     if (isThere) return answer();
     throw error;
   }
-  const parts = await foundParts(request, { ports, named });
-  const { [keyHeader]: _key, ...headers } = upload.headers ?? {};
+  const parts = await foundParts(upload, { ports, named });
   await ports.pool.join(parts, {
     name: nameOf(request),
     ...callerOf(request),
-    labels: () => ({ etag, headers }),
+    labels: () => ({ etag, headers: upload.headers }),
     condition: changeCondition(request),
   });
-  await drop(placeOf(request), ports);
+  await dropUpload(ports.own, upload);
   return answer();
 }
 
@@ -157,17 +154,15 @@ function partsIn(root: Element): readonly NamedPart[] {
 
 /** The parts' files. What the local catalog lacks is read through its register. */
 async function foundParts(
-  request: S3Request,
+  upload: Upload,
   { ports, named }: { readonly ports: S3Ports; readonly named: readonly NamedPart[] },
 ): Promise<readonly FileInfo[]> {
-  const place = placeOf(request);
-  const known = new Map<string, FileInfo>();
-  for await (const info of filesBelow(place, ports)) known.set(info.name, info);
+  const known = new Map((await recordsOf(ports.own, upload)).map((info) => [info.name, info]));
   const parts: FileInfo[] = [];
   await forEachConcurrent([...named.entries()], openedAtOnce, async ([index, { number, tag }]) => {
-    const name = place + partName(number);
+    const name = partName(upload, number);
     let info = known.get(name);
-    if (info?.etag !== tag) info = (await openIfThere(name, ports.pool))?.info;
+    if (info?.etag !== tag) info = (await openIfThere(name, ports.own.files))?.info;
     if (info?.etag !== tag) {
       throw new S3Error("InvalidPart", "Cannot end the upload: a part is not there as named", {
         PartNumber: String(number),
@@ -186,7 +181,6 @@ async function foundParts(
 
 /** DELETE ?uploadId. @throws {S3Error} NoSuchUpload */
 export async function abortUpload(request: S3Request, ports: S3Ports): Promise<Response> {
-  await openUpload(request, ports);
-  await drop(placeOf(request), ports);
+  await dropUpload(ports.own, await openUpload(request, ports));
   return emptyAnswer(204);
 }

@@ -29,6 +29,7 @@ import { routeSets } from "../../api/rest/sets.ts";
 import type { Services } from "../../api/rest/services.ts";
 import { routeTabs } from "../../api/rest/tab_api.ts";
 import { routeTrash } from "../../api/rest/trash.ts";
+import { routeOwnRecords } from "../../api/rest/own_records.ts";
 import { routeAccess } from "../../api/rest/access.ts";
 import { routeUi } from "../../api/dashboard/ui.ts";
 
@@ -52,6 +53,7 @@ export function createApp(given: Services): App {
   routeSharePage(app, services);
   routeShares(app, services);
   routeAccess(app, services);
+  routeOwnRecords(app, services);
   routeTabs(app, services);
   routeEvents(app, services);
   routeIpfs(app, services);

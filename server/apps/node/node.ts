@@ -11,6 +11,7 @@ import type { Roster } from "../../../shared/ring/roster.ts";
 import { beginningOf, yieldToOtherPool } from "./beginning.ts";
 import { publicUrlOf } from "../launch/config.ts";
 import { disownDatabase } from "../../platform/disk/identity.ts";
+import { isSecretName } from "../../../shared/names/own_names.ts";
 import { startProviding } from "../../engine/replication/provide.ts";
 import { type RestoredDisk, watchRestoredDisk } from "../../engine/consensus/restored_disk.ts";
 import { type RecordSweep, startRecordSweep } from "../../engine/names/record_sweep.ts";
@@ -334,7 +335,7 @@ function connect(parts: NodeParts): void {
   });
   engines.catalog.onChange((changes) => {
     for (const { entry: { key, value } } of changes) {
-      if (key.kind !== "file") continue;
+      if (key.kind !== "file" || isSecretName(key.name)) continue;
       events.publish("file", { name: key.name, deleted: value.deleted });
       // A node that joins copies old names, too.
       const [now] = value.stamp;

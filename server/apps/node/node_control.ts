@@ -167,7 +167,7 @@ function limitVersions(options: NodeControlOptions, actions: NodeActions): void 
   const { config, engines, workers, nodes, network: { self, netmap, consensus } } = options;
   startVersionLimit({
     catalog: engines.catalog,
-    pool: engines.pool,
+    pool: engines.own.files,
     workers,
     clock: systemClock,
     share: config.versionsShare,

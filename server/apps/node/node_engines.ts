@@ -13,6 +13,7 @@ import { createKeys, type Keys } from "../../engine/keys/keys.ts";
 import { Mesh } from "../../engine/membership/mesh.ts";
 import type { Pool } from "../../engine/files/pool.ts";
 import { createPool } from "../../engine/files/pool_service.ts";
+import { OwnRecords } from "../../engine/own/own_records.ts";
 import { fetchBlock } from "../../engine/blocks/pull.ts";
 import { repairChannelLimits } from "../../engine/replication/repair_talk.ts";
 import {
@@ -36,6 +37,7 @@ export interface NodeEngines extends NodeCatalog {
   readonly chord: ChordNode;
   readonly repair: RepairService;
   readonly pool: Pool;
+  readonly own: OwnRecords;
   readonly sets: SetService;
   readonly keys: Keys;
   /** The answering nodes that hold each block. */
@@ -64,14 +66,14 @@ export async function makeEngines(options: EngineParts): Promise<NodeEngines> {
     assertRoom: (contentLength: number | undefined) =>
       assertRoom(contentLength ?? 0, { use: options.disk.blocks.use(), netmap: network.netmap }),
   };
-  const pool = createPool({
+  const files = {
     ...service,
     nodeName: options.seat.name,
     sleptMs: network.sleptMs,
     keepVersionsMs: config.keepVersionsMs,
     now: Date.now,
     timings: options.timings,
-  });
+  };
   const channel = network.host.channel("sets", setChannelLimits);
   const members = () => network.netmap.roster()?.members.length ?? 0;
   return {
@@ -82,7 +84,8 @@ export async function makeEngines(options: EngineParts): Promise<NodeEngines> {
     repair,
     mesh: makeMesh(options),
     chord: makeRing(options),
-    pool,
+    pool: createPool(files),
+    own: new OwnRecords(createPool({ ...files, isOwn: true })),
     sets: createSets({ ...service, workers, writable, channel }),
     keys: createKeys({ ...service, members }),
     holdersOf: (cids) => holdersOf(ports, cids, { lease: false }),

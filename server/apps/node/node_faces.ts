@@ -2,6 +2,7 @@
 
 import type { PoolHistory } from "../../../shared/membership/pool_history.ts";
 import { asNodeId } from "../../../shared/base/ids.ts";
+import { ownFolder } from "../../../shared/names/own_names.ts";
 import { encodeInvite, inviteAddressesMax } from "../../../shared/peer/invite.ts";
 import { publicUrlOf } from "../launch/config.ts";
 import { createApp } from "./app.ts";
@@ -41,6 +42,7 @@ export function makeApp(options: NodeFacesOptions): App {
   const { config, seat, log, disk, network, engines, workers, view, events } = options;
   const services: Services = {
     pool: engines.pool,
+    own: engines.own,
     sets: engines.sets,
     keys: engines.keys,
     events,
@@ -89,7 +91,7 @@ export function makeApp(options: NodeFacesOptions): App {
     metrics: () => [...timingFamilies(options.timings), ringFamily(engines.chord)],
     holds: (cid) => disk.blocks.has(cid),
     fileCount: () =>
-      engines.catalog.count("file") - engines.catalog.bodyBytes("file", ".skyring/").count,
+      engines.catalog.count("file") - engines.catalog.bodyBytes("file", ownFolder).count,
     shareKey: () => network.shareKey(),
     accessKeys: () => network.accessKeys(),
     nodeActions: options.control.actions,
@@ -110,6 +112,7 @@ export function makeS3Face(
 ): SignedHandler {
   return createS3Face({
     pool: engines.pool,
+    own: engines.own,
     poolKeys: () => network.accessKeys(),
     now: Date.now,
   });

@@ -4,37 +4,30 @@
 import {
   decodeFileRecord,
   encodeFileRecord,
-  fileKey,
   type FileRecord,
   versionsIn,
 } from "../../../shared/names/file_record.ts";
 import type { Value } from "../../../shared/consensus/value.ts";
-import type { Records } from "../names/records.ts";
+import type { RecordEdit } from "../names/records.ts";
 import { changeOf } from "../names/request_mark.ts";
 import { conditionFailed, fileOf, knownOf, notFound } from "./file_info.ts";
+import { changeRecord, type FileRecordsPorts } from "./file_records.ts";
 import type { Pool, PushOptions } from "./pool.ts";
 
-interface HeaderPorts {
-  readonly records: Pick<Records, "change">;
-  readonly assertReadable: () => Promise<void>;
-  readonly assertWritable: () => void;
-}
-
 /** The part of the pool that changes headers alone. */
-export function createFileHeaders(ports: HeaderPorts): Pick<Pool, "setHeaders"> {
+export function createFileHeaders(ports: FileRecordsPorts): Pick<Pool, "setHeaders"> {
   return {
-    async setHeaders(name, edit, caller = {}) {
-      await ports.assertReadable();
-      ports.assertWritable();
-      const written = await ports.records.change(fileKey(name), (current) => {
+    async setHeaders(name, editHeaders, caller = {}) {
+      const edit: RecordEdit = (current) => {
         const file = current && decodeFileRecord(current.body);
-        const headers = file && edit(file.headers ?? {});
+        const headers = file && editHeaders(file.headers ?? {});
         if (current === undefined || file === undefined || headers === undefined) return undefined;
         // The record gets a new date, but the content keeps its own.
         const mtime = file.mtime ?? current.stamp[0];
         const body = encodeFileRecord({ ...file, headers, mtime }, versionsIn(current.body));
         return { deleted: false, body };
-      }, changeOf(caller, "headers"));
+      };
+      const written = await changeRecord(ports, { name, edit, ...changeOf(caller, "headers") });
       if (!written.ok && written.value === undefined) throw notFound(name);
       if (!written.ok) throw conditionFailed(name, written.value);
       return knownOf(name, fileOf(name, written.value));

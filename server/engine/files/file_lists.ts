@@ -2,10 +2,11 @@
 
 import { setImmediate as turn } from "node:timers/promises";
 import { decodeFileRecord, fileKey, type FileRecord } from "../../../shared/names/file_record.ts";
+import { hiddenFrom, isSecretName } from "../../../shared/names/own_names.ts";
 import type { PullPorts } from "../blocks/pull.ts";
 import type { Catalog } from "../names/catalog.ts";
 import { freshPage, type FreshPagePorts } from "../names/fresh_page.ts";
-import { findNames, hidesOwn, listedNames, namesInTurn } from "../names/name_search.ts";
+import { findNames, listedNames, namesInTurn } from "../names/name_search.ts";
 import { type CopyCounts, createCopyCounts } from "./copy_counts.ts";
 import { infoOf, knownOf, ownersUsable } from "./file_info.ts";
 import type { ChangePorts, EntryPage, EntryQuery, FilePage, Pool } from "./pool.ts";
@@ -13,6 +14,8 @@ import type { ChangePorts, EntryPage, EntryQuery, FilePage, Pool } from "./pool.
 export interface FileListsPorts
   extends PullPorts, FreshPagePorts, Pick<ChangePorts, "assertReadable"> {
   readonly catalog: Catalog;
+  /** True for the pool that the store of own records uses. It reaches all names. */
+  readonly isOwn?: boolean;
 }
 
 type ListQuery = Parameters<Pool["list"]>[0];
@@ -34,7 +37,7 @@ export function createFileLists(ports: FileListsPorts): Pick<Pool, "list" | "fin
     async find(names) {
       await ports.assertReadable();
       const stale = !await ports.freshCatalog();
-      const items = names.flatMap((name) => {
+      const items = served(ports, names).flatMap((name) => {
         const value = ports.catalog.get(fileKey(name))?.value;
         const file = value && decodeFileRecord(value.body);
         return file === undefined ? [] : [knownOf(name, { file, value })];
@@ -46,7 +49,7 @@ export function createFileLists(ports: FileListsPorts): Pick<Pool, "list" | "fin
       await ports.assertReadable();
       const { prefix, after, fresh = false } = query;
       const scope = { kind: "file", prefix, after, fresh } as const;
-      return await freshPage(ports, scope, () => entriesOf(ports.catalog, query));
+      return await freshPage(ports, scope, () => entriesOf(ports, query));
     },
   };
 }
@@ -57,8 +60,14 @@ async function filesOf(
   copyCounts: CopyCounts,
 ): Promise<Omit<FilePage, "stale">> {
   const { entries, next } = names === undefined
-    ? await findNames(ports.catalog, { prefix, after, limit, words })
-    : { entries: listedNames(ports.catalog, names), next: null };
+    ? await findNames(ports.catalog, {
+      prefix,
+      after,
+      limit,
+      words,
+      hidden: hiddenIn(ports, prefix),
+    })
+    : { entries: listedNames(ports.catalog, served(ports, names)), next: null };
   const shown: { readonly name: string; readonly file: FileRecord; readonly at: number }[] = [];
   for (const [index, { name, changedAt: at, body }] of entries.entries()) {
     if (index % namesInTurn === namesInTurn - 1) await turn();
@@ -77,11 +86,11 @@ async function filesOf(
 }
 
 function entriesOf(
-  catalog: Catalog,
+  ports: FileListsPorts,
   { prefix, delimiter = "", after, limit }: EntryQuery,
 ): Omit<EntryPage, "stale"> {
-  const page = { prefix, delimiter, after, limit: limit + 1, hides: hidesOwn(prefix) };
-  const rows = limit === 0 ? [] : catalog.level("file", page);
+  const page = { prefix, delimiter, after, limit: limit + 1, hidden: hiddenIn(ports, prefix) };
+  const rows = limit === 0 ? [] : ports.catalog.level("file", page);
   const shown = rows.slice(0, limit);
   const items = shown.flatMap(({ name, common, changedAt, body }): EntryPage["items"] => {
     const file = decodeFileRecord(body);
@@ -94,4 +103,12 @@ function entriesOf(
   });
   const last = rows.length > limit ? shown.at(-1) : undefined;
   return { items, next: last?.common ?? last?.name ?? null };
+}
+
+function hiddenIn({ isOwn }: FileListsPorts, prefix: string): string | undefined {
+  return isOwn ? undefined : hiddenFrom(prefix);
+}
+
+function served({ isOwn }: FileListsPorts, names: readonly string[]): readonly string[] {
+  return names.filter((name) => isOwn || !isSecretName(name));
 }

@@ -3,10 +3,10 @@
 
 import { type FolderLevel, LevelCount } from "../../../shared/names/folder_level.ts";
 import { decodeFileRecord } from "../../../shared/names/file_record.ts";
+import { hiddenFrom } from "../../../shared/names/own_names.ts";
 import { RecentMap } from "../../../shared/base/recent_map.ts";
 import { waitFor } from "../../../shared/peer/wait.ts";
 import type { Catalog } from "../names/catalog.ts";
-import { hidesOwn } from "../names/name_search.ts";
 import type { Pool } from "./pool.ts";
 
 export interface FolderLevelsPorts {
@@ -69,10 +69,10 @@ export function createFolderLevels(
 
 async function read(catalog: Pick<Catalog, "level">, prefix: string): Promise<FolderLevel> {
   const count = new LevelCount(prefix);
-  const hides = hidesOwn(prefix);
+  const hidden = hiddenFrom(prefix);
   let after: string | undefined;
   for (let names = 0; names < namesMax; names += pageNames) {
-    const page = catalog.level("file", { prefix, after, limit: pageNames, hides, delimiter: "" });
+    const page = catalog.level("file", { prefix, after, limit: pageNames, hidden, delimiter: "" });
     for (const { name, changedAt, body } of page) {
       const file = decodeFileRecord(body);
       if (file !== undefined) {

@@ -6,6 +6,7 @@ import { toHex } from "../../../shared/base/hash.ts";
 import type { Cid, NodeId } from "../../../shared/base/ids.ts";
 import { decidersMax } from "../../../shared/base/limits.ts";
 import { decodeFileRecord, fileKey } from "../../../shared/names/file_record.ts";
+import { isSecretName } from "../../../shared/names/own_names.ts";
 import { digestOf } from "../../../shared/blocks/cid.ts";
 import type { Found, Hop } from "../../../shared/chord/find_owner.ts";
 import { digestOfKey, slotOfPosition } from "../../../shared/ring/slot.ts";
@@ -58,7 +59,7 @@ export async function lookup(
     return { ...content, key, kind: "block", content };
   }
   const record = fileKey(key);
-  const body = ports.catalog.get(record)?.value.body;
+  const body = isSecretName(key) ? undefined : ports.catalog.get(record)?.value.body;
   const file = body === undefined ? undefined : decodeFileRecord(body);
   const content = file === undefined ? null : await contentPlace(ports, file.cid, file.replicas);
   const place = await placeOf(ports, digestOfKey(record), decidersMax);

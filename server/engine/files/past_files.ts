@@ -1,29 +1,22 @@
 // Files as they were: earlier versions of a name, and the trash, which has all deleted files. Their
 // blocks stay for `keepVersionsMs`. To restore one, link() gives its content the name again.
 
-import { SkyringError } from "../../../shared/base/errors.ts";
 import { tombstoneAgeMs } from "../../../shared/base/limits.ts";
 import {
   decodeFileRecord,
   encodeFileRecord,
-  fileKey,
   type FileVersion,
   versionsIn,
 } from "../../../shared/names/file_record.ts";
+import { hiddenFrom } from "../../../shared/names/own_names.ts";
 import type { Catalog } from "../names/catalog.ts";
-import type { Records } from "../names/records.ts";
+import type { RecordEdit } from "../names/records.ts";
+import { notFound } from "./file_info.ts";
+import { changeRecord, type FileRecordsPorts, readRecord } from "./file_records.ts";
 import type { Clock } from "../../platform/work/clock.ts";
-import type {
-  ChangePorts,
-  DeletedFile,
-  PastVersions,
-  Pool,
-  TrashCursor,
-  TrashPage,
-} from "./pool.ts";
+import type { DeletedFile, PastVersions, Pool, TrashCursor, TrashPage } from "./pool.ts";
 
-export interface PastFilesPorts extends Pick<ChangePorts, "assertReadable" | "assertWritable"> {
-  readonly records: Pick<Records, "read" | "change">;
+export interface PastFilesPorts extends FileRecordsPorts {
   readonly catalog: Pick<Catalog, "deleted">;
   readonly clock: Pick<Clock, "sleep">;
   /** How long replaced and deleted files stay, in milliseconds. */
@@ -38,22 +31,17 @@ const pageFiles = 500;
 export function createPastFiles(
   ports: PastFilesPorts,
 ): Pick<Pool, "versions" | "deleted" | "trashSize" | "giveUp"> {
-  const { records, catalog, clock, now, keepVersionsMs } = ports;
+  const { catalog, clock, now, keepVersionsMs } = ports;
   const keptUntil = ({ replacedAt }: FileVersion, isDeleted: boolean) =>
     replacedAt + (isDeleted ? Math.min(keepVersionsMs, tombstoneAgeMs) : keepVersionsMs);
   return {
     async versions(name): Promise<PastVersions> {
-      await ports.assertReadable();
-      const { value, last, stale } = await records.read(fileKey(name));
+      const { value, last, stale } = await readRecord(ports, name);
       const body = last?.body ?? new Uint8Array(0);
       const items = versionsIn(body)
         .map((version) => ({ ...version, keptUntil: keptUntil(version, value === undefined) }))
         .filter((version) => version.keptUntil > now());
-      if (value === undefined && items.length === 0) {
-        throw new SkyringError("not_found", `Cannot find file ${name}: no such name`, {
-          data: { name },
-        });
-      }
+      if (value === undefined && items.length === 0) throw notFound(name);
       const cid = value && decodeFileRecord(value.body)?.cid;
       return { cid: cid ?? null, writtenAt: value?.stamp[0] ?? null, items, stale };
     },
@@ -63,6 +51,7 @@ export function createPastFiles(
       const afterMs = now() - keepVersionsMs;
       const entries = catalog.deleted("file", { prefix, after, afterMs, limit });
       const items = entries.flatMap(({ key: { name }, value }): DeletedFile[] => {
+        if (name.startsWith(hiddenFrom(prefix))) return [];
         const [file] = versionsIn(value.body);
         if (file === undefined || keptUntil(file, true) <= now()) return []; // it was moved
         return [{ ...file, name, deletedAt: file.replacedAt, keptUntil: keptUntil(file, true) }];
@@ -85,15 +74,15 @@ export function createPastFiles(
     },
 
     async giveUp(name, replacedUntil) {
-      ports.assertWritable();
-      await records.change(fileKey(name), (_, last) => {
+      const edit: RecordEdit = (_, last) => {
         const file = last && decodeFileRecord(last.body);
         if (last === undefined || file === undefined) return undefined;
         const all = versionsIn(last.body);
         const kept = all.filter(({ replacedAt }) => replacedAt > replacedUntil);
         if (kept.length === all.length) return undefined;
         return { deleted: last.deleted, body: encodeFileRecord(file, kept) };
-      });
+      };
+      await changeRecord(ports, { name, edit });
     },
   };
 }

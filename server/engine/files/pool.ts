@@ -177,6 +177,16 @@ export async function* entryPages(
   } while (after !== undefined);
 }
 
+/** All files below a prefix, page by page. @throws as entryPages() */
+export async function* filePages(
+  pool: Pick<Pool, "entries">,
+  query: Pick<EntryQuery, "prefix" | "fresh">,
+): AsyncGenerator<readonly FileInfo[]> {
+  for await (const items of entryPages(pool, query)) {
+    yield items.flatMap((entry) => entry.kind === "file" ? [entry.info] : []);
+  }
+}
+
 /** A file; undefined without one. @throws {SkyringError} when nobody can tell */
 export function openIfThere(
   name: string,

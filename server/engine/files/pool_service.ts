@@ -29,6 +29,7 @@ import { withTrashSize } from "./trash.ts";
 import { blockRows } from "./block_rows.ts";
 import { createFileHeaders, headersAfter } from "./file_headers.ts";
 import { conditionFailed, fileOf, infoOf, notFound, ownersUsable } from "./file_info.ts";
+import { assertFreeToUse, changeRecord, readRecord } from "./file_records.ts";
 import { createFileLists } from "./file_lists.ts";
 import type { FreshCatalog } from "../names/fresh_page.ts";
 import { joinContent } from "../blocks/join.ts";
@@ -81,8 +82,7 @@ export function createPool(ports: PoolPorts): Pool {
   const read = async (
     name: string,
   ): Promise<{ file: FileRecord; value: Value; stale: boolean }> => {
-    await ports.assertReadable();
-    const { value, stale } = await ports.records.read(fileKey(name));
+    const { value, stale } = await readRecord(ports, name);
     return { ...fileOf(name, value), stale };
   };
 
@@ -102,7 +102,7 @@ export function createPool(ports: PoolPorts): Pool {
     formerly: readonly FileVersion[] = [],
   ): Promise<PushResult> => {
     const now = ports.now();
-    const written = await ports.records.change(fileKey(options.name), (current, last) => {
+    const edit: RecordEdit = (current, last) => {
       if (!conditionHolds(options.condition, current)) return undefined;
       const versions = joined(formerly, past(last, { next: file.cid, now }), now);
       // Content that comes back to its name gets its date back, unless the caller gives one.
@@ -110,13 +110,16 @@ export function createPool(ports: PoolPorts): Pool {
       const dated = { ...(known && knownAttributes(known)), ...file };
       const whole = { ...dated, ...headersAfter(current, file, options) };
       return { deleted: false, body: encodeFileRecord(whole, versions) };
-    }, changeOf(options, `put ${file.cid}`));
+    };
+    const change = changeOf(options, `put ${file.cid}`);
+    const written = await ports.records.change(fileKey(options.name), edit, change);
     const { value, before } = granted(options.name, written);
     const info = infoOf(options.name, { file, value, stale: false, copies });
     return { created: before === undefined, info };
   };
 
   const refuseEarly = async ({ name, condition, request }: PushOptions): Promise<void> => {
+    assertFreeToUse(ports, name);
     await ports.assertReadable();
     ports.assertWritable();
     if (condition === undefined) return ports.records.assertDecidable(fileKey(name));
@@ -136,9 +139,7 @@ export function createPool(ports: PoolPorts): Pool {
       replicas,
       signal,
     });
-    const old = formerly === undefined
-      ? undefined
-      : (await ports.records.read(fileKey(formerly))).value;
+    const old = formerly === undefined ? undefined : (await readRecord(ports, formerly)).value;
     const was = old && decodeFileRecord(old.body);
     const { etag, headers } = options.labels?.() ?? was ?? {};
     const file: FileRecord = {
@@ -244,22 +245,19 @@ export function createPool(ports: PoolPorts): Pool {
     },
 
     async remove(name, { condition, moved = false, ...caller } = {}) {
-      await ports.assertReadable();
-      ports.assertWritable();
       const now = ports.now();
-      const written = await ports.records.change(fileKey(name), (current) => {
+      const edit: RecordEdit = (current) => {
         const file = current && decodeFileRecord(current.body);
         if (file === undefined || !conditionHolds(condition, current)) return undefined;
         const body = encodeFileRecord(file, moved ? [] : past(current, { next: undefined, now }));
         return { deleted: true, body };
-      }, changeOf(caller, "delete"));
+      };
+      const written = await changeRecord(ports, { name, edit, ...changeOf(caller, "delete") });
       if (!written.ok && written.value === undefined) throw notFound(name);
       granted(name, written);
     },
 
     async setReplicas(name, replicas, caller = {}) {
-      await ports.assertReadable();
-      ports.assertWritable();
       const edit: RecordEdit = (current) => {
         const file = current && decodeFileRecord(current.body);
         if (file === undefined) return undefined;
@@ -267,7 +265,7 @@ export function createPool(ports: PoolPorts): Pool {
         return { deleted: false, body };
       };
       const change = changeOf(caller, `copies ${replicas}`);
-      const written = await ports.records.change(fileKey(name), edit, change);
+      const written = await changeRecord(ports, { name, edit, ...change });
       const { file, value } = fileOf(name, written.value);
       return infoOf(name, { file, value, stale: false, copies: await countOf(file) });
     },

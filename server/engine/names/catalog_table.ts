@@ -58,12 +58,16 @@ export interface NamePage {
   readonly prefix: string;
   readonly after: string | undefined;
   readonly limit: number;
-  /** Whether the pool's own files are left out. */
-  readonly hides?: boolean;
+  /** A folder with its slash whose names are left out. */
+  readonly hidden?: string | undefined;
 }
 
-/** `.skyring/` has records of the pool itself. `0` follows the slash. */
-const notHidden = "AND NOT (? AND name >= '.skyring/' AND name < '.skyring0')";
+const notHidden = "AND NOT (name >= ? AND name < ?)";
+
+/** The names below a folder; none for "". `0` follows the slash. */
+function rangeOf(folder: string): readonly [from: string, to: string] {
+  return [folder, folder.replace(/\/$/, "0")];
+}
 
 /** The entry under a key with its content, tombstones included. */
 export function readEntry(database: Database, key: RecordKey): CatalogEntry | undefined {
@@ -77,7 +81,7 @@ export function readEntry(database: Database, key: RecordKey): CatalogEntry | un
 
 /** Live entries of a kind by name, in byte order of the names. */
 export function readNames(database: Database, kind: RecordKind, page: NamePage): CatalogEntry[] {
-  const { prefix, after, limit, hides = false } = page;
+  const { prefix, after, limit, hidden = "" } = page;
   const from = after === undefined || after < prefix ? prefix : after;
   const rows = database.read<Row>(
     `SELECT ${columns} FROM catalog WHERE kind = ? AND name >= ? AND name < ? AND name <> ?
@@ -86,7 +90,7 @@ export function readNames(database: Database, kind: RecordKind, page: NamePage):
     from,
     beyondPrefix(prefix),
     after ?? "",
-    hides ? 1 : 0,
+    ...rangeOf(hidden),
     limit,
   );
   return rows.map(entryOf);
@@ -94,7 +98,7 @@ export function readNames(database: Database, kind: RecordKind, page: NamePage):
 
 /** Live names of a kind in byte order. They have an index of their own. */
 export function readNamesOnly(database: Database, kind: RecordKind, page: NamePage): string[] {
-  const { prefix, after, limit, hides = false } = page;
+  const { prefix, after, limit, hidden = "" } = page;
   const rows = database.read<{ readonly name: string }>(
     `SELECT name FROM catalog INDEXED BY catalog_names
        WHERE kind = ? AND name >= ? AND name < ? AND name <> ? AND deleted = 0
@@ -103,7 +107,7 @@ export function readNamesOnly(database: Database, kind: RecordKind, page: NamePa
     after === undefined || after < prefix ? prefix : after,
     beyondPrefix(prefix),
     after ?? "",
-    hides ? 1 : 0,
+    ...rangeOf(hidden),
     limit,
   );
   return rows.map(({ name }) => name);
@@ -125,14 +129,14 @@ export interface LevelRow {
 const liveNames = (from: string) =>
   `FROM catalog INDEXED BY catalog_names
      WHERE kind = ?1 AND ${from} AND name < ?3 AND deleted = 0
-     AND NOT (?5 AND name >= '.skyring/' AND name < '.skyring0') ORDER BY name`;
+     AND NOT (name >= ?5 AND name < ?6) ORDER BY name`;
 const allNames = `SELECT name, NULL AS common, stamp_ms AS changedAt, body
-  ${liveNames("name >= max(?2, ?4) AND name <> ?4")} LIMIT ?6`;
+  ${liveNames("name >= max(?2, ?4) AND name <> ?4")} LIMIT ?7`;
 
 /** `name` up to and with the first delimiter after the prefix; NULL without one. */
 const commonOf = (name: string) =>
-  `substr(${name}, 1, length(?2) + length(?7) - 1
-     + nullif(instr(substr(${name}, length(?2) + 1), ?7), 0))`;
+  `substr(${name}, 1, length(?2) + length(?8) - 1
+     + nullif(instr(substr(${name}, length(?2) + 1), ?8), 0))`;
 /** The end of an entry: no name below it comes after U+10FFFF, the last code point. */
 const endOf = (name: string) => `ifnull(${commonOf(name)} || char(1114111), ${name})`;
 /** Each entry costs one search in the index, however many names are below it. */
@@ -141,15 +145,15 @@ const oneLevel = `
     SELECT (SELECT name ${liveNames(`name >= max(?2, ${endOf("?4")}) AND name <> ?4`)} LIMIT 1)
     UNION ALL
     SELECT (SELECT name ${liveNames(`name > ${endOf("found.name")}`)} LIMIT 1)
-      FROM found WHERE found.name IS NOT NULL LIMIT ?6
+      FROM found WHERE found.name IS NOT NULL LIMIT ?7
   )
   SELECT found.name AS name, ${commonOf("found.name")} AS common, stamp_ms AS changedAt, body
   FROM found CROSS JOIN catalog ON kind = ?1 AND catalog.name = found.name`;
 
 /** Live names and common prefixes below a prefix, in byte order. */
 export function readLevel(database: Database, kind: RecordKind, page: LevelPage): LevelRow[] {
-  const { prefix, delimiter, after = "", limit, hides = false } = page;
-  const params = [kind, prefix, beyondPrefix(prefix), after, hides ? 1 : 0, limit];
+  const { prefix, delimiter, after = "", limit, hidden = "" } = page;
+  const params = [kind, prefix, beyondPrefix(prefix), after, ...rangeOf(hidden), limit];
   return delimiter === ""
     ? database.read<LevelRow>(allNames, ...params)
     : database.read<LevelRow>(oneLevel, ...params, delimiter);

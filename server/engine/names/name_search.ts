@@ -9,7 +9,7 @@ import { foldName } from "../../../shared/base/name.ts";
 import { fileKey } from "../../../shared/names/file_record.ts";
 import { waitFor } from "../../../shared/peer/wait.ts";
 import type { Catalog } from "./catalog.ts";
-import type { LevelRow } from "./catalog_table.ts";
+import type { LevelRow, NamePage } from "./catalog_table.ts";
 
 /** Records that a list reads or decodes in one turn: a thousand would delay all else by 10 ms. */
 export const namesInTurn = 200;
@@ -27,11 +27,6 @@ export interface NameQuery {
 /** A live file as its row in the catalog has it. */
 export type ListedName = Omit<LevelRow, "common">;
 
-/** The pool's own records are listed only for those who ask for them. @throws never */
-export function hidesOwn(prefix: string): boolean {
-  return !prefix.startsWith(".skyring/");
-}
-
 /** Those of the names that are live files. @throws never */
 export function listedNames(
   catalog: Pick<Catalog, "get">,
@@ -46,15 +41,14 @@ export function listedNames(
 /** A page of live files in byte order of their names; `next` is null at the end. @throws never */
 export async function findNames(
   catalog: Pick<Catalog, "level" | "namesOnly" | "get">,
-  { prefix, words, after, limit }: NameQuery,
+  { prefix, words, after, limit, hidden }: NameQuery & Pick<NamePage, "hidden">,
 ): Promise<{ readonly entries: readonly ListedName[]; readonly next: string | null }> {
-  const hides = hidesOwn(prefix);
   const folded = words.map(foldName).filter((word) => word !== "");
   if (folded.length === 0) {
     const entries: ListedName[] = [];
     for (let last = after; entries.length <= limit; last = entries.at(-1)?.name) {
       const asked = Math.min(namesInTurn, limit + 1 - entries.length);
-      const page = catalog.level("file", { ...whole, prefix, after: last, limit: asked, hides });
+      const page = catalog.level("file", { ...whole, prefix, after: last, limit: asked, hidden });
       entries.push(...page);
       if (page.length < asked) break;
       if (entries.length <= limit) await turn();
@@ -69,7 +63,7 @@ export async function findNames(
       prefix,
       after: last,
       limit: searchNamesAtOnce,
-      hides,
+      hidden,
     });
     for (const name of names) {
       last = name;

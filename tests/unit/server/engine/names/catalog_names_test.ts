@@ -71,7 +71,8 @@ Deno.test("a level has each name and common prefix once, in byte order over all 
         for (const limit of [1, 2, 50]) {
           const found: string[] = [];
           for (let after: string | undefined, more = true; more; after = found.at(-1)) {
-            const page = { prefix, delimiter, after, limit, hides: prefix !== ".skyring/" };
+            const hidden = prefix === ".skyring/" ? undefined : ".skyring/";
+            const page = { prefix, delimiter, after, limit, hidden };
             const rows = node.catalog.level("file", page);
             found.push(...rows.map(({ name, common }) => common ?? name));
             more = rows.length > 0;
@@ -80,7 +81,7 @@ Deno.test("a level has each name and common prefix once, in byte order over all 
         }
       }
     }
-    const query = { prefix: "b/", delimiter: "/", after: "b/a/1", limit: 2, hides: true };
+    const query = { prefix: "b/", delimiter: "/", after: "b/a/1", limit: 2, hidden: ".skyring/" };
     const rows = node.catalog.level("file", query);
     assert.deepEqual(rows.map(({ name, common }) => [name, common]), [["b/a0", null], [
       "b/c--1",

@@ -22,9 +22,6 @@ export interface AccessKey {
   readonly secret: string;
 }
 
-/** The folder with one empty file for each revoked key. */
-export const revokedFolder = ".skyring/revoked/";
-
 /** A new key. `poolKey` is the newest of the pool's. @throws never */
 export function makeAccessKey(
   { bucket, mayWrite, expiresAt }: AccessRights,

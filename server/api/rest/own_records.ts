@@ -1,0 +1,37 @@
+// /api/records: the pool's own records for a backup, and their way back.
+
+import { savedRecordListAnswer } from "../../../shared/api/access_answers.ts";
+import { MiB } from "../../../shared/base/limits.ts";
+import { restoreRecord, savedRecordShape, saveRecords } from "../../engine/own/own_backup.ts";
+import { encodeCursor, pageOf, readJson } from "../http/requests.ts";
+import { jsonResponse } from "../http/responses.ts";
+import { keyPortsOf } from "./access.ts";
+import { type App, pageQuery, route } from "./routes.ts";
+import type { Services } from "./services.ts";
+
+/** The longest list of a share link fits. */
+const recordBytesMax = 8 * MiB;
+
+/** Adds the routes. */
+export function routeOwnRecords(app: App, services: Services): void {
+  const ports = keyPortsOf(services);
+  route(app, "GET /api/records", {
+    summary: "The pool's own records, for a backup; those with secrets are sealed",
+    query: pageQuery,
+    gives: savedRecordListAnswer,
+    handle: async ({ req }) => {
+      const { after: cursor, limit } = pageOf(req.url);
+      const page = await saveRecords(ports, { cursor, limit });
+      return jsonResponse({ ...page, next: encodeCursor(page.next) });
+    },
+  });
+  route(app, "POST /api/records", {
+    summary: "Restores one record of a backup, unless the pool has it",
+    body: savedRecordShape,
+    statuses: [200, 201],
+    handle: async ({ req }) => {
+      const saved = await readJson(req.raw, savedRecordShape, recordBytesMax);
+      return new Response(null, { status: await restoreRecord(ports, saved) ? 201 : 200 });
+    },
+  });
+}

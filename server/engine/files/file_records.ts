@@ -1,0 +1,48 @@
+// The way of the pool to the records of files. All reads and changes by name pass here, so no
+// method of the pool can forget to keep public routes from the pool's own records.
+
+import { fileKey } from "../../../shared/names/file_record.ts";
+import {
+  isOwnName,
+  isOwnRecord,
+  isSecretName,
+  ownNameRefused,
+} from "../../../shared/names/own_names.ts";
+import type {
+  ChangeOptions,
+  RecordEdit,
+  RecordRead,
+  Records,
+  RecordWrite,
+} from "../names/records.ts";
+import { notFound } from "./file_info.ts";
+import type { ChangePorts } from "./pool.ts";
+
+export interface FileRecordsPorts extends Pick<ChangePorts, "assertReadable" | "assertWritable"> {
+  readonly records: Pick<Records, "read" | "change">;
+  /** True for the pool that the store of own records uses. It reaches all names. */
+  readonly isOwn?: boolean;
+}
+
+/** Reads the record of a name through a quorum. @throws {SkyringError} as Records.read() */
+export async function readRecord(ports: FileRecordsPorts, name: string): Promise<RecordRead> {
+  if (!ports.isOwn && isSecretName(name)) throw notFound(name);
+  await ports.assertReadable();
+  return await ports.records.read(fileKey(name));
+}
+
+/** Changes the record of a name. @throws {SkyringError} forbidden, and as Records.change() */
+export async function changeRecord(
+  ports: FileRecordsPorts,
+  { name, edit, ...options }: ChangeOptions & { readonly name: string; readonly edit: RecordEdit },
+): Promise<RecordWrite> {
+  if (!ports.isOwn && isOwnRecord(name)) throw ownNameRefused(name);
+  await ports.assertReadable();
+  ports.assertWritable();
+  return await ports.records.change(fileKey(name), edit, options);
+}
+
+/** Refuses new content under a name before any of it is stored. @throws {SkyringError} forbidden */
+export function assertFreeToUse({ isOwn }: Pick<FileRecordsPorts, "isOwn">, name: string): void {
+  if (!isOwn && isOwnName(name)) throw ownNameRefused(name);
+}

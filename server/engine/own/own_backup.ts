@@ -1,0 +1,128 @@
+// The pool's own records in a backup. Those with secrets leave a node only sealed with the pool's
+// key, so they can be restored only where the group's secret is known. A restore adds what a pool
+// lacks, and never replaces or deletes a record. Unfinished uploads are left out.
+
+import { Buffer } from "node:buffer";
+import { createHmac } from "node:crypto";
+import { managedNonce } from "@noble/ciphers/utils.js";
+import { xchacha20poly1305 } from "@noble/ciphers/chacha.js";
+import * as v from "valibot";
+import { hasCode, messageOf, SkyringError } from "../../../shared/base/errors.ts";
+import { MiB } from "../../../shared/base/limits.ts";
+import { allowed, checkOldName } from "../../../shared/base/name.ts";
+import { dateOf, mtimeMax } from "../../../shared/names/file_attributes.ts";
+import { isOwnRecord, isSecretName, ownFolders } from "../../../shared/names/own_names.ts";
+import { type FileInfo, requireWhole } from "../files/pool.ts";
+import type { OwnRecords } from "./own_records.ts";
+
+/** A page ends after the record with which it has so many bytes. */
+const pageBytes = 4 * MiB;
+/** In the order of their names. */
+const savedFolders = Object.values(ownFolders).filter((one) => one !== ownFolders.uploads).sort();
+
+const plainShape = v.object({
+  name: v.string(),
+  madeAt: v.pipe(v.number(), v.integer(), v.minValue(0), v.maxValue(mtimeMax)),
+  headers: v.record(v.string(), v.string()),
+  content: v.pipe(v.string(), v.base64()),
+});
+
+/** A record in a backup. */
+export const savedRecordShape = v.union([
+  plainShape,
+  v.object({ name: v.literal(ownFolders.secret), sealed: v.string() }),
+]);
+
+type SavedRecord = v.InferOutput<typeof savedRecordShape>;
+
+interface BackupPorts {
+  readonly own: OwnRecords;
+  /** The newest first. */
+  readonly poolKeys: () => readonly Uint8Array[];
+}
+
+/**
+ * One page of records. The cursor is sealed too, because it may name a secret record. `unreadable`
+ * has the names whose content no node has. @throws {SkyringError} no_quorum, bad_setting
+ */
+export async function saveRecords(
+  ports: BackupPorts,
+  { cursor, limit }: { readonly cursor: string | undefined; readonly limit: number },
+): Promise<{ items: SavedRecord[]; unreadable: string[]; next: string | null }> {
+  const after = cursor === undefined ? undefined : unsealed(cursor, ports);
+  const [items, unreadable]: [SavedRecord[], string[]] = [[], []];
+  let bytes = 0;
+  for (const prefix of savedFolders) {
+    const page = await ports.own.files.entries({ prefix, after, limit, fresh: true });
+    requireWhole(page);
+    for (const { info } of page.items.filter((entry) => entry.kind === "file")) {
+      try {
+        items.push(await savedRecordOf(info, ports));
+      } catch (error) {
+        if (!hasCode(error, "unavailable")) throw error;
+        unreadable.push(info.name);
+      }
+      bytes += info.size + JSON.stringify(info.headers ?? {}).length;
+      if (items.length + unreadable.length < limit && bytes < pageBytes) continue;
+      return { items, unreadable, next: sealed(info.name, ports) };
+    }
+  }
+  return { items, unreadable, next: null };
+}
+
+/** Adds a record. @returns false if the pool has it @throws {SkyringError} bad_setting, bad_name */
+export async function restoreRecord(ports: BackupPorts, saved: SavedRecord): Promise<boolean> {
+  const isSealed = "sealed" in saved;
+  const record = isSealed ? v.parse(plainShape, JSON.parse(unsealed(saved.sealed, ports))) : saved;
+  const name = allowed(checkOldName(record.name));
+  if (!isOwnRecord(name) || isSecretName(name) !== isSealed) {
+    throw new SkyringError("bad_name", `Cannot restore ${name}: it is no record of a backup`);
+  }
+  const content = new Blob([Buffer.from(record.content, "base64")]);
+  try {
+    await ports.own.files.push(content.stream(), {
+      name,
+      contentLength: content.size,
+      mtime: record.madeAt,
+      condition: { kind: "absent" },
+      labels: () => ({ headers: record.headers }),
+    });
+    return true;
+  } catch (error) {
+    if (hasCode(error, "exists", "precondition_failed")) return false;
+    throw error;
+  }
+}
+
+async function savedRecordOf(info: FileInfo, ports: BackupPorts): Promise<SavedRecord> {
+  const { name, cid, size, headers = {} } = info;
+  const file = size === 0 ? undefined : await ports.own.files.openCid(cid);
+  const pieces = await Array.fromAsync(file?.read({ start: 0, end: size }) ?? []);
+  const content = Buffer.concat(pieces).toString("base64");
+  const record = { name, madeAt: dateOf(info), headers, content };
+  if (!isSecretName(name)) return record;
+  return { name: ownFolders.secret, sealed: sealed(JSON.stringify(record), ports) };
+}
+
+function cipherOf(poolKey: Uint8Array) {
+  const key = createHmac("sha256", poolKey).update("skyring backup").digest();
+  return managedNonce(xchacha20poly1305)(key);
+}
+
+function sealed(text: string, { poolKeys }: BackupPorts): string {
+  const [poolKey = new Uint8Array(0)] = poolKeys();
+  return Buffer.from(cipherOf(poolKey).encrypt(Buffer.from(text))).toString("base64url");
+}
+
+function unsealed(text: string, { poolKeys }: BackupPorts): string {
+  let reason = "";
+  for (const poolKey of poolKeys()) {
+    try {
+      return Buffer.from(cipherOf(poolKey).decrypt(Buffer.from(text, "base64url"))).toString();
+    } catch (error) {
+      reason = messageOf(error);
+    }
+  }
+  const message = "Cannot open this record: it is damaged, or of a pool with another secret";
+  throw new SkyringError("bad_setting", message, { data: { reason } });
+}

@@ -1,0 +1,154 @@
+// The one store for the pool's own records. A record is a file below `.skyring/` (own_names.ts).
+// Its value is JSON in a header of that file and not in its content. So each node has all values in
+// its catalog, a change is exact, and no value has a CID by which it could be fetched.
+//
+// Nodes that came before this store serve every header. A kind with secrets may therefore only be
+// written once the feature switch says that no such node is left.
+
+import * as v from "valibot";
+import { nothing, utf8Of } from "../../../shared/base/bytes.ts";
+import { hasCode, SkyringError, undefinedIf } from "../../../shared/base/errors.ts";
+import { allowed, checkOldName } from "../../../shared/base/name.ts";
+import { dateOf } from "../../../shared/names/file_attributes.ts";
+import type { ownFolders } from "../../../shared/names/own_names.ts";
+import {
+  type EntryQuery,
+  type FileInfo,
+  type HeaderEdit,
+  openIfThere,
+  type Pool,
+  requireCurrent,
+} from "../files/pool.ts";
+
+const valueHeader = "skyring-value";
+/** Every catalog has every value. */
+const valueBytesMax = 64 * 1024;
+
+type Fields = Readonly<Record<string, unknown>>;
+
+/** A kind of records. Its folder decides whether it is secret. */
+export interface OwnKind<Value extends Fields> {
+  readonly folder: `${typeof ownFolders[keyof typeof ownFolders]}${string}`;
+  readonly shape: v.GenericSchema<unknown, Value>;
+}
+
+export interface OwnRecord<Value> {
+  readonly id: string;
+  readonly value: Value;
+  /** When it was made, in ms since the epoch. */
+  readonly madeAt: number;
+}
+
+export interface OwnPage<Value> {
+  readonly items: readonly OwnRecord<Value>[];
+  /** The `after` of the next page. */
+  readonly next: string | null;
+  readonly stale: boolean;
+}
+
+/** All methods throw as those of Pool, and `corrupt` when a value does not have its shape. */
+export class OwnRecords {
+  /** The same records as files, for those that have content: parts of uploads, lists of links. */
+  readonly files: Pool;
+
+  /** @param files a pool that reaches the own folder */
+  constructor(files: Pool) {
+    this.files = files;
+  }
+
+  /** The present record, read through a quorum. */
+  async get<Value extends Fields>(
+    kind: OwnKind<Value>,
+    id: string,
+  ): Promise<OwnRecord<Value> | undefined> {
+    const info = (await openIfThere(kind.folder + id, this.files))?.info;
+    if (info !== undefined) requireCurrent(info);
+    return info && recordOf(kind, info);
+  }
+
+  /** The record as this node knows it. That needs no quorum, and may be a moment late. */
+  async peek<Value extends Fields>(
+    kind: OwnKind<Value>,
+    id: string,
+  ): Promise<OwnRecord<Value> | undefined> {
+    const name = kind.folder + id;
+    const [first] = (await this.files.entries({ prefix: name, limit: 1 })).items;
+    const isThere = first?.kind === "file" && first.info.name === name;
+    return isThere ? recordOf(kind, first.info) : undefined;
+  }
+
+  /** Records in the order of their ids. */
+  async list<Value extends Fields>(
+    kind: OwnKind<Value>,
+    { after, limit }: Pick<EntryQuery, "after" | "limit">,
+  ): Promise<OwnPage<Value>> {
+    const query = { prefix: kind.folder, after, limit, fresh: after === undefined };
+    const { items, next, stale } = await this.files.entries(query);
+    const records = items.flatMap((one) => one.kind === "file" ? [recordOf(kind, one.info)] : []);
+    return { items: records, next, stale };
+  }
+
+  /**
+   * Makes or changes a record, so that no other change is lost. `edit` may run several times.
+   * Fields that the shape does not know stay: a later release may have written them.
+   */
+  async change<Value extends Fields>(
+    kind: OwnKind<Value>,
+    { id, edit }: { readonly id: string; readonly edit: (value: Value | undefined) => Value },
+  ): Promise<void> {
+    const name = allowed(checkOldName(kind.folder + id));
+    let refusal: unknown;
+    const editHeaders: HeaderEdit = (headers) => {
+      try {
+        const { stored, value } = valueIn(kind, { name, headers });
+        const unknown = Object.entries(stored).filter(([field]) => !(field in value));
+        return headersOf({ ...Object.fromEntries(unknown), ...edit(value) });
+      } catch (error) {
+        refusal = error; // The edit runs inside of consensus, where nothing may throw.
+        return undefined;
+      }
+    };
+    for (;;) {
+      try {
+        if (await undefinedIf("not_found", this.files.setHeaders(name, editHeaders))) return;
+      } catch (error) {
+        throw refusal ?? error;
+      }
+      const headers = headersOf(edit(undefined));
+      const made = { name, contentLength: 0, condition: { kind: "absent" } } as const;
+      try {
+        return void await this.files.push(nothing(), { ...made, labels: () => ({ headers }) });
+      } catch (error) {
+        if (!hasCode(error, "exists", "precondition_failed")) throw error;
+      }
+    }
+  }
+
+  /** Deletes a record, which may be gone already. It does not go to the trash. */
+  async remove({ folder }: Pick<OwnKind<Fields>, "folder">, id: string): Promise<void> {
+    await undefinedIf("not_found", this.files.remove(folder + id, { moved: true }));
+  }
+}
+
+function recordOf<Value extends Fields>(kind: OwnKind<Value>, info: FileInfo): OwnRecord<Value> {
+  const { value } = valueIn(kind, info);
+  return { id: info.name.slice(kind.folder.length), value, madeAt: dateOf(info) };
+}
+
+function valueIn<Value extends Fields>(
+  { shape }: OwnKind<Value>,
+  { name, headers }: Pick<FileInfo, "name" | "headers">,
+): { readonly stored: Fields; readonly value: Value } {
+  const json = v.safeParse(v.pipe(v.string(), v.parseJson()), headers?.[valueHeader] ?? "{}");
+  const read = v.safeParse(shape, json.output);
+  if (json.success && read.success) return { stored: json.output as Fields, value: read.output };
+  throw new SkyringError("corrupt", `Cannot read record ${name}: it has an unknown form`);
+}
+
+function headersOf(value: Fields): Record<string, string> {
+  const json = JSON.stringify(value);
+  if (utf8Of(json).length <= valueBytesMax) return json === "{}" ? {} : { [valueHeader]: json };
+  throw new SkyringError("too_large", `Cannot store record: it has over ${valueBytesMax} bytes`, {
+    data: { limit: valueBytesMax },
+  });
+}

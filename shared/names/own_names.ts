@@ -1,0 +1,44 @@
+// The names of the pool's own records. They are files below one folder, so they are decided, copied
+// and repaired like all others, also by nodes that do not know them. Public routes may read those
+// without secrets, and change none.
+
+import { SkyringError } from "../base/errors.ts";
+
+/** The folder of all of them. */
+export const ownFolder = ".skyring/";
+
+/** New kinds go below `records` or `secret`, where nodes of earlier releases guard them too. */
+export const ownFolders = {
+  access: `${ownFolder}access/`,
+  revoked: `${ownFolder}revoked/`,
+  shares: `${ownFolder}shares/`,
+  uploads: `${ownFolder}uploads/`,
+  records: `${ownFolder}records/`,
+  secret: `${ownFolder}secret/`,
+} as const;
+
+/** Whether a name is below the pool's own folder. */
+export function isOwnName(name: string): boolean {
+  return name.startsWith(ownFolder);
+}
+
+/** Whether the pool itself wrote it. Earlier releases let users store files beside its records. */
+export function isOwnRecord(name: string): boolean {
+  return isOwnName(name) && Object.values(ownFolders).some((folder) => name.startsWith(folder));
+}
+
+/** Whether nobody outside of a node may learn anything about this name. */
+export function isSecretName(name: string): boolean {
+  return name.startsWith(ownFolders.secret);
+}
+
+/** The folder that a public list leaves out: own records are shown only to those who ask. */
+export function hiddenFrom(prefix: string): string {
+  return isOwnName(prefix) ? ownFolders.secret : ownFolder;
+}
+
+/** The error for a request that would change the pool's own folder. */
+export function ownNameRefused(name: string): SkyringError {
+  const text = `Cannot use ${name}: ${ownFolder} is reserved for the records of the pool itself`;
+  return new SkyringError("forbidden", text, { data: { name } });
+}
