@@ -1,6 +1,7 @@
 // What every verb gets, how many transfers run at once, and how failed ones are reported.
 
 import * as v from "valibot";
+import { SkyringError } from "../../../shared/base/errors.ts";
 import { isLoopback } from "../../platform/net/loopback.ts";
 import { forEachConcurrent, Semaphore } from "../../platform/work/semaphore.ts";
 import { readShape } from "../../../web/client/answer_shape.ts";
@@ -48,7 +49,7 @@ const smallAtOnce = 32;
 const smallBytesMax = 1024 * 1024;
 /** How many places a larger file takes of those for small ones. */
 const largePlaces = 4;
-/** After this many failed files, a transfer of many files stops. */
+/** After this many failures of the pool in a row, a transfer of many files stops. */
 const failuresMax = 20;
 
 /** A file that was not transferred. */
@@ -58,22 +59,34 @@ export interface FailedFile {
 }
 
 /**
+ * Whether an error says that the pool cannot serve now, and nothing about one file. Lost blocks
+ * and a full pool do not count: other files may be whole, or smaller.
+ */
+export function isFailureOfPool(error: unknown): boolean {
+  if (!(error instanceof SkyringError) || error.code === "unavailable") return false;
+  return error.retriable || error.code === "unauthorized";
+}
+
+/**
  * Transfers files, several at once. A failed file does not stop the others.
- * @returns the failed files @throws the failure of a single file, or of one too many
+ * @returns the failed files @throws the failure of a single file, or of a pool that keeps failing
  */
 export async function transferEach<T extends { readonly name: string; readonly size: number }>(
   files: readonly T[],
   { work, signal }: { readonly work: (file: T) => Promise<void>; readonly signal: AbortSignal },
 ): Promise<readonly FailedFile[]> {
   const failed: FailedFile[] = [];
+  let inRow = 0;
   const places = new Semaphore(() => smallAtOnce);
   await forEachConcurrent(files, smallAtOnce, async (file) => {
     const leave = await places.take(file.size <= smallBytesMax ? 1 : largePlaces);
     try {
       await work(file);
+      inRow = 0;
     } catch (error) {
       failed.push({ name: file.name, error });
-      if (files.length === 1 || failed.length > failuresMax || signal.aborted) throw error;
+      if (isFailureOfPool(error)) inRow++;
+      if (files.length === 1 || inRow > failuresMax || signal.aborted) throw error;
     } finally {
       leave();
     }

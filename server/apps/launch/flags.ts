@@ -5,8 +5,11 @@ import { parseArgs } from "node:util";
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { withoutSecrets } from "../../../shared/base/visible.ts";
 
-/** What each flag takes: a value, nothing, or for a toggle `=true`, `=false` or nothing. */
-export type Flags = Readonly<Record<string, "value" | "switch" | "toggle">>;
+/**
+ * What each flag takes: a value, nothing, or for a toggle `=true`, `=false` or nothing. A flag with
+ * "values" may be repeated, and gives them one a line.
+ */
+export type Flags = Readonly<Record<string, "value" | "values" | "switch" | "toggle">>;
 
 /** Flags that their first letter stands for, such as -r. */
 const lettered: readonly string[] = ["recursive", "quiet", "help", "force"];
@@ -17,7 +20,7 @@ export function readArguments(
   known: Flags,
 ): { readonly flags: ReadonlyMap<string, string>; readonly operands: readonly string[] } {
   const options = Object.entries(known).map(([name, takes]) => [name, {
-    type: takes === "value" ? "string" as const : "boolean" as const,
+    type: takes.startsWith("value") ? "string" as const : "boolean" as const,
     ...(lettered.includes(name) ? { short: name.charAt(0) } : {}),
   }]);
   const { tokens, positionals } = parseArgs({
@@ -34,15 +37,16 @@ export function readArguments(
     if (takes === undefined) {
       throw refusal(rawName, `unknown${hint(name, Object.keys(known), "--")}`);
     }
-    if (flags.has(name)) throw refusal(rawName, "it is given twice");
+    const earlier = flags.get(name);
+    if (earlier !== undefined && takes !== "values") throw refusal(rawName, "it is given twice");
     // In `--data $UNSET --public`, the next flag is no name of a folder.
     const isFlag = token.inlineValue === false &&
       Object.hasOwn(known, /^--([^=]+)/.exec(value ?? "")?.[1] ?? "");
-    if (takes === "value" && (value === undefined || isFlag)) {
+    if (takes.startsWith("value") && (value === undefined || isFlag)) {
       throw refusal(rawName, "its value is missing");
     }
     if (takes === "switch" && value !== undefined) throw refusal(rawName, "it takes no value");
-    flags.set(name, value ?? "true");
+    flags.set(name, earlier === undefined ? value ?? "true" : `${earlier}\n${value}`);
   }
   return { flags, operands: positionals };
 }
