@@ -1,0 +1,114 @@
+// `health`, and the health report for the other verbs that give a verdict: `status`, `doctor` and
+// `heal`. A node without /api/health is judged here, by the same function and fewer facts.
+
+import * as v from "valibot";
+import { healthAnswer } from "../../../shared/api/health_answers.ts";
+import { nodeAnswer, statusAnswer } from "../../../shared/api/node_answers.ts";
+import type { Shaped } from "../../../shared/api/fields.ts";
+import { hasCode } from "../../../shared/base/errors.ts";
+import { formatSize } from "../../../shared/base/units.ts";
+import { counted } from "../../../shared/base/words.ts";
+import { factsOfSnapshots, type MemberFacts } from "../../../shared/health/facts.ts";
+import { healthOf } from "../../../shared/health/health.ts";
+import { isFault } from "../../../shared/health/problem.ts";
+import { waitFor } from "../../../shared/peer/wait.ts";
+import { readShape } from "../../../web/client/answer_shape.ts";
+import { type ExitCode, exitCodes, misuse } from "./cli_failure.ts";
+import type { Command, Verb } from "./command.ts";
+import { tableLines } from "./terminal.ts";
+
+/** A health report of any release. */
+export type Health = Shaped<typeof healthAnswer>;
+
+const askEveryMs = 300;
+
+/** The verb `health`. */
+export const healthVerb: Verb = {
+  usage: "health [--accept | --unaccept]",
+  help: "lists the problems of the pool, and says what to do",
+  examples: ["health", "health --json", "health --accept"],
+  flags: { accept: "switch", unaccept: "switch" },
+  flagHelp: {
+    "--accept": "keeps the pool as it is: with few copies, in one zone, without an expelled node",
+    "--unaccept": "takes that back",
+  },
+  run: health,
+};
+
+async function health(command: Command): Promise<ExitCode> {
+  const { args: { flags }, terminal } = command;
+  if (flags.has("accept") && flags.has("unaccept")) {
+    throw misuse("Cannot run health: give --accept or --unaccept, not both");
+  }
+  const isChange = flags.has("accept") || flags.has("unaccept");
+  const report = isChange ? await accept(command, flags.has("accept")) : await readHealth(command);
+  const { free, copies, limitedBy } = report.room;
+  const limit = limitedBy === null ? "" : `; ${limitedBy} limits it`;
+  const rows = [
+    ...healthRows(report),
+    ...report.accepted.map(({ message }) => ["accepted", message]),
+    ["room", `${formatSize(free)} more with ${counted(copies, "copy")}${limit}`],
+  ];
+  for (const line of tableLines(rows)) terminal.say(line);
+  terminal.give(report);
+  return isChange ? exitCodes.done : exitCodeOf(report);
+}
+
+async function accept({ client }: Command, isOn: boolean): Promise<Health> {
+  try {
+    return readShape(healthAnswer, await client.json(isOn ? "PUT" : "DELETE", acceptedPath));
+  } catch (error) {
+    if (!hasCode(error, "not_found")) throw error;
+    throw misuse("Cannot accept the pool: this node runs an older version; upgrade it first");
+  }
+}
+
+const acceptedPath = "/api/health/accepted";
+
+/** The verdict and each problem with its advice, as rows of two columns. */
+export function healthRows({ status, summary, problems }: Health): string[][] {
+  if (problems.length === 0) return [["health", `ok: ${summary}`]];
+  return [
+    ["health", status],
+    ...problems.flatMap(({ code, message, action }) => [[code, message], ["", `-> ${action}`]]),
+  ];
+}
+
+/** The exit code of a verb that judges the pool. */
+export function exitCodeOf({ problems }: Health): ExitCode {
+  return problems.some(isFault) ? exitCodes.failed : exitCodes.done;
+}
+
+/** The health of the pool. @throws {SkyringError} as the client */
+export async function readHealth({ client }: Pick<Command, "client">): Promise<Health> {
+  try {
+    return readShape(healthAnswer, await client.json("GET", "/api/health"));
+  } catch (error) {
+    if (!hasCode(error, "not_found")) throw error;
+  }
+  const status = readShape(
+    v.pick(statusAnswer, ["id", "name", "roster", "writable", "lastSeenAt"]),
+    await client.json("GET", "/api/status"),
+  );
+  const members = readShape(v.array(nodeAnswer), await client.items("/api/nodes")) as MemberFacts[];
+  const report = (refusal?: { code: "node_read_only"; reason: string }) =>
+    healthOf(factsOfSnapshots(status, { now: status.lastSeenAt, members, refusal, settled: true }));
+  const plain = report();
+  if (status.writable || plain.status === "critical") return plain;
+  return report({ code: "node_read_only", reason: "this node takes no changes" });
+}
+
+/** The health once it is no longer `isPassing`, or after `withinMs`. @throws as readHealth() */
+export async function awaitHealth(
+  command: Command,
+  { isPassing, withinMs }: { isPassing: (code: string) => boolean; withinMs: number },
+): Promise<Health> {
+  const deadline = command.now() + withinMs;
+  for (;;) {
+    const report = await readHealth(command);
+    const passes = report.problems.some(({ code }) => isPassing(code));
+    if (!passes || command.now() >= deadline) return report;
+    await waitFor(askEveryMs, command.signal);
+    command.signal.throwIfAborted();
+  }
+}

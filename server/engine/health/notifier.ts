@@ -1,0 +1,99 @@
+// The loop behind --notify. shared/health/notices.ts decides what is due. A notice that cannot be
+// delivered stays due, and is tried again after a growing pause.
+
+import { sha256Text, toHex } from "../../../shared/base/hash.ts";
+import { type Notice, Notices, type Poster } from "../../../shared/health/notices.ts";
+import type { Problem } from "../../../shared/health/problem.ts";
+import type { NodeReport } from "../../../shared/membership/node_report.ts";
+import type { StepReport, Workers } from "../../platform/work/workers.ts";
+import type { Netmap } from "../membership/netmap.ts";
+import type { HealthFile } from "./health_file.ts";
+
+/** What the notifier needs. */
+export interface NotifierPorts {
+  /** The address of --notify. */
+  readonly url: string;
+  readonly netmap: Pick<Netmap, "self" | "roster" | "profileOf" | "stateOf">;
+  readonly problems: () => readonly Problem[];
+  readonly post: (notice: Notice, signal: AbortSignal) => Promise<void>;
+  readonly file: HealthFile;
+  readonly workers: Pick<Workers, "start">;
+  /** Milliseconds that never go back. */
+  readonly monotonic: () => number;
+  readonly onFailed: (error: unknown) => void;
+}
+
+const everyMs = 1_000;
+const pauseMsMin = 2_000;
+const pauseMsMax = 300_000;
+/** After so many failures in a row, the health report says so, and another member goes on. */
+const failuresMax = 3;
+
+/** Posts the problems of the pool. */
+export class Notifier {
+  readonly #ports: NotifierPorts;
+  readonly #notices: Notices;
+  readonly #target: string;
+  /** The last reports. That of a member that has left counts once more, for the take-over. */
+  readonly #posters = new Map<string, Poster>();
+  #failures = 0;
+  #postFrom = -Infinity;
+
+  constructor(ports: NotifierPorts) {
+    this.#ports = ports;
+    this.#notices = new Notices(ports.file.read().posted);
+    this.#target = toHex(sha256Text(ports.url)).slice(0, 6);
+  }
+
+  start(): void {
+    this.#ports.workers.start({ name: "notify", everyMs, step: (signal) => this.#step(signal) });
+  }
+
+  /** The field of this node's report that comes from here. */
+  ownReport(): NodeReport {
+    const posted = this.#notices.postedKeys();
+    return { notify: { target: this.#target, posted, isFailing: this.#failures >= failuresMax } };
+  }
+
+  async #step(signal: AbortSignal): Promise<StepReport> {
+    const { netmap, problems, post, file, monotonic, onFailed } = this.#ports;
+    const self = { id: netmap.self, isFailing: this.#failures >= failuresMax };
+    const moment = { now: monotonic(), problems: problems(), self, others: this.#others() };
+    const before = this.#notices.postedKeys();
+    const [notice] = this.#notices.due(moment);
+    if (notice !== undefined && monotonic() >= this.#postFrom) {
+      try {
+        await post(notice, signal);
+        this.#notices.delivered(notice);
+        this.#failures = 0;
+      } catch (error) {
+        signal.throwIfAborted();
+        this.#postFrom = monotonic() + Math.min(pauseMsMax, pauseMsMin * 2 ** this.#failures++);
+        onFailed(error);
+      }
+    } else if (notice === undefined && monotonic() >= this.#postFrom + pauseMsMax) {
+      this.#failures = 0; // only the next post can show whether the receiver is back
+    }
+    const posted = this.#notices.posted();
+    if (this.#notices.postedKeys() !== before) await file.save({ posted }).catch(onFailed);
+    return { more: false, progress: `${posted.length} problems posted and not ended` };
+  }
+
+  #others(): Poster[] {
+    const { netmap } = this.#ports;
+    const members = new Set<string>();
+    for (const { id } of netmap.roster()?.members ?? []) {
+      const told = id === netmap.self ? undefined : netmap.profileOf(id)?.report?.notify;
+      members.add(id);
+      if (told?.target !== this.#target) this.#posters.delete(id);
+      else {
+        const isAlive = ["alive", "suspect"].includes(netmap.stateOf(id) ?? "");
+        this.#posters.set(id, { ...told, id, isAlive });
+      }
+    }
+    const posters = [...this.#posters.values()]
+      .map((poster) => members.has(poster.id) ? poster : { ...poster, isAlive: false });
+    for (const id of this.#posters.keys()) if (!members.has(id)) this.#posters.delete(id);
+    return posters;
+  }
+}

@@ -1,0 +1,161 @@
+// The health of the pool as this node sees it: gathers the facts for shared/health/, and keeps what
+// must outlive a restart. A report is made when somebody asks, so it is never older than the facts.
+
+import { SkyringError } from "../../../shared/base/errors.ts";
+import { asNodeId, idEnding, type NodeId } from "../../../shared/base/ids.ts";
+import { newerAcceptance, nextAcceptance } from "../../../shared/health/acceptance.ts";
+import { expelledIn } from "../../../shared/health/expelled.ts";
+import type { PoolFacts } from "../../../shared/health/facts.ts";
+import { healthOf } from "../../../shared/health/health.ts";
+import { type Layout, layoutOf } from "../../../shared/health/layout.ts";
+import type { HealthReport } from "../../../shared/health/problem.ts";
+import { type NodeReport, reportedNodesMax } from "../../../shared/membership/node_report.ts";
+import type { Roster } from "../../../shared/ring/roster.ts";
+import type { StepReport, Workers } from "../../platform/work/workers.ts";
+import type { Netmap } from "../membership/netmap.ts";
+import type { HealthFile, HealthMemory } from "./health_file.ts";
+
+/** The health of the pool, for the API and the pages. */
+export interface PoolHealth {
+  report(): HealthReport;
+  /**
+   * Accepts the pool as it is, or takes that back.
+   * @throws {SkyringError} not_ready, disk_failed
+   */
+  accept(isOn: boolean): Promise<void>;
+}
+
+/** The parts of a node that know the facts. */
+export interface PoolHealthPorts {
+  readonly netmap: Pick<
+    Netmap,
+    "self" | "roster" | "snapshot" | "profileOf" | "nameOf" | "aliveOthers"
+  >;
+  /** The rosters that this node keeps, oldest first. */
+  readonly history: () => readonly Roster[];
+  readonly file: HealthFile;
+  readonly workers: Pick<Workers, "start" | "snapshot">;
+  readonly name: string;
+  readonly replicas: number;
+  /** Whether a member does not answer this node, whatever others hear. */
+  readonly isCut: (id: NodeId) => boolean;
+  readonly own: () => Pick<
+    PoolFacts,
+    "settled" | "refusal" | "connected" | "hasFiles" | "unreadableFiles"
+  >;
+  /** Milliseconds since the epoch, and milliseconds that never go back. */
+  readonly now: () => number;
+  readonly monotonic: () => number;
+  readonly onNotSaved: (error: unknown) => void;
+}
+
+const everyMs = 1_000;
+/** A member that has just died does not answer either. The others notice that within this time. */
+const unreachedMs = 6_000;
+/** A full disk is not asked again for so long. */
+const saveAgainMs = 60_000;
+
+/** Follows the pool. */
+export class HealthWatch implements PoolHealth {
+  readonly #ports: PoolHealthPorts;
+  readonly #layouts = new WeakMap<Roster, Layout>();
+  #cutSince = new Map<NodeId, number>();
+  #saveFrom = -Infinity;
+
+  constructor(ports: PoolHealthPorts) {
+    this.#ports = ports;
+  }
+
+  start(): void {
+    this.#ports.workers.start({ name: "health", everyMs, step: () => this.#step() });
+  }
+
+  report(): HealthReport {
+    return healthOf(this.#facts());
+  }
+
+  async accept(isOn: boolean): Promise<void> {
+    const facts = this.#facts();
+    if (facts.roster === undefined) {
+      const text = "Cannot accept the pool: this node has not joined one yet";
+      throw new SkyringError("not_ready", text, { retriable: true });
+    }
+    await this.#ports.file.save({ acceptance: nextAcceptance(facts, isOn) });
+  }
+
+  /** The fields of this node's report that come from here. */
+  ownReport(): NodeReport {
+    const { file, workers, monotonic } = this.#ports;
+    const some = (all: readonly string[]) =>
+      all.length === 0 ? undefined : all.slice(0, reportedNodesMax);
+    const cut = [...this.#cutSince].filter(([, since]) => monotonic() - since >= unreachedMs);
+    const stopped = workers.snapshot().filter(({ state }) => ["paused", "failed"].includes(state));
+    return {
+      accepted: file.read().acceptance,
+      unreached: some(cut.map(([id]) => idEnding(id))),
+      stoppedWorkers: some(stopped.map(({ name }) => name)),
+    };
+  }
+
+  #facts(): PoolFacts {
+    const { netmap, history, file, replicas } = this.#ports;
+    const roster = netmap.roster();
+    const members = netmap.snapshot().map((row) => {
+      return { ...row, report: netmap.profileOf(asNodeId(row.id))?.report };
+    });
+    const name = members.find(({ id }) => id === netmap.self)?.name ?? this.#ports.name;
+    const expelled = expelledIn(history(), (id) => file.read().nodes[id]?.epoch);
+    return {
+      ...this.#ports.own(),
+      now: this.#ports.now(),
+      self: { id: netmap.self, name },
+      roster,
+      members,
+      replicas,
+      layout: this.#layoutOf(roster),
+      expelled: expelled.filter(({ id }) => id !== netmap.self)
+        .map(({ id, epoch }) => ({ id, epoch, name: netmap.nameOf(asNodeId(id)) })),
+      acceptance: this.#acceptance(),
+    };
+  }
+
+  #layoutOf(roster: Roster | undefined): Layout {
+    if (roster === undefined) return layoutOf({ members: [] }, this.#ports.replicas);
+    const layout = this.#layouts.get(roster) ?? layoutOf(roster, this.#ports.replicas);
+    this.#layouts.set(roster, layout);
+    return layout;
+  }
+
+  #acceptance(): HealthMemory["acceptance"] {
+    const { netmap, file } = this.#ports;
+    return netmap.aliveOthers().map((id) => netmap.profileOf(id)?.report?.accepted)
+      .reduce(newerAcceptance, file.read().acceptance);
+  }
+
+  async #step(): Promise<StepReport> {
+    const { netmap, file, isCut, monotonic } = this.#ports;
+    this.#cutSince = new Map(
+      netmap.aliveOthers().filter(isCut).map((id) => [id, this.#cutSince.get(id) ?? monotonic()]),
+    );
+    if (netmap.roster() === undefined) return { more: false, progress: "waiting for a pool" };
+    const nodes = this.#knownNodes();
+    if (monotonic() >= this.#saveFrom) {
+      await file.save({ nodes, acceptance: this.#acceptance() }).catch((error) => {
+        this.#saveFrom = monotonic() + saveAgainMs;
+        this.#ports.onNotSaved(error);
+      });
+    }
+    return { more: false, progress: `${Object.keys(nodes).length} other nodes known by name` };
+  }
+
+  /** The nodes of all kept rosters. An operator may have to name any of them. */
+  #knownNodes(): HealthMemory["nodes"] {
+    const { netmap, history, file } = this.#ports;
+    const ids = new Set(history().flatMap(({ members }) => members.map(({ id }) => id)));
+    ids.delete(netmap.self);
+    return Object.fromEntries([...ids].flatMap((id) => {
+      const known = netmap.profileOf(id) ?? file.read().nodes[id];
+      return known === undefined ? [] : [[id, { name: known.name, epoch: known.epoch }]];
+    }));
+  }
+}

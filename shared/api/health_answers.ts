@@ -1,0 +1,35 @@
+// The answer about the health of a pool. Later releases add codes, so a code is any text here.
+
+import * as v from "valibot";
+import { healthStatuses } from "../health/problem.ts";
+import { answer, bytes, count, text, texts } from "./fields.ts";
+
+const nodes = v.array(v.object({ id: text, name: text }));
+
+/** One thing that is not as it should be. */
+export const problemAnswer = answer(
+  "HealthProblem",
+  v.object({
+    code: text,
+    severity: v.picklist(["critical", "warning", "info"]),
+    nodes,
+    files: texts,
+    message: text,
+    action: text,
+    forget: nodes,
+  }),
+);
+
+/** The health of the pool. */
+export const healthAnswer = answer(
+  "Health",
+  v.object({
+    status: v.picklist(healthStatuses),
+    summary: text,
+    problems: v.array(problemAnswer),
+    accepted: v.array(problemAnswer),
+    expelled: nodes,
+    room: v.object({ used: bytes, free: bytes, copies: count, limitedBy: v.nullable(text) }),
+    blocksShort: v.nullable(count),
+  }),
+);
