@@ -2,6 +2,14 @@
 // them from its memory, it is a peer of the pool, and browser tabs reach the pool through it.
 
 import assert from "node:assert/strict";
+import {
+  GetObjectCommand,
+  HeadObjectCommand,
+  ListObjectsV2Command,
+  PutObjectCommand,
+  S3Client,
+} from "@aws-sdk/client-s3";
+import { getSignedUrl } from "@aws-sdk/s3-request-presigner";
 import { WebSocket } from "ws";
 import { fetchWithToken, testToken, tokenHeader } from "../http/token_fetch.ts";
 import { bytesOf, digestOfBody, digestOfSeed } from "./content.ts";
@@ -80,8 +88,46 @@ Deno.test("an edge node needs the network and its environment alone", async () =
         /users\.bin/,
       );
       await speaksLibp2p(url.replace("http", "ws"));
+      await servesS3(url);
     }));
 });
+
+/** The AWS SDK stores, lists and reads through the edge node. */
+async function servesS3(url: string): Promise<void> {
+  const asked = { method: "POST", headers: { "content-type": "application/json" }, body: "{}" };
+  const { id, secret, endpoint } = await (await fetchWithToken(`${url}/api/access`, asked)).json();
+  assert.equal(endpoint, url);
+  const credentials = { accessKeyId: id, secretAccessKey: secret };
+  const s3 = new S3Client({ endpoint, region: "here", forcePathStyle: true, credentials });
+  try {
+    const Bucket = "near";
+    for (
+      const [Key, Body] of [["a b+ü.txt", bytesOf(2, 2_000)], [
+        "large.txt",
+        bytesOf(3, size),
+      ]] as const
+    ) {
+      const { ETag } = await s3.send(
+        new PutObjectCommand({ Bucket, Key, Body, ContentType: "text/plain" }),
+      );
+      const head = await s3.send(new HeadObjectCommand({ Bucket, Key }));
+      assert.deepEqual([head.ContentLength, head.ETag], [Body.length, ETag]);
+      const link = await getSignedUrl(s3, new GetObjectCommand({ Bucket, Key }));
+      const got = await fetch(link, { headers: { "accept-encoding": "gzip" } });
+      assert.deepEqual([got.headers.get("etag"), got.headers.get("content-length")], [
+        ETag,
+        String(Body.length),
+      ]);
+      assert.deepEqual(await got.bytes(), Body);
+      const wrong = await fetch(link.replace("/near/", "/near/other"));
+      assert.match(await wrong.text(), /SignatureDoesNotMatch/);
+    }
+    const { Contents = [] } = await s3.send(new ListObjectsV2Command({ Bucket }));
+    assert.deepEqual(Contents.map(({ Key }) => Key), ["a b+ü.txt", "large.txt", "users.bin"]);
+  } finally {
+    s3.destroy();
+  }
+}
 
 /** Greets as every libp2p peer does, and expects the same greeting from the node behind. */
 async function speaksLibp2p(url: string): Promise<void> {

@@ -181,6 +181,10 @@ function isOpen(question: AccessQuestion, config: HttpConfig): boolean {
   if (path.startsWith("/s/")) return !changes(method);
   if (path === "/login" || path === "/logout") return true;
   if (path === "/" && method === "GET" && question.url.searchParams.has("token")) return true;
-  return config.isPublic && !changes(method) &&
-    /^\/(ipfs|ipns|routing)\//.test(path);
+  return !changes(method) && isPublicPath(path, config);
+}
+
+/** Whether --public opens this path for reading. */
+export function isPublicPath(path: string, { isPublic }: Pick<HttpConfig, "isPublic">): boolean {
+  return isPublic && /^\/(ipfs|ipns|routing)\//.test(path);
 }

@@ -20,7 +20,9 @@ export type SignedHandler = (request: RawRequest) => Promise<Response>;
 const signedQuery = /[?&](X-Amz-Algorithm|X-Amz-Signature|AWSAccessKeyId)=/;
 
 /** Whether a request is signed, or asks for a page whether it may send such a one. @throws never */
-export function isSigned({ method, url = "", headers }: IncomingMessage): boolean {
+export function isSigned(
+  { method, url = "", headers }: Pick<IncomingMessage, "method" | "url" | "headers">,
+): boolean {
   if (signedQuery.test(url)) return true;
   if (method !== "OPTIONS") return headers.authorization?.startsWith("AWS") === true;
   const asked = headers["access-control-request-headers"];

@@ -5,7 +5,10 @@
 
 import { Buffer } from "node:buffer";
 import * as v from "valibot";
+import { isLoopback, isProxied } from "../../platform/net/loopback.ts";
 import { isSame, sealOf } from "../http/token_seal.ts";
+import { type HttpConfig, originOf } from "../http/auth.ts";
+import { urlOf } from "../http/plain_request.ts";
 
 /** Name of the header. */
 export const gatewayHeader = "skyring-gateway";
@@ -43,6 +46,22 @@ export function readWord(headers: Headers, token: string): GatewayWord | undefin
   if (text === "" || !isSame(seal, sealOf(text, { purpose: "gateway", token }))) return undefined;
   const parsed = v.safeParse(word, jsonOf(Buffer.from(text, "base64url").toString()));
   return parsed.success ? parsed.output : undefined;
+}
+
+/** The origin at which the visitor reached the pool, here or at a gateway. */
+export function visitedOrigin(request: Request, config: HttpConfig): string {
+  return readWord(request.headers, config.token)?.origin ?? ownOrigin(request, config);
+}
+
+/** The origin at which the visitor reached this process, directly or through a proxy. */
+export function ownOrigin(request: Request, { publicUrl }: HttpConfig): string {
+  const { headers } = request;
+  const seen = new URL(originOf({ headers, url: urlOf(request) }));
+  if (publicUrl === undefined) return seen.origin;
+  // Some proxies do not tell the scheme, and some put their target into Host.
+  const isHidden = isLoopback(seen.hostname) && isProxied(headers.keys());
+  const advertised = new URL(publicUrl);
+  return isHidden || advertised.host === seen.host ? advertised.origin : seen.origin;
 }
 
 function jsonOf(text: string): unknown {

@@ -66,11 +66,7 @@ export function routeIpfs(app: App, services: Services): void {
         return problemResponse(new SkyringError("bad_request", text), 406);
       }
       const path = new URL(request.url).pathname;
-      const open = {
-        ...lasting({ open: services.config.isPublic }),
-        // Any web page can read what this header opens, so only --public sends it.
-        ...(services.config.isPublic ? { "access-control-allow-origin": "*" } : {}),
-      };
+      const open = lasting({ open: services.config.isPublic });
       if (path === probePath) return answerProbe(format, open);
       const { root, segments } = pathBelowCid(request.url);
       refuseUncached(request, { root, services });

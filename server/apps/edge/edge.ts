@@ -1,31 +1,37 @@
 // An edge node: an entry to the pool near its users, for hosts that offer one HTTP port and no
-// disk. It uses only fetch, streams and WebSockets. It checks who may do what, as a gateway does.
+// disk. It checks who may do what, as a gateway does.
 //
 //   GET of a file     a node tells the present version; the blocks come from memory or the pool
 //   WebSocket on /    joined with one to a node, so that browser tabs work here, too
+//   S3                passed on as a gateway does it
 //   all else          a node answers
 //
 // It decides nothing and stores nothing, so it may end at any time.
 
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { parseCid } from "../../../shared/blocks/cid.ts";
-import { answerLogin, type LoginDesk, loginPage, wantsLogin } from "../../api/dashboard/login.ts";
-import { checkAccess, isOwnPage, isSecure } from "../../api/http/auth.ts";
+import type { LoginDesk } from "../../api/dashboard/login.ts";
 import { problemResponse } from "../../api/http/problems.ts";
-import { jsonResponse } from "../../api/http/responses.ts";
+import { platformResponse } from "../../api/http/responses.ts";
 import { sendFile } from "../../api/rest/file_pull.ts";
-import { gatewayHeader, sealWord } from "../../api/rest/gateway_word.ts";
+import { answerAtFront } from "../../api/dashboard/front.ts";
+import { createRequestEnd } from "../../api/http/request_end.ts";
+import { targetReader } from "../../api/http/target.ts";
+import { isSigned } from "../../api/http/raw_request.ts";
+import type { Log } from "../../platform/work/log.ts";
 import type { NodeSet } from "../gateway/node_set.ts";
 import { requestHeaders } from "../gateway/passed_headers.ts";
+import { answerAtEntrance } from "../gateway/entrance.ts";
+import { createSignedForward } from "../gateway/forward_signed.ts";
+import { createHeldBodies } from "../gateway/held_body.ts";
 import type { EdgeBlocks } from "./edge_blocks.ts";
 import { askNode, joinSockets, type NodeQuestion } from "./edge_relay.ts";
 
 export interface EdgeOptions {
-  readonly login: LoginDesk;
+  readonly desk: LoginDesk;
   readonly nodes: NodeSet;
-  readonly blocks: EdgeBlocks;
-  /** Makes a WebSocket of this request, and the answer that opens it. */
-  readonly upgrade: () => { readonly socket: WebSocket; readonly response: Response };
+  readonly blocks: Pick<EdgeBlocks, "load" | "read">;
+  readonly log: Log;
 }
 
 /** Headers that sendFile() makes itself. */
@@ -33,45 +39,66 @@ const ownHeaders = ["accept-ranges", "content-length", "etag", "repr-digest"];
 /** They concern the client's copy, and not the question which version is present. */
 const conditions = ["range", "if-range", "if-match", "if-none-match", "if-modified-since"];
 
-/** Answers one request. `client` is the visitor's address. @throws never */
-export async function answerAtEdge(
-  request: Request,
-  client: string,
-  options: EdgeOptions,
-): Promise<Response> {
-  const { login, nodes } = options;
-  const { method, headers } = request;
-  const url = new URL(request.url);
-  try {
-    const question = { method, url, headers, now: login.now() };
-    const shown = checkAccess(question, login.config);
-    if (headers.get("upgrade")?.toLowerCase() === "websocket") {
-      if (shown === "token" && url.pathname === "/") {
-        return joinSockets(nodes, options.upgrade);
-      }
-      throw new SkyringError("forbidden", "Cannot open WebSocket: log in first");
+/** The handler of an edge node for Deno.serve(). */
+export function serveEdge(options: EdgeOptions): Deno.ServeHandler<Deno.NetAddr> {
+  const { desk, nodes, log } = options;
+  const end = createRequestEnd(log);
+  const readTarget = targetReader({ encrypted: false });
+  const bodies = createHeldBodies();
+  const signed = createSignedForward({ nodes, bodies, token: desk.config.token, log });
+  const answer = (
+    came: Request,
+    visit: Pick<Visit, "client"> & { readonly signal: AbortSignal },
+  ) => {
+    const { method, url, body } = came;
+    const { client, signal } = visit;
+    const [, host = "", target = "/"] = /^https?:\/\/([^/]*)(.*)$/s.exec(url) ?? [];
+    // HTTP/2 has no Host header, but a signature covers one.
+    const headers = { host, ...Object.fromEntries(came.headers) };
+    if (isSigned({ method, url, headers })) {
+      return signed({ method, target, headers: Object.entries(headers), body, signal });
     }
-    if (url.pathname === "/health") return jsonResponse({ ok: true });
-    const entered = await answerLogin(request, login);
-    if (entered !== undefined) return entered;
-    const scheme = isSecure(headers, login.config) ? "https" : "http";
-    const origin = `${scheme}://${headers.get("host") ?? url.host}`;
-    const { "sec-fetch-site": _site, ...passed } = requestHeaders(headers);
-    const asked: NodeQuestion = {
-      method,
-      path: url.pathname + url.search,
-      body: request.body,
-      signal: request.signal,
-      headers: {
-        ...passed,
-        ...(isOwnPage(question) ? { "sec-fetch-site": "same-origin" } : {}),
-        [gatewayHeader]: sealWord({ origin, client, cluster: null }, login.config.token),
-      },
-    };
-    return await fileAnswer(request, asked, options) ?? await askNode(nodes, asked);
-  } catch (error) {
-    return wantsLogin(error, request) ? loginPage(401, request, login) : problemResponse(error);
+    const read = readTarget(target, headers.host);
+    if (!read.ok) return problemResponse(new SkyringError(read.code, read.detail));
+    const request = new Request(url, { method, headers, body, signal });
+    const upgrade = () => Deno.upgradeWebSocket(came);
+    return answerAtFront(request, {
+      desk,
+      connection: undefined,
+      answer: (shown) => answerAllowed(request, { ...options, client, upgrade, shown }),
+    });
+  };
+  return async (request, { remoteAddr, completed }) => {
+    // The request's own signal also aborts after a success, and Deno warns of that.
+    const left = new AbortController();
+    completed.catch(() => left.abort());
+    const { method, url } = request;
+    const response = await answer(request, { client: remoteAddr.hostname, signal: left.signal });
+    return platformResponse(end.finish({ method, url }, response, left.signal.aborted));
+  };
+}
+
+interface Visit extends EdgeOptions {
+  /** The visitor's address. */
+  readonly client: string;
+  readonly shown: "open" | "token";
+  /** Makes a WebSocket of this request, and the answer that opens it. */
+  readonly upgrade: () => Deno.WebSocketUpgrade;
+}
+
+function answerAllowed(request: Request, visit: Visit): Response | Promise<Response> {
+  const { method, headers, body, signal } = request;
+  const { pathname, search } = new URL(request.url);
+  if (headers.get("upgrade")?.toLowerCase() === "websocket") {
+    if (visit.shown === "token" && pathname === "/") return joinSockets(visit.nodes, visit.upgrade);
+    throw new SkyringError("forbidden", "Cannot open WebSocket: log in first");
   }
+  const pass = async (word: string | undefined) => {
+    const passed = requestHeaders(headers, word);
+    const asked = { method, path: pathname + search, headers: passed, body, signal };
+    return await fileAnswer(request, asked, visit) ?? await askNode(visit.nodes, asked);
+  };
+  return answerAtEntrance(request, { ...visit, cluster: null, pass });
 }
 
 /** The bytes of a file; undefined for all other requests, and when a node must say why not. */

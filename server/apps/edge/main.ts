@@ -3,19 +3,17 @@
 
 import { hasCode, SkyringError } from "../../../shared/base/errors.ts";
 import { version } from "../../../shared/base/version.ts";
-import { platformResponse } from "../../api/http/responses.ts";
 import { LoginCodes } from "../../api/http/login_codes.ts";
 import { localUrl } from "../../platform/net/http_address.ts";
 import { isLoopback } from "../../platform/net/loopback.ts";
 import { createStderrLog } from "../../platform/work/log.ts";
 import { logUncaught } from "../../platform/work/uncaught.ts";
-import { createRequestEnd } from "../../api/http/request_end.ts";
 import { NodeSet } from "../gateway/node_set.ts";
 import { resolveConfig } from "../launch/config.ts";
 import { sayFailure } from "../launch/plain_or_json.ts";
 import { ownArguments } from "../launch/program.ts";
 import { variableValue } from "../launch/typed_values.ts";
-import { answerAtEdge } from "./edge.ts";
+import { serveEdge } from "./edge.ts";
 import { joinAsEdge } from "./edge_blocks.ts";
 
 const defaultPort = 8_000;
@@ -58,7 +56,7 @@ async function run(args: readonly string[]): Promise<void> {
   });
   await known.start();
   const blocks = await joinAsEdge({ nodes, token, bytesMax: config.capacity });
-  const login = {
+  const desk = {
     codes: new LoginCodes(() => performance.now()),
     now: Date.now,
     config: {
@@ -72,7 +70,6 @@ async function run(args: readonly string[]): Promise<void> {
       isPublic: config.public,
     },
   };
-  const end = createRequestEnd(log);
   Deno.serve({
     hostname: host,
     port,
@@ -80,22 +77,10 @@ async function run(args: readonly string[]): Promise<void> {
       const base = localUrl({ host, port });
       if (config.log === "json") return log.info("edge_listens", { http: base, nodes });
       console.log(`Skyring edge node, ${config.capacity / 2 ** 20} MiB of memory for files`);
-      console.log(`  dashboard  ${base}/?token=${login.codes.make()}`);
+      console.log(`  dashboard  ${base}/?token=${desk.codes.make()}`);
       console.log(`  nodes      ${nodes.join(", ")}`);
     },
-  }, (request, { remoteAddr, completed }) => {
-    // The request's own signal also aborts after a success, and Deno warns of that.
-    const left = new AbortController();
-    completed.catch(() => left.abort());
-    const { url, method, headers, body } = request;
-    const asked = new Request(url, { method, headers, body, signal: left.signal });
-    return answerAtEdge(asked, remoteAddr.hostname, {
-      login,
-      nodes: known,
-      blocks,
-      upgrade: () => Deno.upgradeWebSocket(request),
-    }).then((response) => platformResponse(end.finish(asked, response, left.signal.aborted)));
-  });
+  }, serveEdge({ desk, nodes: known, blocks, log }));
 }
 
 const args = ownArguments();

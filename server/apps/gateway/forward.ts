@@ -14,7 +14,6 @@
 import { streamOf } from "../../api/http/responses.ts";
 import { messageOf, SkyringError } from "../../../shared/base/errors.ts";
 import { gatewayAnswerBytesMax } from "../../../shared/base/limits.ts";
-import { gatewayHeader } from "../../api/rest/gateway_word.ts";
 import { readSmall, requestKeyHeader } from "../../api/http/requests.ts";
 import type { Log } from "../../platform/work/log.ts";
 import type { HeldBodies } from "./held_body.ts";
@@ -39,7 +38,7 @@ export interface ForwardOptions {
   /** The token for the gateway's own requests, never for those of clients. */
   readonly token: string;
   /** What the node learns about the visitor, sealed. */
-  readonly word?: string;
+  readonly word?: string | undefined;
   readonly log: Log;
 }
 
@@ -90,9 +89,7 @@ export function forward(request: Request, options: ForwardOptions): Promise<Resp
   const { pathname, search } = new URL(request.url);
   const safe = safeMethods.has(method);
   const isRepeatable = repeatable.test(`${method} ${pathname}`);
-  const { word } = options;
-  const headers = requestHeaders(request.headers);
-  if (word !== undefined) headers[gatewayHeader] = word;
+  const headers = requestHeaders(request.headers, options.word);
   if (isRepeatable) headers[requestKeyHeader] ??= `"${crypto.randomUUID()}"`;
   const path = pathname + search;
   const spread = safe && method !== "PROPFIND" && spreadPath.test(pathname);

@@ -1,17 +1,14 @@
 // A gateway: one stateless entry to the pool for HTTP, WebSocket upgrades and the line protocol. It
 // checks Host, Origin and token with the nodes' own code, then a node answers. node_set.ts chooses
 // the node, and forward.ts sends the request.
-//
-// The gateway makes and accepts its own login codes.
 
 import * as v from "valibot";
 import { SkyringError } from "../../../shared/base/errors.ts";
-import type { Connection } from "../../api/http/http_sockets.ts";
-import { checkAccess, isOwnPage, isSecure } from "../../api/http/auth.ts";
-import { type ClusterWord, sealWord } from "../../api/rest/gateway_word.ts";
+import { checkAccess } from "../../api/http/auth.ts";
+import type { ClusterWord } from "../../api/rest/gateway_word.ts";
 import { freeBehind } from "../../platform/net/socket_buffers.ts";
 import { createHttpServer } from "../../api/http/server.ts";
-import { answerLogin, type LoginDesk, loginPage, wantsLogin } from "../../api/dashboard/login.ts";
+import type { LoginDesk } from "../../api/dashboard/login.ts";
 import { LoginCodes } from "../../api/http/login_codes.ts";
 import { pathsOf } from "../../api/rest/openapi.ts";
 import type { Operation } from "../../api/rest/routes.ts";
@@ -24,11 +21,16 @@ import type { Log } from "../../platform/work/log.ts";
 import { version } from "../../../shared/base/version.ts";
 import { localUrl } from "../../platform/net/http_address.ts";
 import { isLoopback } from "../../platform/net/loopback.ts";
+import { answerAtFront } from "../../api/dashboard/front.ts";
+import type { FetchHandler } from "../../api/http/adapter.ts";
+import { urlOf } from "../../api/http/plain_request.ts";
+import type { RequestUrl } from "../../api/http/target.ts";
 import { forward, type ForwardOptions } from "./forward.ts";
 import { createSignedForward } from "./forward_signed.ts";
 import { createHeldBodies } from "./held_body.ts";
 import { NodeSet } from "./node_set.ts";
 import { joinUpgrades } from "./upgrades.ts";
+import { answerAtEntrance } from "./entrance.ts";
 
 /** Routes that the gateway answers itself, and their description. */
 export interface OwnRoutes {
@@ -36,7 +38,7 @@ export interface OwnRoutes {
   answer(request: Request, url: URL): Promise<Response | undefined>;
   readonly operations: readonly Operation[];
   /** The processes that a page at `url` shows; null for other pages. */
-  clusterAt(url: URL): ClusterWord | null;
+  clusterAt(url: RequestUrl): ClusterWord | null;
 }
 
 export interface GatewayOptions extends Omit<HttpConfig, "version" | "loopback" | "tls"> {
@@ -82,16 +84,33 @@ export async function startGateway(options: GatewayOptions): Promise<Gateway> {
   const passing: ForwardOptions = { nodes, bodies: createHeldBodies(), token, log };
   const config = accessOf(options);
   const codes = new LoginCodes(() => performance.now());
-  const login: LoginDesk = { config, codes, now: Date.now };
+  const desk: LoginDesk = { config, codes, now: Date.now };
   const signed = createSignedForward(passing);
-  const http = createHttpServer((request, connection) => {
-    return answer(request, { options, passing, login, connection });
-  }, { host, port, log, signed, tls: options.tls, onWritten: freeBehind });
+  const { routes } = options;
+  const handler: FetchHandler = (request, connection) => {
+    const answer = () =>
+      answerAtEntrance(request, {
+        desk,
+        nodes,
+        client: connection.remoteAddress,
+        cluster: routes?.clusterAt(urlOf(request)) ?? null,
+        pass: (word) => pass(request, { routes, passing: { ...passing, word } }),
+      });
+    return answerAtFront(request, { desk, connection, answer });
+  };
+  const http = createHttpServer(handler, {
+    host,
+    port,
+    log,
+    signed,
+    tls: options.tls,
+    onWritten: freeBehind,
+  });
   const line = createLineServer({
     fetch: async (request) =>
       http.end.finish(
         request,
-        await answered(() => forward(request, passing)),
+        await forward(request, passing).catch(problemResponse),
         request.signal.aborted,
       ),
     discover: () => nodes.poll(),
@@ -140,71 +159,17 @@ function accessOf(options: GatewayOptions): HttpConfig {
   };
 }
 
-interface Desk {
-  readonly options: GatewayOptions;
-  readonly passing: ForwardOptions;
-  readonly login: LoginDesk;
-  readonly connection: Connection;
-}
-
-/** Sends the request to a node, with the visitor's origin and address in a sealed header. */
-function pass(request: Request, url: URL, desk: Desk): Promise<Response> {
-  const { passing, options, login: { config }, connection } = desk;
-  if (url.pathname !== "/" && !url.pathname.startsWith("/ui/")) return forward(request, passing);
-  const scheme = isSecure(request.headers, config) ? "https" : "http";
-  const word = sealWord({
-    origin: `${scheme}://${request.headers.get("host") ?? url.host}`,
-    client: connection.remoteAddress,
-    cluster: options.routes?.clusterAt(url) ?? null,
-  }, config.token);
-  return forward(request, { ...passing, word });
-}
-
-async function answer(request: Request, desk: Desk): Promise<Response> {
-  const url = new URL(request.url);
-  const response = await answered(async () => {
-    const { method, headers } = request;
-    const { config, now } = desk.login;
-    const question = { method, url, headers, now: now() };
-    if (checkAccess(question, config) === "token") desk.connection.trust?.();
-    if (isOwnPage(question)) headers.set("sec-fetch-site", "same-origin");
-    else headers.delete("sec-fetch-site");
-    return await ownAnswer(request, url, desk) ?? await pass(request, url, desk);
-  }, (error) => {
-    return wantsLogin(error, request) ? loginPage(401, request, desk.login) : undefined;
-  });
-  if (!response.headers.has("skyring-version")) response.headers.set("skyring-version", version);
-  return response;
-}
-
-async function answered(
-  make: () => Promise<Response>,
-  instead: (error: unknown) => Response | undefined = () => undefined,
-): Promise<Response> {
-  try {
-    return await make();
-  } catch (error) {
-    return instead(error) ?? problemResponse(error);
-  }
-}
-
-async function ownAnswer(
+/** Answers by the gateway's own routes, or else through a node. */
+async function pass(
   request: Request,
-  url: URL,
-  { options, passing, login }: Desk,
-): Promise<Response | undefined> {
-  const { pathname } = url;
-  if (pathname === "/health") return jsonResponse({ ok: true });
-  if (pathname === "/ready") {
-    if (passing.nodes.ready) return jsonResponse({ ok: true });
-    throw new SkyringError("not_ready", "Cannot write: this gateway reaches no node that is ready");
+  { routes, passing }: { readonly routes: OwnRoutes | undefined; readonly passing: ForwardOptions },
+): Promise<Response> {
+  if (routes === undefined) return await forward(request, passing);
+  const url = new URL(request.url);
+  if (url.pathname === "/api/openapi.json" && request.method === "GET") {
+    return await describedWith(routes, await forward(request, passing));
   }
-  const entered = await answerLogin(request, login);
-  if (entered !== undefined || options.routes === undefined) return entered;
-  if (pathname === "/api/openapi.json" && request.method === "GET") {
-    return await describedWith(options.routes, await forward(request, passing));
-  }
-  return await options.routes.answer(request, url);
+  return await routes.answer(request, url) ?? await forward(request, passing);
 }
 
 /** A node's description of the API, together with the gateway's own routes. */

@@ -27,9 +27,9 @@ const judged: ReadonlySet<string> = new Set([
   gatewayHeader,
 ]);
 
-/** The request's headers for the node, without Host. @throws never */
-export function requestHeaders(headers: Headers): Record<string, string> {
-  const passed: Record<string, string> = {};
+/** The request's headers for the node, without Host, and with the sealed `word`. */
+export function requestHeaders(headers: Headers, word?: string): Record<string, string> {
+  const passed: Record<string, string> = word === undefined ? {} : { [gatewayHeader]: word };
   const dropped = namedIn(headers);
   for (const [name, value] of headers) {
     if (hopByHop.has(name) || judged.has(name) || dropped.has(name)) continue;

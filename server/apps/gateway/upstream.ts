@@ -73,7 +73,9 @@ export function ask(node: KnownNode, options: UpstreamRequest): Promise<Upstream
   const { body } = options;
   const consent = body.kind === "stream" ? { expect: "100-continue" } : {};
   // node:https asks for rights that a gateway does not have.
-  const request = httpRequest(node.base.replace(/^https:/, "http:") + options.path, {
+  const request = httpRequest(node.base.replace(/^https:/, "http:"), {
+    // As a part of the URL, the path would lose the dot segments that a signature covers.
+    path: options.path,
     method: options.method,
     headers: { ...options.headers, ...consent },
     ...(options.reuses && hasItsLength(options)

@@ -1,0 +1,75 @@
+// What nodes, gateways and edge nodes all do around an answer: the access rules come first, a
+// refusal becomes a problem or the login form, and every answer gets the common headers.
+//
+// It is no middleware of the router, which would cost more than finding the route.
+
+import { checkAccess, isPublicPath } from "../http/auth.ts";
+import type { Connection } from "../http/http_sockets.ts";
+import { urlOf } from "../http/plain_request.ts";
+import { problemResponse } from "../http/problems.ts";
+import { type LoginDesk, loginPage, wantsLogin } from "./login.ts";
+
+export interface FrontOptions {
+  readonly desk: Pick<LoginDesk, "config" | "now">;
+  readonly connection: Partial<Connection> | undefined;
+  /** Answers a request that is allowed. `shown` says whether it has the admin token. */
+  readonly answer: (shown: "open" | "token") => Response | Promise<Response>;
+}
+
+type Fields = readonly (readonly [name: string, value: string])[];
+
+/** Pages of other origins learn nothing from an answer, not even whether content exists. */
+const closed: Fields = [
+  ["x-content-type-options", "nosniff"],
+  ["referrer-policy", "no-referrer"],
+  ["cross-origin-resource-policy", "same-origin"],
+];
+
+/**
+ * Any page may read what --public opens, errors too.
+ * Source: specs.ipfs.tech/routing/http-routing-v1 (CORS and Web Browsers), and the CORS test of
+ * ipfs/gateway-conformance
+ */
+const open: Fields = [
+  ["access-control-allow-origin", "*"],
+  ["access-control-allow-methods", "GET, HEAD, OPTIONS"],
+  [
+    "access-control-allow-headers",
+    "Accept, Cache-Control, Content-Type, If-None-Match, If-Range, Range, User-Agent, " +
+    "X-Requested-With",
+  ],
+  [
+    "access-control-expose-headers",
+    "Accept-Ranges, Content-Disposition, Content-Length, Content-Location, Content-Range, ETag, " +
+    "Retry-After, X-Chunked-Output, X-Ipfs-Path, X-Ipfs-Roots, X-Stream-Output",
+  ],
+  ["cross-origin-resource-policy", "cross-origin"],
+];
+
+/** The answer to any request that is not signed. It does not throw. */
+export async function answerAtFront(
+  request: Request,
+  { desk, connection, answer }: FrontOptions,
+): Promise<Response> {
+  const { method } = request;
+  const { config } = desk;
+  const url = urlOf(request);
+  const isPublic = isPublicPath(url.pathname, config);
+  let response: Response;
+  try {
+    const shown = checkAccess({ method, url, headers: request.headers, now: desk.now() }, config);
+    if (shown === "token") connection?.trust?.();
+    response = isPublic && method === "OPTIONS"
+      ? new Response(null, { status: 204, headers: { "access-control-max-age": "86400" } })
+      : await answer(shown);
+  } catch (error) {
+    response = wantsLogin(error, request) ? loginPage(401, request, desk) : problemResponse(error);
+  }
+  // The headers that open a WebSocket cannot be changed.
+  if (response.status === 101) return response;
+  const { headers } = response;
+  if (!headers.has("skyring-version")) headers.set("skyring-version", config.version);
+  for (const [name, value] of closed) if (!headers.has(name)) headers.set(name, value);
+  if (isPublic) { for (const [name, value] of open) headers.set(name, value); }
+  return response;
+}

@@ -1,0 +1,46 @@
+// What gateways and edge nodes do with an allowed request before a node gets it. They answer health
+// and login themselves, with their own login codes, and tell the node about the visitor.
+
+import { SkyringError } from "../../../shared/base/errors.ts";
+import { answerLogin, type LoginDesk } from "../../api/dashboard/login.ts";
+import { isOwnPage } from "../../api/http/auth.ts";
+import { urlOf } from "../../api/http/plain_request.ts";
+import { jsonResponse } from "../../api/http/responses.ts";
+import { type ClusterWord, ownOrigin, sealWord } from "../../api/rest/gateway_word.ts";
+import type { NodeSet } from "./node_set.ts";
+
+export interface EntranceOptions {
+  readonly desk: LoginDesk;
+  readonly nodes: NodeSet;
+  /** The visitor's address. */
+  readonly client: string;
+  readonly cluster: ClusterWord | null;
+  /** Brings the request to a node, with the value of the sealed header if it needs one. */
+  readonly pass: (word: string | undefined) => Promise<Response>;
+}
+
+/** Answers about stored data do not depend on the visitor, and their requests are many. */
+const dataPath = /^\/(api\/(files|blocks|kv|sets)|dav|ipfs)\//;
+
+/** Answers a request that the access rules have allowed. @throws {SkyringError} */
+export async function answerAtEntrance(
+  request: Request,
+  { desk, nodes, client, cluster, pass }: EntranceOptions,
+): Promise<Response> {
+  const { method, headers } = request;
+  const url = urlOf(request);
+  if (url.pathname === "/health") return jsonResponse({ ok: true });
+  if (url.pathname === "/ready") {
+    if (nodes.ready) return jsonResponse({ ok: true });
+    throw new SkyringError("not_ready", "Cannot write: this gateway reaches no node that is ready");
+  }
+  const entered = await answerLogin(request, desk);
+  if (entered !== undefined) return entered;
+  // The node cannot judge this itself, because it gets its own Host and no Origin.
+  if (isOwnPage({ method, url, headers, now: desk.now() })) {
+    headers.set("sec-fetch-site", "same-origin");
+  } else headers.delete("sec-fetch-site");
+  if (dataPath.test(url.pathname)) return await pass(undefined);
+  const origin = ownOrigin(request, desk.config);
+  return await pass(sealWord({ origin, client, cluster }, desk.config.token));
+}
