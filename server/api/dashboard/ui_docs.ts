@@ -2,9 +2,9 @@
 
 import * as v from "valibot";
 import { ApiDocsPage, type DocsRow, type DocsView } from "../../../web/pages/api_docs.tsx";
-import { originOf } from "../http/auth.ts";
 import { describe } from "../rest/openapi.ts";
 import { type App, route } from "../rest/routes.ts";
+import { visitedOrigin } from "../rest/gateway_word.ts";
 import { page, type Ui } from "./ui_pages.ts";
 
 /** The part of JSON Schema that the description uses. */
@@ -56,7 +56,7 @@ export function routeDocs(app: App, ui: Ui): void {
     handle: ({ req }) =>
       page(ui, req.raw, (frame) => {
         const document = describe(app.operations, ui.services.config.version);
-        const base = originOf({ headers: req.raw.headers, url: new URL(req.raw.url) });
+        const base = visitedOrigin(req.raw, ui.services.config);
         return ApiDocsPage({ groups: docsOf(document), base, frame });
       }),
   });

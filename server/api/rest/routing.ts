@@ -9,6 +9,7 @@ import { type App, route } from "./routes.ts";
 import { parseCid } from "../http/requests.ts";
 import { inOtherForm, jsonResponse, textResponse } from "../http/responses.ts";
 import type { Services } from "./services.ts";
+import { visitedOrigin } from "./gateway_word.ts";
 
 const keptSeconds = 15;
 
@@ -32,9 +33,10 @@ export function routeRouting(app: App, services: Services): void {
       const cid = parseCid(context.req.param("cid"));
       const url = new URL(request.url);
       const [held = []] = await holders([cid]);
+      const visited = new URL(visitedOrigin(request, services.config));
       const found = await providers(cid, request.signal);
       const records = [
-        ...(held.length === 0 ? [] : [gatewayRecord(services.status().id, url)]),
+        ...(held.length === 0 ? [] : [gatewayRecord(services.status().id, visited)]),
         ...found.map(({ id, addresses }) => recordOf(id, addresses)),
       ].flatMap((record) => filtered(record, url.searchParams));
       const headers = brief(keptSeconds, { open: services.config.isPublic });

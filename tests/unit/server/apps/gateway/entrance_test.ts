@@ -1,0 +1,140 @@
+// One table of cases gives the same answers at a node, a gateway and an edge node.
+
+import assert from "node:assert/strict";
+import { serveEdge } from "../../../../../server/apps/edge/edge.ts";
+import { NodeSet } from "../../../../../server/apps/gateway/node_set.ts";
+import { createFixture } from "../../../../http/app_fixture.ts";
+import { rawSocket } from "../../../../http/socket.ts";
+import { unreadLog } from "../../../../http/test_logs.ts";
+import { testToken, tokenHeader } from "../../../../http/token_fetch.ts";
+import { store, withGateway } from "./gateway_bench.ts";
+
+type Check = (base: string, cid: string) => Promise<void>;
+
+/** Runs `check` at each of the three, which serve one stored file. */
+function atEachEntrance(isPublic: boolean, check: Check): Promise<void> {
+  const services = { holders: () => Promise.resolve([["12D3KooWA"]]) };
+  return withGateway([{ config: { isPublic }, services }], async ({ base, nodes }) => {
+    await store(nodes, "a", new Uint8Array([1, 2, 3]));
+    const cid = nodes[0]?.pool.files.get("a")?.cid ?? "";
+    const given = nodes.map((node) => node.base);
+    const known = new NodeSet({
+      self: "edge",
+      given,
+      trustGiven: true,
+      token: testToken,
+      log: unreadLog,
+    });
+    await known.start();
+    const edge = Deno.serve(
+      { hostname: "127.0.0.1", port: 0, onListen: () => undefined },
+      serveEdge({
+        desk: createFixture({ isPublic }).services,
+        nodes: known,
+        blocks: {
+          load: () => assert.fail("no file is read"),
+          read: () => assert.fail("no file is read"),
+        },
+        log: unreadLog,
+      }),
+    );
+    try {
+      for (const each of [...given, base, `http://127.0.0.1:${edge.addr.port}`]) {
+        await check(each, cid);
+      }
+    } finally {
+      await edge.shutdown();
+      await known.stop();
+    }
+  }, { isPublic });
+}
+
+async function headOf(url: string, init: RequestInit = {}): Promise<Response> {
+  const response = await fetch(url, init);
+  await response.arrayBuffer();
+  return response;
+}
+
+const origin = "https://app.example";
+
+Deno.test("with --public, any page may read /ipfs and /routing, also their errors", () =>
+  atEachEntrance(true, async (base, cid) => {
+    const cases = [
+      ["GET", `/ipfs/${cid}`, 200],
+      ["HEAD", `/ipfs/${cid}?format=raw`, 200],
+      ["OPTIONS", `/ipfs/${cid}`, 204],
+      ["GET", "/ipfs/nonsense", 400],
+      ["GET", `/ipfs/${cid}/none`, 404],
+      ["GET", "/ipns/name", 501],
+      ["GET", `/routing/v1/providers/${cid}`, 200],
+      ["OPTIONS", `/routing/v1/providers/${cid}`, 204],
+      ["GET", "/routing/v1/providers/nonsense", 400],
+    ] as const;
+    for (const [method, path, expected] of cases) {
+      const { status, headers } = await headOf(base + path, { method, headers: { origin } });
+      const what = `${method} ${base}${path}`;
+      assert.equal(status, expected, what);
+      assert.equal(headers.get("access-control-allow-origin"), "*", what);
+      assert.equal(headers.get("access-control-allow-methods"), "GET, HEAD, OPTIONS", what);
+      assert.match(headers.get("access-control-allow-headers") ?? "", /\bRange\b/, what);
+      assert.match(headers.get("access-control-expose-headers") ?? "", /X-Ipfs-Roots/, what);
+      assert.equal(headers.get("cross-origin-resource-policy"), "cross-origin", what);
+    }
+    const { headers } = await headOf(`${base}/api/files`, { headers: { ...tokenHeader, origin } });
+    assert.equal(headers.get("access-control-allow-origin"), null);
+  }));
+
+Deno.test("without --public, answers and refusals are closed to other pages", () =>
+  atEachEntrance(false, async (base, cid) => {
+    const cases = [
+      ["GET", `/ipfs/${cid}`, tokenHeader, 200],
+      ["GET", `/routing/v1/providers/${cid}`, tokenHeader, 200],
+      ["OPTIONS", `/ipfs/${cid}`, {}, 401],
+      ["GET", "/api/status", {}, 401],
+      ["GET", "/", { accept: "text/html" }, 401],
+      ["POST", "/api/logins", tokenHeader, 403],
+      ["GET", "/health", {}, 200],
+      ["GET", "/ready", {}, 200],
+    ] as const;
+    for (const [method, path, more, expected] of cases) {
+      const { status, headers } = await headOf(base + path, {
+        method,
+        headers: { ...more, origin },
+      });
+      const what = `${method} ${base}${path}`;
+      assert.equal(status, expected, what);
+      assert.equal(headers.get("access-control-allow-origin"), null, what);
+      assert.equal(headers.get("cross-origin-resource-policy"), "same-origin", what);
+      assert.ok(headers.has("skyring-version"), what);
+    }
+  }));
+
+/** The whole answer to a request whose target and Host are sent as they are. */
+async function askRaw(base: string, lines: readonly string[]): Promise<string> {
+  const socket = await rawSocket(Number(new URL(base).port));
+  const common = [`Authorization: Bearer ${testToken}`, "Connection: close"];
+  socket.write(`${[...lines, ...common].join("\r\n")}\r\n\r\n`);
+  return await socket.closed();
+}
+
+Deno.test("answers name the address that the visitor used, also behind an HTTPS proxy", () =>
+  atEachEntrance(false, async (base, cid) => {
+    const get = `GET /routing/v1/providers/${cid} HTTP/1.1`;
+    const proxied = ["Host: pool.localhost", "X-Forwarded-Proto: https"];
+    assert.match(
+      await askRaw(base, [get, ...proxied]),
+      /"\/dns\/pool.localhost\/tcp\/443\/tls\/http"/,
+    );
+    const { host, port } = new URL(base);
+    assert.ok(
+      (await askRaw(base, [get, `Host: ${host}`])).includes(`/127.0.0.1/tcp/${port}/http"`),
+    );
+    const docs = await askRaw(base, ["GET /api/docs HTTP/1.1", ...proxied]);
+    assert.match(docs, /https:\/\/pool\.localhost\//);
+  }));
+
+Deno.test("a path with dot segments is refused, and not read as another name", () =>
+  atEachEntrance(false, async (base) => {
+    const lines = ["DELETE /api/files/x/../a HTTP/1.1", `Host: ${new URL(base).host}`];
+    assert.match(await askRaw(base, lines), /^HTTP\/1.1 422.*"bad_name"/s);
+  }));
