@@ -5,9 +5,10 @@ import { SkyringError } from "../../../shared/base/errors.ts";
 import { AccessPage } from "../../../web/pages/access.tsx";
 import type { NewKey } from "../../../web/pages/access_lines.ts";
 import { encodeCursor, pageOf } from "../http/requests.ts";
-import { endpointOf, keyPortsOf } from "../rest/access.ts";
+import { keyPortsOf } from "../rest/access.ts";
 import type { App } from "../rest/routes.ts";
 import { type KeyPorts, listKeys, makeKey, revokeKey } from "../../engine/buckets/made_keys.ts";
+import { visitedOrigin } from "../rest/gateway_word.ts";
 import { seeOther } from "./ui_answer.ts";
 import { readForm } from "./ui_form.ts";
 import { page, type Ui } from "./ui_pages.ts";
@@ -26,7 +27,7 @@ export function routeAccessPage(app: App, ui: Ui): void {
   app.get("/ui/access", ({ req }) => show(req.raw, null));
   app.post("/ui/access", async ({ req: { raw } }) => {
     const key = await made(ports, await readForm(raw));
-    return show(raw, { ...key, endpoint: endpointOf(raw, ui.services) });
+    return show(raw, { ...key, endpoint: visitedOrigin(raw, ui.services.config) });
   });
   app.post("/ui/access/revoke", async ({ req }) => {
     await revokeKey(ports, (await readForm(req.raw)).get("id") ?? "");

@@ -2,12 +2,11 @@
 
 import * as v from "valibot";
 import { accessKeyAnswer, accessKeyListAnswer } from "../../../shared/api/access_answers.ts";
-import { originOf } from "../http/auth.ts";
 import { encodeCursor, pageOf, readJson } from "../http/requests.ts";
 import { jsonResponse } from "../http/responses.ts";
 import { type KeyPorts, listKeys, makeKey, revokeKey } from "../../engine/buckets/made_keys.ts";
 import { staleHeader } from "./file_pull.ts";
-import { readWord } from "./gateway_word.ts";
+import { visitedOrigin } from "./gateway_word.ts";
 import { type App, pageQuery, route } from "./routes.ts";
 import type { Services } from "./services.ts";
 
@@ -56,7 +55,9 @@ export function routeAccess(app: App, services: Services): void {
         mayWrite: rights === "write",
         expiresAt: expires ?? undefined,
       });
-      return jsonResponse({ ...key, endpoint: endpointOf(raw, services) }, { status: 201 });
+      return jsonResponse({ ...key, endpoint: visitedOrigin(raw, services.config) }, {
+        status: 201,
+      });
     },
   });
   route(app, "DELETE /api/access/:id", {
@@ -67,9 +68,4 @@ export function routeAccess(app: App, services: Services): void {
       return new Response(null, { status: 204 });
     },
   });
-}
-
-/** The address at which the user reached the pool; the key's programs use it, too. @throws never */
-export function endpointOf({ headers, url }: Request, { config }: Services): string {
-  return readWord(headers, config.token)?.origin ?? originOf({ headers, url: new URL(url) });
 }
