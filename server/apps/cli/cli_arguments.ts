@@ -38,8 +38,8 @@ export const commonFlags: Flags = {
 
 /** What the flags of every verb mean. */
 export const commonFlagHelp: Readonly<Record<string, string>> = {
-  "--node URL|FOLDER": "the node, or its data folder (else SKYRING_NODE, else one on this machine)",
-  "--token TOKEN": "the admin token (else SKYRING_TOKEN, else that of a node on this machine)",
+  "--node URL|FOLDER": "nodes (URL,URL) or a data folder (else SKYRING_NODE, the login, a local node)",
+  "--token TOKEN": "the admin token (else SKYRING_TOKEN, that of the login or of a local node)",
   "--json": "prints JSON, for scripts",
   "--quiet": "prints no progress and no notes",
   "--hide-names": "encrypts names, with SKYRING_PASSPHRASE or a passphrase that you type",

@@ -85,6 +85,10 @@ const fullAdvice = "free some space (trash --empty), add a node, or wait: old ve
   "within a quarter of an hour";
 
 function adviceOf(status: number): string[] {
-  if (status === 401) return ["set --node to its data folder, or use --token TOKEN"];
+  if (status === 401) {
+    return [
+      "log in with `deno task cli login URL`, set --node to its data folder, or use --token TOKEN",
+    ];
+  }
   return status === 507 ? [fullAdvice] : [];
 }

@@ -35,6 +35,8 @@ export function linkIn(answer: unknown, { url: asked }: Pick<SkyringClient, "url
 
 /** A verb of the command line. Its name is the first word of its usage. */
 export interface Verb extends VerbUsage {
+  /** It does not use `client`, so a damaged login or a wrong SKYRING_NODE does not stop it. */
+  readonly choosesNodes?: true;
   /** @returns the exit code, if it is not that of success @throws {CliFailure} */
   readonly run: (command: Command) => Promise<ExitCode | void>;
 }

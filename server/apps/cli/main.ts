@@ -9,9 +9,10 @@ import { printable } from "../../../shared/base/visible.ts";
 import { SkyringClient } from "../../../web/client/skyring_client.ts";
 import { helpText, parseCliArguments, verbHelp } from "./cli_arguments.ts";
 import { type ExitCode, exitCodes, failureOf } from "./cli_failure.ts";
-import { homeFolder } from "../launch/program.ts";
+import { homeFolder, pathPlaces, userFolder } from "../launch/program.ts";
 import { orAborted } from "../../platform/work/until_aborted.ts";
-import { chooseNode } from "./node_choice.ts";
+import { readLogin } from "./login_file.ts";
+import { answeringFirst, chooseNode } from "./node_choice.ts";
 import { verbs } from "./verb_table.ts";
 import { readPassphrase } from "./secrets.ts";
 import { createTerminal, ReaderGone } from "./terminal.ts";
@@ -36,15 +37,15 @@ async function run(signal: AbortSignal): Promise<ExitCode> {
     console.log(verb === undefined ? "" : verbHelp(verb));
     return exitCodes.done;
   }
-  const userFolder = Deno.env.get("SKYRING_CWD") ?? Deno.cwd();
-  const { base, token, advice } = await chooseNode({
+  const { urls, token, advice } = await chooseNode({
     node: args.flags.get("node"),
     token: args.flags.get("token"),
-    environment: (name) => Deno.env.get(name),
+    environment: (name) => verb.choosesNodes ? undefined : Deno.env.get(name),
+    login: verb.choosesNodes ? undefined : readLogin(homeFolder()),
     dataRoot: join(homeFolder(), "data"),
-    userFolder,
+    places: pathPlaces(),
   });
-  const client = new SkyringClient(base, {
+  const client = new SkyringClient(await answeringFirst(urls, signal), {
     token,
     signal,
     patienceMs,
@@ -58,14 +59,16 @@ async function run(signal: AbortSignal): Promise<ExitCode> {
         json: args.flags.has("json"),
         quiet: args.flags.has("quiet"),
       }),
-      userFolder,
+      userFolder: userFolder(),
       signal,
       now: () => performance.now(),
     });
     return code ?? exitCodes.done;
   } catch (error) {
     const isGuessed = advice !== undefined && hasCode(error, "unreachable");
-    throw isGuessed ? new Error(`Cannot reach ${base}: ${advice}`, { cause: error }) : error;
+    throw isGuessed
+      ? new Error(`Cannot reach ${urls.join(", ")}: ${advice}`, { cause: error })
+      : error;
   }
 }
 

@@ -1,85 +1,150 @@
-// Chooses the node for a command: --node, else SKYRING_NODE, else the gateway or first node running
-// under data/, else 127.0.0.1:8080. --node may also be the data folder of a node on this machine.
-// The admin token comes from that folder, and goes only to that node or gateway.
+// Chooses the nodes for a command: --node, else SKYRING_NODE, else those of `skyring login`, else the
+// gateway or first node running under data/, else 127.0.0.1:8080. --node may also be the data folder
+// of a node on this machine. A token from that folder or from the login goes only to its own nodes.
 
-import { resolve } from "node:path";
 import { withoutSecrets } from "../../../shared/base/visible.ts";
+import { waitFor } from "../../../shared/peer/wait.ts";
 import { type FolderHolder, holderOf, holdersIn } from "../../platform/disk/folder_lock.ts";
 import { readSecret } from "../../platform/disk/secret_file.ts";
-import { gatewayFolder } from "../gateway/gateway_folder.ts";
 import { isLoopback } from "../../platform/net/loopback.ts";
+import { gatewayFolder } from "../gateway/gateway_folder.ts";
+import {
+  itemsOf,
+  type PathPlaces,
+  readOrigin,
+  readPath,
+  trimmed,
+  variableValue,
+} from "../launch/typed_values.ts";
 import { CliFailure, exitCodes, misuse } from "./cli_failure.ts";
+import type { Login } from "./login_file.ts";
 
 const fallback = "http://127.0.0.1:8080";
+/** How long an address is tried alone before the next one joins in. Source: RFC 8305, section 5 */
+const headStartMs = 250;
+const probeMsMax = 5_000;
 
-/** The address for requests, and their token. */
+/** The addresses for requests, and their token. */
 export interface NodeChoice {
-  readonly base: string;
+  readonly urls: readonly string[];
   readonly token: string | undefined;
-  /** The error text when nothing answers at an address that the user did not choose. */
+  /** The error text when nothing answers at an address that the command does not name. */
   readonly advice?: string;
 }
 
-const advice = "no node runs under data/; start one with `deno task node`, five with " +
-  "`deno task cluster`, or use --node URL";
+type Environment = (name: string) => string | undefined;
 
-/** Chooses a node. @throws {CliFailure} for a wrong address, or a folder in which no node runs */
+const startAdvice = "no node runs under data/; start one with `deno task node`, five with " +
+  "`deno task cluster`, or name one with `deno task cli login URL` or --node URL";
+const loginAdvice = "no address of your login answers; `deno task cli login URL` changes them, " +
+  "and `deno task cli logout` deletes them";
+
+/** Chooses nodes. @throws {CliFailure} for a wrong address, or a folder in which no node runs */
 export async function chooseNode(options: {
   readonly node: string | undefined;
   readonly token: string | undefined;
-  readonly environment: (name: string) => string | undefined;
+  readonly environment: Environment;
+  readonly login: Login | undefined;
   readonly dataRoot: string;
-  /** The user's folder. */
-  readonly userFolder: string;
+  readonly places: PathPlaces;
 }): Promise<NodeChoice> {
-  const asked = options.node ?? options.environment("SKYRING_NODE");
-  const named = asked === undefined
-    ? undefined
-    : await holderAt(resolve(options.userFolder, asked));
-  if (asked !== undefined && (named ? named.http === null : /^[./]/.test(asked))) {
-    const state = named ? `the one in ${asked} is still starting` : `none runs in ${asked}`;
-    throw new CliFailure(exitCodes.failed, `Cannot reach node: ${state}`);
-  }
+  const { login, dataRoot } = options;
+  const asked = options.node ?? variableValue(options.environment("SKYRING_NODE"));
+  const named = asked === undefined ? undefined : await holderAt(asked, options.places);
   const running = [
     ...named === undefined ? [] : [named],
-    ...await holdersIn(gatewayFolder(options.dataRoot)),
-    ...await holdersIn(options.dataRoot),
+    ...await holdersIn(gatewayFolder(dataRoot)),
+    ...await holdersIn(dataRoot),
   ].filter(({ http }) => http !== null);
-  const base = baseOf(named?.http ?? asked ?? running[0]?.http ?? fallback);
-  const guessed = asked === undefined && running.length === 0 ? { advice } : {};
-  const holder = running.find(({ http }) => http !== null && isSamePlace(baseOf(http), base));
-  acceptChain(holder?.tlsChain);
-  const token = options.token ?? options.environment("SKYRING_TOKEN");
-  if (token !== undefined) return { base, token, ...guessed };
-  return { base, token: holder && await readSecret(holder.folder, "token"), ...guessed };
+  const urls = originsOf(
+    named?.http ?? asked ?? login?.urls.join() ?? running[0]?.http ?? fallback,
+  );
+  const holders = urls.map((url) => running.find(({ http }) => isSamePlace(http ?? "", url)));
+  acceptChains(holders.flatMap((holder) => holder?.tlsChain ?? []));
+  const isLoggedIn = named === undefined && urls.every((url) => login?.urls.includes(url));
+  const token = givenToken(options.token, options.environment) ??
+    (isLoggedIn ? login?.token : undefined) ?? await tokenOf(holders);
+  const advice = login !== undefined ? loginAdvice : running.length === 0 ? startAdvice : undefined;
+  return { urls, token, ...(asked === undefined && advice !== undefined ? { advice } : {}) };
 }
 
-/** Lets all requests of this process accept the certificate of a node on this machine. */
-function acceptChain(chain: string | undefined): void {
-  if (chain === undefined) return;
-  const client = Deno.createHttpClient({ caCerts: [chain] });
+/** The origins in a list of addresses. @throws {SkyringError} bad_setting */
+export function originsOf(text: string): string[] {
+  const items = itemsOf(text);
+  const origins = (items.length === 0 ? [text] : items).map((item) => {
+    const origin = readOrigin(item);
+    if (origin !== undefined) return origin;
+    throw misuse(`Cannot use node "${withoutSecrets(item)}": expected http://host:port`);
+  });
+  return [...new Set(origins)];
+}
+
+/** The token of --token, else of SKYRING_TOKEN. @throws {SkyringError} bad_setting */
+export function givenToken(flag: string | undefined, environment: Environment): string | undefined {
+  const text = variableValue(flag) ?? variableValue(environment("SKYRING_TOKEN"));
+  return text === undefined ? undefined : checkedToken(text);
+}
+
+/** A token without its line end. @throws {SkyringError} bad_setting, if no header can carry it */
+export function checkedToken(text: string): string {
+  const token = trimmed(text);
+  if (/^[!-~]+$/.test(token)) return token;
+  const fault = token === "" ? "it is empty" : "it has spaces or characters outside ASCII";
+  throw misuse(`Cannot use the token: ${fault}`);
+}
+
+/**
+ * The addresses, with one that answers in front. A machine that is switched off refuses nothing, and
+ * would hold up each command until a request times out.
+ */
+export async function answeringFirst(
+  urls: readonly string[],
+  signal: AbortSignal,
+): Promise<readonly string[]> {
+  if (urls.length < 2) return urls;
+  const found = new AbortController();
+  const ended = AbortSignal.any([signal, found.signal, AbortSignal.timeout(probeMsMax)]);
+  const first = await Promise.any(urls.map(async (url, index) => {
+    await waitFor(index * headStartMs, ended);
+    const response = await fetch(`${url}/health`, { signal: ended, redirect: "error" });
+    await response.body?.cancel();
+    if (!response.ok) throw new Error(`Cannot use ${url}: status ${response.status}`);
+    return url;
+  })).catch(() => undefined); // the verb's own request tells why nobody answers
+  found.abort();
+  return first === undefined ? urls : [first, ...urls.filter((url) => url !== first)];
+}
+
+/** The token of nodes on this machine, if all addresses are theirs and they share it. */
+async function tokenOf(
+  holders: readonly (FolderHolder | undefined)[],
+): Promise<string | undefined> {
+  const tokens = await Promise.all(holders.map((one) => one && readSecret(one.folder, "token")));
+  return tokens.every((token) => token === tokens[0]) ? tokens[0] : undefined;
+}
+
+/** Lets all requests of this process accept the certificates of nodes on this machine. */
+function acceptChains(caCerts: string[]): void {
+  if (caCerts.length === 0) return;
+  const client = Deno.createHttpClient({ caCerts });
   const { fetch } = globalThis;
   globalThis.fetch = (input, init) => fetch(input, { ...init, client });
 }
 
-async function holderAt(folder: string): Promise<FolderHolder | undefined> {
-  const holder = await holderOf(folder);
-  return holder && { ...holder, folder };
+/** The node that runs in a folder; undefined when the text is an address. */
+async function holderAt(asked: string, places: PathPlaces): Promise<FolderHolder | undefined> {
+  const read = readPath(asked, places);
+  const holder = "path" in read ? await holderOf(read.path) : undefined;
+  if ("path" in read && holder?.http) return { ...holder, folder: read.path };
+  if (holder === undefined && !/^(?:[./~\\]|[a-z]:\\)/i.test(asked)) return undefined;
+  const state = holder ? `the one in ${asked} is still starting` : `none runs in ${asked}`;
+  throw new CliFailure(exitCodes.failed, `Cannot reach node: ${state}`);
 }
 
 /** Whether two URLs mean the same place; all loopback names mean this machine. */
 function isSamePlace(left: string, right: string): boolean {
   const [one, other] = [new URL(left), new URL(right)];
-  return left === right || (one.protocol === other.protocol && one.port === other.port &&
-    isLoopback(one.hostname) && isLoopback(other.hostname));
-}
-
-/** A base URL without a slash at the end. `host:port` means HTTP. */
-function baseOf(text: string): string {
-  const url = /^https?:\/\//.test(text) ? text : `http://${text}`;
-  if (!URL.canParse(url)) {
-    const shown = withoutSecrets(text);
-    throw misuse(`Cannot use node "${shown}": expected http://host:port`);
-  }
-  return new URL(url).origin;
+  return one.origin === other.origin ||
+    (one.protocol === other.protocol && one.port === other.port &&
+      isLoopback(one.hostname) && isLoopback(other.hostname));
 }

@@ -13,7 +13,7 @@ let known: string | undefined;
 
 /** The passphrase. It is asked once for each run. @throws {CliFailure} usage, when there is none */
 export function readPassphrase(): string {
-  known ??= Deno.env.get(environmentName) ?? askHidden("Passphrase: ");
+  known ??= Deno.env.get(environmentName) || askHidden("Passphrase: ");
   if (known !== "") return known;
   throw misuse("Cannot use an empty passphrase");
 }
@@ -53,7 +53,7 @@ async function linesOf(path: string, userFolder: string): Promise<string[]> {
 }
 
 /** Reads a line that the terminal does not show. */
-function askHidden(question: string): string {
+export function askHidden(question: string): string {
   if (!Deno.stdin.isTerminal()) {
     throw misuse(`Cannot ask for the passphrase: there is no terminal; set ${environmentName}`);
   }

@@ -9,6 +9,7 @@ import { doctorVerb } from "./doctor_verb.ts";
 import { copiesVerb, cpVerb, linkVerb, lsVerb, mvVerb, rmVerb, statVerb } from "./file_verbs.ts";
 import { collectVerb, healVerb, jobsVerb, lookupVerb, shareVerb } from "./job_verbs.ts";
 import { kvVerb } from "./kv_verb.ts";
+import { loginVerb, logoutVerb } from "./login_verbs.ts";
 import {
   dashboardVerb,
   inviteVerb,
@@ -58,6 +59,8 @@ export const verbs: Readonly<Record<string, Verb>> = byName([
   accessVerb,
   workersVerb,
   clusterVerb,
+  loginVerb,
+  logoutVerb,
   dashboardVerb,
   inviteVerb,
   doctorVerb,

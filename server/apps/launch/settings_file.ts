@@ -13,6 +13,8 @@ import { variableValue } from "./typed_values.ts";
 export function settingsIn(text: string, path: string): Map<string, string | undefined> {
   const refuse = (reason: string) =>
     new SkyringError("bad_setting", `Cannot read settings file ${path}: ${reason}`);
+  // A full disk leaves such a file, and the defaults would start another node.
+  if (text.trim() === "") throw refuse("it is empty; write {} for no settings");
   const json = stripJsonComments(text, { trailingCommas: true });
   let parsed: unknown;
   try {

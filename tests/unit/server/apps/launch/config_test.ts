@@ -273,6 +273,7 @@ Deno.test("resolveConfig() reads comments in skyring.json, and names the line of
     '{\n"port": 1\n"name": "a"}': /line 3 is not JSON; a comma/,
     '{\n"data": "D:\\pool"}': /line 2 is not JSON; write each \\ of a path/,
     '{\n"token": hush-hush-hush-hush}': /line 2 is not JSON; names and texts need [^:]*: "name"$/,
+    "": /it is empty/,
     '{"port": 1, "port": 2}': /"port" is given twice/,
     '{"token": 12345678901234567890}': /loses digits/,
   };

@@ -1,0 +1,60 @@
+// `skyring login` on a computer without a node: its home folder is empty, and it knows no token.
+
+import assert from "node:assert/strict";
+import { join } from "node:path";
+import { testToken } from "../http/token_fetch.ts";
+import { tempFolder } from "../temp_folder.ts";
+import { freePort } from "./free_port.ts";
+import { checkout, NodeChild } from "./node_child.ts";
+import { until } from "./until.ts";
+
+async function skyring(home: string, args: readonly string[], input = "") {
+  const child = new Deno.Command(Deno.execPath(), {
+    args: ["run", "--quiet", "-A", join(checkout, "server/skyring_main.ts"), ...args],
+    env: { SKYRING_HOME: home, SKYRING_NODE: "", SKYRING_TOKEN: "" },
+    stdin: input === "" ? "null" : "piped",
+    stdout: "piped",
+    stderr: "piped",
+  }).spawn();
+  if (input !== "") await new Blob([input]).stream().pipeTo(child.stdin);
+  const { code, stdout, stderr } = await child.output();
+  return { code, text: new TextDecoder().decode(stdout) + new TextDecoder().decode(stderr) };
+}
+
+Deno.test("login stores what works, later verbs fail over, and logout forgets", async () => {
+  await using temp = await tempFolder();
+  const nodeNamed = (name: string) =>
+    new NodeChild({ name, folder: temp.path, port: freePort(), p2pPort: freePort(), flags: ["--no-mdns"] });
+  const [node, stranger] = [nodeNamed("Küche"), nodeNamed("stranger")];
+  const off = `127.0.0.1:${freePort()}`;
+  const home = join(temp.path, "laptop");
+  const expect = async (code: number, pattern: RegExp, args: readonly string[], input?: string) => {
+    const said = await skyring(home, args, input);
+    assert.match(said.text, pattern);
+    assert.equal(said.code, code, said.text);
+  };
+  try {
+    await Promise.all([node.start(), stranger.start(["--group=other"])]);
+    for (const one of [node, stranger]) {
+      await until("a pool", async () => (await one.json("/api/status")).writable === true);
+    }
+    await expect(5, /needs its token/, ["login", node.url]);
+    await expect(1, /Cannot log in to/, ["login", off, `--token=${testToken}`]);
+    await expect(2, /different pools/, ["login", node.url, stranger.url, `--token=${testToken}`]);
+    await expect(3, /Not logged in/, ["login"]);
+    await expect(0, /stored anyway/, ["login", off, node.url, "--token-stdin"], `${testToken}\r\n`);
+    const file = join(home, "login.json");
+    assert.equal((Deno.statSync(file).mode ?? 0) & 0o777, 0o600);
+    await expect(5, /does not accept this token/, ["login", node.url, "--token=wrong"]);
+    await expect(0, /hello\.txt/, ["push", "-", "hello.txt"], "Hello");
+    await expect(0, /^Hello$/, ["pull", "hello.txt", "-"]);
+    await expect(0, /Küche +alive/, ["nodes"]);
+    await expect(5, /login URL/, ["ls", "--node", stranger.url]);
+    await Deno.writeTextFile(file, "{");
+    await expect(2, /it is damaged/, ["ls"]);
+    await expect(0, /logged out/, ["logout"]);
+    await expect(5, /login URL/, ["ls", "--node", node.url]);
+  } finally {
+    await Promise.all([node.end(), stranger.end()]);
+  }
+});
