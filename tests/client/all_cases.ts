@@ -5,11 +5,13 @@ import { fileCases } from "./file_cases.ts";
 import { keyCases } from "./key_cases.ts";
 import { setCases } from "./set_cases.ts";
 import type { Bench, ClientTest } from "./test_case.ts";
+import { poolCases } from "./pool_cases.ts";
 
 export const allCases: readonly ClientTest[] = [
   ...fileCases,
   ...keyCases,
   ...setCases,
+  ...poolCases,
   ...encryptionCases,
 ];
 

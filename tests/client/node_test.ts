@@ -9,12 +9,39 @@ import { testToken } from "../http/token_fetch.ts";
 import { run, withClientPackage } from "./client_package.ts";
 import { withClientServer } from "./client_server.ts";
 
+/** Runs all cases, and notes the methods that none of them calls. */
 const script = `
 import * as lib from "skyring-client";
 import { runCases } from "./cases.js";
 const [url, token] = process.argv.slice(2);
-console.log(JSON.stringify(await runCases({ lib, url, token })));
+const client = new lib.SkyringClient(url);
+const uncalled = new Set();
+const { files, keys, sets, nodes } = client;
+for (const part of [client, files, files.trash, keys, sets, nodes]) {
+  const methods = Object.getPrototypeOf(part);
+  for (const [name, { value }] of Object.entries(Object.getOwnPropertyDescriptors(methods))) {
+    if (name === "constructor" || typeof value !== "function") continue;
+    const label = part.constructor.name + "." + name;
+    uncalled.add(label);
+    methods[name] = function (...given) {
+      uncalled.delete(label);
+      return value.apply(this, given);
+    };
+  }
+}
+const results = await runCases({ lib, url, token });
+const store = lib.fileStore("roots.json");
+await store.set("a", { size: 1, root: "0x" });
+const stored = await lib.fileStore("roots.json").get("a");
+await store.delete("a");
+console.log(JSON.stringify({ results, uncalled: [...uncalled], stored }));
 `;
+
+interface Ran {
+  readonly results: readonly (readonly [name: string, failure: string])[];
+  readonly uncalled: readonly string[];
+  readonly stored: unknown;
+}
 
 /** What a typed program does with the library. */
 const typed = `
@@ -44,11 +71,13 @@ Deno.test({
       await Deno.writeTextFile(join(folder, "typed.ts"), typed);
       assert.deepEqual(typeErrors(join(folder, "typed.ts")), []);
       await withClientServer(async (url) => {
-        const results: [string, string][] = JSON.parse(
+        const { results, uncalled, stored }: Ran = JSON.parse(
           await run(folder, ["run.js", url, testToken], "node"),
         );
         assert.ok(results.length > 5);
         assert.deepEqual(results.filter(([, failure]) => failure !== ""), []);
+        assert.deepEqual(uncalled, [], "each method needs a case that runs in Node.js");
+        assert.deepEqual(stored, { size: 1, root: "0x" });
       });
     }),
 });

@@ -17,11 +17,13 @@ export async function* pagesOf(
   path: string,
   { query, ...call }: CallOptions & { readonly query?: Readonly<Record<string, string>> },
 ): AsyncGenerator<Page> {
+  const [, route, given] = /^([^?]*)(.*)$/s.exec(path) ?? [];
+  const asked = { ...Object.fromEntries(new URLSearchParams(given)), ...query };
   let cursor: unknown;
   do {
-    const search = new URLSearchParams({ ...query, limit: String(pageSize) });
+    const search = new URLSearchParams({ limit: String(pageSize), ...asked });
     if (typeof cursor === "string") search.set("cursor", cursor);
-    const { value, headers } = await connection.askJson("GET", `${path}?${search}`, call);
+    const { value, headers } = await connection.askJson("GET", `${route}?${search}`, call);
     const { items, next } = value;
     if (!Array.isArray(items)) {
       throw new SkyringError("bad_message", "Cannot read the answer: it is not a list");

@@ -67,8 +67,9 @@ export class SkyringClient {
 
   /** All items of a list of the HTTP API, such as `items("/api/jobs")`. */
   async items(path: string, options: CallOptions = {}): Promise<readonly unknown[]> {
-    const pages = await Array.fromAsync(pagesOf(this.#connection, path, options));
-    return pages.flatMap(({ items }) => items);
+    const all: unknown[] = [];
+    for await (const { items } of pagesOf(this.#connection, path, options)) all.push(...items);
+    return all;
   }
 
   /** Sends any request of the HTTP API, such as `request("POST", "/api/heal")`. */

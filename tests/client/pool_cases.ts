@@ -1,0 +1,41 @@
+// Nodes, past files and plain requests through the client library.
+
+import { type ClientTest, codeOf, same } from "./test_case.ts";
+
+export const poolCases: readonly ClientTest[] = [
+  {
+    name: "client lists nodes and sends any request of the API",
+    run: async ({ lib, url, token }) => {
+      const client = new lib.SkyringClient(url, { token });
+      same((await client.nodes.list()).map(({ name }) => name), ["node-1", "node-2"]);
+      same((await client.nodes.get("node-2")).state, "dead");
+      same((await client.nodes.status()).writable, true);
+      same((await client.items("/api/nodes")).length, 2);
+      await client.keys.set("listed/a", "1");
+      await client.keys.set("unlisted", "2");
+      same((await client.items("/api/kv?prefix=listed/")).length, 1);
+      same(await client.json("GET", "/health"), { ok: true });
+      same(await (await client.request("GET", "/api/kv/unlisted")).text(), "2");
+    },
+  },
+  {
+    name: "client finds files, their versions and the trash",
+    run: async ({ lib, url, token }) => {
+      const { files } = new lib.SkyringClient(url, { token });
+      const first = await files.put("past/a", "one");
+      await files.put("past/a", "two");
+      same((await files.setReplicas("past/a", 2)).replicas.wanted, 2);
+      same((await files.find(["past/a", "past/none"])).map(({ name }) => name), ["past/a"]);
+      same((await files.versions("past/a")).items.map(({ cid }) => cid), [first.cid]);
+      await files.delete("past/a");
+      const deleted: string[] = [];
+      for await (const { name } of files.trash.list("past/")) deleted.push(name);
+      same(deleted, ["past/a"]);
+      same((await files.trash.restore("past/")).files, 1);
+      same(await (await files.get("past/a")).text(), "two");
+      await files.delete("past/a");
+      same((await files.trash.empty("past/")).files, 1);
+      same(await codeOf(files.info("past/a")), "not_found");
+    },
+  },
+];
