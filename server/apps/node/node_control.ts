@@ -139,6 +139,7 @@ function reportFacts({ network, engines, disk }: NodeControlOptions, clock: Cloc
   network.report.add(() => ({
     ...engines.repair.report(),
     diskFull: disk.blocks.isDiskFull() || undefined,
+    slowDisk: disk.database.syncs.slowness(),
     clock: clock.report(),
   }));
 }

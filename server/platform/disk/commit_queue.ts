@@ -16,6 +16,7 @@ import {
   transactionStatementsMax,
 } from "../../../shared/base/disk_limits.ts";
 import type { Answer, DatabaseSizes, Failure, Statement } from "./database_messages.ts";
+import type { SyncTimes } from "./sync_times.ts";
 import { sharedBytesOf, type SqlValue, type ThreadMemory } from "./thread_memory.ts";
 
 /** Whether a commit must be on disk when it resolves; it must, when not said otherwise. */
@@ -27,6 +28,7 @@ export interface CommitQueueOptions {
   readonly worker: Worker;
   readonly memory: ThreadMemory;
   readonly sizes: DatabaseSizes;
+  readonly syncs: SyncTimes;
   readonly errorOf: (failure: Failure) => SkyringError;
   readonly onFailed: (error: SkyringError) => void;
 }
@@ -38,6 +40,9 @@ interface Waiting {
   readonly resolve: () => void;
   readonly reject: (error: SkyringError) => void;
 }
+
+/** A commit of up to so many statements takes about as long as its sync. */
+const timedStatementsMax = 200;
 
 /** The queue of an open worker. No method throws. */
 export class CommitQueue {
@@ -147,7 +152,8 @@ export class CommitQueue {
         for (let at = 0; at < params.length; at++) question.push(params[at] ?? null);
       }
     }
-    this.#ask(question);
+    const isTimed = question[1] === 1 && statements <= timedStatementsMax;
+    this.#ask(question, isTimed ? this.#options.syncs.begin() : undefined);
   }
 
   /** An SQL text that the worker does not know yet, else its number. */
@@ -160,9 +166,12 @@ export class CommitQueue {
     return sql;
   }
 
-  #ask(question: readonly SqlValue[]): void {
+  #ask(question: readonly SqlValue[], onAnswer?: () => void): void {
     this.#options.memory.ask(question).then(
-      (answer) => this.#receive(answer as unknown as Answer),
+      (answer) => {
+        onAnswer?.();
+        this.#receive(answer as unknown as Answer);
+      },
       (error) => this.#fail({ kind: "disk", message: String(error) }),
     );
   }

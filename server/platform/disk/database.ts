@@ -24,6 +24,7 @@ import type {
 } from "./database_messages.ts";
 import { damageAdvice } from "./renewal.ts";
 import { failureOf } from "./sqlite_failure.ts";
+import { SyncTimes } from "./sync_times.ts";
 import { type SqlValue, ThreadMemory } from "./thread_memory.ts";
 
 export type { DatabaseSizes, Migrations, Statement } from "./database_messages.ts";
@@ -71,6 +72,8 @@ export interface Database {
   scan<Row>(sql: string, options: ScanOptions<Row>): AsyncGenerator<readonly Row[]>;
   /** Size on disk after the last commit, or after one shortly before. */
   sizeBytes(): DatabaseSizes;
+  /** The syncs of this database. Other writers on its disk add theirs. */
+  readonly syncs: SyncTimes;
   /** Whether the last process did not stop cleanly. */
   readonly wasUnclean: boolean;
   /** Finishes queued writes, then closes. Never throws. A second call waits for the first. */
@@ -128,7 +131,9 @@ interface Parts {
 }
 
 function assemble({ worker, memory, reader, options, opened }: Parts): Database {
+  const syncs = new SyncTimes(() => performance.now());
   const queue = new CommitQueue({
+    syncs,
     worker,
     memory: new ThreadMemory(memory),
     sizes: opened.sizes,
@@ -164,6 +169,7 @@ function assemble({ worker, memory, reader, options, opened }: Parts): Database 
     },
     scan: (sql, scanOptions) => scan(rows, { sql, ...scanOptions }),
     sizeBytes: () => queue.sizes(),
+    syncs,
     wasUnclean: opened.wasUnclean,
     stop: () => stopping ??= stopAll({ queue, reader, worker }),
   };

@@ -96,6 +96,7 @@ export async function openBlockFiles(options: BlockFilesOptions): Promise<BlockF
     options.onFailed?.(error);
   };
   const reader = createBlockReader({ now: () => performance.now(), allocate: options.allocate });
+  const { syncs } = database;
   const onCached = reader.noteCached;
   const index = new BufferedIndex({
     database,
@@ -109,7 +110,7 @@ export async function openBlockFiles(options: BlockFilesOptions): Promise<BlockF
     index,
     paths,
     space: createBlockSpace({ ...options, reserve, index }),
-    writer: new SegmentWriter({ ...end, paths, index, segmentBytes, onFailed, onCached }),
+    writer: new SegmentWriter({ ...end, paths, index, segmentBytes, syncs, onFailed, onCached }),
     reader,
     turns: createKeyedTurns<Cid>(),
     segmentBytes,

@@ -20,6 +20,7 @@ import type { FileRange } from "../../../platform/disk/direct_reader.ts";
 import { DirectWriter } from "../../../platform/disk/direct_writer.ts";
 import { isDiskFull, isOutOfHandles } from "../../../platform/disk/disk_space.ts";
 import { syncFolder } from "../../../platform/disk/durable_file.ts";
+import type { SyncTimes } from "../../../platform/disk/sync_times.ts";
 import { createDiskPace } from "./disk_pace.ts";
 import { headerOf, placeAt, recordHeaderBytes } from "./segment_format.ts";
 
@@ -46,6 +47,7 @@ export interface WriterOptions extends SegmentEnd {
   readonly index: Pick<BufferedIndex, "add">;
   /** The size at which the writer begins the next segment. */
   readonly segmentBytes: number;
+  readonly syncs: SyncTimes;
   /** Gets each range that is in the page cache now. */
   readonly onCached: (range: FileRange) => void;
   /** Called once, before the waiting blocks are rejected: the node must stop. */
@@ -214,9 +216,11 @@ export class SegmentWriter {
       throw thrown;
     }
     // The kernel may have dropped data that it could not write, so a failure here is final.
+    const synced = this.#options.syncs.begin();
     await file.syncData().catch((cause) => {
       throw diskFailed(cause);
     });
+    synced();
     this.#end += bytes;
     return start;
   }

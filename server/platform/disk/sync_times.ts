@@ -1,0 +1,47 @@
+// How long the syncs of a disk take. A disk that is about to fail often becomes slow first, and
+// every change that needs this node's vote waits for it.
+
+/** A hard disk under load needs a tenth of this. */
+const slowMs = 500;
+/** The median of so many syncs counts, so that a few slow ones mean nothing. */
+const samplesMax = 9;
+const samplesMin = 5;
+/** Older syncs say nothing about the disk as it is now. */
+const sampleAgeMsMax = 600_000;
+/** One sync that has not ended after this long is enough. */
+const stalledMs = 10_000;
+
+/** The last syncs of one disk. */
+export class SyncTimes {
+  readonly #now: () => number;
+  readonly #samples: { readonly endedAt: number; readonly ms: number }[] = [];
+  /** When the syncs began that are under way. There is one for each writer at most. */
+  readonly #running: number[] = [];
+
+  /** @param now milliseconds that never go back */
+  constructor(now: () => number) {
+    this.#now = now;
+  }
+
+  /** Notes that a sync begins. @returns the function to call at its end */
+  begin(): () => void {
+    const began = this.#now();
+    this.#running.push(began);
+    return () => {
+      const endedAt = this.#now();
+      this.#running.splice(this.#running.indexOf(began), 1);
+      if (this.#samples.push({ endedAt, ms: endedAt - began }) > samplesMax) this.#samples.shift();
+    };
+  }
+
+  /** The typical time of a sync, rounded to one digit; undefined unless the disk is slow. */
+  slowness(): { readonly syncMs: number } | undefined {
+    const now = this.#now();
+    const waitedMs = now - (this.#running[0] ?? now);
+    const times = this.#samples.filter(({ endedAt }) => now - endedAt < sampleAgeMsMax)
+      .map(({ ms }) => ms).sort((one, other) => one - other);
+    const median = times.length < samplesMin ? 0 : times[(times.length - 1) >> 1] ?? 0;
+    const ms = waitedMs >= stalledMs ? waitedMs : median;
+    return ms < slowMs ? undefined : { syncMs: Number(ms.toPrecision(1)) };
+  }
+}

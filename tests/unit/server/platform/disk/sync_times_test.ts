@@ -1,0 +1,27 @@
+// When a disk counts as slow.
+
+import assert from "node:assert/strict";
+import { SyncTimes } from "../../../../../server/platform/disk/sync_times.ts";
+
+Deno.test("slowness() tells of a disk whose syncs are mostly slow, or of one that hangs", () => {
+  let now = 0;
+  const times = new SyncTimes(() => now);
+  const sync = (...durations: number[]) => {
+    for (const ms of durations) {
+      const end = times.begin();
+      now += ms;
+      end();
+    }
+  };
+  sync(3_000, 3_000, 5, 5, 5, 5, 4_000, 5);
+  assert.equal(times.slowness(), undefined);
+  sync(2_010, 2_040, 1_980, 2_100);
+  assert.deepEqual(times.slowness(), { syncMs: 2_000 });
+  now += 3_600_000;
+  assert.equal(times.slowness(), undefined, "that was long ago");
+  const end = times.begin();
+  now += 21_000;
+  assert.deepEqual(times.slowness(), { syncMs: 20_000 });
+  end();
+  assert.equal(times.slowness(), undefined);
+});
