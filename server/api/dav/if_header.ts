@@ -2,6 +2,7 @@
 // others. Source: RFC 4918, 10.4
 
 import { SkyringError } from "../../../shared/base/errors.ts";
+import { conditionListsMax } from "../../../shared/base/request_limits.ts";
 
 /** What one resource must be like. */
 interface Condition {
@@ -54,7 +55,8 @@ export function parseIf(header: string | null): readonly ConditionList[] {
   if (read < text.length || open !== undefined || (lists.length === 0) !== (text === "")) {
     throw malformed();
   }
-  return lists;
+  if (lists.length <= conditionListsMax) return lists;
+  throw new SkyringError("bad_request", `Cannot read If: it has over ${conditionListsMax} lists`);
 }
 
 /** The lock tokens that a client shows with the header. @throws never */

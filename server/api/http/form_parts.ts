@@ -6,6 +6,7 @@ import { Buffer } from "node:buffer";
 import type { Readable } from "node:stream";
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { httpHeaderBytesMax } from "../../../shared/base/limits.ts";
+import { formPartsWaitingMax } from "../../../shared/base/request_limits.ts";
 import { chunksOf } from "./plain_request.ts";
 
 /** One part. Its bytes must be read before the next part is asked for. */
@@ -18,32 +19,52 @@ export interface FormPart {
 export async function* formParts(request: Request): AsyncGenerator<FormPart, void, void> {
   const parser = parserOf(request.headers);
   const parts: FormPart[] = [];
-  let wake = Promise.withResolvers<void>();
+  let [arrived, taken] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
   const ended = { done: false, error: undefined as unknown };
+  /** The part that the parser writes to. */
+  let newest: Readable | undefined;
   const end = (error?: unknown) => {
     ended.done = true;
     ended.error ??= error;
-    wake.resolve();
+    // Its reader would wait for ever.
+    if (error !== undefined) newest?.destroy();
+    arrived.resolve();
+    taken.resolve();
   };
+  async function* bytesOf(stream: Readable): AsyncGenerator<Uint8Array, void, void> {
+    try {
+      yield* stream;
+    } catch (cause) {
+      throw ended.error ?? malformed(cause);
+    }
+  }
   parser.on("file", (name: string | undefined, stream: Readable) => {
-    parts.push({ name: name ?? "", bytes: stream });
-    wake.resolve();
+    // An error without a listener would end the process, and this part may have no reader yet.
+    stream.on("error", (cause: unknown) => end(malformed(cause)));
+    newest = stream;
+    parts.push({ name: name ?? "", bytes: bytesOf(stream) });
+    arrived.resolve();
   });
   parser.on("finish", () => end());
   parser.on("error", (cause: unknown) => end(malformed(cause)));
-  const feeding = feed(request, parser).catch(end);
+  const hasRoom = async () => {
+    while (parts.length >= formPartsWaitingMax && !ended.done) {
+      await (taken = Promise.withResolvers()).promise;
+    }
+    return !ended.done;
+  };
+  const feeding = feed(request, { parser, hasRoom }).catch(end);
   try {
     for (;;) {
       const part = parts.shift();
+      taken.resolve();
       if (part !== undefined) yield part;
       else if (ended.done) break;
-      else {
-        await wake.promise;
-        wake = Promise.withResolvers();
-      }
+      else await (arrived = Promise.withResolvers()).promise;
     }
     if (ended.error !== undefined) throw ended.error;
   } finally {
+    end();
     parser.destroy();
     await feeding;
   }
@@ -63,10 +84,17 @@ function parserOf(headers: Headers): BusboyInstance {
   }
 }
 
-async function feed(request: Request, parser: BusboyInstance): Promise<void> {
+async function feed(
+  request: Request,
+  { parser, hasRoom }: {
+    readonly parser: BusboyInstance;
+    /** Waits while too many parts have no reader. false: nobody wants more. */
+    readonly hasRoom: () => Promise<boolean>;
+  },
+): Promise<void> {
   const closed = new Promise<void>((resolve) => parser.once("close", resolve));
   for await (const bytes of chunksOf(request)) {
-    if (parser.destroyed) return;
+    if (!await hasRoom()) return;
     const { buffer, byteOffset, byteLength } = bytes;
     if (parser.write(Buffer.from(buffer, byteOffset, byteLength))) continue;
     const drained = new Promise<void>((resolve) => parser.once("drain", resolve));

@@ -10,7 +10,9 @@ import { SkyringError } from "../../../shared/base/errors.ts";
 import { asCid, type Cid } from "../../../shared/base/ids.ts";
 import { httpJsonBytesMax, nameBytesMax } from "../../../shared/base/limits.ts";
 import { checkMark, checkName, checkOldName } from "../../../shared/base/name.ts";
+import { jsonBytesPerValue, jsonValuesMin } from "../../../shared/base/request_limits.ts";
 import type { ChangeCaller } from "../../engine/files/pool.ts";
+import { assertJsonFits } from "./json_size.ts";
 import { chunksOf } from "./plain_request.ts";
 
 /** Identifies a change, so that a repeated request counts once. */
@@ -19,6 +21,7 @@ export const requestKeyHeader = "idempotency-key";
 /** Items on one page of a list. */
 export const pageLimitMax = 1_000;
 const pageLimitDefault = 100;
+const issueCharactersMax = 300;
 const codecs: ReadonlySet<number> = new Set([0x55, 0x70]);
 const sha256Code = 0x12;
 
@@ -181,19 +184,27 @@ export async function readJson<Schema extends v.GenericSchema>(
   if (typeOf(request) !== "application/json") {
     throw new SkyringError("bad_request", "Cannot read body: expected application/json");
   }
-  const text = new TextDecoder().decode(await readSmall(request, bytesMax));
+  const bytes = await readSmall(request, bytesMax);
+  assertJsonFits(bytes, Math.max(jsonValuesMin, Math.floor(bytesMax / jsonBytesPerValue)));
+  const text = new TextDecoder().decode(bytes);
   let value: unknown;
   try {
     value = JSON.parse(text);
   } catch (cause) {
     throw new SkyringError("bad_request", "Cannot read body: it is not JSON", { cause });
   }
-  const result = v.safeParse(schema, value);
+  // Otherwise each wrong item of a list gets an issue of its own, of half a kilobyte.
+  const result = v.safeParse(schema, value, { abortEarly: true });
   if (result.success) return result.output;
   const issue = result.issues[0];
   const where = issue.path?.map((item) => String(item.key)).join(".");
   const place = where === undefined ? "" : `${where}: `;
-  throw new SkyringError("bad_setting", `Cannot use body: ${place}${issue.message}`);
+  throw new SkyringError("bad_setting", `Cannot use body: ${shortened(place + issue.message)}`);
+}
+
+/** An issue quotes the value that it is about, however long that is. */
+function shortened(text: string): string {
+  return text.length > issueCharactersMax ? `${text.slice(0, issueCharactersMax)}...` : text;
 }
 
 /** Reads a whole small body and stops at the limit. @throws {SkyringError} too_large */

@@ -2,10 +2,16 @@
 // document with a DTD is refused, so there are no entities but the five of XML itself.
 // Source: XML 1.0; Namespaces in XML 1.0
 
-const elementsMax = 100_000;
-const depthMax = 100;
-/** Attributes of an element, and namespaces that hold for it. */
-const attributesMax = 100;
+import {
+  xmlAttributesMax,
+  xmlDepthMax,
+  xmlElementsMax,
+} from "../../../shared/base/request_limits.ts";
+
+/** What a refusal says about a document that parseXml() does not read. */
+export const unreadXmlReason = "it is malformed, has a DTD, or has over " +
+  `${xmlElementsMax} elements, ${xmlDepthMax} levels or ${xmlAttributesMax} attributes in a tag`;
+
 /** Answers repeat the namespace of each element. */
 const spaceCharactersMax = 256;
 const xmlSpace = "http://www.w3.org/XML/1998/namespace";
@@ -57,9 +63,17 @@ export interface Element extends XmlName {
   readonly text: string;
 }
 
+/** Namespaces by prefix. An element has only its own: a copy for each would multiply a document. */
+interface Spaces {
+  readonly own: ReadonlyMap<string, string>;
+  readonly outer: Spaces | undefined;
+  /** Different prefixes here and outside. */
+  readonly size: number;
+}
+
 interface OpenElement extends Element {
   readonly tag: string;
-  readonly spaces: ReadonlyMap<string, string>;
+  readonly spaces: Spaces;
   readonly nodes: (Element | string)[];
   readonly children: Element[];
   text: string;
@@ -73,14 +87,16 @@ const quoted = `"[^"<]*"|'[^'<]*'`;
 const tokens = [
   String.raw`<\?[^]*?\?>|<!--[^]*?-->`,
   String.raw`<!\[CDATA\[([^]*?)\]\]>`,
-  String.raw`<(\/?)(${tagName})((?:\s+${tagName}\s*=\s*(?:${quoted}))*)\s*(\/?)>`,
+  String
+    .raw`<(\/?)(${tagName})((?:\s+${tagName}\s*=\s*(?:${quoted})){0,${xmlAttributesMax}})\s*(\/?)>`,
   "[^<]+",
 ].join("|");
 const attributeToken = new RegExp(String.raw`(${tagName})\s*=\s*(${quoted})`, "gu");
 
 /** Reads a document. @returns its root; undefined when it is malformed @throws never */
 export function parseXml(source: string): Element | undefined {
-  const top = emptyElement({ tag: "", spaces: new Map([["", ""], ["xml", xmlSpace]]) });
+  const own = new Map([["", ""], ["xml", xmlSpace]]);
+  const top = emptyElement({ tag: "", spaces: { own, outer: undefined, size: own.size } });
   const open = [top];
   const token = new RegExp(tokens, "gyu");
   let [read, count] = [0, 0];
@@ -101,7 +117,9 @@ export function parseXml(source: string): Element | undefined {
       continue;
     }
     const made = openTag(tag, attributes, inside.spaces);
-    if (made === undefined || ++count > elementsMax || open.length > depthMax) return undefined;
+    if (made === undefined || ++count > xmlElementsMax || open.length > xmlDepthMax) {
+      return undefined;
+    }
     inside.children.push(made);
     inside.nodes.push(made);
     if (empty !== "/") open.push(made);
@@ -118,22 +136,15 @@ function emptyElement(of: Pick<OpenElement, "tag" | "spaces"> & Partial<Element>
 function openTag(
   tag: string,
   attributes: string,
-  outer: OpenElement["spaces"],
+  outer: Spaces,
 ): OpenElement | undefined {
   const pairs = [...attributes.matchAll(attributeToken)].map(([, name = "", value = ""]) => ({
     name,
     value: unescaped(value.slice(1, -1).replace(/[\t\n\r]/g, " ")),
   }));
-  if (pairs.length > attributesMax) return undefined;
   const declared = pairs.filter(({ name }) => /^xmlns(:|$)/.test(name));
-  const spaces = declared.length === 0 ? outer : new Map(outer);
-  for (const { name, value } of declared) {
-    const prefix = name.slice("xmlns:".length);
-    if (value === undefined || (value === "" && prefix !== "")) return undefined;
-    if (value.length > spaceCharactersMax) return undefined;
-    (spaces as Map<string, string>).set(prefix, value);
-  }
-  if (spaces.size > attributesMax) return undefined;
+  const spaces = declared.length === 0 ? outer : spacesWith(outer, declared);
+  if (spaces === undefined) return undefined;
   const named = resolved(tag, spaces);
   const others = pairs.filter((pair) => !declared.includes(pair)).map(({ name, value }) => {
     const known = name.includes(":") ? resolved(name, spaces) : { space: "", name };
@@ -144,9 +155,30 @@ function openTag(
   return emptyElement({ tag, spaces, ...named, attributes: found });
 }
 
-function resolved(name: string, spaces: OpenElement["spaces"]): XmlName | undefined {
+/** undefined when a declaration is not allowed, or there are too many. */
+function spacesWith(
+  outer: Spaces,
+  declared: readonly { readonly name: string; readonly value: string | undefined }[],
+): Spaces | undefined {
+  const own = new Map<string, string>();
+  for (const { name, value } of declared) {
+    const prefix = name.slice("xmlns:".length);
+    if (value === undefined || (value === "" && prefix !== "")) return undefined;
+    if (value.length > spaceCharactersMax) return undefined;
+    own.set(prefix, value);
+  }
+  const added = [...own.keys()].filter((prefix) => spaceOf(prefix, outer) === undefined);
+  const size = outer.size + added.length;
+  return size > xmlAttributesMax ? undefined : { own, outer, size };
+}
+
+function spaceOf(prefix: string, { own, outer }: Spaces): string | undefined {
+  return own.get(prefix) ?? (outer === undefined ? undefined : spaceOf(prefix, outer));
+}
+
+function resolved(name: string, spaces: Spaces): XmlName | undefined {
   const colon = name.indexOf(":");
-  const space = spaces.get(name.slice(0, Math.max(0, colon)));
+  const space = spaceOf(name.slice(0, Math.max(0, colon)), spaces);
   return space === undefined ? undefined : { space, name: name.slice(colon + 1) };
 }
 

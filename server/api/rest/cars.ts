@@ -3,25 +3,16 @@
 
 import { CarBlockIterator } from "@ipld/car/iterator";
 import { messageOf, SkyringError } from "../../../shared/base/errors.ts";
-import type { Cid } from "../../../shared/base/ids.ts";
-import { blockBytesMax, folderDepthMax, replicasMax } from "../../../shared/base/limits.ts";
+import { blockBytesMax, replicasMax } from "../../../shared/base/limits.ts";
 import { whole } from "../../../shared/api/fields.ts";
 import type { GivenBlock } from "../../engine/blocks/store_blocks.ts";
 import { contentLength, parseCid } from "../http/requests.ts";
 import { streamOf } from "../http/responses.ts";
 import { chunksOf } from "../http/plain_request.ts";
+import { filesOfCar, type FoundFile } from "./car_files.ts";
 import { replicasIn } from "./file_push.ts";
-import { itemsOf, nodeAt } from "./ipfs_path.ts";
 import { type App, route } from "./routes.ts";
 import type { Services } from "./services.ts";
-
-type LoadBlock = (cid: Cid) => Promise<Uint8Array>;
-
-/** One line of the answer. The path is empty if the root itself is a file. */
-interface FoundFile {
-  readonly path: string;
-  readonly cid: Cid;
-}
 
 /** Adds the route. */
 export function routeCars(app: App, { pool }: Services): void {
@@ -40,7 +31,7 @@ export function routeCars(app: App, { pool }: Services): void {
         contentLength: contentLength(request.headers),
         replicas,
       });
-      const lines = linesOf(roots, (cid) => pool.block(cid, signal));
+      const lines = linesOf(await filesOfCar(roots, (cid) => pool.block(cid, signal)));
       return new Response(streamOf(lines), { headers: { "content-type": "application/x-ndjson" } });
     },
   });
@@ -101,32 +92,7 @@ function unreadable(error: unknown): SkyringError {
   return new SkyringError("bad_request", `Cannot read CAR: ${messageOf(error)}`, { cause: error });
 }
 
-async function* linesOf(
-  roots: readonly Cid[],
-  block: LoadBlock,
-): AsyncGenerator<Uint8Array, void, void> {
+async function* linesOf(files: AsyncIterable<FoundFile>): AsyncGenerator<Uint8Array, void, void> {
   const encoder = new TextEncoder();
-  for (const cid of roots) {
-    for await (const file of filesBelow({ path: "", cid }, { block, depth: 0 })) {
-      yield encoder.encode(`${JSON.stringify(file)}\n`);
-    }
-  }
-}
-
-/** The files of a folder, without links and other things. */
-async function* filesBelow(
-  { path, cid }: FoundFile,
-  { block, depth }: { readonly block: LoadBlock; readonly depth: number },
-): AsyncGenerator<FoundFile, void, void> {
-  const node = await nodeAt(cid, block);
-  if (node?.kind === "file") yield { path, cid };
-  if (node?.kind !== "folder" && node?.kind !== "shard") return;
-  if (depth === folderDepthMax) {
-    throw new SkyringError("bad_request", "Cannot list CAR: its folders are too deep");
-  }
-  for (const item of await itemsOf(node, { block, limit: Infinity })) {
-    if (item.cid === undefined) continue;
-    const below = { path: path === "" ? item.name : `${path}/${item.name}`, cid: item.cid };
-    yield* filesBelow(below, { block, depth: depth + 1 });
-  }
+  for await (const file of files) yield encoder.encode(`${JSON.stringify(file)}\n`);
 }

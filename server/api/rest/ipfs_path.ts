@@ -4,7 +4,7 @@
 
 import { SkyringError } from "../../../shared/base/errors.ts";
 import type { Cid } from "../../../shared/base/ids.ts";
-import { ipfsPathSegmentsMax } from "../../../shared/base/limits.ts";
+import { folderDepthMax, ipfsPathSegmentsMax } from "../../../shared/base/limits.ts";
 import { codecOf } from "../../../shared/blocks/cid.ts";
 import {
   type FolderLink,
@@ -61,23 +61,31 @@ export async function nodeAt(cid: Cid, block: LoadBlock): Promise<FolderNode | u
   return codecOf(cid) === "raw" ? rawFile : readFolderNode(await block(cid));
 }
 
-/** At most `limit` names of a folder. @throws of `block` */
+/** At most `limit` names of a folder. @throws {SkyringError} bad_request; of `block` */
 export async function itemsOf(
   node: FolderNode,
   { block, limit }: { readonly block: LoadBlock; readonly limit: number },
 ): Promise<readonly FolderLink[]> {
   const items: FolderLink[] = [];
-  for (const link of node.links) {
-    const name = node.kind === "shard" ? nameInShard(link) : link.name;
-    if (name !== undefined) items.push({ ...link, name });
-    else if (link.cid !== undefined) {
+  // A name belongs into one shard. Repeated shards could make a few blocks into a walk without end.
+  const seen = new Set<Cid>();
+  const add = async ({ kind, links }: FolderNode, depth: number): Promise<void> => {
+    for (const link of links) {
+      if (items.length >= limit) return;
+      const name = kind === "shard" ? nameInShard(link) : link.name;
+      if (name !== undefined) items.push({ ...link, name });
+      if (name !== undefined || link.cid === undefined) continue;
+      if (seen.has(link.cid) || depth >= folderDepthMax) {
+        const text = "Cannot list folder: its shards repeat or are too deep";
+        throw new SkyringError("bad_request", text);
+      }
+      seen.add(link.cid);
       const shard = await nodeAt(link.cid, block);
-      const left = { block, limit: limit - items.length };
-      if (shard?.kind === "shard") items.push(...await itemsOf(shard, left));
+      if (shard?.kind === "shard") await add(shard, depth + 1);
     }
-    if (items.length >= limit) break;
-  }
-  return items.slice(0, limit);
+  };
+  await add(node, 0);
+  return items;
 }
 
 const rawFile: FolderNode = { kind: "file", links: [], data: undefined };

@@ -9,6 +9,7 @@
 // Multiple Chunks", and the same with trailing headers
 
 import { createHash } from "node:crypto";
+import { trailersMax } from "../../../shared/base/request_limits.ts";
 import { isSame } from "../http/token_seal.ts";
 import { S3Error } from "./s3_error.ts";
 import { type Seal, sign } from "./signature.ts";
@@ -45,6 +46,10 @@ export async function* unframed(
       if (seal === undefined) {
         yield* source.take(size);
       } else {
+        if (size > chunkBytesMax) {
+          const text = `Cannot take a signed chunk over ${chunkBytesMax} bytes`;
+          throw new S3Error("InvalidRequest", text);
+        }
         held.bytes += size;
         try {
           if (held.bytes > heldBytesMax) {
@@ -76,11 +81,7 @@ export async function* unframed(
 function headOf(line: string): { readonly size: number; readonly signature: string } {
   const match = /^([0-9a-f]{1,12})(?:;chunk-signature=([0-9a-f]{64}))?\s*$/i.exec(line);
   if (match === null) throw broken("a chunk has no size");
-  const size = parseInt(match[1] ?? "", 16);
-  if (match[2] !== undefined && size > chunkBytesMax) {
-    throw new S3Error("InvalidRequest", `Cannot take a signed chunk over ${chunkBytesMax} bytes`);
-  }
-  return { size, signature: match[2] ?? "" };
+  return { size: parseInt(match[1] ?? "", 16), signature: match[2] ?? "" };
 }
 
 async function readTrailer(
@@ -89,7 +90,9 @@ async function readTrailer(
 ): Promise<void> {
   let signed = "";
   let signature: string | undefined;
+  let count = 0;
   for (let line = await source.line(); line !== ""; line = await source.line()) {
+    if (++count > trailersMax) throw broken(`over ${trailersMax} headers follow the last chunk`);
     const colon = line.indexOf(":");
     const name = line.slice(0, colon).trim().toLowerCase();
     const value = line.slice(colon + 1).trim();

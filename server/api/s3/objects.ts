@@ -27,7 +27,7 @@ import {
   type S3Request,
 } from "./s3_request.ts";
 import { headerOf } from "./signature.ts";
-import { type Element, element, parseXml, text, textOf } from "../http/xml.ts";
+import { type Element, element, parseXml, text, textOf, unreadXmlReason } from "../http/xml.ts";
 
 /** Programs send larger objects in parts, and know that those have no MD5 as their ETag. */
 const md5BytesMax = 16 * 1024 * 1024;
@@ -237,7 +237,7 @@ export async function deleteObjects(request: S3Request, ports: S3Ports): Promise
 export async function documentIn(request: S3Request, ports: S3Ports): Promise<Element> {
   const root = parseXml(await smallBody(request, ports));
   if (root !== undefined) return root;
-  throw new S3Error("MalformedXML", "Cannot read the XML of this request");
+  throw new S3Error("MalformedXML", `Cannot read the XML of this request: ${unreadXmlReason}`);
 }
 
 /** A small document that a client sent, with its sums checked. @throws {S3Error} */

@@ -7,8 +7,9 @@ import type { Cid, NodeId } from "../../../shared/base/ids.ts";
 import { chunkBytesDefault, chunkBytesLarge } from "../../../shared/base/limits.ts";
 import { orAborted } from "../../platform/work/until_aborted.ts";
 import { BlockFetcher } from "./block_fetcher.ts";
-import { batchesOf, piecesOf } from "./dag_blocks.ts";
+import { batchesOf, blocksOf } from "./dag_blocks.ts";
 import { type CopyCount, holdersOf } from "./holders.ts";
+import { PieceCount } from "./piece_count.ts";
 import { openDag, type PullPorts } from "./pull.ts";
 import { SentCopies } from "./send_copies.ts";
 
@@ -27,7 +28,8 @@ export interface LinkedContent extends CopyCount {
 
 /**
  * Checks that all blocks of a file are in the pool, and makes missing copies.
- * @throws {SkyringError} unavailable (no node gave a block), too_few_copies, full, corrupt
+ * @throws {SkyringError} unavailable (no node gave a block), too_few_copies, full, corrupt,
+ * too_large
  */
 export async function linkContent(
   ports: PullPorts,
@@ -40,19 +42,24 @@ export async function linkContent(
     return orAborted(fetcher.get(block, hints), signal);
   };
   const copies = new SentCopies(ports, { replicas, signal, fetch });
+  const pieces = new PieceCount();
+  const loadInner = async (inner: Cid) => {
+    const bytes = await fetch(inner);
+    pieces.note(inner, bytes);
+    return bytes;
+  };
   try {
-    let [blocks, largest] = [0, 0];
-    for await (const batch of batchesOf(piecesOf({ root: cid, size }, fetch))) {
+    let largest = 0;
+    for await (const batch of batchesOf(blocksOf({ root: cid, size }, loadInner))) {
       const cids = batch.map((block) => block.cid);
       const holders = await holdersOf(ports, cids, { lease: true, signal });
       signal?.throwIfAborted();
       for (const [index, block] of batch.entries()) {
         copies.add(block.cid, holders[index]);
-        if (block.kind === "inner") continue;
-        blocks += 1;
-        largest = Math.max(largest, block.size);
+        if (block.kind === "leaf") largest = Math.max(largest, block.size);
       }
     }
+    const blocks = pieces.leavesBelow(cid);
     const counted = await orAborted(copies.settle(), signal);
     // Other programs cut files into blocks of any size.
     const usual = largest > chunkBytesDefault ? chunkBytesLarge : chunkBytesDefault;

@@ -1,6 +1,9 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
 import { chooseRange } from "../../../../../server/api/http/ranges.ts";
+import { seeded } from "../../../../hostile_input.ts";
+
+fc.configureGlobal(seeded(500));
 
 /** The rules of RFC 9110 14.1.2, read one byte at a time. */
 function oracle(first: number | undefined, last: number | undefined, size: number): number[] {

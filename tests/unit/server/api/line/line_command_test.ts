@@ -6,6 +6,9 @@ import {
   LineReader,
   parseLine,
 } from "../../../../../server/api/line/line_command.ts";
+import { seeded } from "../../../../hostile_input.ts";
+
+fc.configureGlobal(seeded(500));
 
 const encoder = new TextEncoder();
 const parse = (text: string) => parseLine(encoder.encode(text));

@@ -1,6 +1,9 @@
 // Another name for content that is there: what is short of copies gets them first.
 
 import assert from "node:assert/strict";
+import { sha256 } from "../../../../../shared/base/hash.ts";
+import { cidOfDigest } from "../../../../../shared/blocks/cid.ts";
+import { encodeFileNode } from "../../../../../shared/blocks/unixfs.ts";
 import { linkContent } from "../../../../../server/engine/blocks/link.ts";
 import { pushBytes } from "../../../../../server/engine/blocks/push.ts";
 import { createTestPool, inVirtualTime, pieces, testBytes } from "./test_pool.ts";
@@ -36,4 +39,25 @@ Deno.test("linkContent() refuses content of which a block is lost, or has too fe
     assert.ok(leaf !== undefined);
     for (const { store } of pool.nodes) await store.remove(leaf.cid);
     await assert.rejects(linkContent(pool.ports(0), { cid, replicas: 3 }), { code: "unavailable" });
+  }));
+
+Deno.test("linkContent() counts repeated blocks without a walk over them, up to a limit", () =>
+  inVirtualTime(async (clock) => {
+    const pool = createTestPool({ nodes: 1, clock });
+    const { store } = pool.node(0);
+    const leaf = Uint8Array.of(1);
+    let link = { cid: cidOfDigest(sha256(leaf), "raw"), size: 1, totalBytes: 1 };
+    await store.put(link.cid, leaf, "leaf");
+    const addLevel = async () => {
+      const bytes = encodeFileNode(Array.from({ length: 100 }, () => link));
+      link = { ...link, cid: cidOfDigest(sha256(bytes), "dag-pb"), size: 100 * link.size };
+      await store.put(link.cid, bytes, "inner");
+    };
+    for (let level = 0; level < 3; level++) await addLevel();
+    const linked = await linkContent(pool.ports(0), { cid: link.cid, replicas: 1 });
+    assert.deepEqual([linked.size, linked.blocks], [1_000_000, 1_000_000]);
+    for (let level = 3; level < 7; level++) await addLevel();
+    await assert.rejects(linkContent(pool.ports(0), { cid: link.cid, replicas: 1 }), {
+      code: "too_large",
+    });
   }));

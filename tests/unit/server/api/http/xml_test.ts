@@ -1,0 +1,84 @@
+// The XML parser with documents that it wrote, damaged ones, and ones that are made to be costly.
+
+import assert from "node:assert/strict";
+import fc from "fast-check";
+import {
+  xmlAttributesMax,
+  xmlDepthMax,
+  xmlElementsMax,
+} from "../../../../../shared/base/request_limits.ts";
+import { type Element, parseXml, xmlOf } from "../../../../../server/api/http/xml.ts";
+import { damaged, seeded } from "../../../../hostile_input.ts";
+
+type Tree = Parameters<typeof xmlOf>[0];
+
+const name = fc.constantFrom("a", "prop", "ü", "x-1.y");
+const space = fc.constantFrom("", "DAV:", "urn:a&b");
+const words = fc.string({ minLength: 1, unit: "grapheme" });
+const tree = fc.letrec<{ tree: Element }>((tie) => ({
+  tree: fc.record({
+    space,
+    name,
+    attributes: fc.uniqueArray(fc.record({ space, name, value: words }), {
+      maxLength: 3,
+      selector: (attribute) => attribute.name,
+    }),
+    nodes: fc.array(fc.oneof({ maxDepth: 3 }, words, tie("tree")), { maxLength: 3 }),
+    children: fc.constant([]),
+    text: fc.constant(""),
+  }),
+})).tree;
+
+const repeated = (count: number, text: (at: number) => string) =>
+  Array.from({ length: count }, (_, at) => text(at)).join("");
+
+Deno.test("parseXml() reads what xmlOf() wrote", () => {
+  fc.assert(
+    fc.property(tree, (root: Tree) => {
+      assert.equal(xmlOf(parseXml(xmlOf(root)) ?? assert.fail()), xmlOf(root));
+    }),
+    seeded(300),
+  );
+});
+
+Deno.test("parseXml() refuses a damaged document, or gives one that can be read again", () => {
+  const good = tree.map((root) => new TextEncoder().encode(`<?xml?><!-- -->${xmlOf(root)}`));
+  fc.assert(
+    fc.property(damaged(good), (bytes) => {
+      const root = parseXml(new TextDecoder().decode(bytes));
+      if (root !== undefined) assert.equal(parseXml(xmlOf(root))?.text, root.text);
+    }),
+    seeded(1_000),
+  );
+});
+
+Deno.test("parseXml() reads documents up to its limits, and none beyond", () => {
+  const documents = [
+    [xmlDepthMax, (count: number) => "<a>".repeat(count) + "</a>".repeat(count)],
+    [xmlElementsMax, (count: number) => `<a>${"<b/>".repeat(count - 1)}</a>`],
+    [xmlAttributesMax, (count: number) => `<a${repeated(count, (at) => ` b${at}=""`)}/>`],
+  ] as const;
+  for (const [limit, make] of documents) {
+    assert.ok(parseXml(make(limit)));
+    assert.equal(parseXml(make(limit + 1)), undefined);
+  }
+});
+
+Deno.test("parseXml() refuses megabytes of one unfinished thing without an error", () => {
+  const count = 1_000_000;
+  const starts = ["<", "<a ", "<!--", "<?", "<![CDATA[", '<a b="', "<a>&", "<a:"];
+  for (const start of starts) {
+    for (const unit of ["a", " ", ' b=""', "<?"]) {
+      assert.equal(parseXml(start + unit.repeat(count / unit.length)), undefined, start + unit);
+    }
+  }
+});
+
+Deno.test("parseXml() does not copy the namespaces of a root into each element", () => {
+  const spaces = repeated(90, (at) => ` xmlns:p${at}="urn:${at}"`);
+  const before = Deno.memoryUsage().heapUsed;
+  const root = parseXml(`<a${spaces}>${'<p7:b xmlns=""/>'.repeat(xmlElementsMax - 1)}</a>`);
+  const grown = Deno.memoryUsage().heapUsed - before;
+  assert.equal(root?.children.at(-1)?.space, "urn:7");
+  assert.ok(grown < 200_000_000, `${grown} bytes`);
+});
