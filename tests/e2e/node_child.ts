@@ -29,18 +29,27 @@ export interface NodeChildOptions {
   readonly host?: string;
 }
 
+/** A file to run, from the root of a checkout. */
+export interface Program {
+  readonly checkout: string;
+  readonly entry: string;
+}
+
 /** A node that can be started, killed and started again on the same data folder and ports. */
 export class NodeChild {
   readonly name: string;
   readonly data: string;
   readonly url: string;
   readonly options: NodeChildOptions;
+  /** The program of its next start. A test of upgrades changes it. */
+  program: Program;
   #child: Deno.ChildProcess | undefined;
   #reading: Promise<unknown> = Promise.resolve();
   #output = "";
 
   constructor(options: NodeChildOptions) {
     this.options = options;
+    this.program = { checkout, entry: options.entry ?? "server/main.ts" };
     this.name = options.name;
     this.data = join(options.folder, options.name);
     this.url = `http://${options.host ?? "127.0.0.1"}:${options.port}`;
@@ -65,7 +74,7 @@ export class NodeChild {
   spawn(more: readonly string[] = []): void {
     assert.equal(this.#child, undefined, `${this.name} runs already`);
     const { folder, port, p2pPort, flags, wrapper = [], host } = this.options;
-    const { entry = "server/main.ts" } = this.options;
+    const { checkout, entry } = this.program;
     const rights = nodeRights({
       read: [checkout, folder],
       write: [join(checkout, "data"), folder],

@@ -3,7 +3,7 @@
 import { messageOf } from "../../shared/base/errors.ts";
 import { councilMax } from "../../shared/base/limits.ts";
 import { freePort } from "./free_port.ts";
-import { NodeChild, type NodeChildOptions } from "./node_child.ts";
+import { NodeChild, type NodeChildOptions, type Program } from "./node_child.ts";
 import { until } from "./until.ts";
 
 export interface PoolOptions {
@@ -14,6 +14,8 @@ export interface PoolOptions {
   readonly flagsOf?: (index: number) => readonly string[];
   /** Parent of the data folders, when it is not to be made. */
   readonly folder?: string;
+  /** The program of all nodes, if it is not that of this checkout. */
+  readonly program?: Program;
   readonly place?: (index: number) => Partial<NodeChildOptions>;
 }
 
@@ -83,6 +85,7 @@ export class NodePool {
         ...(more.flags ?? []),
       ],
     });
+    node.program = this.#options.program ?? node.program;
     this.nodes.push(node);
     return node;
   }

@@ -35,6 +35,7 @@ const groups = [
 ];
 /** The longest, longest first. They begin, so that no lane ends long after the others. */
 const longest = [
+  "tests/release/upgrade_test.ts",
   "tests/browser/dashboard_test.ts",
   "tests/browser/tab_test.ts",
   "tests/e2e/record_pool_test.ts",
@@ -83,7 +84,7 @@ export function explainSkipped(report: TestReport): string[] {
 async function runAllTests(before: readonly Job[]): Promise<TestReport> {
   await makeBundle();
   const files = testFiles("tests").filter((path) => !path.startsWith("tests/soak/"));
-  const waits = (path: string) => /^tests\/(browser|e2e)\//.test(path);
+  const waits = (path: string) => /^tests\/(browser|e2e|release)\//.test(path);
   return await runJobs({
     computing: longestFirst([...before, ...jobsOf(files.filter((path) => !waits(path)))]),
     waiting: longestFirst(jobsOf(files.filter(waits))),

@@ -331,7 +331,7 @@ export type Simulator =
 export async function simulatorWith(mutant: Mutant): Promise<Simulator> {
   const [run, meeting, stage] = await loadBroken({
     name: mutant,
-    folders: ["shared", "tests/sim", "server/engine/consensus"],
+    folders: ["shared", "tests/sim", "server/engine/consensus", "server/platform/disk"],
     patched: "shared/consensus",
     patches: patches[mutant],
     files: ["tests/sim/run.ts", "tests/sim/meeting.ts", "tests/sim/stage.ts"],

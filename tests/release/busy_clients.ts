@@ -1,0 +1,87 @@
+// Clients that write and read through all running nodes without a pause, as behind a load balancer
+// that is told before a node stops. Every failure and every wrong answer is noted.
+
+import assert from "node:assert/strict";
+import { messageOf } from "../../shared/base/errors.ts";
+import { waitFor } from "../../shared/peer/wait.ts";
+import { assertSameBytes, bytesOf } from "../e2e/content.ts";
+import type { NodeChild } from "../e2e/node_child.ts";
+import { until } from "../e2e/until.ts";
+import { ask } from "./stored_things.ts";
+
+const contentOf = (seed: number) => bytesOf(seed, seed % 16 === 0 ? 1_200_000 : 100 + seed);
+
+export class BusyClients {
+  readonly failures: string[] = [];
+  readonly #serving: Set<NodeChild>;
+  readonly #underWay = new Map<NodeChild, number>();
+  readonly #stored: number[] = [];
+  readonly #running: Promise<unknown>;
+  #turn = 0;
+  #isOver = false;
+
+  constructor(nodes: readonly NodeChild[]) {
+    this.#serving = new Set(nodes);
+    this.#running = Promise.all([0, 1].map((client) => this.#run(client)));
+  }
+
+  /** Sends no more requests to a node, and waits for those under way. */
+  async spare(node: NodeChild): Promise<void> {
+    this.#serving.delete(node);
+    await until("the end of its requests", () => !this.#underWay.get(node));
+  }
+
+  use(node: NodeChild): void {
+    this.#serving.add(node);
+  }
+
+  /** Waits until each node has been used several times more. */
+  async goOn(): Promise<void> {
+    const goal = this.#stored.length + 12;
+    await until("more writes", () => this.#stored.length >= goal || this.failures.length > 0);
+    assert.deepEqual(this.failures, []);
+  }
+
+  async stop(): Promise<void> {
+    this.#isOver = true;
+    await this.#running;
+  }
+
+  /** Checks that a node has every file whose write was answered. */
+  async assertAllAt(node: NodeChild): Promise<void> {
+    for (const seed of this.#stored) {
+      assertSameBytes(
+        await (await ask(node, `/api/files/busy/${seed}/a`)).bytes(),
+        contentOf(seed),
+      );
+    }
+  }
+
+  async #run(client: number): Promise<void> {
+    for (let seed = 1 + client; !this.#isOver; seed += 2) {
+      await this.#round(client, seed).catch((error) => this.failures.push(messageOf(error)));
+      await waitFor(50);
+    }
+  }
+
+  async #round(client: number, seed: number): Promise<void> {
+    const [file, key] = [`/api/files/busy/${seed}/a`, `/api/kv/busy-${client}`];
+    await this.#ask(file, { method: "PUT", body: contentOf(seed) });
+    this.#stored.push(seed);
+    assertSameBytes(await (await this.#ask(file)).bytes(), contentOf(seed), file);
+    const { items } = await (await this.#ask(`/api/files?prefix=busy/${seed}/`)).json();
+    assert.equal(items.length, 1, `the list of ${file}`);
+    await this.#ask(key, { method: "PUT", body: String(seed) });
+    assert.equal(await (await this.#ask(key)).text(), String(seed), key);
+  }
+
+  /** Each request goes to the next node. */
+  async #ask(path: string, init?: RequestInit): Promise<Response> {
+    const node = [...this.#serving][this.#turn++ % this.#serving.size];
+    assert.ok(node);
+    const count = (more: number) =>
+      this.#underWay.set(node, (this.#underWay.get(node) ?? 0) + more);
+    count(1);
+    return await ask(node, path, init).finally(() => count(-1));
+  }
+}

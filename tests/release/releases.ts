@@ -1,0 +1,84 @@
+// Earlier releases as programs. They are taken from this repository's history by commit, because
+// tags do not travel with every clone.
+
+import assert from "node:assert/strict";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { checkout, type Program } from "../e2e/node_child.ts";
+import { testToken } from "../http/token_fetch.ts";
+
+export interface Release {
+  readonly commit: string;
+  readonly version: string;
+  /** The command line, from the root of its checkout. */
+  readonly cli: string;
+}
+
+/** The first stored format. It has only files. */
+export const firstFormat: Release = {
+  commit: "ee3bee2037218e295b777e9033b633ccd0ca4efc",
+  version: "0.1.0",
+  cli: "server/cli/main.ts",
+};
+
+/** The release before this one, with which nodes must work in one pool. */
+export const lastRelease: Release = {
+  commit: "96627cd5ed1011cc79fb1058ab2dec08ada6fd11",
+  version: "0.1.0",
+  cli: "server/apps/cli/main.ts",
+};
+
+/** The node of this checkout. */
+export const presentProgram: Program = { checkout, entry: "server/main.ts" };
+
+/** The node of a release. Its files are kept for later runs, with their compiled code. */
+export async function programOf({ commit, cli }: Release): Promise<Program> {
+  const folder = join(tmpdir(), `skyring-release-${Deno.uid()}-${commit}`);
+  const program = { checkout: folder, entry: "server/main.ts" };
+  if (await Deno.stat(join(folder, program.entry)).catch(() => undefined)) return program;
+  const fresh = await Deno.makeTempDir({ prefix: "skyring-release-" });
+  const archive = join(fresh, "release.tar");
+  await succeed("git", ["archive", `--output=${archive}`, commit], { cwd: checkout });
+  await succeed("tar", ["-xf", archive], { cwd: fresh });
+  await Deno.remove(archive);
+  await succeed(Deno.execPath(), ["cache", "--quiet", program.entry, cli], { cwd: fresh });
+  // Another test may have been faster.
+  await Deno.rename(fresh, folder).catch(() => Deno.remove(fresh, { recursive: true }));
+  return program;
+}
+
+/** Runs a verb, which must succeed. @returns what it printed */
+export type Cli = (...args: string[]) => Promise<string>;
+
+/** The command line of a checkout, for a user who stands in `folder`. */
+export function cliOf(
+  { checkout }: Program,
+  { url, folder, entry = lastRelease.cli }: { url: string; folder: string; entry?: string },
+): Cli {
+  const env = {
+    SKYRING_CWD: folder,
+    SKYRING_NODE: url,
+    SKYRING_TOKEN: testToken,
+    SKYRING_PASSPHRASE: "release",
+  };
+  const run = ["run", "--quiet", "--no-check", "-A", join(checkout, entry)];
+  return (...args) => succeed(Deno.execPath(), [...run, ...args], { cwd: folder, env });
+}
+
+/** Runs a program to its end. @returns its output @throws with all output unless it ends with 0 */
+export async function succeed(
+  program: string,
+  args: readonly string[],
+  options: Pick<Deno.CommandOptions, "cwd" | "env">,
+): Promise<string> {
+  const signal = AbortSignal.timeout(180_000);
+  const { code, stdout, stderr } = await new Deno.Command(program, {
+    ...options,
+    args: [...args],
+    stdin: "null",
+    signal,
+  }).output();
+  const [out = "", err = ""] = [stdout, stderr].map((bytes) => new TextDecoder().decode(bytes));
+  assert.equal(code, 0, `${args.join(" ")} ended with ${code}\n${out}${err}`);
+  return out;
+}

@@ -1,0 +1,68 @@
+// Data of every earlier format opens whole: three nodes of a release store one of everything, all
+// of them stop, and this program starts on their folders.
+
+import { join } from "node:path";
+import { NodePool } from "../e2e/node_pool.ts";
+import { needing } from "../gate/needs.ts";
+import {
+  cliOf,
+  firstFormat,
+  lastRelease,
+  presentProgram,
+  programOf,
+  type Release,
+} from "./releases.ts";
+import { s3Things } from "./stored_s3_things.ts";
+import * as things from "./stored_things.ts";
+
+const { sameNodes, filesOfAllSizes, deletedFile, shareLink } = things;
+// Its share links ended before the first release, because one could guess the secret from them.
+const sinceFirst = { sameNodes, filesOfAllSizes, deletedFile };
+const { versions, trash, folderTree, syncedFolder, encryptedFile, folderLink } = things;
+const sinceSecond = {
+  ...sinceFirst,
+  shareLink,
+  versions,
+  trash,
+  folderTree,
+  syncedFolder,
+  encryptedFile,
+  folderLink,
+  keys: things.keys,
+  sets: things.sets,
+  davProperty: things.davProperty,
+  s3Things,
+};
+
+for (const [release, stored] of [[firstFormat, sinceFirst], [lastRelease, sinceSecond]] as const) {
+  Deno.test({
+    ...needing(["git"], `everything that ${release.commit.slice(0, 8)} has stored opens`),
+    fn: (test) => storeAndOpen(test, release, stored),
+  });
+}
+
+async function storeAndOpen(
+  test: Deno.TestContext,
+  release: Release,
+  stored: Readonly<Record<string, things.Thing>>,
+): Promise<void> {
+  const program = await programOf(release);
+  const flags = ["--secret=secret-of-the-release"];
+  await NodePool.with({ nodes: 3, program, flags }, async (pool) => {
+    const user = { url: pool.node(0).url, folder: join(pool.folder, "home") };
+    await Deno.mkdir(user.folder);
+    const then = { ...user, pool, cli: cliOf(program, { ...user, entry: release.cli }) };
+    const checks = new Map<string, things.Check>();
+    for (const [name, store] of Object.entries(stored)) checks.set(name, await store(then));
+    checks.set("noHarm", things.noHarm);
+
+    await Promise.all(pool.nodes.map((node) => node.stop()));
+    for (const node of pool.nodes) {
+      node.program = presentProgram;
+      node.spawn();
+    }
+    await pool.formed();
+    const now = { ...user, pool, cli: cliOf(presentProgram, user) };
+    for (const [name, check] of checks) await test.step(name, () => check(now));
+  });
+}

@@ -1,0 +1,148 @@
+// The life of one pool from the last release on: an upgrade under load, programs of that release
+// against the new nodes, the way back, and the first use of a feature, which closes that way.
+
+import assert from "node:assert/strict";
+import { join } from "node:path";
+import { version } from "../../shared/base/version.ts";
+import { waitFor } from "../../shared/peer/wait.ts";
+import { checkout, type NodeChild, type Program } from "../e2e/node_child.ts";
+import { NodePool } from "../e2e/node_pool.ts";
+import { until } from "../e2e/until.ts";
+import { needing } from "../gate/needs.ts";
+import { BusyClients } from "./busy_clients.ts";
+import { flagsOf, missingIn, useClientLibrary, useCommandLine } from "./earlier_programs.ts";
+import { cliOf, lastRelease, presentProgram, programOf } from "./releases.ts";
+import { ask, noHarm } from "./stored_things.ts";
+
+const withFeature: Program = { checkout, entry: "tests/release/feature_node.ts" };
+const otherProtocol: Program = { checkout, entry: "tests/e2e/other_version_node.ts" };
+const graceMs = 8_000;
+
+/** The last release's document demanded these fields, which no node ever sent there. */
+const corrected = /\/(FoundFiles|DeletedList)\/.*(stale|replicas|modifiedAt|writer)/;
+
+Deno.test({
+  ...needing(["git"], "a pool of the last release is upgraded without a pause"),
+  async fn(test) {
+    const old = await programOf(lastRelease);
+    const flags = ["--secret=secret-of-the-release", `--grace=${graceMs / 1_000}s`];
+    await NodePool.with({ nodes: 3, program: old, flags }, async (pool) => {
+      const user = { url: pool.node(0).url, folder: join(pool.folder, "home") };
+      await Deno.mkdir(user.folder);
+      const cli = cliOf(presentProgram, user);
+      const document = await pool.node(0).json("/api/openapi.json");
+      const clients = new BusyClients(pool.nodes);
+      const restart = async (node: NodeChild, program: Program) => {
+        await clients.spare(node);
+        await restartAs(node, program);
+        await pool.formed();
+        clients.use(node);
+        await clients.goOn();
+      };
+
+      await test.step("node by node, while clients write and read", async () => {
+        await clients.goOn();
+        assert.match(await cli("nodes"), /n2 +alive .* 0\.1\.0\n/);
+        await restart(pool.node(0), withFeature);
+        assert.match(await cli("nodes"), new RegExp(`n0 .* ${version}\\n`));
+        const metrics = await (await ask(pool.node(0), "/metrics")).text();
+        assert.match(metrics, /^skyring_node_info\{.*node="n1".*version="0\.1\.0".*\} 1$/m);
+        for (const node of pool.nodes.slice(1)) await restart(node, withFeature);
+      });
+      await test.step("one node goes back one release", () => restart(pool.node(2), old));
+      await test.step("a feature is refused while a member lacks it, also a stopped one", async () => {
+        const refusal = /Upgrade and start n2 \(0\.1\.0\)$/;
+        assert.match(await useFeature(pool.node(0)), refusal);
+        await clients.spare(pool.node(2));
+        await pool.node(2).stop();
+        assert.match(await useFeature(pool.node(1)), refusal);
+        await restart(pool.node(2), withFeature);
+      });
+      await clients.stop();
+      await test.step("no request failed, and nothing is lost", async () => {
+        assert.deepEqual(clients.failures, []);
+        await clients.assertAllAt(pool.node(2));
+        await noHarm({ ...user, pool, cli });
+      });
+
+      await test.step("the earlier command line", () =>
+        useCommandLine(cliOf(old, user), user.folder));
+      await test.step("the earlier client library", () => useClientLibrary(old, user.url));
+      await test.step("every route, field and flag is still there", async () => {
+        const missing = missingIn(await pool.node(0).json("/api/openapi.json"), document);
+        assert.deepEqual(missing.filter((path) => !corrected.test(path)), []);
+        const before = await flagsOf(old, "server/apps/node/setting_table.ts");
+        const now = await flagsOf(presentProgram, "server/apps/launch/setting_table.ts");
+        assert.ok(before.length > 80, `${before.length} verbs and flags`);
+        assert.deepEqual(before.filter((flag) => !now.includes(flag)), []);
+      });
+
+      await test.step("a refused member is shown as that", () => showsRefused(pool, cli));
+      await test.step("a feature keeps older programs out", () => keepsOut(pool, old));
+    });
+  },
+});
+
+async function restartAs(node: NodeChild, program: Program): Promise<void> {
+  if (node.running) await node.stop();
+  node.program = program;
+  await node.start();
+}
+
+/** @returns "on", or the refusal */
+async function useFeature(node: NodeChild): Promise<string> {
+  const from = node.output().length;
+  await Deno.writeTextFile(join(node.data, "use-feature"), "");
+  return await until("an answer", () => /^use: (.*)\n/m.exec(node.output().slice(from))?.[1]);
+}
+
+async function showsRefused(pool: NodePool, cli: (...args: string[]) => Promise<string>) {
+  const [first, last] = [pool.node(0), pool.node(2)];
+  const row = async () =>
+    (await first.json("/api/nodes")).items.find(({ name }: { name: string }) => name === "n2");
+  // It says no goodbye, so only the refusal tells that it runs.
+  await last.kill();
+  await restartAs(last, otherProtocol);
+  const refused = await until("the refusal", async () => (await row())?.refused);
+  assert.deepEqual(refused, { version: "2.0.0-test", mustUpgrade: "this node" });
+  const graceOver = waitFor(graceMs + 3_000);
+  assert.match(await cli("nodes"), /n2 +other-version .* 2\.0\.0-test\n/);
+  const page = await (await ask(first, "/ui/nodes")).text();
+  assert.match(page, /Other version.*Upgrade this node/s);
+  const advice = await cli("doctor").catch((error) => error.message);
+  assert.match(advice, /n2.*2\.0\.0-test/);
+  assert.doesNotMatch(advice, /forget/);
+  await graceOver;
+  assert.equal((await row())?.state, "left", "it is not expelled");
+  await restartAs(last, withFeature);
+  await pool.formed();
+}
+
+async function keepsOut(pool: NodePool, old: Program): Promise<void> {
+  await until("all profiles", async () => await useFeature(pool.node(1)) === "on");
+  const last = pool.node(2);
+  const { epoch } = (await pool.node(1).json("/api/status")).roster;
+  await until("the new roster", async () => (await last.json("/api/status")).roster.epoch >= epoch);
+  await last.stop();
+  const refusals = [
+    [old, /feature trial \(upgrade Skyring: the pool of this data folder uses it\)/],
+    [presentProgram, /uses the feature trial, which this program does not know\. Upgrade Skyring/],
+  ] as const;
+  for (const [program, refusal] of refusals) {
+    last.program = program;
+    last.spawn();
+    assert.notEqual(await last.ended(), 0);
+    assert.match(last.output(), refusal);
+  }
+  await restartAs(last, withFeature);
+  await pool.formed();
+
+  const newcomer = pool.add();
+  await restartAs(newcomer, old);
+  await until("its refusal", () => /other_version: it speaks protocol 9/.test(newcomer.output()));
+  assert.match(
+    pool.node(0).output() + pool.node(1).output(),
+    /upgrade it, since the pool uses trial/,
+  );
+  assert.equal((await pool.node(0).json("/api/status")).roster.members, 3);
+}
