@@ -26,6 +26,8 @@ export const time = v.pipe(count, v.description("Milliseconds since the epoch"))
 export const share = v.pipe(v.number(), v.description("From 0 to 1"));
 /** The id of content. */
 export const cid = v.pipe(text, v.description("CIDv1 in base32"));
+/** The same for a reader that puts it into a path. */
+export const checkedCid = v.pipe(text, v.regex(/^[A-Za-z0-9]{1,128}$/));
 /** An object whose fields the API does not promise. */
 export const anyObject: v.GenericSchema<object> = v.looseObject({});
 /** A switch in a query. */
@@ -55,4 +57,28 @@ export function listOf<Item extends v.GenericSchema>(item: Item) {
     items: v.array(item),
     next: v.nullable(v.pipe(text, v.description("The cursor of the next page"))),
   });
+}
+
+/**
+ * The fields of a shape that a reader uses. The result checks only their types, because a later
+ * node may send other numbers, and words that a list of this version lacks.
+ */
+export function fieldsOf<Entries extends v.ObjectEntries, const Key extends keyof Entries>(
+  shape: { readonly entries: Entries },
+  keys: readonly Key[],
+): v.ObjectSchema<Pick<Entries, Key>, undefined> {
+  const picked = keys.map((key) => [key, tolerant(shape.entries[key] as v.GenericSchema)]);
+  return v.object(Object.fromEntries(picked) as Pick<Entries, Key>);
+}
+
+function tolerant(shape: v.GenericSchema): v.GenericSchema {
+  if (shape.type === "picklist") return v.string();
+  if (shape.type === "number") return v.number();
+  if ("item" in shape) return v.array(tolerant(shape.item as v.GenericSchema));
+  if ("wrapped" in shape) {
+    return Object.assign({}, shape, { wrapped: tolerant(shape.wrapped as v.GenericSchema) });
+  }
+  if (shape.type !== "object") return shape;
+  const object = shape as v.ObjectSchema<v.ObjectEntries, undefined>;
+  return fieldsOf(object, Object.keys(object.entries));
 }

@@ -49,3 +49,10 @@ export const trashDoneAnswer = answer(
 
 /** A link that needs no token. */
 export const shareAnswer = answer("Share", v.object({ ...link, cid, expires: time }));
+
+/** The answer of a file with ?view=versions. `cid` and `writtenAt` are null if it is deleted. */
+export const versionsShape = v.object({
+  cid: v.nullable(cid),
+  writtenAt: v.nullable(time),
+  items: v.array(v.object(version)),
+});

@@ -1,7 +1,7 @@
 // The answers about orders to nodes, and about the jobs that carry them out.
 
 import * as v from "valibot";
-import { answer, anyObject, bytes, count, listOf, text, time } from "./fields.ts";
+import { answer, bytes, count, listOf, text, texts, time } from "./fields.ts";
 
 const done = v.object({ done: count, total: count });
 
@@ -23,7 +23,8 @@ const job = {
   endedAt: v.nullable(time),
 };
 
-const plan = v.object({
+/** What an order would move. */
+export const planShape = v.object({
   action: v.picklist(["leave", "stop", "capacity"]),
   node: text,
   remaining: count,
@@ -51,7 +52,7 @@ export const startedJobAnswer = answer("StartedJob", v.object({ ...job, job: tex
 export const orderedAnswer = answer(
   "Ordered",
   v.union([
-    v.object({ plan }),
+    v.object({ plan: planShape }),
     v.object({ ...job, job: text }),
     v.object({ stopping: v.boolean() }),
   ]),
@@ -66,6 +67,37 @@ export const forgottenAnswer = answer(
     epoch: count,
     lineage: text,
     forced: v.boolean(),
-    mayBeLost: anyObject,
+    mayBeLost: v.object({
+      blocksChecked: count,
+      blocksLost: count,
+      files: texts,
+      filesLost: count,
+      slotsUndecided: count,
+      slots: count,
+      waitsFor: texts,
+      complete: v.boolean(),
+    }),
   }),
 );
+
+/** A line of POST /api/heal while it runs. */
+export const healProgressShape = v.object({
+  kind: v.literal("progress"),
+  nodesDone: count,
+  nodes: count,
+  blocksWanted: count,
+  blocksRestored: count,
+});
+
+/** Its last line. Nodes of 0.1.0 do not send the optional fields. */
+export const healReportShape = v.object({
+  kind: v.literal("report"),
+  nodesChecked: count,
+  nodesDead: count,
+  blocksRestored: count,
+  blocksLost: count,
+  filesLost: v.optional(count),
+  files: v.optional(texts),
+  complete: v.optional(v.boolean()),
+  lastCheckAt: v.nullish(time),
+});

@@ -51,3 +51,9 @@ export const providersAnswer = answer(
     Providers: v.array(v.object({ Schema: text, ID: text, Addrs: texts, Protocols: texts })),
   }),
 );
+
+/** The answer of /api/ring?walk=1: the nodes in their order, and where the ring breaks. */
+export const walkShape = v.object({
+  steps: v.array(hop),
+  broken: v.nullable(v.object({ at: text, next: v.nullable(text), reason: text })),
+});

@@ -3,25 +3,24 @@
 
 import * as v from "valibot";
 import type { FileAttributes } from "../../shared/names/file_attributes.ts";
+import { fileAnswer } from "../../shared/api/file_answers.ts";
+import { checkedCid } from "../../shared/api/fields.ts";
 import { readShape } from "./answer_shape.ts";
 
-const count = v.pipe(v.number(), v.integer(), v.minValue(0));
-const known = {
-  name: v.string(),
-  cid: v.pipe(v.string(), v.regex(/^[A-Za-z0-9]{1,128}$/)),
-  size: count,
-  blocks: count,
-  chunkBytes: v.optional(count),
-  modifiedAt: v.optional(v.number(), 0),
-  writer: v.optional(v.string(), ""),
-  mtime: v.optional(v.number()),
-  mode: v.optional(count),
-};
-const knownShape = v.object(known);
-const infoShape = v.object({
-  ...known,
-  replicas: v.object({ wanted: count, least: count, zones: count }),
+const knownShape = v.object({
+  ...v.pick(fileAnswer, [
+    "name",
+    "size",
+    "blocks",
+    "modifiedAt",
+    "writer",
+    "mtime",
+    "mode",
+  ]).entries,
+  cid: checkedCid,
+  chunkBytes: v.optional(fileAnswer.entries.chunkBytes),
 });
+const infoShape = v.object({ ...knownShape.entries, replicas: fileAnswer.entries.replicas });
 
 /** A file in the pool. */
 export interface FileInfo extends KnownFile {

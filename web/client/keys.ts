@@ -1,21 +1,16 @@
 // Keys with small values. Reads see every change that was answered before, and conditional writes
 // are exact, so several programs can share counters, settings and locks.
 
-import * as v from "valibot";
 import { hasCode, SkyringError } from "../../shared/base/errors.ts";
 import { waitFor } from "../../shared/peer/wait.ts";
+import { keyAnswer } from "../../shared/api/key_answers.ts";
+import { fieldsOf } from "../../shared/api/fields.ts";
 import { readShape } from "./answer_shape.ts";
 import type { CallOptions, Connection } from "./connection.ts";
 import { pagesOf } from "./pages.ts";
 import { bodyOf } from "./sent_body.ts";
 
-const keyShape = v.object({
-  key: v.string(),
-  size: v.number(),
-  type: v.string(),
-  modifiedAt: v.number(),
-  etag: v.nullable(v.string()),
-});
+const keyShape = fieldsOf(keyAnswer, ["key", "size", "type", "modifiedAt", "etag"]);
 /** How often update() tries while others change the same key. */
 const updatesMax = 100;
 /** Longest pauses between these tries, in milliseconds: the first, and all. */

@@ -1,26 +1,14 @@
 // The members of the pool, and the node that answers.
 
-import * as v from "valibot";
+import { nodeAnswer, statusAnswer } from "../../shared/api/node_answers.ts";
+import { fieldsOf } from "../../shared/api/fields.ts";
 import { readShape } from "./answer_shape.ts";
 import type { CallOptions, Connection } from "./connection.ts";
 import { pagesOf } from "./pages.ts";
 
-const nodeShape = v.object({
-  id: v.string(),
-  name: v.string(),
-  zone: v.string(),
-  state: v.picklist(["alive", "suspect", "dead", "left"]),
-  http: v.optional(v.nullable(v.string()), null),
-  capacity: v.number(),
-  used: v.number(),
-  share: v.number(),
-});
-const statusShape = v.object({
-  ...nodeShape.entries,
-  group: v.string(),
-  version: v.string(),
-  writable: v.boolean(),
-});
+const fields = ["id", "name", "zone", "state", "http", "capacity", "used", "share"] as const;
+const nodeShape = fieldsOf(nodeAnswer, fields);
+const statusShape = fieldsOf(statusAnswer, [...fields, "group", "version", "writable"]);
 
 /** A member of the pool. */
 export interface NodeInfo {

@@ -1,31 +1,21 @@
 // What a node says about replaced and deleted files, checked.
 
 import * as v from "valibot";
+import { checkedCid, fieldsOf } from "../../shared/api/fields.ts";
+import {
+  deletedListAnswer,
+  trashDoneAnswer,
+  versionsShape,
+} from "../../shared/api/file_answers.ts";
 import { readShape } from "./answer_shape.ts";
 
-const count = v.pipe(v.number(), v.integer(), v.minValue(0));
-const cid = v.pipe(v.string(), v.regex(/^[A-Za-z0-9]{1,128}$/));
-const version = {
-  cid,
-  size: count,
-  chunkBytes: count,
-  replicas: count,
-  writtenAt: count,
-  replacedAt: count,
-  keptUntil: count,
-};
-const versionsShape = v.object({
-  cid: v.nullable(cid),
-  writtenAt: v.nullable(count),
-  items: v.array(v.object(version)),
-});
-const deletedShape = v.object({ name: v.string(), deletedAt: count, ...version });
-const trashChangeShape = v.object({
-  files: count,
-  bytes: count,
-  taken: v.array(v.string()),
-  next: v.nullable(v.string()),
-});
+const fields = ["size", "chunkBytes", "replicas", "writtenAt", "replacedAt", "keptUntil"] as const;
+const { items, writtenAt } = versionsShape.entries;
+const version = v.object({ ...v.pick(items.item, fields).entries, cid: checkedCid });
+const pastShape = v.object({ cid: v.nullable(checkedCid), writtenAt, items: v.array(version) });
+const { name, deletedAt } = deletedListAnswer.entries.items.item.entries;
+const deletedShape = v.object({ name, deletedAt, ...version.entries });
+const trashChangeShape = fieldsOf(trashDoneAnswer, ["files", "bytes", "taken", "next"]);
 
 /** A version that was replaced or deleted. Size in bytes, times in ms since the epoch. */
 export interface PastVersion {
@@ -65,7 +55,7 @@ export interface TrashChange {
 
 /** @throws {SkyringError} bad_message */
 export function readVersions(value: unknown): PastVersions {
-  return readShape(versionsShape, value);
+  return readShape(pastShape, value);
 }
 
 /** @throws {SkyringError} bad_message */

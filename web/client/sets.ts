@@ -7,6 +7,8 @@ import { SkyringError } from "../../shared/base/errors.ts";
 import { toHex } from "../../shared/base/hash.ts";
 import { provesMember } from "../../shared/merkle/proof.ts";
 import { leafHash, RootBuilder } from "../../shared/merkle/tree.ts";
+import { addedAnswer, memberAnswer, setAnswer } from "../../shared/api/set_answers.ts";
+import { fieldsOf } from "../../shared/api/fields.ts";
 import { readShape } from "./answer_shape.ts";
 import type { CallOptions, Connection } from "./connection.ts";
 import { pagesOf } from "./pages.ts";
@@ -22,15 +24,12 @@ const batchBytes = 1024 * 1024;
 /** How long a node may take to store such a request. Milliseconds. */
 const batchQuietMs = 120_000;
 
-const hex = v.pipe(v.string(), v.regex(/^0x([0-9a-f]{2})*$/));
 const setShape = v.object({
-  id: v.string(),
-  setCount: v.number(),
-  root: v.nullable(hex),
-  missing: v.optional(v.array(v.number()), []),
+  ...fieldsOf(setAnswer, ["id", "setCount", "root"]).entries,
+  missing: v.optional(setAnswer.entries.missing, []),
 });
-const addedShape = v.object({ hash: hex });
-const proofShape = v.object({ proof: v.array(hex), index: v.number(), treeSize: v.number() });
+const addedShape = fieldsOf(addedAnswer, ["hash"]);
+const proofShape = memberAnswer.entries.proof;
 
 /** A member on its way, and the number of members of its set. */
 interface Member {

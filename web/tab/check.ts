@@ -8,15 +8,10 @@ import * as v from "valibot";
 import { MiB } from "../../shared/base/limits.ts";
 import { provesMember } from "../../shared/merkle/proof.ts";
 import { leafPrefix } from "../../shared/merkle/tree.ts";
+import { memberAnswer } from "../../shared/api/set_answers.ts";
 
 /** A larger member is loaded only when the user wants it. */
 const uncheckedBytesMax = 16 * MiB;
-
-const proofShape = v.object({
-  index: v.number(),
-  treeSize: v.number(),
-  proof: v.array(v.string()),
-});
 
 const place = document.getElementById("checked");
 const button = document.querySelector<HTMLButtonElement>("[data-check]");
@@ -35,7 +30,10 @@ if (place !== null) {
 async function check(at: HTMLElement): Promise<void> {
   try {
     const { member = "", root = "", proof = "" } = at.dataset;
-    const { index, treeSize, proof: hashes } = v.parse(proofShape, JSON.parse(proof));
+    const { index, treeSize, proof: hashes } = v.parse(
+      memberAnswer.entries.proof,
+      JSON.parse(proof),
+    );
     const leaf = await leafOf(member);
     const isRight = provesMember(leaf, { index, treeSize, path: hashes.map(bytesOf) }, {
       root: bytesOf(root),

@@ -9,6 +9,9 @@ import { encodeName } from "../../shared/base/name.ts";
 import { parseCid } from "../../shared/blocks/cid.ts";
 import type { Ticket } from "../../shared/peer/admission.ts";
 import { decodeTicket } from "../../shared/peer/ticket_text.ts";
+import { rareBlocksAnswer, ticketAnswer } from "../../shared/api/tab_answers.ts";
+import { fieldsOf } from "../../shared/api/fields.ts";
+import { fileAnswer } from "../../shared/api/file_answers.ts";
 import { readShape } from "../client/answer_shape.ts";
 import { type Ask, connect } from "../client/connection.ts";
 
@@ -26,17 +29,15 @@ const cidText = v.pipe(
   }),
 );
 const ticketShape = v.object({
-  ticket: v.string(),
-  group: v.string(),
-  nodes: v.pipe(
-    v.array(v.object({ id: v.string(), name: v.string(), addresses: v.array(v.string()) })),
-    v.maxLength(64),
-  ),
+  ...fieldsOf(ticketAnswer, ["ticket", "group"]).entries,
+  nodes: v.pipe(ticketAnswer.entries.nodes, v.maxLength(64)),
 });
-const rareShape = v.object({
-  items: v.pipe(v.array(v.object({ cid: cidText, size: v.number() })), v.maxLength(1_024)),
+const rareBlock = v.object({
+  cid: cidText,
+  size: rareBlocksAnswer.entries.items.item.entries.size,
 });
-const infoShape = v.object({ cid: cidText, size: v.number() });
+const rareShape = v.object({ items: v.pipe(v.array(rareBlock), v.maxLength(1_024)) });
+const infoShape = v.object({ cid: cidText, size: fileAnswer.entries.size });
 
 /** A permit for this tab, and the nodes that accept it. */
 export interface Permit {

@@ -10,6 +10,11 @@ import { gatewayAnswerBytesMax, linePageFiles } from "../../../shared/base/limit
 import { encodeName } from "../../../shared/base/name.ts";
 import { slotOfCid } from "../../../shared/ring/slot.ts";
 import { inRingOrder } from "../../../shared/ring/token.ts";
+import { ringAnswer, walkShape } from "../../../shared/api/ring_answers.ts";
+import { nodeAnswer, statusAnswer } from "../../../shared/api/node_answers.ts";
+import { fieldsOf, listOf } from "../../../shared/api/fields.ts";
+import { healReportShape } from "../../../shared/api/job_answers.ts";
+import { fileAnswer } from "../../../shared/api/file_answers.ts";
 import { piecesOf } from "../../engine/blocks/dag_blocks.ts";
 import { requireCurrent } from "../../engine/files/pool.ts";
 
@@ -21,25 +26,14 @@ export interface LineServiceOptions {
   readonly discover: () => Promise<void> | void;
 }
 
-const memberSchema = v.object({
-  id: v.string(),
-  /** `host:port` of its line protocol; null when unknown or absent. */
-  line: v.nullish(v.string(), null),
-  state: v.picklist(["alive", "suspect", "dead", "left"]),
-});
-const ringSchema = v.object({
-  slots: v.array(v.object({ from: v.number(), to: v.number(), owners: v.array(v.string()) })),
-});
+const memberSchema = fieldsOf(nodeAnswer, ["id", "line", "state"]);
+const ringSchema = fieldsOf(ringAnswer, ["slots"]);
 const fileSchema = v.object({
-  name: v.string(),
-  cid: v.pipe(v.string(), v.transform(asCid)),
-  size: v.number(),
-  blocks: v.number(),
-  replicas: v.object({ wanted: v.number(), least: v.number() }),
-  stale: v.optional(v.boolean(), false),
+  ...fieldsOf(fileAnswer, ["name", "size", "blocks", "replicas", "stale"]).entries,
+  cid: v.pipe(fileAnswer.entries.cid, v.transform(asCid)),
 });
-const pageSchema = v.object({ items: v.array(fileSchema), next: v.nullable(v.string()) });
-const reportSchema = v.object({ kind: v.literal("report"), blocksLost: v.number() });
+const pageSchema = listOf(fileSchema);
+const reportSchema = fieldsOf(healReportShape, ["kind", "blocksLost"]);
 const problemSchema = v.object({
   code: v.string(),
   detail: v.string(),
@@ -53,8 +47,8 @@ export type LineMember = v.InferOutput<typeof memberSchema>;
 export type LineStat = v.InferOutput<typeof fileSchema>;
 
 const walkSchema = v.object({
-  steps: v.array(v.object({ node: v.string() })),
-  broken: v.nullable(v.object({ at: v.string(), reason: v.string() })),
+  steps: v.array(fieldsOf(walkShape.entries.steps.item, ["node"])),
+  broken: v.nullable(fieldsOf(walkShape.entries.broken.wrapped, ["at", "reason"])),
 });
 /** A walk along the ring, from the node that answers. */
 export type LineWalk = v.InferOutput<typeof walkSchema>;
@@ -125,8 +119,8 @@ export function createLineService({ fetch, token, discover }: LineServiceOptions
     list,
     view: async (): Promise<LineView> => {
       const [{ id }, { items }] = await Promise.all([
-        read(v.object({ id: v.string() }), "/api/status"),
-        read(v.object({ items: v.array(memberSchema) }), "/api/nodes?limit=1000"),
+        read(fieldsOf(statusAnswer, ["id"]), "/api/status"),
+        read(listOf(memberSchema), "/api/nodes?limit=1000"),
       ]);
       // /api/ring has this order too, but megabytes of slots with it.
       return { self: id, members: inRingOrder(items) };

@@ -7,6 +7,8 @@ import * as v from "valibot";
 import { SkyringError } from "../../../shared/base/errors.ts";
 import {
   forgottenAnswer,
+  type healProgressShape,
+  type healReportShape,
   jobAnswer,
   jobListAnswer,
   orderedAnswer,
@@ -18,7 +20,6 @@ import { decodeSegments, readJson } from "../http/requests.ts";
 import { type JsonResponse, jsonResponse, streamOf } from "../http/responses.ts";
 import { type App, pageQuery, route } from "./routes.ts";
 import type { Services } from "./services.ts";
-import type { HealLine } from "../../engine/replication/heal.ts";
 import { listOf } from "./nodes.ts";
 
 const orderQuery = { "dry-run": isOn, force: isOn };
@@ -144,7 +145,9 @@ export function routeJobs(app: App, services: Services): void {
 }
 
 /** One JSON document per line. When healing fails, the stream breaks off. */
-async function* linesOf(report: AsyncIterable<HealLine>): AsyncGenerator<Uint8Array, void, void> {
+async function* linesOf(
+  report: AsyncIterable<Shaped<typeof healProgressShape | typeof healReportShape>>,
+): AsyncGenerator<Uint8Array, void, void> {
   const encoder = new TextEncoder();
   for await (const line of report) yield encoder.encode(`${JSON.stringify(line)}\n`);
 }

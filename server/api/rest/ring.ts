@@ -5,8 +5,8 @@
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { keyBytesMax } from "../../../shared/base/limits.ts";
 import { allowed, checkOldName } from "../../../shared/base/name.ts";
-import { lookupAnswer, ringAnswer } from "../../../shared/api/ring_answers.ts";
-import { isOn, text } from "../../../shared/api/fields.ts";
+import { lookupAnswer, ringAnswer, type walkShape } from "../../../shared/api/ring_answers.ts";
+import { isOn, type Shaped, text } from "../../../shared/api/fields.ts";
 import { parseCid } from "../http/requests.ts";
 import type { Walk } from "../../engine/chord/ring_walk.ts";
 import { type App, route } from "./routes.ts";
@@ -35,7 +35,7 @@ export function routeRing(app: App, services: Services): void {
     gives: ringAnswer,
     handle: async (context) => {
       if (context.req.query("walk") !== "1") return jsonResponse(ring());
-      return inOtherForm(jsonResponse(await walkOf(services)));
+      return inOtherForm(jsonResponse<Shaped<typeof walkShape>>(await walkOf(services)));
     },
   });
   route(app, "GET /api/ring.dot", {

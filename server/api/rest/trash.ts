@@ -2,12 +2,16 @@
 // files ends after a page, and the answer says where to go on.
 
 import { SkyringError } from "../../../shared/base/errors.ts";
-import { deletedListAnswer, trashDoneAnswer } from "../../../shared/api/file_answers.ts";
-import { text } from "../../../shared/api/fields.ts";
+import {
+  deletedListAnswer,
+  trashDoneAnswer,
+  type versionsShape,
+} from "../../../shared/api/file_answers.ts";
+import { type Shaped, text } from "../../../shared/api/fields.ts";
 import type { Pool, TrashCursor } from "../../engine/files/pool.ts";
 import { emptyTrash, restoreFiles } from "../../engine/files/trash.ts";
 import { encodeCursor, pageOf } from "../http/requests.ts";
-import { jsonResponse } from "../http/responses.ts";
+import { type JsonResponse, jsonResponse } from "../http/responses.ts";
 import { staleHeader } from "./file_pull.ts";
 import { type App, pageQuery, route } from "./routes.ts";
 import type { Services } from "./services.ts";
@@ -44,7 +48,10 @@ export function routeTrash(app: App, { pool }: Services): void {
 }
 
 /** GET /api/files/{name}?view=versions. @throws {SkyringError} not_found */
-export async function versionsResponse(name: string, pool: Pool): Promise<Response> {
+export async function versionsResponse(
+  name: string,
+  pool: Pool,
+): Promise<JsonResponse<Shaped<typeof versionsShape>>> {
   const { stale, ...versions } = await pool.versions(name);
   return jsonResponse({ ...versions, next: null }, { headers: staleHeader({ stale }) });
 }

@@ -4,16 +4,15 @@ import * as v from "valibot";
 import { durationAdvice, parseDuration } from "../../../shared/base/units.ts";
 import { readShape } from "../../../web/client/answer_shape.ts";
 import { linesToPaste } from "../../../web/pages/access_lines.ts";
+import { accessKeyAnswer, accessKeyListAnswer } from "../../../shared/api/access_answers.ts";
+import { fieldsOf } from "../../../shared/api/fields.ts";
 import { misuse } from "./cli_failure.ts";
 import type { Command, Verb } from "./command.ts";
 import { timeText } from "./terminal.ts";
 
-const keyList = v.array(v.object({
-  id: v.string(),
-  bucket: v.nullable(v.string()),
-  rights: v.string(),
-  expires: v.nullable(v.number()),
-}));
+const keyList = v.array(
+  fieldsOf(accessKeyListAnswer.entries.items.item, ["id", "bucket", "rights", "expires"]),
+);
 
 /** The verb `access`. */
 export const accessVerb: Verb = {
@@ -37,8 +36,11 @@ async function access(command: Command): Promise<void> {
   const [bucket = null] = operands;
   const rights = flags.has("read") ? "read" : "write";
   const wish = { bucket, rights, expires: expiryOf(flags.get("expires")) };
-  const { id, secret } = await client.json("POST", "/api/access", { json: wish });
-  const key = { endpoint: client.url, id: String(id), secret: String(secret) };
+  const made = await client.json("POST", "/api/access", { json: wish });
+  const key = {
+    endpoint: client.url,
+    ...readShape(fieldsOf(accessKeyAnswer, ["id", "secret"]), made),
+  };
   terminal.table(Object.entries(key), key);
   for (const line of ["", ...linesToPaste({ ...key, bucket })]) terminal.say(line);
 }

@@ -4,20 +4,15 @@ import * as v from "valibot";
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { formatCount } from "../../../shared/base/units.ts";
 import { readShape } from "../../../web/client/answer_shape.ts";
+import { processShape } from "../../../shared/api/cluster_answers.ts";
+import { fieldsOf } from "../../../shared/api/fields.ts";
+import { planShape } from "../../../shared/api/job_answers.ts";
 import { CliFailure, exitCodes, misuse } from "./cli_failure.ts";
 import type { Command, Verb } from "./command.ts";
 import { agrees } from "./question.ts";
 
 const root = "/api/cluster/nodes";
 const changes = ["start", "stop", "kill", "pause", "resume", "remove"];
-const rowSchema = v.object({
-  name: v.string(),
-  state: v.string(),
-  pid: v.nullable(v.number()),
-  starts: v.number(),
-  linePort: v.number(),
-  http: v.string(),
-});
 
 /** The verb `cluster`. */
 export const clusterVerb: Verb = {
@@ -52,7 +47,7 @@ async function cluster(command: Command): Promise<void> {
   terminal.give({ name, state: "removed" });
 }
 
-const planSchema = v.object({ plan: v.object({ lost: v.number(), below: v.number() }) });
+const planSchema = v.object({ plan: fieldsOf(planShape, ["lost"]) });
 
 /** Asks before a process goes that has the last copy of something. @throws {CliFailure} */
 async function requireCopiesElsewhere(command: Command, name: string): Promise<void> {
@@ -81,7 +76,7 @@ async function missedWithout({ client }: Command, name: string): Promise<string 
 }
 
 async function processes({ client }: Command) {
-  return readShape(v.object({ items: v.array(rowSchema) }), await client.json("GET", root));
+  return readShape(v.object({ items: v.array(processShape) }), await client.json("GET", root));
 }
 
 async function list(command: Command): Promise<void> {
@@ -96,7 +91,7 @@ async function list(command: Command): Promise<void> {
 }
 
 function tell({ terminal }: Command, answer: Record<string, unknown>): void {
-  const { name, state } = readShape(rowSchema, answer);
+  const { name, state } = readShape(processShape, answer);
   terminal.say(`${name} ${state}`);
   terminal.give(answer);
 }

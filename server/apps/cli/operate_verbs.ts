@@ -5,42 +5,29 @@ import * as v from "valibot";
 import { replicasDefault } from "../../../shared/base/limits.ts";
 import { formatSize, parseSize, sizeAdvice } from "../../../shared/base/units.ts";
 import { readShape } from "../../../web/client/answer_shape.ts";
+import { fieldsOf } from "../../../shared/api/fields.ts";
+import { forgottenAnswer, planShape } from "../../../shared/api/job_answers.ts";
 import { CliFailure, exitCodes, failureOf, misuse } from "./cli_failure.ts";
 import type { Command, Verb } from "./command.ts";
 import { followJob } from "./job_verbs.ts";
 
-const planSchema = v.object({
-  action: v.string(),
-  remaining: v.number(),
-  held: v.number(),
-  heldBytes: v.number(),
-  blocks: v.number(),
-  bytes: v.number(),
-  below: v.number(),
-  lost: v.number(),
-  neededBytes: v.number(),
-  freeBytes: v.number(),
-  keptBytes: v.number(),
-});
+const planSchema = fieldsOf(planShape, [
+  "action",
+  "remaining",
+  "held",
+  "heldBytes",
+  "blocks",
+  "bytes",
+  "below",
+  "lost",
+  "neededBytes",
+  "freeBytes",
+  "keptBytes",
+]);
 
 type Plan = v.InferOutput<typeof planSchema>;
 
-const forgottenSchema = v.object({
-  id: v.string(),
-  done: v.boolean(),
-  epoch: v.number(),
-  forced: v.boolean(),
-  mayBeLost: v.object({
-    blocksChecked: v.number(),
-    blocksLost: v.number(),
-    files: v.array(v.string()),
-    filesLost: v.number(),
-    slotsUndecided: v.number(),
-    slots: v.number(),
-    waitsFor: v.array(v.string()),
-    complete: v.boolean(),
-  }),
-});
+const forgottenSchema = fieldsOf(forgottenAnswer, ["done", "epoch", "forced", "mayBeLost"]);
 
 const orderFlags = { "dry-run": "switch", "force": "switch", "detach": "switch" } as const;
 

@@ -3,6 +3,8 @@
 // processes. The gateway has already checked the access.
 
 import { isRefusal, SkyringError } from "../../../shared/base/errors.ts";
+import type { Shaped } from "../../../shared/api/fields.ts";
+import type { processShape } from "../../../shared/api/cluster_answers.ts";
 import type { OwnRoutes } from "../gateway/gateway.ts";
 import { decodeSegments } from "../../api/http/requests.ts";
 import type { Operation } from "../../api/rest/routes.ts";
@@ -11,7 +13,7 @@ import { jsonResponse } from "../../api/http/responses.ts";
 import type { ClusterWord } from "../../api/rest/gateway_word.ts";
 import { seeOther } from "../../api/dashboard/ui_answer.ts";
 import { readForm } from "../../api/dashboard/ui_form.ts";
-import type { ClusterNode, ClusterOrders } from "./cluster.ts";
+import type { ClusterOrders } from "./cluster.ts";
 
 const root = "/api/cluster/nodes";
 const rootSegments = 3;
@@ -139,7 +141,7 @@ async function answerList(method: string, cluster: ClusterOrders): Promise<Respo
   return jsonResponse(added, { status: 201, headers: { location: `${root}/${added.name}` } });
 }
 
-function rowOf(cluster: ClusterOrders, name: string): ClusterNode {
+function rowOf(cluster: ClusterOrders, name: string): Shaped<typeof processShape> {
   const row = cluster.nodes().find((node) => node.name === name);
   if (row !== undefined) return row;
   throw new SkyringError("not_found", `Cannot find node ${name} in this cluster`);

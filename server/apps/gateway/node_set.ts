@@ -28,6 +28,8 @@ import {
   TokenProver,
 } from "../../api/http/token_proof.ts";
 import { unreachable } from "../../../web/client/answer_error.ts";
+import { nodeAnswer } from "../../../shared/api/node_answers.ts";
+import { fieldsOf, listOf } from "../../../shared/api/fields.ts";
 import { isLoopback } from "../../platform/net/loopback.ts";
 import { keptConnections } from "../../platform/net/node_socket.ts";
 import type { Log } from "../../platform/work/log.ts";
@@ -87,9 +89,7 @@ export interface NodeSetOptions {
   readonly waits?: { readonly pollMs: number; readonly timeoutMs: number };
 }
 
-const netmapSchema = v.object({
-  items: v.array(v.object({ http: v.nullish(v.string()), state: v.string() })),
-});
+const netmapSchema = listOf(fieldsOf(nodeAnswer, ["http", "state"]));
 
 /** Which node a caller wants. */
 export interface Choice {
@@ -299,7 +299,7 @@ export class NodeSet {
       const learned = new Map<string, string>();
       this.#isTold = true;
       for (const { http, state } of items) {
-        if (http === null || http === undefined || !URL.canParse(http)) continue;
+        if (http === null || !URL.canParse(http)) continue;
         const { origin, hostname } = new URL(http);
         if (near || !isLoopback(hostname)) learned.set(origin, state);
       }
