@@ -24,8 +24,16 @@ async function skyring(home: string, args: readonly string[], input = "") {
 Deno.test("login stores what works, later verbs fail over, and logout forgets", async () => {
   await using temp = await tempFolder();
   const nodeNamed = (name: string) =>
-    new NodeChild({ name, folder: temp.path, port: freePort(), p2pPort: freePort(), flags: ["--no-mdns"] });
+    new NodeChild({
+      name,
+      folder: temp.path,
+      port: freePort(),
+      p2pPort: freePort(),
+      flags: ["--no-mdns"],
+    });
   const [node, stranger] = [nodeNamed("Küche"), nodeNamed("stranger")];
+  const second = nodeNamed("second");
+  const ownToken = "the-second-has-its-own";
   const off = `127.0.0.1:${freePort()}`;
   const home = join(temp.path, "laptop");
   const expect = async (code: number, pattern: RegExp, args: readonly string[], input?: string) => {
@@ -34,19 +42,30 @@ Deno.test("login stores what works, later verbs fail over, and logout forgets", 
     assert.equal(said.code, code, said.text);
   };
   try {
-    await Promise.all([node.start(), stranger.start(["--group=other"])]);
+    await Promise.all([
+      node.start(),
+      stranger.start(["--group=other"]),
+      second.start([`--join=127.0.0.1:${node.options.port}`, `--token=${ownToken}`]),
+    ]);
     for (const one of [node, stranger]) {
       await until("a pool", async () => (await one.json("/api/status")).writable === true);
     }
+    await until("the join", async () => (await node.json("/api/status")).roster.members === 2);
     await expect(5, /needs its token/, ["login", node.url]);
     await expect(1, /Cannot log in to/, ["login", off, `--token=${testToken}`]);
     await expect(2, /different pools/, ["login", node.url, stranger.url, `--token=${testToken}`]);
     await expect(3, /Not logged in/, ["login"]);
-    await expect(0, /stored anyway/, ["login", off, node.url, "--token-stdin"], `${testToken}\r\n`);
+    await expect(
+      0,
+      /stored anyway/,
+      ["login", off, second.url, node.url, "--token-stdin"],
+      `${testToken}\r\n${ownToken}\r\n`,
+    );
     const file = join(home, "login.json");
     assert.equal((Deno.statSync(file).mode ?? 0) & 0o777, 0o600);
     await expect(5, /does not accept this token/, ["login", node.url, "--token=wrong"]);
     await expect(0, /hello\.txt/, ["push", "-", "hello.txt"], "Hello");
+    await second.stop();
     await expect(0, /^Hello$/, ["pull", "hello.txt", "-"]);
     await expect(0, /Küche +alive/, ["nodes"]);
     await expect(5, /login URL/, ["ls", "--node", stranger.url]);
@@ -55,6 +74,6 @@ Deno.test("login stores what works, later verbs fail over, and logout forgets", 
     await expect(0, /logged out/, ["logout"]);
     await expect(5, /login URL/, ["ls", "--node", node.url]);
   } finally {
-    await Promise.all([node.end(), stranger.end()]);
+    await Promise.all([node.end(), stranger.end(), second.end()]);
   }
 });

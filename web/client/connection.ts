@@ -21,6 +21,8 @@ const retryAfterMsMax = 10_000;
 export interface ConnectionOptions {
   /** The admin token of the pool. Nodes on this machine ask for none. */
   readonly token?: string | undefined;
+  /** The tokens of nodes that have their own, by URL without a slash at the end. */
+  readonly tokens?: Readonly<Record<string, string | undefined>> | undefined;
   /** How long to wait for nodes that are starting or busy. Default: 10 seconds. */
   readonly patienceMs?: number | undefined;
   /** Sends each request to a node chosen at random, instead of the one that answered last. */
@@ -207,7 +209,8 @@ async function askOne(base: string, request: Request): Promise<WholeAnswer | Fai
 }
 
 function send(base: string, request: Request, watch: QuietWatch): Promise<Response> {
-  const { method, path, json, body, token, onSent } = request;
+  const { method, path, json, body, onSent } = request;
+  const token = request.tokens?.[base] ?? request.token;
   const headers = {
     ...(token === undefined ? {} : { authorization: `Bearer ${token}` }),
     ...(json === undefined ? {} : { "content-type": "application/json" }),

@@ -38,7 +38,8 @@ export const commonFlags: Flags = {
 
 /** What the flags of every verb mean. */
 export const commonFlagHelp: Readonly<Record<string, string>> = {
-  "--node URL|FOLDER": "nodes (URL,URL) or a data folder (else SKYRING_NODE, the login, a local node)",
+  "--node URL|FOLDER":
+    "nodes (URL,URL) or a data folder (else SKYRING_NODE, the login, a local node)",
   "--token TOKEN": "the admin token (else SKYRING_TOKEN, that of the login or of a local node)",
   "--json": "prints JSON, for scripts",
   "--quiet": "prints no progress and no notes",

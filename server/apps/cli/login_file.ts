@@ -1,4 +1,4 @@
-// What `skyring login` stores: the addresses of one pool, and its token. Only the user can read it.
+// What `skyring login` stores: the addresses of one pool, and their tokens. Only its user reads it.
 
 import { dirname, join } from "node:path";
 import * as v from "valibot";
@@ -8,10 +8,10 @@ import { misuse } from "./cli_failure.ts";
 
 const loginShape = v.object({
   urls: v.pipe(v.array(v.pipe(v.string(), v.url())), v.minLength(1)),
-  token: v.optional(v.string()),
+  tokens: v.record(v.string(), v.optional(v.string())),
 });
 
-/** Origins of nodes or gateways, and the token for all of them. */
+/** Origins of nodes or gateways, and the token of each: a node that was given none made its own. */
 export type Login = v.InferOutput<typeof loginShape>;
 
 /** The file, in the folder that also holds `data/`. */

@@ -10,7 +10,7 @@ import { isLoopback } from "../../platform/net/loopback.ts";
 import { homeFolder } from "../launch/program.ts";
 import { CliFailure, exitCodes, failureOf, misuse } from "./cli_failure.ts";
 import type { Command, Verb } from "./command.ts";
-import { type Login, loginPath, readLogin, removeLogin, writeLogin } from "./login_file.ts";
+import { loginPath, readLogin, removeLogin, writeLogin } from "./login_file.ts";
 import { checkedToken, givenToken, originsOf } from "./node_choice.ts";
 import { askHidden } from "./secrets.ts";
 
@@ -25,7 +25,9 @@ export const loginVerb: Verb = {
   examples: ["login attic:8080 desk:8080", "login https://pool.example --token-stdin"],
   operands: [0, addressesMax],
   flags: { "token-stdin": "switch" },
-  flagHelp: { "--token-stdin": "reads the token from standard input, instead of asking for it" },
+  flagHelp: {
+    "--token-stdin": "reads the tokens from standard input, one a line, and asks for none",
+  },
   choosesNodes: true,
   run: login,
 };
@@ -39,29 +41,36 @@ export const logoutVerb: Verb = {
   run: logout,
 };
 
-/** What one address said: the pool that it belongs to, or why it did not. */
-type Answer = { readonly url: string } & ({ readonly pool: string } | { readonly error: unknown });
+/** What one address said to a token: the pool that it belongs to, or why it did not. */
+type Answer =
+  & { readonly url: string; readonly token: string | undefined }
+  & ({ readonly pool: string } | { readonly error: unknown });
 
 async function login(command: Command): Promise<void> {
   const { args: { operands, flags }, terminal, signal } = command;
   const asked = operands.length > 0 ? operands.join(",") : flags.get("node");
   if (asked === undefined) return show(command);
   const urls = originsOf(asked);
-  let token = flags.has("token-stdin")
-    ? checkedToken(await new Response(Deno.stdin.readable).text())
-    : givenToken(flags.get("token"), (name) => Deno.env.get(name));
-  let answers = await askAll({ urls, token }, signal);
-  if (token === undefined && answers.some(isRefusal)) {
-    token = askToken();
-    answers = await askAll({ urls, token }, signal);
+  const known = await givenTokens(flags);
+  const answers = await Promise.all(urls.map((url) => tryTokens(url, known, signal)));
+  const mayAsk = known.length === 0 && Deno.stdin.isTerminal();
+  for (const [index, answer] of answers.entries()) {
+    if (!mayAsk || !isRefusal(answer)) continue;
+    // Nodes that were started with one token need it only once.
+    if (known.length > 0) answers[index] = await tryTokens(answer.url, known, signal);
+    if (!isRefusal(answers[index] ?? answer)) continue;
+    const typed = checkedToken(askHidden(`Token of ${answer.url}: `));
+    known.push(typed);
+    answers[index] = await tryTokens(answer.url, [typed], signal);
   }
   requireOnePool(answers);
-  await writeLogin(homeFolder(), { urls, token });
+  const tokens = Object.fromEntries(answers.map(({ url, token }) => [url, token ?? known[0]]));
+  await writeLogin(homeFolder(), { urls, tokens });
   for (const answer of answers) {
     if ("error" in answer) terminal.warn(`${failureOf(answer.error).message}; it is stored anyway`);
   }
   const isInClear = (url: string) => url.startsWith("http:") && !isLoopback(new URL(url).hostname);
-  if (token !== undefined && urls.some(isInClear)) {
+  if (urls.some(isInClear)) {
     terminal.remark("http:// does not encrypt the token; use it only on a network that you trust");
   }
   if (Deno.env.get("SKYRING_NODE")) terminal.warn("SKYRING_NODE is set, and wins over the login");
@@ -82,23 +91,30 @@ async function logout({ terminal }: Command): Promise<void> {
   terminal.report(removed ? "logged out" : "not logged in", { removed });
 }
 
-function askToken(): string {
-  if (Deno.stdin.isTerminal()) return checkedToken(askHidden("Token: "));
-  const advice = "give it with --token-stdin, --token or SKYRING_TOKEN";
-  throw new CliFailure(exitCodes.notAllowed, `Cannot log in: the pool needs its token; ${advice}`);
+async function givenTokens(flags: Command["args"]["flags"]): Promise<string[]> {
+  if (flags.has("token-stdin")) {
+    const text = await new Response(Deno.stdin.readable).text();
+    return text.trim().split(/[\r\n]+/).map(checkedToken);
+  }
+  const token = givenToken(flags.get("token"), (name) => Deno.env.get(name));
+  return token === undefined ? [] : [token];
 }
 
-function askAll({ urls, token }: Login, signal: AbortSignal): Promise<Answer[]> {
-  return Promise.all(urls.map(async (url) => {
-    const client = new SkyringClient(url, { token, signal, patienceMs: 0 });
-    try {
-      const status = await client.json("GET", "/api/status", { quietMs: answerMsMax });
-      return { url, pool: readShape(statusShape, status).roster.lineage };
-    } catch (error) {
-      signal.throwIfAborted();
-      return { url, error };
-    }
-  }));
+/** The answer to the first token that the address does not refuse, or to the last one. */
+async function tryTokens(
+  url: string,
+  [token, ...others]: readonly string[],
+  signal: AbortSignal,
+): Promise<Answer> {
+  const client = new SkyringClient(url, { token, signal, patienceMs: 0 });
+  try {
+    const status = await client.json("GET", "/api/status", { quietMs: answerMsMax });
+    return { url, token, pool: readShape(statusShape, status).roster.lineage };
+  } catch (error) {
+    signal.throwIfAborted();
+    const answer = { url, token, error };
+    return isRefusal(answer) && others.length > 0 ? await tryTokens(url, others, signal) : answer;
+  }
 }
 
 function isRefusal(answer: Answer): boolean {
@@ -109,8 +125,10 @@ function isRefusal(answer: Answer): boolean {
 function requireOnePool(answers: readonly Answer[]): void {
   const refusing = answers.find(isRefusal);
   if (refusing !== undefined) {
-    const message = `Cannot log in: ${refusing.url} does not accept this token; ` +
-      'it is in the file "token" in the data folder of the node';
+    const fault = refusing.token === undefined
+      ? "needs its token; give it with --token-stdin, --token or SKYRING_TOKEN"
+      : 'does not accept this token; each node has its own in the file "token" of its data folder';
+    const message = `Cannot log in: ${refusing.url} ${fault}`;
     throw new CliFailure(exitCodes.notAllowed, message);
   }
   const good = answers.filter((answer) => "pool" in answer);

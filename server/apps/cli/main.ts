@@ -37,7 +37,7 @@ async function run(signal: AbortSignal): Promise<ExitCode> {
     console.log(verb === undefined ? "" : verbHelp(verb));
     return exitCodes.done;
   }
-  const { urls, token, advice } = await chooseNode({
+  const { urls, tokens, advice } = await chooseNode({
     node: args.flags.get("node"),
     token: args.flags.get("token"),
     environment: (name) => verb.choosesNodes ? undefined : Deno.env.get(name),
@@ -46,7 +46,7 @@ async function run(signal: AbortSignal): Promise<ExitCode> {
     places: pathPlaces(),
   });
   const client = new SkyringClient(await answeringFirst(urls, signal), {
-    token,
+    tokens,
     signal,
     patienceMs,
     nameSecret: args.flags.has("hide-names") ? readPassphrase() : undefined,

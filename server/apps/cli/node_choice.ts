@@ -1,6 +1,6 @@
-// Chooses the nodes for a command: --node, else SKYRING_NODE, else those of `skyring login`, else the
-// gateway or first node running under data/, else 127.0.0.1:8080. --node may also be the data folder
-// of a node on this machine. A token from that folder or from the login goes only to its own nodes.
+// Chooses the nodes for a command: --node, else SKYRING_NODE, else those of `skyring login`, else
+// the gateway or first node running under data/, else 127.0.0.1:8080. --node may also be the data
+// folder of a node on this machine. A token from that folder or the login goes only to its node.
 
 import { withoutSecrets } from "../../../shared/base/visible.ts";
 import { waitFor } from "../../../shared/peer/wait.ts";
@@ -24,10 +24,8 @@ const fallback = "http://127.0.0.1:8080";
 const headStartMs = 250;
 const probeMsMax = 5_000;
 
-/** The addresses for requests, and their token. */
-export interface NodeChoice {
-  readonly urls: readonly string[];
-  readonly token: string | undefined;
+/** The addresses for requests, and their tokens. */
+export interface NodeChoice extends Login {
   /** The error text when nothing answers at an address that the command does not name. */
   readonly advice?: string;
 }
@@ -61,11 +59,14 @@ export async function chooseNode(options: {
   );
   const holders = urls.map((url) => running.find(({ http }) => isSamePlace(http ?? "", url)));
   acceptChains(holders.flatMap((holder) => holder?.tlsChain ?? []));
-  const isLoggedIn = named === undefined && urls.every((url) => login?.urls.includes(url));
-  const token = givenToken(options.token, options.environment) ??
-    (isLoggedIn ? login?.token : undefined) ?? await tokenOf(holders);
+  const given = givenToken(options.token, options.environment);
+  const tokens: Login["tokens"] = {};
+  for (const [index, url] of urls.entries()) {
+    const folder = holders[index]?.folder;
+    tokens[url] = given ?? (folder && await readSecret(folder, "token")) ?? login?.tokens[url];
+  }
   const advice = login !== undefined ? loginAdvice : running.length === 0 ? startAdvice : undefined;
-  return { urls, token, ...(asked === undefined && advice !== undefined ? { advice } : {}) };
+  return { urls, tokens, ...(asked === undefined && advice !== undefined ? { advice } : {}) };
 }
 
 /** The origins in a list of addresses. @throws {SkyringError} bad_setting */
@@ -94,8 +95,8 @@ export function checkedToken(text: string): string {
 }
 
 /**
- * The addresses, with one that answers in front. A machine that is switched off refuses nothing, and
- * would hold up each command until a request times out.
+ * The addresses, with one that answers in front. A machine that is switched off refuses nothing,
+ * and would hold up each command until a request times out.
  */
 export async function answeringFirst(
   urls: readonly string[],
@@ -113,14 +114,6 @@ export async function answeringFirst(
   })).catch(() => undefined); // the verb's own request tells why nobody answers
   found.abort();
   return first === undefined ? urls : [first, ...urls.filter((url) => url !== first)];
-}
-
-/** The token of nodes on this machine, if all addresses are theirs and they share it. */
-async function tokenOf(
-  holders: readonly (FolderHolder | undefined)[],
-): Promise<string | undefined> {
-  const tokens = await Promise.all(holders.map((one) => one && readSecret(one.folder, "token")));
-  return tokens.every((token) => token === tokens[0]) ? tokens[0] : undefined;
 }
 
 /** Lets all requests of this process accept the certificates of nodes on this machine. */

@@ -34,34 +34,56 @@ Deno.test("chooseNode() prefers what was asked for, then a gateway, then a node,
       login,
       places: { userFolder: dataRoot, tildeFolder: () => dataRoot, exists: () => false },
     });
+  const tokens = async (...args: Parameters<typeof choose>) =>
+    Object.values((await choose(...args)).tokens);
   const { advice, ...none } = await choose();
-  assert.deepEqual(none, { urls: ["http://127.0.0.1:8080"], token: undefined });
+  assert.deepEqual(none, {
+    urls: ["http://127.0.0.1:8080"],
+    tokens: { "http://127.0.0.1:8080": undefined },
+  });
   assert.match(advice ?? "", /^no node runs under data\/; start one with `deno task node`/);
   const named = await choose("127.0.0.1:9");
   assert.equal(named.advice, undefined, "who names a node is told about that one");
   const node = await hold("7000", "http://127.0.0.1:7000");
   assert.equal((await choose()).urls[0], "http://127.0.0.1:7000");
   const gateway = await hold("gateway/8000", "http://127.0.0.1:8000");
-  const through = { urls: ["http://127.0.0.1:8000"], token: "token of gateway/8000" };
+  const through = {
+    urls: ["http://127.0.0.1:8000"],
+    tokens: { "http://127.0.0.1:8000": "token of gateway/8000" },
+  };
   assert.deepEqual(await choose(), through);
-  const asked = { urls: ["http://127.0.0.1:7000"], token: "token of 7000" };
+  const asked = {
+    urls: ["http://127.0.0.1:7000"],
+    tokens: { "http://127.0.0.1:7000": "token of 7000" },
+  };
   assert.deepEqual(await choose("127.0.0.1:7000"), asked);
   assert.deepEqual(await choose(undefined, { SKYRING_NODE: "http://127.0.0.1:7000" }), asked);
-  assert.deepEqual((await choose("localhost:7000")).token, asked.token, "another name of it");
-  assert.equal((await choose("10.0.0.1:7000")).token, undefined, "another machine's port");
+  assert.deepEqual(await tokens("localhost:7000"), ["token of 7000"], "another name of it");
+  assert.deepEqual(await tokens("10.0.0.1:7000"), [undefined], "another machine's port");
   await gateway.release();
   assert.deepEqual(await choose(), asked);
   assert.deepEqual(await choose("7000"), asked, "named by its data folder");
   assert.deepEqual(await choose(join(dataRoot, "7000")), asked);
   assert.deepEqual(await choose("~/7000"), asked);
   assert.deepEqual(await choose(undefined, { SKYRING_NODE: "", SKYRING_TOKEN: "" }), asked);
-  assert.equal((await choose(undefined, { SKYRING_TOKEN: "typed\r\n" })).token, "typed");
-  assert.equal((await choose("localhost:7000,b:1")).token, undefined, "one is another machine");
-  const login = { urls: ["http://a:1", "http://b:1"], token: "stored" };
+  assert.deepEqual(await tokens(undefined, { SKYRING_TOKEN: "typed\r\n" }), ["typed"]);
+  assert.deepEqual(
+    await tokens("localhost:7000,b:1"),
+    ["token of 7000", undefined],
+    "one is another machine",
+  );
+  const login = {
+    urls: ["http://a:1", "http://b:1"],
+    tokens: { "http://a:1": "a", "http://b:1": "stored" },
+  };
   const { advice: _, ...loggedIn } = await choose(undefined, {}, login);
   assert.deepEqual(loggedIn, login, "a login wins over a node on this machine");
-  assert.equal((await choose("b:1", {}, login)).token, "stored");
-  assert.equal((await choose("b:1,c:1", {}, login)).token, undefined, "c is not of the login");
+  assert.deepEqual(await tokens("b:1", {}, login), ["stored"]);
+  assert.deepEqual(
+    await tokens("b:1,c:1", {}, login),
+    ["stored", undefined],
+    "c is not of the login",
+  );
   assert.deepEqual(await choose("7000", {}, login), asked);
   const starting = await hold("7002", null);
   await assert.rejects(choose("7002"), /the one in 7002 is still starting/);
