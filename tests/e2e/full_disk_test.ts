@@ -3,7 +3,9 @@
 
 import assert from "node:assert/strict";
 import { needing } from "../gate/needs.ts";
+import { inFolder } from "../temp_folder.ts";
 import { bytesOf, digestOfBody, digestOfSeed, put } from "./content.ts";
+import { command, makeImage, whileMounted } from "./loop_disk.ts";
 import type { NodeChild } from "./node_child.ts";
 import { NodePool } from "./node_pool.ts";
 import { until } from "./until.ts";
@@ -91,6 +93,42 @@ Deno.test({
   },
 });
 
+Deno.test({
+  ...needing(["mkfs.btrfs"], "a node whose quota is full goes on, starts, and writes again"),
+  fn: () =>
+    inFolder(async (top) => {
+      const [image, folder] = [`${top}/image`, `${top}/disk`];
+      await makeImage(image, "btrfs");
+      await whileMounted({ image, folder, options: ["compress-force=zstd"] }, async () => {
+        await command("btrfs", ["quota", "enable", folder]);
+        await command("btrfs", ["qgroup", "limit", "48M", folder]);
+        await NodePool.with({ nodes: 1, folder }, async (pool) => {
+          const node = pool.node(0);
+          const count = await fill(node);
+          assert.ok(count >= 2 && count <= 8, `${count} files beside a reserve that takes space`);
+          await until("that the database finds no room", async () => {
+            await takeAll(`${folder}/other`);
+            const response = await node.request("/api/kv/a", { method: "PUT", body: "a" });
+            await response.body?.cancel();
+            return [503, 507].includes(response.status);
+          });
+          await reads(node, count);
+          await Deno.remove(`${folder}/other`);
+          await command("btrfs", ["qgroup", "limit", "96M", folder]);
+          await until("that it writes again", async () => {
+            return (await put(node, "again", { body: bytesOf(99, fileBytes) })).status === 201;
+          });
+          // The quota fills while the node is down. Only its reserve lets it start.
+          await node.kill();
+          await takeAll(`${folder}/other`);
+          await node.start();
+          await pool.formed();
+          await reads(node, count);
+        });
+      });
+    }),
+});
+
 /** All files but the first. */
 async function reads(node: NodeChild, count: number): Promise<void> {
   for (let index = 1; index < count; index++) {
@@ -102,17 +140,12 @@ async function reads(node: NodeChild, count: number): Promise<void> {
 
 async function takeAll(path: string): Promise<void> {
   const file = await Deno.open(path, { append: true, create: true });
-  const part = new Uint8Array(65_536);
+  const part = crypto.getRandomValues(new Uint8Array(65_536));
   try {
     while (true) await file.write(part);
   } catch (error) {
-    assert.match(String(error), /No space|os error 28/);
+    assert.match(String(error), /No space|os error (28|122)/);
   } finally {
     file.close();
   }
-}
-
-async function command(program: string, args: string[]): Promise<void> {
-  const { code, stderr } = await new Deno.Command(program, { args }).output();
-  assert.equal(code, 0, `${program} ${args.join(" ")}: ${new TextDecoder().decode(stderr)}`);
 }

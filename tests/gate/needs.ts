@@ -25,6 +25,8 @@ export type Need =
   | "git"
   | "vectors"
   | "ip"
+  | "mkfs.btrfs"
+  | "mkfs.ext4"
   | "mount";
 
 const remedies: Readonly<Record<Need, string>> = {
@@ -49,6 +51,8 @@ const remedies: Readonly<Record<Need, string>> = {
   s3cmd: "the Debian package s3cmd",
   s3fs: "the Debian package s3fs, and rights to mount with FUSE (root)",
   ip: "the Debian package iproute2, and rights to make network namespaces (root)",
+  "mkfs.btrfs": "the Debian package btrfs-progs, a kernel with btrfs, and loop devices (root)",
+  "mkfs.ext4": "the Debian package e2fsprogs, and loop devices (root)",
   mount: "the Debian package mount, and rights to mount a tmpfs (root)",
   vectors: "the public test vectors, their folder named by SKYRING_VECTORS",
 };
@@ -64,7 +68,7 @@ export function needing(
 
 /** How to make an ignored test run, taken from its name; undefined when it does not say. */
 export function remedyOf(testName: string): string | undefined {
-  const needs = testName.match(/\[needs ([a-z0-9, ]+)\]$/)?.[1]?.split(", ") ?? [];
+  const needs = testName.match(/\[needs ([a-z0-9., ]+)\]$/)?.[1]?.split(", ") ?? [];
   const known = needs.filter((need): need is Need => need in remedies);
   const missing = known.filter((need) => !isPresent(need));
   return missing.length === 0 ? undefined : missing.map((need) => remedies[need]).join(", and ");
@@ -73,7 +77,8 @@ export function remedyOf(testName: string): string | undefined {
 /** Whether the need is met on this machine. @throws never */
 export function isPresent(need: Need): boolean {
   if (["ip", "mount", "s3fs"].includes(need) && Deno.uid() !== 0) return false;
-  if (need === "s3fs" && !canMountFuse()) return false;
+  if (need === "s3fs" && !canOpen("/dev/fuse")) return false;
+  if (need.startsWith("mkfs.") && !canOpen("/dev/loop-control")) return false;
   if (need === "vectors") return (Deno.env.get("SKYRING_VECTORS") ?? "") !== "";
   const folders = (Deno.env.get("PATH") ?? "").split(Deno.build.os === "windows" ? ";" : ":");
   return folders.some((folder) => {
@@ -86,9 +91,9 @@ export function isPresent(need: Need): boolean {
 }
 
 /** A container may have the device, and yet forbid to open it. */
-function canMountFuse(): boolean {
+function canOpen(device: string): boolean {
   try {
-    Deno.openSync("/dev/fuse", { read: true, write: true }).close();
+    Deno.openSync(device, { read: true, write: true }).close();
     return true;
   } catch {
     return false;

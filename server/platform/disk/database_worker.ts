@@ -25,6 +25,9 @@ const walPagesMax = 16_384;
 /** A database up to this size is checked at every start (0.3 s), others after a crash only. */
 const checkBytesMax = 256 * 1024 * 1024;
 
+/** Room may come between a refused write and the probe, but hardly so many times in a row. */
+const unexplainedMax = 3;
+
 /** SQLite's default page. */
 const pageBytes = 4_096;
 /** So many statements and pages of blobs are committed before the sizes are looked at again. */
@@ -33,6 +36,8 @@ const uncheckedMax = 256;
 let database: DatabaseSync | undefined;
 let path = "";
 let synced = true;
+/** Failed writes in a row after which the disk had room. */
+const unexplained = { commit: 0, checkpoint: 0 };
 let unchecked = 0;
 let known: DatabaseSizes = { database: 0, wal: 0 };
 const texts: string[] = [];
@@ -186,9 +191,10 @@ function commitWhatWorks(
     }
     isRunning = false;
     opened.exec("COMMIT");
+    unexplained.commit = 0;
     return transactions.map(() => null);
   } catch (thrown) {
-    const failure = judged(thrown);
+    const failure = judged(thrown, "commit");
     if (failure.kind !== "full" && !(isRunning && failure.kind === "statement")) throw thrown;
     if (opened.isTransaction) opened.exec("ROLLBACK");
     if (transactions.length <= 1) return [failure];
@@ -219,17 +225,20 @@ function checkpointWhenLong(opened: DatabaseSync): void {
 function checkpoint(opened: DatabaseSync, mode: "PASSIVE" | "TRUNCATE" = "PASSIVE"): void {
   try {
     opened.prepare(`PRAGMA wal_checkpoint(${mode})`).get();
+    unexplained.checkpoint = 0;
   } catch (thrown) {
-    if (judged(thrown).kind !== "full") throw thrown;
+    if (judged(thrown, "checkpoint").kind !== "full") throw thrown;
   }
 }
 
 /** As failureOf(), but a write that a quota refused counts as a full disk. */
-function judged(thrown: unknown): Failure {
+function judged(thrown: unknown, during?: keyof typeof unexplained): Failure {
   const failure = failureOf(thrown);
   if (!isFailedWrite(thrown)) return failure;
   try {
-    return hasRoomBeside(path) ? failure : { kind: "full", message: "the disk or quota is full" };
+    const isBroken = hasRoomBeside(path) &&
+      (during === undefined || ++unexplained[during] > unexplainedMax);
+    return isBroken ? failure : { kind: "full", message: "the disk or quota is full" };
   } catch {
     return failure; // the probe failed for another reason than space
   }

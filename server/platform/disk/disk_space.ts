@@ -4,6 +4,7 @@
 
 import { randomFillSync } from "node:crypto";
 import { statfsSync } from "node:fs";
+import { dirname } from "node:path";
 import { diskReserveBytes } from "../../../shared/base/disk_limits.ts";
 import { MiB } from "../../../shared/base/limits.ts";
 import { removeIfThere, statIfThere } from "./durable_file.ts";
@@ -115,12 +116,15 @@ export async function openDiskReserve(path: string): Promise<DiskReserve> {
   const restore = async () => {
     if (held) return true;
     try {
-      await fill(path);
-      held = true;
+      // A reserve that takes the last space would fill the disk by itself.
+      if (freeBytes(dirname(path)) >= diskReserveBytes + probeBytes) {
+        await fill(path);
+        held = hasRoomBeside(path);
+      }
     } catch (thrown) {
       if (!isDiskFull(thrown)) throw thrown;
-      await release();
     }
+    if (!held) await release();
     return held;
   };
   await restore();

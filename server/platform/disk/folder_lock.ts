@@ -8,6 +8,7 @@ import { join } from "node:path";
 import * as v from "valibot";
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { waitFor } from "../../../shared/peer/wait.ts";
+import { isDiskFull } from "./disk_space.ts";
 import { readIfThere, writeDurably } from "./durable_file.ts";
 
 const lockFile = "lock";
@@ -68,8 +69,13 @@ export async function tryLockFolder(folder: string): Promise<FolderLock | undefi
     await waitFor(retryMs);
   }
   // The process id is only for people: `kill "$(cat data/node-1/lock)"`.
-  file.truncateSync(0);
-  file.writeSync(new TextEncoder().encode(`${Deno.pid}\n`));
+  try {
+    file.truncateSync(0);
+    file.writeSync(new TextEncoder().encode(`${Deno.pid}\n`));
+  } catch (error) {
+    // Only the holder of the lock may free the reserve.
+    if (!isDiskFull(error)) throw error;
+  }
   let held = true;
   return {
     folder,
