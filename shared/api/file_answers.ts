@@ -56,3 +56,16 @@ export const versionsShape = v.object({
   writtenAt: v.nullable(time),
   items: v.array(v.object(version)),
 });
+
+/** What became of a move. */
+export const movedAnswer = answer(
+  "Moved",
+  v.object({
+    files: count,
+    stayed: v.pipe(
+      v.array(v.object({ name: text, code: text, detail: text })),
+      v.description("Files of a folder that still have their old names, and why"),
+    ),
+    isDone: v.pipe(v.boolean(), v.description("If false, the same request goes on")),
+  }),
+);

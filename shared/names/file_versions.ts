@@ -5,7 +5,7 @@
 import type { Cid } from "../base/ids.ts";
 import { fileVersionsMax } from "../base/limits.ts";
 import type { Value } from "../consensus/value.ts";
-import { decodeFileRecord, type FileVersion, versionsIn } from "./file_record.ts";
+import { decodeFileRecord, type FileContent, type FileVersion, versionsIn } from "./file_record.ts";
 
 /**
  * The versions to list once `next` takes the place of `last`; undefined deletes the file. Equal
@@ -57,4 +57,10 @@ function thinned(versions: readonly FileVersion[], now: number): readonly FileVe
     kept.splice(place, 1);
   }
   return kept;
+}
+
+/** The last content of a name and the earlier ones. */
+export function contentsIn({ body }: Value): readonly FileContent[] {
+  const file = decodeFileRecord(body);
+  return [...(file === undefined ? [] : [file]), ...versionsIn(body)];
 }

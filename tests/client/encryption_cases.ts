@@ -78,6 +78,9 @@ export const encryptionCases: readonly ClientTest[] = [
       for await (const { name } of files.list("private/dí", { words: "LETTER" })) found.push(name);
       same(found, ["private/día/letter.txt"]);
       same(await (await files.get("private/día/letter.txt")).text(), "Dear");
+      same((await files.move("private/día/", "private/noche/")).files, 1);
+      same(await (await files.get("private/noche/letter.txt")).text(), "Dear");
+      await files.move("private/noche/letter.txt", "private/día/letter.txt");
       await files.delete("private/día/letter.txt");
       same(await codeOf(files.info("private/día/letter.txt")), "not_found");
     },

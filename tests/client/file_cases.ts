@@ -26,6 +26,19 @@ export const fileCases: readonly ClientTest[] = [
     },
   },
   {
+    name: "client moves a file and a folder, and replaces nothing unasked",
+    run: async (bench) => {
+      const { files } = clientOf(bench, "");
+      for (const name of ["old/a", "old/in/b", "c"]) await files.put(name, name, { mtime: 5 });
+      same(await codeOf(files.move("c", "old/a")), "exists");
+      same(await files.move("c", "old/a", { replace: true }), { files: 1, stayed: [] });
+      same(await files.move("old/", "new/"), { files: 2, stayed: [] });
+      same(await (await files.get("new/a")).text(), "c");
+      same((await files.info("new/in/b")).mtime, 5);
+      same(await codeOf(files.move("old/", "other/")), "not_found");
+    },
+  },
+  {
     name: "client sends a stream and a Blob, and tells how far it is",
     run: async (bench) => {
       const { files } = clientOf(bench, "");

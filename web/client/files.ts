@@ -11,7 +11,7 @@ import {
   encodeName,
   foldName,
 } from "../../shared/base/name.ts";
-import { type FileAttributes, kindOf } from "../../shared/names/file_attributes.ts";
+import { dateOf, type FileAttributes, kindOf, modeOf } from "../../shared/names/file_attributes.ts";
 import type { CallOptions, Connection } from "./connection.ts";
 import { checkedDownload } from "./checked_download.ts";
 import { downloadedBytes, type Part, streamOf } from "./download.ts";
@@ -24,6 +24,7 @@ import {
   readFileInfo,
   readKnownFile,
 } from "./file_info.ts";
+import { moveAtNode, type Moved, moveEach, type MoveOptions } from "./folder_moves.ts";
 import type { NameCipher } from "./hidden_names.ts";
 import { pagesOf } from "./pages.ts";
 import { type PastVersions, readVersions } from "./past_files.ts";
@@ -198,14 +199,46 @@ export class Files {
     }
   }
 
-  /** Deletes a file. `moved` says that its content has a new name, so nobody will restore it. */
+  /** Renames a file, or a folder if `from` ends with a slash. Dates and versions come along. */
+  async move(from: string, to: string, options: MoveOptions = {}): Promise<Moved> {
+    const { replace, onProgress: _onProgress, ...call } = options;
+    const rename = async (file: FileInfo, name: string) => {
+      const { cid, mode } = file;
+      if (name.normalize("NFC") === file.name) return;
+      await this.link(name, cid, {
+        ...call,
+        replicas: Math.max(1, file.replicas.wanted),
+        mtime: dateOf(file),
+        mode: file.name.endsWith("/") ? mode ?? modeOf("folder", 0o755) : mode,
+        formerly: file.name,
+        onlyIf: replace ? undefined : "absent",
+      });
+      await this.delete(file.name, { ...call, cid, moved: name.normalize("NFC") });
+    };
+    if (!from.endsWith("/")) {
+      // Unlike a POST, these two requests go on at another node when one fails.
+      await rename(await this.info(from, call), to);
+      return { files: 1, stayed: [] };
+    }
+    const move = { ...options, from, to: allowed(checkMark(to)) };
+    const isHidden = this.#nameSecret !== undefined;
+    return (isHidden ? undefined : await moveAtNode(this.#connection, move)) ??
+      await moveEach({ files: this, rename }, move);
+  }
+
+  /**
+   * Deletes a file. `moved` says that its content has a new name, or which one. Then the file does
+   * not go to the trash.
+   */
   async delete(
     name: string,
-    options: CallOptions & { readonly cid?: string; readonly moved?: boolean } = {},
+    options: CallOptions & { readonly cid?: string; readonly moved?: boolean | string } = {},
   ): Promise<void> {
     const { cid, moved, ...call } = options;
     const headers: Record<string, string> = cid === undefined ? {} : { "if-match": `"${cid}"` };
-    const path = `${await this.#path(name)}${moved === true ? "?moved=1" : ""}`;
+    const to = typeof moved === "string" ? { to: await this.#hidden(moved, checkOldName) } : {};
+    const query = moved ? `?${new URLSearchParams({ moved: "1", ...to })}` : "";
+    const path = await this.#path(name) + query;
     await this.#connection.ask("DELETE", path, { ...call, headers });
   }
 

@@ -22,6 +22,7 @@ import { Sets } from "./sets.ts";
 export { SkyringError } from "../../shared/base/errors.ts";
 export type { DecryptWith, EncryptFor } from "./encryption.ts";
 export type { FileContent, Files, GetOptions, PutOptions } from "./files.ts";
+export type { Moved, MoveOptions } from "./folder_moves.ts";
 export type { FileInfo } from "./file_info.ts";
 export type { KeyInfo, Keys, KeyValue } from "./keys.ts";
 export type { NodeInfo, Nodes, NodeStatus } from "./nodes.ts";

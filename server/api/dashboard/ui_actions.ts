@@ -11,6 +11,7 @@ import { FilePage } from "../../../web/pages/file.tsx";
 import { NodesPage } from "../../../web/pages/nodes.tsx";
 import { fileHref } from "../../../web/pages/words.ts";
 import { ShareBox } from "../../../web/pages/share_box.tsx";
+import { copyAll, moveAll, orRefusal } from "../../engine/files/moves.ts";
 import { requireCurrent } from "../../engine/files/pool.ts";
 import { parseCid, queryInteger } from "../http/requests.ts";
 import type { App } from "../rest/routes.ts";
@@ -75,13 +76,17 @@ function routeFileForms(app: App, ui: Ui): void {
         return await refused(ui, { request: req.raw, error, name: form.name });
       }
     });
-  deed("/ui/file/rename", async (form) => {
-    const to = await linkAs(ui, form, form.name);
-    const { name, cid, signal } = form;
-    await pool.remove(name, { condition: { kind: "matches", cids: [cid] }, moved: true, signal });
-    return fileHref(to);
-  });
-  deed("/ui/file/copy", async (form) => fileHref(await linkAs(ui, form)));
+  for (const [verb, transfer] of [["rename", moveAll], ["copy", copyAll]] as const) {
+    deed(`/ui/file/${verb}`, async ({ name: from, cid, fields, signal }) => {
+      const to = newNameIn(fields, "to");
+      if (to === from) {
+        throw new SkyringError("bad_name", "Cannot use name: the file already has it");
+      }
+      const order = { caller: { signal }, condition: { kind: "matches", cids: [cid] } } as const;
+      orRefusal(await transfer(pool, { pairs: [{ from, to }], onTaken: "refuse", ...order }));
+      return fileHref(to);
+    });
+  }
   deed("/ui/file/copies", async ({ name, fields, signal }) => {
     const text = fields.get("replicas") ?? "";
     const replicas = queryInteger(text, { name: "copies", min: 1, max: replicasMax });
@@ -107,27 +112,6 @@ async function fileForm(request: Request): Promise<FileForm> {
   const fields = await readForm(request);
   const cid = parseCid(fields.get("cid") ?? "");
   return { name: nameIn(fields, "name"), cid, fields, signal: request.signal };
-}
-
-/** Gives the shown version a second name. @throws {SkyringError} exists and others of the pool */
-async function linkAs(
-  ui: Ui,
-  { name, cid, fields, signal }: FileForm,
-  formerly?: string,
-): Promise<string> {
-  const { pool } = ui.services;
-  const to = newNameIn(fields, "to");
-  if (to === name) throw new SkyringError("bad_name", "Cannot use name: the file already has it");
-  const { replicas, chunkBytes } = await pool.stat(name);
-  await pool.link(cid, {
-    name: to,
-    replicas: replicas.wanted,
-    chunkBytes,
-    condition: { kind: "absent" },
-    signal,
-    formerly,
-  });
-  return to;
 }
 
 async function refused(

@@ -2,13 +2,13 @@
 // download as one archive. They are plain forms, so they work without script.
 
 import { SkyringError } from "../../../shared/base/errors.ts";
-import { allowed, checkMark, checkName } from "../../../shared/base/name.ts";
+import { allowed, checkName } from "../../../shared/base/name.ts";
 import { FilesPage } from "../../../web/pages/files.tsx";
 import type { ShareLink } from "../../../web/pages/file_view.ts";
 import { filesHref } from "../../../web/pages/file_list.tsx";
 import { baseOf, MovePage } from "../../../web/pages/move.tsx";
 import { counted } from "../../../web/pages/words.ts";
-import { deletePicked, movePicked, type PickedChange } from "../../engine/files/picked_files.ts";
+import { moveAll, type Outcome, removeAll, timeLimit } from "../../engine/files/moves.ts";
 import { keepFolder } from "../../engine/files/folder_marks.ts";
 import type { App } from "../rest/routes.ts";
 import {
@@ -33,7 +33,7 @@ export function routePicked(app: App, ui: Ui): void {
     const fields = await readForm(req.raw);
     const folder = (fields.get("folder") ?? "") +
       (fields.get("name") ?? "").replace(/^\/|\/$/g, "");
-    const made = checked(folder);
+    const made = allowed(checkName(folder));
     await keepFolder(made, ui.services.pool);
     return seeOther(filesHref({ prefix: `${made}/` }));
   });
@@ -71,13 +71,12 @@ interface Order {
   readonly request: Request;
 }
 
-function untilLate({ picks, request: { signal } }: Order) {
-  const endsAt = performance.now() + orderMs;
-  return { picks, signal, goesOn: () => performance.now() < endsAt };
+function untilLate({ request: { signal } }: Order) {
+  return { caller: { signal }, goesOn: timeLimit(orderMs) };
 }
 
 async function remove(ui: Ui, order: Order): Promise<Response> {
-  const change = await deletePicked(ui.services.pool, untilLate(order));
+  const change = await removeAll(ui.services.pool, { names: order.picks, ...untilLate(order) });
   const rest = restWords(change);
   return await listAfter(ui, order, {
     folder: order.folder,
@@ -99,43 +98,27 @@ async function move(ui: Ui, order: Order): Promise<Response> {
   }
   const target = into.normalize("NFC").replace(/^\/+|\/+$/g, "");
   const as = picks.length === 1 ? fields.get("as") : null;
-  const placeOf = (pick: string) =>
-    [target, as ?? baseOf(pick)].filter((part) => part !== "").join("/");
-  const nameFor = (name: string) => {
-    const folder = picks.find((pick) => pick.endsWith("/") && name.startsWith(pick));
-    return checked(
-      folder === undefined ? placeOf(name) : `${placeOf(folder)}/${name.slice(folder.length)}`,
-    );
-  };
-  for (const pick of picks.filter((each) => each.endsWith("/"))) {
-    // Each moved file would be found below the folder again, and moved again.
-    const place = `${placeOf(pick)}/`;
-    if (place === pick || !place.startsWith(pick)) continue;
-    throw new SkyringError("bad_request", `Cannot move ${pick} into itself`);
-  }
-  for (const pick of picks) nameFor(pick.endsWith("/") ? `${pick}file` : pick);
-  const change = await movePicked(ui.services.pool, { ...untilLate(order), nameFor });
+  const pairs = picks.map((from) => ({
+    from,
+    to: [target, as ?? baseOf(from)].filter((part) => part !== "").join("/"),
+  }));
+  const change = await moveAll(ui.services.pool, { pairs, onTaken: "keep", ...untilLate(order) });
   const told = `${wasWords(change)} moved.${restWords(change)}`;
   return await listAfter(ui, order, { folder: target === "" ? "" : `${target}/`, told });
 }
 
-/** A name for a file, or for the mark of a folder, which ends with a slash. */
-function checked(name: string): string {
-  return allowed(name.endsWith("/") ? checkMark(name) : checkName(name));
-}
-
-function wasWords({ files, kept }: PickedChange): string {
-  if (files === 0 && kept.length === 0) return "The empty folder was";
+function wasWords({ files, stayed }: Outcome): string {
+  if (files === 0 && stayed.length === 0) return "The empty folder was";
   return `${counted(files, "file")} ${files === 1 ? "was" : "were"}`;
 }
 
-function restWords({ kept, isDone }: PickedChange): string {
-  const [first = ""] = kept;
-  const others = kept.length > 1 ? ` and ${counted(kept.length - 1, "other")}` : "";
-  const stays = kept.length === 0
-    ? ""
-    : ` ${first}${others} ${kept.length === 1 ? "stays" : "stay"}: the name is taken, or the ` +
-      "file has changed.";
+function restWords({ stayed, isDone }: Outcome): string {
+  const [first] = stayed;
+  const others = stayed.length > 1 ? ` and ${counted(stayed.length - 1, "other")} stay` : " stays";
+  const why = ["exists", "precondition_failed"].includes(first?.error.code ?? "")
+    ? ": the name is taken, or the file has changed"
+    : `. ${first?.error.message}`;
+  const stays = first === undefined ? "" : ` ${first.name}${others}${why}.`;
   return isDone ? stays : `${stays} There are more: give the same order again to go on.`;
 }
 

@@ -9,7 +9,7 @@ import { emptyTrash, restoreFiles, type TrashChange } from "../../engine/files/t
 import { parseCid, queryInteger } from "../http/requests.ts";
 import type { App } from "../rest/routes.ts";
 import { seeOther } from "./ui_answer.ts";
-import { nameIn, newNameIn, readForm } from "./ui_form.ts";
+import { nameIn, readForm } from "./ui_form.ts";
 import { page, routeLive, type Ui } from "./ui_pages.ts";
 
 const shownMax = 200;
@@ -78,7 +78,7 @@ function routeRestoreForms(app: App, ui: Ui): void {
   app.post("/ui/file/:verb{undelete|restore}", async ({ req }) => {
     const fields = await readForm(req.raw);
     const isDeleted = req.param("verb") === "undelete";
-    const name = isDeleted ? newNameIn(fields, "name") : nameIn(fields, "name");
+    const name = nameIn(fields, "name");
     const text = fields.get("replicas") ?? "";
     const replicas = queryInteger(text, { name: "copies", min: 1, max: replicasMax });
     await pool.link(parseCid(fields.get("cid") ?? ""), {

@@ -5,6 +5,8 @@ import { SkyringError } from "../../../shared/base/errors.ts";
 import { allowed, checkName } from "../../../shared/base/name.ts";
 import { dateOf } from "../../../shared/names/file_attributes.ts";
 import { folderMode } from "../../engine/files/folder_marks.ts";
+import { locksHeader } from "../../engine/files/file_headers.ts";
+import { guarded } from "../../engine/files/moves.ts";
 import { openIfThere } from "../../engine/files/pool.ts";
 import { etagOf, writeCondition } from "../http/conditions.ts";
 import { requestDigests } from "../http/digests.ts";
@@ -14,7 +16,7 @@ import { chunksOf, urlOf } from "../http/plain_request.ts";
 import { sendFile } from "../rest/file_pull.ts";
 import { DavError } from "./dav_answers.ts";
 import type { DavPorts, DavRequest } from "./dav_request.ts";
-import { locksHeader, requireAccess } from "./locks.ts";
+import { requireAccess } from "./locks.ts";
 import { propertiesHeader } from "./properties.ts";
 import { existing, findResource, requireParent } from "./resources.ts";
 
@@ -59,7 +61,7 @@ export async function putFile(request: DavRequest, ports: DavPorts): Promise<Res
     ...callerOf(raw),
     digests: requestDigests(raw.headers),
     contentLength: contentLength(raw.headers),
-    condition: keyring.conditionFor(name, writeCondition(raw.headers)),
+    condition: guarded(keyring, writeCondition(raw.headers)),
     inherits: [propertiesHeader, locksHeader],
   });
   const headers = { etag: etagOf(info.cid) };

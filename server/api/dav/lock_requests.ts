@@ -5,6 +5,8 @@
 import { allowed, checkName } from "../../../shared/base/name.ts";
 import { nothing } from "../../../shared/base/bytes.ts";
 import { SkyringError } from "../../../shared/base/errors.ts";
+import { guarded } from "../../engine/files/moves.ts";
+import { filePages } from "../../engine/files/pool.ts";
 import { keepFolder } from "../../engine/files/folder_marks.ts";
 import { callerOf } from "../http/requests.ts";
 import { element, xmlOf } from "../http/xml.ts";
@@ -22,7 +24,7 @@ import {
   withLocks,
 } from "./locks.ts";
 import { davSpace } from "./properties.ts";
-import { filesBelow, findResource, requireParent, type Resource } from "./resources.ts";
+import { findResource, requireParent, type Resource } from "./resources.ts";
 
 /** How long a lock holds when the client does not say, and at most, in seconds. */
 const lockSecondsDefault = 600;
@@ -94,7 +96,7 @@ async function makeEmpty(request: DavRequest, ports: DavPorts): Promise<Resource
   const name = allowed(checkName(request.path.name));
   await requireParent(name, ports);
   const keyring = await requireAccess(request, [{ name, isMember: true }], ports);
-  const condition = keyring.conditionFor(name, { kind: "absent" });
+  const condition = guarded(keyring, { kind: "absent" });
   const { info } = await ports.pool.push(nothing(), {
     name,
     condition,
@@ -139,7 +141,7 @@ async function conflictsOf(
   const excludes = (other: Lock) => other.token !== lock.token && !mayShare(other, lock);
   const above = (await locksOver(name, ports)).filter(excludes);
   if (above.length > 0 || kind === "file" || !lock.isDeep) return above;
-  for await (const files of filesBelow(name, ports)) {
+  for await (const files of filePages(ports.pool, { prefix: `${name}/`, fresh: true })) {
     const below = files.flatMap((file) => locksIn(file, ports.now())).filter(excludes);
     if (below.length > 0) return below;
   }

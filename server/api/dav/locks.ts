@@ -7,20 +7,13 @@
 // Source: RFC 4918, 6 and 7
 
 import { SkyringError } from "../../../shared/base/errors.ts";
-import {
-  type FileInfo,
-  openIfThere,
-  requireCurrent,
-  type WriteCondition,
-} from "../../engine/files/pool.ts";
+import { locksHeader } from "../../engine/files/file_headers.ts";
+import { filePages, type KnownFile, openIfThere, requireCurrent } from "../../engine/files/pool.ts";
 import { element, text } from "../http/xml.ts";
 import { DavError, failureOf } from "./dav_answers.ts";
 import { type DavPorts, type DavRequest, hrefOf, parentOf, pathOf } from "./dav_request.ts";
 import { anyHolds, parseIf, type ResourceState, tokensIn } from "./if_header.ts";
-import { filesBelow } from "./resources.ts";
 
-/** The header of a record that has its locks. */
-export const locksHeader = "skyring-locks";
 const locksBytesMax = 8_192;
 
 type Headers = Readonly<Record<string, string>>;
@@ -92,8 +85,8 @@ export async function locksOver(
 export interface Keyring {
   /** Whether the client has a token of each locked record among these. */
   opens(locks: readonly Lock[]): boolean;
-  /** The condition for a change of one record: that of the client, and no lock of others. */
-  conditionFor(record: string, asked?: WriteCondition): WriteCondition;
+  /** Whether a record has no lock of others. */
+  readonly unlocks: (current: KnownFile) => boolean;
 }
 
 /** A name that a request changes. `isMember`: it appears in its folder or goes. */
@@ -137,27 +130,7 @@ function keyringOf(tokens: readonly string[], { now }: DavPorts): Keyring {
     locks.every(({ record }) =>
       locks.some((lock) => lock.record === record && tokens.includes(lock.token))
     );
-  return {
-    opens,
-    conditionFor: (name, asked) => ({
-      kind: "judged",
-      allows: (current) =>
-        isMet(asked, current) &&
-        (current === undefined || opens(locksIn({ ...current, name }, now()))),
-    }),
-  };
-}
-
-function isMet(
-  asked: WriteCondition | undefined,
-  current: Pick<FileInfo, "cid"> | undefined,
-): boolean {
-  if (asked === undefined) return true;
-  if (asked.kind === "judged") return asked.allows(current);
-  if (asked.kind === "absent" || current === undefined) {
-    return (asked.kind === "absent") === (current === undefined);
-  }
-  return asked.cids === "*" || asked.cids.includes(current.cid);
+  return { opens, unlocks: (current) => opens(locksIn(current, now())) };
 }
 
 /** The refusal of a change because of locks. @throws never */
@@ -195,7 +168,7 @@ export async function lockedBelow(
   ports: DavPorts,
 ): Promise<readonly string[]> {
   const found: string[] = [];
-  for await (const files of filesBelow(folder, ports)) {
+  for await (const files of filePages(ports.pool, { prefix: `${folder}/`, fresh: true })) {
     for (const file of files) {
       const locks = locksIn(file, ports.now());
       if (!keyring.opens(locks)) found.push(failureOf(hrefOfRecord(file.name), lockedBy(locks)));

@@ -89,17 +89,7 @@ export async function requireParent(name: string, ports: DavPorts): Promise<void
   throw new SkyringError("conflict", `Cannot store ${name}: its folder is not there`);
 }
 
-/** All files below a folder, page by page. @throws {SkyringError} when one may be missing */
-export async function* filesBelow(
-  folder: string,
-  { pool }: DavPorts,
-): AsyncGenerator<readonly FileInfo[]> {
-  for await (const items of entryPages(pool, { prefix: `${folder}/`, fresh: true })) {
-    yield items.flatMap((entry) => entry.kind === "file" ? [entry.info] : []);
-  }
-}
-
-/** What is directly in a folder, page by page. @throws as filesBelow() */
+/** What is directly in a folder, page by page. @throws {SkyringError} when one may be missing */
 export async function* resourcesIn(
   folder: string,
   { pool }: DavPorts,

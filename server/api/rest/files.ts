@@ -3,6 +3,7 @@
 
 import * as v from "valibot";
 import { nameBytesMax, namesAtOnceMax, replicasMax } from "../../../shared/base/limits.ts";
+import { allowed, checkOldName } from "../../../shared/base/name.ts";
 import { fileAnswer, fileListAnswer, foundFilesAnswer } from "../../../shared/api/file_answers.ts";
 import { isOn, text, whole } from "../../../shared/api/fields.ts";
 import { type App, bytesType, pageQuery, route } from "./routes.ts";
@@ -89,14 +90,16 @@ export function routeFiles(app: App, services: Services): void {
     },
   });
   route(app, "DELETE /api/files/*", {
-    summary: "Moves a file to the trash; with moved, its content has another name",
-    query: { moved: isOn },
+    summary: "Moves a file to the trash; with moved, its content has another name, such as to",
+    query: { moved: isOn, to: text },
     statuses: [204],
     handle: async (context) => {
       const name = nameFromPath(context.req.url, filePathSkip);
       const condition = writeCondition(context.req.raw.headers);
       const moved = context.req.query("moved") === "1";
-      await pool.remove(name, { ...callerOf(context.req.raw), condition, moved });
+      const to = context.req.query("to");
+      const movedTo = to && allowed(checkOldName(to));
+      await pool.remove(name, { ...callerOf(context.req.raw), condition, moved, movedTo });
       return new Response(null, { status: 204 });
     },
   });

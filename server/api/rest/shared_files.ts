@@ -8,7 +8,6 @@ import { formatCount } from "../../../shared/base/units.ts";
 import { dateOf } from "../../../shared/names/file_attributes.ts";
 import { ownFolders } from "../../../shared/names/own_names.ts";
 import { baseOf } from "../../../web/pages/move.tsx";
-import { pickedFiles } from "../../engine/files/picked_files.ts";
 import type { FileInfo, Pool } from "../../engine/files/pool.ts";
 import type { OwnRecords } from "../../engine/own/own_records.ts";
 import { dispositionOf } from "../http/media_types.ts";
@@ -19,6 +18,7 @@ import { type ZipEntry, zipLength, zipOf } from "./zip.ts";
 /** Expiry in seconds in base 36, a hyphen, and a random part. */
 const shares = { folder: ownFolders.shares, shape: v.object({}) };
 const cleanedAtOnce = 100;
+const pageFiles = 200;
 /** Files behind one link, however they were picked. Its page lists them all. */
 export const sharedFilesMax = 1_000;
 
@@ -60,6 +60,23 @@ export async function filesUnder(
     throw new SkyringError("too_large", text, { data: { limit } });
   }
   return files;
+}
+
+async function* pickedFiles(
+  pool: Pool,
+  picks: readonly string[],
+): AsyncGenerator<readonly FileInfo[]> {
+  const uncounted = { after: undefined, limit: pageFiles, counted: false };
+  const names = picks.filter((pick) => !pick.endsWith("/"));
+  if (names.length > 0) yield (await pool.list({ ...uncounted, prefix: "", names })).items;
+  for (const prefix of picks.filter((pick) => pick.endsWith("/"))) {
+    let after: string | undefined;
+    do {
+      const { items, next } = await pool.list({ ...uncounted, prefix, after });
+      yield items;
+      after = next ?? undefined;
+    } while (after !== undefined);
+  }
 }
 
 /** A file as somebody sees it in a folder. @throws never */

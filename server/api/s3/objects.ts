@@ -3,7 +3,7 @@
 import { streamOf } from "../http/responses.ts";
 import { chooseRange } from "../http/ranges.ts";
 import { hasCode } from "../../../shared/base/errors.ts";
-import { folderMode, keepFolder } from "../../engine/files/folder_marks.ts";
+import { folderMode } from "../../engine/files/folder_marks.ts";
 import { type FileInfo, requireCurrent, type WriteCondition } from "../../engine/files/pool.ts";
 import { forEachConcurrent } from "../../platform/work/semaphore.ts";
 import { requireBucket } from "./buckets.ts";
@@ -183,7 +183,6 @@ export async function getObject(request: S3Request, ports: S3Ports): Promise<Res
 export async function deleteObject(request: S3Request, ports: S3Ports): Promise<Response> {
   if ((request.query.get("versionId") ?? "null") !== "null") throw noVersion();
   await requireBucket(request.bucket, ports);
-  await keepFolder(request.bucket, ports.pool);
   try {
     const condition = changeCondition(request);
     await ports.pool.remove(nameOf(request), { ...callerOf(request), condition });
@@ -202,7 +201,6 @@ export async function deleteObjects(request: S3Request, ports: S3Ports): Promise
     throw new S3Error("MalformedXML", `Cannot delete: expected 1 to ${deletedMax} objects`);
   }
   await requireBucket(request.bucket, ports);
-  await keepFolder(request.bucket, ports.pool);
   const isQuiet = textOf(root, "Quiet")?.toLowerCase() === "true";
   const answers: string[] = [];
   await forEachConcurrent([...objects.entries()], deletedAtOnce, async ([index, object]) => {

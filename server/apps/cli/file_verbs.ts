@@ -2,11 +2,11 @@
 // content is transferred: to move a file, its content gets the new name, then the old name is
 // deleted. `link` also restores a deleted file while its blocks are kept.
 
-import { hasCode } from "../../../shared/base/errors.ts";
+import { hasCode, type SkyringError, undefinedIf } from "../../../shared/base/errors.ts";
 import { formatBinarySize, formatCount, formatSize } from "../../../shared/base/units.ts";
-import { dateOf } from "../../../shared/names/file_attributes.ts";
+import { dateOf, type FileAttributes, kindOf } from "../../../shared/names/file_attributes.ts";
 import type { Doubts, FileInfo } from "../../../web/client/file_info.ts";
-import { CliFailure, exitCodes, misuse } from "./cli_failure.ts";
+import { CliFailure, type ExitCode, exitCodes, misuse } from "./cli_failure.ts";
 import { forEachConcurrent } from "../../platform/work/semaphore.ts";
 import { changesAtOnce, type Command, operandsMax, type Verb } from "./command.ts";
 import { startProgress } from "./progress.ts";
@@ -118,9 +118,18 @@ export const rmVerb: Verb = {
 async function rm(command: Command): Promise<void> {
   const { args, client, terminal } = command;
   const names: string[] = [];
-  for (const operand of args.operands) {
-    if (!args.flags.has("recursive")) names.push(checkedName(operand));
-    else for (const file of await filesBelow(command, operand)) names.push(file.name);
+  const marks = args.flags.has("recursive")
+    ? args.operands.map((one) => one.replace(/\/*$/, "/"))
+    : [];
+  if (marks.length === 0) names.push(...args.operands.map(checkedName));
+  for (const mark of marks) {
+    const files = await filesBelow(command, mark).catch(async (error) => {
+      // No list has a bucket whose files were all deleted.
+      const found = error instanceof CliFailure ? await client.files.find([mark]) : [];
+      if (found.length === 0 || error.exitCode !== exitCodes.notFound) throw error;
+      return found;
+    });
+    for (const { name } of files) names.push(name);
   }
   if (names.length > askedFrom && !args.flags.has("force")) {
     const question = `Move ${names.length} files to the trash: ${someOf(names)}?`;
@@ -139,6 +148,8 @@ async function rm(command: Command): Promise<void> {
       removed.push(name);
       progress.label(label());
     });
+    // A bucket outlives its files, unless its mark goes too.
+    for (const mark of marks) await undefinedIf("not_found", client.files.delete(mark));
   } finally {
     progress.end();
   }
@@ -151,47 +162,62 @@ async function rm(command: Command): Promise<void> {
 /** The verb `mv`. */
 export const mvVerb: Verb = {
   usage: "mv [--force] OLD NEW",
-  help: "renames a file without moving its bytes",
-  examples: ["mv photo.jpg Pictures/lake.jpg"],
+  help: "renames a file or a folder without moving its bytes",
+  flagHelp: { "--force": "replaces a file that has the new name, and merges two folders" },
+  examples: ["mv photo.jpg Pictures/lake.jpg", "mv photo.jpg Pictures/", "mv Letters Post"],
   operands: [2, 2],
   flags: { force: "switch" },
   run: mv,
 };
 
 /** Runs `mv OLD NEW`: refuses to overwrite without --force. @throws {CliFailure} */
-async function mv(command: Command): Promise<void> {
-  const { args, client, terminal } = command;
-  const from = checkedName(args.operands[0] ?? "");
-  const to = checkedNewName(args.operands[1] ?? "");
-  if (from === to) throw misuse("Cannot move a file onto itself");
-  const old = await statFile(client, from);
-  const moved = await client.files.link(to, old.cid, {
-    replicas: Math.max(1, old.replicas.wanted),
-    onlyIf: args.flags.has("force") ? undefined : "absent",
-    formerly: from,
-  }).catch((error) => {
-    throw isRefused(error) ? taken(to, error) : error;
-  });
-  try {
-    await client.files.delete(from, { cid: old.cid, moved: true });
-  } catch (error) {
+async function mv(command: Command): Promise<ExitCode | void> {
+  const { args: { operands: [old = "", given = ""], flags }, client, terminal } = command;
+  const from = checkedName(old.replace(/\/+$/, ""));
+  const file = old.endsWith("/")
+    ? undefined
+    : await undefinedIf("not_found", client.files.info(from));
+  const isFile = file !== undefined && kindOf(file) !== "folder";
+  const bare = checkedNewName(given.replace(/\/+$/, ""));
+  const to = isFile && given.endsWith("/")
+    ? checkedNewName(`${bare}/${from.split("/").at(-1)}`)
+    : bare;
+  if (from === to || file?.name === to) throw misuse(`Cannot move ${from} onto itself`);
+  const replace = flags.has("force");
+  if (!isFile) return await moveFolder(command, { from, to, replace });
+  await client.files.move(from, to, { replace }).catch((error) => {
     if (!isRefused(error)) throw error;
-    throw new CliFailure(
-      exitCodes.failed,
-      `Cannot remove ${from}: it has changed since; ${to} has the earlier version`,
-      { cause: error },
-    );
-  }
+    const message = error.data["name"] === file.name
+      ? `Cannot remove ${from}: it has changed since; ${to} has the earlier version`
+      : `Cannot move onto ${to}: the file exists; --force replaces it`;
+    throw new CliFailure(exitCodes.failed, message, { cause: error });
+  });
+  const { copiesUnknown: _unknown, ...moved } = await client.files.info(to);
   terminal.report(`moved ${from} to ${to}`, moved);
 }
 
-function isRefused(error: unknown): boolean {
-  return hasCode(error, "exists", "precondition_failed");
+async function moveFolder(
+  { client, terminal, now }: Command,
+  { from, to, replace }: { readonly from: string; readonly to: string; readonly replace: boolean },
+): Promise<ExitCode | void> {
+  const progress = startProgress({ label: "0 files", total: undefined, terminal, now });
+  const onProgress = (files: number) => progress.label(formatCount(files, "file"));
+  const moved = await client.files.move(`${from}/`, to, { replace, onProgress }).catch((error) => {
+    if (hasCode(error, "not_found")) {
+      const message = `Cannot find ${from}: there is no such file or folder`;
+      throw new CliFailure(exitCodes.notFound, message, { cause: error });
+    }
+    if (!isRefused(error)) throw error;
+    const message = `Cannot move onto ${to}: the folder exists; --force merges the two`;
+    throw new CliFailure(exitCodes.failed, message, { cause: error });
+  }).finally(progress.end);
+  terminal.report(`moved ${formatCount(moved.files, "file")} from ${from}/ to ${to}/`, moved);
+  for (const { name, detail } of moved.stayed) terminal.warn(`${name} stays: ${detail}`);
+  return moved.stayed.length === 0 ? undefined : exitCodes.failed;
 }
 
-function taken(name: string, cause: unknown): CliFailure {
-  const message = `Cannot move onto ${name}: the file exists; --force replaces it`;
-  return new CliFailure(exitCodes.failed, message, { cause });
+function isRefused(error: unknown): error is SkyringError {
+  return hasCode(error, "exists", "precondition_failed");
 }
 
 function dateText(file: FileInfo): string {
@@ -215,8 +241,9 @@ async function cp(command: Command): Promise<void> {
   const from = checkedName(command.args.operands[0] ?? "");
   const to = checkedNewName(command.args.operands[1] ?? "");
   if (from === to) throw misuse("Cannot copy a file onto itself");
-  const { cid, replicas } = await statFile(command.client, from);
-  return await name(command, { cid, to, replicas: replicas.wanted });
+  const file = await statFile(command.client, from);
+  const { cid, replicas, mode } = file;
+  return await name(command, { cid, to, replicas: replicas.wanted, mtime: dateOf(file), mode });
 }
 
 /** The verb `link`. */
@@ -237,9 +264,14 @@ async function link(command: Command): Promise<void> {
 
 async function name(
   { args, client, terminal }: Command,
-  { cid, to, replicas }: { readonly cid: string; readonly to: string; readonly replicas?: number },
+  { cid, to, replicas, ...attributes }: FileAttributes & {
+    readonly cid: string;
+    readonly to: string;
+    readonly replicas?: number;
+  },
 ): Promise<void> {
   const file = await client.files.link(to, cid, {
+    ...attributes,
     replicas: replicas === undefined ? undefined : Math.max(1, replicas),
     onlyIf: args.flags.has("force") ? undefined : "absent",
   });

@@ -25,6 +25,7 @@ import { routeShares } from "../../api/rest/shares.ts";
 import { routeSets } from "../../api/rest/sets.ts";
 import type { Services } from "../../api/rest/services.ts";
 import { routeTabs } from "../../api/rest/tab_api.ts";
+import { routeMoves } from "../../api/rest/moves.ts";
 import { routeTrash } from "../../api/rest/trash.ts";
 import { routeOwnRecords } from "../../api/rest/own_records.ts";
 import { routeAccess } from "../../api/rest/access.ts";
@@ -42,6 +43,7 @@ export function createApp(given: Services): App {
   routeJobs(app, services);
   routeRing(app, services);
   routeFiles(app, services);
+  routeMoves(app, services);
   routeTrash(app, services);
   routeDav(app, services);
   routeSets(app, services);

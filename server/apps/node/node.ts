@@ -12,6 +12,7 @@ import { beginningOf, yieldToOtherPool } from "./beginning.ts";
 import { publicUrlOf } from "../launch/config.ts";
 import { disownDatabase } from "../../platform/disk/identity.ts";
 import { isSecretName } from "../../../shared/names/own_names.ts";
+import { isImpliedRecord } from "../../engine/files/folder_marks.ts";
 import { startProviding } from "../../engine/replication/provide.ts";
 import { type RestoredDisk, watchRestoredDisk } from "../../engine/consensus/restored_disk.ts";
 import { type RecordSweep, startRecordSweep } from "../../engine/names/record_sweep.ts";
@@ -336,6 +337,7 @@ function connect(parts: NodeParts): void {
   engines.catalog.onChange((changes) => {
     for (const { entry: { key, value } } of changes) {
       if (key.kind !== "file" || isSecretName(key.name)) continue;
+      if (isImpliedRecord({ name: key.name, body: value.body })) continue;
       events.publish("file", { name: key.name, deleted: value.deleted });
       // A node that joins copies old names, too.
       const [now] = value.stamp;

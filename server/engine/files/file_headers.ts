@@ -14,6 +14,9 @@ import { conditionFailed, fileOf, knownOf, notFound } from "./file_info.ts";
 import { changeRecord, type FileRecordsPorts } from "./file_records.ts";
 import type { Pool, PushOptions } from "./pool.ts";
 
+/** The header with the locks of WebDAV. They hold for a name, and no move takes them along. */
+export const locksHeader = "skyring-locks";
+
 /** The part of the pool that changes headers alone. */
 export function createFileHeaders(ports: FileRecordsPorts): Pick<Pool, "setHeaders"> {
   return {

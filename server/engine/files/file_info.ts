@@ -7,7 +7,8 @@ import { knownAttributes } from "../../../shared/names/file_attributes.ts";
 import { decodeFileRecord, type FileRecord } from "../../../shared/names/file_record.ts";
 import { slotOfCid } from "../../../shared/ring/slot.ts";
 import { type CopyCount, type HoldersPorts, weakest } from "../blocks/holders.ts";
-import type { FileInfo, KnownFile } from "./pool.ts";
+import { isImplied } from "./folder_marks.ts";
+import { conditionHolds, type FileInfo, type KnownFile, type WriteCondition } from "./pool.ts";
 
 /** Counts usable owners of the root, as an estimate of the file's copies. @throws never */
 export function ownersUsable(ports: Pick<HoldersPorts, "ring">, file: FileRecord): CopyCount {
@@ -24,6 +25,17 @@ export function fileOf(
   const file = value && decodeFileRecord(value.body);
   if (value === undefined || file === undefined) throw notFound(name);
   return { file, value };
+}
+
+/** Judges a condition by a register's live value. No list has an implied mark, so it is absent. */
+export function holdsFor(
+  condition: WriteCondition | undefined,
+  { name, current }: { readonly name: string; readonly current: Value | undefined },
+): boolean {
+  if (condition === undefined) return true;
+  const file = current && decodeFileRecord(current.body);
+  if (condition.kind === "absent") return current === undefined || isImplied(file);
+  return conditionHolds(condition, file && knownOf(name, { file, value: current }));
 }
 
 /** The error for a name without a file. @throws never */

@@ -9,6 +9,7 @@ import { freshPage, type FreshPagePorts } from "../names/fresh_page.ts";
 import { findNames, listedNames, namesInTurn } from "../names/name_search.ts";
 import { type CopyCounts, createCopyCounts } from "./copy_counts.ts";
 import { infoOf, knownOf, ownersUsable } from "./file_info.ts";
+import { isImpliedRecord } from "./folder_marks.ts";
 import type { ChangePorts, EntryPage, EntryQuery, FilePage, Pool } from "./pool.ts";
 
 export interface FileListsPorts
@@ -66,6 +67,7 @@ async function filesOf(
       limit,
       words,
       hidden: hiddenIn(ports, prefix),
+      skips: isImpliedRecord,
     })
     : { entries: listedNames(ports.catalog, served(ports, names)), next: null };
   const shown: { readonly name: string; readonly file: FileRecord; readonly at: number }[] = [];

@@ -1,14 +1,40 @@
 // Marks of folders. A folder is there as long as any name is below it, and its mark keeps an empty
 // one: the empty file `FOLDER/`, with the mode of a folder, so that the command line makes folders
 // of them.
+//
+// A mark that nobody asked for is implied: the pool makes it to keep a bucket, or during a move.
+// S3, the drive and the dashboard show its folder. Pool.list() leaves it out, because programs that
+// delete their files expect an empty list.
 
 import { nothing } from "../../../shared/base/bytes.ts";
 import { hasCode } from "../../../shared/base/errors.ts";
 import { modeOf } from "../../../shared/names/file_attributes.ts";
-import type { Pool } from "./pool.ts";
+import { decodeFileRecord } from "../../../shared/names/file_record.ts";
+import type { FileInfo, FileLabels, Pool } from "./pool.ts";
 
 /** The mode of marks. */
 export const folderMode = modeOf("folder", 0o755);
+
+const impliedHeader = "skyring-implied";
+
+/** Whether a file is an implied mark. */
+export function isImplied(file: Pick<FileLabels, "headers"> | undefined): boolean {
+  return file?.headers?.[impliedHeader] !== undefined;
+}
+
+/** The same for a record of the catalog. */
+export function isImpliedRecord({ name, body }: { name: string; body: Uint8Array }): boolean {
+  return name.endsWith("/") && isImplied(decodeFileRecord(body));
+}
+
+/** The mark of a folder, as this node knows it. @param name with its slash */
+export async function findMark(
+  name: string,
+  pool: Pick<Pool, "entries">,
+): Promise<FileInfo | undefined> {
+  const [first] = (await pool.entries({ prefix: name, limit: 1 })).items;
+  return first?.kind === "file" && first.info.name === name ? first.info : undefined;
+}
 
 /**
  * Writes a folder's mark if it has none, so that the folder stays when its last file goes.
@@ -17,17 +43,17 @@ export const folderMode = modeOf("folder", 0o755);
 export async function keepFolder(
   folder: string,
   pool: Pick<Pool, "entries" | "push">,
+  { implied = false }: { readonly implied?: boolean } = {},
 ): Promise<void> {
-  if (folder === "") return;
   const name = `${folder}/`;
-  const [first] = (await pool.entries({ prefix: name, limit: 1 })).items;
-  if (first?.kind === "file" && first.info.name === name) return;
+  if (folder === "" || await findMark(name, pool) !== undefined) return;
   try {
     await pool.push(nothing(), {
       name,
-      condition: { kind: "absent" },
+      condition: { kind: "judged", allows: (current) => current === undefined },
       contentLength: 0,
       mode: folderMode,
+      labels: () => implied ? { headers: { [impliedHeader]: "1" } } : {},
     });
   } catch (error) {
     if (!hasCode(error, "exists", "precondition_failed")) throw error;

@@ -80,7 +80,8 @@ export function createPastFiles(
         const all = versionsIn(last.body);
         const kept = all.filter(({ replacedAt }) => replacedAt > replacedUntil);
         if (kept.length === all.length) return undefined;
-        return { deleted: last.deleted, body: encodeFileRecord(file, kept) };
+        const mtime = file.mtime ?? last.stamp[0]; // The record gets a new date, but not the file.
+        return { deleted: last.deleted, body: encodeFileRecord({ ...file, mtime }, kept) };
       };
       await changeRecord(ports, { name, edit });
     },

@@ -83,15 +83,24 @@ export type WriteCondition =
   /** The function judges the present version; undefined when there is none. */
   | {
     readonly kind: "judged";
-    readonly allows: (
-      current: Pick<FileRecord, "cid" | "etag" | "headers"> | undefined,
-    ) => boolean;
+    readonly allows: (current: KnownFile | undefined) => boolean;
   }
   /** The current CID must be one of these (If-Match). */
   | { readonly kind: "matches"; readonly cids: readonly Cid[] | "*" };
 
+/** Whether a change may replace or delete this version; undefined stands for none. */
+export function conditionHolds(
+  condition: WriteCondition | undefined,
+  current: KnownFile | undefined,
+): boolean {
+  if (condition === undefined) return true;
+  if (condition.kind === "judged") return condition.allows(current);
+  if (condition.kind === "absent") return current === undefined;
+  return current !== undefined && (condition.cids === "*" || condition.cids.includes(current.cid));
+}
+
 export interface LinkOptions extends Omit<PushOptions, "contentLength" | "digests"> {
-  /** The old name of a file that is renamed: its earlier versions get the new name, too. */
+  /** The old name of a file that is renamed: its date and earlier versions come along. */
   readonly formerly?: string | undefined;
 }
 
@@ -250,6 +259,8 @@ export interface RemoveOptions extends ChangeCaller {
   readonly condition?: WriteCondition | undefined;
   /** Whether the file was renamed. Then the old name keeps nothing, and is not in the trash. */
   readonly moved?: boolean;
+  /** Its new name. Content that soon takes the old name continues the versions of that file. */
+  readonly movedTo?: string | undefined;
 }
 
 /** All methods throw SkyringError with the codes that api.md maps to statuses. */
@@ -269,6 +280,7 @@ export interface Pool {
   /** A file by its root CID, without a name. */
   openCid(cid: Cid, signal?: AbortSignal): Promise<OpenFile>;
   stat(name: string): Promise<FileInfo>;
+  /** Moves a file to the trash. Its bucket stays, also if it was the last file there. */
   remove(name: string, options?: RemoveOptions): Promise<void>;
   setReplicas(name: string, replicas: number, caller?: ChangeCaller): Promise<FileInfo>;
   /**

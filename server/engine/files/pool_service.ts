@@ -11,14 +11,13 @@ import type { Cid, NodeId } from "../../../shared/base/ids.ts";
 import {
   decodeFileRecord,
   encodeFileRecord,
-  type FileContent,
   fileKey,
   type FileRecord,
   type FileVersion,
   versionsIn,
 } from "../../../shared/names/file_record.ts";
 import { knownAttributes } from "../../../shared/names/file_attributes.ts";
-import { joined, versionsAfter } from "../../../shared/names/file_versions.ts";
+import { contentsIn, joined, versionsAfter } from "../../../shared/names/file_versions.ts";
 import type { Value } from "../../../shared/consensus/value.ts";
 import type { Catalog } from "../names/catalog.ts";
 import { holdersOf, weakest } from "../blocks/holders.ts";
@@ -28,21 +27,14 @@ import type { Activity } from "./activity.ts";
 import { withTrashSize } from "./trash.ts";
 import { blockRows } from "./block_rows.ts";
 import { createFileHeaders, headersAfter } from "./file_headers.ts";
-import { conditionFailed, fileOf, infoOf, notFound, ownersUsable } from "./file_info.ts";
+import { conditionFailed, fileOf, holdsFor, infoOf, ownersUsable } from "./file_info.ts";
 import { assertFreeToUse, changeRecord, readRecord } from "./file_records.ts";
+import { createFileRemoval, predecessorOf } from "./file_removal.ts";
 import { createFileLists } from "./file_lists.ts";
 import type { FreshCatalog } from "../names/fresh_page.ts";
 import { joinContent } from "../blocks/join.ts";
 import { linkContent } from "../blocks/link.ts";
-import type {
-  ChangePorts,
-  LinkOptions,
-  OpenFile,
-  Pool,
-  PushOptions,
-  PushResult,
-  WriteCondition,
-} from "./pool.ts";
+import type { ChangePorts, LinkOptions, OpenFile, Pool, PushOptions, PushResult } from "./pool.ts";
 import { createFolderLevels } from "./folder_levels.ts";
 import { createPastFiles, type PastFilesPorts } from "./past_files.ts";
 import { fetchBlock, type OpenDag, openDag, type PullPorts } from "../blocks/pull.ts";
@@ -68,10 +60,6 @@ export interface PoolPorts
 /** Creates the pool on top of its engines. */
 export function createPool(ports: PoolPorts): Pool {
   const loadInner = (cid: Cid) => fetchBlock(ports, cid);
-  /** `now` is that of the request, so that a repeated attempt writes the same. */
-  const past = (last: Value | undefined, { next, now }: { next: Cid | undefined; now: number }) =>
-    versionsAfter(last, { next, now, since: now - ports.keepVersionsMs });
-
   /** New content gets as many copies as the file had, if the caller names no other number. */
   const copiesFor = ({ name, formerly = name, replicas }: LinkOptions): number => {
     const known = ports.catalog.get(fileKey(formerly))?.value;
@@ -101,10 +89,15 @@ export function createPool(ports: PoolPorts): Pool {
     copies: { readonly least: number; readonly zones: number },
     formerly: readonly FileVersion[] = [],
   ): Promise<PushResult> => {
+    const { name, condition } = options;
+    const predecessor = await predecessorOf(ports, name);
+    // The time is that of the request, so that a repeated attempt writes the same.
     const now = ports.now();
+    const past = (last: Value | undefined) =>
+      versionsAfter(last, { next: file.cid, now, since: now - ports.keepVersionsMs });
     const edit: RecordEdit = (current, last) => {
-      if (!conditionHolds(options.condition, current)) return undefined;
-      const versions = joined(formerly, past(last, { next: file.cid, now }), now);
+      if (!holdsFor(condition, { name, current })) return undefined;
+      const versions = joined(formerly, [...past(last), ...past(predecessor)], now);
       // Content that comes back to its name gets its date back, unless the caller gives one.
       const known = last && contentsIn(last).find(({ cid }) => cid === file.cid);
       const dated = { ...(known && knownAttributes(known)), ...file };
@@ -126,7 +119,8 @@ export function createPool(ports: PoolPorts): Pool {
     const { value, stale, requests } = await ports.records.read(fileKey(name));
     // If another node has already made this change, its condition held at that time.
     const made = request !== undefined && requests.some((mark) => isMarkOfRequest(mark, request));
-    if (!stale && !made && !conditionHolds(condition, value)) throw conditionFailed(name, value);
+    if (stale || made || holdsFor(condition, { name, current: value })) return;
+    throw conditionFailed(name, value);
   };
 
   const link = async (cid: Cid, options: LinkOptions): Promise<PushResult> => {
@@ -151,7 +145,7 @@ export function createPool(ports: PoolPorts): Pool {
       writer: ports.nodeName,
       etag,
       headers,
-      ...knownAttributes(was ?? {}),
+      ...knownAttributes({ mtime: was?.mtime ?? old?.stamp[0], mode: was?.mode }),
       ...knownAttributes(options),
     };
     const versions = old === undefined ? [] : versionsIn(old.body);
@@ -187,6 +181,9 @@ export function createPool(ports: PoolPorts): Pool {
   };
 
   const pastFiles = createPastFiles(ports);
+  const lists = createFileLists(ports);
+  const countedPush: Pool["push"] = (body, options) =>
+    ports.activity.countPush(() => push(body, options));
 
   return {
     link: (cid, options) => ports.activity.countPush(() => link(cid, options)),
@@ -205,7 +202,7 @@ export function createPool(ports: PoolPorts): Pool {
     async push(body, options) {
       const startedAt = performance.now();
       try {
-        const result = await ports.activity.countPush(() => push(body, options));
+        const result = await countedPush(body, options);
         ports.timings.push.add(performance.now() - startedAt);
         return result;
       } catch (error) {
@@ -244,24 +241,15 @@ export function createPool(ports: PoolPorts): Pool {
       return infoOf(name, { file, value, stale, copies: await countOf(file) });
     },
 
-    async remove(name, { condition, moved = false, ...caller } = {}) {
-      const now = ports.now();
-      const edit: RecordEdit = (current) => {
-        const file = current && decodeFileRecord(current.body);
-        if (file === undefined || !conditionHolds(condition, current)) return undefined;
-        const body = encodeFileRecord(file, moved ? [] : past(current, { next: undefined, now }));
-        return { deleted: true, body };
-      };
-      const written = await changeRecord(ports, { name, edit, ...changeOf(caller, "delete") });
-      if (!written.ok && written.value === undefined) throw notFound(name);
-      granted(name, written);
-    },
-
     async setReplicas(name, replicas, caller = {}) {
       const edit: RecordEdit = (current) => {
         const file = current && decodeFileRecord(current.body);
         if (file === undefined) return undefined;
-        const body = encodeFileRecord({ ...file, replicas }, versionsIn(current?.body ?? nothing));
+        const mtime = file.mtime ?? current?.stamp[0];
+        const body = encodeFileRecord(
+          { ...file, replicas, mtime },
+          versionsIn(current?.body ?? nothing),
+        );
         return { deleted: false, body };
       };
       const change = changeOf(caller, `copies ${replicas}`);
@@ -270,7 +258,9 @@ export function createPool(ports: PoolPorts): Pool {
       return infoOf(name, { file, value, stale: false, copies: await countOf(file) });
     },
 
-    ...createFileLists(ports),
+    ...lists,
+
+    ...createFileRemoval(ports, { ...lists, push: countedPush }),
 
     ...createFileHeaders(ports),
 
@@ -319,26 +309,6 @@ function contentOf(
 type Slept = Pick<ChangeOptions, "sleptMs">;
 
 const nothing = new Uint8Array(0);
-
-/** The last content of a name and the earlier ones. */
-function contentsIn({ body }: Value): readonly FileContent[] {
-  const file = decodeFileRecord(body);
-  return [...(file === undefined ? [] : [file]), ...versionsIn(body)];
-}
-
-function conditionHolds(
-  condition: WriteCondition | undefined,
-  current: Value | undefined,
-): boolean {
-  if (condition === undefined) return true;
-  if (condition.kind === "absent") return current === undefined;
-  if (condition.kind === "judged") {
-    return condition.allows(current && decodeFileRecord(current.body));
-  }
-  if (current === undefined) return false;
-  const cid = decodeFileRecord(current.body)?.cid;
-  return condition.cids === "*" || (cid !== undefined && condition.cids.includes(cid));
-}
 
 function granted(name: string, written: RecordWrite): Extract<RecordWrite, { ok: true }> {
   if (!written.ok) throw conditionFailed(name, written.value);

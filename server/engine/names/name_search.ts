@@ -41,15 +41,19 @@ export function listedNames(
 /** A page of live files in byte order of their names; `next` is null at the end. @throws never */
 export async function findNames(
   catalog: Pick<Catalog, "level" | "namesOnly" | "get">,
-  { prefix, words, after, limit, hidden }: NameQuery & Pick<NamePage, "hidden">,
+  { prefix, words, after, limit, hidden, skips = () => false }:
+    & NameQuery
+    & Pick<NamePage, "hidden">
+    & { readonly skips?: (entry: ListedName) => boolean },
 ): Promise<{ readonly entries: readonly ListedName[]; readonly next: string | null }> {
   const folded = words.map(foldName).filter((word) => word !== "");
   if (folded.length === 0) {
     const entries: ListedName[] = [];
-    for (let last = after; entries.length <= limit; last = entries.at(-1)?.name) {
+    for (let last = after; entries.length <= limit;) {
       const asked = Math.min(namesInTurn, limit + 1 - entries.length);
       const page = catalog.level("file", { ...whole, prefix, after: last, limit: asked, hidden });
-      entries.push(...page);
+      entries.push(...page.filter((entry) => !skips(entry)));
+      last = page.at(-1)?.name;
       if (page.length < asked) break;
       if (entries.length <= limit) await turn();
     }
@@ -69,7 +73,7 @@ export async function findNames(
       last = name;
       const text = foldName(name);
       if (!folded.every((word) => text.includes(word))) continue;
-      found.push(...listedNames(catalog, [name]));
+      found.push(...listedNames(catalog, [name]).filter((entry) => !skips(entry)));
       if (found.length === limit) return { entries: found, next: name };
     }
     if (names.length < searchNamesAtOnce) return { entries: found, next: null };

@@ -1,0 +1,396 @@
+// Copies, moves and deletes files and folders, for all APIs. A name that ends with a slash is a
+// folder with all below it. No byte moves: the new names get the content that the pool has.
+//
+// A folder is moved in two steps, first all new names and then the old ones, so that no file is
+// ever without a name. If that breaks off, the marks of both folders tell it, and the same order
+// goes on.
+
+import { hasCode, isRefusal, SkyringError, undefinedIf } from "../../../shared/base/errors.ts";
+import { allowed, checkMark, checkName } from "../../../shared/base/name.ts";
+import { isBucketName } from "../../../shared/names/bucket_name.ts";
+import { dateOf, kindOf } from "../../../shared/names/file_attributes.ts";
+import {
+  isOwnName,
+  isOwnRecord,
+  ownFolder,
+  ownNameRefused,
+} from "../../../shared/names/own_names.ts";
+import { forEachConcurrent } from "../../platform/work/semaphore.ts";
+import { locksHeader } from "./file_headers.ts";
+import { findMark, isImplied, keepFolder } from "./folder_marks.ts";
+import {
+  type ChangeCaller,
+  conditionHolds,
+  type FileInfo,
+  filePages,
+  type KnownFile,
+  openIfThere,
+  type Pool,
+  requireCurrent,
+  requireWhole,
+  type WriteCondition,
+} from "./pool.ts";
+
+const changesAtOnce = 16;
+/** The header that the marks of two folders share while one is moved to the other. */
+const moveHeader = "skyring-move";
+
+/** Who orders a change, and what limits it. */
+export interface Order {
+  readonly caller: ChangeCaller;
+  /** What a file must meet that the order names itself, and not by its folder. */
+  readonly condition?: WriteCondition | undefined;
+  /** The locks of WebDAV: whether a record may change. The locks of a replaced one then stay. */
+  readonly unlocks?: (current: KnownFile) => boolean;
+  /** Asked before each change: whether there is time for more. */
+  readonly goesOn?: () => boolean;
+}
+
+/** An old and a new name. Both are files, or both are folders. */
+export interface Pair {
+  readonly from: string;
+  readonly to: string;
+}
+
+export interface TransferOrder extends Order {
+  /**
+   * What happens when a new name is in use. "keep" and "replace" merge two folders, and decide for
+   * each file. A replaced file becomes an earlier version.
+   */
+  readonly onTaken: "refuse" | "keep" | "replace";
+}
+
+/** What became of an order. */
+export interface Outcome {
+  /** Without the marks of folders. */
+  files: number;
+  /** The names that are as they were. */
+  readonly stayed: { readonly name: string; readonly error: SkyringError }[];
+  /** False when the time was over first. The same order goes on where this one ended. */
+  isDone: boolean;
+}
+
+/** An order under way. */
+interface Work<Given extends Order = Order> {
+  readonly pool: Pool;
+  readonly order: Given;
+  readonly outcome: Outcome;
+}
+
+/** A `goesOn` for so many ms. They begin with the first change, so each turn gets something done. */
+export function timeLimit(ms: number): () => boolean {
+  let endsAt: number | undefined;
+  return () => performance.now() < (endsAt ??= performance.now() + ms);
+}
+
+/** The outcome of an order about one file. @throws {SkyringError} why the file stayed */
+export function orRefusal(outcome: Outcome): Outcome {
+  const [first] = outcome.stayed;
+  if (first !== undefined) throw first.error;
+  return outcome;
+}
+
+/** Puts files and folders into the trash. @throws {SkyringError} forbidden, no_quorum */
+export async function removeAll(
+  pool: Pool,
+  { names, ...order }: Order & { readonly names: readonly string[] },
+): Promise<Outcome> {
+  names.forEach(assertNotOwn);
+  const work = workOf(pool, order);
+  const remove = async (name: string, asked?: WriteCondition) => {
+    await pool.remove(name, { ...order.caller, condition: guarded(order, asked) });
+    if (!isFolder(name)) work.outcome.files++;
+  };
+  const files = names.filter((name) => !isFolder(name)).map((name) => ({ name }));
+  await changeEach(work, files, ({ name }) => remove(name, order.condition));
+  for (const folder of names.filter(isFolder)) {
+    const stayed = work.outcome.stayed.length;
+    for await (const page of pagesOf(pool, folder)) {
+      const below = page.filter(({ name }) => name !== folder);
+      await changeEach(work, below, ({ name }) => undefinedIf("not_found", remove(name)));
+      if (hasEnded(work)) return work.outcome;
+    }
+    // Only now: a bucket gets its mark when a file goes.
+    const mark = work.outcome.stayed.length === stayed ? await findMark(folder, pool) : undefined;
+    if (mark === undefined) continue;
+    await changeEach(work, [mark], () => undefinedIf("not_found", remove(folder)));
+  }
+  return work.outcome;
+}
+
+/**
+ * Gives files and folders new names, with their dates and versions.
+ * @throws {SkyringError} bad_name, bad_request, forbidden, no_quorum; of a folder: not_found, exists
+ */
+export function moveAll(
+  pool: Pool,
+  { pairs, ...order }: TransferOrder & { readonly pairs: readonly Pair[] },
+): Promise<Outcome> {
+  for (const { from } of pairs) assertNotOwn(from);
+  return transfer(workOf(pool, { ...order, isMove: true }), pairs);
+}
+
+/** Gives files and folders second names, with their dates. @throws as moveAll() */
+export function copyAll(
+  pool: Pool,
+  { pairs, ...order }: TransferOrder & { readonly pairs: readonly Pair[] },
+): Promise<Outcome> {
+  return transfer(workOf(pool, { ...order, isMove: false }), pairs);
+}
+
+/** When a move between two folders began, in ms; undefined if none has, or if it has ended. */
+export async function moveBegunAt(pool: Pool, { from, to }: Pair): Promise<number | undefined> {
+  const [source, target] = await Promise.all([currentOf(from, pool), currentOf(to, pool)]);
+  const id = source?.headers?.[moveHeader];
+  return id !== undefined && id === target?.headers?.[moveHeader] ? source?.modifiedAt : undefined;
+}
+
+type Transfer = Work<TransferOrder & { readonly isMove: boolean }>;
+
+async function transfer(work: Transfer, given: readonly Pair[]): Promise<Outcome> {
+  const pairs = given.map(checkedPair).filter(({ from, to }) => from !== to);
+  const files = pairs.filter(({ from }) => !isFolder(from)).map(({ from, to }) => ({
+    name: from,
+    to,
+  }));
+  await changeEach(work, files, ({ name, to }) => transferFile(work, { from: name, to }));
+  for (const pair of pairs) {
+    if (isFolder(pair.from) && !hasEnded(work)) await transferFolder(work, pair);
+  }
+  return work.outcome;
+}
+
+function checkedPair({ from, to: text }: Pair): Pair {
+  const to = newName(text, isFolder(from));
+  if (isOwnName(to)) throw ownNameRefused(to);
+  if (isFolder(from) && from !== to && (to.startsWith(from) || from.startsWith(to))) {
+    throw new SkyringError("bad_request", `Cannot put ${from} at ${to}: one lies in the other`);
+  }
+  return { from, to };
+}
+
+async function transferFile(work: Transfer, { from, to }: Pair): Promise<void> {
+  const { pool, order, outcome } = work;
+  const { info: file } = await pool.open(from);
+  requireCurrent(file);
+  if (file.name === to) return; // It was asked for in another Unicode form.
+  if (!conditionHolds(order.condition, file)) {
+    const text = `Cannot change file ${from}: it has another version now`;
+    throw new SkyringError("precondition_failed", text, { data: { name: from, cid: file.cid } });
+  }
+  const condition = order.onTaken === "replace" ? undefined : { kind: "absent" } as const;
+  try {
+    await link(work, { file, to, condition });
+  } catch (error) {
+    throw condition && hasCode(error, "precondition_failed") ? taken(to) : error;
+  }
+  if (order.isMove) await removeMoved(work, file, to);
+  outcome.files++;
+}
+
+async function transferFolder(work: Transfer, pair: Pair): Promise<void> {
+  const { pool, order, outcome } = work;
+  const begunAt = order.isMove ? await moveBegunAt(pool, pair) : undefined;
+  if (begunAt === undefined) await begin(work, pair);
+  const stayed = outcome.stayed.length;
+  const linked: Pick<FileInfo, "name" | "cid">[] = [];
+  for await (const page of pagesOf(pool, pair.from)) {
+    linked.push(...await linkPage(work, { ...pair, page, begunAt }));
+    if (hasEnded(work)) return;
+  }
+  if (!order.isMove) {
+    outcome.files += linked.filter(({ name }) => !isFolder(name)).length;
+    // The copy of a bucket without files needs a mark of its own.
+    if (linked.length === 1 && outcome.files === 0) await keepFolder(pair.to.slice(0, -1), pool);
+    return;
+  }
+  await changeEach(work, linked.filter(({ name }) => name !== pair.from), async (file) => {
+    await removeMoved(work, file);
+    if (!isFolder(file.name)) outcome.files++;
+  });
+  if (hasEnded(work)) return;
+  // The old mark goes last, because it tells that the move has begun.
+  const mark = linked.find(({ name }) => name === pair.from);
+  if (mark !== undefined && outcome.stayed.length === stayed) await removeMoved(work, mark);
+  else {
+    await pool.setHeaders(pair.from, ({ [moveHeader]: _id, ...others }) => others);
+    await dropImplied(pair.from, pool);
+  }
+  await dropImplied(pair.to, pool);
+}
+
+/** Checks both folders. A move writes into their marks that it has begun. */
+async function begin({ pool, order }: Transfer, { from, to }: Pair): Promise<void> {
+  if (!await hasFolder(from, pool)) {
+    const text = `Cannot find folder ${from}: it has no files`;
+    throw new SkyringError("not_found", text, { data: { name: from } });
+  }
+  if (order.onTaken === "refuse" && await hasFolder(to, pool)) throw taken(to);
+  const id = crypto.randomUUID();
+  for (const mark of order.isMove ? [from, to] : []) {
+    await keepFolder(mark.slice(0, -1), pool, { implied: true });
+    await pool.setHeaders(mark, (headers) => ({ ...headers, [moveHeader]: id }));
+  }
+}
+
+/** Gives the files of a page their new names. @returns those that have them now */
+async function linkPage(
+  work: Transfer,
+  { from, to, page, begunAt }: Pair & {
+    readonly page: readonly FileInfo[];
+    readonly begunAt: number | undefined;
+  },
+): Promise<readonly Pick<FileInfo, "name" | "cid">[]> {
+  const { pool, order } = work;
+  const targetOf = ({ name }: FileInfo) => (to + name.slice(from.length)).normalize("NFC");
+  const found = new Map((await pool.find(page.map(targetOf))).items.map((one) => [one.name, one]));
+  const isSinceBegin = (there: KnownFile) => there.modifiedAt >= (begunAt ?? Infinity);
+  const needsNoLink = (file: FileInfo, there = found.get(targetOf(file))) =>
+    isImplied(file) || there !== undefined &&
+      (isFolder(there.name) ? !isImplied(there) : isSinceBegin(there) && there.cid === file.cid);
+  const linked = page.filter((file) => needsNoLink(file));
+  await changeEach(work, page.filter((file) => !needsNoLink(file)), async (file) => {
+    const target = newName(targetOf(file), isFolder(targetOf(file)));
+    const there = found.get(target);
+    if (there !== undefined && !isFolder(target)) {
+      // An earlier turn may have linked this file, and one of its two names has changed since.
+      const wasLinked = isSinceBegin(there);
+      if (wasLinked && await hasHeld(pool, target, file)) return void linked.push(file);
+      const mayReplace = wasLinked && await hasHeld(pool, file.name, there) ||
+        order.onTaken === "replace" && there.modifiedAt <= (begunAt ?? Infinity);
+      if (!mayReplace) throw taken(target);
+    }
+    const allows = (current: KnownFile | undefined) =>
+      current?.cid === there?.cid || isImplied(current);
+    await link(work, { file, to: target, condition: { kind: "judged", allows } });
+    linked.push(file);
+  });
+  return linked.map(({ name, cid }) => ({ name, cid }));
+}
+
+async function link(
+  { pool, order }: Transfer,
+  { file, to, condition }: {
+    readonly file: FileInfo;
+    readonly to: string;
+    readonly condition: WriteCondition | undefined;
+  },
+): Promise<void> {
+  const { [locksHeader]: _locks, [moveHeader]: _move, ...headers } = file.headers ?? {};
+  await pool.link(file.cid, {
+    name: to,
+    ...order.caller,
+    replicas: file.replicas.wanted,
+    chunkBytes: file.chunkBytes,
+    mtime: dateOf(file),
+    mode: file.mode,
+    formerly: order.isMove ? file.name : undefined,
+    condition: guarded(order, condition),
+    inherits: order.unlocks === undefined ? [moveHeader] : [moveHeader, locksHeader],
+    labels: () => ({ etag: file.etag, ...(Object.keys(headers).length > 0 && { headers }) }),
+  });
+}
+
+/** Deletes an old name, unless its file has changed since it got the new one. */
+async function removeMoved(
+  { pool, order }: Work,
+  { name, cid }: Pick<FileInfo, "name" | "cid">,
+  movedTo?: string,
+): Promise<void> {
+  const allows = (current: KnownFile | undefined) => current?.name === name && current.cid === cid;
+  const condition = guarded(order, { kind: "judged", allows });
+  await undefinedIf(
+    "not_found",
+    pool.remove(name, { ...order.caller, condition, moved: true, movedTo }),
+  );
+}
+
+/** Deletes an implied mark when other names keep its folder. A bucket always keeps its mark. */
+async function dropImplied(name: string, pool: Pool): Promise<void> {
+  const [mark, other] = (await pool.entries({ prefix: name, limit: 2 })).items;
+  const isSpare = mark?.kind === "file" && mark.info.name === name && isImplied(mark.info);
+  if (!isSpare || other === undefined || isBucketName(name.slice(0, -1))) return;
+  await undefinedIf("not_found", pool.remove(name, { moved: true }));
+}
+
+function workOf<Given extends Order>(pool: Pool, order: Given): Work<Given> {
+  return { pool, order, outcome: { files: 0, stayed: [], isDone: true } };
+}
+
+/** Changes several files at once, and notes those that stay. */
+async function changeEach<Item extends { readonly name: string }>(
+  { order, outcome }: Work,
+  items: readonly Item[],
+  change: (item: Item) => Promise<unknown>,
+): Promise<void> {
+  await forEachConcurrent(items, changesAtOnce, async (item) => {
+    order.caller.signal?.throwIfAborted();
+    outcome.isDone &&= order.goesOn?.() ?? true;
+    try {
+      if (outcome.isDone) await change(item);
+    } catch (error) {
+      if (!isRefusal(error)) throw error;
+      outcome.stayed.push({ name: item.name, error });
+    }
+  });
+}
+
+/** Whether the time is over, or the pool has a fault that would meet further files, too. */
+function hasEnded({ outcome }: Work): boolean {
+  return !outcome.isDone ||
+    outcome.stayed.some(({ error }) =>
+      !hasCode(error, "exists", "precondition_failed", "not_found", "bad_name")
+    );
+}
+
+/** The condition for the change of a record: the one that was asked for, and no lock of others. */
+export function guarded(
+  { unlocks }: Pick<Order, "unlocks">,
+  asked?: WriteCondition,
+): WriteCondition | undefined {
+  if (unlocks === undefined) return asked;
+  const allows = (current: KnownFile | undefined) =>
+    conditionHolds(asked, current) && (current === undefined || unlocks(current));
+  return { kind: "judged", allows };
+}
+
+/** All records of a folder. Earlier releases stored an empty one under its name without a slash. */
+async function* pagesOf(pool: Pool, folder: string): AsyncGenerator<readonly FileInfo[]> {
+  const bare = await currentOf(folder.slice(0, -1), pool);
+  if (bare !== undefined && kindOf(bare) === "folder") yield [bare];
+  yield* filePages(pool, { prefix: folder, fresh: true });
+}
+
+async function hasFolder(folder: string, pool: Pool): Promise<boolean> {
+  const page = await pool.entries({ prefix: folder, limit: 1, fresh: true });
+  requireWhole(page);
+  return page.items.length > 0 ||
+    kindOf(await currentOf(folder.slice(0, -1), pool) ?? {}) === "folder";
+}
+
+async function currentOf(name: string, pool: Pool): Promise<FileInfo | undefined> {
+  const info = (await openIfThere(name, pool))?.info;
+  if (info !== undefined) requireCurrent(info);
+  return info?.name === name ? info : undefined;
+}
+
+/** Whether a name had this content before. */
+async function hasHeld(pool: Pool, name: string, { cid }: KnownFile): Promise<boolean> {
+  return (await pool.versions(name)).items.some((version) => version.cid === cid);
+}
+
+function isFolder(name: string): boolean {
+  return name.endsWith("/");
+}
+
+function newName(text: string, isMark: boolean): string {
+  return allowed(isMark ? checkMark(text) : checkName(text));
+}
+
+function assertNotOwn(name: string): void {
+  if (name === ownFolder || isOwnRecord(name)) throw ownNameRefused(name);
+}
+
+function taken(name: string): SkyringError {
+  return new SkyringError("exists", `Cannot use ${name}: the name is taken`, { data: { name } });
+}

@@ -1,0 +1,215 @@
+// One table of renames and deletes. Every API must leave the real pool in the same state.
+
+import assert from "node:assert/strict";
+import { SkyringError } from "../../shared/base/errors.ts";
+import { dateOf } from "../../shared/names/file_attributes.ts";
+import { problemResponse } from "../../server/api/http/problems.ts";
+import { CliFailure } from "../../server/apps/cli/cli_failure.ts";
+import { withVerbs } from "../unit/server/apps/cli/verb_bench.ts";
+import { now } from "./app_fixture.ts";
+import { type RealFixture, withRealFixture } from "./real_fixture.ts";
+import { s3Client } from "./s3_client.ts";
+
+/** A name that ends with a slash is a folder. */
+type Step = readonly ["put" | "move", string, string] | readonly ["delete", string];
+
+interface Case {
+  readonly name: string;
+  /** Each takes one second. Files are put with plain HTTP, as curl does. */
+  readonly steps: readonly Step[];
+  /** "NAME=CONTENT@SECOND", and the contents of earlier versions after "<". */
+  readonly files: readonly string[];
+  readonly trash?: readonly string[];
+  readonly buckets?: readonly string[];
+}
+
+const cases: readonly Case[] = [
+  {
+    name: "a renamed file keeps its date and versions, and is not in the trash",
+    steps: [["put", "a", "1"], ["put", "a", "2"], ["move", "a", "b"]],
+    files: ["b=2@2<1"],
+  },
+  {
+    name: "a rename onto a name in use changes nothing",
+    steps: [["put", "a", "1"], ["put", "b", "2"], ["move", "a", "b"]],
+    files: ["a=1@1", "b=2@2"],
+  },
+  {
+    name: "a renamed folder keeps dates and versions, and no bucket has its old name",
+    steps: [["put", "old/a", "1"], ["put", "old/a", "2"], ["put", "old/in/b", "3"], [
+      "move",
+      "old/",
+      "new/",
+    ]],
+    files: ["new/a=2@2<1", "new/in/b=3@3"],
+    buckets: ["new"],
+  },
+  {
+    name: "a folder moves within its bucket, beside one that begins like it",
+    steps: [["put", "top/a/x", "1"], ["put", "top/ab/y", "2"], ["move", "top/a/", "top/c/"]],
+    files: ["top/ab/y=2@2", "top/c/x=1@1"],
+    buckets: ["top"],
+  },
+  {
+    name: "a folder does not move into itself",
+    steps: [["put", "top/x", "1"], ["move", "top/", "top/in/"]],
+    files: ["top/x=1@1"],
+    buckets: ["top"],
+  },
+  {
+    name: "a document that Office saves by renaming keeps its versions",
+    steps: [
+      ["put", "doc", "1"],
+      ["put", "doc", "2"],
+      ["put", "new.tmp", "3"],
+      ["move", "doc", "old.tmp"],
+      ["move", "new.tmp", "doc"],
+      ["delete", "old.tmp"],
+    ],
+    files: ["doc=3@3<2<1"],
+    trash: ["old.tmp"],
+  },
+  {
+    name: "so does one that an editor renames first and then writes anew",
+    steps: [["put", "doc", "1"], ["move", "doc", "doc~"], ["put", "doc", "2"]],
+    files: ["doc=2@3<1", "doc~=1@1"],
+  },
+  {
+    name: "a bucket outlives the delete of its last file",
+    steps: [["put", "photos/a", "1"], ["delete", "photos/a"]],
+    files: [],
+    trash: ["photos/a"],
+    buckets: ["photos"],
+  },
+  {
+    name: "a bucket outlives the move of its last file",
+    steps: [["put", "photos/a", "1"], ["move", "photos/a", "a"]],
+    files: ["a=1@1"],
+    buckets: ["photos"],
+  },
+  {
+    name: "a deleted folder is in the trash, and its bucket stays",
+    steps: [["put", "top/in/a", "1"], ["put", "top/in/b/c", "2"], ["delete", "top/in/"]],
+    files: [],
+    trash: ["top/in/a", "top/in/b/c"],
+    buckets: ["top"],
+  },
+  {
+    name: "a bucket goes when it is deleted with its files",
+    steps: [["put", "photos/a", "1"], ["put", "photos/b", "2"], ["delete", "photos/"]],
+    files: [],
+    trash: ["photos/a", "photos/b"],
+  },
+  {
+    name: "an empty bucket can be deleted",
+    steps: [["put", "photos/a", "1"], ["delete", "photos/a"], ["delete", "photos/"]],
+    files: [],
+    trash: ["photos/a"],
+  },
+];
+
+interface Api {
+  readonly move?: (from: string, to: string) => Promise<unknown>;
+  readonly delete: (name: string) => Promise<unknown>;
+  /** Whether it has a request for this step. Default: for all. */
+  readonly takes?: (step: Step) => boolean;
+}
+
+type WithApi = (fixture: RealFixture, use: (api: Api) => Promise<void>) => Promise<void>;
+
+const isFolder = (name: string) => name.endsWith("/");
+
+/** The command line, with a node that may be too old for /api/moves. */
+const withCommandLine = (isOld: boolean): WithApi => (fixture, use) =>
+  withVerbs(({ run }) =>
+    use({
+      move: (from, to) =>
+        run("mv", from.replace(/\/$/, ""), to).catch((error) => {
+          assert.ok(error instanceof CliFailure || error instanceof SkyringError, error);
+        }),
+      delete: (name) => run("rm", ...(isFolder(name) ? ["-r"] : []), name),
+    }), (request) =>
+    isOld && request.url.endsWith("/api/moves")
+      ? problemResponse(new SkyringError("not_found", "Cannot find that path"))
+      : fixture.app.fetch(request));
+
+const apis: Readonly<Record<string, WithApi>> = {
+  "REST": ({ send }, use) =>
+    use({
+      move: (from, to) => send("POST /api/moves", { body: { from, to } }),
+      delete: (name) => send(`DELETE /api/files/${name}`),
+      takes: ([verb, name]) => verb !== "delete" || !isFolder(name),
+    }),
+  "WebDAV": ({ send }, use) =>
+    use({
+      move: (from, to) =>
+        send(`MOVE /dav/${from}`, { headers: { destination: `/dav/${to}`, overwrite: "F" } }),
+      delete: (name) => send(`DELETE /dav/${name}`),
+    }),
+  "the dashboard's list": ({ send }, use) =>
+    use({
+      move: (pick, to) => {
+        const [, into = "", as = ""] = /^(.*?)([^/]+)\/?$/.exec(to) ?? [];
+        return send("POST /ui/files/move", { body: new URLSearchParams({ pick, into, as }) });
+      },
+      delete: (pick) => send("POST /ui/files/delete", { body: new URLSearchParams({ pick }) }),
+    }),
+  "the page of a file": ({ send, services: { pool } }, use) => {
+    const post = async (verb: string, name: string, to = "") => {
+      const body = new URLSearchParams({ name, to, cid: (await pool.stat(name)).cid });
+      return await send(`POST /ui/file/${verb}`, { body });
+    };
+    return use({
+      move: (from, to) => post("rename", from, to),
+      delete: (name) => post("delete", name),
+      takes: ([, name]) => !isFolder(name),
+    });
+  },
+  "S3": async (fixture, use) => {
+    const s3 = await s3Client(fixture);
+    await use({
+      delete: (name) => s3("DELETE", `/${name}`),
+      takes: ([verb, name]) => verb === "delete" && /^[^/]+\/.*[^/]$/.test(name),
+    });
+  },
+  "the command line": withCommandLine(false),
+  "the command line with an earlier node": withCommandLine(true),
+};
+
+async function stateOf(fixture: RealFixture): Promise<Required<Omit<Case, "name" | "steps">>> {
+  const { send, services: { pool } } = fixture;
+  const files: string[] = [];
+  for (const file of JSON.parse((await send("GET /api/files")).text).items) {
+    const path = `GET /api/files/${file.name}`;
+    let line = `${file.name}=${(await send(path)).text}@${(dateOf(file) - now) / 1_000}`;
+    for (const { cid } of (await pool.versions(file.name)).items) {
+      line += `<${(await send(`${path}?version=${cid}`)).text}`;
+    }
+    files.push(line);
+  }
+  const trash = (await pool.deleted({ limit: 100 })).items.map(({ name }) => name).sort();
+  const { text } = await (await s3Client(fixture))("GET", "/");
+  return {
+    files,
+    trash,
+    buckets: [...text.matchAll(/<Name>(.*?)</g)].map(([, name = ""]) => name),
+  };
+}
+
+for (const { name, steps, ...expected } of cases) {
+  Deno.test(`through every API, ${name}`, async () => {
+    for (const [way, withApi] of Object.entries(apis)) {
+      await withRealFixture((fixture) =>
+        withApi(fixture, async (api) => {
+          if (steps.some((step) => step[0] !== "put" && api.takes?.(step) === false)) return;
+          for (const [verb, name, other = ""] of steps) {
+            fixture.time += 1_000;
+            if (verb === "put") await fixture.send(`PUT /api/files/${name}`, { body: other });
+            else await (verb === "move" ? api.move?.(name, other) : api.delete(name));
+          }
+          assert.deepEqual(await stateOf(fixture), { trash: [], buckets: [], ...expected }, way);
+        })
+      );
+    }
+  });
+}

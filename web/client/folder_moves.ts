@@ -1,0 +1,93 @@
+// Moves a folder. A node does it if it can. Nodes of earlier releases cannot, and no node can with
+// hidden names, because each of them depends on its folder. Then the client renames file by file.
+
+import type * as v from "valibot";
+import { movedAnswer } from "../../shared/api/file_answers.ts";
+import { hasCode, SkyringError, undefinedIf } from "../../shared/base/errors.ts";
+import { readShape } from "./answer_shape.ts";
+import type { CallOptions, Connection } from "./connection.ts";
+import type { FileInfo } from "./file_info.ts";
+
+/** How a file or a folder is moved. */
+export interface MoveOptions extends CallOptions {
+  /** Replaces a file that has the new name, and merges two folders. Default: it is refused. */
+  readonly replace?: boolean | undefined;
+  /** Called with the number of files that are done. */
+  readonly onProgress?: ((files: number) => void) | undefined;
+}
+
+/** What became of a move. */
+export interface Moved {
+  readonly files: number;
+  /** Files of a folder that still have their old names, and why. */
+  readonly stayed: readonly {
+    readonly name: string;
+    readonly code: string;
+    readonly detail: string;
+  }[];
+}
+
+interface FolderMove extends MoveOptions {
+  /** Both end with a slash. */
+  readonly from: string;
+  readonly to: string;
+}
+
+/** Lets a node move the folder. @returns undefined if the node does not know how */
+export async function moveAtNode(
+  connection: Connection,
+  { from, to, replace = false, onProgress, ...call }: FolderMove,
+): Promise<Moved | undefined> {
+  let files = 0;
+  for (;;) {
+    let turn: v.InferOutput<typeof movedAnswer>;
+    try {
+      const ask = { ...call, json: { from, to, replace } };
+      turn = readShape(movedAnswer, (await connection.askJson("POST", "/api/moves", ask)).value);
+    } catch (error) {
+      if (hasCode(error, "not_found") && error.data["name"] === undefined) return undefined;
+      throw error;
+    }
+    files += turn.files;
+    onProgress?.(files);
+    if (turn.isDone) return { files, stayed: turn.stayed };
+  }
+}
+
+/** Renames each file of the folder by `rename`. After a break, `replace` lets it go on. */
+export async function moveEach(
+  { files, rename }: {
+    readonly files: {
+      list(prefix: string, options: CallOptions): AsyncGenerator<FileInfo>;
+      delete(name: string, options: CallOptions): Promise<void>;
+    };
+    readonly rename: (file: FileInfo, to: string) => Promise<unknown>;
+  },
+  { from, to, replace = false, onProgress, ...call }: FolderMove,
+): Promise<Moved> {
+  if (to.startsWith(from) || from.startsWith(to)) {
+    throw new SkyringError("bad_request", `Cannot put ${from} at ${to}: one lies in the other`);
+  }
+  const listed = { ...call, copies: false };
+  if (!replace && !(await files.list(to, listed).next()).done) {
+    throw new SkyringError("exists", `Cannot use ${to}: the name is taken`);
+  }
+  const stayed: Moved["stayed"][number][] = [];
+  let [count, isThere] = [0, false];
+  for await (const file of files.list(from, listed)) {
+    isThere = true;
+    try {
+      await rename(file, to + file.name.slice(from.length));
+      if (!file.name.endsWith("/")) count++;
+      onProgress?.(count);
+    } catch (error) {
+      if (!hasCode(error, "exists", "precondition_failed", "bad_name")) throw error;
+      stayed.push({ name: file.name, code: error.code, detail: error.message });
+    }
+  }
+  if (!isThere) throw new SkyringError("not_found", `Cannot find folder ${from}: it has no files`);
+  // The pool keeps a bucket whose files go, and shows that in no list.
+  const mark = { ...call, moved: true };
+  if (stayed.length === 0) await undefinedIf("not_found", files.delete(from, mark));
+  return { files: count, stayed };
+}
