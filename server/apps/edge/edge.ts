@@ -12,7 +12,7 @@ import { SkyringError } from "../../../shared/base/errors.ts";
 import { parseCid } from "../../../shared/blocks/cid.ts";
 import type { LoginDesk } from "../../api/dashboard/login.ts";
 import { problemResponse } from "../../api/http/problems.ts";
-import { platformResponse } from "../../api/http/responses.ts";
+import { platformResponse, streamOf } from "../../api/http/responses.ts";
 import { sendFile } from "../../api/rest/file_pull.ts";
 import { answerAtFront } from "../../api/dashboard/front.ts";
 import { createRequestEnd } from "../../api/http/request_end.ts";
@@ -56,7 +56,8 @@ export function serveEdge(options: EdgeOptions): Deno.ServeHandler<Deno.NetAddr>
     // HTTP/2 has no Host header, but a signature covers one.
     const headers = { host, ...Object.fromEntries(came.headers) };
     if (isSigned({ method, url, headers })) {
-      return signed({ method, target, headers: Object.entries(headers), body, signal });
+      const sent = body && streamOf(clientBytes(body));
+      return signed({ method, target, headers: Object.entries(headers), body: sent, signal });
     }
     const read = readTarget(target, headers.host);
     if (!read.ok) return problemResponse(new SkyringError(read.code, read.detail));
@@ -76,6 +77,15 @@ export function serveEdge(options: EdgeOptions): Deno.ServeHandler<Deno.NetAddr>
     const response = await answer(request, { client: remoteAddr.hostname, signal: left.signal });
     return platformResponse(end.finish({ method, url }, response, left.signal.aborted));
   };
+}
+
+/** With this error, a body that breaks off counts as the fault of the client and not of a node. */
+async function* clientBytes(body: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+  try {
+    yield* body;
+  } catch (cause) {
+    throw new SkyringError("short_body", "Cannot read body: it ended early", { cause });
+  }
 }
 
 interface Visit extends EdgeOptions {

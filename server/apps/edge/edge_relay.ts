@@ -53,7 +53,8 @@ export async function askNode(nodes: NodeSet, question: NodeQuestion): Promise<R
       });
     } catch (error) {
       if (signal.aborted) throw error;
-      nodes.failed(node);
+      // A client that breaks off its body gives the same error. Polls find a dead node, too.
+      if (body === null) nodes.failed(node);
       if (isSafe) continue;
       throw new SkyringError(
         "outcome_unknown",

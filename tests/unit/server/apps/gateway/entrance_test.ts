@@ -1,6 +1,7 @@
 // One table of cases gives the same answers at a node, a gateway and an edge node.
 
 import assert from "node:assert/strict";
+import { EventEmitter, once } from "node:events";
 import { serveEdge } from "../../../../../server/apps/edge/edge.ts";
 import { NodeSet } from "../../../../../server/apps/gateway/node_set.ts";
 import { createFixture } from "../../../../http/app_fixture.ts";
@@ -8,45 +9,63 @@ import { rawSocket } from "../../../../http/socket.ts";
 import { unreadLog } from "../../../../http/test_logs.ts";
 import { testToken, tokenHeader } from "../../../../http/token_fetch.ts";
 import { store, withGateway } from "./gateway_bench.ts";
+import type { FakeOptions } from "./fake_node.ts";
 
-type Check = (base: string, cid: string) => Promise<void>;
+type Check = (base: string, cid: string, uploads: EventEmitter) => Promise<void>;
 
 /** Runs `check` at each of the three, which serve one stored file. */
 function atEachEntrance(isPublic: boolean, check: Check): Promise<void> {
   const services = { holders: () => Promise.resolve([["12D3KooWA"]]) };
-  return withGateway([{ config: { isPublic }, services }], async ({ base, nodes }) => {
-    await store(nodes, "a", new Uint8Array([1, 2, 3]));
-    const cid = nodes[0]?.pool.files.get("a")?.cid ?? "";
-    const given = nodes.map((node) => node.base);
-    const known = new NodeSet({
-      self: "edge",
-      given,
-      trustGiven: true,
-      token: testToken,
-      log: unreadLog,
-    });
-    await known.start();
-    const edge = Deno.serve(
-      { hostname: "127.0.0.1", port: 0, onListen: () => undefined },
-      serveEdge({
-        desk: createFixture({ isPublic }).services,
-        nodes: known,
-        blocks: {
-          load: () => assert.fail("no file is read"),
-          read: () => assert.fail("no file is read"),
-        },
+  const uploads = new EventEmitter();
+  const change: FakeOptions["change"] = (pool) => ({
+    push(body, options) {
+      uploads.emit("began");
+      return pool.push(body, options).finally(() => uploads.emit("ended"));
+    },
+  });
+  const signed: FakeOptions["signed"] = async ({ body }) => {
+    uploads.emit("began");
+    const status = await new Response(body).arrayBuffer().then(() => 200, () => 400);
+    uploads.emit("ended");
+    return new Response(null, { status });
+  };
+  return withGateway(
+    [{ config: { isPublic }, services, change, signed }],
+    async ({ base, nodes }) => {
+      await store(nodes, "a", new Uint8Array([1, 2, 3]));
+      const cid = nodes[0]?.pool.files.get("a")?.cid ?? "";
+      const given = nodes.map((node) => node.base);
+      const known = new NodeSet({
+        self: "edge",
+        given,
+        trustGiven: true,
+        token: testToken,
         log: unreadLog,
-      }),
-    );
-    try {
-      for (const each of [...given, base, `http://127.0.0.1:${edge.addr.port}`]) {
-        await check(each, cid);
+      });
+      await known.start();
+      const edge = Deno.serve(
+        { hostname: "127.0.0.1", port: 0, onListen: () => undefined },
+        serveEdge({
+          desk: createFixture({ isPublic }).services,
+          nodes: known,
+          blocks: {
+            load: () => assert.fail("no file is read"),
+            read: () => assert.fail("no file is read"),
+          },
+          log: unreadLog,
+        }),
+      );
+      try {
+        for (const each of [...given, base, `http://127.0.0.1:${edge.addr.port}`]) {
+          await check(each, cid, uploads);
+        }
+      } finally {
+        await edge.shutdown();
+        await known.stop();
       }
-    } finally {
-      await edge.shutdown();
-      await known.stop();
-    }
-  }, { isPublic });
+    },
+    { isPublic },
+  );
 }
 
 async function headOf(url: string, init: RequestInit = {}): Promise<Response> {
@@ -137,4 +156,20 @@ Deno.test("a path with dot segments is refused, and not read as another name", (
   atEachEntrance(false, async (base) => {
     const lines = ["DELETE /api/files/x/../a HTTP/1.1", `Host: ${new URL(base).host}`];
     assert.match(await askRaw(base, lines), /^HTTP\/1.1 422.*"bad_name"/s);
+  }));
+
+Deno.test("a client that breaks off its upload does not make the node count as failed", () =>
+  atEachEntrance(false, async (base, _, uploads) => {
+    const { host, port } = new URL(base);
+    for (const claim of [`Bearer ${testToken}`, "AWS4-HMAC-SHA256 Credential=a"]) {
+      const client = await rawSocket(Number(port));
+      const [began, ended] = [once(uploads, "began"), once(uploads, "ended")];
+      const lines = ["PUT /api/files/cut HTTP/1.1", `Host: ${host}`, "Content-Length: 9000000"];
+      client.write(`${lines.join("\r\n")}\r\nAuthorization: ${claim}\r\n\r\nsome bytes`);
+      await began;
+      client.socket.end();
+      await ended;
+      client.socket.destroy();
+      assert.equal((await headOf(`${base}/ready`)).status, 200, base);
+    }
   }));

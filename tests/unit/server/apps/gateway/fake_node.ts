@@ -4,6 +4,7 @@ import type { Pool } from "../../../../../server/engine/files/pool.ts";
 import { createHttpServer, type HttpServer } from "../../../../../server/api/http/server.ts";
 import type { HttpConfig } from "../../../../../server/api/http/auth.ts";
 import type { Services } from "../../../../../server/api/rest/services.ts";
+import type { SignedHandler } from "../../../../../server/api/http/raw_request.ts";
 import { freePort } from "../../../../e2e/free_port.ts";
 import { createFixture } from "../../../../http/app_fixture.ts";
 import { createMemoryPool, type MemoryPool } from "../../../../http/memory_pool.ts";
@@ -25,6 +26,8 @@ export interface FakeOptions {
   readonly change?: (pool: MemoryPool) => Partial<Pool>;
   /** Called before the app. If it throws, the connection breaks. */
   readonly before?: (request: Request) => Promise<void> | void;
+  /** Answers signed requests. */
+  readonly signed?: SignedHandler;
   /** The answer in place of the app's. */
   readonly instead?: (request: Request, answer: Response) => Response;
 }
@@ -52,7 +55,12 @@ export async function startFake(options: FakeOptions = {}): Promise<FakeNode> {
     }
     const answer = await app.fetch(request, connection);
     return options.instead?.(request, answer) ?? answer;
-  }, { host: "127.0.0.1", port, log: unreadLog });
+  }, {
+    host: "127.0.0.1",
+    port,
+    log: unreadLog,
+    ...(options.signed && { signed: options.signed }),
+  });
   await http.start();
   const stop = () => http.stop();
   return { base: `http://127.0.0.1:${port}`, port, pool, http, asked, stop };
