@@ -35,7 +35,13 @@ async function make(stamp: string): Promise<void> {
   try {
     const { code, stderr } = await new Deno.Command("deno", {
       args: [
-        ...["bundle", "--quiet", "--platform", "browser", "--minify", "--outdir", fresh],
+        "bundle",
+        "--quiet",
+        "--platform",
+        "browser",
+        "--minify",
+        "--outdir",
+        fresh,
         ...bundleNames.map((name) => `web/tab/${name.replace(/\.js$/, ".ts")}`),
       ],
       cwd: root,

@@ -24,9 +24,10 @@ import {
 } from "./value_codec.ts";
 
 /** Kinds by their number on the wire: add new ones at the end. */
+// deno-fmt-ignore
 const kinds = [
-  ...["get", "have", "prepare", "promise", "accept", "accepted", "no", "arriving"],
-  ...["slot-read", "slot-rows", "settled?", "settled", "tomb?", "tomb", "drop", "create"],
+  "get", "have", "prepare", "promise", "accept", "accepted", "no", "arriving",
+  "slot-read", "slot-rows", "settled?", "settled", "tomb?", "tomb", "drop", "create",
 ] as const satisfies readonly RecordBody["kind"][];
 const numbers: ReadonlyMap<string, number> = new Map(kinds.map((kind, at) => [kind, at]));
 

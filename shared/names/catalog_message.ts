@@ -232,7 +232,9 @@ export function encodeCatalogReply(reply: CatalogReply): Uint8Array {
   switch (reply.kind) {
     case "answers":
       return encode([
-        ...["answers", reply.answers.map(wireAnswer), ...present(reply.mark)],
+        "answers",
+        reply.answers.map(wireAnswer),
+        ...present(reply.mark),
         ...(reply.changes === undefined ? [] : [encodeEntries(reply.changes), reply.more === true]),
       ]);
     case "entries":

@@ -61,9 +61,10 @@ interface WireFile {
 }
 
 const whole = v.pipe(v.number(), v.safeInteger(), v.minValue(0));
+// deno-fmt-ignore
 const versionSchema = v.tuple([
-  ...[v.string(), whole, whole, whole, whole, whole, whole] as const,
-  ...[v.nullable(mtime), v.nullable(mode)] as const,
+  v.string(), whole, whole, whole, whole, whole, whole,
+  v.nullable(mtime), v.nullable(mode),
 ]);
 
 /** The register key of a file name. The name was checked by shared/base/name.ts. */

@@ -99,7 +99,9 @@ const amount = v.pipe(
 const request = v.union([
   v.pipe(
     v.strictTuple([
-      ...[v.literal(0), lineage, count] as const,
+      v.literal(0),
+      lineage,
+      count,
       v.pipe(v.array(block), v.maxLength(vouchBlocksMax)),
     ]),
     v.transform(([, of, epoch, asked]): RepairRequest => {
@@ -131,7 +133,10 @@ const reply = v.union([
   ),
   v.pipe(
     v.strictTuple([
-      ...[v.literal(1), v.boolean(), count, count] as const,
+      v.literal(1),
+      v.boolean(),
+      count,
+      count,
       v.pipe(v.array(cid), v.maxLength(lostCidsMax)),
     ]),
     v.transform(([, done, wanted, restored, lost]): RepairReply => ({

@@ -63,7 +63,15 @@ export function rosterName(roster: Roster): string {
   const { lineage, epoch, placement, members, council, lost, into, parent, older = [] } = roster;
   const { foundedAt, founder, salt } = roster;
   const content = [
-    ...[lineage, epoch, placement, foundedAt, founder, salt, into ?? null, council, lost],
+    lineage,
+    epoch,
+    placement,
+    foundedAt,
+    founder,
+    salt,
+    into ?? null,
+    council,
+    lost,
     members.map((
       { id, since, capacity, zone, leaving = false, offers = false },
     ) => [id, since, capacity, zone, leaving, offers]),

@@ -84,8 +84,9 @@ export async function createCipher(): Promise<Cipher> {
       enter(plaintext, key);
       const { out, text, additional, nonce, key: at } = place;
       const [bytes, more] = [plaintext.byteLength, key.additional.length];
+      // deno-fmt-ignore
       sodium._crypto_aead_chacha20poly1305_ietf_encrypt(
-        ...[out, 0, text, bytes, 0, additional, more, 0, 0, nonce, at] as const,
+        out, 0, text, bytes, 0, additional, more, 0, 0, nonce, at,
       );
       return leave(bytes + tagBytes);
     },
@@ -93,8 +94,9 @@ export async function createCipher(): Promise<Cipher> {
       enter(ciphertext, key);
       const { out, text, additional, nonce, key: at } = place;
       const [bytes, more] = [ciphertext.byteLength, key.additional.length];
+      // deno-fmt-ignore
       const wrong = sodium._crypto_aead_chacha20poly1305_ietf_decrypt(
-        ...[out, 0, 0, text, bytes, 0, additional, more, 0, nonce, at] as const,
+        out, 0, 0, text, bytes, 0, additional, more, 0, nonce, at,
       );
       if (wrong !== 0) throw new Error("Cannot open a record: its tag is wrong");
       return leave(bytes - tagBytes);

@@ -11,8 +11,9 @@ import { counted, listed, sinceText, sizeOf, whole } from "../pages/words.ts";
 import type { TabFile, TabState } from "./messages.ts";
 
 /** Steps of the slider for the storage limit, in bytes. */
+// deno-fmt-ignore
 export const quotaSteps: readonly number[] = [
-  ...[32e6, 64e6, 128e6, 256e6, 512e6, 1e9, 2e9, 4e9, 8e9, 16e9, 32e9, 64e9, 128e9],
+  32e6, 64e6, 128e6, 256e6, 512e6, 1e9, 2e9, 4e9, 8e9, 16e9, 32e9, 64e9, 128e9,
 ];
 
 /** The slider's position for a limit. @throws never */
@@ -25,7 +26,8 @@ export function quotaStep(bytes: number): number {
 export function sinceMarkup(state: TabState): string {
   if (state.mode !== "running") return "";
   const [word, tone] = state.nodes.length > 0 ? ["Seeding", "tab"] as const : [
-    ...["Looking for nodes", "wanted"] as const,
+    "Looking for nodes",
+    "wanted",
   ];
   const sign = tone === "tab" ? glyph("tab", "tab") : glyph("looking", "wanted");
   const ago = sinceText(Math.max(0, state.at - state.since));

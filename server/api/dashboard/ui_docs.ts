@@ -42,10 +42,11 @@ const documentShape = v.object({
 });
 
 /** Headings by the first part of the path after /api/, in this order. All others come last. */
+// deno-fmt-ignore
 const headings: readonly (readonly [part: string, heading: string])[] = [
-  ...[["files", "Files"], ["trash", "Trash"], ["shares", "Share links"]] as const,
-  ...[["sets", "File sets"], ["kv", "Keys"], ["nodes", "Nodes"], ["jobs", "Jobs"]] as const,
-  ...[["ring", "Ring"], ["blocks", "Blocks"], ["", "Other"]] as const,
+  ["files", "Files"], ["trash", "Trash"], ["shares", "Share links"],
+  ["sets", "File sets"], ["kv", "Keys"], ["nodes", "Nodes"], ["jobs", "Jobs"],
+  ["ring", "Ring"], ["blocks", "Blocks"], ["", "Other"],
 ];
 
 /** Adds the page. */

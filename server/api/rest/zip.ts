@@ -51,9 +51,10 @@ function localHeader({ size, changedAt }: ZipEntry, name: Uint8Array): Uint8Arra
   const [time, date] = dosTime(changedAt);
   const isLarge = size >= most32;
   const unknown = isLarge ? most32 : 0;
+  // deno-fmt-ignore
   return record(
-    ...[[4, 0x04034b50], [2, version], [2, flags], [2, 0], [2, time], [2, date]] as const,
-    ...[[4, 0], [4, unknown], [4, unknown], [2, name.length], [2, isLarge ? 20 : 0]] as const,
+    [4, 0x04034b50], [2, version], [2, flags], [2, 0], [2, time], [2, date],
+    [4, 0], [4, unknown], [4, unknown], [2, name.length], [2, isLarge ? 20 : 0],
   );
 }
 
@@ -71,10 +72,11 @@ function directoryEntry({ size, changedAt, offset, crc }: Written, name: Uint8Ar
   const extra = large.length === 0
     ? new Uint8Array(0)
     : record([2, 1], [2, 8 * large.length], ...large.map((value) => [8, value] as const));
+  // deno-fmt-ignore
   const head = record(
-    ...[[4, 0x02014b50], [2, version], [2, version], [2, flags], [2, 0], [2, time]] as const,
-    ...[[2, date], [4, crc], [4, Math.min(size, most32)], [4, Math.min(size, most32)]] as const,
-    ...[[2, name.length], [2, extra.length], [2, 0], [2, 0], [2, 0], [4, 0]] as const,
+    [4, 0x02014b50], [2, version], [2, version], [2, flags], [2, 0], [2, time],
+    [2, date], [4, crc], [4, Math.min(size, most32)], [4, Math.min(size, most32)],
+    [2, name.length], [2, extra.length], [2, 0], [2, 0], [2, 0], [4, 0],
     [4, Math.min(offset, most32)],
   );
   return [head, name, extra];
@@ -83,15 +85,17 @@ function directoryEntry({ size, changedAt, offset, crc }: Written, name: Uint8Ar
 /** The end records. The ZIP64 ones are always there, because all readers skip what they can. */
 function ending(count: number, { start, size }: { start: number; size: number }): Uint8Array[] {
   return [
+    // deno-fmt-ignore
     record(
-      ...[[4, 0x06064b50], [8, 44], [2, version], [2, version], [4, 0], [4, 0]] as const,
-      ...[[8, count], [8, count], [8, size], [8, start]] as const,
+      [4, 0x06064b50], [8, 44], [2, version], [2, version], [4, 0], [4, 0],
+      [8, count], [8, count], [8, size], [8, start],
     ),
     record([4, 0x07064b50], [4, 0], [8, start + size], [4, 1]),
+    // deno-fmt-ignore
     record(
-      ...[[4, 0x06054b50], [2, 0], [2, 0], [2, Math.min(count, most16)]] as const,
-      ...[[2, Math.min(count, most16)], [4, Math.min(size, most32)]] as const,
-      ...[[4, Math.min(start, most32)], [2, 0]] as const,
+      [4, 0x06054b50], [2, 0], [2, 0], [2, Math.min(count, most16)],
+      [2, Math.min(count, most16)], [4, Math.min(size, most32)],
+      [4, Math.min(start, most32)], [2, 0],
     ),
   ];
 }

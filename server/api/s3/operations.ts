@@ -61,9 +61,10 @@ const absent: Readonly<Record<string, S3Code>> = {
 };
 
 /** Other names in a query that ask for something else than the object itself. */
+// deno-fmt-ignore
 const others = [
-  ...["analytics", "attributes", "intelligent-tiering", "inventory", "legal-hold", "metrics"],
-  ...["policyStatus", "renameObject", "restore", "retention", "select", "session", "torrent"],
+  "analytics", "attributes", "intelligent-tiering", "inventory", "legal-hold", "metrics",
+  "policyStatus", "renameObject", "restore", "retention", "select", "session", "torrent",
 ];
 
 /** The operation that a request asks for. @throws {S3Error} NotImplemented, MethodNotAllowed */

@@ -73,9 +73,11 @@ export function errorAnswer(
   { resource, requestId }: { readonly resource: string; readonly requestId: string },
 ): Response {
   const parts = [
-    ...[text("Code", code), text("Message", message)],
+    text("Code", code),
+    text("Message", message),
     ...Object.entries(details).map(([name, value]) => text(name, value)),
-    ...[text("Resource", resource), text("RequestId", requestId)],
+    text("Resource", resource),
+    text("RequestId", requestId),
   ];
   return bytesResponse(documentOf("Error", parts.join("")), {
     status,

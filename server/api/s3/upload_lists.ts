@@ -28,10 +28,16 @@ export async function listParts(request: S3Request, ports: S3Ports): Promise<Res
   const numberOf = ({ name }: { readonly name: string }) => Number(name.slice(place.length));
   const last = parts.at(-1);
   const inner = [
-    ...[text("Bucket", bucket), text("Key", key), text("UploadId", query.get("uploadId"))],
-    ...[initiator, ownerXml, text("StorageClass", "STANDARD"), text("PartNumberMarker", marker)],
+    text("Bucket", bucket),
+    text("Key", key),
+    text("UploadId", query.get("uploadId")),
+    initiator,
+    ownerXml,
+    text("StorageClass", "STANDARD"),
+    text("PartNumberMarker", marker),
     text("NextPartNumberMarker", last === undefined ? marker : numberOf(last)),
-    ...[text("MaxParts", most), text("IsTruncated", next !== null)],
+    text("MaxParts", most),
+    text("IsTruncated", next !== null),
     ...parts.map((part) =>
       element("Part", text("PartNumber", numberOf(part)), versionXml(part), text("Size", part.size))
     ),
@@ -60,14 +66,23 @@ export async function listUploads(request: S3Request, ports: S3Ports): Promise<R
   const shown = found.slice(0, most);
   const last = found.length > most ? shown.at(-1) : undefined;
   const inner = [
-    ...[text("Bucket", bucket), text("KeyMarker", keyMarker), text("UploadIdMarker", idMarker)],
-    ...[text("NextKeyMarker", last?.key), text("NextUploadIdMarker", last?.id)],
-    ...[text("Prefix", prefix), text("MaxUploads", most), text("IsTruncated", last !== undefined)],
+    text("Bucket", bucket),
+    text("KeyMarker", keyMarker),
+    text("UploadIdMarker", idMarker),
+    text("NextKeyMarker", last?.key),
+    text("NextUploadIdMarker", last?.id),
+    text("Prefix", prefix),
+    text("MaxUploads", most),
+    text("IsTruncated", last !== undefined),
     ...shown.map(({ key, id, at }) =>
       element(
         "Upload",
-        ...[text("Key", key), text("UploadId", id), initiator, ownerXml],
-        ...[text("StorageClass", "STANDARD"), text("Initiated", new Date(at).toISOString())],
+        text("Key", key),
+        text("UploadId", id),
+        initiator,
+        ownerXml,
+        text("StorageClass", "STANDARD"),
+        text("Initiated", new Date(at).toISOString()),
       )
     ),
   ];

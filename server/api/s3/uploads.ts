@@ -111,7 +111,9 @@ export async function completeUpload(request: S3Request, ports: S3Ports): Promis
     const { bucket, key } = request;
     const location = `/${bucket}/${encodeURIComponent(key).replaceAll("%2F", "/")}`;
     const inner = [
-      ...[text("Location", location), text("Bucket", bucket), text("Key", key)],
+      text("Location", location),
+      text("Bucket", bucket),
+      text("Key", key),
       text("ETag", `"${etag}"`),
     ];
     return xmlAnswer("CompleteMultipartUploadResult", inner.join(""));

@@ -48,7 +48,9 @@ async function access(command: Command): Promise<void> {
 async function list({ client, terminal }: Command): Promise<void> {
   const keys = readShape(keyList, await client.items("/api/access"));
   const rows = keys.map(({ id, bucket, rights, expires }) => [
-    ...[id, rights, bucket ?? "all buckets"],
+    id,
+    rights,
+    bucket ?? "all buckets",
     expires === null ? "for ever" : `until ${timeText(expires).slice(0, 10)}`,
   ]);
   terminal.table(rows, { items: keys });

@@ -33,7 +33,10 @@ async function versions({ args, client, terminal }: Command): Promise<void> {
   }
   rows.push(
     ...items.map((one) => [
-      ...[timeText(one.writtenAt), timeText(one.replacedAt), formatSize(one.size), one.cid],
+      timeText(one.writtenAt),
+      timeText(one.replacedAt),
+      formatSize(one.size),
+      one.cid,
     ]),
   );
   terminal.table(rows, found);
@@ -88,7 +91,9 @@ async function trash(command: Command): Promise<ExitCode | void> {
   }
   const deleted = await Array.fromAsync(client.files.trash.list(folder));
   const rows = deleted.map((file) => [
-    ...[formatSize(file.size), timeText(file.deletedAt), timeText(file.keptUntil)],
+    formatSize(file.size),
+    timeText(file.deletedAt),
+    timeText(file.keptUntil),
     file.name,
   ]);
   if (rows.length > 0) rows.unshift(["size", "deleted", "goes for good", "name"]);

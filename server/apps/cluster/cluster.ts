@@ -260,9 +260,10 @@ function supervise(
     write: [dirname(node.folder)],
     chain: config.tlsCert,
   });
+  // deno-fmt-ignore
   const own = [
-    ...["--name", node.name, "--data", node.folder, "--port", String(node.port)],
-    ...["--p2p-port", String(node.p2pPort), "--line-port", String(node.linePort)],
+    "--name", node.name, "--data", node.folder, "--port", String(node.port),
+    "--p2p-port", String(node.p2pPort), "--line-port", String(node.linePort),
   ];
   let started = options.later;
   const joinFlags = () => {
@@ -278,7 +279,8 @@ function supervise(
   };
   const given = plan.nodeArgs.some((arg) => /^--join(=|$)/.test(arg));
   const args = () => [
-    ...[...partArguments(entry, rights), ...own],
+    ...partArguments(entry, rights),
+    ...own,
     ...(given ? [] : joinFlags()),
     ...plan.nodeArgs,
   ];

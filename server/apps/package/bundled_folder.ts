@@ -44,8 +44,14 @@ async function runBundler(
 ): Promise<void> {
   const { success, stderr } = await new Deno.Command(Deno.execPath(), {
     args: [
-      ...["bundle", "--quiet", "--platform", platform, "--code-splitting"],
-      ...["--outdir", folder, ...entries],
+      "bundle",
+      "--quiet",
+      "--platform",
+      platform,
+      "--code-splitting",
+      "--outdir",
+      folder,
+      ...entries,
     ],
     cwd: checkout,
     stdin: "null",

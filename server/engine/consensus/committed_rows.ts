@@ -37,7 +37,10 @@ export function readRegisterPage(
   const rows = database.read<{ rowid: number; key: Uint8Array; value: Uint8Array | null }>(
     `SELECT rowid, key, CASE substr(value, 1, 1) WHEN ? THEN substr(value, 1, ?) ELSE value END
        AS value FROM register_row WHERE rowid > ? ORDER BY rowid LIMIT ?`,
-    ...[new Uint8Array([storedFormat]), valueStartBytesMax, after, limit],
+    new Uint8Array([storedFormat]),
+    valueStartBytesMax,
+    after,
+    limit,
   );
   return {
     rows: rows.map(({ key, value }) => headOf(keyText(key), value && decodeValueStart(value))),

@@ -312,7 +312,9 @@ function rowStatements(write: RegisterWrite): Statement[] {
                 value = excluded.value, tomb_ms = excluded.tomb_ms
               WHERE excluded.accepted > accepted`,
         params: [
-          ...[write.slot, keyBytes(key), ballotBytes(accepted)],
+          write.slot,
+          keyBytes(key),
+          ballotBytes(accepted),
           ...valueParams(value),
         ],
       }));

@@ -1,8 +1,9 @@
 // How long a kind of work took, counted in ranges, as Prometheus histograms want it.
 
 /** Upper ends of the ranges, in seconds. The last range has no end. */
+// deno-fmt-ignore
 export const durationBounds = [
-  ...[0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30, 60, 300],
+  0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30, 60, 300,
 ] as const;
 
 /** Counts so far. `counts` has one number for each of durationBounds, and one for longer work. */

@@ -249,7 +249,9 @@ export function lastBlocks(
   const rows = database.read<{ cid: Cid; bytes: number; placeText: string }>(
     `SELECT cid, bytes, CAST(place AS TEXT) AS placeText FROM blocks WHERE place >= ? AND place < ?
       ORDER BY place DESC LIMIT ?`,
-    ...[placeAt(segment, 0), placeAt(segment + 1, 0), limit],
+    placeAt(segment, 0),
+    placeAt(segment + 1, 0),
+    limit,
   );
   return rows.map(({ cid, bytes, placeText }) => ({ cid, bytes, place: BigInt(placeText) }));
 }
