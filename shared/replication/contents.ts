@@ -3,8 +3,7 @@
 // here.
 
 import type { Cid } from "../base/ids.ts";
-import type { RecordKind } from "../consensus/value.ts";
-import type { CatalogEntry } from "../names/catalog_entry.ts";
+import type { RecordKey, RecordKind, Value } from "../consensus/value.ts";
 import { decodeFileRecord, versionsIn } from "../names/file_record.ts";
 import { decodeKeyRecord } from "../names/key_record.ts";
 import { membersOf, replicasOfPage } from "../sets/member_page.ts";
@@ -19,6 +18,12 @@ export interface Content {
   readonly replicas: number;
 }
 
+/** A record, as far as its contents depend on it. */
+interface Entry {
+  readonly key: RecordKey;
+  readonly value: Pick<Value, "body">;
+}
+
 /** The kinds of records that refer to blocks. */
 export const contentKinds = [
   "file",
@@ -28,7 +33,7 @@ export const contentKinds = [
 ] as const satisfies readonly RecordKind[];
 
 /** The contents of a live entry; none for other kinds, and for bodies that cannot be read. */
-export function contentsOf({ key, value: { body } }: CatalogEntry): readonly Content[] {
+export function contentsOf({ key, value: { body } }: Entry): readonly Content[] {
   switch (key.kind) {
     case "file": {
       const file = decodeFileRecord(body);
@@ -57,7 +62,7 @@ export function contentsOf({ key, value: { body } }: CatalogEntry): readonly Con
  * Earlier versions of a file that must stay: those replaced or deleted after `since`, in ms since
  * the epoch. @throws never
  */
-export function pastContentsOf({ key, value }: CatalogEntry, since: number): readonly Content[] {
+export function pastContentsOf({ key, value }: Entry, since: number): readonly Content[] {
   if (key.kind !== "file") return [];
   return versionsIn(value.body).filter(({ replacedAt }) => replacedAt > since);
 }

@@ -89,7 +89,7 @@ export class NodeChild {
     const child = new Deno.Command(program, {
       args,
       cwd: checkout,
-      env: { SKYRING_CWD: folder, SKYRING_SUPERVISED: "1" },
+      env: { SKYRING_CWD: folder, SKYRING_HOME: folder, SKYRING_SUPERVISED: "1" },
       stdin: "piped",
       stdout: "piped",
       stderr: "piped",

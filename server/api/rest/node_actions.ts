@@ -129,9 +129,10 @@ export function routeJobs(app: App, services: Services): void {
   });
   route(app, "POST /api/collect", {
     summary: "Deletes unreferenced blocks on all nodes now",
+    query: { force: isOn },
     gives: startedJobAnswer,
     statuses: [202],
-    handle: async () => startedJob(await actions.collect()),
+    handle: async ({ req }) => startedJob(await actions.collect(optionsOf(req.url))),
   });
   route(app, "POST /api/heal", {
     summary: "Checks every node and block, repairs, and reports",

@@ -66,14 +66,17 @@ async function jobs(command: Command): Promise<void> {
 
 /** The verb `collect`. */
 export const collectVerb: Verb = {
-  usage: "collect",
+  usage: "collect [--force]",
   help: "deletes unused blocks now",
   examples: ["collect"],
+  flags: { force: "switch" },
+  flagHelp: { "--force": "also deletes blocks that lost their names without a delete" },
   run: collect,
 };
 
 async function collect(command: Command): Promise<void> {
-  const answer = await command.client.json("POST", "/api/collect");
+  const query = command.args.flags.has("force") ? "?force=1" : "";
+  const answer = await command.client.json("POST", `/api/collect${query}`);
   return await followJob(command, readShape(v.object({ job: v.string() }), answer).job);
 }
 

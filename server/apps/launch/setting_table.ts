@@ -309,7 +309,11 @@ export const settingTable = {
   noMdns: toggle("no-mdns", "do not look for nodes on the local network"),
   renew: toggle(
     "renew",
-    "if the database is damaged, start as a new node that gets its data from the others",
+    "if the database is damaged or lost, rebuild it from what is readable or from the others",
+  ),
+  newPool: toggle(
+    "new-pool",
+    "this folder's pool has ended: begin a new one, with the names that are still readable",
   ),
   edge: toggle("edge", "see `deno task edge`: one HTTP port, memory only, no vote"),
   log: oneOf("log", ["text", "json"], "form of log lines"),

@@ -10,7 +10,17 @@ import type { Seat } from "./seat.ts";
 
 type Founds = Extract<ConsensusBeginning, { kind: "begin" }>["founds"];
 
-/** The order to join a pool, or to found one. @throws never */
+/** A node that knows of a pool founds none, unless an operator says that it has ended. */
+export function foundsOf({ config, seat, disk }: {
+  readonly config: Pick<Config, "noMdns" | "newPool">;
+  readonly seat: Pick<Seat, "join">;
+  readonly disk: Pick<NodeDisk, "returns">;
+}): Founds {
+  if (seat.join.length > 0 || disk.returns) return config.newPool ? "if alone" : "never";
+  return config.noMdns ? "at once" : "if alone";
+}
+
+/** The order to join a pool, or to found one. */
 export function beginningOf(
   { disk, seat }: { readonly disk: Pick<NodeDisk, "blocks">; readonly seat: Pick<Seat, "zone"> },
   founds: Founds,
@@ -39,7 +49,7 @@ export function yieldToOtherPool(
   if (!isOther || roster !== undefined || !founds || disk.returns) return;
   consensus.start(beginningOf({ disk, seat }, "never"));
   const help = `The pool ${config.group} on this network has another secret, so this node waits. ` +
-    "On a node of that pool, type: deno task cli invite. Then start this node with --join and " +
+    "On a node of that pool, type: skyring invite. Then start this node with --join and " +
     "the token that it prints, or with another --group";
   log.error("other_secret", { help });
 }

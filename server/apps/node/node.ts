@@ -8,7 +8,7 @@ import { dhtReplication } from "../../../shared/base/connection_limits.ts";
 import { createPrng } from "../../../shared/base/prng.ts";
 import type { ConsensusStatus } from "../../../shared/consensus/consensus_port.ts";
 import type { Roster } from "../../../shared/ring/roster.ts";
-import { beginningOf, yieldToOtherPool } from "./beginning.ts";
+import { beginningOf, foundsOf, yieldToOtherPool } from "./beginning.ts";
 import { publicUrlOf } from "../launch/config.ts";
 import { disownDatabase } from "../../platform/disk/identity.ts";
 import { isSecretName } from "../../../shared/names/own_names.ts";
@@ -17,6 +17,7 @@ import { startProviding } from "../../engine/replication/provide.ts";
 import { type RestoredDisk, watchRestoredDisk } from "../../engine/consensus/restored_disk.ts";
 import { type RecordSweep, startRecordSweep } from "../../engine/names/record_sweep.ts";
 import { type SecondContents, startSecondContents } from "../../engine/names/second_contents.ts";
+import { startSnapshots } from "../../engine/rescue/snapshots.ts";
 import { copiesKnown } from "../../api/rest/copies_known.ts";
 import type { Features } from "../../engine/membership/features.ts";
 import { startHistory } from "../../engine/membership/history_loop.ts";
@@ -74,6 +75,7 @@ export async function startNode(
     folder: options.seat.lock.folder,
     capacityBytes: options.config.capacity,
     renew: options.config.renew,
+    newPool: options.config.newPool,
     hasOthers: options.seat.join.length > 0,
     now: Date.now,
     log: options.log,
@@ -193,7 +195,7 @@ async function makeParts(
 
 /** Starts everything. Each part adds its stop function to `stopping`. */
 async function startParts(parts: NodeParts, stopping: (() => unknown)[]): Promise<void> {
-  const { network, engines, workers, seat, config, disk } = parts;
+  const { network, engines, workers, config, disk } = parts;
   const { http, host, swim, goodbyes, netmap, consensus } = network;
   connect(parts);
   stopping.push(() => http.stop());
@@ -213,18 +215,15 @@ async function startParts(parts: NodeParts, stopping: (() => unknown)[]): Promis
   });
   const saved = consensus.roster();
   if (saved !== undefined) await adopt(parts, saved);
-  // A node that knows of a pool founds none. One that cannot search founds one at once.
-  const isTold = seat.join.length > 0 || disk.returns;
-  const founds = isTold ? "never" : config.noMdns ? "at once" : "if alone";
   const leaving = parts.control.leaving() === "proposed";
-  consensus.start(leaving ? { kind: "leave" } : beginningOf(parts, founds));
+  consensus.start(leaving ? { kind: "leave" } : beginningOf(parts, foundsOf(parts)));
   stopping.push(async () => {
     await consensus.stop();
     // No key is decided any more, so the last ones reach the catalog and then the other members.
     await engines.catalog.settled();
     engines.sync.stop();
   });
-  stopping.push(async () => {
+  stopping.push(keepSnapshots(parts), async () => {
     engines.chord.stop();
     await workers.stop();
   });
@@ -237,6 +236,19 @@ async function startParts(parts: NodeParts, stopping: (() => unknown)[]): Promis
     id: disk.identity.id,
     members: netmap.roster()?.members.length,
   });
+}
+
+/** Starts the snapshots of the database. @returns what takes the last one */
+function keepSnapshots({ seat, disk, network, engines, workers, log }: NodeParts): () => unknown {
+  const { catalog, offers, sync } = engines;
+  const members = () => {
+    const { member, roster } = network.consensus.status();
+    const isWhole = member && sync.synced && offers.done() && !catalog.rebuilding;
+    return isWhole ? roster?.members.length : undefined;
+  };
+  const source = { folder: seat.lock.folder, database: disk.database, now: Date.now };
+  const takeLast = startSnapshots({ ...source, catalog, workers, members });
+  return () => takeLast().catch((error) => log.warn("snapshot_failed", { error }));
 }
 
 /** Starts the line protocol if it has a port. */
@@ -304,6 +316,7 @@ function settledIn({ roster, arriving }: ConsensusStatus): number | undefined {
 function connect(parts: NodeParts): void {
   const { network: { host, swim, netmap, consensus }, engines, events, log, fail } = parts;
   const trouble = (event: string) => (error: unknown) => log.warn(event, { error });
+  parts.network.report.add(() => ({ collectorWaits: parts.disk.brake.waits() }));
   consensus.onRoster((roster) => void adopt(parts, roster).catch(trouble("roster_not_followed")));
   consensus.onDecided((key, value) =>
     void engines.records.decided(key, value)?.catch(trouble("catalog_merge_failed"))

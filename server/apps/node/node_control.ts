@@ -80,6 +80,7 @@ export function makeControl(options: NodeControlOptions): NodeControl {
     obey: (order) => local.obey(order),
     jobs: () => jobs.list(),
     collect: () => engines.repair.collect(),
+    release: options.disk.brake.release,
     onTold: (job) => events.publish("job", { ...job }),
   });
   const local: LocalActions = createLocalActions({
@@ -95,6 +96,7 @@ export function makeControl(options: NodeControlOptions): NodeControl {
       control,
       peers: () => options.network.netmap.aliveOthers(),
       collect: (signal) => engines.repair.collect(signal),
+      release: options.disk.brake.release,
     }));
   jobs.register("heal", (run) => engines.repair.checkAll(run));
   const changed = (job: JobSnapshot) => {

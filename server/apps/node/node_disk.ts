@@ -2,10 +2,10 @@
 // opened first and stopped last. A failed sync ends the node.
 
 import { join } from "node:path";
-import { SkyringError } from "../../../shared/base/errors.ts";
+import { hasCode, SkyringError } from "../../../shared/base/errors.ts";
 import { chunkBytesDefault, chunkBytesLarge } from "../../../shared/base/limits.ts";
 import { type BufferPool, createBufferPool } from "../../engine/blocks/buffer_pool.ts";
-import { addressMigrations, readAddresses } from "../../engine/membership/mesh.ts";
+import { addressMigrations } from "../../engine/membership/mesh.ts";
 import { consensusMigrations } from "../../engine/consensus/consensus_tables.ts";
 import { type BlockFiles, openBlockFiles } from "../../engine/blocks/store/block_files.ts";
 import { capacityAtStart, capacityMigrations } from "../../engine/membership/capacity_row.ts";
@@ -16,7 +16,22 @@ import { emptyIfDeparted } from "../../engine/membership/departed.ts";
 import { blocksFolder, freeBytes } from "../../platform/disk/disk_space.ts";
 import { type Identity, readStarts } from "../../platform/disk/identity.ts";
 import { closeToOthers } from "../../platform/disk/secret_file.ts";
-import { openOrRenew } from "../../platform/disk/renewal.ts";
+import {
+  beginRenewal,
+  damageAdvice,
+  databaseFile,
+  holdsDatabase,
+  renewalIn,
+  resumeRenewal,
+} from "../../platform/disk/renewal.ts";
+import {
+  recallPool,
+  remainsIn,
+  requireWayOn,
+  saveBeforeForgetting,
+  type Told,
+} from "../../engine/rescue/renewed_start.ts";
+import { type Brake, openBrake } from "../../engine/replication/brake.ts";
 import { beginStart, startMarkMigrations } from "../../engine/consensus/start_marks.ts";
 import { goodbyeMigrations } from "../../engine/membership/goodbyes.ts";
 import { jobMigrations } from "../../engine/admin/jobs.ts";
@@ -29,19 +44,19 @@ export interface NodeDisk {
   /** Memory for blocks on their way from or to this disk. */
   readonly buffers: BufferPool;
   readonly identity: Identity;
-  /** This folder belonged to another node before, so it knows members to join. */
+  /** This folder belonged to another node before, whose pool may live on. */
   readonly returns: boolean;
+  /** Stops the collector when blocks have lost their names. */
+  readonly brake: Brake;
   stop(): Promise<void>;
 }
 
-export interface NodeDiskOptions {
+export interface NodeDiskOptions extends Told {
   readonly folder: string;
   /** The capacity from the settings; the free space of the disk limits it. */
   readonly capacityBytes: number;
-  /** Start as a new node if the database is damaged. */
+  /** Start as a new node if the database is damaged or lost. */
   readonly renew: boolean;
-  /** Whether this start knows other nodes. */
-  readonly hasOthers: boolean;
   readonly now: () => number;
   readonly log: Log;
   /** A write or sync failed, so the node must end. */
@@ -52,26 +67,52 @@ export interface NodeDiskOptions {
 const diskReserveShare = 0.05;
 
 /**
- * Opens everything in a locked data folder.
- * @throws {SkyringError} corrupt, disk_failed; bad_setting when a node without others is renewed
+ * Opens everything in a locked data folder. A folder whose database is damaged is renewed only when
+ * an operator says so. One without a database may also be renewed by a node that knows others.
+ * @throws {SkyringError} corrupt, disk_failed; bad_setting when a renewal would lead nowhere
  */
 export async function openNodeDisk(options: NodeDiskOptions): Promise<NodeDisk> {
   const { folder, log } = options;
   if (await emptyIfDeparted(folder)) log.warn("folder_emptied", { folder, why: "its node left" });
-  return await openOrRenew(folder, {
-    ...options,
-    open: () => openFiles(options),
-    onRenewed: async (error, kept) => {
-      const old = await readStarts(kept).catch(() => undefined); // the identity is damaged too
-      const next = `deno task cli forget ${old?.id ?? "NODE"}, if it is still listed as stopped`;
-      log.warn("node_renewed", { error, kept, next });
-    },
-  });
+  await resumeRenewal(folder);
+  const mayRenew = options.renew || options.newPool;
+  const missing = await missingDatabase(folder);
+  if (missing !== undefined && !mayRenew && !options.hasOthers) throw missing;
+  if (missing !== undefined) return await renew(options, missing);
+  try {
+    return await openFiles(options);
+  } catch (error) {
+    if (!mayRenew || !hasCode(error, "corrupt")) throw error;
+    return await renew(options, error);
+  }
+}
+
+/** The refusal for a folder that a node has used, and that has no database. */
+async function missingDatabase(folder: string): Promise<SkyringError | undefined> {
+  if (await holdsDatabase(folder) || await renewalIn(folder) !== undefined) return undefined;
+  const remains = remainsIn(folder);
+  if (remains.length === 0) return undefined;
+  const text = `Cannot start: data folder ${folder} has ${remains.join(", ")}, but no database.\n` +
+    `  ${damageAdvice}.\n  To copy the files out first: skyring rescue ${folder} --to DIR`;
+  return new SkyringError("corrupt", text, { data: { folder } });
+}
+
+async function renew(options: NodeDiskOptions, damage: SkyringError): Promise<NodeDisk> {
+  const { folder, log } = options;
+  await requireWayOn(folder, options);
+  const kept = await beginRenewal(folder);
+  const old = await readStarts(kept).catch(() => undefined); // the identity is damaged too
+  const disk = await openFiles(options);
+  const next = disk.returns
+    ? { next: `skyring forget ${old?.id ?? "NODE"}, if it is still listed as stopped` }
+    : {};
+  log.warn("node_renewed", { why: damage.data["reason"] ?? damage.code, kept, ...next });
+  return disk;
 }
 
 async function openFiles(options: NodeDiskOptions): Promise<NodeDisk> {
-  const { folder, onFailed, now, log } = options;
-  const path = join(folder, "skyring.db");
+  const { folder, onFailed, now } = options;
+  const path = join(folder, databaseFile);
   await closeToOthers(folder, path);
   const database = await openDatabase({
     path,
@@ -86,14 +127,11 @@ async function openFiles(options: NodeDiskOptions): Promise<NodeDisk> {
       capacityMigrations,
       jobMigrations,
     ],
-    checkAll: options.renew,
+    checkAll: options.renew || options.newPool,
     onFailed,
   });
   try {
-    const { identity, renewed } = await beginStart(folder, database);
-    if (renewed) {
-      log.warn("identity_renewed", { id: identity.id, why: "its earlier votes do not count" });
-    }
+    const { identity, returns, brake } = await begin(options, database);
     const root = blocksFolder(folder);
     const buffers = createBufferPool([chunkBytesDefault, chunkBytesLarge]);
     const blocks = await openBlockFiles({
@@ -109,12 +147,35 @@ async function openFiles(options: NodeDiskOptions): Promise<NodeDisk> {
       await blocks.stop();
       await database.stop();
     };
-    const returns = renewed && readAddresses(database).size > 0;
-    return { database, blocks, buffers, identity, returns, stop };
+    return { database, blocks, buffers, identity, returns, brake, stop };
   } catch (error) {
     await database.stop();
     throw error;
   }
+}
+
+/** Counts this start, and prepares a node that has no roster for its old pool or a new one. */
+async function begin(
+  options: NodeDiskOptions,
+  database: Database,
+): Promise<Pick<NodeDisk, "identity" | "returns" | "brake">> {
+  const { folder, now, log } = options;
+  const source = { folder, database, now };
+  const { identity, renewed } = await beginStart(source, () => saveBeforeForgetting(source));
+  if (renewed) {
+    log.warn("identity_renewed", { id: identity.id, why: "its earlier votes do not count" });
+  }
+  const { returns, sources, rebuilt } = await recallPool(source, options);
+  for (const { path, records, isWhole } of sources) {
+    log.warn("names_recovered", { from: path, records, whole: isWhole });
+  }
+  if (returns) {
+    const help = "if all nodes of the pool have lost their databases, start each with --new-pool";
+    log.info("looking_for_pool", { help });
+  }
+  const isAnother = renewed || await renewalIn(folder) !== undefined;
+  const brake = await openBrake({ ...source, node: identity.id, rebuilt, renewed: isAnother, log });
+  return { identity, returns, brake };
 }
 
 /** The most space that a node can offer on its disk, in bytes. @throws as statfs */

@@ -2,6 +2,8 @@
 
 import type { Cid } from "../../../shared/base/ids.ts";
 import type { BlockStore } from "../../../shared/blocks/block_store.ts";
+import { contentKinds } from "../../../shared/replication/contents.ts";
+import { createPoolRecords, type PoolRecords } from "../../engine/rescue/pool_records.ts";
 import { Activity } from "../../engine/files/activity.ts";
 import { assertRoom, assertRoster } from "../../engine/files/readiness.ts";
 import { type Holders, holdersOf } from "../../engine/blocks/holders.ts";
@@ -38,6 +40,7 @@ export interface NodeEngines extends NodeCatalog {
   readonly repair: RepairService;
   readonly pool: Pool;
   readonly own: OwnRecords;
+  readonly poolRecords: PoolRecords;
   readonly sets: SetService;
   readonly keys: Keys;
   /** The answering nodes that hold each block. */
@@ -86,6 +89,7 @@ export async function makeEngines(options: EngineParts): Promise<NodeEngines> {
     chord: makeRing(options),
     pool: createPool(files),
     own: new OwnRecords(createPool({ ...files, isOwn: true })),
+    poolRecords: createPoolRecords({ ...service, keepVersionsMs: config.keepVersionsMs }),
     sets: createSets({ ...service, workers, writable, channel }),
     keys: createKeys({ ...service, members }),
     holdersOf: (cids) => holdersOf(ports, cids, { lease: false }),
@@ -107,6 +111,8 @@ async function makeRepair(
     catalog,
     activity,
     workers,
+    brake: options.disk.brake,
+    records: () => contentKinds.reduce((sum, kind) => sum + catalog.count(kind), 0),
     keepMs: config.keepMs,
     keepVersionsMs: config.keepVersionsMs,
     bytesPerSecond: config.repairRate ?? Infinity,

@@ -14,6 +14,7 @@ import type { CommonParts } from "./engine_parts.ts";
 import { sayFailure } from "../launch/plain_or_json.ts";
 import { readProcessConfig, tlsOf } from "../launch/process_config.ts";
 import { type Seat, takeSeat } from "./seat.ts";
+import { noteUsedFolder, requireUsedFolder } from "./used_folders.ts";
 import { isLoopback } from "../../platform/net/loopback.ts";
 import { logUncaught } from "../../platform/work/uncaught.ts";
 import { within } from "../../platform/work/until_aborted.ts";
@@ -97,10 +98,14 @@ function withRemedy(error: unknown): unknown {
 }
 
 async function runSeated(start: StartNode, config: Config, log: Log): Promise<number> {
+  await requireUsedFolder(config);
   const seat = await takeSeat(config, () => Date.now());
+  // A service may have no home folder that it can write to.
+  const note = () => noteUsedFolder(config).catch((error) => log.debug("not_noted", { error }));
   try {
     for (;;) {
       const node = await start({ config, seat, log });
+      await note();
       const { id, bootId, http, line } = node;
       const places = { http, tlsChain: tlsOf(config)?.cert, p2p: [...node.p2p], line };
       await seat.lock.publish({ ...seat.info, id, bootId, ...places });
@@ -109,6 +114,7 @@ async function runSeated(start: StartNode, config: Config, log: Log): Promise<nu
       if (config.log === "json") log.info("node_listens", factsOf(node, seat, config));
       else console.log(welcome(node, seat, config));
       const code = await told;
+      await note();
       if (code !== "again") return code;
       await stopInTime(node, log);
     }

@@ -1,7 +1,7 @@
 // The job that collects in the whole pool: this node and every member that answers remove their
 // unreferenced blocks now. After a restart the job begins again and finds less to do.
 
-import { messageOf, SkyringError } from "../../../shared/base/errors.ts";
+import { messageOf, SkyringError, undefinedIf } from "../../../shared/base/errors.ts";
 import type { NodeId } from "../../../shared/base/ids.ts";
 import type { Control } from "./control.ts";
 import type { JobRun } from "./jobs.ts";
@@ -14,6 +14,8 @@ export interface CollectPorts {
   readonly collect: (
     signal: AbortSignal,
   ) => Promise<{ readonly blocks: number; readonly freedBytes: number }>;
+  /** Releases the brake of this node's collector. */
+  readonly release: () => void;
 }
 
 /** The limit is long, because a member walks all its files first. */
@@ -35,10 +37,16 @@ export async function collectAll(run: JobRun, ports: CollectPorts): Promise<void
       bytes: { done: freed.bytes, total: freed.bytes },
     });
   };
+  const isForced = run.params["force"] === true;
+  if (isForced) ports.release();
   const work = [
     ports.collect(signal).then(add),
     ...peers.map(async (peer) => {
       const options = { timeoutMs: collectMsMax, signal };
+      // A node of version 0.1.0 has no brake, and does not know the order.
+      if (isForced) {
+        await undefinedIf("bad_message", ports.control.ask(peer, { kind: "release" }, options));
+      }
       const reply = await ports.control.ask(peer, { kind: "collect" }, options);
       if (reply.kind === "collected") add(reply);
     }),

@@ -42,6 +42,8 @@ export interface ControlOptions {
   readonly look: () => NodeLook;
   /** Removes unreferenced blocks of this node. @throws {SkyringError} why not */
   readonly collect: () => Promise<{ readonly blocks: number; readonly freedBytes: number }>;
+  /** Releases the brake of the collector. */
+  readonly release: () => void;
   /** Called with news of a job on another node. Must not throw. */
   readonly onTold: (job: JobSnapshot) => void;
 }
@@ -140,6 +142,9 @@ export class Control {
         };
       case "collect":
         return this.#options.collect().then((done) => ({ kind: "collected", ...done }));
+      case "release":
+        this.#options.release();
+        return { kind: "done" };
       case "told":
         if (request.job.node === from) this.note(request.job);
         return { kind: "done" };

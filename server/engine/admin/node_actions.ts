@@ -53,8 +53,8 @@ export interface NodeActions {
   /** A job of any node. @throws {SkyringError} not_found */
   job(id: string): Promise<JobSnapshot>;
   cancel(id: string): Promise<JobSnapshot>;
-  /** Starts to remove unreferenced blocks on all nodes. */
-  collect(): Promise<JobSnapshot>;
+  /** Starts to remove unreferenced blocks on all nodes. `force` releases their brakes. */
+  collect(options?: { readonly force?: boolean }): Promise<JobSnapshot>;
   /** Starts to read back all blocks on all nodes, unless this node runs that job already. */
   checkAll(): Promise<JobSnapshot>;
   /** What a node does now. @throws {SkyringError} when it does not tell */
@@ -153,7 +153,8 @@ export function createNodeActions(options: NodeActionsOptions): NodeActions {
     },
     checkAll: async () =>
       jobs.unfinished("heal")[0]?.snapshot ?? await jobs.start("heal", { what: "read all blocks" }),
-    collect: () => jobs.start("collect", { what: "remove unreferenced blocks" }),
+    collect: ({ force = false } = {}) =>
+      jobs.start("collect", { what: "remove unreferenced blocks", params: { force } }),
   };
 }
 

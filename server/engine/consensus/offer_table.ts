@@ -86,6 +86,15 @@ export function someOffer(database: Database, part: number): string | undefined 
   return row === undefined ? undefined : Buffer.from(row.key).toString("utf8");
 }
 
+/** Adds an offer under a register key. */
+export function putOffer(key: string, { stamp, deleted, body, content }: OfferedValue): Statement {
+  return {
+    sql: `INSERT INTO offer (key, stamp_ms, stamp_counter, deleted, body, content)
+            VALUES (?, ?, ?, ?, ?, ?)`,
+    params: [Buffer.from(key, "utf8"), ...stamp, deleted ? 1 : 0, body, content ?? null],
+  };
+}
+
 /** Deletes the offers of a key, up to the row `last`. */
 export function dropOffer({ key, last }: Pick<Offered, "key" | "last">): Statement {
   return {

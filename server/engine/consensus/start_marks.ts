@@ -60,14 +60,18 @@ export interface CountedStart {
 /**
  * Counts this start, before the first message. If the database has seen fewer starts than the
  * identity file, it was lost or restored from a backup. Its votes are gone, so the node takes a new
- * identity (CONSENSUS.md, "What is on disk"). @throws {SkyringError} corrupt, disk_failed
+ * identity (CONSENSUS.md, "What is on disk"). `beforeForgetting` runs while the registers are there.
+ * @throws {SkyringError} corrupt, disk_failed
  */
-export async function beginStart(folder: string, database: Database): Promise<CountedStart> {
+export async function beginStart(
+  { folder, database }: { readonly folder: string; readonly database: Database },
+  beforeForgetting: () => Promise<void>,
+): Promise<CountedStart> {
   const counted = await readStarts(folder);
   const lost = counted === undefined
     ? startsSeen(database) > 0
     : checkStarts(database, counted.starts) === "new identity";
-  if (lost) await forgetConsensus(database);
+  if (lost) await beforeForgetting().then(() => forgetConsensus(database));
   const identity = lost ? await renewIdentity(folder) : await begin(folder, counted, database);
   await countStart(database, identity.boot);
   return { identity, renewed: lost };

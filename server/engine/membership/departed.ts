@@ -13,7 +13,16 @@ import {
 } from "../../platform/disk/durable_file.ts";
 
 const markFile = "left";
-const emptied = ["skyring.db", "skyring.db-wal", "skyring.db-shm", "blocks", "identity"];
+const emptied = [
+  "skyring.db",
+  "skyring.db-wal",
+  "skyring.db-shm",
+  "blocks",
+  "identity",
+  "snapshots",
+  "renewing",
+  "collector.json",
+];
 
 /** Marks the folder: its node `id` has left. Durable once resolved. @throws {SkyringError} */
 export async function markDeparted(folder: string, id: string): Promise<void> {
@@ -21,12 +30,17 @@ export async function markDeparted(folder: string, id: string): Promise<void> {
   await writeDurably(join(folder, markFile), new TextEncoder().encode(text), { mode: 0o600 });
 }
 
+/** Whether a folder is marked. @throws {SkyringError} disk_failed */
+export async function hasDeparted(folder: string): Promise<boolean> {
+  return await readIfThere(join(folder, markFile)) !== undefined;
+}
+
 /**
  * Empties a marked folder. The caller holds the folder's lock and has opened nothing.
  * @returns whether it was marked. @throws {SkyringError} disk_failed
  */
 export async function emptyIfDeparted(folder: string): Promise<boolean> {
-  if (await readIfThere(join(folder, markFile)) === undefined) return false;
+  if (!await hasDeparted(folder)) return false;
   try {
     for (const name of [...emptied, markFile]) {
       await removeIfThere(join(folder, name), { recursive: true });

@@ -331,6 +331,16 @@ export function readOldTombstones(
   );
 }
 
+/** Entries that may have been live between two wall times, also if changed or deleted since. */
+export function countKeptSince(
+  database: Database,
+  { fromMs, toMs }: { readonly fromMs: number; readonly toMs: number },
+): number {
+  const sql = `SELECT count(*) AS count FROM catalog
+    WHERE iif(stamp_ms > ?2, n > 1, deleted = 0 OR stamp_ms > ?1)`;
+  return database.readOne<{ count: number }>(sql, fromMs, toMs)?.count ?? 0;
+}
+
 /** When the last whole comparison with another node ended, ms since the epoch; undefined: never. */
 export function readComparedAt(database: Database): number | undefined {
   return database.readOne<{ at: number }>("SELECT at FROM catalog_compared")?.at;

@@ -88,15 +88,16 @@ function open(message: Opening): Opened {
     PRAGMA wal_autocheckpoint = 0; PRAGMA foreign_keys = ON; PRAGMA temp_store = MEMORY;
     PRAGMA cell_size_check = ON; PRAGMA trusted_schema = OFF; PRAGMA cache_size = -16384;`);
   const isSmall = fileBytes(path) <= checkBytesMax;
-  if (message.checkAll || wasUnclean || isSmall) check(opened);
+  if (message.checkAll || wasUnclean || isSmall) check(opened, message.checkAll);
   migrate(opened, message);
   checkpoint(opened);
   known = sizes();
   return { kind: "opened", sizes: known, wasUnclean };
 }
 
-function check(opened: DatabaseSync): void {
-  const row = opened.prepare("PRAGMA quick_check(1)").get();
+/** Only the slow check finds an index that differs from its table. */
+function check(opened: DatabaseSync, isSlow: boolean): void {
+  const row = opened.prepare(`PRAGMA ${isSlow ? "integrity" : "quick"}_check(1)`).get();
   const result = row === undefined ? "no answer" : String(Object.values(row)[0]);
   // The first line only names the database.
   const message = result.split("\n").at(-1) ?? result;

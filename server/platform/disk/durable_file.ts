@@ -77,6 +77,29 @@ export async function removeIfThere(
   }
 }
 
-async function writeAll(file: Deno.FsFile, bytes: Uint8Array): Promise<void> {
+/** The names in a folder; none when it does not exist. @throws other disk errors */
+export function namesIn(folder: string): string[] {
+  try {
+    return [...Deno.readDirSync(folder)].map(({ name }) => name);
+  } catch (thrown) {
+    if (thrown instanceof Deno.errors.NotFound) return [];
+    throw thrown;
+  }
+}
+
+/** Reads exactly this many bytes, with zeros where the file ends early. @throws disk errors */
+export function readAt(file: Deno.FsFile, offset: number, length: number): Uint8Array {
+  const room = new Uint8Array(length);
+  file.seekSync(offset, Deno.SeekMode.Start);
+  for (let at = 0; at < length;) {
+    const count = file.readSync(room.subarray(at));
+    if (count === null) break;
+    at += count;
+  }
+  return room;
+}
+
+/** Writes all bytes at the file's position. @throws disk errors */
+export async function writeAll(file: Deno.FsFile, bytes: Uint8Array): Promise<void> {
   for (let at = 0; at < bytes.length;) at += await file.write(bytes.subarray(at));
 }

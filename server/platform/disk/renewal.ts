@@ -1,80 +1,95 @@
-// Handles a data folder with a damaged database or identity. Its node has lost its votes and cannot
-// continue. With --renew, a new node starts in the folder. It keeps the blocks and gets the rest
-// from the other nodes.
+// The files of a renewal: a node whose database or identity is damaged or lost starts as a new node
+// in the same folder. The old files move to `damaged/`, and nothing there is ever replaced. The
+// file `renewing` names that folder until the new node is in a pool and has all its names.
 //
-// Invariant: the identity is removed first. After a crash in between, the database has no identity,
-// and the node takes a new one.
+// Invariant: `renewing` is on disk before anything moves. So after a crash the next start goes on
+// with the renewal, and never takes the folder for a new one.
 
 import { join } from "node:path";
-import { hasCode, SkyringError } from "../../../shared/base/errors.ts";
-import { statIfThere, syncFolder } from "./durable_file.ts";
+import * as v from "valibot";
+import { SkyringError } from "../../../shared/base/errors.ts";
+import {
+  readIfThere,
+  removeIfThere,
+  statIfThere,
+  syncFolder,
+  writeDurably,
+} from "./durable_file.ts";
 
-const damagedFolder = "damaged";
-const databaseFile = "skyring.db";
+/** The database of a data folder. */
+export const databaseFile = "skyring.db";
+
+const renewingFile = "renewing";
 const setAside = ["identity", `${databaseFile}-wal`, `${databaseFile}-shm`, databaseFile];
+const markSchema = v.object({ kept: v.pipe(v.string(), v.regex(/^damaged/)), moved: v.boolean() });
+
+type Mark = v.InferOutput<typeof markSchema>;
 
 /** The advice at the end of a message about a damaged file. */
-export const damageAdvice = "The other nodes have copies of its data. Start it again " +
-  "with --renew: it starts as a new node and gets the data from them";
-
-/**
- * Opens the files of a data folder. If they are damaged and `renew` is set, it moves them to
- * `damaged/` and opens the folder again. The caller must hold the folder's lock.
- * @throws {SkyringError} as `open` does; bad_setting when no other node is known
- */
-export async function openOrRenew<T>(
-  folder: string,
-  options: {
-    readonly renew: boolean;
-    /** Whether this start knows other nodes. */
-    readonly hasOthers: boolean;
-    readonly open: () => Promise<T>;
-    /** Called with the damage and the folder of the old files. */
-    readonly onRenewed: (error: SkyringError, kept: string) => Promise<void>;
-  },
-): Promise<T> {
-  try {
-    return await options.open();
-  } catch (error) {
-    const isDamaged = hasCode(error, "corrupt");
-    if (!options.renew || !isDamaged) throw error;
-    if (!options.hasOthers) throw alone(folder, error);
-    const kept = await moveDamaged(folder);
-    await options.onRenewed(error, kept);
-    return await options.open();
-  }
-}
+export const damageAdvice = "Start the node again with --renew: it keeps its blocks, and gets " +
+  "its names from what is readable, from its snapshots or from the other nodes";
 
 /** Whether a node ran in this folder before. @throws system errors */
 export async function holdsDatabase(folder: string): Promise<boolean> {
-  return (await statIfThere(join(folder, databaseFile)))?.isFile ?? false;
+  return ((await statIfThere(join(folder, databaseFile)))?.size ?? 0) > 0;
 }
 
-async function moveDamaged(folder: string): Promise<string> {
-  const target = join(folder, damagedFolder);
+/**
+ * Moves database and identity aside. The caller holds the folder's lock.
+ * @returns the folder that has them now @throws {SkyringError} disk_failed
+ */
+export async function beginRenewal(folder: string): Promise<string> {
+  let kept = "damaged";
+  for (let count = 2; await statIfThere(join(folder, kept)); count++) kept = `damaged-${count}`;
+  await writeMark(folder, { kept, moved: false });
+  await moveAside(folder, kept);
+  return join(folder, kept);
+}
+
+/** Ends a move that a crash has interrupted. @throws {SkyringError} disk_failed */
+export async function resumeRenewal(folder: string): Promise<void> {
+  const mark = await readMark(folder);
+  if (mark?.moved === false) await moveAside(folder, mark.kept);
+}
+
+/** The folder of the old files; undefined without a renewal. @throws {SkyringError} disk_failed */
+export async function renewalIn(folder: string): Promise<string | undefined> {
+  const mark = await readMark(folder);
+  return mark && join(folder, mark.kept);
+}
+
+/** Notes that the new node needs the old files no more. They stay. @throws system errors */
+export async function endRenewal(folder: string): Promise<void> {
+  if (await removeIfThere(join(folder, renewingFile))) await syncFolder(folder);
+}
+
+async function readMark(folder: string): Promise<Mark | undefined> {
+  const bytes = await readIfThere(join(folder, renewingFile));
+  if (bytes === undefined) return undefined;
+  const text = new TextDecoder().decode(bytes);
+  const mark = v.safeParse(v.pipe(v.string(), v.parseJson(), markSchema), text);
+  return mark.success ? mark.output : { kept: "damaged", moved: true };
+}
+
+function writeMark(folder: string, mark: Mark): Promise<void> {
+  const bytes = new TextEncoder().encode(`${JSON.stringify(mark)}\n`);
+  return writeDurably(join(folder, renewingFile), bytes, { mode: 0o600 });
+}
+
+async function moveAside(folder: string, kept: string): Promise<void> {
   try {
-    await Deno.mkdir(target, { recursive: true, mode: 0o700 });
+    await Deno.mkdir(join(folder, kept), { recursive: true, mode: 0o700 });
     for (const name of setAside) {
-      await Deno.rename(join(folder, name), join(target, name)).catch((error) => {
+      await Deno.rename(join(folder, name), join(folder, kept, name)).catch((error) => {
         if (!(error instanceof Deno.errors.NotFound)) throw error;
       });
-      await syncFolder(folder);
     }
+    await syncFolder(join(folder, kept));
   } catch (cause) {
     throw new SkyringError("disk_failed", `Cannot move the damaged files of ${folder}`, {
       cause,
       data: { folder },
     });
   }
-  return target;
-}
-
-function alone(folder: string, cause: SkyringError): SkyringError {
-  return new SkyringError(
-    "bad_setting",
-    `${cause.message}.\nCannot renew this node: it knows no other node. Use --join with the ` +
-      "address of one, or with an invite. Without another node, the content of the database is " +
-      `lost unless you have a copy; move skyring.db and identity out of ${folder} to start anew`,
-    { cause, data: { folder } },
-  );
+  await writeMark(folder, { kept, moved: true });
 }

@@ -19,6 +19,7 @@ import type { Cid } from "../../../../shared/base/ids.ts";
 import { appendBytesMax } from "../../../../shared/base/disk_limits.ts";
 import { blockBytesMax } from "../../../../shared/base/limits.ts";
 import { cidBytes, cidToBytes, parseCidBytes } from "../../../../shared/blocks/cid.ts";
+import { readAt } from "../../../platform/disk/durable_file.ts";
 import { matches } from "./verified_store.ts";
 
 /** The length of a record's header. The SQL of block_index.ts uses this number too. */
@@ -73,23 +74,12 @@ export function* scanRecords(file: Deno.FsFile, from: number): Generator<FoundRe
   }
 }
 
-function parseHeader(header: Uint8Array) {
+/** The block that a header announces; undefined for other bytes. */
+export function parseHeader(header: Uint8Array): Pick<FoundRecord, "cid" | "bytes"> | undefined {
   const view = new DataView(header.buffer);
   const bytes = view.getUint32(4);
   if (view.getUint32(0) !== magic || bytes > blockBytesMax) return undefined;
   if (view.getUint32(crcAt) !== crc32(header.subarray(0, crcAt))) return undefined;
   const parsed = parseCidBytes(header.subarray(8, 8 + cidBytes));
   return parsed.ok ? { cid: parsed.cid, bytes } : undefined;
-}
-
-/** Reads exactly this many bytes, with zeros where the file ends early. */
-function readAt(file: Deno.FsFile, offset: number, length: number): Uint8Array {
-  const room = new Uint8Array(length);
-  file.seekSync(offset, Deno.SeekMode.Start);
-  for (let at = 0; at < length;) {
-    const count = file.readSync(room.subarray(at));
-    if (count === null) break;
-    at += count;
-  }
-  return room;
 }

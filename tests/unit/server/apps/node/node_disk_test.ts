@@ -28,11 +28,12 @@ async function inFolder(test: (folder: string) => Promise<void>): Promise<void> 
 
 function open(
   folder: string,
-  { renew = false, hasOthers = true, lines = [] as string[] } = {},
+  { renew = false, newPool = false, hasOthers = true, lines = [] as string[] } = {},
 ): Promise<NodeDisk> {
   return openNodeDisk({
     folder,
     renew,
+    newPool,
     hasOthers,
     capacityBytes: 2 ** 30,
     now: () => 1_000,
@@ -68,9 +69,9 @@ Deno.test("openNodeDisk() says which file is damaged, and how to go on", () =>
     const before = names();
     for (const options of [{}, { renew: true, hasOthers: false }]) {
       await assert.rejects(open(folder, options), (error: SkyringError) => {
-        assert.match(error.message, new RegExp(`${folder}/skyring\\.db: it is damaged`));
-        assert.match(error.message, /The other nodes have copies .* with --renew/);
-        if (options.renew) assert.match(error.message, /it knows no other node. Use --join/);
+        const damaged = new RegExp(`${folder}/skyring\\.db: it is damaged.* with --renew`, "s");
+        const nowhere = /where the rest of its pool is.*--join ADDRESS.*--new-pool/s;
+        assert.match(error.message, options.renew ? nowhere : damaged);
         return true;
       });
     }
@@ -93,7 +94,9 @@ Deno.test("openNodeDisk() with renew begins as a new node that has its blocks", 
         lines.join().includes(`forget ${file === "identity" ? "NODE" : old}`),
         lines.join(),
       );
-      assert.ok((await Deno.stat(join(folder, "damaged", file))).isFile);
+      assert.ok(
+        (await Deno.stat(join(folder, file === "identity" ? "damaged-2" : "damaged", file))).isFile,
+      );
       const again = await open(folder, { renew: true });
       assert.equal(again.identity.id, disk.identity.id, "a sound folder is left as it is");
       await again.stop();
@@ -121,4 +124,35 @@ Deno.test("a node that was forgotten begins as another one, with its blocks and 
     } finally {
       await next.stop();
     }
+  }));
+
+Deno.test("openNodeDisk() refuses blocks without a database, and changes nothing", () =>
+  inFolder(async (folder) => {
+    await fill(folder);
+    const alone = { hasOthers: false };
+    await Deno.writeFile(join(folder, "skyring.db"), new Uint8Array(0));
+    await assert.rejects(open(folder, alone), /1 file of blocks, an identity, but no database/);
+    for (const name of ["skyring.db", "identity"]) await Deno.remove(join(folder, name));
+    await assert.rejects(open(folder, alone), /but no database.*--renew.*skyring rescue/s);
+    await assert.rejects(open(folder, { ...alone, renew: true }), /--new-pool/);
+    assert.deepEqual([...Deno.readDirSync(folder)].map(({ name }) => name), ["blocks"]);
+    const joining = await open(folder);
+    await joining.stop();
+    const later = await open(folder, alone);
+    await later.stop();
+    assert.ok(joining.returns && later.returns, "it founds no pool, also at a later start");
+    assert.ok(later.brake.doubts());
+    const founding = await open(folder, { ...alone, newPool: true });
+    assert.ok(!founding.returns && founding.blocks.has(cid));
+    await founding.stop();
+  }));
+
+Deno.test("openNodeDisk() goes on with a renewal that a crash has interrupted", () =>
+  inFolder(async (folder) => {
+    const old = await fill(folder);
+    await damage(join(folder, "skyring.db"));
+    await Deno.writeTextFile(join(folder, "renewing"), '{"kept":"damaged","moved":false}');
+    const disk = await open(folder, { hasOthers: false });
+    assert.ok(disk.identity.id !== old && disk.returns && disk.blocks.has(cid));
+    await disk.stop();
   }));

@@ -54,6 +54,7 @@ function wires() {
         return Promise.resolve({ kind: "done" });
       },
       jobs: () => [job, { ...job, id: "fedcba9876543210" }],
+      release: () => undefined,
       collect: () => Promise.resolve({ blocks: 3, freedBytes: 30 }),
       look: () => ({ wanted: [], connections: [], workers: [] }),
       onTold: (told) => void heard.push(told),

@@ -224,3 +224,37 @@ Deno.test("Collector waits the keep time after a block was last referenced", () 
     await passTime(hour);
     assert.equal(node.store.use().blocks, 0);
   }));
+
+Deno.test("Collector removes nothing while its brake holds, and judges only with all names", () =>
+  inVirtualTime(async (clock) => {
+    const upkeep = createUpkeepPool(clock);
+    await upkeep.push("a", testBytes(2 * MiB));
+    const node = upkeep.at(0);
+    const held = node.store.use().blocks;
+    const judged: number[] = [];
+    let holds = true;
+    let doubts = true;
+    node.brake.doubts = () => doubts;
+    node.brake.judge = ({ unreferenced }) => {
+      judged.push(unreferenced.blocks);
+      return doubts = holds;
+    };
+    const passTime = async () => {
+      for (let turn = 0; turn < 8; turn++) {
+        upkeep.jump(2 * hour);
+        await node.run("references");
+        await node.run("collector");
+      }
+    };
+    upkeep.forget("a");
+    node.quietMs = undefined;
+    await passTime();
+    assert.deepEqual(judged, []);
+    node.quietMs = 0;
+    await passTime();
+    assert.deepEqual(new Set(judged), new Set([held]));
+    await assert.rejects(whileRunning(upkeep, node.service.collect()), /collect --force/);
+    assert.equal(node.store.use().blocks, held);
+    holds = false;
+    assert.equal((await whileRunning(upkeep, node.service.collect())).blocks, held);
+  }));

@@ -25,6 +25,7 @@ import {
   watchLosses,
 } from "../../../../../server/engine/replication/repair_service.ts";
 import type { StepReport, WorkerOptions } from "../../../../../server/platform/work/workers.ts";
+import type { Brake } from "../../../../../server/engine/replication/brake.ts";
 import type { Channel } from "../../../../../server/platform/net/network.ts";
 import { createTestPool, pieces, type TestNode, type TestPool } from "../blocks/test_pool.ts";
 import type { Clock } from "../../../../../server/platform/work/clock.ts";
@@ -39,6 +40,8 @@ export interface UpkeepNode {
   quietMs: number | undefined;
   /** Whether others can compare their catalogs with its. */
   compares: boolean;
+  /** Its brake, which has no doubt until a test replaces the methods. */
+  readonly brake: Brake;
   /** Runs a loop's steps until it has no more to do now. */
   run(worker: string): Promise<StepReport>;
 }
@@ -201,7 +204,12 @@ function makeNode(
   const fullMembers = () =>
     new Set(pool.nodes.filter(({ store }) => store.use().full).map(({ id }) => id));
   const ring = { ...base.ring, placement: () => placement(roster()), fullMembers };
-  const state = { writable: true, quietMs: 0 as number | undefined, compares: true };
+  const state = {
+    writable: true,
+    quietMs: 0 as number | undefined,
+    compares: true,
+    brake: idleBrake(),
+  };
   let checkedAt: number | null = null;
   const service = createRepairService({
     store,
@@ -222,6 +230,8 @@ function makeNode(
     },
     channel: channelOf(node.id, { pool, channels }),
     monotonic: () => clock.now(),
+    brake: state.brake,
+    records: () => parts.catalog.count("file"),
     keepMs: 3_600_000,
     keepVersionsMs: 30 * 86_400_000,
     quietMs: () => state.quietMs,
@@ -297,4 +307,11 @@ export async function whileRunning<T>(upkeep: UpkeepPool, work: Promise<T>): Pro
     await new Promise((resolve) => setTimeout(resolve, 0));
   }
   return await work;
+}
+
+function idleBrake(): Brake {
+  const nothing = () => undefined;
+  const note = () => Promise.resolve();
+  const methods = { countNames: nothing, waits: nothing, release: nothing, note };
+  return { ...methods, doubts: () => false, judge: () => false };
 }

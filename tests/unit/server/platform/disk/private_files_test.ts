@@ -32,6 +32,7 @@ Deno.test("openNodeDisk() closes what it keeps in an open folder, also what was 
       capacityBytes: 2 ** 20,
       now: Date.now,
       renew: false,
+      newPool: false,
       hasOthers: false,
       log: createLog({ format: "text", level: "error", now: () => 0, write: assert.fail }),
       onFailed: (error) => assert.fail(error),

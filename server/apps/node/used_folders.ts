@@ -1,0 +1,86 @@
+// Remembers which data folders this user's nodes have used, in the home folder of the program. A
+// folder that is gone later may lie on a disk that is not mounted. A node that began a new pool
+// there would answer "not found" for every file, and acknowledge writes to the wrong disk.
+//
+// Folders in the home folder itself need no note: when they are gone, their disk is still there.
+
+import { dirname, join } from "node:path";
+import { SkyringError } from "../../../shared/base/errors.ts";
+import { sha256Text, toHex } from "../../../shared/base/hash.ts";
+import { hasDeparted } from "../../engine/membership/departed.ts";
+import { remainsIn } from "../../engine/rescue/renewed_start.ts";
+import {
+  readIfThere,
+  removeIfThere,
+  statIfThere,
+  writeDurably,
+} from "../../platform/disk/durable_file.ts";
+import { holdsDatabase } from "../../platform/disk/renewal.ts";
+import type { Config } from "../launch/config.ts";
+
+type Settings = Pick<Config, "data" | "dataRoot" | "join" | "newPool">;
+
+const [ownDisk, sameDisk] = ["on a disk of its own", "on the disk of this note"];
+
+/**
+ * Refuses a start in a folder that was used before and holds no node now. A node that is told to
+ * join may start empty, unless its disk is missing.
+ * @throws {SkyringError} bad_setting
+ */
+export async function requireUsedFolder(config: Settings): Promise<void> {
+  const { data, newPool } = config;
+  if (data === undefined || newPool) return;
+  const note = notePath(config, data);
+  // A home folder that this user cannot read holds no note of this user.
+  const text = new TextDecoder().decode(await readIfThere(note).catch(() => undefined));
+  if (text === "" || await holdsDatabase(data) || remainsIn(data).length > 0) return;
+  const state = await statIfThere(data) === undefined ? "missing" : "empty";
+  if (config.join.length > 0 && !(text.includes(ownDisk) && await isOnHomeDisk(config, data))) {
+    return;
+  }
+  const ways = config.join.length > 0
+    ? [`It was ${ownDisk}. To use the system's disk instead, type: rm ${note}`]
+    : [
+      "If its data are lost and other nodes of the pool live, add: --join ADDRESS",
+      "To begin a new, empty pool here, add for one start: --new-pool",
+    ];
+  throw new SkyringError(
+    "bad_setting",
+    [
+      `Cannot start: data folder ${data} is ${state}, but a node has used it before.`,
+      "If its disk is not mounted, mount it and start again.",
+      ...ways,
+    ].join("\n  "),
+    { data: { folder: data } },
+  );
+}
+
+/** Notes the folder of a node, or forgets it when the node has left. @throws system errors */
+export async function noteUsedFolder(config: Settings): Promise<void> {
+  const { data, dataRoot } = config;
+  if (data === undefined) return;
+  const note = notePath(config, data);
+  await Deno.mkdir(dataRoot, { recursive: true, mode: 0o700 });
+  const isAtHome = await isOnHomeDisk(config, data);
+  if (isAtHome && data.startsWith(`${dataRoot}/`) || await hasDeparted(data)) {
+    return void await removeIfThere(note);
+  }
+  const text = `${data}\n${isAtHome ? sameDisk : ownDisk}\n`;
+  if (new TextDecoder().decode(await readIfThere(note)) === text) return;
+  await Deno.mkdir(dirname(note), { recursive: true });
+  await writeDurably(note, new TextEncoder().encode(text), { mode: 0o600 });
+}
+
+function notePath({ dataRoot }: Settings, folder: string): string {
+  return join(dataRoot, ".used", toHex(sha256Text(folder)).slice(0, 16));
+}
+
+/** Numbers of devices change at a boot, so only two of the same moment can be compared. */
+async function isOnHomeDisk({ dataRoot }: Settings, folder: string): Promise<boolean> {
+  // A node may look at no folder above its own.
+  const isMissing = await statIfThere(folder) === undefined;
+  if (isMissing) await Deno.mkdir(folder, { recursive: true, mode: 0o700 });
+  const isSame = (await Deno.stat(folder)).dev === (await Deno.stat(dataRoot)).dev;
+  if (isMissing) await Deno.remove(folder);
+  return isSame;
+}

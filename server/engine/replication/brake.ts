@@ -1,0 +1,155 @@
+// Stops the collector when blocks have lost their names without a delete. While a catalog goes on,
+// only deletes and replacements take blocks from a name, and both leave a record. So the brake
+// looks for a break in the catalog: another node or another pool than at the last walk, or names
+// that are gone without a tombstone. After a break, a large share of unreferenced blocks makes the
+// collector wait, until the names are back or an operator lets it go on.
+//
+// The state of the last walk lies in a file of its own, since the database is what may be lost.
+
+import { join } from "node:path";
+import * as v from "valibot";
+import { formatCount, formatSize } from "../../../shared/base/units.ts";
+import type { Database } from "../../platform/disk/database.ts";
+import { readIfThere, writeDurably } from "../../platform/disk/durable_file.ts";
+import type { Log } from "../../platform/work/log.ts";
+import { countKeptSince, readCatalogLineage } from "../names/catalog_table.ts";
+
+const brakeFile = "collector.json";
+
+const stateSchema = v.object({
+  node: v.string(),
+  lineage: v.string(),
+  /** Live records, and when they were counted, in ms since the epoch. */
+  records: v.number(),
+  at: v.number(),
+  /** Set when a pool was rebuilt from a damaged or lost database. */
+  rebuilt: v.boolean(),
+});
+
+type State = v.InferOutput<typeof stateSchema>;
+
+/** Blocks and their bytes. */
+export interface Amount {
+  readonly blocks: number;
+  readonly bytes: number;
+}
+
+/** Why the collector waits. */
+export interface Waiting {
+  readonly since: number;
+  readonly reason: string;
+}
+
+/** The brake of one node. */
+export interface Brake {
+  /** Whether the catalog had a break that no walk has found harmless. */
+  doubts(): boolean;
+  /** Looks whether names are gone without a tombstone. It reads the whole catalog. */
+  countNames(): void;
+  /** Judges a whole walk after a break. @returns whether the collector must wait */
+  judge(found: { readonly unreferenced: Amount; readonly held: Amount }): boolean;
+  /** Since when the collector waits, and a reason that follows "because"; undefined if not. */
+  waits(): Waiting | undefined;
+  /** Lets the next walk end the doubt: an operator has given up the unreferenced blocks. */
+  release(): void;
+  /** Saves the present number of live records, unless there is a doubt. It never rejects. */
+  note(records: number): Promise<void>;
+}
+
+export interface BrakeOptions {
+  readonly folder: string;
+  readonly database: Database;
+  /** The id of this node. */
+  readonly node: string;
+  /** Whether this start has rebuilt names from a damaged or lost database. */
+  readonly rebuilt: boolean;
+  /** Whether this start has replaced the node's identity. */
+  readonly renewed: boolean;
+  readonly now: () => number;
+  readonly log: Pick<Log, "warn">;
+}
+
+/** From this share on, lost names or unreferenced blocks are no ordinary leftovers. */
+const largeShare = 0.1;
+/** Stamps come from the clocks of all nodes. */
+const stampSlackMs = 300_000;
+
+/** Opens the brake of a data folder. @throws {SkyringError} disk_failed, corrupt */
+export async function openBrake(options: BrakeOptions): Promise<Brake> {
+  const { database, node, now, log } = options;
+  const path = join(options.folder, brakeFile);
+  const lineage = () => readCatalogLineage(database) ?? "";
+  let state = await stateAtStart(path, options);
+  let hasLostNames = false;
+  let waits: Waiting | undefined;
+  let isReleased = false;
+  let saved = "";
+  let writing = Promise.resolve();
+  const doubts = () =>
+    state.rebuilt || hasLostNames || state.node !== node ||
+    state.lineage !== "" && state.lineage !== lineage();
+  const trust = () => {
+    state = { node, lineage: lineage(), records: 0, at: now(), rebuilt: false };
+    [hasLostNames, isReleased, waits, saved] = [false, false, undefined, ""];
+  };
+  const countNames = () => {
+    const times = { fromMs: state.at - stampSlackMs, toMs: state.at + stampSlackMs };
+    hasLostNames ||= state.records > 0 &&
+      countKeptSince(database, times) < (1 - largeShare) * state.records;
+  };
+  countNames();
+  return {
+    doubts,
+    countNames,
+    waits: () => waits,
+    judge({ unreferenced, held }) {
+      // After a rebuild, each such block may be a file that was written after the last snapshot.
+      const share = state.rebuilt ? 0 : largeShare;
+      const isSmall = unreferenced.blocks <= share * held.blocks &&
+        unreferenced.bytes <= share * held.bytes;
+      if (isSmall || isReleased) {
+        trust();
+        return false;
+      }
+      const reason = `${unreferenced.blocks} of its ${formatCount(held.blocks, "block")} ` +
+        `(${formatSize(unreferenced.bytes)}) lost their names without a delete`;
+      const help = `skyring rescue ${options.folder} --to DIR copies them out, ` +
+        "and skyring collect --force deletes them";
+      if (waits === undefined) log.warn("collector_waits", { reason, help });
+      waits = { since: waits?.since ?? now(), reason };
+      return true;
+    },
+    release() {
+      isReleased = doubts();
+    },
+    async note(records) {
+      if (doubts() || saved === `${lineage()} ${records}`) return;
+      saved = `${lineage()} ${records}`;
+      state = { ...state, lineage: lineage(), records, at: now() };
+      // The collector must go on when the disk is full.
+      writing = writing.then(() => write(path, state))
+        .catch((error) => log.warn("brake_not_saved", { error }));
+      await writing;
+    },
+  };
+}
+
+/** A break of this start is saved at once, because the next start would not know of it. */
+async function stateAtStart(path: string, options: BrakeOptions): Promise<State> {
+  const { node, rebuilt, renewed } = options;
+  const bytes = await readIfThere(path);
+  const text = new TextDecoder().decode(bytes);
+  const read = v.safeParse(v.pipe(v.string(), v.parseJson(), stateSchema), text);
+  const isFirst = bytes === undefined && !renewed;
+  const found = read.success
+    ? read.output
+    : { node: isFirst ? node : "", lineage: "", records: 0, at: 0, rebuilt: false };
+  const state = { ...found, rebuilt: found.rebuilt || rebuilt };
+  if (rebuilt || renewed) await write(path, state);
+  return state;
+}
+
+function write(path: string, state: State): Promise<void> {
+  const bytes = new TextEncoder().encode(`${JSON.stringify(state)}\n`);
+  return writeDurably(path, bytes, { mode: 0o600 });
+}

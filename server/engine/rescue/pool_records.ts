@@ -1,0 +1,160 @@
+// The records of a whole pool, for a backup and its restore. They go out with the values of small
+// keys, and come back with their times and versions. The pool's own records have another way.
+//
+// Invariants: a page is refused if it may lack a change. A restored record never replaces a later
+// change, and is written only when the pool has all its blocks.
+
+import { isRefusal, messageOf, SkyringError } from "../../../shared/base/errors.ts";
+import { checkOldName } from "../../../shared/base/name.ts";
+import { offeredOver, offerOf } from "../../../shared/consensus/offer.ts";
+import type { RecordKey } from "../../../shared/consensus/value.ts";
+import { keyFault } from "../../../shared/names/key_record.ts";
+import { isPage } from "../../../shared/sets/member_page.ts";
+import { checkSetId, ownerOfPage } from "../../../shared/sets/set_record.ts";
+import { forEachConcurrent } from "../../platform/work/semaphore.ts";
+import { linkContent } from "../blocks/link.ts";
+import type { PullPorts } from "../blocks/pull.ts";
+import type { Activity } from "../files/activity.ts";
+import type { Catalog } from "../names/catalog.ts";
+import type { FreshCatalog } from "../names/fresh_page.ts";
+import type { Offers } from "../names/offers.ts";
+import type { Records } from "../names/records.ts";
+import {
+  allContentsOf,
+  hasSoundBody,
+  isPoolRecord,
+  lacksContent,
+  type SavedRecord,
+  withVersions,
+} from "./saved_record.ts";
+
+export interface PoolRecordsPorts extends PullPorts {
+  readonly catalog: Pick<Catalog, "page" | "rebuilding">;
+  readonly freshCatalog: FreshCatalog;
+  readonly records: Pick<Records, "read" | "decided">;
+  readonly offers: Pick<Offers, "operate">;
+  readonly activity: Pick<Activity, "countPush">;
+  readonly keepVersionsMs: number;
+  readonly assertReadable: () => Promise<void>;
+  readonly assertWritable: () => void;
+}
+
+/** What a restore did with a record, or would do. `present`: the pool has it, or a later change. */
+export interface Restored {
+  readonly outcome: "restored" | "present" | "failed";
+  readonly reason?: string;
+}
+
+/** All records of a pool. */
+export interface PoolRecords {
+  /** A page, which may be empty before the end. @throws {SkyringError} unavailable, no_quorum */
+  page(query: { readonly after: RecordKey | null; readonly limit: number }): Promise<
+    { readonly items: readonly SavedRecord[]; readonly next: RecordKey | null }
+  >;
+  /** One outcome for each record. @throws {SkyringError} read_only, not_ready */
+  restore(
+    records: readonly SavedRecord[],
+    options: { readonly dryRun: boolean; readonly signal: AbortSignal },
+  ): Promise<readonly Restored[]>;
+}
+
+const recordsAtOnce = 16;
+
+/** The records of a node's pool. */
+export function createPoolRecords(ports: PoolRecordsPorts): PoolRecords {
+  return {
+    async page({ after, limit }) {
+      await ports.assertReadable();
+      if (after === null && !await ports.freshCatalog() || ports.catalog.rebuilding) {
+        const text = "Cannot list all records: this node may lack some of them now";
+        throw new SkyringError("unavailable", text, { retriable: true });
+      }
+      const entries = ports.catalog.page({ after, limit });
+      const items = await mapConcurrent(entries, (entry) => savedOf(ports, entry));
+      return { items: items.flatMap((item) => item ?? []), next: entries.at(-1)?.key ?? null };
+    },
+    async restore(records, options) {
+      await ports.assertReadable();
+      ports.assertWritable();
+      return await mapConcurrent(records, async (record) => {
+        try {
+          const work = () => restore(ports, { record, ...options });
+          return { outcome: await ports.activity.countPush(work) };
+        } catch (error) {
+          if (!(error instanceof SkyringError) || !isRefusal(error)) throw error;
+          return { outcome: "failed", reason: messageOf(error) };
+        }
+      });
+    },
+  };
+}
+
+async function mapConcurrent<Item, Result>(
+  items: readonly Item[],
+  work: (item: Item) => Promise<Result>,
+): Promise<Result[]> {
+  const results: Result[] = [];
+  await forEachConcurrent([...items.entries()], recordsAtOnce, async ([index, item]) => {
+    results[index] = await work(item);
+  });
+  return results;
+}
+
+async function savedOf(
+  { records, clock, keepVersionsMs }: PoolRecordsPorts,
+  entry: SavedRecord,
+): Promise<SavedRecord | undefined> {
+  const { key } = entry;
+  if (isPoolRecord(key)) return undefined;
+  if (!lacksContent(entry)) {
+    return withVersions(entry, ({ replacedAt }) => replacedAt > clock.now() - keepVersionsMs);
+  }
+  const { value, stale } = await records.read(key);
+  if (!stale) return value && { key, value };
+  const text = `Cannot read key ${key.name}: most of its deciders do not answer`;
+  throw new SkyringError("no_quorum", text, { retriable: true });
+}
+
+async function restore(
+  ports: PoolRecordsPorts,
+  { record, dryRun, signal }: {
+    readonly record: SavedRecord;
+    readonly dryRun: boolean;
+    readonly signal: AbortSignal;
+  },
+): Promise<"restored" | "present"> {
+  const { key, value } = record;
+  const fault = faultOf(record);
+  if (fault !== undefined) throw new SkyringError("bad_request", `Cannot restore it: ${fault}`);
+  if (dryRun) {
+    const { last } = await ports.records.read(key);
+    return offeredOver(value, last) === undefined ? "present" : "restored";
+  }
+  for (const { cid, size, replicas } of allContentsOf(record)) {
+    const found = await linkContent(ports, { cid, replicas, signal });
+    if (found.size === size) continue;
+    throw new SkyringError("bad_request", `Cannot restore it: ${cid} has another size`);
+  }
+  // Each later change of a key gets a later stamp, so one from the future would stay for long.
+  const now = Math.floor(ports.clock.now());
+  const stamp = value.stamp[0] > now ? [now, 0] as const : value.stamp;
+  const outcome = await ports.offers.operate(key, offerOf({ ...value, stamp }));
+  if (outcome.kind === "failed") return "present";
+  if (outcome.kind !== "ok" || outcome.value === undefined) {
+    throw new SkyringError("no_quorum", "Cannot restore it: most of its deciders do not answer");
+  }
+  await ports.records.decided(key, outcome.value);
+  return "restored";
+}
+
+function faultOf(record: SavedRecord): string | undefined {
+  const { key: { kind, name }, value } = record;
+  if (isPoolRecord(record.key)) return "the name belongs to the pool itself";
+  if (!hasSoundBody(record)) return `it is no record of a ${kind}`;
+  if (kind === "key") return keyFault(name);
+  if (kind === "member") {
+    return ownerOfPage(name) && isPage(value.body) ? undefined : "it is no page of a set";
+  }
+  const check = kind === "set" ? checkSetId(name) : checkOldName(name);
+  return check.ok ? undefined : check.message;
+}

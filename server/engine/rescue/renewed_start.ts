@@ -1,0 +1,146 @@
+// Decides how a node begins that has lost its database or its votes. Its pool may live on, and then
+// has all its names: the node only joins it. Or the pool has ended, because this node was all of it
+// or because an operator says so (--new-pool). Then the node offers all records that it can still
+// read to the next pool (CONSENSUS.md F2).
+//
+// Invariant: a node that may have had other members founds no pool on its own.
+
+import { join } from "node:path";
+import { SkyringError } from "../../../shared/base/errors.ts";
+import { asNodeId } from "../../../shared/base/ids.ts";
+import { isCid } from "../../../shared/blocks/cid.ts";
+import { formatCount } from "../../../shared/base/units.ts";
+import { registerKey } from "../../../shared/consensus/register_key.ts";
+import type { Database } from "../../platform/disk/database.ts";
+import { blocksFolder } from "../../platform/disk/disk_space.ts";
+import { namesIn } from "../../platform/disk/durable_file.ts";
+import { databaseFile, holdsDatabase, renewalIn } from "../../platform/disk/renewal.ts";
+import { createBlockPaths } from "../blocks/store/block_paths.ts";
+import { putOffer, setAside } from "../consensus/offer_table.ts";
+import { loadConsensus } from "../consensus/roster_table.ts";
+import { dropAddresses, putAddresses, readAddresses } from "../membership/mesh.ts";
+import { readCatalogLineage } from "../names/catalog_table.ts";
+import { type KnownPool, recordFilesIn } from "./record_file.ts";
+import { poolOf, salvageRecords, type Source } from "./salvage.ts";
+import { poolIn, type SnapshotSource, takeSnapshot } from "./snapshots.ts";
+
+/** What the settings of a start say about the node's pool. */
+export interface Told {
+  /** Whether this start knows other nodes. */
+  readonly hasOthers: boolean;
+  /** Whether an operator has said that the node's pool has ended. */
+  readonly newPool: boolean;
+}
+
+/** How a node without a roster begins. */
+export interface Recalled {
+  /** Its pool may live on, so it founds none. */
+  readonly returns: boolean;
+  /** The files whose records it offers. */
+  readonly sources: readonly Source[];
+  /** It may found a pool that lacks some names of the one before. */
+  readonly rebuilt: boolean;
+}
+
+const offersAtOnce = 500;
+
+/** What earlier starts left in a folder beside the database, in words. @throws system errors */
+export function remainsIn(folder: string): string[] {
+  const blocks = blocksFolder(folder);
+  const segments = namesIn(createBlockPaths(blocks).segments).length;
+  const snapshots = recordFilesIn(folder).length;
+  const isLoose = (name: string) => /^\d+$/.test(name) && namesIn(join(blocks, name)).some(isCid);
+  return [
+    ...(segments > 0 ? [`${formatCount(segments, "file")} of blocks`] : []),
+    ...(namesIn(blocks).some(isLoose) ? ["folders of blocks"] : []),
+    ...(snapshots > 0 ? [formatCount(snapshots, "snapshot")] : []),
+    ...(namesIn(folder).includes("identity") ? ["an identity"] : []),
+  ];
+}
+
+/** The database of a folder, and the one that an unfinished renewal has moved aside. */
+export async function databasesIn(folder: string): Promise<string[]> {
+  const paths: string[] = [];
+  for (const place of [folder, await renewalIn(folder)]) {
+    if (place !== undefined && await holdsDatabase(place)) paths.push(join(place, databaseFile));
+  }
+  return paths;
+}
+
+/**
+ * Refuses a renewal after which the node could neither join nor found. It changes nothing.
+ * @throws {SkyringError} bad_setting
+ */
+export async function requireWayOn(folder: string, told: Told): Promise<void> {
+  if (told.hasOthers || told.newPool) return;
+  const { members, addresses } = knownPool(folder, await databasesIn(folder));
+  if (members === 1 || Object.keys(addresses).length > 0) return;
+  throw new SkyringError(
+    "bad_setting",
+    `Cannot renew the node in ${folder}: nothing readable says where the rest of its pool is.\n` +
+      "  If other nodes of the pool live, add: --join ADDRESS\n" +
+      "  If it was the only node, or all nodes have lost their databases, add: --new-pool\n" +
+      `  To copy the files out first: skyring rescue ${folder} --to DIR`,
+    { data: { folder } },
+  );
+}
+
+/** Saves the records of a sound database before its votes are deleted. @throws as takeSnapshot() */
+export async function saveBeforeForgetting(source: SnapshotSource): Promise<void> {
+  const { database } = source;
+  const { members } = poolIn(database);
+  if (members > 1) await takeSnapshot(source);
+  if (members !== 1) return;
+  const strangers = [...readAddresses(database).keys()];
+  await database.write([...setAside({ late: false }), ...strangers.map(dropAddresses)]);
+}
+
+/**
+ * Gives a node without a roster the addresses of its pool, or offers of its records. A second call
+ * does no harm. @throws as Database.write(); system errors
+ */
+export async function recallPool(
+  { folder, database }: Pick<SnapshotSource, "folder" | "database">,
+  told: Told,
+): Promise<Recalled> {
+  const { rosters, ended } = loadConsensus(database);
+  if (rosters.length + ended.length > 0) return { returns: false, sources: [], rebuilt: false };
+  const isRenewing = await renewalIn(folder) !== undefined;
+  const databases = (await databasesIn(folder)).filter((path) =>
+    path !== join(folder, databaseFile)
+  );
+  const known = isRenewing ? knownPool(folder, databases) : undefined;
+  const addresses = Object.entries(known?.addresses ?? {});
+  if (addresses.length > 0) {
+    await database.write(addresses.map(([id, all]) => putAddresses(asNodeId(id), all)));
+  }
+  const hadOthers = known === undefined ? readAddresses(database).size > 0 : known.members !== 1;
+  if (hadOthers && !told.newPool) return { returns: true, sources: [], rebuilt: false };
+  const sources: Source[] = [];
+  const hasCatalog = readCatalogLineage(database) !== undefined;
+  if (hasCatalog) await database.write(setAside({ late: false }));
+  // The registers of a node that was alone are offers already (saveBeforeForgetting).
+  if (isRenewing || hasCatalog && hadOthers) {
+    await offerAll(database, { folder, databases, sources });
+  }
+  const isWhole = sources[0]?.pages !== undefined && sources[0].isWhole;
+  return { returns: false, sources, rebuilt: isRenewing && !isWhole };
+}
+
+function knownPool(folder: string, databases: readonly string[]): KnownPool {
+  const sources: Source[] = [];
+  for (const _ of salvageRecords({ folder, databases, sources }));
+  return poolOf(sources);
+}
+
+async function offerAll(
+  database: Database,
+  from: Parameters<typeof salvageRecords>[0],
+): Promise<void> {
+  const statements = [];
+  for (const { key, value } of salvageRecords(from)) {
+    statements.push(putOffer(registerKey(key), value));
+    if (statements.length === offersAtOnce) await database.write(statements.splice(0));
+  }
+  if (statements.length > 0) await database.write(statements);
+}

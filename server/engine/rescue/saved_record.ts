@@ -1,0 +1,83 @@
+// A record as snapshots and backups keep it: its key and what was written, without any vote. A pool
+// takes it back as an offer, "absent, or older" (CONSENSUS.md F2). So a saved record can neither
+// vote nor replace a later change.
+
+import { Buffer } from "node:buffer";
+import type { OfferedValue } from "../../../shared/consensus/offer.ts";
+import type { RecordKey } from "../../../shared/consensus/value.ts";
+import {
+  decodeFileRecord,
+  encodeFileRecord,
+  type FileVersion,
+  versionsIn,
+} from "../../../shared/names/file_record.ts";
+import { decodeKeyRecord } from "../../../shared/names/key_record.ts";
+import { isOwnRecord } from "../../../shared/names/own_names.ts";
+import type { RecordJson } from "../../../shared/names/record_json.ts";
+import { type Content, contentsOf, pastContentsOf } from "../../../shared/replication/contents.ts";
+import { decodeSetRecord } from "../../../shared/sets/set_record.ts";
+
+/** A name with its value. */
+export interface SavedRecord {
+  readonly key: RecordKey;
+  readonly value: OfferedValue;
+}
+
+/** The JSON of a record. */
+export function jsonOfRecord({ key: { kind, name }, value }: SavedRecord): RecordJson {
+  const { stamp: [ms, counter], deleted, body, content } = value;
+  const text = (bytes: Uint8Array) => Buffer.from(bytes).toString("base64");
+  const head = { kind, name, stamp: [ms, counter] as [number, number], deleted, body: text(body) };
+  return content === undefined ? head : { ...head, content: text(content) };
+}
+
+/** The record of such JSON. */
+export function recordOfJson(json: RecordJson): SavedRecord {
+  const { kind, name, stamp, deleted, body, content } = json;
+  const bytes = (text: string) => new Uint8Array(Buffer.from(text, "base64"));
+  const head = { stamp, deleted, body: bytes(body) };
+  const value = content === undefined ? head : { ...head, content: bytes(content) };
+  return { key: { kind, name }, value };
+}
+
+/** Whether the body of a live record is one of its kind. Damage most often makes it another. */
+export function hasSoundBody({ key, value: { deleted, body, content } }: SavedRecord): boolean {
+  if (deleted || key.kind === "member") return true;
+  if (key.kind === "file") return decodeFileRecord(body) !== undefined;
+  if (key.kind === "set") return decodeSetRecord(body) !== undefined;
+  const record = decodeKeyRecord(body);
+  return record !== undefined && (content === undefined || content.length === record.size);
+}
+
+/** Whether this is a small key without its value. Catalogs hold such copies. */
+export function lacksContent({ key, value }: SavedRecord): boolean {
+  if (key.kind !== "key" || value.deleted || value.content !== undefined) return false;
+  const record = decodeKeyRecord(value.body);
+  return record !== undefined && record.blocks === undefined;
+}
+
+/** Whether a record belongs to the pool itself, such as a lock or an access key. */
+export function isPoolRecord({ kind, name }: RecordKey): boolean {
+  return kind === "file" && isOwnRecord(name);
+}
+
+/** All content that a record names, with the earlier versions of a file. */
+export function allContentsOf(record: SavedRecord): readonly Content[] {
+  return [...record.value.deleted ? [] : contentsOf(record), ...pastContentsOf(record, -1)];
+}
+
+/** The record with only some of its earlier versions; undefined for a tombstone without any. */
+export function withVersions(
+  record: SavedRecord,
+  keeps: (version: FileVersion) => boolean,
+): SavedRecord | undefined {
+  const { key, value } = record;
+  const file = key.kind === "file" ? decodeFileRecord(value.body) : undefined;
+  if (file === undefined) return value.deleted ? undefined : record;
+  const versions = versionsIn(value.body);
+  const kept = versions.filter(keeps);
+  if (value.deleted && kept.length === 0) return undefined;
+  if (kept.length === versions.length) return record;
+  const { stamp, deleted } = value;
+  return { key, value: { stamp, deleted, body: encodeFileRecord(file, kept) } };
+}

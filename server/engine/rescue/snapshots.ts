@@ -1,0 +1,133 @@
+// Keeps a few snapshots of a node's database: all records, the values of its small keys, and the
+// addresses of its pool (record_file.ts). The index of blocks is left out, because the segments
+// rebuild it. Votes are left out, so no snapshot can bring them back.
+//
+// A snapshot is read page by page while the node works. Records do not depend on each other, so it
+// needs no single moment, and no long transaction holds up the database's checkpoints.
+//
+// Invariant: the loop takes none while the catalog may lack names. So it never replaces a good
+// snapshot by an empty one.
+
+import { formatCount } from "../../../shared/base/units.ts";
+import { waitFor } from "../../../shared/peer/wait.ts";
+import type { Database } from "../../platform/disk/database.ts";
+import { freeBytes } from "../../platform/disk/disk_space.ts";
+import { removeIfThere } from "../../platform/disk/durable_file.ts";
+import { endRenewal } from "../../platform/disk/renewal.ts";
+import type { StepReport, Workers } from "../../platform/work/workers.ts";
+import { loadConsensus } from "../consensus/roster_table.ts";
+import { readAddresses } from "../membership/mesh.ts";
+import type { Catalog } from "../names/catalog.ts";
+import { readAfter, readEntry } from "../names/catalog_table.ts";
+import { type KnownPool, recordFilesIn, writeRecordFile } from "./record_file.ts";
+import { recordOfRegister } from "./salvage.ts";
+import { lacksContent, type SavedRecord } from "./saved_record.ts";
+
+/** Where a snapshot comes from, and where it goes. */
+export interface SnapshotSource {
+  readonly folder: string;
+  readonly database: Database;
+  readonly now: () => number;
+}
+
+export interface SnapshotOptions extends SnapshotSource {
+  readonly catalog: Pick<Catalog, "onChange" | "settled">;
+  readonly workers: Pick<Workers, "start">;
+  /** The members of this node's pool; undefined while its catalog may lack names. */
+  readonly members: () => number | undefined;
+}
+
+const snapshotsKept = 3;
+const everyMs = 2_000;
+const [pauseMsMin, pauseMsMax] = [60_000, 24 * 3_600_000];
+/** The pause grows with the database, so that snapshots write no more than this on average. */
+const bytesPerMs = 10;
+/** A database up to this size gets a snapshot when its node stops. A larger one takes too long. */
+const atStopBytesMax = 8 * 2 ** 20;
+/** A snapshot leaves this much of the disk to the node. */
+const spareBytes = 64 * 2 ** 20;
+const pageRows = 250;
+
+/** Starts the loop. @returns what to call when the loops have stopped; it throws as a snapshot */
+export function startSnapshots(options: SnapshotOptions): () => Promise<void> {
+  const { folder, database, now, members } = options;
+  let takenAt = Math.min(now(), recordFilesIn(folder)[0]?.at ?? -Infinity);
+  let hasChanged = true;
+  let wasAlone: boolean | undefined;
+  let progress = "none taken in this start";
+  options.catalog.onChange(() => hasChanged = true);
+
+  async function take(signal?: AbortSignal): Promise<void> {
+    [hasChanged, takenAt] = [false, now()];
+    try {
+      progress = await takeSnapshot(options, signal);
+    } catch (error) {
+      hasChanged = true;
+      throw error;
+    }
+  }
+
+  async function step(signal: AbortSignal): Promise<StepReport> {
+    if (members() === undefined) return { more: false, progress: "waiting for a whole catalog" };
+    if (wasAlone === undefined) await endRenewal(folder);
+    // Whether a renewed node may found a pool follows from this, so it is saved at once.
+    const isAlone = members() === 1 || readAddresses(database).size === 0;
+    const pauseMs = Math.max(pauseMsMin, database.sizeBytes().database / bytesPerMs);
+    const isDue = hasChanged && now() - takenAt >= Math.min(pauseMsMax, pauseMs);
+    if (isDue || isAlone !== (wasAlone ?? isAlone)) await take(signal);
+    wasAlone = isAlone;
+    return { more: false, progress };
+  }
+
+  options.workers.start({ name: "snapshots", everyMs, step });
+  return async () => {
+    const isSmall = database.sizeBytes().database <= atStopBytesMax;
+    await options.catalog.settled();
+    if (hasChanged && isSmall && members() !== undefined) await take();
+  };
+}
+
+/**
+ * Takes a snapshot if the disk has room, and removes the oldest.
+ * @returns what it did, in words @throws as writeRecordFile() and Database.read()
+ */
+export async function takeSnapshot(source: SnapshotSource, signal?: AbortSignal): Promise<string> {
+  const { folder, database, now } = source;
+  if (freeBytes(folder) < database.sizeBytes().database + spareBytes) {
+    return "none taken: the disk has too little free space";
+  }
+  const pages = pagesOf(database, signal);
+  const { records } = await writeRecordFile(folder, { now: now(), pool: poolIn(database), pages });
+  for (const { path } of recordFilesIn(folder).slice(snapshotsKept)) await removeIfThere(path);
+  return `${formatCount(records, "record")} saved at ${new Date(now()).toISOString()}`;
+}
+
+/** What a sound database knows of its pool. @throws {SkyringError} corrupt */
+export function poolIn(database: Database): KnownPool {
+  const members = loadConsensus(database).rosters.at(-1)?.members.length ?? 0;
+  const known = members === 1 ? [] : [...readAddresses(database)];
+  return { members, addresses: Object.fromEntries(known.map(([id, all]) => [id, [...all]])) };
+}
+
+async function* pagesOf(
+  database: Database,
+  signal: AbortSignal | undefined,
+): AsyncGenerator<readonly SavedRecord[]> {
+  let page = readAfter(database, { after: null, limit: pageRows });
+  for (let last = page.at(-1); last !== undefined; last = page.at(-1)) {
+    // The second member of a pool of two has the values of small keys in its catalog.
+    yield page.map((entry) => lacksContent(entry) && readEntry(database, entry.key) || entry);
+    await waitFor(0);
+    signal?.throwIfAborted();
+    page = readAfter(database, { after: last.key, limit: pageRows });
+  }
+  const registers = database.scan<{ id: number; key: Uint8Array; value: Uint8Array | null }>(
+    "SELECT rowid AS id, key, value FROM register_row WHERE rowid > ? ORDER BY rowid LIMIT ?",
+    { after: [0], keyOf: ({ id }) => [id], pageRows },
+  );
+  for await (const rows of registers) {
+    signal?.throwIfAborted();
+    yield rows.flatMap(({ key, value }) => value && recordOfRegister(key, value) || [])
+      .filter(({ value }) => value.content !== undefined);
+  }
+}
