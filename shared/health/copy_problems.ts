@@ -39,6 +39,8 @@ function missing(pool: Survey): Problem[] {
   const fetch = `${namesOf(fetching)} ${verbFor(fetching, ["fetches", "fetch"])} ` +
     counted(wanted, "copy");
   if (copies === undefined) {
+    // Without a majority, a node may not get as far as counting.
+    if (pool.lacksQuorum) return [];
     return [problem("counting", {
       message: wanted > 0 ? `${fetch}, and the nodes count again.` : "The nodes count the copies.",
       action: "Wait. In a large pool this takes some minutes.",
@@ -80,20 +82,19 @@ function fewCopies(pool: Survey): Problem[] {
   const action = replicas === 1
     ? `Start the nodes with a higher --replicas. ${orAccept}`
     : `Add ${more}; \`skyring invite\` helps with that. ${orAccept}`;
+  const elder = elderWords(pool);
   const message = members.length === 1
     ? `${namesOf(members)} is the only node: if its disk fails, all files are lost.`
     : replicas === 1
     ? "Files have one copy: if any disk fails, some are lost."
-    : `Files have ${members.length} of ${replicas} copies${soleDecider(pool, ", and ")}.`;
+    : `Files have ${members.length} of ${replicas} copies${elder ? `, and ${elder}` : ""}.`;
   return [problem("few_copies", { nodes: members, message, action })];
 }
 
-/** In a pool of two, the elder decides all names alone. */
-function soleDecider({ members, layout }: Survey, before: string): string {
-  const [id, second] = layout.deciders[0]?.nodes ?? [];
-  const sole = members.find((one) => one.id === id);
-  if (sole === undefined || second !== undefined) return "";
-  return `${before}nothing can be saved while ${sole.name} is off`;
+/** What a pool of two cannot do without its elder. */
+function elderWords({ members, layout }: Survey): string | undefined {
+  const sole = members.find(({ id }) => id === layout.soleDecider);
+  return sole && members.length > 1 ? `nothing can be saved while ${sole.name} is off` : undefined;
 }
 
 function singleZone({ members, layout, replicas }: Survey): Problem[] {
@@ -122,13 +123,12 @@ function singleZone({ members, layout, replicas }: Survey): Problem[] {
 
 /** What a pool without problems can bear. `accepted` are its accepted problems. */
 export function wellSummary(pool: Survey, accepted: readonly Problem[]): string {
-  const { members, copies } = pool;
-  const least = copies?.blocks.findIndex((count) => count > 0) ?? -1;
+  const least = pool.copies?.blocks.findIndex((count) => count > 0) ?? -1;
   const stored = least < 0
     ? "Nothing is stored yet."
     : `Every block has ${least >= 3 ? "3" : "all its"} copies.`;
   if (accepted.length > 0) return stored;
   if (least === 1) return `${stored} Some files were stored with only one.`;
-  if (members.length < 3) return `${stored}${soleDecider(pool, " But ")}.`.replace("..", ".");
-  return `${stored} Any one node can be off.`;
+  const elder = elderWords(pool);
+  return elder === undefined ? `${stored} Any one node can be off.` : `${stored} But ${elder}.`;
 }

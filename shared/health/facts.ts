@@ -29,6 +29,7 @@ export interface MemberFacts extends
     | "lastSeenAt"
   > {
   readonly copies?: NodeSnapshot["copies"] | undefined;
+  readonly refused?: { readonly version: string } | undefined;
   readonly report?: NodeReport | undefined;
 }
 
@@ -49,6 +50,8 @@ export interface PoolFacts {
   readonly roster: Pick<Roster, "lineage" | "epoch" | "council"> | undefined;
   readonly members: readonly MemberFacts[];
   readonly layout: Layout;
+  /** The part of all names, 0 to 1, whose changes are refused, and the nodes that they need. */
+  readonly undecided: { readonly share: number; readonly waitsFor: readonly NamedNode[] };
   /** The copies that a file should have. */
   readonly replicas: number;
   readonly expelled: readonly ExpelledNode[];
@@ -62,7 +65,7 @@ export interface PoolFacts {
 
 /** The facts that /api/status and /api/nodes hold. They lack reports and former members. */
 export function factsOfSnapshots(
-  status: Pick<StatusSnapshot, "id" | "name" | "roster">,
+  status: Pick<StatusSnapshot, "id" | "name" | "roster" | "undecided">,
   given: Pick<PoolFacts, "now" | "members" | "refusal" | "settled">,
 ): PoolFacts {
   const { lineage, epoch, council } = status.roster;
@@ -77,6 +80,10 @@ export function factsOfSnapshots(
       ? undefined
       : { lineage: asLineage(lineage), epoch, council: council.map(asNodeId) },
     layout: layoutOf({ members }, replicasDefault),
+    undecided: {
+      share: status.undecided.share,
+      waitsFor: given.members.filter(({ name }) => status.undecided.waitsFor.includes(name)),
+    },
     replicas: replicasDefault,
     expelled: [],
     connected: [],

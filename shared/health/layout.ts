@@ -1,8 +1,8 @@
-// What the placement of a roster means for its health: which nodes decide names and hold blocks
+// What the placement of a roster means for its health: which nodes hold blocks
 // together, and how much of each file a node gets. It walks all slots, so a caller keeps it for as
 // long as the roster.
 
-import type { Slot } from "../base/ids.ts";
+import { asSlot, type Slot } from "../base/ids.ts";
 import { allSlots, decidersOf, placement } from "../ring/placement.ts";
 import type { Roster } from "../ring/roster.ts";
 
@@ -14,7 +14,8 @@ export interface Group {
 
 /** The placement, without the single slots. */
 export interface Layout {
-  readonly deciders: readonly Group[];
+  /** The member that decides all names alone, in a pool of one or two. */
+  readonly soleDecider: string | undefined;
   readonly owners: readonly Group[];
   /** For each member, the bytes that it gets of one byte of a file: 0 to 1. */
   readonly loads: ReadonlyMap<string, number>;
@@ -22,18 +23,19 @@ export interface Layout {
 
 /** The layout of a roster whose files have `replicas` copies. */
 export function layoutOf(roster: Pick<Roster, "members">, replicas: number): Layout {
-  if (roster.members.length === 0) return { deciders: [], owners: [], loads: new Map() };
+  if (roster.members.length === 0) return { soleDecider: undefined, owners: [], loads: new Map() };
   const placed = placement(roster);
   const owners = groupsOf(allSlots(), (slot) => placed.ownersOf(slot, replicas));
   const loads = new Map<string, number>();
   for (const { nodes, share } of owners) {
     for (const id of nodes) loads.set(id, (loads.get(id) ?? 0) + share);
   }
-  return { deciders: groupsOf(allSlots(), (slot) => decidersOf(roster, slot)), owners, loads };
+  const [first, second] = decidersOf(roster, asSlot(0));
+  return { soleDecider: second === undefined ? first : undefined, owners, loads };
 }
 
 /** The distinct sets of nodes that slots have. */
-export function groupsOf(
+function groupsOf(
   slots: readonly Slot[],
   nodesOf: (slot: Slot) => readonly string[],
 ): Group[] {

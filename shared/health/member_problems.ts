@@ -5,7 +5,6 @@ import { idEnding } from "../base/ids.ts";
 import { capital, listed, percent, sinceText } from "../base/words.ts";
 import { isEpochAccepted } from "./acceptance.ts";
 import type { MemberFacts } from "./facts.ts";
-import { shareOf } from "./layout.ts";
 import { type NamedNode, type Problem, problem } from "./problem.ts";
 import { forgetCommand, mayForget, namesOf, type Survey, verbFor } from "./survey.ts";
 
@@ -40,16 +39,12 @@ function noQuorum(pool: Survey): Problem {
 }
 
 function namesBlocked(pool: Survey): Problem[] {
-  const isAway = new Set(pool.away.map(({ id }) => id));
-  const blocked = pool.layout.deciders.filter(({ nodes }) =>
-    nodes.filter((id) => isAway.has(id)).length * 2 > nodes.length
-  );
-  const needed = new Set(blocked.flatMap(({ nodes }) => nodes));
-  const former = awaitedNodes(pool);
-  const nodes = [...pool.away.filter(({ id }) => needed.has(id)), ...former];
+  const { share, waitsFor } = pool.undecided;
+  const nodes = waitsFor.map((node) => ({ ...node, name: bestName(pool, node) }))
+    .sort((one, other) => one.name < other.name ? -1 : 1);
   if (nodes.length === 0) return [];
   const forget = nodes.filter((node) => mayForget(pool, node));
-  const some = former.length > 0 ? "Some" : capital(percent(shareOf(blocked))) + " of all";
+  const some = share < 1 ? `${capital(percent(share))} of all files cannot` : "No file can";
   const until = nodes.length <= 2
     ? `${namesOf(nodes, "or")} is back`
     : `more of ${namesOf(nodes)} are back`;
@@ -60,20 +55,16 @@ function namesBlocked(pool: Survey): Problem[] {
   return [problem("names_blocked", {
     nodes,
     forget,
-    message: `${some} files cannot be saved or deleted until ${until}.`,
+    message: `${some} be saved or deleted until ${until}.`,
     action: `Start ${namesOf(nodes, nodes.length <= 2 ? "or" : "and")} again.${otherwise}`,
   })];
 }
 
-/** Former members whose registers the present ones still need. */
-function awaitedNodes({ present, members, expelled }: Survey): NamedNode[] {
+/** A node that joined later may know a former member only from the reports of others. */
+function bestName({ members, present }: Survey, { id, name }: NamedNode): string {
   const told = present.flatMap(({ report }) => report?.awaited ?? [])
-    .filter(({ node }) => !members.some(({ id }) => id.endsWith(node)));
-  const nodes = Map.groupBy(told, ({ node }) => node);
-  return [...nodes].map(([ending, names]) => ({
-    id: expelled.find(({ id }) => id.endsWith(ending))?.id ?? ending,
-    name: names.find(({ name }) => name !== ending)?.name ?? ending,
-  })).sort((one, other) => one.name < other.name ? -1 : 1);
+    .find((one) => id.endsWith(one.node) && one.name !== one.node);
+  return members.find((one) => one.id === id)?.name ?? told?.name ?? name;
 }
 
 function away(pool: Survey, node: MemberFacts): Problem {

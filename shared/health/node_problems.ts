@@ -171,7 +171,7 @@ const doing: Partial<Record<MemberFacts["phase"]["phase"], string>> = {
   "picking blocks": "is finding out which blocks to fetch",
 };
 
-function underWay({ present, roster, lacksQuorum, away }: Survey): Problem[] {
+function underWay({ present, roster, lacksQuorum, away, undecided }: Survey): Problem[] {
   if (lacksQuorum) return [];
   const action = "Wait. If this lasts for minutes, look at the node's log.";
   const starting = present.flatMap((node) => {
@@ -183,7 +183,8 @@ function underWay({ present, roster, lacksQuorum, away }: Survey): Problem[] {
     return [problem("starting", { nodes: [node], message, action })];
   });
   const nodes = present.filter(({ arriving, epoch, report }) =>
-    (arriving > 0 || epoch !== roster?.epoch) && !report?.awaited && !report?.handoverStuck
+    (arriving > 0 || epoch !== roster?.epoch) && !report?.handoverStuck &&
+    !(report?.awaited && undecided.share > 0)
   );
   if (nodes.length === 0) return starting;
   const message = `${namesOf(nodes)} ${verbFor(nodes, ["is", "are"])} taking over names after a ` +

@@ -75,7 +75,7 @@ export class Notices {
     }
     // A node without a majority may be the one that is cut off, so it tells only that.
     const isApart = problems.some(({ code }) => code === "no_quorum");
-    if (isFirst && !isApart) this.#takeOver(others);
+    this.#takeOver(others, isFirst && !isApart);
     const isUnsure = isApart || problems.some(({ code }) => code === "starting");
     const isCounting = problems.some(({ code }) => code === "counting");
     const elsewhere = new Set(alive.flatMap(keysOf));
@@ -116,13 +116,13 @@ export class Notices {
     }
   }
 
-  #takeOver(others: readonly Poster[]): void {
+  #takeOver(others: readonly Poster[], isOnDuty: boolean): void {
     const left = others.filter(({ isAlive }) => !isAlive)
       .flatMap((other) => keysOf(other).map((key) => ({ key, mark: `${other.id} ${key}` })));
     for (const mark of this.#taken) {
       if (!left.some((one) => one.mark === mark)) this.#taken.delete(mark);
     }
-    for (const { key, mark } of left) {
+    for (const { key, mark } of isOnDuty ? left : []) {
       const problem = this.#seen.get(key)?.problem;
       if (problem === undefined || this.#taken.has(mark)) continue;
       this.#taken.add(mark);

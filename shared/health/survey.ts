@@ -30,7 +30,10 @@ export function surveyOf(facts: PoolFacts): Survey {
   const isAway = ({ state, lastSeenAt }: MemberFacts) =>
     state !== "alive" && (state !== "suspect" || facts.now - lastSeenAt >= brieflyMs);
   const [present, away] = [members.filter((one) => !isAway(one)), members.filter(isAway)];
-  const refusals = present.flatMap(({ report }) => report?.refused ?? []);
+  const refusals = [
+    ...present.flatMap(({ report }) => report?.refused ?? []),
+    ...away.flatMap(({ id, refused }) => refused ? [{ ...refused, node: idEnding(id) }] : []),
+  ];
   const council = facts.roster?.council ?? [];
   const missed = away.filter(({ id }) => council.some((seat) => seat === id)).length;
   return {

@@ -13,13 +13,18 @@ export interface MemberFacts
   extends Pick<NodeSnapshot, "state" | "tokens" | "share" | "roundTripMs" | "lastSeenAt"> {
   readonly member: Member;
   readonly profile: Profile | undefined;
+  /** Its name from before this start, for as long as it has sent no profile. */
+  readonly keptName?: string | undefined;
   readonly clash?: NodeSnapshot["refused"];
 }
 
 /** One row of the netmap. Capacity and zone come from the roster. @throws never */
-export function netmapRow({ member, profile, clash, ...seen }: MemberFacts): NodeSnapshot {
+export function netmapRow(
+  { member, profile, clash, keptName, ...seen }: MemberFacts,
+): NodeSnapshot {
   const { id, zone, capacity } = member;
-  const { bootId: _boot, ready: _ready, report: _report, ...told } = profile ?? unheard(id);
+  const { bootId: _boot, ready: _ready, report: _report, ...told } = profile ??
+    unheard(keptName ?? idEnding(id));
   const row = { ...told, ...seen, id, zone, capacity };
   if (clash === undefined) return row;
   // Its last profile is from the program that it ran before.
@@ -48,9 +53,9 @@ function longName(name: string, id: string): string {
   return `${name}-${idEnding(id)}`;
 }
 
-function unheard(id: string): Omit<Profile, "zone" | "capacity"> {
+function unheard(name: string): Omit<Profile, "zone" | "capacity"> {
   return {
-    name: idEnding(id),
+    name,
     phase: { phase: "looking for peers", since: 0, because: "not heard from yet" },
     bootId: "",
     ready: false,

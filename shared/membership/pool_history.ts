@@ -5,6 +5,7 @@
 // five seconds is no incident. Pure: the caller gives the time.
 
 import { isOwnName } from "../names/own_names.ts";
+import { replicasDefault } from "../base/limits.ts";
 import type { Liveness } from "./status.ts";
 
 /** Times in ms since the epoch; null while it goes on. */
@@ -141,6 +142,8 @@ export class PoolHistory {
       this.#gone(known, now);
     }
     this.#isFirst = nodes.length === 0 && this.#isFirst;
+    // A smaller pool wants fewer copies, so none lacks although none was made.
+    if (nodes.length < replicasDefault) this.#repairing = null;
     this.#followRepair(copies?.short, now);
     if (isNews) this.#onMinute(minute.from);
   }

@@ -82,23 +82,3 @@ export interface StatusSnapshot extends NodeSnapshot {
   readonly rates: { readonly bytesIn: number; readonly bytesOut: number };
   readonly workers: readonly WorkerSnapshot[];
 }
-
-/** Bytes of files that the pool has, and that it can still take, each with its copies counted. */
-export interface PoolRoom {
-  readonly used: number;
-  readonly free: number;
-}
-
-/** The room of the members that answer. A tenth of each stays free for repair. @throws never */
-export function roomIn(
-  nodes: readonly Pick<NodeSnapshot, "state" | "capacity" | "used">[],
-): PoolRoom {
-  const alive = nodes.filter(({ state }) => state === "alive");
-  const copies = Math.min(3, Math.max(1, alive.length));
-  const sumOf = (bytes: readonly number[]) =>
-    Math.floor(bytes.reduce((sum, each) => sum + each, 0) / copies);
-  return {
-    used: sumOf(alive.map(({ used }) => used)),
-    free: sumOf(alive.map(({ capacity, used }) => Math.max(0, capacity * .9 - used))),
-  };
-}

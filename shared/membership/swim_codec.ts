@@ -189,12 +189,11 @@ const profileShape = v.object({
  */
 export function encodeProfile(facts: Profile): Uint8Array {
   const { report, ...plain } = facts;
-  const addresses = Math.min(16, facts.addresses.length);
-  for (let kept = addresses; kept >= 0; kept--) {
+  for (let kept = Math.min(16, facts.addresses.length); kept >= 0; kept--) {
     const told = report === undefined ? plain : facts;
     const bytes = encode({ ...told, addresses: facts.addresses.slice(0, kept) });
     if (bytes.length <= profileBytesMax) return bytes;
-    if (told === facts && kept <= 1) return encodeProfile(plain);
+    if (report !== undefined && kept <= 1) return encodeProfile(plain);
   }
   throw new SkyringError("too_large", "Cannot send this node's profile: it is too long", {
     data: { limit: profileBytesMax },

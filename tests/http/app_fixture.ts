@@ -20,6 +20,7 @@ import { createFakeActions, healLines } from "./fake_actions.ts";
 import { createMemoryPool, type MemoryPool } from "./memory_pool.ts";
 import { testToken } from "./token_fetch.ts";
 import { logInto } from "./test_logs.ts";
+import { fixtureHealth } from "./fixture_health.ts";
 
 export const fixturePort = 7_000;
 /** Shared by all tests, because its key is slow to compute. */
@@ -140,6 +141,7 @@ export function createFixture(
     status: () => status,
     nodes: () => [node, { ...node, id: "12D3KooWB", name: "node-2", state: "dead" }],
     ready: () => ({ ready: true }),
+    health: fixtureHealth(() => full),
     ring: () => ({
       epoch: 4,
       slotCount: 16_384,

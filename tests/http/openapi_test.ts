@@ -40,6 +40,8 @@ const requests: readonly (readonly [operation: string, path: string, json?: unkn
   ["GET /api/nodes/{id}", "/api/nodes/node-1"],
   ["GET /api/jobs/{id}", "/api/jobs/0123456789abcdef"],
   ["DELETE /api/jobs/{id}", "/api/jobs/0123456789abcdef"],
+  ["PUT /api/health/accepted", "/api/health/accepted"],
+  ["DELETE /api/health/accepted", "/api/health/accepted"],
   ["POST /api/collect", "/api/collect"],
   ["POST /api/workers/{name}/{verb}", "/api/workers/scrub/pause"],
   ["POST /api/invites", "/api/invites"],

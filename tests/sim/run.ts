@@ -16,6 +16,7 @@ import type { SimNode } from "./sim_node.ts";
 import { checkSettlements, startSettlement } from "./settlements.ts";
 import { simDeadlineMs } from "./sim_settings.ts";
 import { type Counts, createWorld, upNodes, type World } from "./world.ts";
+import { checkVerdict } from "./verdict.ts";
 
 export interface RunOptions {
   readonly seed: number;
@@ -38,6 +39,7 @@ export interface RunReport {
   readonly gaveUp: boolean;
 }
 
+const verdictEveryMs = 250;
 const populateMs = 6_000;
 /** Several times the longest pause of any rule. */
 const settleMs = 25_000;
@@ -92,7 +94,11 @@ function torment(world: World): void {
   startClients(world, { until });
   world.settlements = startSettlement(world, until);
   startNemesis(world, until);
-  while (queue.runNext(until));
+  for (let turn = 0; queue.now < until; turn++) {
+    const next = Math.min(until, queue.now + verdictEveryMs);
+    while (queue.runNext(next));
+    checkVerdict(world, turn);
+  }
 }
 
 /** Lets time pass until the pool is whole. @returns what is missing, or null */

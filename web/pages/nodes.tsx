@@ -20,6 +20,7 @@ import {
   whole,
 } from "./words.ts";
 import { Table } from "./table.tsx";
+import { ProblemNotice } from "./problem_list.tsx";
 
 /** With more nodes than this, the page has a table. */
 export const cardsMax = 24;
@@ -55,9 +56,13 @@ export function NodesPage(
 /** The part that a poll replaces. */
 export function NodesPart({ view }: { readonly view: PoolView }) {
   const { nodes } = view;
+  const expelled = view.health.problems.filter(({ code }) => code === "node_expelled");
   return (
     <>
       <Head title={nodesSentence(view)} says={silentSentence(view)} />
+      {expelled.length > 0 && (
+        <div class="problems">{expelled.map((one) => <ProblemNotice problem={one} />)}</div>
+      )}
       {nodes.some(({ blocks }) => blocks.wanted + blocks.surplus > 0) && (
         <div class="tools">
           <Legend
@@ -185,7 +190,8 @@ function Heal() {
       <summary class="btn">Heal…</summary>
       <div class="invite-box">
         <p>
-          Checks all nodes and all blocks, and repairs what is missing or damaged.
+          Fetches the blocks that nodes lack. It reads no stored block:{" "}
+          <code>skyring heal --read</code> does.
         </p>
         <div class="acts">
           <button type="button" class="btn btn-main" data-heal hidden>Heal now</button>

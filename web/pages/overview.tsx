@@ -10,21 +10,20 @@ import { formatRate, formatSize } from "../../shared/base/units.ts";
 import { IncidentList } from "./incident_list.tsx";
 import { Drop } from "./drop.tsx";
 import { Frame, type FrameView, Live } from "./frame.tsx";
-import { freshMs, type Health, tabsOf, takesChanges, wantedOf } from "./health.ts";
+import { freshMs, type Headline, tabsOf, takesChanges, wantedOf } from "./health.ts";
 import { centreOf, LastHour, PastRing } from "./last_hour.tsx";
 import { answers, nodeHref } from "./node_sign.ts";
 import { Command, Glyph, Legend, Picture, Section } from "./picture.tsx";
 import type { CopiesView, PoolView, RingSummary } from "./pool_view.ts";
 import { cliCommand, counted, sinceText, sizeOf, whole } from "./words.ts";
+import { Advice, ProblemList, Remedies } from "./problem_list.tsx";
 
 /** The pool, and the headline about it. */
 interface Overview {
   readonly view: PoolView;
-  readonly health: Health;
+  readonly headline: Headline;
   /** The ring some minutes ago, which stands in the place of the present one. */
   readonly past: { readonly ago: number; readonly ring: RingSummary } | null;
-  /** Free bytes for new files, after their copies. */
-  readonly room: number;
 }
 
 /** The whole page. */
@@ -41,11 +40,11 @@ export function OverviewPage({ frame, ...shown }: Overview & { readonly frame: F
 }
 
 /** What to do with an empty pool. */
-function FirstSteps({ view, room }: Pick<Overview, "view" | "room">) {
-  const { nodes, status } = view;
+function FirstSteps({ view }: Pick<Overview, "view">) {
+  const { nodes, status, health: { room } } = view;
   return (
     <Section id="first" title="Store a first file" look="stack">
-      <Drop folder="" nodes={nodes.length} room={room} writable={takesChanges(status)} />
+      <Drop folder="" nodes={nodes.length} room={room.free} writable={takesChanges(status)} />
       <p>From a terminal, a whole folder:</p>
       <Command text={cliCommand("push", ["-r", "Pictures"])} />
       {nodes.length < 3 && (
@@ -59,23 +58,31 @@ function FirstSteps({ view, room }: Pick<Overview, "view" | "room">) {
 }
 
 /** The part that a poll replaces. */
-export function OverviewPart({ view, health, past, room }: Overview) {
+export function OverviewPart({ view, headline, past }: Overview) {
   return (
     <>
       <section class="sky">
         <div class="sky-in">
-          <div class="health" role="status" aria-live="polite">
-            <p class={`sign is-${health.tone}`}>
-              <Glyph sign={health.sign} tone={health.tone} />
-              {health.word}
+          <div
+            class="health"
+            role="status"
+            aria-live="polite"
+            data-problem={headline.problem?.code}
+          >
+            <p class={`sign is-${headline.tone}`}>
+              <Glyph sign={headline.sign} tone={headline.tone} />
+              {headline.word}
             </p>
             <h1>
-              {health.sentence.split(/(\w+-\d+)/).map((part, index) =>
+              {headline.sentence.split(/(\w+-\d+)/).map((part, index) =>
                 // Names such as node-3 stay on one line.
                 index % 2 === 0 ? part : <span class="nowrap">{part}</span>
               )}
             </h1>
-            <p>{health.because}</p>
+            <p>
+              <Advice text={headline.because} />
+            </p>
+            {headline.problem && <Remedies problem={headline.problem} />}
           </div>
           <div class="sky-ring">
             {past !== null
@@ -86,14 +93,15 @@ export function OverviewPart({ view, health, past, room }: Overview) {
             <LastHour view={view} ago={past?.ago ?? 0} />
           </div>
           <div class="sky-facts facts">
-            <CapacityFact view={view} room={room} />
+            <CapacityFact view={view} />
             {view.ring !== null && <CopiesFact view={view} copies={view.ring.copies} />}
             <RepairFact view={view} />
           </div>
         </div>
       </section>
       <div class="main">
-        {view.files === 0 && <FirstSteps view={view} room={room} />}
+        <ProblemList problems={headline.others} accepted={view.health.accepted} />
+        {view.files === 0 && <FirstSteps view={view} />}
         <div class="cols cols-21">
           <Section id="events" title="What has happened" look="">
             <IncidentList {...view} limit={12} />
@@ -154,8 +162,9 @@ function EmptyRing() {
   );
 }
 
-function CapacityFact({ view, room }: Pick<Overview, "view" | "room">) {
-  const { nodes, status } = view;
+function CapacityFact({ view }: Pick<Overview, "view">) {
+  const { nodes, status, health: { room } } = view;
+  const limit = room.limitedBy === null ? "" : ` ${room.limitedBy} limits it.`;
   const total = nodes.reduce((sum, { capacity }) => sum + capacity, 0);
   const used = nodes.reduce((sum, node) => sum + node.used, 0);
   const silent = nodes.filter(({ state }) => state !== "alive");
@@ -175,7 +184,7 @@ function CapacityFact({ view, room }: Pick<Overview, "view" | "room">) {
       <p>
         {view.files === null ? "" : `${counted(view.files, "file")} stored. `}
         {takesChanges(status)
-          ? `Room for ${formatSize(room)} more, with all copies.`
+          ? `Room for ${formatSize(room.free)} more, with ${counted(room.copies, "copy")}.${limit}`
           : "Nothing can be stored now."}
       </p>
     </section>
@@ -199,6 +208,7 @@ function CopiesFact({ view, copies }: {
   }
   const all = copies.blocks.reduce((sum, blocks) => sum + blocks, 0);
   const due = Math.min(3, view.nodes.length);
+  const isFew = view.health.problems.some(({ code }) => code === "few_copies");
   return (
     <section class="fact">
       <h2>
@@ -207,7 +217,8 @@ function CopiesFact({ view, copies }: {
       <dl class="tally">
         {([3, 2, 1, 0] as const).map((row) => {
           const blocks = copies.blocks[row];
-          const kind = copies.short === 0 || row >= due ? "held" : row > 1 ? "wanted" : "risk";
+          const enough = isFew ? "wanted" : "held";
+          const kind = copies.short === 0 || row >= due ? enough : row > 1 ? "wanted" : "risk";
           const words = row === 0 ? "none" : row === 3 ? "3 copies" : counted(row, "copy");
           return (
             <div>
@@ -254,14 +265,17 @@ function RepairFact({ view }: { readonly view: PoolView }) {
   const { taken, given, copiesPerSecond } = view.traffic;
   const isShort = (view.ring?.copies?.short ?? 0) > 0;
   const isWaiting = isShort && !view.nodes.every((node) => answers(node, view));
-  const left = wanted > 0 && copiesPerSecond > 0
+  const isFull = isShort && view.health.room.free === 0;
+  const left = isFull
+    ? "no space"
+    : wanted > 0 && copiesPerSecond > 0
     ? `about ${sinceText(wanted / copiesPerSecond * 1_000)} left`
     : wanted > 0
     ? "time left unknown"
     : isShort
     ? "not yet"
     : "nothing to do";
-  const now = `takes ${formatRate(taken.at(-1) ?? 0)}, gives ${formatRate(given.at(-1) ?? 0)}`;
+  const now = `download ${formatRate(taken.at(-1) ?? 0)}, upload ${formatRate(given.at(-1) ?? 0)}`;
   return (
     <section class="fact">
       <h2>
@@ -284,7 +298,7 @@ function RepairFact({ view }: { readonly view: PoolView }) {
           ? "Copies are missing. If their nodes stay away, the others make new ones."
           : isShort
           ? "The nodes look for missing copies."
-          : "Every node that answers holds all its blocks."} This node {now}.
+          : "Every node that answers holds all its blocks."} This node: {now}.
       </p>
       {taken.length > 1 && (
         <Picture svg={spark([taken, given], { label: `Traffic of this node: ${now}` })} />

@@ -6,6 +6,7 @@ import type { JobSnapshot } from "../../shared/admin/job.ts";
 import type { Incident, PoolMinute } from "../../shared/membership/pool_history.ts";
 import type { BlocksByCopies } from "../../shared/replication/copy_count.ts";
 import type { NodeSnapshot, StatusSnapshot } from "../../shared/membership/status.ts";
+import type { HealthReport } from "../../shared/health/problem.ts";
 
 /** A page of a list, whose names begin with `prefix`. */
 export interface ListView<Row> {
@@ -21,6 +22,7 @@ export interface ListView<Row> {
 export interface PoolView {
   readonly now: number;
   readonly status: StatusSnapshot;
+  readonly health: HealthReport;
   /** All members by name, including those that were stopped. */
   readonly nodes: readonly NodeSnapshot[];
   readonly ring: RingSummary | null;

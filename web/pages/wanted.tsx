@@ -9,6 +9,8 @@ import { Picture, Section } from "./picture.tsx";
 import type { PoolView } from "./pool_view.ts";
 import { Table } from "./table.tsx";
 import { capital, counted, sinceText, whole } from "./words.ts";
+import type { ProblemCode } from "../../shared/health/problem.ts";
+import { Advice } from "./problem_list.tsx";
 
 export interface WantedPageView {
   readonly pool: PoolView;
@@ -32,6 +34,14 @@ export interface WantedRow {
   readonly againAt: number | null;
 }
 
+/** Problems under which copies may lack, though no node wants one. */
+const aboutCopies: readonly ProblemCode[] = [
+  "no_quorum",
+  "blocks_unavailable",
+  "node_expelled",
+  "copies_missing",
+];
+
 /** The whole page. */
 export function WantedPage({ view, frame }: PageProps<WantedPageView>) {
   return (
@@ -47,6 +57,17 @@ export function WantedPart({ view }: { readonly view: WantedPageView }) {
   // This node's own list is newer than its last report.
   const wanted = Math.max(wantedOf(nodes), view.items.length);
   if (wanted === 0) {
+    const [problem] = view.pool.health.problems.filter(({ code }) => aboutCopies.includes(code));
+    if (problem !== undefined) {
+      return (
+        <div class="empty">
+          <h1>{problem.message}</h1>
+          <p>
+            No node fetches a copy now. <Advice text={problem.action} />
+          </p>
+        </div>
+      );
+    }
     return (
       <div class="empty">
         <h1>No copy is wanted.</h1>

@@ -219,7 +219,10 @@
           say(healWords(told));
         }
       }
-      if (!report) say("The connection broke before the report; try again.");
+      if (report) {
+        const { status, summary } = await (await fetch("/api/health")).json();
+        if (status === "warning" || status === "critical") say(`${place?.textContent} ${summary}`);
+      } else say("The connection broke before the report; try again.");
     } catch {
       say("The node does not answer; try again.");
     } finally {

@@ -23,6 +23,7 @@ import type { App } from "../rest/routes.ts";
 import { seeOther, uiResponse } from "./ui_answer.ts";
 import { readForm } from "./ui_form.ts";
 import { page, routeLive, type Ui } from "./ui_pages.ts";
+import { netmapRow } from "../../../shared/membership/netmap.ts";
 
 const kinds = ["leave", "stop", "resize", "forget"] as const;
 
@@ -55,6 +56,12 @@ export function routeOrders(app: App, ui: Ui): void {
       }
     });
   }
+  for (const [verb, isOn] of [["accept", true], ["unaccept", false]] as const) {
+    app.post(`/ui/health/${verb}`, async () => {
+      await ui.services.health.accept(isOn);
+      return seeOther("/");
+    });
+  }
   const jobs = (): JobsView => ({ ...ui.views.pool(), jobs: actions.jobs().toReversed() });
   routeLive(app, ui, { path: "jobs", read: jobs, Page: JobsPage, Part: JobsPart });
   app.post("/ui/jobs/cancel", async ({ req }) => {
@@ -64,9 +71,19 @@ export function routeOrders(app: App, ui: Ui): void {
 }
 
 function nodeOf(ui: Ui, id: string): NodeSnapshot {
-  const node = ui.services.nodes().find((each) => each.id === id);
+  const node = ui.services.nodes().find((each) => each.id === id) ?? formerNode(ui, id);
   if (node === undefined) throw new SkyringError("not_found", "Cannot find that node");
   return node;
+}
+
+/** A row for an expelled node, which an operator can still forget. */
+function formerNode(ui: Ui, id: string): NodeSnapshot | undefined {
+  const named = ui.services.health.report().problems.flatMap(({ forget }) => forget);
+  const name = named.find((node) => node.id === id)?.name;
+  if (name === undefined) return undefined;
+  const member = { id: asNodeId(id), since: 0, capacity: 0, zone: "" };
+  const unseen = { tokens: 0, share: 0, roundTripMs: null, lastSeenAt: 0 };
+  return netmapRow({ member, profile: undefined, keptName: name, state: "dead", ...unseen });
 }
 
 interface Asked {

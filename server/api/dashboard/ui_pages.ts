@@ -8,7 +8,7 @@ import { FileGone, FilePage, FilePart } from "../../../web/pages/file.tsx";
 import { FilesPage, FilesPart } from "../../../web/pages/files.tsx";
 import { FoundPart, type FoundView } from "../../../web/pages/find.tsx";
 import { type PageProps, placesOf } from "../../../web/pages/frame.tsx";
-import { createSteadyHealth, healthOf } from "../../../web/pages/health.ts";
+import { createSteadyHeadline, headlineOf } from "../../../web/pages/health.ts";
 import { lastMinute } from "../../../web/pages/last_hour.tsx";
 import { nodeHref } from "../../../web/pages/node_sign.ts";
 import { OverviewPage, OverviewPart } from "../../../web/pages/overview.tsx";
@@ -48,14 +48,14 @@ const foundFilesMax = 12;
 /** Adds the pages. */
 export function routePages(app: App, ui: Ui): void {
   const { services, views, files } = ui;
-  const steady = createSteadyHealth();
+  const steady = createSteadyHeadline();
   const overview = (request: Request) => {
     const view = views.pool(request);
     const asked = new URL(request.url).searchParams.get("minute") ?? String(lastMinute);
     const ago = lastMinute - queryInteger(asked, { name: "minute", min: 0, max: lastMinute });
     const ring = ago === 0 ? undefined : views.ringAt(ago);
     const past = ring === undefined ? null : { ago, ring };
-    return { view, health: steady(healthOf(view), view.now), past, room: views.room() };
+    return { view, headline: steady(headlineOf(view), view.now), past };
   };
   route(app, "GET /", {
     summary: "The dashboard",

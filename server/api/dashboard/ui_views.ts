@@ -11,7 +11,6 @@ import { createRingReader, type RingReader } from "./ui_ring.ts";
 import { canSeed } from "./tab_bundle.ts";
 import { createTrafficLog } from "../rest/traffic_log.ts";
 import { copiesKnown, isSettled } from "../rest/copies_known.ts";
-import { roomIn } from "../../../shared/membership/status.ts";
 import { jobEnded } from "../../../shared/admin/job.ts";
 import { wantedOf } from "../../../web/pages/health.ts";
 
@@ -72,6 +71,7 @@ export function createViews(services: Services): Views {
       const seen = look(word?.cluster ?? null);
       return {
         ...seen,
+        health: services.health.report(),
         traffic: traffic.sample(seen.now, { wanted: wantedOf(seen.nodes), peers }),
         incidents: services.history.incidents(),
         minutes: services.history.minutes(),
@@ -83,7 +83,7 @@ export function createViews(services: Services): Views {
     copiesKnown: () => copiesKnown(services),
     members: () =>
       new Map(nodes().map(({ id, name, state }) => [id, { name, answers: state === "alive" }])),
-    room: () => roomIn(nodes()).free,
+    room: () => services.health.report().room.free,
   };
 }
 

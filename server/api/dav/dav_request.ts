@@ -3,7 +3,7 @@
 
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { allowed, checkOldName, encodeName } from "../../../shared/base/name.ts";
-import type { PoolRoom } from "../../../shared/membership/status.ts";
+import type { Room } from "../../../shared/health/problem.ts";
 import { isOwnName, ownNameRefused } from "../../../shared/names/own_names.ts";
 import type { ChangeCaller, Pool } from "../../engine/files/pool.ts";
 import type { Log } from "../../platform/work/log.ts";
@@ -30,7 +30,7 @@ export interface DavPorts {
   /** Wall time in milliseconds. */
   readonly now: () => number;
   readonly log: Log;
-  readonly room: () => PoolRoom;
+  readonly room: () => Room;
 }
 
 const xmlBytesMax = 64 * 1024;

@@ -2,7 +2,6 @@
 // are those of the API, and the token is also taken as the password of a login.
 // Source: RFC 4918
 
-import { roomIn } from "../../../shared/membership/status.ts";
 import type { App } from "../rest/routes.ts";
 import type { Services } from "../rest/services.ts";
 import { wrongMethod } from "../http/problems.ts";
@@ -46,8 +45,8 @@ const abilities = {
 };
 
 /** Adds the routes. @throws never */
-export function routeDav(app: App, { pool, now, nodes, log }: Services): void {
-  const ports: DavPorts = { pool, now, log, room: () => roomIn(nodes()) };
+export function routeDav(app: App, { pool, now, health, log }: Services): void {
+  const ports: DavPorts = { pool, now, log, room: () => health.report().room };
   // Windows asks here first, without a password, and connects to no drive without these headers.
   app.options("/", () => new Response(null, { status: 200, headers: abilities }));
   app.all("/dav/*", async ({ req: { raw } }) => {

@@ -3,7 +3,7 @@
 // Source: RFC 4918, 15
 
 import { SkyringError } from "../../../shared/base/errors.ts";
-import type { PoolRoom } from "../../../shared/membership/status.ts";
+import type { Room } from "../../../shared/health/problem.ts";
 import { typeOfName } from "../http/media_types.ts";
 import { element, text, type XmlName, xmlOf } from "../http/xml.ts";
 import { statusText } from "./dav_answers.ts";
@@ -31,7 +31,7 @@ export type Wanted =
 export interface Shown extends Resource {
   readonly locks: readonly string[];
   /** Only of the resource that a request names. */
-  readonly room?: PoolRoom;
+  readonly room?: Room;
 }
 
 const lockable = ["exclusive", "shared"].map((scope) =>

@@ -18,9 +18,7 @@ const settledPhases: ReadonlySet<string> = new Set([
 
 /** Whether counts of copies are right. @throws never */
 export function copiesKnown(services: Pick<Services, "status" | "nodes" | "now">): boolean {
-  const status = services.status();
-  return status.phase.phase !== "looking for peers" &&
-    isSettled(status, services.nodes(), services.now());
+  return isSettled(services.status(), services.nodes(), services.now());
 }
 
 /** The same for lists. A node that knows the copies is asked again after a second. @throws never */

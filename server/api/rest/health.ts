@@ -1,6 +1,6 @@
 // /health: the process answers. /ready: the node has joined and takes writes; the answer also
 // proves to a gateway that the node has its token. Both are open to strangers and reveal nothing
-// private.
+// private. /api/health: all problems of the pool, for those with a token.
 
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { okAnswer } from "../../../shared/api/node_answers.ts";
@@ -10,6 +10,7 @@ import type { Services } from "./services.ts";
 import { isLoopback, isProxied } from "../../platform/net/loopback.ts";
 import { problemResponse } from "../http/problems.ts";
 import { challengeHeader, proofHeader } from "../http/token_proof.ts";
+import { healthAnswer } from "../../../shared/api/health_answers.ts";
 
 /** Adds the routes. */
 export function routeHealth(app: App, services: Services): void {
@@ -32,6 +33,26 @@ export function routeHealth(app: App, services: Services): void {
       for (const [name, value] of Object.entries(headers)) response.headers.set(name, value);
       return inOtherForm(response);
     },
+  });
+  const { health } = services;
+  route(app, "GET /api/health", {
+    summary: "The problems of the pool, each with what to do",
+    gives: healthAnswer,
+    handle: () => jsonResponse(health.report()),
+  });
+  const accepting = (isOn: boolean) => async () => {
+    await health.accept(isOn);
+    return jsonResponse(health.report());
+  };
+  route(app, "PUT /api/health/accepted", {
+    summary: "Accepts the pool as it is: with few copies, in one zone, without expelled nodes",
+    gives: healthAnswer,
+    handle: accepting(true),
+  });
+  route(app, "DELETE /api/health/accepted", {
+    summary: "Takes that acceptance back",
+    gives: healthAnswer,
+    handle: accepting(false),
   });
 }
 

@@ -6,6 +6,12 @@ import { type App, route } from "./routes.ts";
 import { type MetricFamily, metricsText } from "./metrics_text.ts";
 import { textResponse } from "../http/responses.ts";
 import type { Services } from "./services.ts";
+import {
+  type HealthReport,
+  healthStatuses,
+  problemCodes,
+  problemKinds,
+} from "../../../shared/health/problem.ts";
 
 const states: readonly Liveness[] = ["alive", "suspect", "dead", "left"];
 
@@ -18,7 +24,9 @@ export function routeMetrics(app: App, services: Services): void {
       const families: MetricFamily[] = [
         ...statusFamilies(services.status()),
         nodesFamily(services),
+        infoFamily(services),
         readyFamily(services),
+        ...healthFamilies(services.health.report()),
         ...connectionFamilies(services),
         {
           name: "skyring_http_requests_total",
@@ -81,6 +89,15 @@ function nodesFamily(services: Services): MetricFamily {
   return { name: "skyring_nodes", help: "Nodes of the netmap by state", type: "gauge", samples };
 }
 
+function infoFamily({ nodes }: Services): MetricFamily {
+  const samples = nodes().map(({ name, id, version, refused }) => ({
+    labels: { node: name, id, version, refused: String(refused !== undefined) },
+    value: 1,
+  }));
+  const help = "1 for each member, with its version, and whether it is refused for it";
+  return { name: "skyring_node_info", help, type: "gauge", samples };
+}
+
 /** Connections by role. Tabs are also counted, since one tab may have two connections. */
 function connectionFamilies({ peers, tabs }: Services): readonly MetricFamily[] {
   const open = peers();
@@ -99,6 +116,20 @@ function connectionFamilies({ peers, tabs }: Services): readonly MetricFamily[] 
 
 function readyFamily(services: Services): MetricFamily {
   return gauge("skyring_ready", "1 once joined and writable", services.ready().ready ? 1 : 0);
+}
+
+/** Every code has a sample, so that a rule can tell "none" from "not known". */
+function healthFamilies({ status, problems, room }: HealthReport): readonly MetricFamily[] {
+  const samples = problemCodes.map((code) => ({
+    labels: { code, severity: problemKinds[code].severity },
+    value: problems.filter((problem) => problem.code === code).length,
+  }));
+  const verdict = "The health of the pool: 0 ok, 1 info, 2 warning, 3 critical";
+  return [
+    gauge("skyring_health_status", verdict, healthStatuses.indexOf(status)),
+    { name: "skyring_problems", help: "Problems of the pool by code", type: "gauge", samples },
+    gauge("skyring_room_bytes", "Bytes of files that the pool can still take", room.free),
+  ];
 }
 
 function gauge(name: string, help: string, value: number): MetricFamily {

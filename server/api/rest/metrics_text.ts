@@ -1,5 +1,5 @@
-// Prometheus text exposition, version 0.0.4. A label's values must come from a small fixed set:
-// a CID, a peer id or a file name as a label would make a new series for each, without end.
+// Prometheus text exposition, version 0.0.4. A label's values must come from a small set, such as
+// the members. A CID or a file name as a label would make a new series for each, without end.
 // Source: prometheus.io/docs/instrumenting/exposition_formats
 
 import { durationBounds, type DurationCounts } from "../../platform/work/durations.ts";
@@ -23,6 +23,12 @@ export interface MetricSample {
 
 /** The only labels there are; each has few values. */
 export type MetricLabel =
+  | "node"
+  | "id"
+  | "version"
+  | "refused"
+  | "code"
+  | "severity"
   | "state"
   | "kind"
   | "direction"

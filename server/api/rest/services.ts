@@ -25,6 +25,7 @@ import type { LoginCodes } from "../http/login_codes.ts";
 import type { MetricFamily } from "./metrics_text.ts";
 import type { TokenProver } from "../http/token_proof.ts";
 import type { AnswerCount } from "../http/request_end.ts";
+import type { PoolHealth } from "../../engine/health/pool_health.ts";
 
 /** One page of a list whose cursor is the last item's own key. */
 export interface Page<Item> {
@@ -117,6 +118,7 @@ export interface Services {
   readonly status: () => StatusSnapshot;
   readonly nodes: () => readonly NodeSnapshot[];
   readonly ready: () => Ready;
+  readonly health: PoolHealth;
   readonly ring: () => RingSnapshot;
   /** The nodes in a node's finger table; null if it does not answer. */
   readonly fingers: (node: string) => Promise<readonly string[] | null>;

@@ -1,19 +1,20 @@
 // `doctor`: looks for what most often keeps a node or a pool from working, and says what to do. It
-// asks the node, and looks at this machine when the node runs here.
+// shows the pool's health report, and adds what only this machine can see: its clock, the ports
+// that it reaches, and its data folders.
 
 import { existsSync } from "node:fs";
 import { readdir, statfs } from "node:fs/promises";
 import { join } from "node:path";
 import * as v from "valibot";
 import { messageOf } from "../../../shared/base/errors.ts";
-import { idEnding } from "../../../shared/base/ids.ts";
 import { formatDuration, formatSize } from "../../../shared/base/units.ts";
-import { waitFor } from "../../../shared/peer/wait.ts";
+import { counted } from "../../../shared/base/words.ts";
+import { isFault, type ProblemCode } from "../../../shared/health/problem.ts";
 import { readShape } from "../../../web/client/answer_shape.ts";
 import { homeFolder } from "../launch/program.ts";
 import { type ExitCode, exitCodes } from "./cli_failure.ts";
 import type { Command, Verb } from "./command.ts";
-import { awaitedNames, undecidedShape } from "./node_verbs.ts";
+import { awaitHealth, type Health } from "./health_verb.ts";
 import { tableLines } from "./terminal.ts";
 
 /** One thing that was checked. `todo` says what to do about it. */
@@ -22,24 +23,40 @@ export interface Finding {
   readonly state: "good" | "warning" | "bad";
   readonly found: string;
   readonly todo?: string;
+  /** The code of the problem in the health report, if it comes from there. */
+  readonly code?: string;
+}
+
+interface Examined {
+  readonly findings: readonly Finding[];
+  readonly health?: Health;
 }
 
 const clockMsMax = 2_000;
 const reachMsMax = 3_000;
 const startMsMax = 5_000;
-const askEveryMs = 250;
-const freeShareMin = 0.1;
+
+/** The column in which a problem appears, by its code. */
+const subjects: Readonly<Record<string, readonly string[]>> = {
+  writing: ["no_quorum", "node_read_only", "handover"],
+  names: ["names_blocked", "handover_stuck", "link_broken"],
+  members: ["node_down", "node_stopped", "node_expelled", "node_leaving", "version_refused"],
+  copies: ["blocks_unavailable", "copies_missing", "few_copies", "single_zone", "counting"],
+  space: ["pool_full", "disk_full", "node_full", "space_low", "metadata_full", "metadata_low"],
+  disk: ["disk_slow", "bad_blocks", "scrub_overdue"],
+  clock: ["clock_wrong"],
+  versions: ["version_differs"],
+} satisfies Record<string, readonly ProblemCode[]>;
 
 const member = v.object({
   id: v.string(),
   name: v.string(),
   state: v.string(),
+  version: v.string(),
   http: v.nullish(v.string()),
-  capacity: v.number(),
-  used: v.number(),
   addresses: v.array(v.string()),
 });
-export type Member = v.InferOutput<typeof member>;
+type Member = v.InferOutput<typeof member>;
 
 /** The verb `doctor`. */
 export const doctorVerb: Verb = {
@@ -51,72 +68,80 @@ export const doctorVerb: Verb = {
 
 /** Runs `doctor`. @returns failed when something is bad */
 async function doctor(command: Command): Promise<ExitCode> {
-  const findings = [...await aboutNode(command), ...await aboutMachine()];
+  const { findings: ofPool, health = null } = await aboutNode(command);
+  const findings = [...ofPool, ...await aboutMachine()];
   const rows = findings.map(({ what, state, found }) => [state, what, found]);
   for (const [index, line] of tableLines(rows).entries()) {
     command.terminal.say(line);
     const todo = findings[index]?.todo;
     if (todo !== undefined) command.terminal.say(`         -> ${todo}`);
   }
-  command.terminal.give({ findings });
+  command.terminal.give({ findings, health });
   const isBad = findings.some(({ state }) => state === "bad");
   return isBad ? exitCodes.failed : exitCodes.done;
 }
 
-/** Why the node cannot write; undefined when it can. One that has just started gets some time. */
-async function refusalOf(url: string): Promise<string | undefined> {
-  const deadline = performance.now() + startMsMax;
-  for (;;) {
-    const ready = await fetch(`${url}/ready`);
-    const reason = ready.ok ? undefined : String((await ready.json()).detail);
-    if (ready.ok) await ready.body?.cancel();
-    if (reason === undefined || performance.now() > deadline) return reason;
-    await waitFor(askEveryMs);
-  }
-}
-
-async function aboutNode({ client }: Command): Promise<readonly Finding[]> {
+async function aboutNode(command: Command): Promise<Examined> {
+  const { client } = command;
   const askedAt = Date.now();
   let health: Response;
   try {
     health = await client.request("GET", "/health");
     await health.body?.cancel();
   } catch (error) {
-    const todo = "start a node with `deno task node`, or name one with --node URL";
-    return [{ what: "node", state: "bad", found: messageOf(error), todo }];
+    const todo = "start a node with `skyring node`, or name one with --node URL";
+    return { findings: [{ what: "node", state: "bad", found: messageOf(error), todo }] };
   }
   const clock = judgeClock(health.headers.get("date"), { from: askedAt, to: Date.now() });
   const found = `${client.url} answers`;
-  const reason = await refusalOf(client.url);
-  const [awaited] = awaitedNames(readShape(
-    v.object({ undecided: v.optional(undecidedShape) }),
-    await client.json("GET", "/api/status"),
-  ));
-  const items = withClearNames(readShape(v.array(member), await client.items("/api/nodes")));
-  return [
+  const isPassing = (code: string) => ["starting", "handover", "counting"].includes(code);
+  const report = await awaitHealth(command, { isPassing, withinMs: startMsMax });
+  const items = readShape(v.array(member), await client.items("/api/nodes"));
+  const findings: readonly Finding[] = [
     { what: "node", state: "good", found },
-    reason === undefined ? { what: "writing", state: "good", found: "names can be written" } : {
-      what: "writing",
-      state: "bad",
-      found: reason,
-      todo: "wait a minute; if it stays, start the members that are missing",
-    },
-    ...awaited === undefined ? [] : [{
-      ...{ what: "names", state: "bad", found: awaited } as const,
-      todo: "start one of these nodes again; `forget NODE` if its disk is lost",
-    }],
+    ...findingsOf(report, items.length),
+    ...findingOfVersions(report, items),
     clock,
-    ...judgeMembers(items),
     ...await Promise.all(items.filter(({ state }) => state === "alive").map(reach)),
+  ];
+  return { findings, health: report };
+}
+
+/** The problems of the health report as findings, and a good finding for each subject without. */
+export function findingsOf({ problems, room, summary }: Health, members: number): Finding[] {
+  const found = problems.map((problem): Finding => {
+    const { code, message, action } = problem;
+    const what = Object.keys(subjects).find((key) => subjects[key]?.includes(code)) ?? "health";
+    const state = isFault(problem) ? "bad" : "warning";
+    return { what, state, found: message, todo: action, code };
+  });
+  // A node that has just started knows nothing that it could call good.
+  if (problems.some(({ code }) => code === "starting")) return found;
+  const mayFail = ["names", "space", "clock"].some((what) =>
+    found.some((one) => one.what === what && one.state === "bad")
+  );
+  const good = {
+    ...mayFail ? {} : { writing: "names can be written" },
+    members: `${members} of ${members} answer`,
+    ...problems.length > 0 ? {} : { copies: summary },
+    space: `room for ${formatSize(room.free)} more with ${counted(room.copies, "copy")}`,
+  };
+  return [
+    ...Object.entries(good).filter(([what]) => found.every((one) => one.what !== what))
+      .map(([what, text]): Finding => ({ what, state: "good", found: text })),
+    ...found,
   ];
 }
 
-/** Nodes of several machines may have one name. Then the end of the id says which one is meant. */
-export function withClearNames(items: readonly Member[]): readonly Member[] {
-  return items.map((one) => {
-    const isClear = items.filter(({ name }) => name === one.name).length === 1;
-    return isClear ? one : { ...one, name: `${one.name} (${idEnding(one.id)})` };
-  });
+/** The versions of the members. If they differ, the report has said so. */
+function findingOfVersions({ problems }: Health, items: readonly Member[]): Finding[] {
+  if (problems.some(({ code }) => code === "version_differs")) return [];
+  const told = Map.groupBy(items, ({ version }) => version || "unknown");
+  const found = [...told].map(([version, nodes]) =>
+    `${version} on ${nodes.map(({ name }) => name).join(", ")}`
+  ).join("; ");
+  const isRefused = problems.some(({ code }) => code === "version_refused");
+  return found === "" ? [] : [{ what: "versions", state: isRefused ? "warning" : "good", found }];
 }
 
 /** Compares the node's clock, which answers in whole seconds, with this machine's. */
@@ -132,32 +157,6 @@ export function judgeClock(
   if (offMs <= clockMsMax) return { what, state: "good", found };
   const todo = "let the system set the clocks, for example with `timedatectl set-ntp true`";
   return { what, state: "bad", found, todo };
-}
-
-/** What the list of members says about copies and space. */
-export function judgeMembers(items: readonly Member[]): readonly Finding[] {
-  const away = items.filter(({ state }) => state !== "alive").map(({ name }) => name);
-  const capacity = items.reduce((sum, each) => sum + each.capacity, 0);
-  const free = capacity - items.reduce((sum, each) => sum + each.used, 0);
-  const space = `${formatSize(free)} of ${formatSize(capacity)} are free in the pool`;
-  const lacksSpace = free < capacity * freeShareMin;
-  return [
-    away.length === 0
-      ? { what: "members", state: "good", found: `${items.length} of ${items.length} answer` }
-      : {
-        what: "members",
-        state: "bad",
-        found: `no answer from ${away.join(", ")}`,
-        todo: "start them again; `forget NODE` removes one whose disk is lost",
-      },
-    ...items.length >= 3 ? [] : [{
-      ...{ what: "copies", state: "warning", found: `${items.length} of 3 machines` } as const,
-      todo: "add machines: three copies survive the loss of any two",
-    }],
-    lacksSpace
-      ? { what: "space", state: "bad", found: space, todo: "add a node, or `resize` one" }
-      : { what: "space", state: "good", found: space },
-  ];
 }
 
 /** Whether this machine reaches the two ports of a member. */

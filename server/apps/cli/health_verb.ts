@@ -4,7 +4,7 @@
 import * as v from "valibot";
 import { healthAnswer } from "../../../shared/api/health_answers.ts";
 import { nodeAnswer, statusAnswer } from "../../../shared/api/node_answers.ts";
-import type { Shaped } from "../../../shared/api/fields.ts";
+import { fieldsOf, type Shaped } from "../../../shared/api/fields.ts";
 import { hasCode } from "../../../shared/base/errors.ts";
 import { formatSize } from "../../../shared/base/units.ts";
 import { counted } from "../../../shared/base/words.ts";
@@ -87,7 +87,7 @@ export async function readHealth({ client }: Pick<Command, "client">): Promise<H
     if (!hasCode(error, "not_found")) throw error;
   }
   const status = readShape(
-    v.pick(statusAnswer, ["id", "name", "roster", "writable", "lastSeenAt"]),
+    fieldsOf(statusAnswer, ["id", "name", "roster", "undecided", "writable", "lastSeenAt"]),
     await client.json("GET", "/api/status"),
   );
   const members = readShape(v.array(nodeAnswer), await client.items("/api/nodes")) as MemberFacts[];

@@ -15,6 +15,7 @@ import { CliFailure, type ExitCode, exitCodes, misuse } from "./cli_failure.ts";
 import { type Command, linkIn, operandsMax, type Verb } from "./command.ts";
 import { startProgress } from "./progress.ts";
 import { checkedName, orFolder } from "./remote_file.ts";
+import { awaitHealth, exitCodeOf, healthRows } from "./health_verb.ts";
 
 const amount = v.object({ done: v.number(), total: v.number() });
 const jobSchema = v.object({
@@ -34,8 +35,8 @@ type Job = v.InferOutput<typeof jobSchema>;
 const pollMs = 300;
 /** How many questions may fail before the job counts as lost. */
 const missesMax = 20;
-/** How often the copies are looked up after a healing: for ten seconds. */
-const countTurnsMax = 33;
+/** The count of copies follows the last repair within this time. */
+const countMsMax = 10_000;
 const notEnough: ReadonlySet<string> = new Set(["conflict", "full", "no_quorum", "read_only"]);
 
 /** The verb `jobs`. */
@@ -154,8 +155,8 @@ export const healVerb: Verb = {
 };
 
 /**
- * Runs `heal`. The exit code is 1 when a block is lost for good, or when blocks still have too few
- * copies. @throws {CliFailure}
+ * Runs `heal`. The exit code is 1 when a block is lost for good, or when the health report has
+ * a fault. @throws {CliFailure}
  */
 async function heal(command: Command): Promise<ExitCode> {
   const { client, terminal, now } = command;
@@ -171,43 +172,23 @@ async function heal(command: Command): Promise<ExitCode> {
         );
         continue;
       }
-      const blocksShort = await shortBlocks(command);
+      const isPassing = (code: string) => ["counting", "copies_missing"].includes(code);
+      const health = await awaitHealth(command, { isPassing, withinMs: countMsMax });
+      const { blocksShort } = health;
       progress.end();
       terminal.table([
         ["nodes checked", `${line.nodesChecked}, ${line.nodesDead} dead`],
         ["blocks restored", String(line.blocksRestored)],
         ["blocks lost for good", String(line.blocksLost)],
         ["blocks with too few copies", String(blocksShort ?? "not known yet")],
-      ], { ...line, blocksShort: blocksShort ?? null });
-      return line.blocksLost + (blocksShort ?? 0) > 0 ? exitCodes.failed : exitCodes.done;
+        ...healthRows(health),
+      ], { ...line, blocksShort, health });
+      return line.blocksLost > 0 ? exitCodes.failed : exitCodeOf(health);
     }
   } finally {
     progress.end();
   }
   throw new CliFailure(exitCodes.failed, "Cannot heal: the answer ended before its report");
-}
-
-const countedSchema = v.array(v.object({
-  state: v.string(),
-  copies: v.optional(v.object({ basis: v.string(), short: v.number() })),
-}));
-
-/**
- * How many blocks have too few copies, as the members count them. A count takes a moment after the
- * last repair, so this waits a little for a better one. undefined when some member has not counted.
- */
-async function shortBlocks({ client, signal }: Command): Promise<number | undefined> {
-  let short: number | undefined;
-  for (let turn = 0; turn < countTurnsMax; turn++) {
-    const items = readShape(countedSchema, await client.items("/api/nodes"));
-    const counts = items.flatMap(({ state, copies }) => state === "alive" ? [copies] : []);
-    if (counts.every((count) => count === undefined)) return undefined;
-    const isWhole = counts.every((count) => count?.basis === counts[0]?.basis);
-    short = isWhole ? counts.reduce((sum, count) => sum + (count?.short ?? 0), 0) : undefined;
-    if (short === 0) break;
-    await waitFor(pollMs, signal);
-  }
-  return short;
 }
 
 async function* linesOf(response: Response): AsyncGenerator<string> {

@@ -7,6 +7,7 @@ import { idEnding } from "../../../shared/base/ids.ts";
 import { readShape } from "../../../web/client/answer_shape.ts";
 import { type ExitCode, exitCodes, misuse } from "./cli_failure.ts";
 import { type Command, linkIn, type Verb } from "./command.ts";
+import { healthRows, readHealth } from "./health_verb.ts";
 
 const nodeSchema = v.object({
   id: v.string(),
@@ -23,16 +24,12 @@ const nodeSchema = v.object({
   refused: v.optional(v.object({})),
 });
 
-/** Names that wait for dead or stopped nodes. Nodes of earlier versions do not tell. */
-export const undecidedShape = v.object({ share: v.number(), waitsFor: v.array(v.string()) });
-
 const statusSchema = v.object({
   ...nodeSchema.entries,
   group: v.string(),
   addresses: v.array(v.string()),
   startedAt: v.number(),
   writable: v.boolean(),
-  undecided: v.optional(undecidedShape),
   blocks: v.object({ held: v.number(), wanted: v.number(), surplus: v.number() }),
   roster: v.object({ epoch: v.number(), members: v.number(), council: v.array(v.string()) }),
   jobs: v.optional(v.array(v.object({ what: v.string(), note: v.string() })), []),
@@ -48,22 +45,10 @@ const ringSchema = v.object({
   })),
 });
 
-/** A sentence about the names that cannot be changed now, if there are any. @throws never */
-export function awaitedNames(
-  { undecided }: { readonly undecided?: v.InferOutput<typeof undecidedShape> | undefined },
-): readonly string[] {
-  if (undecided === undefined || undecided.share === 0) return [];
-  const { share, waitsFor } = undecided;
-  const part = Math.max(1, Math.round(share * 100));
-  return [
-    `${part} % cannot be changed until most of their owners are back: ${waitsFor.join(", ")}`,
-  ];
-}
-
 /** The verb `status`. */
 export const statusVerb: Verb = {
   usage: "status",
-  help: "shows this node",
+  help: "shows this node, and the health of the pool",
   examples: ["status", "status --json"],
   run: status,
 };
@@ -72,6 +57,7 @@ async function status(command: Command): Promise<void> {
   const { client, terminal } = command;
   const answer = await client.json("GET", "/api/status");
   const node = readShape(statusSchema, answer);
+  const health = await readHealth(command);
   const rows = [
     ["node", `${node.name} of group ${node.group}, version ${node.version}`],
     ["id", node.id],
@@ -85,10 +71,10 @@ async function status(command: Command): Promise<void> {
       `${node.roster.members} nodes, epoch ${node.roster.epoch}, ` +
       `council of ${node.roster.council.length}${node.writable ? "" : "; read-only"}`,
     ],
-    ...awaitedNames(node).map((found) => ["names", found]),
     ...node.jobs.map(({ what, note }) => ["job", `${what}: ${note}`]),
+    ...healthRows(health),
   ];
-  terminal.table(rows, answer);
+  terminal.table(rows, { ...answer, health });
 }
 
 /** The verb `nodes`. */
@@ -132,7 +118,11 @@ async function nodes(command: Command): Promise<void> {
       node.version || "-",
     ]);
   }
-  terminal.table(rows, { items, next: null });
+  const { expelled } = await readHealth(command);
+  for (const { id, name } of expelled) {
+    rows.push([name, "expelled", "-", "-", "-", "-", "-", "-", idEnding(id), "-"]);
+  }
+  terminal.table(rows, { items, next: null, expelled });
 }
 
 const walkSchema = v.object({
@@ -153,12 +143,16 @@ async function walk({ client, terminal }: Command): Promise<ExitCode | void> {
     index === 0 ? "starts" : `answered in ${formatDuration(ms)}`,
   ]);
   terminal.table(lines, answer);
-  if (broken === null) terminal.say(`the ring is whole: ${steps.length} nodes`);
-  else {
+  if (broken !== null) {
     const next = broken.next === null ? "" : ` (${nameOf(broken.next)})`;
     terminal.say(`the ring breaks at ${nameOf(broken.at)}: ${broken.reason}${next}`);
+    return exitCodes.failed;
   }
-  return broken === null ? undefined : exitCodes.failed;
+  const missing = rows.filter(({ id }) => steps.every(({ node }) => node !== id));
+  if (missing.length === 0) return terminal.say(`the ring is whole: ${steps.length} nodes`);
+  const names = missing.map(({ name }) => name).join(", ");
+  terminal.say(`the ring has ${steps.length} of ${rows.length} nodes: it leaves out ${names}`);
+  return missing.some(({ state }) => state === "alive") ? exitCodes.failed : undefined;
 }
 
 /** The verb `ring`. */

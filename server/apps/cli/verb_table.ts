@@ -7,6 +7,7 @@ import { exportVerb, importVerb } from "./car_verbs.ts";
 import { clusterVerb } from "./cluster_verb.ts";
 import { completionVerb } from "./completion_verb.ts";
 import { doctorVerb } from "./doctor_verb.ts";
+import { healthVerb } from "./health_verb.ts";
 import { copiesVerb, cpVerb, linkVerb, lsVerb, mvVerb, rmVerb, statVerb } from "./file_verbs.ts";
 import { collectVerb, healVerb, jobsVerb, lookupVerb, shareVerb } from "./job_verbs.ts";
 import { kvVerb } from "./kv_verb.ts";
@@ -65,6 +66,7 @@ export const verbs: Readonly<Record<string, Verb>> = byName([
   logoutVerb,
   dashboardVerb,
   inviteVerb,
+  healthVerb,
   doctorVerb,
   completionVerb(() => verbs),
 ]);

@@ -219,6 +219,14 @@ const readTokenSetting: Setting<string | undefined> = {
   help: `a second token that may only read, ${secretCharactersMin} characters or more`,
 };
 
+const notifySetting = setting<string | undefined>("notify", "URL", {
+  allowed: "a URL that begins with http:// or https://",
+  help: "posts each new and each ended problem there: ntfy, Slack or any webhook",
+  read: (text) => /^https?:\/\/\S+$/i.test(text) && URL.canParse(text) ? text : undefined,
+  isSecret: true,
+  fallback: undefined,
+});
+
 function isPrintable(text: string): boolean {
   return /^[!-+\--~]{1,256}$/.test(text);
 }
@@ -232,6 +240,7 @@ export const settingTable = {
   token: tokenSetting,
   tokenFile: file("token-file", "file that holds the admin token"),
   readToken: readTokenSetting,
+  notify: notifySetting,
   host: host("host", "address to listen on (default 127.0.0.1: this machine alone)"),
   port: port("port", "HTTP and libp2p over WebSockets (default 8080 or the next free one)"),
   p2pPort: port("p2p-port", "libp2p over TCP (default 10090 or the next free one)"),

@@ -37,7 +37,8 @@ import { makeControl } from "./node_control.ts";
 import { createTimings } from "./node_timings.ts";
 import { inviteOf, makeApp, makeLine, makeS3Face, type NodeFacesOptions } from "./node_faces.ts";
 import { makeNetwork, type NodeNetworkOptions } from "./node_network.ts";
-import { assertWritable, copied, giveUp } from "./node_refusals.ts";
+import { makeHealth } from "./node_health.ts";
+import { assertWritable, copied, faultOf, giveUp } from "./node_refusals.ts";
 import type { RunningNode } from "./node_process.ts";
 import { createNodeView } from "./node_view.ts";
 
@@ -177,14 +178,15 @@ async function makeParts(
     },
     tabs: () => engines.tabs.sketch(),
     leaving: () => control.leaving() !== "no",
-    fault: () => restored.fault() ?? control.clock.fault(),
+    fault: () => faultOf({ restored, control }),
     http: () => reach.http,
     line: () => reach.line,
   });
   const events = createEventHub({ boot: disk.identity.bootId, now: Date.now });
   const codes = new LoginCodes(() => performance.now());
   const history = new PoolHistory();
-  const faces = { ...shared, engines, view, events, codes, history };
+  const health = makeHealth({ ...shared, engines, view });
+  const faces = { ...shared, engines, view, health, events, codes, history };
   const nodes = () => view.nodes();
   const offered = () => engines.offers.done();
   const control = makeControl({ ...faces, nodes, offered, end: given.end });
@@ -271,6 +273,7 @@ async function startLoops(parts: NodeParts): Promise<void> {
   engines.repair.start();
   engines.sets.start();
   offers.start();
+  parts.health.start();
   startHistory({
     history: parts.history,
     workers,

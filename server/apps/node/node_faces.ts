@@ -2,7 +2,6 @@
 
 import type { PoolHistory } from "../../../shared/membership/pool_history.ts";
 import { asNodeId } from "../../../shared/base/ids.ts";
-import { ownFolder } from "../../../shared/names/own_names.ts";
 import { encodeInvite, inviteAddressesMax } from "../../../shared/peer/invite.ts";
 import { publicUrlOf } from "../launch/config.ts";
 import { createApp } from "./app.ts";
@@ -24,11 +23,13 @@ import { version } from "../../../shared/base/version.ts";
 import type { NodeView } from "./node_view.ts";
 import { isHttpHost } from "../../platform/net/http_address.ts";
 import { isLoopback } from "../../platform/net/loopback.ts";
+import type { NodeHealth } from "./node_health.ts";
 
 export interface NodeFacesOptions extends CommonParts {
   readonly engines: NodeEngines;
   readonly control: NodeControl;
   readonly view: NodeView;
+  readonly health: NodeHealth;
   readonly events: EventHub;
   readonly history: PoolHistory;
   readonly codes: LoginCodes;
@@ -90,8 +91,8 @@ export function makeApp(options: NodeFacesOptions): App {
     holders: (cids) => engines.holdersOf(cids),
     metrics: () => [...timingFamilies(options.timings), ringFamily(engines.chord)],
     holds: (cid) => disk.blocks.has(cid),
-    fileCount: () =>
-      engines.catalog.count("file") - engines.catalog.bodyBytes("file", ownFolder).count,
+    fileCount: () => view.fileCount(),
+    health: options.health,
     shareKey: () => network.shareKey(),
     accessKeys: () => network.accessKeys(),
     nodeActions: options.control.actions,

@@ -37,6 +37,7 @@ import type { NodeDisk } from "./node_disk.ts";
 import { type Seat } from "./seat.ts";
 import { maySocketOpen } from "../../api/http/socket_origins.ts";
 import { isLoopback } from "../../platform/net/loopback.ts";
+import { type HealthFile, openHealthFile } from "../../engine/health/health_file.ts";
 
 const startingAnswer = (resource: string) =>
   errorAnswer(asS3Error(starting), { resource, requestId: "" });
@@ -63,6 +64,7 @@ export interface NodeNetwork {
   readonly host: Host;
   readonly swim: SwimDriver;
   readonly goodbyes: Goodbyes;
+  readonly healthFile: HealthFile;
   readonly netmap: Netmap;
   /** Members that do not answer this node. */
   readonly reach: Reach;
@@ -86,6 +88,10 @@ export async function makeNetwork(options: NodeNetworkOptions): Promise<NodeNetw
   const { http, serve } = makeHttp(options);
   const host = await makeHost(options, { http, origins: () => netmap });
   const goodbyes = openGoodbyes(database, (error) => log.warn("goodbye_not_kept", { error }));
+  const healthFile = await openHealthFile(
+    options.seat.lock.folder,
+    (error) => log.warn("health_file_unreadable", { error }),
+  );
   const swim = new SwimDriver({
     self,
     boot: identity.boot,
@@ -102,6 +108,7 @@ export async function makeNetwork(options: NodeNetworkOptions): Promise<NodeNetw
     clashWith: (id) => refused.clashWith(id),
     liveness: swim,
     goodbyes,
+    keptName: (id) => healthFile.read().nodes[id]?.name,
     connected: (id) => host.connected().includes(id),
     isCut: reach.isCut,
     peers: () => host.peers(),
@@ -156,7 +163,18 @@ export async function makeNetwork(options: NodeNetworkOptions): Promise<NodeNetw
   report.add(handoverReport(() => consensus.status(), { now: Date.now, nameOf: netmap.nameOf }));
   report.add(() => ({ refused: refused.among(netmap.roster()?.members ?? []) }));
   const { sleptMs } = steady; // consensus reads this clock all the time
-  const parts = { http, host, swim, goodbyes, netmap, reach, consensus, features, votes };
+  const parts = {
+    http,
+    host,
+    swim,
+    goodbyes,
+    healthFile,
+    netmap,
+    reach,
+    consensus,
+    features,
+    votes,
+  };
   return { self, serve, sleptMs, shareKey, accessKeys, report, ...parts };
 }
 

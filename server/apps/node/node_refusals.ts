@@ -7,6 +7,7 @@ import type { NodeControl } from "./node_control.ts";
 import type { NodeNetwork } from "./node_network.ts";
 import type { NodeView } from "./node_view.ts";
 import type { Seat } from "./seat.ts";
+import type { Refusal } from "../../../shared/health/readiness.ts";
 
 /** @throws {SkyringError} metadata_full, read_only, not_ready, or as the clock says */
 export function assertWritable({ view, network: { consensus }, control, restored }: {
@@ -26,6 +27,17 @@ export function assertWritable({ view, network: { consensus }, control, restored
   if (status.member && !readOnly) control.clock.assertRight();
   const code = readOnly ? "read_only" : "not_ready";
   throw new SkyringError(code, `Cannot change files: ${may.reason}`, { retriable: true });
+}
+
+/** What is wrong with the disk or the clock, so that this node takes no changes. */
+export function faultOf(
+  { restored, control: { clock } }: { restored: RestoredDisk; control: NodeControl },
+): Refusal | undefined {
+  const [ofDisk, ofClock] = [restored.fault(), clock.fault()];
+  if (ofDisk !== undefined) return { code: "node_read_only", reason: ofDisk };
+  if (ofClock === undefined) return undefined;
+  // Until the clocks are compared, nobody knows whether this one is wrong.
+  return { code: clock.report() === undefined ? "starting" : "clock_wrong", reason: ofClock };
 }
 
 /** The next start takes a new identity, because this node no longer knows all its earlier votes. */

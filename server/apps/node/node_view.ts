@@ -20,6 +20,13 @@ import type { Ready, RingSnapshot } from "../../api/rest/services.ts";
 import { createTrafficLog, type TrafficLog } from "../../api/rest/traffic_log.ts";
 import { httpForOthers } from "../../platform/net/http_address.ts";
 import type { Network } from "../../platform/net/network.ts";
+import {
+  type OwnFacts,
+  type Refusal,
+  refusalOf,
+  writeRefusalOf,
+} from "../../../shared/health/readiness.ts";
+import { ownFolder } from "../../../shared/names/own_names.ts";
 
 export interface NodeViewOptions {
   readonly name: string;
@@ -41,8 +48,8 @@ export interface NodeViewOptions {
   readonly now: () => number;
   /** Whether this node has an order to leave. */
   readonly leaving: () => boolean;
-  /** What is wrong with the clock or the disk, in plain words. */
-  readonly fault: () => string | undefined;
+  /** What is wrong with the clock or the disk. */
+  readonly fault: () => Refusal | undefined;
   /** HTTP base URL for this machine and line address; null until they listen. */
   readonly http: () => string | null;
   readonly line: () => string | null;
@@ -56,10 +63,14 @@ export interface NodeView {
   nodes(): readonly NodeSnapshot[];
   /** Whether the node has joined, can write, and has read the registers of its slots. */
   ready(): Ready;
+  /** Why it is not ready; undefined when it is. */
+  refusal(): Refusal | undefined;
   /** Whether clients may try changes. A change still fails when its own deciders do not answer. */
   writable(): Ready;
   /** Whether blocks may be moved and deleted: council reached, not paused, catalog compared. */
   maintains(): boolean;
+  /** Files of users in the catalog. */
+  fileCount(): number;
   ring(): Omit<RingSnapshot, "chord">;
 }
 
@@ -99,31 +110,19 @@ export function createNodeView(options: NodeViewOptions): NodeView {
     };
   };
 
-  const no = (reason: string): Ready => ({ ready: false, reason });
-
-  const writable = (): Ready => {
-    const agreed = options.consensus.status();
-    if (agreed.founds) return { ready: true };
-    if (!agreed.member) return no("this node is not in the roster yet");
-    if (agreed.readOnly) return no("this node cannot reach a majority of the council");
-    if (options.netmap.paused()) {
-      return no("this node was paused and first compares its data with the others");
-    }
-    const fault = options.fault();
-    return fault === undefined ? { ready: true } : no(fault);
+  const ownFacts = (): OwnFacts => {
+    const { founds, member, readOnly } = options.consensus.status();
+    return { founds, member, readOnly, paused: options.netmap.paused(), fault: options.fault() };
   };
 
-  const ready = (): Ready => {
-    const may = writable();
-    if (!may.ready) return may;
+  const refusal = (): Refusal | undefined => {
     const { arriving } = options.consensus.status();
-    const stuck = arrival.waits(arriving, options.now());
-    if (arriving > 0 && !stuck) {
-      return no(`this node is reading the registers of ${arriving} slots`);
-    }
-    if (!options.sync.synced) return no("this node is fetching the catalog");
-    return { ready: true };
+    const reading = arrival.waits(arriving, options.now()) ? 0 : arriving;
+    return refusalOf(ownFacts(), { reading, synced: options.sync.synced });
   };
+
+  const writable = (): Ready => asReady(writeRefusalOf(ownFacts()));
+  const ready = (): Ready => asReady(refusal());
 
   // Registers that wait for lost deciders stop changes of their names, but no repair of blocks.
   const maintains = (): boolean => {
@@ -137,6 +136,9 @@ export function createNodeView(options: NodeViewOptions): NodeView {
     update: () => holder.update(factsOf(options), options.now()) !== undefined,
     profile,
     ready,
+    refusal,
+    fileCount: () =>
+      options.catalog.count("file") - options.catalog.bodyBytes("file", ownFolder).count,
     writable,
     maintains,
     nodes,
@@ -150,6 +152,10 @@ export function createNodeView(options: NodeViewOptions): NodeView {
       }),
     ring: () => ringOf(options.netmap, nodes()),
   };
+}
+
+function asReady(refusal: Refusal | undefined): Ready {
+  return refusal === undefined ? { ready: true } : { ready: false, reason: refusal.reason };
 }
 
 /** When the number of unread slots does not change for this long, their deciders are lost. */

@@ -29,7 +29,7 @@ export interface PoolHealth {
 export interface PoolHealthPorts {
   readonly netmap: Pick<
     Netmap,
-    "self" | "roster" | "snapshot" | "profileOf" | "nameOf" | "aliveOthers"
+    "self" | "roster" | "snapshot" | "profileOf" | "nameOf" | "aliveOthers" | "undecided"
   >;
   /** The rosters that this node keeps, oldest first. */
   readonly history: () => readonly Roster[];
@@ -105,8 +105,10 @@ export class HealthWatch implements PoolHealth {
     });
     const name = members.find(({ id }) => id === netmap.self)?.name ?? this.#ports.name;
     const expelled = expelledIn(history(), (id) => file.read().nodes[id]?.epoch);
+    const { share, waitsFor } = netmap.undecided();
     return {
       ...this.#ports.own(),
+      undecided: { share, waitsFor: waitsFor.map((id) => ({ id, name: netmap.nameOf(id) })) },
       now: this.#ports.now(),
       self: { id: netmap.self, name },
       roster,

@@ -27,6 +27,7 @@ export async function postNotice(
   { notice, sender, signal }: { notice: Notice; sender: Sender; signal: AbortSignal },
 ): Promise<void> {
   const url = new URL(address);
+  url.hash = "";
   const headers = { ...headersOf(notice), ...takeLogin(url) };
   let status: number;
   try {

@@ -72,6 +72,8 @@ export interface NetmapOptions {
   readonly liveness: SwimDriver;
   /** Facts from before this start. An excused member counts as `left`, not as dead. */
   readonly goodbyes: Pick<Goodbyes, "excuses" | "lastWord">;
+  /** The name that a node had before this start. */
+  readonly keptName?: (id: NodeId) => string | undefined;
   /** The rosters that this node keeps, oldest first. */
   readonly history?: () => readonly Roster[];
   /** Why a member is refused, if it is for its version. It counts as `left` then, too. */
@@ -184,7 +186,7 @@ export function createNetmap(options: NetmapOptions): Netmap {
     },
     nameOf: (id) => {
       keepNames();
-      return names.get(id) ?? idEnding(id);
+      return names.get(id) ?? options.keptName?.(id) ?? idEnding(id);
     },
     paused: () => liveness.paused(),
     snapshot: () =>
@@ -210,6 +212,7 @@ function rowsOf(
   view: {
     readonly liveness: SwimDriver;
     readonly goodbyes: NetmapOptions["goodbyes"];
+    readonly keptName?: NetmapOptions["keptName"];
     readonly clashWith?: NetmapOptions["clashWith"];
     readonly placed: Placement;
     readonly peers: readonly Pick<PeerInfo, "id" | "address">[];
@@ -231,6 +234,7 @@ function rowsOf(
     );
     return netmapRow({
       member,
+      keptName: view.keptName?.(member.id),
       clash: state === "left" ? view.clashWith?.(member.id) : undefined,
       state,
       profile: profile && reachedAt(profile, reached),

@@ -58,6 +58,8 @@ export interface RepairService {
   profilesChanged(): void;
   /** A held block was quarantined. */
   lost(cid: Cid, bytes: number): void;
+  /** Some files with a block that this node wants and has found nowhere. */
+  lostFiles(limit: number): readonly string[];
   wantedPage(after: string | undefined, limit: number): {
     readonly items: readonly SoughtBlock[];
     readonly next: string | null;
@@ -134,6 +136,7 @@ export function createRepairService(options: RepairServiceOptions): RepairServic
         readAfter: (after) => scrub.readAfter(after),
         heal: (signal) => heal.run(signal),
       }),
+    lostFiles: (limit) => references.wanted.lostFiles(limit),
     wantedPage: (after, limit) => {
       const some = references.wanted.page(after, limit + 1);
       const items = some.slice(0, limit);

@@ -131,6 +131,15 @@ export class WantedBlocks {
     return [...this.#entries.values()].filter(({ lost }) => lost).map(({ cid }) => cid);
   }
 
+  /** The first files with such a block. */
+  lostFiles(limit: number): string[] {
+    const files = new Set<string>();
+    for (const { lost, file } of this.#entries.values()) {
+      if (lost && file !== null && files.add(file).size === limit) break;
+    }
+    return [...files];
+  }
+
   /** One page in the order of the CIDs. */
   page(after: string | undefined, limit: number): SoughtBlock[] {
     const cids = [...this.#entries.keys()].filter((cid) => after === undefined || cid > after);

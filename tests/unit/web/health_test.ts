@@ -1,10 +1,10 @@
-// The sentence about the pool's health: the worst problem comes first, and nothing is guessed.
+// The headline of the overview, and the words of pages.
 
 import assert from "node:assert/strict";
 import type { JobSnapshot } from "../../../shared/admin/job.ts";
-import type { Phase } from "../../../shared/membership/phase.ts";
-import { createSteadyHealth, healthOf } from "../../../web/pages/health.ts";
-import type { CopiesView, PoolView } from "../../../web/pages/pool_view.ts";
+import { healthOf } from "../../../shared/health/health.ts";
+import { createSteadyHeadline, headlineOf } from "../../../web/pages/health.ts";
+import type { PoolView } from "../../../web/pages/pool_view.ts";
 import {
   cliCommand,
   percent,
@@ -14,24 +14,16 @@ import {
   withTimes,
 } from "../../../web/pages/words.ts";
 import { node, now, status } from "../../http/app_fixture.ts";
+import { type Changes, named, poolOf } from "../shared/health/sample_pool.ts";
 
-const quiet = { held: 10, wanted: 0, surplus: 0 };
-
-const allWhole = { blocks: [0, 0, 0, 10], short: 0, at: now } as const;
-
-function view(rest: Partial<PoolView> = {}): PoolView {
-  const nodes = ["a", "b", "c"].map((name) => ({
-    ...node,
-    id: name,
-    name,
-    zone: name,
-    blocks: quiet,
-  }));
+function view(changes: Changes = {}, rest: Partial<PoolView> = {}): PoolView {
+  const facts = poolOf("a b c", changes);
   return {
     now,
-    status: { ...status, blocks: quiet },
-    nodes,
-    ring: { epoch: 4, slotCount: 16_384, arcs: [], uncovered: 0, copies: allWhole, replicas: 3 },
+    status,
+    health: healthOf(facts),
+    nodes: facts.members.map(({ id, name, state }) => ({ ...node, id, name, state })),
+    ring: null,
     traffic: { taken: [], given: [], copiesPerSecond: 0, peers: new Map() },
     incidents: [],
     minutes: [],
@@ -47,7 +39,7 @@ const handOver: JobSnapshot = {
   id: "1",
   kind: "leave",
   what: "c leaves",
-  node: "c",
+  node: named("c").id,
   name: "c",
   state: "running",
   note: "",
@@ -61,152 +53,50 @@ const handOver: JobSnapshot = {
   endedAt: null,
 };
 
-const inPhase = (phase: Phase) => ({
-  status: { ...status, phase: { phase, since: now - 5_000, because: "of something" } },
+const dead = { state: "dead", lastSeenAt: now - 18_000 } as const;
+
+Deno.test("headlineOf() is green only without a problem, and else tells the worst one", () => {
+  const looks = [
+    view(),
+    view({ count: null }),
+    view({ of: { c: dead } }),
+    view({ of: { b: dead, c: dead } }),
+  ]
+    .map(headlineOf).map(({ tone, word, sentence }) => `${tone} | ${word} | ${sentence}`);
+  assert.deepEqual(looks, [
+    "held | All well | Every block has 3 copies. Any one node can be off.",
+    "off | Counting | The nodes count the copies.",
+    "wanted | Waiting for c | c has not answered for 18 s.",
+    "risk | Read-only | Nothing can be saved until b or c is back.",
+  ]);
 });
 
-Deno.test("healthOf() says that all is well when it is", () => {
-  const health = healthOf(view());
-  assert.equal(health.word, "All well");
-  assert.equal(health.tone, "held");
-  assert.equal(health.sentence, "Every block has 3 copies.");
-});
-
-Deno.test("healthOf() says that copies on one computer end with its disk", () => {
-  const nodes = view().nodes.map((one) => ({ ...one, zone: "here" }));
-  const health = healthOf(view({ nodes }));
-  assert.equal(health.sentence, "Every block has 3 copies, all on one computer.");
-  assert.match(health.because, /If the disk of this computer breaks, all files are lost/);
-});
-
-Deno.test("healthOf() warns a node that is alone", () => {
-  const health = healthOf(view({ nodes: [{ ...node, blocks: quiet }] }));
-  assert.match(health.sentence, /is the only node/);
-  assert.match(health.because, /second and a third/);
-});
-
-Deno.test("healthOf() names who is waited for", () => {
-  const [a, b, c] = view().nodes;
-  assert.ok(a && b && c);
-  const nodes = [a, b, { ...c, state: "dead" as const, lastSeenAt: now - 18_000 }];
-  const health = healthOf(view({ nodes }));
-  assert.equal(health.word, "Waiting for c");
-  assert.match(health.sentence, /^Every file can be read\. 2 of 3 nodes answer\./);
-  assert.match(health.because, /c has not answered for 18 s\./);
-});
-
-Deno.test("healthOf() says paused where the cluster says so, before anybody misses it", () => {
-  const [a, b, c] = view().nodes;
-  assert.ok(a && b && c);
-  const http = "http://127.0.0.1:7004";
-  const processes = [{ name: "c", state: "paused" as const, port: 7_004 }];
+Deno.test("headlineOf() says paused where the cluster says so, before anybody misses it", () => {
+  const processes = [{ name: "c", state: "paused" as const, port: 7_000 }];
   for (const state of ["alive", "suspect", "dead"] as const) {
-    const nodes = [a, b, { ...c, http, state, lastSeenAt: now - 8_000 }];
-    const health = healthOf(view({ nodes, cluster: { processes, refusal: null } }));
-    assert.equal(health.word, "Paused: c", state);
-    assert.equal(health.sign, "paused");
-    assert.match(health.because, /^c is paused\. Resume it to continue\./);
+    const cluster = { processes, refusal: null };
+    const headline = headlineOf(view({ of: { c: { ...dead, state } } }, { cluster }));
+    assert.deepEqual([headline.word, headline.sign], ["Paused: c", "paused"], state);
+    assert.deepEqual(headline.others, []);
   }
 });
 
-Deno.test("healthOf() believes nobody dead while this node has only just started", () => {
-  const nodes = view().nodes.map((each, index) =>
-    index === 0 ? each : { ...each, state: "dead" as const, lastSeenAt: 0 }
-  );
-  const ring = { ...view().ring, uncovered: 99, copies: null };
-  const health = healthOf(
-    view({ nodes, ring, settled: false, ...inPhase("picking blocks") } as Partial<PoolView>),
-  );
-  assert.equal(health.word, "Starting");
-  assert.match(health.because, /In a few seconds it knows/);
+Deno.test("headlineOf() tells how far a leave has come", () => {
+  const phase = { phase: "leaving" as const, since: now, because: "" };
+  const headline = headlineOf(view({ of: { c: { phase } } }, { jobs: [handOver] }));
+  assert.equal(headline.sentence, "c is handing over its copies.");
+  assert.match(headline.because, /So far 130 of 1,901, 14 s left\.$/);
 });
 
-/** The view with these counts of copies. */
-function counting(copies: CopiesView | null, rest: Partial<PoolView> = {}): PoolView {
-  const { ring } = view();
-  assert.ok(ring !== null);
-  return view({ ring: { ...ring, copies }, ...rest });
-}
-
-Deno.test("healthOf() puts blocks without a copy before all other news of nodes", () => {
-  const copies = { blocks: [7, 0, 0, 93], short: 7, at: now } as const;
-  const health = healthOf(counting(copies));
-  assert.equal(health.tone, "risk");
-  assert.equal(health.sentence, "No copy of 7 of 100 blocks answers.");
-});
-
-Deno.test("healthOf() claims nothing about copies until they are counted", () => {
-  for (const copies of [null, { ...allWhole, at: now - 60_000 }]) {
-    const health = healthOf(counting(copies));
-    assert.equal(health.word, "Counting");
-    assert.match(health.sentence, /^3 nodes answer\. The copies are being counted\.$/);
-    const [a, b, c] = view().nodes;
-    assert.ok(a && b && c);
-    const nodes = [a, b, { ...c, state: "dead" as const, lastSeenAt: now - 18_000 }];
-    assert.doesNotMatch(healthOf(counting(copies, { nodes })).sentence, /can be read/);
-  }
-});
-
-Deno.test("healthOf() tells a repair from a move, with time left once a rate is known", () => {
-  const nodes = view().nodes.map((each) => ({ ...each, blocks: { ...quiet, wanted: 100 } }));
-  const move = healthOf(view({ nodes }));
-  assert.equal(move.word, "Moving copies");
-  assert.equal(move.sentence, "a, b and c fetch 300 copies.");
-  assert.match(move.because, /^Nothing is at risk/);
-  const short = { blocks: [0, 0, 300, 10], short: 300, at: now } as const;
-  const traffic = { ...view().traffic, copiesPerSecond: 10 };
-  const repair = healthOf(counting(short, { nodes, traffic }));
-  assert.equal(repair.word, "Repairing");
-  assert.equal(repair.sentence, "a, b and c fetch 300 copies, about 30 s left.");
-  assert.match(repair.because, /300 blocks have too few copies, and each of them still has two/);
-});
-
-Deno.test("healthOf() makes no headline of a short silence", () => {
-  const [a, b, c] = view().nodes;
-  assert.ok(a && b && c);
-  const silentFor = (ms: number) =>
-    healthOf(view({ nodes: [a, b, { ...c, state: "suspect", lastSeenAt: now - ms }] })).word;
-  assert.equal(silentFor(2_000), "All well");
-  assert.equal(silentFor(6_000), "Waiting for c");
-});
-
-Deno.test("createSteadyHealth() keeps the headline while it is not old, but tells bad news", () => {
-  const steady = createSteadyHealth();
-  const [calm, moving] = [healthOf(view()), { ...healthOf(view()), word: "Moving copies" }];
-  const risk = { ...moving, word: "At risk", tone: "risk" as const };
-  assert.equal(steady(calm, 0).word, "All well");
-  assert.equal(steady(moving, 500).word, "All well");
-  assert.equal(steady(calm, 1_000).word, "All well");
-  assert.equal(steady(moving, 2_900).word, "All well");
-  assert.equal(steady(moving, 3_000).word, "Moving copies");
-  assert.equal(steady(risk, 3_100).word, "At risk");
-});
-
-Deno.test("healthOf() never says that all is well while a node leaves", () => {
-  const [a, b, c] = view().nodes;
-  assert.ok(a && b && c);
-  const phase = { phase: "leaving" as const, since: now, because: "130 of 1,901 copies are sent" };
-  const health = healthOf(view({ nodes: [a, b, { ...c, phase }] }));
-  assert.equal(health.sentence, "c is handing over its copies.");
-  const jobs = [{ ...handOver, node: "c" }];
-  assert.equal(
-    healthOf(view({ jobs, nodes: [a, b, { ...c, phase }] })).sentence,
-    "c is handing over its copies: 130 of 1,901, 14 s left.",
-  );
-});
-
-Deno.test("healthOf() waits for the last other node, and does not call itself starting", () => {
-  const [a, b] = view().nodes;
-  assert.ok(a && b);
-  const nodes = [a, { ...b, state: "left" as const }];
-  assert.equal(healthOf(view({ nodes, ...inPhase("looking for peers") })).word, "Waiting for b");
-});
-
-Deno.test("healthOf() tells of this node's own state first", () => {
-  assert.equal(healthOf(view(inPhase("read-only"))).word, "Read-only");
-  assert.equal(healthOf(view(inPhase("joining"))).word, "Starting");
-  assert.equal(healthOf(view(inPhase("looking for peers"))).word, "Starting");
-  assert.equal(healthOf(view(inPhase("leaving"))).word, "Leaving");
+Deno.test("createSteadyHeadline() hides a moment of counting, but no bad news", () => {
+  const steady = createSteadyHeadline();
+  const word = (changes: Changes, at: number) => steady(headlineOf(view(changes)), at).word;
+  assert.equal(word({}, 1_000), "All well");
+  assert.equal(word({ count: null }, 2_900), "All well");
+  assert.equal(word({ count: null }, 3_000), "Counting");
+  assert.equal(word({}, 3_100), "All well");
+  assert.equal(word({ of: { c: dead } }, 3_200), "Waiting for c");
+  assert.equal(word({ count: null }, 3_300), "Counting");
 });
 
 Deno.test("words are coarse, have their units and never round to none or all", () => {

@@ -1,11 +1,7 @@
 import assert from "node:assert/strict";
-import {
-  judgeClock,
-  judgeMembers,
-  type Member,
-  peerPortOf,
-  withClearNames,
-} from "../../../../../server/apps/cli/doctor_verb.ts";
+import { findingsOf, judgeClock, peerPortOf } from "../../../../../server/apps/cli/doctor_verb.ts";
+import { healthOf } from "../../../../../shared/health/health.ts";
+import { type Changes, MiB, poolOf } from "../../../shared/health/sample_pool.ts";
 
 const at = Date.UTC(2026, 0, 2, 3, 4, 5);
 const date = new Date(at).toUTCString();
@@ -18,26 +14,20 @@ Deno.test("judgeClock() allows for whole seconds and the time of the request", (
   assert.equal(judgeClock(null, { from: at, to: at }).state, "warning");
 });
 
-Deno.test("judgeMembers() names who is away, and warns of few machines and little space", () => {
-  const alive: Member = {
-    id: "12D3KooWGvsFXNE3FZYVxrrku7vo1u3P5QC4eZ8NZZ86jD2h9FdF",
-    name: "a",
-    state: "alive",
-    http: null,
-    capacity: 100,
-    used: 50,
-    addresses: [],
-  };
-  const states = (items: readonly Member[]) =>
-    judgeMembers(items).map(({ what, state }) => `${what} ${state}`);
-  assert.deepEqual(states([alive, alive, alive]), ["members good", "space good"]);
-  const full = { ...alive, used: 95 };
-  assert.deepEqual(states([full, full]), ["members good", "copies warning", "space bad"]);
-  const [away] = judgeMembers([alive, alive, { ...alive, name: "c", state: "dead" }]);
-  assert.equal(away?.found, "no answer from c");
-  assert.match(away?.todo ?? "", /forget/);
-  const named = withClearNames([alive, alive, { ...alive, name: "c" }]).map(({ name }) => name);
-  assert.deepEqual(named, ["a (jD2h9FdF)", "a (jD2h9FdF)", "c"]);
+Deno.test("findingsOf() calls a fault bad, a small pool a warning, and nothing unknown good", () => {
+  const states = (names: string, changes: Changes = {}) =>
+    findingsOf(healthOf(poolOf(names, changes)), 3).map(({ what, state }) => `${what} ${state}`)
+      .join(", ");
+  assert.equal(states("a b c"), "writing good, members good, copies good, space good");
+  assert.equal(
+    states("a b", { of: { a: { used: 290 * MiB } } }),
+    "members good, space bad, copies warning",
+  );
+  assert.equal(
+    states("a b c", { of: { c: { state: "dead" } } }),
+    "writing good, space good, members bad",
+  );
+  assert.equal(states("a b c", { settled: false }), "health warning");
 });
 
 Deno.test("peerPortOf() is the TCP port beside the HTTP address", () => {

@@ -1,0 +1,231 @@
+// The verdict on a pool, fault by fault.
+
+import assert from "node:assert/strict";
+import fc from "fast-check";
+import { idEnding } from "../../../../shared/base/ids.ts";
+import { newerAcceptance, nextAcceptance } from "../../../../shared/health/acceptance.ts";
+import type { MemberFacts, PoolFacts } from "../../../../shared/health/facts.ts";
+import { healthOf } from "../../../../shared/health/health.ts";
+import { problemCodes, problemKinds } from "../../../../shared/health/problem.ts";
+import type { NodeReport } from "../../../../shared/membership/node_report.ts";
+import type { Phase } from "../../../../shared/membership/phase.ts";
+import { type Changes, MiB, named, now, poolOf } from "./sample_pool.ts";
+
+const three = "home attic desk";
+const dead = { state: "dead", lastSeenAt: now - 18_000 } as const;
+const inPhase = (phase: Phase) => ({ phase: { phase, since: now, because: "" } });
+const desk = (facts: Partial<MemberFacts>, more: Changes = {}) =>
+  poolOf(three, { of: { desk: facts }, ...more });
+const reports = (report: NodeReport) => desk({ report });
+const short = { blocks: [0, 0, 10, 0], short: 10 } as const;
+const wants = { blocks: { held: 0, wanted: 10, surplus: 0 } };
+const expelledDesk = { expelled: [{ ...named("desk"), epoch: 7 }] };
+const codesOf = (facts: PoolFacts) => healthOf(facts).problems.map(({ code }) => code).join(" ");
+
+/** The facts, all codes in their order, and the first message. */
+const table: readonly (readonly [PoolFacts, string, string])[] = [
+  [poolOf(three), "", "Every block has 3 copies. Any one node can be off."],
+  [desk({ state: "suspect", lastSeenAt: now - 2_000 }), "", "Every block has 3 copies."],
+  [desk({ state: "suspect", lastSeenAt: now - 6_000 }), "node_down", "desk has not answered"],
+  [desk(dead, { count: short }), "node_down copies_missing", "desk has not answered for 18 s."],
+  [desk({ state: "left" }), "node_stopped", "desk is switched off."],
+  [
+    desk({ state: "left", refused: { version: "9.0.0" } }),
+    "version_refused",
+    "desk runs version 9.0.0, which this pool cannot work with.",
+  ],
+  [
+    poolOf("home attic", expelledDesk),
+    "node_expelled few_copies",
+    "desk was expelled, so files have 2 of 3 copies.",
+  ],
+  [
+    poolOf("home attic"),
+    "few_copies",
+    "Files have 2 of 3 copies, and nothing can be saved while home is off.",
+  ],
+  [
+    poolOf("home attic", { replicas: 2 }),
+    "",
+    "Every block has all its copies. But nothing can be saved while home is off.",
+  ],
+  [poolOf("home"), "few_copies", "home is the only node: if its disk fails, all files are lost."],
+  [poolOf(three, { replicas: 1 }), "few_copies", "Files have one copy: if any disk fails"],
+  [
+    poolOf(three, { of: { attic: { zone: "home" }, desk: { zone: "home" } } }),
+    "single_zone",
+    "All nodes are on one machine or in one zone: if it fails, all files are lost.",
+  ],
+  [
+    poolOf(three, { of: { attic: dead, desk: dead } }),
+    "no_quorum node_down node_down",
+    "Nothing can be saved until attic or desk is back.",
+  ],
+  [
+    poolOf("a b c d e", { of: { b: dead, c: dead, d: dead, e: dead }, hasFiles: false }),
+    "no_quorum node_down node_down node_down node_down",
+    "Nothing can be saved until 2 of b, c, d and e are back.",
+  ],
+  [
+    poolOf("a b c", {
+      expelled: [{ ...named("d"), epoch: 7 }, { ...named("e"), epoch: 7 }],
+      undecided: { share: 0.3, waitsFor: [named("e"), named("d")] },
+    }),
+    "names_blocked node_expelled node_expelled",
+    "30 % of all files cannot be saved or deleted until d or e is back.",
+  ],
+  [
+    poolOf(three, { count: { blocks: [7, 0, 0, 93], short: 7 } }),
+    "blocks_unavailable",
+    "Some files cannot be read: no node that answers has 7 blocks of them.",
+  ],
+  [
+    poolOf(three, {
+      of: {
+        attic: { report: { unreached: [idEnding(named("desk").id)] } },
+        desk: { report: { unreached: [idEnding(named("attic").id)] } },
+      },
+    }),
+    "link_broken",
+    "attic and desk cannot reach each other",
+  ],
+  [reports({ diskFull: true }), "disk_full space_low", "The disk of desk is full"],
+  [
+    desk({ ...inPhase("full"), ...wants }, { count: short }),
+    "node_full copies_missing space_low",
+    "desk is full",
+  ],
+  [
+    poolOf(three, { of: { attic: inPhase("full"), desk: inPhase("full") } }),
+    "pool_full node_full node_full",
+    "No file can be saved: attic and desk are full.",
+  ],
+  [desk(wants, { count: short }), "copies_missing", "10 blocks have too few copies."],
+  [desk(wants), "moving_copies", "desk fetches 10 copies."],
+  [desk({ metadata: 85, report: { metadataMax: 100 } }), "metadata_low", "desk has used 85 %"],
+  [desk({ metadata: 100, report: { metadataMax: 100 } }), "metadata_full", "desk has no space"],
+  [reports({ clock: { aheadMs: -120_000 } }), "clock_wrong", "The clock of desk is 2 m"],
+  [reports({ slowDisk: { syncMs: 2_000 } }), "disk_slow", "The disk of desk is slow"],
+  [
+    reports({ badBlocks: { found: 3, unrepaired: 1, lastAt: 0 } }),
+    "bad_blocks",
+    "desk has found 3 damaged blocks on its disk (1 not repaired yet).",
+  ],
+  [reports({ badBlocks: { found: 3, unrepaired: 0, lastAt: now - 1 } }), "bad_blocks", "desk"],
+  [reports({ badBlocks: { found: 3, unrepaired: 0, lastAt: now - 9e7 } }), "", "Every block"],
+  [
+    reports({ scrub: { lastAt: now - 30 * 86_400_000, isOverdue: true } }),
+    "scrub_overdue",
+    "desk has not checked all its blocks for 30 days.",
+  ],
+  [reports({ collectorWaits: { since: now, reason: "of x" } }), "collector_waits", "desk deletes"],
+  [reports({ stoppedWorkers: ["repair"] }), "worker_stopped", "Background work on desk"],
+  [reports({ notify: { target: "", posted: "", isFailing: true } }), "notify_failed", "desk"],
+  [
+    desk({ arriving: 9, report: { handoverStuck: { since: now - 120_000 } } }),
+    "handover_stuck",
+    "desk has made no progress in taking over its names for 2 min",
+  ],
+  [desk({ arriving: 9 }), "handover", "desk is taking over names"],
+  [
+    desk({ version: "1.1.0" }),
+    "version_differs",
+    "The nodes run different versions: 1.0.0 on attic and home; 1.1.0 on desk.",
+  ],
+  [desk(inPhase("leaving")), "node_leaving", "desk is handing over its copies."],
+  [desk(inPhase("joining")), "starting", "desk is joining the pool."],
+  [desk(dead, { settled: false }), "starting", "home has just started."],
+  [poolOf(three, { count: null }), "counting", "The nodes count the copies."],
+  [poolOf(three, { count: { blocks: [0, 0, 0, 0], short: 0 } }), "counting", "The nodes count"],
+  [poolOf(three, { roster: undefined }), "node_read_only", "home has not found its pool"],
+  [
+    poolOf(three, { refusal: { code: "starting", reason: "this node is fetching the catalog" } }),
+    "starting",
+    "home is fetching the catalog.",
+  ],
+];
+
+Deno.test("healthOf() names each fault, the worst first", () => {
+  for (const [facts, codes, summary] of table) {
+    const report = healthOf(facts);
+    assert.equal(codesOf(facts), codes, report.summary);
+    assert.equal(report.summary.slice(0, summary.length), summary);
+    assert.equal(report.status, report.problems[0]?.severity ?? "ok");
+  }
+});
+
+Deno.test("every code has a row in the table above, and in the manual", async () => {
+  const manual = await Deno.readTextFile(
+    new URL("../../../../docs/monitoring.md", import.meta.url),
+  );
+  const tried = new Set(table.flatMap(([, codes]) => codes.split(" ")));
+  for (const code of problemCodes) {
+    assert.ok(tried.has(code), code);
+    assert.match(manual, new RegExp(`^\\| \`${code}\` +\\| ${problemKinds[code].severity} `, "m"));
+  }
+});
+
+Deno.test("healthOf() says which part of the blocks one zone would lose", () => {
+  const large = { zone: "cellar", capacity: 3_000 * MiB };
+  const { problems } = healthOf(poolOf("a b c d", { of: { a: large, b: large, c: large } }));
+  assert.equal(problems.length, 1);
+  assert.match(problems[0]?.message ?? "", /^\d\d % of all blocks have every copy in zone cellar/);
+  assert.deepEqual(problems[0]?.nodes.map(({ name }) => name), ["a", "b", "c"]);
+});
+
+Deno.test("an acceptance holds for the members of its moment, and hides no fault", () => {
+  const two = poolOf("home attic", expelledDesk);
+  const acceptance = nextAcceptance(two, true);
+  const report = healthOf({ ...two, acceptance });
+  assert.deepEqual([report.status, report.expelled], ["ok", []]);
+  assert.deepEqual(report.accepted.map(({ code }) => code), ["few_copies"]);
+  assert.equal(codesOf(poolOf("home attic", { acceptance, of: { attic: dead } })), "node_down");
+  const expelled = [...two.expelled, { ...named("attic"), epoch: 8 }];
+  assert.equal(codesOf(poolOf("home", { acceptance, expelled })), "node_expelled few_copies");
+  const undone = nextAcceptance({ ...two, acceptance }, false);
+  assert.equal(newerAcceptance(acceptance, undone), undone);
+  assert.equal(codesOf({ ...two, acceptance: undone }), "node_expelled few_copies");
+  const rival = { ...undone, version: acceptance.version };
+  assert.equal(newerAcceptance(acceptance, rival), newerAcceptance(rival, acceptance));
+});
+
+Deno.test("advice gives the id where a living node has the name of a lost one", () => {
+  const lost = { id: "12D3KooWLostDisk", name: "attic" };
+  const undecided = { share: 0.5, waitsFor: [lost] };
+  const [blocked] = healthOf(poolOf(three, { expelled: [{ ...lost, epoch: 7 }], undecided }))
+    .problems;
+  assert.match(blocked?.action ?? "", /`skyring forget LostDisk`/);
+});
+
+Deno.test("no advice names a node for forget that may run, and ok means that all answer", () => {
+  const state = fc.constantFrom("alive", "alive", "suspect", "dead", "left", "refused");
+  const states = fc.array(state, { minLength: 4, maxLength: 4 });
+  fc.assert(fc.property(states, fc.boolean(), (others, isBack) => {
+    const of = Object.fromEntries(others.map((is, index) => {
+      const facts = is === "refused"
+        ? { ...dead, refused: { version: "" } }
+        : { ...dead, state: is };
+      return ["bcde"[index], facts];
+    }));
+    const facts = poolOf("a b c d e", {
+      of,
+      expelled: isBack ? [{ ...named("f"), epoch: 7 }] : [],
+      connected: [named("f").id],
+      undecided: {
+        share: 0.3,
+        waitsFor: isBack ? [..."bcdef"].map(named).filter((_, at) => others[at] !== "alive") : [],
+      },
+    });
+    const { status, problems } = healthOf(facts);
+    const answering = 1 + others.filter((is) => is === "alive").length;
+    assert.equal(status === "ok", answering === 5 && !isBack);
+    const advised = problems.flatMap(({ action, forget }) => [
+      ...forget.map(({ name }) => name),
+      ...[...action.matchAll(/forget (\w+)`/g)].map(([, name]) => name ?? ""),
+    ]);
+    for (const name of advised) {
+      assert.equal(others["bcde".indexOf(name)], "dead");
+      assert.ok(answering >= 3, "a node without a majority cannot know who is dead");
+    }
+  }));
+});
