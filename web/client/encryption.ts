@@ -35,6 +35,9 @@ export interface DecryptWith {
 export async function encryptedBody(body: SentBody, to: EncryptFor): Promise<SentBody> {
   const encrypter = new Encrypter();
   try {
+    if ("passphrase" in to ? to.passphrase === undefined : to.recipients.length === 0) {
+      throw new Error("no key was given, so nobody could read the file");
+    }
     if ("passphrase" in to) encrypter.setPassphrase(to.passphrase);
     else for (const recipient of to.recipients) encrypter.addRecipient(recipient);
   } catch (cause) {

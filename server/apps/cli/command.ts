@@ -75,7 +75,12 @@ export function isFailureOfPool(error: unknown): boolean {
  */
 export async function transferEach<T extends { readonly name: string; readonly size: number }>(
   files: readonly T[],
-  { work, signal }: { readonly work: (file: T) => Promise<void>; readonly signal: AbortSignal },
+  { work, signal, isAlone = files.length === 1 }: {
+    readonly work: (file: T) => Promise<void>;
+    readonly signal: AbortSignal;
+    /** Whether the command has one file only, so that its failure is that of the command. */
+    readonly isAlone?: boolean;
+  },
 ): Promise<readonly FailedFile[]> {
   const failed: FailedFile[] = [];
   let inRow = 0;
@@ -88,12 +93,20 @@ export async function transferEach<T extends { readonly name: string; readonly s
     } catch (error) {
       failed.push({ name: file.name, error });
       if (isFailureOfPool(error)) inRow++;
-      if (files.length === 1 || inRow > failuresMax || signal.aborted) throw error;
+      if (isAlone || inRow > failuresMax || signal.aborted) throw error;
     } finally {
       leave();
     }
   });
   return failed;
+}
+
+/** What went wrong with a file, with its name once. */
+export function failureLine({ name, error }: FailedFile): string {
+  const { message } = failureOf(error);
+  return message.startsWith("Cannot ") && message.includes(` ${name}`)
+    ? message
+    : `${name}: ${message}`;
 }
 
 /** Names each failed file. @throws {CliFailure} with the exit code of the first */
@@ -107,7 +120,8 @@ export function requireNoneFailed(
 ): void {
   const [first] = failed;
   if (first === undefined) return;
-  for (const { name, error } of failed) terminal.warn(`${name}: ${failureOf(error).message}`);
+  if (count === 1) throw new CliFailure(failureOf(first.error).exitCode, failureLine(first));
+  for (const file of failed) terminal.warn(failureLine(file));
   const message = `Cannot ${verb} ${failed.length} of ${count} files: see above`;
   throw new CliFailure(failureOf(first.error).exitCode, message);
 }

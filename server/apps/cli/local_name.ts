@@ -45,6 +45,11 @@ export function localPath(
   return (system === "windows" ? win32 : posix).join(root, ...segments);
 }
 
+/** Whether a local name is that of an incomplete file, or of the note beside one. */
+export function isPartName(fileName: string): boolean {
+  return fileName.startsWith(partPrefix);
+}
+
 /** The last part of a name. @throws never */
 export function lastSegment(name: string): string {
   return name.slice(name.lastIndexOf("/") + 1);

@@ -1,143 +1,109 @@
-// Files, links, and empty or private folders on this disk, as `push` and `sync` see them.
+// Reads a folder with all below it, as `push -r` and `sync` see it. It follows no links. Whatever
+// cannot be read or named is left out with its reason, and never stops the rest.
 
-import { createHash } from "node:crypto";
-import type { Cid } from "../../../shared/base/ids.ts";
-import { linksMaxOf } from "../../../shared/blocks/file_layout.ts";
-import { cidOfDigest } from "../../../shared/blocks/cid.ts";
-import { createDagBuilder } from "../../../shared/blocks/dag_builder.ts";
-import {
-  type FileAttributes,
-  type FileKind,
-  isPrivate,
-  kindOf,
-  modeOf,
-} from "../../../shared/names/file_attributes.ts";
-import type { FailedFile } from "./command.ts";
-import { hashLeaves } from "./leaf_worker.ts";
-import { leavesOf } from "./local_leaves.ts";
+import { join } from "node:path";
+import { kindOf } from "../../../shared/names/file_attributes.ts";
+import { bare } from "../../../shared/sync/sides.ts";
+import { readTextFile } from "../../platform/disk/text_file.ts";
+import { ignoreFileName, type IgnoreRules } from "./ignore_rules.ts";
+import { diskIdOf } from "./local_disk.ts";
+import { entryOf, infoAt, isAbsence, isSpecial, type LocalEntry } from "./local_entry.ts";
 import { isOwnName } from "./local_name.ts";
 
-/** A file, link, or empty or private folder. */
-export interface LocalEntry extends FileAttributes {
-  readonly path: string;
-  /**
-   * Below the folder that was read, with `/` between folders and at the end of one. The folder or
-   * file that was read has "" or "/".
-   */
+/** Something below a folder that is not among its entries. */
+export interface LeftOut {
+  /** Without a slash at its end. */
   readonly inner: string;
-  /** Bytes of its content: that of a link is its target. */
-  readonly size: number;
-  readonly mtime: number;
+  readonly path: string;
+  /** own: unfinished pulls and the state of `sync`. special: FIFOs, sockets and devices. */
+  readonly kind: "ignored" | "own" | "special" | "unread";
+  readonly error?: unknown;
 }
 
-/** What lies below a folder. All names are paths below it. */
+/** What lies below a folder. */
 export interface LocalTree {
+  /** Files, links and folders. A folder follows what lies in it, so the one that was read is last. */
   readonly entries: readonly LocalEntry[];
-  /** Special files and unfinished pulls. */
-  readonly skipped: readonly string[];
-  /** Folders that may not be read, and files whose names Deno cannot express. */
-  readonly unread: readonly FailedFile[];
+  readonly left: readonly LeftOut[];
+  /** Folders that lie on another device than their parent, each with the id of its disk. */
+  readonly mounts: ReadonlyMap<string, string>;
 }
-
-/** Windows has no modes, so only links and folders get one there. */
-const permissionsOfAll = 0o777;
 
 /** What Deno puts in the place of bytes that are not UTF-8. */
 const unknownCharacter = "\ufffd";
 
-/** Reads a folder with all below it, sorted by name. @throws the system's error for the folder */
-export function readTree(root: string): LocalTree {
-  const entries: LocalEntry[] = [];
-  const skipped: string[] = [];
-  const unread: FailedFile[] = [];
-  const walk = (folder: string, inner: string) => {
-    let found: (readonly [name: string, info: Deno.FileInfo | undefined])[];
-    try {
-      const names = [...Deno.readDirSync(folder)].map(({ name }) => name).sort();
-      // Some folders may be listed, but nothing in them may be looked at.
-      found = names.map((name) => [name, infoAt(`${folder}/${name}`)]);
-    } catch (error) {
-      if (inner === "") throw error;
-      unread.push({ name: inner, error });
-      return;
-    }
-    const before = entries.length + skipped.length + unread.length;
-    for (const [name, info] of found) {
-      const path = `${folder}/${name}`;
-      const below = inner === "" ? name : `${inner}/${name}`;
-      if (info === undefined) {
-        const error = new Error("its name is not in UTF-8; rename it");
-        if (name.includes(unknownCharacter)) unread.push({ name: below, error });
-      } else if (info.isDirectory) walk(path, below);
-      else if ((info.isFile && !isOwnName(name)) || info.isSymlink) {
-        entries.push(entryOf(path, { inner: below, info }));
-      } else skipped.push(below);
-    }
-    const entry = entryOf(folder, { inner: `${inner}/`, info: Deno.statSync(folder) });
-    const isEmpty = entries.length + skipped.length + unread.length === before;
-    if (isEmpty || isPrivate(entry)) entries.push(entry);
-  };
-  walk(root, "");
-  return { entries, skipped, unread };
-}
-
-/** What is at a path itself, and not behind a link; undefined without anything. */
-export function infoAt(path: string): Deno.FileInfo | undefined {
-  try {
-    return Deno.lstatSync(path);
-  } catch (error) {
-    if (error instanceof Deno.errors.NotFound) return undefined;
-    throw error;
-  }
-}
-
-/** Describes one path. @throws the system's error */
-export function entryOf(
-  path: string,
-  { inner, info }: { readonly inner: string; readonly info: Deno.FileInfo },
-): LocalEntry {
-  const kind: FileKind = info.isSymlink ? "link" : info.isDirectory ? "folder" : "file";
-  const size = kind === "link" ? targetOf(path).length : kind === "folder" ? 0 : info.size;
-  const mode = info.mode ?? (kind === "file" ? undefined : permissionsOfAll);
-  return {
-    path,
-    inner,
-    size,
-    mtime: info.mtime?.getTime() ?? 0,
-    ...(mode === undefined ? {} : { mode: modeOf(kind, mode) }),
-  };
-}
-
-/** The content of a link: its target in UTF-8. @throws the system's error */
-export function targetOf(path: string): Uint8Array {
-  return new TextEncoder().encode(Deno.readLinkSync(path));
-}
-
 /**
- * The CID that the pool gives to this content in blocks of `chunkBytes`.
- * @throws the system's error
+ * Reads a folder, sorted by name, and adds its ignore files to `rules`.
+ * @throws the system's error for the folder itself; {SkyringError} for its ignore file
  */
-export async function cidOfLocal(
-  { path, ...entry }: Pick<LocalEntry, "path" | "mode">,
-  chunkBytes: number,
-): Promise<Cid> {
-  const dag = createDagBuilder({ linksMax: linksMaxOf(chunkBytes), hash: sha256 });
-  const kind = kindOf(entry);
-  let isEmpty = true;
-  for await (const { digest, size } of kind === "file" ? leavesOf(path, chunkBytes) : []) {
-    dag.add({ cid: cidOfDigest(digest, "raw"), size });
-    isEmpty = false;
-  }
-  if (!isEmpty) return dag.finish().root;
-  return cidOfDigest(sha256(kind === "link" ? targetOf(path) : new Uint8Array(0)), "raw");
+export function readTree(root: string, rules: IgnoreRules): LocalTree {
+  const entries: LocalEntry[] = [];
+  const left: LeftOut[] = [];
+  const mounts = new Map<string, string>();
+  const walk = (folder: string, { above, info }: { above: string; info: Deno.FileInfo }) => {
+    const found = [...Deno.readDirSync(folder)].sort((a, b) => a.name < b.name ? -1 : 1);
+    if (found.some(({ name }) => name === ignoreFileName)) addIgnoreFile(rules, { folder, above });
+    for (const [at, { name, isDirectory }] of found.entries()) {
+      const place = { path: join(folder, name), inner: above + name.normalize("NFC") };
+      try {
+        if (isOwnName(name)) left.push({ ...place, kind: "own" });
+        else if (rules.ignores(place.inner + (isDirectory ? "/" : ""))) {
+          left.push({ ...place, kind: "ignored" });
+        } else if (name === found[at - 1]?.name) throw notUtf8();
+        else visit(place, info);
+      } catch (error) {
+        // What has vanished since the folder was listed is simply not there.
+        if (!isAbsence(error)) left.push({ ...place, kind: "unread", error });
+      }
+    }
+    entries.push(entryOf(folder, { inner: above || "/", info }));
+  };
+  const visit = (place: Pick<LeftOut, "path" | "inner">, parent: Deno.FileInfo) => {
+    const { path, inner } = place;
+    const info = infoAt(path);
+    if (info === undefined) {
+      if (inner.includes(unknownCharacter)) throw notUtf8();
+    } else if (info.isDirectory) {
+      if (info.dev !== parent.dev) mounts.set(`${inner}/`, diskIdOf(info));
+      walk(path, { above: `${inner}/`, info });
+    } else if (isSpecial(info)) left.push({ ...place, kind: "special" });
+    else entries.push(entryOf(path, { inner, info }));
+  };
+  walk(root, { above: "", info: Deno.statSync(root) });
+  const twins = twinsIn(entries);
+  const isTwin = new Set(twins.map(({ inner }) => inner));
+  return {
+    entries: entries.filter(({ inner }) => !isTwin.has(bare(inner))),
+    left: [...left, ...twins],
+    mounts,
+  };
 }
 
-/** The CID of a file's first block; undefined if it is empty. @throws the system's error */
-export function firstCidOfLocal(path: string, chunkBytes: number): Cid | undefined {
-  const [leaf] = hashLeaves({ path, chunkBytes, first: 0, count: 1 });
-  return leaf && cidOfDigest(leaf.digest, "raw");
+/** Adds the ignore file of a local folder. @returns whether it has one @throws {SkyringError} */
+export function addIgnoreFile(
+  rules: IgnoreRules,
+  { folder, above }: { readonly folder: string; readonly above: string },
+): boolean {
+  const path = join(folder, ignoreFileName);
+  const info = infoAt(path);
+  const text = info?.isFile || info?.isSymlink ? readTextFile(path) : undefined;
+  if (text !== undefined) rules.add(above, text);
+  return text !== undefined;
 }
 
-function sha256(bytes: Uint8Array): Uint8Array {
-  return new Uint8Array(createHash("sha256").update(bytes).digest());
+function notUtf8(): Error {
+  return new Error("its name is not in UTF-8; rename it");
+}
+
+/** Names that exist in two Unicode forms. Two such folders count as one. */
+function twinsIn(entries: readonly LocalEntry[]): LeftOut[] {
+  return [...Map.groupBy(entries, ({ inner }) => bare(inner))].flatMap(([inner, all]) => {
+    if (all.length === 1 || all.every((entry) => kindOf(entry) === "folder")) return [];
+    const paths = all.map(({ path }) => path);
+    const error = new Error(
+      `Cannot store both ${paths.join(" and ")}: their names differ only in their Unicode form; ` +
+        "rename one",
+    );
+    return [{ inner, path: paths[0] ?? "", kind: "unread" as const, error }];
+  });
 }

@@ -7,8 +7,8 @@
 
 import { basename, dirname, join } from "node:path";
 import { CliFailure, exitCodes } from "./cli_failure.ts";
+import { infoAt } from "./local_entry.ts";
 import { partName } from "./local_name.ts";
-import { infoAt } from "./local_tree.ts";
 
 /** How often another process may finish a part between its opening and its locking. */
 const opensMax = 5;
@@ -18,13 +18,19 @@ export type Claims = Set<string>;
 
 /** A part file that only this process writes. */
 export interface PartFile {
+  readonly path: string;
   /** Bytes that an earlier pull of the same content left. */
   readonly length: number;
   /** Cuts the part to `length` bytes of content `cid` and continues after them. */
   begin(length: number, cid: string): Promise<void>;
   write(bytes: Uint8Array): Promise<void>;
-  /** Syncs the part and gives it its name. @throws {CliFailure} when a pulled file is there */
-  finish(): Promise<void>;
+  /**
+   * Syncs the part and gives it its name. `onPlace` is called in between, and may throw.
+   * @throws {CliFailure} when a pulled file is there
+   */
+  finish(onPlace?: () => Promise<void> | void): Promise<void>;
+  /** Closes and deletes the part. */
+  discard(): void;
   /** Keeps an unfinished part for the next pull. */
   close(): void;
 }
@@ -60,7 +66,13 @@ interface Opened {
 }
 
 function partFile({ path, part, file, identity, claims, length }: Opened): PartFile {
+  let isOpen = true;
+  const close = () => {
+    if (isOpen) file.close();
+    isOpen = false;
+  };
   return {
+    path: part,
     length,
     begin: async (from, cid) => {
       await file.truncate(from);
@@ -70,8 +82,9 @@ function partFile({ path, part, file, identity, claims, length }: Opened): PartF
     write: async (bytes) => {
       for (let at = 0; at < bytes.length;) at += await file.write(bytes.subarray(at));
     },
-    finish: async () => {
+    finish: async (onPlace) => {
       await file.sync();
+      await onPlace?.();
       // No wait between check and rename, so no other file of this command comes between.
       const there = identityAt(path);
       if (there !== undefined && there !== identity) refuseClaimed(there, { path, claims });
@@ -81,7 +94,12 @@ function partFile({ path, part, file, identity, claims, length }: Opened): PartF
       if (now !== undefined) claims.add(now);
       await Deno.remove(`${part}.cid`);
     },
-    close: () => file.close(),
+    discard: () => {
+      close();
+      claims.delete(identity); // the disk gives its number to another file
+      for (const each of [part, `${part}.cid`]) if (infoAt(each)) Deno.removeSync(each);
+    },
+    close,
   };
 }
 

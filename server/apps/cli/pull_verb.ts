@@ -1,10 +1,10 @@
 // `pull`: gets files and folders (-r), but only what is not here yet (pull_plan.ts).
 
 import { dirname, resolve } from "node:path";
-import { formatSize } from "../../../shared/base/units.ts";
+import { formatCount, formatSize } from "../../../shared/base/units.ts";
 import { printable } from "../../../shared/base/visible.ts";
 import { kindOf } from "../../../shared/names/file_attributes.ts";
-import type { FileInfo, KnownFile } from "../../../web/client/file_info.ts";
+import type { Doubts, FileInfo } from "../../../web/client/file_info.ts";
 import { CliFailure, exitCodes } from "./cli_failure.ts";
 import {
   type Command,
@@ -13,11 +13,13 @@ import {
   transferEach,
   type Verb,
 } from "./command.ts";
+import { excludeHelp } from "./ignore_rules.ts";
 import { lastSegment, localPath } from "./local_name.ts";
 import type { Claims } from "./part_file.ts";
 import { type Progress, startProgress } from "./progress.ts";
 import { bodyOf, type Pulled, pullFile } from "./pull_file.ts";
-import { planPull, type PullPlan, type Target } from "./pull_plan.ts";
+import { planPull, type PullPlan, type Wanted } from "./pull_plan.ts";
+import { targetsOf } from "./pull_targets.ts";
 import { someOf } from "./question.ts";
 import { checkedName, filesBelow, olderVersion, statFile } from "./remote_file.ts";
 import { decryptionOf } from "./secrets.ts";
@@ -34,7 +36,9 @@ export const pullVerb: Verb = {
     "identity": "value",
     "force": "switch",
     "skip-existing": "switch",
+    "exclude": "values",
   },
+  flagHelp: excludeHelp,
   run: pull,
 };
 
@@ -62,6 +66,7 @@ async function pullSingle(command: Command): Promise<void> {
     }
     const path = await targetPath(userFolder, target, file);
     const plan = await planPull(command, [{ file, name: file.name, size: file.size, path }]);
+    if (plan.failed[0] !== undefined) throw plan.failed[0].error;
     requireNoneKept(plan);
     const [wanted] = plan.targets;
     const pulled = wanted === undefined
@@ -81,12 +86,14 @@ async function pullFolder(command: Command): Promise<void> {
   const { args, terminal, userFolder } = command;
   const [operand = "", target] = args.operands;
   const folder = checkedName(operand.replace(/\/+$/, ""));
-  const files = await filesBelow(command, folder);
+  const doubted = new Set<string>();
+  const files = await filesBelow(command, folder, () => doubted.add(`the list of ${folder}/`));
   const root = target === undefined
     ? localPath(userFolder, lastSegment(folder))
     : resolve(userFolder, target);
   await Deno.mkdir(root, { recursive: true });
-  const plan = await planPull(command, targetsOf(files, { folder, root }));
+  const placed = await targetsOf(command, { files, folder, root });
+  const plan = await planPull(command, placed.targets);
   const { targets, same } = plan;
   const total = targets.reduce((sum, { file: { size } }) => sum + size, 0);
   const pulled: Pulled[] = [];
@@ -99,16 +106,19 @@ async function pullFolder(command: Command): Promise<void> {
     now: command.now,
     terminal: { ...terminal, quiet },
   });
-  const work = async (wanted: Target) => {
-    pulled.push(await pullFile(command, { ...wanted, progress, claims, root }));
+  const work = async (wanted: Wanted) => {
+    const onAnswer = ({ stale }: Doubts) => void (stale && doubted.add(wanted.name));
+    pulled.push(await pullFile(command, { ...wanted, progress, claims, root, onAnswer }));
     progress.label(label());
   };
-  const failed: FailedFile[] = [];
+  let failed: readonly FailedFile[] = [...placed.refused, ...plan.failed];
   try {
-    // Links come last, so that no file of this pull is written through one.
-    for (const isLink of [false, true]) {
-      const some = targets.filter(({ file }) => (kindOf(file) === "link") === isLink);
-      failed.push(...await transferEach(some, { work, signal: command.signal }));
+    // A private folder is closed before files lie in it. Links come last, so that no file of this
+    // pull is written through one.
+    for (const kind of ["folder", "file", "link"]) {
+      const some = targets.filter(({ file }) => kindOf(file) === kind);
+      const isAlone = files.length === 1;
+      failed = failed.concat(await transferEach(some, { work, signal: command.signal, isAlone }));
     }
   } finally {
     progress.end();
@@ -118,19 +128,14 @@ async function pullFolder(command: Command): Promise<void> {
   const said = `pulled ${pulled.length} files, ${formatSize(bytes)}, to ${root}${others}`;
   const kept = plan.kept.map(({ name }) => name);
   terminal.report(said, { items: pulled, same: same.length, kept });
-  requireNoneFailed(command, { verb: "pull", failed, count: files.length });
+  const ignored = files.length - placed.targets.length - placed.refused.length;
+  if (ignored > 0) terminal.remark(`left out by patterns: ${formatCount(ignored, "file")}`);
+  requireNoneFailed(command, { verb: "pull", failed, count: files.length - ignored });
   requireNoneKept(plan);
-}
-
-function targetsOf(
-  files: readonly KnownFile[],
-  { folder, root }: { readonly folder: string; readonly root: string },
-): Target[] {
-  return files.map((file) => {
-    const inner = file.name.slice(folder.length + 1).replace(/\/$/, "");
-    const path = inner === "" ? root : localPath(root, checkedName(inner));
-    return { file, name: file.name, size: file.size, path };
-  });
+  if (doubted.size === 0) return;
+  const message = `Cannot be sure that ${root} is up to date: too few nodes answer for ` +
+    `${someOf([...doubted])}; run the same pull again when they are back`;
+  throw new CliFailure(exitCodes.notEnough, message);
 }
 
 /** A file that nobody agreed to replace is no success, unless --skip-existing says so. */
@@ -161,7 +166,7 @@ async function pullToStdout(
   progress: Progress,
 ): Promise<void> {
   const { client, terminal } = command;
-  const decrypt = await decryptionOf(command);
+  const decrypt = decryptionOf(command);
   // No condition on the version: a node that reaches no majority could not judge it.
   const content = await client.files.get(file.name, { decrypt });
   for await (const chunk of bodyOf(content, file)) {

@@ -11,11 +11,20 @@ import type { Content } from "../../../web/client/sent_body.ts";
 import type { EncryptFor } from "../../../web/client/skyring_client.ts";
 import { CliFailure, exitCodes } from "./cli_failure.ts";
 import type { Command } from "./command.ts";
-import { cidOfLocal, firstCidOfLocal, type LocalEntry, targetOf } from "./local_tree.ts";
+import {
+  ChangedMeanwhile,
+  cidOfLocal,
+  entryOf,
+  firstCidOfLocal,
+  type LocalEntry,
+  reasonOf,
+  targetOf,
+} from "./local_entry.ts";
 import type { Progress } from "./progress.ts";
 import type { Source, Task } from "./push_plan.ts";
+import { type Growth, readSteady, rereadBytesMax } from "./steady_read.ts";
 
-/** Bytes per read from disk. */
+/** Bytes per read from standard input. */
 const chunkBytes = 256 * 1024;
 /** A pool that has just started or lost a node is ready within seconds. */
 const patienceMs = 60_000;
@@ -27,17 +36,48 @@ const unaskedFiles = 15;
 const unaskedBytesMax = 16 * MiB;
 const unaskedLeft = new WeakMap<Command, number>();
 
-/** Pushes one file. While the pool is starting or busy, it tries again for a while. */
+/** A file that changed while it was read is tried this often, unless it is large. */
+const attemptsMax = 3;
+
+/** How one file is pushed. */
+export interface PushOptions {
+  readonly task: Task;
+  readonly encrypt: EncryptFor | undefined;
+  readonly progress: Progress;
+  readonly onlyIf?: WriteOptions["onlyIf"];
+  /** Called if the pool had the content, so that the file only got its name. */
+  readonly onUnsent?: () => void;
+  /** Called if the file grew meanwhile, so that only its beginning is stored. */
+  readonly onGrown?: () => void;
+  /** Whether the file was looked at anew just now, because it had changed. */
+  readonly isAgain?: boolean;
+}
+
+/** Pushes a file as it is now, also if it has changed since it was found. */
+export async function pushLatest(command: Command, options: PushOptions): Promise<FileInfo> {
+  for (let attempt = 1, { task } = options;; attempt++) {
+    try {
+      return await pushFile(command, { ...options, task, isAgain: attempt > 1 });
+    } catch (error) {
+      const { local } = task.source;
+      if (!(error instanceof ChangedMeanwhile) || local === undefined) throw error;
+      if (attempt >= (local.size > rereadBytesMax ? 2 : attemptsMax)) throw error;
+      const info = await statLocal(local.path);
+      if (!info.isFile) throw error;
+      const latest = { ...entryOf(local.path, { inner: local.inner, info }), mode: local.mode };
+      task = { ...task, source: { ...task.source, local: latest } };
+    }
+  }
+}
+
+/**
+ * Pushes one file. While the pool is starting or busy, it tries again for a while.
+ * @throws {ChangedMeanwhile}, and then nothing is stored; the errors of disk and client
+ */
 export async function pushFile(
   command: Command,
-  { task, encrypt, progress, onlyIf, onUnsent }: {
-    readonly task: Task;
-    readonly encrypt: EncryptFor | undefined;
-    readonly progress: Progress;
-    readonly onlyIf?: WriteOptions["onlyIf"];
-    /** Called if the pool had the content, so that the file only got its name. */
-    readonly onUnsent?: () => void;
-  },
+  { task, encrypt, progress, onlyIf, onUnsent, onGrown = () => undefined, isAgain = false }:
+    PushOptions,
 ): Promise<FileInfo> {
   const { args: { flags }, client } = command;
   const { source, name } = task;
@@ -66,7 +106,7 @@ export async function pushFile(
     }
   }
   let sent = 0;
-  return await client.files.put(name, contentOf(source), {
+  return await client.files.put(name, contentOf(source, { onGrown, mayHaveGrown: isAgain }), {
     ...options,
     encrypt,
     chunkSize: flags.get("chunk-size"),
@@ -107,35 +147,19 @@ function sendInstead(error: unknown): undefined {
   if (!hasCode(error, "unavailable", "not_found")) throw error;
 }
 
-function contentOf({ local }: Source): Content {
+function contentOf({ local }: Source, growth: Growth): Content {
   if (local === undefined) return readStdin();
   const kind = kindOf(local);
   if (kind === "folder") return new Uint8Array(0);
   if (kind === "link") return targetOf(local.path);
-  return { size: local.size, stream: () => ReadableStream.from(readFile(local)) };
+  return { size: local.size, stream: () => ReadableStream.from(readFile(local, growth)) };
 }
 
-/** Exactly `size` bytes. It fails when the file changes meanwhile, and nothing is stored. */
-async function* readFile({ path, size }: LocalEntry): AsyncGenerator<Uint8Array> {
-  const file = await Deno.open(path, { read: true }).catch((cause) => {
-    throw localFailure(path, cause);
-  });
+async function* readFile(local: LocalEntry, growth: Growth): AsyncGenerator<Uint8Array> {
   try {
-    let left = size;
-    while (left > 0) {
-      const buffer = new Uint8Array(Math.min(chunkBytes, left));
-      const count = await file.read(buffer);
-      if (count === null) {
-        throw new CliFailure(
-          exitCodes.failed,
-          `Cannot push ${path}: the file became shorter during the push`,
-        );
-      }
-      left -= count;
-      yield buffer.subarray(0, count);
-    }
-  } finally {
-    file.close();
+    yield* readSteady(local, growth);
+  } catch (cause) {
+    throw cause instanceof CliFailure ? cause : localFailure(local.path, cause);
   }
 }
 
@@ -148,11 +172,19 @@ async function* readStdin(): AsyncGenerator<Uint8Array> {
   }
 }
 
-/** A failure to read a local file. @throws never */
+/** What is at a path, or behind a link there. @throws {CliFailure} */
+export async function statLocal(path: string): Promise<Deno.FileInfo> {
+  try {
+    return await Deno.stat(path);
+  } catch (cause) {
+    throw localFailure(path, cause);
+  }
+}
+
+/** A failure to read a local file. */
 export function localFailure(path: string, cause: unknown): CliFailure {
   if (cause instanceof Deno.errors.NotFound) {
     return new CliFailure(exitCodes.notFound, `Cannot push ${path}: no such file`, { cause });
   }
-  const reason = cause instanceof Error ? cause.message : String(cause);
-  return new CliFailure(exitCodes.failed, `Cannot push ${path}: ${reason}`, { cause });
+  return new CliFailure(exitCodes.failed, `Cannot push ${path}: ${reasonOf(cause)}`, { cause });
 }

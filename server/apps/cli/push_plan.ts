@@ -5,9 +5,9 @@ import type { KnownFile } from "../../../web/client/file_info.ts";
 import { forEachConcurrent } from "../../platform/work/semaphore.ts";
 import { CliFailure, exitCodes } from "./cli_failure.ts";
 import type { Command } from "./command.ts";
-import type { LocalEntry } from "./local_tree.ts";
+import type { LocalEntry } from "./local_entry.ts";
 import { agrees, someOf } from "./question.ts";
-import { compare } from "./same_content.ts";
+import { clockSlackMs, compare, type Likeness } from "./same_content.ts";
 
 /** A local file and its name in the pool. Without `local` it is standard input. */
 export interface Source {
@@ -55,7 +55,11 @@ export async function planPush(
     if (file === undefined) tasks.set(source, { ...taskOf(source), deed: "send" });
     else if (likeness === "other") others.push(source);
     else if (likeness === "same" && sources.length > 1 && !flags.has("replicas")) same++;
-    else tasks.set(source, { ...taskOf(source), deed: "name", cid: file.cid });
+    else if (flags.has("encrypt")) {
+      // Nobody can see for whom a file is encrypted, and "pushed" must mean: for these keys.
+      if (flags.has("skip-existing")) others.push(source);
+      else tasks.set(source, { ...taskOf(source), deed: "send" });
+    } else tasks.set(source, { ...taskOf(source), deed: "name", cid: file.cid });
   });
   const replaces = others.length > 0 && await mayReplace(command, { others, isGuess });
   if (replaces) {
@@ -73,9 +77,19 @@ function taskOf(source: Source) {
   return { source, name: source.name, size: source.local?.size ?? Infinity };
 }
 
-async function likenessOf({ args: { flags } }: Command, { local }: Source, file: KnownFile) {
+async function likenessOf(
+  command: Command,
+  { local }: Source,
+  known: KnownFile,
+): Promise<Likeness> {
+  const { flags } = command.args;
+  const isEncrypted = flags.has("encrypt");
   if (local === undefined || flags.has("chunk-size")) return "other";
-  return await compare(local, file, { isEncrypted: flags.has("encrypt") });
+  // A file that was touched after the pool got it may have been changed and dated back.
+  const isTouched = local.ctime > known.modifiedAt - (isEncrypted ? 0 : clockSlackMs);
+  const trustsDate = !isTouched && !flags.has("force");
+  // If it cannot be compared, sending it tells what is wrong, and fails this file alone.
+  return await compare(command, { local, known, isEncrypted, trustsDate }).catch(() => "other");
 }
 
 async function mayReplace(

@@ -5,6 +5,8 @@ import { basename, resolve } from "node:path";
 import { checkMark, checkName } from "../../../shared/base/name.ts";
 import { formatCount, formatSize } from "../../../shared/base/units.ts";
 import { printable } from "../../../shared/base/visible.ts";
+import { isPrivate } from "../../../shared/names/file_attributes.ts";
+import { foldersAround, isFolder } from "../../../shared/sync/sides.ts";
 import type { FileInfo } from "../../../web/client/file_info.ts";
 import { CliFailure, exitCodes, misuse } from "./cli_failure.ts";
 import {
@@ -15,9 +17,11 @@ import {
   transferEach,
   type Verb,
 } from "./command.ts";
-import { entryOf, infoAt, readTree } from "./local_tree.ts";
+import { excludeHelp, ignoreRulesOf } from "./ignore_rules.ts";
+import { entryOf, infoAt, reasonOf } from "./local_entry.ts";
+import { readTree } from "./local_tree.ts";
 import { type Progress, startProgress } from "./progress.ts";
-import { localFailure, pushFile } from "./push_file.ts";
+import { pushLatest, statLocal } from "./push_file.ts";
 import { planPush, type PushPlan, type Source, type Task } from "./push_plan.ts";
 import { someOf } from "./question.ts";
 import { checkedNewName } from "./remote_file.ts";
@@ -39,6 +43,7 @@ export const pushVerb: Verb = {
     "skip-existing": "switch",
     "encrypt": "switch",
     "to": "value",
+    "exclude": "values",
   },
   flagHelp: {
     "--as NAME": "stores the file or folder under this name",
@@ -47,6 +52,7 @@ export const pushVerb: Verb = {
     "--chunk-size SIZE": "cuts files into blocks of 256KiB or 1MiB; this changes their CIDs",
     "--encrypt": "encrypts with a passphrase before the upload",
     "--to KEYS": "encrypts for these public keys of age instead",
+    ...excludeHelp,
   },
   run: push,
 };
@@ -54,7 +60,7 @@ export const pushVerb: Verb = {
 async function push(command: Command): Promise<void> {
   const { args, terminal } = command;
   const { sources, skipped, refused, isGuess } = await collect(command);
-  const encrypt = await encryptionOf(command);
+  const encrypt = encryptionOf(command);
   const plan = await planPush(command, { sources, isGuess });
   const { tasks } = plan;
   const total = sources.some(({ local }) => local === undefined)
@@ -72,19 +78,26 @@ async function push(command: Command): Promise<void> {
   const pushed: FileInfo[] = [];
   let failed: readonly FailedFile[] = [];
   let unsent = 0;
+  const grown = new Set<string>();
   const work = async (task: Task) => {
-    const file = await pushFile(command, { task, encrypt, progress, onUnsent: () => unsent++ });
+    const onGrown = () => void grown.add(task.name);
+    const onUnsent = () => unsent++;
+    const file = await pushLatest(command, { task, encrypt, progress, onUnsent, onGrown });
     pushed.push(file);
     progress.label(label(pushed.length));
     if (!terminal.quiet && sources.length === 1) tell(command, progress, file);
   };
   try {
-    failed = await transferEach(tasks, { work, signal: command.signal });
+    const isAlone = tasks.length + refused.length === 1;
+    failed = await transferEach(tasks, { work, signal: command.signal, isAlone });
   } finally {
     progress.end();
     if (skipped.length > 0) {
       terminal.remark(`skipped special files and Skyring's own: ${someOf(skipped)}`);
     }
+  }
+  if (grown.size > 0) {
+    terminal.warn(`changed during the push, and stored without the new end: ${someOf([...grown])}`);
   }
   if (!terminal.quiet) tellAll(command, { pushed, unsent, plan, isOne: sources.length === 1 });
   terminal.give(
@@ -101,7 +114,7 @@ function sizeOf({ local }: Source): number {
 }
 
 function tellAll(
-  { terminal }: Command,
+  { terminal, args: { flags } }: Command,
   { pushed, unsent, plan: { same, kept }, isOne }: {
     readonly pushed: readonly FileInfo[];
     readonly unsent: number;
@@ -117,6 +130,10 @@ function tellAll(
   if (unsent > 0) {
     const what = isOne ? "this file" : formatCount(unsent, "file");
     terminal.remark(`no bytes were sent for ${what}: the pool had the content`);
+  }
+  if (same > 0 && flags.has("encrypt")) {
+    const what = formatCount(same, "unchanged file");
+    terminal.remark(`${what} not encrypted again; --force does that, as new keys need it`);
   }
   if (kept.length > 0) terminal.remark(`not replaced in the pool: ${someOf(kept)}`);
 }
@@ -166,15 +183,10 @@ async function collect(command: Command): Promise<Collected> {
       if (!flags.has("recursive")) {
         throw misuse(`Cannot push ${operand}: it is a folder, use -r`);
       }
-      const tree = readTree(path);
-      for (const local of tree.entries) {
-        const inner = local.inner === "/" ? `${name}/` : `${name}/${local.inner}`;
-        const check = inner.endsWith("/") ? checkMark(inner) : checkName(inner);
-        if (check.ok) sources.push({ name: check.name, local });
-        else refused.push({ name: local.path, error: new Error(check.message) });
-      }
-      skipped.push(...tree.skipped.map((inner) => `${name}/${inner}`));
-      refused.push(...tree.unread.map((one) => ({ ...one, name: `${path}/${one.name}` })));
+      const found = collectFolder(command, { path, name });
+      for (const source of found.sources) sources.push(source);
+      for (const each of found.skipped) skipped.push(each);
+      for (const each of found.refused) refused.push(each);
     } else if (info.isFile) {
       const local = entryOf(path, { inner: "", info });
       sources.push({ name: checkedNewName(given ?? basename(path)), local });
@@ -184,6 +196,34 @@ async function collect(command: Command): Promise<Collected> {
   }
   requireDistinct(sources);
   return { sources, skipped, refused, isGuess: second !== undefined && first !== "-" };
+}
+
+function collectFolder(
+  command: Command,
+  { path, name }: { readonly path: string; readonly name: string },
+): Omit<Collected, "isGuess"> {
+  const { entries, left } = readTree(path, ignoreRulesOf(command, { hasLitter: false }));
+  const all = [...entries, ...left.filter(({ kind }) => kind !== "ignored")];
+  const nameOf = ({ inner }: { readonly inner: string }) => `${name}/${inner === "/" ? "" : inner}`;
+  const filled = foldersAround(all.map(nameOf));
+  const marked = new Set<string>();
+  const sources: Source[] = [];
+  const refused: FailedFile[] = left.flatMap(({ kind, path, error }) =>
+    kind === "unread" ? [{ name: path, error: new Error(reasonOf(error)) }] : []
+  );
+  for (const local of entries) {
+    const whole = nameOf(local);
+    if (isFolder(whole)) {
+      // Only an empty or private folder needs a mark, and two Unicode forms of it share one.
+      if (marked.has(whole) || (filled.has(whole) && !isPrivate(local))) continue;
+      marked.add(whole);
+    }
+    const check = isFolder(whole) ? checkMark(whole) : checkName(whole);
+    if (check.ok) sources.push({ name: check.name, local });
+    else refused.push({ name: local.path, error: new Error(check.message) });
+  }
+  const skipped = left.filter(({ kind }) => kind === "own" || kind === "special").map(nameOf);
+  return { sources, skipped, refused };
 }
 
 /** Refuses two files with the same name in the pool, because the second would replace the first. */
@@ -209,12 +249,4 @@ function secondAsName(command: Command): string | undefined {
   if (args.operands.length !== 2 || second === undefined) return undefined;
   if (first === "-") return second;
   return infoAt(resolve(userFolder, second)) === undefined ? second : undefined;
-}
-
-async function statLocal(path: string): Promise<Deno.FileInfo> {
-  try {
-    return await Deno.stat(path);
-  } catch (cause) {
-    throw localFailure(path, cause);
-  }
 }

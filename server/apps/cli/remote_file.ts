@@ -63,10 +63,13 @@ export async function orFolder(
 export async function filesBelow(
   { client, terminal }: Pick<Command, "client" | "terminal">,
   folder: string,
+  onStale?: () => void,
 ): Promise<KnownFile[]> {
   const bare = checkedName(folder.replace(/\/+$/, ""));
   const onDoubts = ({ stale }: Doubts) => {
-    if (stale) terminal.warn(`${bare}/ may have more files: ${fewNodes}`);
+    if (!stale) return;
+    terminal.warn(`${bare}/ may have more files: ${fewNodes}`);
+    onStale?.();
   };
   const files: KnownFile[] = [...await client.files.find([bare])]
     .filter((file) => kindOf(file) === "folder");

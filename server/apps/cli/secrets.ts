@@ -2,8 +2,8 @@
 // the terminal or from SKYRING_PASSPHRASE, and never from the command line, which others can see.
 
 import { resolve } from "node:path";
-import { messageOf } from "../../../shared/base/errors.ts";
 import type { DecryptWith, EncryptFor } from "../../../web/client/skyring_client.ts";
+import { readTextFile } from "../../platform/disk/text_file.ts";
 import { CliFailure, exitCodes, misuse } from "./cli_failure.ts";
 import type { Command } from "./command.ts";
 
@@ -19,37 +19,37 @@ export function readPassphrase(): string {
 }
 
 /** Who can read the pushed files; undefined without --encrypt. @throws {CliFailure} usage */
-export async function encryptionOf(
+export function encryptionOf(
   { args: { flags }, userFolder }: Pick<Command, "args" | "userFolder">,
-): Promise<EncryptFor | undefined> {
+): EncryptFor | undefined {
   const to = flags.get("to");
   if (!flags.has("encrypt")) {
     if (to === undefined) return undefined;
     throw misuse("Cannot use --to: it works with --encrypt only");
   }
   if (to === undefined) return { passphrase: readPassphrase() };
-  const recipients = to.startsWith("age1") ? to.split(",") : await linesOf(to, userFolder);
+  const recipients = to.startsWith("age1")
+    ? to.split(",").map((key) => key.trim())
+    : linesOf(to, userFolder);
   return { recipients };
 }
 
 /** What opens the pulled files; undefined without --decrypt. @throws {CliFailure} usage */
-export async function decryptionOf(
+export function decryptionOf(
   { args: { flags }, userFolder }: Pick<Command, "args" | "userFolder">,
-): Promise<DecryptWith | undefined> {
+): DecryptWith | undefined {
   const file = flags.get("identity");
-  if (file !== undefined) return { identities: await linesOf(file, userFolder) };
+  if (file !== undefined) return { identities: linesOf(file, userFolder) };
   return flags.has("decrypt") ? { passphrase: readPassphrase() } : undefined;
 }
 
 /** Keys in a file of the age program: one a line, and comments. */
-async function linesOf(path: string, userFolder: string): Promise<string[]> {
-  try {
-    const text = await Deno.readTextFile(resolve(userFolder, path));
-    return text.split("\n").map((line) => line.trim()).filter((line) => /^[^#]/.test(line));
-  } catch (cause) {
-    const message = `Cannot read keys from ${path}: ${messageOf(cause)}`;
-    throw new CliFailure(exitCodes.usage, message, { cause });
-  }
+function linesOf(path: string, userFolder: string): string[] {
+  const text = readTextFile(resolve(userFolder, path));
+  if (text === undefined) throw misuse(`Cannot read keys from ${path}: no such file`);
+  const keys = text.split("\n").map((line) => line.trim()).filter((line) => /^[^#]/.test(line));
+  if (keys.length > 0) return keys;
+  throw misuse(`Cannot read keys from ${path}: it has none, only comments or empty lines`);
 }
 
 /** Reads a line that the terminal does not show. */

@@ -1,73 +1,155 @@
 // A hidden file in a synced folder notes what the folder and the pool had in common last time.
-// Without it, `sync` deletes nothing on either side, and unites both.
+// Without it, `sync` deletes nothing on either side, and unites both. It counts only for the same
+// folder of the same pool. Its members `pool` and `files` are all that older releases know.
 
+import { join } from "node:path";
 import * as v from "valibot";
-import { messageOf } from "../../../shared/base/errors.ts";
-import type { FileAttributes } from "../../../shared/names/file_attributes.ts";
-import type { LocalEntry } from "./local_tree.ts";
+import { chunkBytesDefault } from "../../../shared/base/limits.ts";
+import type { Mounts } from "../../../shared/sync/inner_disks.ts";
+import type { CommonFile } from "../../../shared/sync/sides.ts";
+import { infoAt, isAbsence, reasonOf } from "./local_entry.ts";
 
-/** A common version: the pool's CID, and what the disk said when the file had this content. */
-export interface CommonFile extends FileAttributes {
-  readonly cid: string;
-  readonly chunkBytes: number;
-  readonly size: number;
-  readonly mtime: number;
-  /** The mode in the pool. A disk may not be able to keep it. */
-  readonly poolMode?: number | undefined;
+/** Which folder of which pool a state is about. */
+export interface Binding {
+  readonly pool: string;
+  readonly folder: string;
+  readonly hidesNames: boolean;
 }
 
-/** Common versions by their name below the folder. */
-export type CommonFiles = Map<string, CommonFile>;
+/** What `sync` remembers between rounds. */
+export interface SyncState {
+  /** Common versions by their name below the folder. */
+  readonly common: Map<string, CommonFile>;
+  mounts: Mounts;
+  /** Whether a mass deletion waits for consent. */
+  wereRefused: boolean;
+  /** An older release wrote it, and did not note the folder of the pool. */
+  isUnbound: boolean;
+  /** It was copied here with the folder, and that copy may lack files. */
+  isCopy: boolean;
+}
 
 /** No push and no sync sends this file (local_name.ts). */
 const stateName = ".skyring-sync";
-/** A file that changes twice within this time may keep its date, so that its content is read. */
-const sureMs = 2_000;
 
+const number = v.optional(v.number());
 const fileShape = v.object({
   cid: v.string(),
   chunkBytes: v.number(),
   size: v.number(),
   mtime: v.number(),
-  mode: v.optional(v.number()),
-  poolMode: v.optional(v.number()),
+  ctime: number,
+  inode: number,
+  mode: number,
+  poolMode: number,
+  hash: v.optional(v.string()),
+  wasIgnored: v.optional(v.boolean()),
 });
-const stateShape = v.object({ pool: v.string(), files: v.record(v.string(), fileShape) });
+const stateShape = v.object({
+  pool: v.string(),
+  folder: v.optional(v.string()),
+  hidesNames: v.optional(v.boolean()),
+  root: v.optional(v.object({ inode: v.number(), born: v.number() })),
+  mounts: v.optional(v.array(v.tuple([v.string(), v.string()])), []),
+  wereRefused: v.optional(v.boolean(), false),
+  // Not v.record(), which drops files named `constructor` or `prototype`.
+  files: v.custom<object>((files) => typeof files === "object" && files !== null),
+});
 
-/** Reads the state. It counts only for the same folder of the same pool. @throws never */
-export function readState(root: string, pool: string): CommonFiles {
+/** The state of a folder that was never synced. */
+export function emptyState(): SyncState {
+  const flags = { wereRefused: false, isUnbound: false, isCopy: false };
+  return { common: new Map(), mounts: new Map(), ...flags };
+}
+
+/** Whether a folder has a state. */
+export function hasState(root: string): boolean {
+  return infoAt(join(root, stateName)) !== undefined;
+}
+
+/** The text of a folder's state; undefined without one. @throws the system's error */
+export function readStateText(root: string): string | undefined {
   try {
-    const state = v.parse(stateShape, JSON.parse(Deno.readTextFileSync(`${root}/${stateName}`)));
-    return new Map(state.pool === pool ? Object.entries(state.files) : []);
+    return Deno.readTextFileSync(join(root, stateName));
   } catch (error) {
-    if (!(error instanceof Deno.errors.NotFound)) {
-      console.error(`skyring: both sides are compared anew: ${messageOf(error)}`);
-    }
-    return new Map();
+    if (isAbsence(error)) return undefined;
+    throw error;
   }
 }
 
-/** Writes the state in one step. @throws the system's error */
-export function writeState(root: string, pool: string, files: CommonFiles): void {
-  const path = `${root}/${stateName}`;
-  Deno.writeTextFileSync(`${path}.new`, JSON.stringify({ pool, files: Object.fromEntries(files) }));
+/** Reads the text of a state. `anew` says why it does not count, if people should know that. */
+export function parseState(
+  text: string,
+  { root, binding }: { readonly root: string; readonly binding: Binding },
+): { readonly state: SyncState; readonly anew?: string } {
+  try {
+    const read = v.parse(stateShape, JSON.parse(text));
+    const { folder = binding.folder, hidesNames = binding.hidesNames } = read;
+    // Whatever the folder was synced with, the disks in it are the same.
+    const empty = { ...emptyState(), mounts: new Map(read.mounts) };
+    if (read.pool !== binding.pool) {
+      return { state: empty, anew: "it was synced with another pool" };
+    }
+    if (folder !== binding.folder) return { state: empty, anew: `it was synced with ${folder}/` };
+    if (hidesNames !== binding.hidesNames) {
+      return {
+        state: empty,
+        anew: `it was synced ${hidesNames ? "with" : "without"} --hide-names`,
+      };
+    }
+    for (const [name, file] of Object.entries(read.files)) {
+      const composed = name.normalize("NFC");
+      if (name === composed || !empty.common.has(composed)) {
+        empty.common.set(composed, v.parse(fileShape, file));
+      }
+    }
+    const now = identityOf(root);
+    const isCopy = read.root !== undefined && read.root.inode !== now.inode &&
+      read.root.born !== now.born;
+    const isUnbound = read.folder === undefined;
+    return { state: { ...empty, wereRefused: read.wereRefused, isUnbound, isCopy } };
+  } catch (error) {
+    return { state: emptyState(), anew: `its ${stateName} is damaged (${reasonOf(error)})` };
+  }
+}
+
+/** The text of a state. */
+export function stateText(
+  { common, mounts, wereRefused, isUnbound }: SyncState,
+  { root, binding }: { readonly root: string; readonly binding: Binding },
+): string {
+  const files = [...common].map(([name, { isRecent, hash, ...file }]) => [name, {
+    ...file,
+    // Without a stamp the next run hashes the file, and so does an older release.
+    ...(isRecent === true || file.ctime === undefined ? { mtime: -1, ctime: undefined } : {}),
+    hash: file.size > chunkBytesDefault ? hash : undefined,
+  }]);
+  return JSON.stringify({
+    ...(isUnbound ? { pool: binding.pool } : binding),
+    root: identityOf(root),
+    mounts: [...mounts],
+    wereRefused,
+    files: Object.fromEntries(files),
+  });
+}
+
+/** Writes the text in one step, which also survives a loss of power. @throws the system's error */
+export function writeStateText(root: string, text: string): void {
+  const path = join(root, stateName);
+  const bytes = new TextEncoder().encode(text);
+  try {
+    using file = Deno.openSync(`${path}.new`, { write: true, create: true, truncate: true });
+    for (let at = 0; at < bytes.length;) at += file.writeSync(bytes.subarray(at));
+    file.syncSync();
+  } catch (error) {
+    if (infoAt(`${path}.new`) !== undefined) Deno.removeSync(`${path}.new`);
+    throw error;
+  }
   Deno.renameSync(`${path}.new`, path);
 }
 
-/** A common version from a local file with this content. `now` in ms since the epoch. */
-export function commonOf(
-  { size, mtime, mode }: LocalEntry,
-  { cid, chunkBytes, poolMode, now }: Pick<CommonFile, "cid" | "chunkBytes" | "poolMode"> & {
-    readonly now: number;
-  },
-): CommonFile {
-  const isSure = now - mtime > sureMs;
-  return {
-    cid,
-    chunkBytes,
-    size,
-    mtime: isSure ? mtime : -1,
-    ...(mode === undefined ? {} : { mode }),
-    ...(poolMode === undefined ? {} : { poolMode }),
-  };
+/** A rename keeps both values, and a copy neither. Some disks change one of them by themselves. */
+function identityOf(root: string): { readonly inode: number; readonly born: number } {
+  const { ino, birthtime } = Deno.statSync(root);
+  return { inode: ino ?? 0, born: birthtime?.getTime() || 0 };
 }

@@ -49,7 +49,8 @@ function readBytes(path: string): Buffer {
   }
 }
 
-function decodeText(bytes: Uint8Array): string {
+/** The text of such a file by its bytes. @throws an error that names the line which is no text */
+export function decodeText(bytes: Uint8Array): string {
   // Files that were joined with `cat` have a byte order mark at the start of each part.
   const decoded = new TextDecoder(encodingOf(bytes)).decode(bytes).replace(/^\uFEFF+/gm, "");
   // Beside line feeds, a lone carriage return is content: macOS has files named "Icon\r".

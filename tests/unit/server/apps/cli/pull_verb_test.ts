@@ -74,3 +74,21 @@ Deno.test("pull -r says when the disk takes two names for one, and keeps the fir
     assert.equal(await Deno.readTextFile(join(folder, "dir/b")), "three");
   });
 });
+
+Deno.test("pull -r writes what may be old, and fails", async () => {
+  let listed: unknown;
+  for (const doubted of ["file", "list"]) {
+    await withVerbs(async ({ folder, pool, store, run }) => {
+      await store("dir/a", "text");
+      const file = pool.files.get("dir/a") ?? assert.fail();
+      if (doubted === "file") pool.files.set("dir/a", { ...file, stale: true });
+      listed = doubted === "list" ? file : undefined;
+      const message = /Cannot be sure that .* is up to date: too few nodes answer for .*dir\//;
+      await assert.rejects(run("pull", "-r", "dir"), { exitCode: 4, message });
+      assert.deepEqual(await textsIn(folder), { "dir/a": "text" });
+    }, ({ method, url }) => {
+      if (listed === undefined || method !== "GET" || !url.includes("/api/files?")) return;
+      return Response.json({ items: [listed], next: null }, { headers: { "skyring-stale": "1" } });
+    });
+  }
+});

@@ -36,14 +36,15 @@ Deno.test("push -r passes unfinished pulls by, and says so", async () => {
 });
 
 Deno.test("push -r and sync store the others when a name cannot be stored", async () => {
-  await withVerbs(async ({ folder, pool, run }) => {
+  await withVerbs(async ({ folder, pool, run, warnings }) => {
     const script =
-      `mkdir dir && cd dir && touch good "$(printf 'M\\374nchen')" "$(printf 'Icon\\r')"`;
+      `mkdir dir && cd dir && touch good "$(printf 'M\\374nchen')" "$(printf 'line\\r')"`;
     await new Deno.Command("sh", { args: ["-c", script], cwd: folder }).output();
     await assert.rejects(run("push", "-r", "dir"), /Cannot push 2 of 3 files/);
     assert.deepEqual([...pool.files.keys()], ["dir/good"]);
-    const { complaints } = await run("sync", "--once", "dir", "other");
-    assert.match(complaints, /M.nchen stays here: its name is not in UTF-8.*Icon.* stays here:/s);
+    warnings.length = 0;
+    await assert.rejects(run("sync", "--once", "dir", "other"), /Cannot sync 2 of 3 files/);
+    assert.match(warnings.join(), /M.nchen: its name is not in UTF-8.*line.*control character/s);
     assert.deepEqual([...pool.files.keys()], ["dir/good", "other/good"]);
   });
 });

@@ -157,3 +157,34 @@ Deno.test("pull NAME DIR/ makes the folder", async () => {
     assert.equal(await Deno.readTextFile(join(folder, "new/note")), "text");
   });
 });
+
+Deno.test("push -r and pull -r carry an edit that keeps size and date", async () => {
+  await withVerbs(async ({ folder, pool, run }) => {
+    await Deno.mkdir(join(folder, "dir"));
+    for (const name of ["a", "b"]) await write(join(folder, "dir", name), "first");
+    await run("push", "-r", "dir");
+    await run("pull", "-r", "dir", "back");
+    await write(join(folder, "dir/a"), "other");
+    assert.match((await run("push", "-r", "dir")).said, /^pushed 1 files/);
+    for (const [name, file] of pool.files) {
+      pool.files.set(name, { ...file, modifiedAt: Date.now() });
+    }
+    await run("pull", "-r", "dir", "back");
+    assert.equal(await Deno.readTextFile(join(folder, "back/a")), "other");
+  });
+});
+
+Deno.test("pull keeps a local file that is written during the download", async () => {
+  let meanwhile = () => Promise.resolve();
+  await withVerbs(async ({ folder, store, run }) => {
+    const path = join(folder, "note");
+    meanwhile = () => write(path, "mine!");
+    await store("note", "first");
+    await store("note", "second");
+    for (const isThere of [false, true]) {
+      if (isThere) await write(path, "first");
+      await assert.rejects(run("pull", "note"), /it changed meanwhile/);
+      assert.equal(await Deno.readTextFile(path), "mine!");
+    }
+  }, async ({ url }) => void (url.endsWith("/note") && await meanwhile()));
+});

@@ -2,7 +2,11 @@
 
 import assert from "node:assert/strict";
 import { join } from "node:path";
+import { generateIdentity, identityToRecipient } from "age-encryption";
+import { encryptedBody } from "../../../../../web/client/encryption.ts";
+import { bodyOf } from "../../../../../web/client/sent_body.ts";
 import { identity, recipient } from "../../../../client/encryption_cases.ts";
+import { change, textsOf } from "./synced_folders.ts";
 import { withVerbs } from "./verb_bench.ts";
 
 Deno.test("push --encrypt stores what only the key's owner can pull", async () => {
@@ -21,4 +25,32 @@ Deno.test("push --encrypt stores what only the key's owner can pull", async () =
     await assert.rejects(run("pull", "--identity", "key", "plain", "x"), /not encrypted/);
     await assert.rejects(run("push", "--to", recipient, "plain"), /works with --encrypt/);
   });
+});
+
+Deno.test("push --encrypt stores nothing for a file without keys, and obeys new keys", async () => {
+  await withVerbs(async ({ folder, pool, run }) => {
+    const other = await generateIdentity();
+    const otherRecipient = await identityToRecipient(other);
+    change(folder, "empty", "# no key yet\n\n");
+    change(folder, "key", `\ufeff${other}\r\n`);
+    for (const name of ["a", "b"]) change(folder, `dir/${name}`, name);
+    await Deno.symlink("a", join(folder, "dir/link"));
+    await assert.rejects(run("push", "--encrypt", "--to", "empty", "dir/a"), /it has none/);
+    assert.equal(pool.files.size, 0);
+    await run("push", "-r", "--encrypt", "--to", recipient, "dir");
+    for (const [name, file] of pool.files) {
+      pool.files.set(name, { ...file, modifiedAt: Date.now() });
+    }
+    const again = await run("push", "-r", "--encrypt", "--to", otherRecipient, "dir");
+    assert.match(again.complaints, /3 unchanged files not encrypted again; --force/);
+    await run("push", "--encrypt", "--to", otherRecipient, "--as", "dir/a", "dir/a");
+    await run("pull", "--identity", "key", "dir/a", "alone");
+    await run("push", "-r", "--force", "--encrypt", "--to", otherRecipient, "dir");
+    await run("pull", "-r", "--identity", "key", "dir", "back");
+    assert.deepEqual(textsOf(join(folder, "back")), { a: "a", b: "b", link: "-> a" });
+  });
+});
+
+Deno.test("the client library refuses to encrypt for an empty list of keys", async () => {
+  await assert.rejects(encryptedBody(bodyOf("text"), { recipients: [] }), /no key was given/);
 });

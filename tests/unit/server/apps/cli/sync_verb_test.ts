@@ -1,94 +1,11 @@
-// Two machines change their copies of a folder at random, and `sync` brings them in step. A simple
-// model says which contents must exist afterwards: it knows what each machine changed, and nothing
-// of how the merge works.
+// What `sync` does with deletions, folders and permissions, and while it keeps running.
 
 import assert from "node:assert/strict";
-import { dirname, join } from "node:path";
-import { createPrng } from "../../../../../shared/base/prng.ts";
-import { kindOf } from "../../../../../shared/names/file_attributes.ts";
+import { join } from "node:path";
 import { waitFor } from "../../../../../shared/peer/wait.ts";
 import { until } from "../../../../e2e/until.ts";
-import { type VerbBench, withVerbs } from "./verb_bench.ts";
-
-type Contents = Map<string, string>;
-
-/** All regular files below a folder, without the state of `sync`. */
-function contentsOf(root: string, inner = ""): Contents {
-  const found: Contents = new Map();
-  for (const { name, isDirectory } of Deno.readDirSync(join(root, inner))) {
-    const path = inner === "" ? name : `${inner}/${name}`;
-    if (name.startsWith(".skyring-")) continue;
-    if (!isDirectory) found.set(path, Deno.readTextFileSync(join(root, path)));
-    else for (const [below, text] of contentsOf(root, path)) found.set(below, text);
-  }
-  return found;
-}
-
-function change(root: string, name: string, text: string | undefined): void {
-  const path = join(root, name);
-  if (text === undefined) return Deno.removeSync(path);
-  Deno.mkdirSync(dirname(path), { recursive: true });
-  Deno.writeTextFileSync(path, text);
-}
-
-/** What must exist of one name, after one or both machines changed it or not. */
-function expected(
-  base: string | undefined,
-  one: string | undefined,
-  other: string | undefined,
-): string[] {
-  const changed = [one, other].filter((text) => text !== base);
-  const left = changed.length === 0 ? [base] : changed;
-  return [...new Set(left)].flatMap((text) => text ?? []);
-}
-
-/** The name without what `sync` adds to keep both versions. */
-function stemOf(name: string): string {
-  return name.replaceAll(/ \(other version( \d+)?\)/g, "");
-}
-
-async function syncBoth({ run }: VerbBench): Promise<void> {
-  for (const side of ["one", "two", "one", "two"]) {
-    await run("sync", "--once", "--force", side, "shared");
-  }
-}
-
-Deno.test("sync loses no change of two machines, and brings no deleted file back", async () => {
-  await withVerbs(async (bench) => {
-    const { folder, pool } = bench;
-    const seed = Math.floor(Math.random() * 2 ** 31);
-    const prng = createPrng(seed);
-    const pick = <T>(items: readonly T[]) => items[prng.int(items.length)] as T;
-    const names = ["a.txt", "b", "d/a.txt", "d/e/c", "f/g/h"];
-    const roots = ["one", "two"].map((side) => join(folder, side));
-    roots.forEach((root) => Deno.mkdirSync(root));
-    for (let round = 0; round < 25; round++) {
-      const base = contentsOf(roots[0] ?? "");
-      for (const root of roots) {
-        for (let count = prng.int(4); count > 0; count--) {
-          const name = pick(names);
-          const isThere = contentsOf(root).has(name);
-          change(root, name, isThere && prng.int(3) === 0 ? undefined : pick(["1", "2", "34"]));
-        }
-      }
-      const [one = new Map(), two = new Map()] = roots.map((root) => contentsOf(root));
-      const all = new Set([...base.keys(), ...one.keys(), ...two.keys()]);
-      const model = [...all].flatMap((name) =>
-        expected(base.get(name), one.get(name), two.get(name))
-          .map((text) => `${stemOf(name)}: ${text}`)
-      );
-      await syncBoth(bench);
-      const [left = new Map(), right] = roots.map((root) => contentsOf(root));
-      const text = `seed ${seed}, round ${round}`;
-      assert.deepEqual(left, right, text);
-      const found = [...left].map(([name, content]) => `${stemOf(name)}: ${content}`);
-      assert.deepEqual(found.sort(), model.sort(), text);
-      const stored = [...pool.files.values()].filter((file) => kindOf(file) === "file")
-        .map(({ name }) => name.slice("shared/".length));
-      assert.deepEqual(stored.sort(), [...left.keys()].sort(), text);
-    }
-  });
-});
+import { change, contentsOf, syncBoth } from "./synced_folders.ts";
+import { withVerbs } from "./verb_bench.ts";
 
 Deno.test("sync asks before it deletes most files, and unites a new folder with the pool", async () => {
   await withVerbs(async (bench) => {
@@ -210,9 +127,10 @@ Deno.test("sync keeps a folder private that one machine deletes and another one 
 });
 
 Deno.test("sync deletes nothing of a folder that it cannot read", async () => {
-  await withVerbs(async ({ folder, pool, run }) => {
+  await withVerbs(async ({ folder, pool, run, warnings }) => {
     const root = join(folder, "one");
     change(root, "cafe\u0301/menu", "soup");
+    change(root, "other", "text");
     await run("sync", "--once", "one");
     const closed = { readDirSync: "cafe\u0301", lstatSync: "cafe\u0301/menu" };
     for (const [method, inner] of Object.entries(closed)) {
@@ -222,11 +140,12 @@ Deno.test("sync deletes nothing of a folder that it cannot read", async () => {
         throw new Deno.errors.PermissionDenied("it may not be read");
       });
       try {
-        assert.match((await run("sync", "--once", "one")).complaints, /stays here: it may not be/);
+        await assert.rejects(run("sync", "--once", "one"), /Cannot sync 1 of/);
+        assert.match(warnings.splice(0).join(), /^one\/caf\u00e9(\/menu)?: it may not be read$/);
       } finally {
         Reflect.set(Deno, method, real);
       }
-      assert.deepEqual([...pool.files.keys()], ["one/caf\u00e9/menu"]);
+      assert.deepEqual([...pool.files.keys()].sort(), ["one/caf\u00e9/menu", "one/other"]);
     }
   });
 });

@@ -18,6 +18,8 @@ export interface VerbBench {
   readonly pool: MemoryPool;
   /** What a person answers to the next questions. Without an answer there is no terminal. */
   readonly answers: string[];
+  /** All warnings so far, also those of verbs that failed or still run. */
+  readonly warnings: string[];
   /** Stores a text under a name without the command line. */
   store(name: string, text: string): Promise<void>;
   /** Runs a verb. @returns its output and its warnings; @throws {CliFailure} as it does */
@@ -46,11 +48,13 @@ export async function withVerbs(
   const { signal } = ending;
   const client = new SkyringClient(`http://127.0.0.1:${port}`, { token: testToken, signal });
   const answers: string[] = [];
+  const warnings: string[] = [];
   try {
     await use({
       folder,
       pool,
       answers,
+      warnings,
       interrupt: () => ending.abort(),
       store: async (name, text) => {
         const body = ReadableStream.from([new TextEncoder().encode(text)]);
@@ -60,6 +64,7 @@ export async function withVerbs(
         const args = parseCliArguments(words, verbs);
         const lines: string[] = [];
         const complaints: string[] = [];
+        const warn = (line: string) => [complaints, warnings].forEach((all) => all.push(line));
         const terminal = {
           json: false,
           quiet: false,
@@ -71,8 +76,8 @@ export async function withVerbs(
           table: (rows: ReadonlyArray<readonly string[]>) => void lines.push(...tableLines(rows)),
           writeBytes: () => Promise.resolve(),
           complain: (text: string) => void complaints.push(text),
-          warn: (line: string) => void complaints.push(line),
-          remark: (line: string) => void complaints.push(line),
+          warn,
+          remark: warn,
           ask: (question: string) => {
             const answer = answers.shift();
             if (answer !== undefined) complaints.push(question);

@@ -2,7 +2,7 @@
 // what they had in common after the last time. What changed on one side goes to the other. If both
 // have changed, nothing is lost: both versions stay, and a change counts more than a deletion.
 
-import { type FileAttributes, isPrivate, kindOf } from "./file_attributes.ts";
+import { type FileAttributes, isPrivate, kindOf } from "../names/file_attributes.ts";
 
 /** A name on both sides. */
 export interface BothSides {
@@ -32,7 +32,6 @@ export type ModeStep = "nothing" | "set mode here" | "set mode there";
 /**
  * Decides about the permissions of a name whose content is the same. `base` has those that each
  * side had the last time, because some disks keep none. If both changed, the pool's count.
- * @throws never
  */
 export function modeStep(
   { here, there, base }: {
@@ -53,7 +52,7 @@ export function modeStep(
   return isPrivate(there) ? "set mode here" : "set mode there";
 }
 
-/** Decides about one name. @throws never */
+/** Decides about one name. */
 export function mergeStep(sides: BothSides): MergeStep {
   const { base, here, there, isHereBase, isThereBase, isSame } = sides;
   if (here === there && (!here || isSame)) return "nothing";

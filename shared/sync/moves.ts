@@ -1,0 +1,66 @@
+// Finds renamed files by their content: a deletion and a new file with the same bytes are a move.
+// A move sends no bytes, keeps the file's versions, and does not count as a deletion.
+
+import { kindOf } from "../names/file_attributes.ts";
+import { bare, type Deed, foldersAbove, isFolder, type Sides, type Step } from "./sides.ts";
+
+type SidesWithCids = Sides & { readonly cids: ReadonlyMap<string, readonly string[]> };
+
+/** The same steps, with a move in the place of each such pair. */
+export function pairMoves(steps: readonly Step[], sides: SidesWithCids): Step[] {
+  const { here, there, common, cids } = sides;
+  const files = (deed: Deed) => steps.filter((step) => step.deed === deed && !isFolder(step.name));
+  const offer = (step: Step, cid: string | undefined): Offer[] => {
+    const file = here.get(step.name) ?? there.get(step.name);
+    return file ? [{ step, content: `${kindOf(file)} ${cid}`, isEmpty: file.size === 0 }] : [];
+  };
+  // Moves come before deletions, so nothing that is deleted later may lie in their way.
+  const isFree = (name: string) =>
+    !here.has(name) && !here.has(`${name}/`) &&
+    !foldersAbove(name).some((folder) => here.has(bare(folder)));
+  const pairs = [
+    ...paired("move there", {
+      gone: files("delete there").flatMap((step) => {
+        const base = common.get(step.name);
+        return offer(step, base?.hash ?? base?.cid);
+      }),
+      come: files("push").filter(({ name }) => !there.has(name))
+        .flatMap((step) => cids.get(step.name)?.flatMap((cid) => offer(step, cid)) ?? []),
+    }),
+    ...paired("move here", {
+      gone: files("delete here").flatMap((step) => offer(step, common.get(step.name)?.cid)),
+      come: files("pull").filter(({ name }) => isFree(name))
+        .flatMap((step) => offer(step, there.get(step.name)?.cid)),
+    }),
+  ];
+  const moved = new Set(pairs.flatMap(({ name, from }) => [name, from]));
+  return [...steps.filter(({ name }) => !moved.has(name)), ...pairs];
+}
+
+interface Offer {
+  readonly step: Step;
+  readonly content: string;
+  readonly isEmpty: boolean;
+}
+
+/** Files that kept their last name pair first. Empty files are all alike, and pair only so. */
+function paired(
+  deed: Deed,
+  { gone, come }: { readonly gone: readonly Offer[]; readonly come: readonly Offer[] },
+): Step[] {
+  const used = new Set<Step>();
+  const moves: Step[] = [];
+  for (const needsName of [true, false]) {
+    const isOpen = ({ step, isEmpty }: Offer) => !used.has(step) && (needsName || !isEmpty);
+    const keyOf = ({ step: { name }, content }: Offer) =>
+      needsName ? `${content} ${name.slice(name.lastIndexOf("/") + 1)}` : content;
+    const sources = Map.groupBy(gone.filter(isOpen).reverse(), keyOf);
+    for (const target of come) {
+      const source = isOpen(target) ? sources.get(keyOf(target))?.pop() : undefined;
+      if (source === undefined) continue;
+      used.add(source.step).add(target.step);
+      moves.push({ deed, name: target.step.name, from: source.step.name });
+    }
+  }
+  return moves;
+}

@@ -1,0 +1,147 @@
+// What a round of `sync` knows: the folder on the disk ("here"), the folder in the pool ("there"),
+// and what both had in common after the last round. All three use the same names: paths below the
+// synced folder, in NFC, with `/` at the end of a folder.
+
+import type { FileAttributes } from "../names/file_attributes.ts";
+
+/** What the disk says about a file without reading it. Times in ms since the epoch. */
+export interface Stamp {
+  readonly size: number;
+  readonly mtime: number;
+  /** The last change of any kind. Programs can set mtime back, but not ctime. */
+  readonly ctime: number;
+  /** 0 on disks without inode numbers. */
+  readonly inode: number;
+}
+
+/** A file, link or folder on the disk. */
+export interface DiskFile extends Stamp, Pick<FileAttributes, "mode"> {}
+
+/** Content in the pool. */
+export interface Content extends FileAttributes {
+  readonly cid: string;
+  readonly size: number;
+  readonly chunkBytes?: number | undefined;
+  /**
+   * The CID that these bytes got when a local file was hashed. It differs from `cid` for a file
+   * that was joined from uneven parts.
+   */
+  readonly hash?: string | undefined;
+}
+
+/** A version that both sides had. `mode` and the stamp are those of the disk. */
+export interface CommonFile extends Content {
+  readonly chunkBytes: number;
+  readonly mtime: number;
+  /** Without it the stamp proves nothing, and the file is hashed. */
+  readonly ctime?: number | undefined;
+  readonly inode?: number | undefined;
+  /** The mode in the pool. A disk may not be able to keep it. */
+  readonly poolMode?: number | undefined;
+  /** The stamp was taken so soon after a change that another change may not alter it. */
+  readonly isRecent?: boolean | undefined;
+  /** Nobody watched the name for a while, so its absence on one side is no deletion. */
+  readonly wasIgnored?: boolean | undefined;
+}
+
+/** Why a name, and all below it, is left as it is on both sides. */
+export interface Hold {
+  /** Without it the name just waits for a later round. */
+  readonly why?: string | undefined;
+  /** Whether that is a fault also when the pool has nothing under this name. */
+  readonly isFault?: boolean | undefined;
+}
+
+/** Both sides and their common past. */
+export interface Sides {
+  readonly here: ReadonlyMap<string, DiskFile>;
+  readonly there: ReadonlyMap<string, Content>;
+  readonly common: ReadonlyMap<string, CommonFile>;
+  /** By names without a slash at the end. */
+  readonly held: ReadonlyMap<string, Hold>;
+}
+
+/** A name that cannot be synced. */
+export interface Fault {
+  readonly name: string;
+  readonly why: string;
+}
+
+/** What is done about a name. */
+export type Deed =
+  | "push"
+  | "pull"
+  | "delete here"
+  | "delete there"
+  | "move here"
+  | "move there"
+  | "set mode here"
+  | "set mode there"
+  /** The local file becomes a conflict copy, and the pool's file takes its place. */
+  | "keep both"
+  /** The local file or folder becomes a conflict copy. The next round fills its place. */
+  | "set aside"
+  /** The local file or folder gets the capitals that it has in the pool now. */
+  | "respell"
+  /** A folder with files is no longer private, so the pool needs no mark for it. */
+  | "delete mark";
+
+/** One change. */
+export interface Step {
+  readonly deed: Deed;
+  readonly name: string;
+  /** The old name of what is moved or respelled. */
+  readonly from?: string;
+}
+
+/** FAT keeps times in steps of two seconds, and Deno cuts ctime to whole seconds. */
+const coarseMs = 3_000;
+/** A ctime further ahead comes from a clock that was set back, not from a file server's clock. */
+const aheadMsMax = 86_400_000;
+
+/** Whether a file can change at the time `now` and still keep this stamp. */
+export function isRecent({ mtime, ctime }: Stamp, now: number): boolean {
+  return Math.abs(now - mtime) <= coarseMs || (now - ctime <= coarseMs && ctime - now < aheadMsMax);
+}
+
+/** Whether both stamps are equal. */
+export function isSameStamp(stamp: Stamp, other: Stamp | CommonFile): boolean {
+  return stamp.size === other.size && stamp.mtime === other.mtime &&
+    stamp.ctime === other.ctime && stamp.inode === other.inode;
+}
+
+/** Whether a name is that of a folder. */
+export function isFolder(name: string): boolean {
+  return name.endsWith("/");
+}
+
+/** A name without the slash of a folder. */
+export function bare(name: string): string {
+  return isFolder(name) ? name.slice(0, -1) : name;
+}
+
+/** The folders that a name lies in, the outermost first: `a/` and `a/b/` for `a/b/c/`. */
+export function foldersAbove(name: string): string[] {
+  const folders: string[] = [];
+  for (let at = name.indexOf("/"); at !== -1 && at < name.length - 1;) {
+    folders.push(name.slice(0, at + 1));
+    at = name.indexOf("/", at + 1);
+  }
+  return folders;
+}
+
+/** All folders that one of these names lies in. */
+export function foldersAround(names: Iterable<string>): Set<string> {
+  const folders = new Set<string>();
+  for (const name of names) foldersAbove(name).forEach((folder) => folders.add(folder));
+  return folders;
+}
+
+/** The outermost of the bare names in `tops` that `name` is or lies below. */
+export function topOf(
+  name: string,
+  tops: { readonly size: number; has(name: string): boolean },
+): string | undefined {
+  if (tops.size === 0) return undefined;
+  return [...foldersAbove(name), name].map(bare).find((top) => tops.has(top));
+}

@@ -1,0 +1,235 @@
+// Decides one round of `sync`, in this order:
+//
+//   1. names that the disk takes as equal are held (name_clashes.ts)
+//   2. each file is compared with its common version (three_way.ts)
+//   3. each folder follows from what remains in it, the innermost first
+//   4. where a file and a folder would remain under one name, the local one is set aside
+//   5. a deletion and a new file with the same content become a move (moves.ts)
+//
+// Invariants: no step replaces or deletes a local file whose content is not the common one, no
+// step touches a held name, and a fault concerns one name and what lies below it.
+
+import { isPrivate, kindOf } from "../names/file_attributes.ts";
+import { chunkBytesOf } from "../blocks/file_layout.ts";
+import { pairMoves } from "./moves.ts";
+import { findCaseClashes } from "./name_clashes.ts";
+import {
+  bare,
+  type CommonFile,
+  type Content,
+  type Deed,
+  type Fault,
+  foldersAbove,
+  foldersAround,
+  isFolder,
+  isSameStamp,
+  type Sides,
+  type Step,
+  topOf,
+} from "./sides.ts";
+import { mergeStep, modeStep } from "./three_way.ts";
+
+/** What has to be read from one local file before a round can be planned. */
+export interface ContentCheck {
+  readonly name: string;
+  /** The file may have one of these contents. */
+  readonly contents: readonly Content[];
+  /** It may be a file that was moved here, which its hashes with these block sizes would show. */
+  readonly chunkSizes: readonly number[];
+}
+
+/** Both sides after the checks. */
+export interface CheckedSides extends Sides {
+  /** The CIDs that each checked file was found to have. */
+  readonly cids: ReadonlyMap<string, readonly string[]>;
+  /** Whether a name lies on a disk that ignores capitals. */
+  readonly ignoresCase: (name: string) => boolean;
+}
+
+/** What a round does. */
+export interface SyncPlan {
+  /** Sorted by name. */
+  readonly steps: readonly Step[];
+  /** Names that need no step: both sides agree on them, or there is nothing to remember. */
+  readonly settled: readonly string[];
+  readonly faults: readonly Fault[];
+}
+
+type Deeds = Map<string, Deed | "nothing">;
+
+/** The local files whose stamp does not tell enough. */
+export function contentChecks({ here, there, common, held }: Sides): ContentCheck[] {
+  const goneSizes = new Map<number, Set<number>>();
+  for (const [name, { size, chunkBytes }] of common) {
+    if (!here.has(name)) goneSizes.set(size, (goneSizes.get(size) ?? new Set()).add(chunkBytes));
+  }
+  return [...here].flatMap(([name, local]) => {
+    if (isFolder(name) || topOf(name, held) !== undefined) return [];
+    const [base, remote] = [common.get(name), there.get(name)];
+    const isUntouched = base !== undefined && isSameStamp(local, base);
+    const contents = [
+      isUntouched ? undefined : base,
+      remote?.cid === base?.cid ? undefined : remote,
+    ]
+      .flatMap((each) => each?.size === local.size && kindOf(each) === kindOf(local) ? [each] : []);
+    const chunkSizes = remote === undefined && !isUntouched ? goneSizes.get(local.size) ?? [] : [];
+    const check = { name, contents, chunkSizes: [...chunkSizes] };
+    return contents.length + check.chunkSizes.length > 0 ? [check] : [];
+  });
+}
+
+/** Plans one round. */
+export function planRound(given: CheckedSides): SyncPlan {
+  const clashes = findCaseClashes(given);
+  const sides = { ...given, held: new Map([...given.held, ...clashes.held]) };
+  const { here, there, common, held } = sides;
+  const deeds: Deeds = new Map();
+  const names = [...new Set([...common.keys(), ...here.keys(), ...there.keys()])];
+  const free = names.filter((name) => topOf(name, held) === undefined);
+  for (const name of free) if (!isFolder(name)) deeds.set(name, fileDeed(name, sides));
+  planFolders(free.filter(isFolder), { sides, deeds });
+  const faults = [...heldFaults(sides), ...separateFilesFromFolders(sides, deeds)];
+  const steps: Step[] = [];
+  const settled: string[] = [];
+  for (const [name, deed] of deeds) {
+    if (deed === "nothing") settled.push(name);
+    else steps.push({ deed, name });
+  }
+  const all = [...clashes.steps, ...pairMoves(steps.sort(byName), sides)];
+  return { steps: all.sort(byName), settled, faults: faults.sort(byName) };
+}
+
+/** The common version of a local file that has this content of the pool. */
+export function commonOf(
+  local: Pick<CommonFile, "mtime" | "ctime" | "inode" | "mode" | "isRecent">,
+  { cid, size, chunkBytes = chunkBytesOf(size), hash, mode: poolMode }: Content,
+): CommonFile {
+  const { mtime, ctime, inode, mode, isRecent } = local;
+  return { cid, chunkBytes, size, mtime, ctime, inode, mode, poolMode, hash, isRecent };
+}
+
+function byName(one: { readonly name: string }, other: { readonly name: string }): number {
+  return one.name < other.name ? -1 : 1;
+}
+
+/** The common version, unless it would turn a time of being ignored into a deletion. */
+function baseOf(name: string, { here, there, common }: Sides): CommonFile | undefined {
+  const base = common.get(name);
+  return base?.wasIgnored === true && !(here.has(name) && there.has(name)) ? undefined : base;
+}
+
+function fileDeed(name: string, sides: CheckedSides): Deed | "nothing" {
+  const [here, there, base] = [sides.here.get(name), sides.there.get(name), baseOf(name, sides)];
+  const has = (content: Content | undefined) =>
+    here !== undefined && content !== undefined && kindOf(here) === kindOf(content) &&
+    ((content.cid === base?.cid && isSameStamp(here, base)) ||
+      sides.cids.get(name)?.includes(content.cid) === true);
+  const deed = mergeStep({
+    base: base !== undefined,
+    here: here !== undefined,
+    there: there !== undefined,
+    isHereBase: has(base),
+    isThereBase: base !== undefined && there?.cid === base.cid && kindOf(there) === kindOf(base),
+    isSame: has(there),
+  });
+  return deed === "nothing" ? modeDeed(name, sides) : deed;
+}
+
+function modeDeed(name: string, sides: Sides): Deed | "nothing" {
+  const [here, there, base] = [sides.here.get(name), sides.there.get(name), sides.common.get(name)];
+  // Systems differ in the permissions that they show for links, and use none of them.
+  if (here === undefined || there === undefined || kindOf(here) === "link") return "nothing";
+  return modeStep({ here, there, base: base && { here: base, there: { mode: base.poolMode } } });
+}
+
+/** The names of one side that the round does not delete. */
+function remaining(side: ReadonlyMap<string, unknown>, deeds: Deeds): string[] {
+  return [...side.keys()].filter((name) => {
+    const deed = deeds.get(name);
+    return deed !== "delete here" && deed !== "delete there";
+  });
+}
+
+/** The pool has a mark only for a folder that is private or was empty. */
+function planFolders(
+  folders: readonly string[],
+  { sides, deeds }: { readonly sides: Sides; readonly deeds: Deeds },
+): void {
+  const { here, there, held } = sides;
+  const planned = new Set(folders);
+  const others = (side: ReadonlyMap<string, unknown>) =>
+    remaining(side, deeds).filter((name) => !planned.has(name));
+  const filledThere = foldersAround(others(there));
+  const filled = foldersAround(others(here)).union(filledThere);
+  const occupied = foldersAround(held.keys());
+  const wasFilled = foldersAround(here.keys());
+  const decide = (name: string): Deed | "nothing" => {
+    const [local, mark, base] = [here.get(name), there.get(name), baseOf(name, sides)];
+    if (local === undefined) {
+      if (mark === undefined) return "nothing";
+      return base !== undefined && !filled.has(name) ? "delete there" : "pull";
+    }
+    if (mark !== undefined) {
+      const deed = modeDeed(name, sides);
+      const isOpened = deed === "set mode there" && isPrivate(mark) && !isPrivate(local);
+      return isOpened && filled.has(name) ? "delete mark" : deed;
+    }
+    if (filled.has(name)) {
+      if (!isPrivate(local)) return "nothing";
+      const isOpened = isPrivate({ mode: base?.poolMode }) && filledThere.has(name);
+      return isOpened ? "set mode here" : "push";
+    }
+    // A folder that holds only ignored files is neither deleted nor brought back to the others.
+    if (occupied.has(name)) return "nothing";
+    return base !== undefined || wasFilled.has(name) ? "delete here" : "push";
+  };
+  for (const name of folders.toSorted().reverse()) {
+    const deed = decide(name);
+    deeds.set(name, deed);
+    if (deed === "delete here" || deed === "delete there") continue;
+    if (deed === "push" || there.has(name)) foldersAbove(name).forEach((up) => filled.add(up));
+    if (there.has(name)) foldersAbove(name).forEach((up) => filledThere.add(up));
+  }
+}
+
+/** A pool can have a file and a folder of one name, and a disk cannot. @returns what waits */
+function separateFilesFromFolders({ here, there, held }: Sides, deeds: Deeds): Fault[] {
+  const [restHere, restThere] = [remaining(here, deeds), remaining(there, deeds)];
+  const inPool = new Set(restThere).union(foldersAround(restThere));
+  const all = inPool.union(new Set(restHere));
+  const files = new Set(
+    [...all].filter((name) => all.has(`${name}/`) && topOf(name, held) === undefined),
+  );
+  const faults: Fault[] = [];
+  const waitingFolders = new Set<string>();
+  const aside: string[] = [];
+  for (const name of files) {
+    if (topOf(name, files) !== name && !here.has(name) && !here.has(`${name}/`)) continue;
+    if (inPool.has(name) && inPool.has(`${name}/`)) {
+      const isFileHere = here.has(name);
+      if (isFileHere) waitingFolders.add(name);
+      else deeds.delete(name);
+      const why = `the pool has both ${name} and ${name}/, and a disk can hold only one; ` +
+        "rename one of them in the pool";
+      faults.push({ name: isFileHere ? `${name}/` : name, why });
+    } else {
+      deeds.delete(name);
+      waitingFolders.add(name);
+      aside.push(here.has(name) ? name : `${name}/`);
+    }
+  }
+  for (const [name, deed] of waitingFolders.size > 0 ? deeds : []) {
+    const isInside = [...foldersAbove(name), name]
+      .some((folder) => isFolder(folder) && waitingFolders.has(bare(folder)));
+    if (isInside && deed !== "delete here" && deed !== "delete there") deeds.delete(name);
+  }
+  for (const name of aside) deeds.set(name, "set aside");
+  return faults;
+}
+
+function heldFaults({ there, held }: Sides): Fault[] {
+  const inTheWay = new Set([...there.keys()].map((name) => topOf(name, held)));
+  return [...held].flatMap(([name, { why, isFault = false }]) =>
+    why !== undefined && (isFault || inTheWay.has(name)) ? [{ name, why }] : []
+  );
+}
