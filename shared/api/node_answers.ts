@@ -36,6 +36,10 @@ const node = {
   share,
   roundTripMs: v.nullable(v.number()),
   lastSeenAt: time,
+  features: v.exactOptional(texts),
+  refused: v.exactOptional(
+    v.object({ version: text, mustUpgrade: v.picklist(["it", "this node"]) }),
+  ),
   epoch: count,
   arriving: count,
   tabs: v.exactOptional(v.object({ count, marks: v.array(count) })),

@@ -2,6 +2,8 @@
 // all are cut 3/2: the three go on, the two serve reads and refuse writes, and after the cut all is
 // one again without loss.
 
+import { GetObjectCommand } from "@aws-sdk/client-s3";
+import { getSignedUrl } from "@aws-sdk/s3-request-presigner";
 import assert from "node:assert/strict";
 import { fileKey } from "../../shared/names/file_record.ts";
 import { slotOfKey } from "../../shared/ring/slot.ts";
@@ -10,6 +12,7 @@ import { get, put, store } from "./content.ts";
 import { NetworkSpace } from "./network_space.ts";
 import { filePath, type NodeChild } from "./node_child.ts";
 import { NodePool } from "./node_pool.ts";
+import { sdkClient } from "./s3_sdk.ts";
 import { until } from "./until.ts";
 
 const majority = [0, 1, 2];
@@ -43,6 +46,12 @@ async function cutAndHeal(pool: NodePool, space: NetworkSpace): Promise<void> {
     const lists = await Promise.all(pool.nodes.map((node) => node.json("/api/files?prefix=cut/")));
     return lists.every(({ items }) => items.length === names.length);
   });
+  const made = await pool.node(0).request("/api/access", {
+    method: "POST",
+    headers: { "content-type": "application/json" },
+    body: "{}",
+  });
+  const key = await made.json();
   await cutOne(pool, space);
   const three = majority.map((index) => pool.node(index));
   const theirs = await decidedBy(three);
@@ -51,6 +60,13 @@ async function cutAndHeal(pool: NodePool, space: NetworkSpace): Promise<void> {
   const early = await writeEarly(two);
   await readOnly(two);
   await readsOf(two, before);
+  const ours = names.filter((name) => !theirs.includes(name));
+  const [cutOff, goingOn] = await Promise.all([
+    s3Reads({ ...key, endpoint: pool.node(3).url }, theirs),
+    s3Reads({ ...key, endpoint: pool.node(0).url }, ours),
+  ]);
+  assert.deepEqual(cutOff, theirs.map(() => "503 null"), "the three may have changed these");
+  assert.deepEqual(goingOn, ours.map(() => "200 1"));
   const possible = new Map([...before].map(([name, text]) => [name, new Set([text])]));
   await goOn(three, { theirs, possible });
   await until(
@@ -150,6 +166,17 @@ async function readsOf(nodes: readonly NodeChild[], files: ReadonlyMap<string, s
     assert.ok(served > files.size / 2, `${served} of ${files.size} files at ${node.name}`);
     assert.ok(stale > 0, `${node.name} read without a quorum and did not say so`);
   }
+}
+
+/** The status and `Skyring-Stale` of an S3 GET for each name. */
+function s3Reads(place: Parameters<typeof sdkClient>[0], files: readonly string[]) {
+  return Promise.all(files.map(async (name) => {
+    const [Bucket, Key] = name.split("/");
+    const url = await getSignedUrl(sdkClient(place), new GetObjectCommand({ Bucket, Key }));
+    const response = await fetch(url);
+    await response.text();
+    return `${response.status} ${response.headers.get("skyring-stale")}`;
+  }));
 }
 
 /** The names whose deciders are mostly among these nodes. The nodes' random ids place them. */

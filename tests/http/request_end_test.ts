@@ -29,6 +29,7 @@ async function withFailing(error: Error, use: (served: Served) => Promise<void>)
       port: 0,
       log: logInto(logged),
       signed: createS3Face({
+        hasMajority: () => true,
         own: new OwnRecords(pool),
         pool,
         now: () => now,

@@ -32,6 +32,7 @@ export async function s3Client(
     pool: fixture.services.pool,
     own: fixture.services.own,
     now: () => now,
+    hasMajority: () => true,
     poolKeys: () => [new Uint8Array(32).fill(8)],
   });
   const ask: Ask = async (method, target, { headers = {}, body } = {}) => {

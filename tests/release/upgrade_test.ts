@@ -24,6 +24,9 @@ const corrected = /\/(FoundFiles|DeletedList)\/.*(stale|replicas|modifiedAt|writ
 Deno.test({
   ...needing(["git"], "a pool of the last release is upgraded without a pause"),
   async fn(test) {
+    // Each step needs the pool as the one before left it.
+    const step = async (name: string, fn: () => Promise<void>) =>
+      assert.ok(await test.step(name, fn), name);
     const old = await programOf(lastRelease);
     const flags = ["--secret=secret-of-the-release", `--grace=${graceMs / 1_000}s`];
     await NodePool.with({ nodes: 3, program: old, flags }, async (pool) => {
@@ -32,6 +35,7 @@ Deno.test({
       const cli = cliOf(presentProgram, user);
       const document = await pool.node(0).json("/api/openapi.json");
       const clients = new BusyClients(pool.nodes);
+      await using _stopping = { [Symbol.asyncDispose]: () => clients.stop() };
       const restart = async (node: NodeChild, program: Program) => {
         await clients.spare(node);
         await restartAs(node, program);
@@ -40,7 +44,7 @@ Deno.test({
         await clients.goOn();
       };
 
-      await test.step("node by node, while clients write and read", async () => {
+      await step("node by node, while clients write and read", async () => {
         await clients.goOn();
         assert.match(await cli("nodes"), /n2 +alive .* 0\.1\.0\n/);
         await restart(pool.node(0), withFeature);
@@ -49,8 +53,8 @@ Deno.test({
         assert.match(metrics, /^skyring_node_info\{.*node="n1".*version="0\.1\.0".*\} 1$/m);
         for (const node of pool.nodes.slice(1)) await restart(node, withFeature);
       });
-      await test.step("one node goes back one release", () => restart(pool.node(2), old));
-      await test.step("a feature is refused while a member lacks it, also a stopped one", async () => {
+      await step("one node goes back one release", () => restart(pool.node(2), old));
+      await step("a feature is refused while a member lacks it, also a stopped one", async () => {
         const refusal = /Upgrade and start n2 \(0\.1\.0\)$/;
         assert.match(await useFeature(pool.node(0)), refusal);
         await clients.spare(pool.node(2));
@@ -59,16 +63,15 @@ Deno.test({
         await restart(pool.node(2), withFeature);
       });
       await clients.stop();
-      await test.step("no request failed, and nothing is lost", async () => {
+      await step("no request failed, and nothing is lost", async () => {
         assert.deepEqual(clients.failures, []);
         await clients.assertAllAt(pool.node(2));
         await noHarm({ ...user, pool, cli });
       });
 
-      await test.step("the earlier command line", () =>
-        useCommandLine(cliOf(old, user), user.folder));
-      await test.step("the earlier client library", () => useClientLibrary(old, user.url));
-      await test.step("every route, field and flag is still there", async () => {
+      await step("the earlier command line", () => useCommandLine(cliOf(old, user), user.folder));
+      await step("the earlier client library", () => useClientLibrary(old, user.url));
+      await step("every route, field and flag is still there", async () => {
         const missing = missingIn(await pool.node(0).json("/api/openapi.json"), document);
         assert.deepEqual(missing.filter((path) => !corrected.test(path)), []);
         const before = await flagsOf(old, "server/apps/node/setting_table.ts");
@@ -77,8 +80,8 @@ Deno.test({
         assert.deepEqual(before.filter((flag) => !now.includes(flag)), []);
       });
 
-      await test.step("a refused member is shown as that", () => showsRefused(pool, cli));
-      await test.step("a feature keeps older programs out", () => keepsOut(pool, old));
+      await step("a refused member is shown as that", () => showsRefused(pool, cli));
+      await step("a feature keeps older programs out", () => keepsOut(pool, old));
     });
   },
 });

@@ -17,6 +17,7 @@ import {
   isUnchanged,
   rangeApplies,
 } from "./s3_conditions.ts";
+import { staleHeader } from "../rest/file_pull.ts";
 import { S3Error } from "./s3_error.ts";
 import {
   callerOf,
@@ -152,7 +153,9 @@ export async function getObject(request: S3Request, ports: S3Ports): Promise<Res
     throw noKey(request);
   });
   const { info } = file;
-  const headers = objectHeaders(info, query);
+  // S3 programs read no warning, and beyond a cut the others may have changed the object.
+  if (!ports.hasMajority()) requireCurrent(info);
+  const headers = { ...objectHeaders(info, query), ...staleHeader(info) };
   if (["if-match", "if-unmodified-since"].some((name) => headerOf(request, name) !== undefined)) {
     requireCurrent(info);
   }

@@ -13,7 +13,7 @@ import { S3Error } from "./s3_error.ts";
 import { pathOf, type S3Ports, type S3Request } from "./s3_request.ts";
 import { checkSignature, checkTime, headerOf, queryOf, readClaim } from "./signature.ts";
 
-export interface S3FaceOptions extends KeyPorts {
+export interface S3FaceOptions extends KeyPorts, Pick<S3Ports, "hasMajority"> {
   readonly pool: Pool;
 }
 
@@ -23,6 +23,7 @@ export function createS3Face(options: S3FaceOptions): SignedHandler {
     pool: options.pool,
     own: options.own,
     now: options.now,
+    hasMajority: options.hasMajority,
     held: { bytes: 0 },
   };
   return async (request) => {

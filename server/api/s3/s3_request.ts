@@ -26,6 +26,8 @@ export interface S3Ports {
   readonly own: OwnRecords;
   /** Wall time in ms. */
   readonly now: () => number;
+  /** Whether this node hears most of the pool. If not, the others may go on without it. */
+  readonly hasMajority: () => boolean;
   readonly held: HeldChunks;
 }
 

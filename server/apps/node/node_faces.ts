@@ -7,6 +7,7 @@ import { publicUrlOf } from "../launch/config.ts";
 import { createApp } from "./app.ts";
 import type { EventHub } from "../../api/rest/event_hub.ts";
 import type { SignedHandler } from "../../api/http/raw_request.ts";
+import { hearsCouncil } from "../../engine/membership/opinions.ts";
 import { createS3Face } from "../../api/s3/s3_face.ts";
 import type { LoginCodes } from "../../api/http/login_codes.ts";
 import type { App } from "../../api/rest/routes.ts";
@@ -112,6 +113,7 @@ export function makeS3Face(
   >,
 ): SignedHandler {
   return createS3Face({
+    hasMajority: () => hearsCouncil(network.netmap),
     pool: engines.pool,
     own: engines.own,
     poolKeys: () => network.accessKeys(),
