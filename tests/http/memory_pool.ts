@@ -161,12 +161,12 @@ function writes(
         else replace(name);
         files.delete(name);
       }),
-    setHeaders: (name, edit) =>
+    setHeaders: (name, edit, { mtime } = {}) =>
       attempt(() => {
         const old = need(name);
         const headers = edit(old.headers ?? {});
         if (headers === undefined) throw refusal(old);
-        const info = { ...old, headers, mtime: old.mtime ?? old.modifiedAt };
+        const info = { ...old, headers, mtime: mtime ?? old.mtime ?? old.modifiedAt };
         files.set(name, info);
         return info;
       }),

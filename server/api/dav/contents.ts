@@ -13,7 +13,8 @@ import { requestDigests } from "../http/digests.ts";
 import { contentHeaders } from "../http/media_types.ts";
 import { callerOf, contentLength, refuseServiceWorker } from "../http/requests.ts";
 import { chunksOf, urlOf } from "../http/plain_request.ts";
-import { sendFile } from "../rest/file_pull.ts";
+import { datesOf, sendFile } from "../rest/file_pull.ts";
+import { mtimeHeader, uploadDate } from "./client_dates.ts";
 import { DavError } from "./dav_answers.ts";
 import type { DavPorts, DavRequest } from "./dav_request.ts";
 import { requireAccess } from "./locks.ts";
@@ -34,10 +35,10 @@ export async function getFile({ raw, path }: DavRequest, ports: DavPorts): Promi
   }
   return await sendFile(file, {
     request: raw,
+    dates: datesOf(file, dateOf),
     headers: {
       ...contentHeaders(file.info.name),
       "cache-control": "private, no-cache",
-      "last-modified": new Date(dateOf(file.info)).toUTCString(),
     },
   });
 }
@@ -56,16 +57,36 @@ export async function putFile(request: DavRequest, ports: DavPorts): Promise<Res
   if (before === undefined) await requireParent(name, ports);
   const touched = [{ name, isMember: before === undefined }];
   const keyring = await requireAccess(request, touched, ports);
+  const mtime = uploadDate(raw.headers);
   const { created, info } = await ports.pool.push(chunksOf(raw), {
     name,
     ...callerOf(raw),
     digests: requestDigests(raw.headers),
-    contentLength: contentLength(raw.headers),
-    condition: guarded(keyring, writeCondition(raw.headers)),
+    contentLength: announcedLength(raw.headers),
+    mtime,
+    condition: guarded(keyring, writeCondition(raw.headers, dateOf)),
     inherits: [propertiesHeader, locksHeader],
   });
-  const headers = { etag: etagOf(info.cid) };
+  const headers = {
+    etag: etagOf(info.cid),
+    ...(mtime !== undefined && { [mtimeHeader]: "accepted" }),
+  };
   return new Response(null, { status: created ? 201 : 204, headers });
+}
+
+/**
+ * Finder sends a file in chunks, and its length in a header of its own. A body that ends early, as
+ * behind a proxy that drops chunks, must replace nothing. @throws {SkyringError} short_body
+ */
+function announcedLength(headers: Headers): number | undefined {
+  const [length, text] = [contentLength(headers), headers.get("x-expected-entity-length")];
+  if (text === null) return length;
+  if (!/^\d{1,15}$/.test(text)) {
+    throw new SkyringError("bad_request", "Cannot read X-Expected-Entity-Length: expected bytes");
+  }
+  if (length === undefined || length === Number(text)) return Number(text);
+  const code = length < Number(text) ? "short_body" : "bad_request";
+  throw new SkyringError(code, `Cannot store file: ${length} bytes came, ${text} were announced`);
 }
 
 /** MKCOL. @throws {DavError}, {SkyringError} */

@@ -6,6 +6,7 @@ import { SkyringError } from "../../../shared/base/errors.ts";
 import type { Room } from "../../../shared/health/problem.ts";
 import { typeOfName } from "../http/media_types.ts";
 import { element, text, type XmlName, xmlOf } from "../http/xml.ts";
+import { isDateProperty } from "./client_dates.ts";
 import { statusText } from "./dav_answers.ts";
 import { hrefOf } from "./dav_request.ts";
 import type { Resource } from "./resources.ts";
@@ -105,7 +106,10 @@ export function showsLocks(wanted: Wanted): boolean {
 
 /** The response for one resource in a list of properties. @throws never */
 export function responseOf(resource: Shown, wanted: Wanted): string {
-  const kept = keptProperties(resource.info?.headers);
+  const kept = [
+    ...keptProperties(resource.info?.headers).filter((one) => !isDateProperty(one)),
+    ...(wanted.kind === "some" ? wanted.names : []).flatMap((one) => dateProperty(one, resource)),
+  ];
   const href = text("D:href", hrefOf(resource));
   if (wanted.kind === "names") {
     const names = usual.filter((name) => live[name]?.(resource) !== undefined)
@@ -131,6 +135,13 @@ export function responseOf(resource: Shown, wanted: Wanted): string {
     missing.length > 0 ? propstat(missing, 404) : "",
   ];
   return element("D:response", href, ...parts);
+}
+
+/** A program that asks for the property by which it sets dates gets the date of the file. */
+function dateProperty({ space, name }: XmlName, { changedAt }: Resource): readonly KeptProperty[] {
+  if (!isDateProperty({ space, name }) || changedAt === undefined) return [];
+  const nodes = [new Date(changedAt).toUTCString()];
+  return [{ space, name, xml: xmlOf({ space, name, attributes: [], nodes }) }];
 }
 
 /** Properties with the status that they share. @throws never */

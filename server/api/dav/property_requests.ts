@@ -5,6 +5,7 @@ import { SkyringError } from "../../../shared/base/errors.ts";
 import { keepFolder } from "../../engine/files/folder_marks.ts";
 import { callerOf } from "../http/requests.ts";
 import { element, text, type XmlName, xmlOf } from "../http/xml.ts";
+import { isDateProperty, parseClientDate } from "./client_dates.ts";
 import { DavError, multistatusOf } from "./dav_answers.ts";
 import { type DavPorts, type DavRequest, documentIn, hrefOf } from "./dav_request.ts";
 import { type Lock, locksIn, locksOver, lockXml, requireAccess } from "./locks.ts";
@@ -74,17 +75,24 @@ async function wantedIn(request: DavRequest): Promise<Wanted> {
 /** One change of a property: its new value as XML, or undefined to remove it. */
 interface PropertyChange extends XmlName {
   readonly xml: string | undefined;
+  readonly text: string;
 }
 
 /** PROPPATCH: all changes or none. @throws {DavError}, {SkyringError} */
 export async function changeProperties(request: DavRequest, ports: DavPorts): Promise<Response> {
   const changes = await changesIn(request);
   const resource = await existing(request.path, ports);
-  const fixed = changes.filter(({ space }) => space === davSpace || resource.name === "");
-  if (fixed.length > 0) {
-    const others = changes.filter((change) => !fixed.includes(change));
+  const fixed = changes.filter((change) =>
+    (change.space === davSpace && !isDateProperty(change)) || resource.name === ""
+  );
+  const dates = changes.filter((change) => isDateProperty(change) && change.xml !== undefined);
+  const refused = fixed.length > 0
+    ? fixed
+    : dates.filter(({ text }) => parseClientDate(text) === undefined);
+  if (refused.length > 0) {
+    const others = changes.filter((change) => !refused.includes(change));
     return outcomeOf(resource, [
-      propstat(fixed.map(emptyElement), 403),
+      propstat(refused.map(emptyElement), fixed.length > 0 ? 403 : 409),
       ...(others.length === 0 ? [] : [propstat(others.map(emptyElement), 424)]),
     ]);
   }
@@ -94,11 +102,11 @@ export async function changeProperties(request: DavRequest, ports: DavPorts): Pr
   await ports.pool.setHeaders(record, (headers) => {
     const kept = new Map(keptProperties(headers).map((each) => [keyOf(each), each]));
     for (const { space, name, xml } of changes) {
-      if (xml === undefined) kept.delete(keyOf({ space, name }));
+      if (xml === undefined || isDateProperty({ space, name })) kept.delete(keyOf({ space, name }));
       else kept.set(keyOf({ space, name }), { space, name, xml });
     }
     return withProperties(headers, [...kept.values()]);
-  }, callerOf(request.raw));
+  }, { ...callerOf(request.raw), mtime: parseClientDate(dates.at(-1)?.text ?? "") });
   return outcomeOf(resource, [propstat(changes.map(emptyElement), 200)]);
 }
 
@@ -111,6 +119,7 @@ async function changesIn(request: DavRequest): Promise<readonly PropertyChange[]
       children.map((property): PropertyChange => ({
         space: property.space,
         name: property.name,
+        text: property.text,
         xml: order.name === "set" ? xmlOf(property) : undefined,
       }))
     )

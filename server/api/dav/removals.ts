@@ -2,6 +2,7 @@
 
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { isBucketName } from "../../../shared/names/bucket_name.ts";
+import { dateOf } from "../../../shared/names/file_attributes.ts";
 import { keepFolder } from "../../engine/files/folder_marks.ts";
 import { orRefusal, type Outcome as Changed, removeAll } from "../../engine/files/moves.ts";
 import { writeCondition } from "../http/conditions.ts";
@@ -23,7 +24,7 @@ export async function deleteResource(request: DavRequest, ports: DavPorts): Prom
     return { status: 204, failures: await removeResource(resource, { request, keyring }, ports) };
   }
   const order = { caller: lastingCaller(request), unlocks: keyring.unlocks };
-  const condition = writeCondition(request.raw.headers);
+  const condition = writeCondition(request.raw.headers, dateOf);
   orRefusal(await removeAll(ports.pool, { names: [name], condition, ...order }));
   return { status: 204, failures: [] };
 }

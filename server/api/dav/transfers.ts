@@ -3,6 +3,7 @@
 
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { allowed, checkName } from "../../../shared/base/name.ts";
+import { dateOf } from "../../../shared/names/file_attributes.ts";
 import { keepFolder } from "../../engine/files/folder_marks.ts";
 import { copyAll, moveAll, moveBegunAt, orRefusal } from "../../engine/files/moves.ts";
 import { writeCondition } from "../http/conditions.ts";
@@ -80,7 +81,7 @@ async function transfer(
     pairs: [pair],
     onTaken: replaces ? "replace" : "keep",
     caller: lastingCaller(request),
-    condition: writeCondition(headers),
+    condition: writeCondition(headers, dateOf),
     unlocks: keyring.unlocks,
   });
   return { status, failures: failuresOf(isFolder ? outcome : orRefusal(outcome)) };

@@ -7,13 +7,20 @@ import { joined } from "../../../shared/base/bytes.ts";
 import { SkyringError } from "../../../shared/base/errors.ts";
 import type { Cid } from "../../../shared/base/ids.ts";
 import { KiB } from "../../../shared/base/limits.ts";
+import type { dateOf } from "../../../shared/names/file_attributes.ts";
 import {
   type FileInfo,
   type OpenFile,
   type Pool,
   requireCurrent,
 } from "../../engine/files/pool.ts";
-import { etagOf, judgeRead, rangeApplies } from "../http/conditions.ts";
+import {
+  etagOf,
+  judgeRead,
+  rangeApplies,
+  secondOf,
+  type VersionDates,
+} from "../http/conditions.ts";
 import { knownDigest } from "../http/digests.ts";
 import { contentHeaders } from "../http/media_types.ts";
 import { urlOf } from "../http/plain_request.ts";
@@ -41,12 +48,23 @@ export async function pullFile(
   const download = query.has("download");
   return await sendFile(file, {
     request,
+    dates: datesOf(file, ({ modifiedAt }) => modifiedAt),
     headers: {
       ...contentHeaders(file.info.name, { download }),
       "cache-control": "private, no-cache",
-      "last-modified": new Date(file.info.modifiedAt).toUTCString(),
     },
   });
+}
+
+/** The dates of a file for conditions. `shownOf` is the Last-Modified of an API. */
+export function datesOf({ info, earlier }: OpenFile, shownOf: typeof dateOf): VersionDates {
+  const shown = shownOf(info);
+  // Finder and Explorer begin each upload with an empty file, of which nobody keeps a copy.
+  const isShared = () =>
+    (earlier?.() ?? []).some(({ size, mtime, writtenAt: modifiedAt }) =>
+      size > 0 && secondOf(shownOf({ mtime, modifiedAt })) === secondOf(shown)
+    );
+  return { shown, storedAt: info.modifiedAt, isShared };
 }
 
 /** An earlier or the present version of a name. @throws {SkyringError} not_found */
@@ -88,19 +106,24 @@ export async function sendFile(
     readonly headers: Readonly<Record<string, string>>;
     /** The text of the entity tag; the CID by default. */
     readonly tag?: string;
+    /** Without them, the answer has no date, and conditions by date do not count. */
+    readonly dates?: VersionDates | undefined;
   },
 ): Promise<Response> {
-  const { request } = options;
+  const { request, dates } = options;
   const { info } = file;
   const { tag = info.cid } = options;
-  if (request.headers.has("if-match")) requireCurrent(info);
+  if (request.headers.has("if-match") || request.headers.has("if-unmodified-since")) {
+    requireCurrent(info);
+  }
   const base = {
     ...options.headers,
     ...staleHeader(info),
+    ...(dates && { "last-modified": new Date(dates.shown).toUTCString() }),
     etag: etagOf(tag),
     "accept-ranges": "bytes",
   };
-  const outcome = info.stale ? "go_on" : judgeRead(request.headers, tag);
+  const outcome = info.stale ? "go_on" : judgeRead(request.headers, tag, dates);
   if (outcome === "failed") {
     const data = { cid: info.cid };
     throw new SkyringError("precondition_failed", "Cannot answer: the file has another version", {
@@ -108,7 +131,7 @@ export async function sendFile(
     });
   }
   if (outcome === "not_modified") return new Response(null, { status: 304, headers: plain(base) });
-  const header = rangeApplies(request.headers, tag) ? request.headers.get("range") : null;
+  const header = rangeApplies(request.headers, tag, dates) ? request.headers.get("range") : null;
   const range = chooseRange(header, info.size);
   if (range.kind === "unsatisfiable") return unsatisfiable(info);
   const [start, end] = range.kind === "part" ? [range.start, range.end] : [0, info.size];

@@ -123,7 +123,9 @@ async function readKey(request: Request, keys: Keys): Promise<Response> {
   headers["last-modified"] = new Date(value.modifiedAt).toUTCString();
   headers["etag"] = etagOf(value.version);
   if (value.stale) Object.assign(headers, staleHeader(value));
-  const outcome = value.stale ? "go_on" : judgeRead(request.headers, value.version);
+  // A key may change many times in a second, and keeps no earlier versions that would tell.
+  const dates = { shown: value.modifiedAt, storedAt: value.modifiedAt, isShared: () => true };
+  const outcome = value.stale ? "go_on" : judgeRead(request.headers, value.version, dates);
   if (outcome === "failed") {
     const text = `Cannot answer: key ${key} has another version`;
     throw new SkyringError("precondition_failed", text, { data: { version: value.version } });

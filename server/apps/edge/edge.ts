@@ -13,6 +13,7 @@ import { parseCid } from "../../../shared/blocks/cid.ts";
 import type { LoginDesk } from "../../api/dashboard/login.ts";
 import { problemResponse } from "../../api/http/problems.ts";
 import { platformResponse, streamOf } from "../../api/http/responses.ts";
+import { hasDateCondition } from "../../api/http/conditions.ts";
 import { sendFile } from "../../api/rest/file_pull.ts";
 import { answerAtFront } from "../../api/dashboard/front.ts";
 import { createRequestEnd } from "../../api/http/request_end.ts";
@@ -117,6 +118,8 @@ async function fileAnswer(
   asked: NodeQuestion,
   { nodes, blocks }: EdgeOptions,
 ): Promise<Response | undefined> {
+  // Only a node knows what a date says about the versions of a file.
+  if (hasDateCondition(request.headers)) return undefined;
   const isFile = /^\/(api\/files|s)\/[^?]/.test(asked.path) && !/[?&]view=/.test(asked.path);
   if (request.method !== "GET" || !isFile) return undefined;
   const headers = Object.fromEntries(

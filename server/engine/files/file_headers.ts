@@ -20,13 +20,13 @@ export const locksHeader = "skyring-locks";
 /** The part of the pool that changes headers alone. */
 export function createFileHeaders(ports: FileRecordsPorts): Pick<Pool, "setHeaders"> {
   return {
-    async setHeaders(name, editHeaders, caller = {}) {
+    async setHeaders(name, editHeaders, { mtime: given, ...caller } = {}) {
       const edit: RecordEdit = (current) => {
         const file = current && decodeFileRecord(current.body);
         const headers = file && editHeaders(file.headers ?? {});
         if (current === undefined || file === undefined || headers === undefined) return undefined;
         // The record gets a new date, but the content keeps its own.
-        const mtime = file.mtime ?? current.stamp[0];
+        const mtime = given ?? file.mtime ?? current.stamp[0];
         const body = encodeFileRecord({ ...file, headers, mtime }, versionsIn(current.body));
         return { deleted: false, body };
       };

@@ -115,6 +115,8 @@ export interface PushResult {
 /** An opened file. `read` can be called several times, each time with its own range. */
 export interface OpenFile {
   readonly info: FileInfo;
+  /** The earlier versions that its record lists. */
+  readonly earlier?: () => readonly FileVersion[];
   /** Fetches the first block. So a file that nobody has is an error before the headers. */
   load(signal?: AbortSignal): Promise<void>;
   /** Verified bytes [start, end) in order. Throws rather than end early. */
@@ -284,10 +286,14 @@ export interface Pool {
   remove(name: string, options?: RemoveOptions): Promise<void>;
   setReplicas(name: string, replicas: number, caller?: ChangeCaller): Promise<FileInfo>;
   /**
-   * Changes the headers of a file; its content and its date stay. `edit` may run several times, and
-   * refuses by returning undefined.
+   * Changes the headers of a file; its content stays, and its date unless `mtime` is given. `edit`
+   * may run several times, and refuses by returning undefined.
    */
-  setHeaders(name: string, edit: HeaderEdit, caller?: ChangeCaller): Promise<KnownFile>;
+  setHeaders(
+    name: string,
+    edit: HeaderEdit,
+    options?: ChangeCaller & Pick<FileAttributes, "mtime">,
+  ): Promise<KnownFile>;
   list(
     options: {
       readonly prefix: string;

@@ -222,7 +222,8 @@ export function createPool(ports: PoolPorts): Pool {
       const { file, value, stale } = await read(name);
       const copies = ownersUsable(ports, file);
       const info = infoOf(name, { file, value, stale, copies });
-      return { info, ...contentOf(ports, { file, startedAt }) };
+      const earlier = () => versionsIn(value.body);
+      return { info, earlier, ...contentOf(ports, { file, startedAt }) };
     },
 
     async openCid(cid, signal) {

@@ -53,6 +53,8 @@ export interface KeyValue extends KeyInfo {
 /** `matches`: the present version is one of these; "*": the key exists. */
 export type KeyCondition =
   | { readonly kind: "absent" }
+  /** The key is absent, or was last written before this time. */
+  | { readonly kind: "before"; readonly ms: number }
   | { readonly kind: "matches"; readonly versions: readonly string[] | "*" };
 
 export interface KeyPut extends ChangeCaller {
@@ -255,6 +257,7 @@ function infoOf(
 function conditionHolds(condition: KeyCondition | undefined, current: Value | undefined): boolean {
   if (condition === undefined) return true;
   if (condition.kind === "absent") return current === undefined;
+  if (condition.kind === "before") return (current?.stamp[0] ?? 0) < condition.ms;
   if (current === undefined) return false;
   return condition.versions === "*" || condition.versions.includes(versionText(current.version));
 }
