@@ -71,6 +71,13 @@ export function fieldsOf<Entries extends v.ObjectEntries, const Key extends keyo
   return v.object(Object.fromEntries(picked) as Pick<Entries, Key>);
 }
 
+/** A whole shape for a reader, as tolerant as the result of fieldsOf(). */
+export function allFieldsOf<Entries extends v.ObjectEntries>(
+  shape: { readonly entries: Entries },
+): v.ObjectSchema<Entries, undefined> {
+  return fieldsOf(shape, Object.keys(shape.entries)) as v.ObjectSchema<Entries, undefined>;
+}
+
 function tolerant(shape: v.GenericSchema): v.GenericSchema {
   if (shape.type === "picklist") return v.string();
   if (shape.type === "number") return v.number();
@@ -78,7 +85,7 @@ function tolerant(shape: v.GenericSchema): v.GenericSchema {
   if ("wrapped" in shape) {
     return Object.assign({}, shape, { wrapped: tolerant(shape.wrapped as v.GenericSchema) });
   }
-  if (shape.type !== "object") return shape;
-  const object = shape as v.ObjectSchema<v.ObjectEntries, undefined>;
-  return fieldsOf(object, Object.keys(object.entries));
+  return shape.type === "object"
+    ? allFieldsOf(shape as v.ObjectSchema<v.ObjectEntries, undefined>)
+    : shape;
 }

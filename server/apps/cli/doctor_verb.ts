@@ -11,6 +11,8 @@ import { formatDuration, formatSize } from "../../../shared/base/units.ts";
 import { counted } from "../../../shared/base/words.ts";
 import { isFault, type ProblemCode } from "../../../shared/health/problem.ts";
 import { readShape } from "../../../web/client/answer_shape.ts";
+import { nodeAnswer } from "../../../shared/api/node_answers.ts";
+import { fieldsOf } from "../../../shared/api/fields.ts";
 import { homeFolder } from "../launch/program.ts";
 import { type ExitCode, exitCodes } from "./cli_failure.ts";
 import type { Command, Verb } from "./command.ts";
@@ -48,14 +50,7 @@ const subjects: Readonly<Record<string, readonly string[]>> = {
   versions: ["version_differs"],
 } satisfies Record<string, readonly ProblemCode[]>;
 
-const member = v.object({
-  id: v.string(),
-  name: v.string(),
-  state: v.string(),
-  version: v.string(),
-  http: v.nullish(v.string()),
-  addresses: v.array(v.string()),
-});
+const member = fieldsOf(nodeAnswer, ["id", "name", "state", "version", "http", "addresses"]);
 type Member = v.InferOutput<typeof member>;
 
 /** The verb `doctor`. */

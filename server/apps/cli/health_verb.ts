@@ -4,7 +4,7 @@
 import * as v from "valibot";
 import { healthAnswer } from "../../../shared/api/health_answers.ts";
 import { nodeAnswer, statusAnswer } from "../../../shared/api/node_answers.ts";
-import { fieldsOf, type Shaped } from "../../../shared/api/fields.ts";
+import { allFieldsOf, fieldsOf, type Shaped } from "../../../shared/api/fields.ts";
 import { hasCode } from "../../../shared/base/errors.ts";
 import { formatSize } from "../../../shared/base/units.ts";
 import { counted } from "../../../shared/base/words.ts";
@@ -56,7 +56,10 @@ async function health(command: Command): Promise<ExitCode> {
 
 async function accept({ client }: Command, isOn: boolean): Promise<Health> {
   try {
-    return readShape(healthAnswer, await client.json(isOn ? "PUT" : "DELETE", acceptedPath));
+    return readShape(
+      allFieldsOf(healthAnswer),
+      await client.json(isOn ? "PUT" : "DELETE", acceptedPath),
+    );
   } catch (error) {
     if (!hasCode(error, "not_found")) throw error;
     throw misuse("Cannot accept the pool: this node runs an older version; upgrade it first");
@@ -82,7 +85,7 @@ export function exitCodeOf({ problems }: Health): ExitCode {
 /** The health of the pool. @throws {SkyringError} as the client */
 export async function readHealth({ client }: Pick<Command, "client">): Promise<Health> {
   try {
-    return readShape(healthAnswer, await client.json("GET", "/api/health"));
+    return readShape(allFieldsOf(healthAnswer), await client.json("GET", "/api/health"));
   } catch (error) {
     if (!hasCode(error, "not_found")) throw error;
   }

@@ -11,24 +11,31 @@ import {
 import { printable } from "../../../shared/base/visible.ts";
 import { waitFor } from "../../../shared/peer/wait.ts";
 import { readShape } from "../../../web/client/answer_shape.ts";
+import { lookupAnswer } from "../../../shared/api/ring_answers.ts";
+import { fieldsOf } from "../../../shared/api/fields.ts";
+import {
+  healProgressShape,
+  healReportShape,
+  jobAnswer,
+  startedJobAnswer,
+} from "../../../shared/api/job_answers.ts";
 import { CliFailure, type ExitCode, exitCodes, misuse } from "./cli_failure.ts";
 import { type Command, linkIn, operandsMax, type Verb } from "./command.ts";
 import { startProgress } from "./progress.ts";
 import { checkedName, orFolder } from "./remote_file.ts";
 import { awaitHealth, exitCodeOf, healthRows } from "./health_verb.ts";
 
-const amount = v.object({ done: v.number(), total: v.number() });
-const jobSchema = v.object({
-  id: v.string(),
-  what: v.string(),
-  name: v.string(),
-  state: v.picklist(["waiting", "running", "done", "failed", "cancelled"]),
-  note: v.string(),
-  blocks: amount,
-  bytes: amount,
-  timeLeftMs: v.nullable(v.number()),
-  error: v.nullable(v.object({ code: v.string(), detail: v.string() })),
-});
+const jobSchema = fieldsOf(jobAnswer, [
+  "id",
+  "what",
+  "name",
+  "state",
+  "note",
+  "blocks",
+  "bytes",
+  "timeLeftMs",
+  "error",
+]);
 
 type Job = v.InferOutput<typeof jobSchema>;
 
@@ -78,7 +85,7 @@ export const collectVerb: Verb = {
 async function collect(command: Command): Promise<void> {
   const query = command.args.flags.has("force") ? "?force=1" : "";
   const answer = await command.client.json("POST", `/api/collect${query}`);
-  return await followJob(command, readShape(v.object({ job: v.string() }), answer).job);
+  return await followJob(command, readShape(fieldsOf(startedJobAnswer, ["job"]), answer).job);
 }
 
 /** Shows a job until its end. @returns 0 when it succeeded @throws {CliFailure} */
@@ -129,22 +136,7 @@ function endOf({ terminal }: Command, job: Job): void {
   throw new CliFailure(code, printable(detail));
 }
 
-const healLine = v.variant("kind", [
-  v.object({
-    kind: v.literal("progress"),
-    nodesDone: v.number(),
-    nodes: v.number(),
-    blocksWanted: v.number(),
-    blocksRestored: v.number(),
-  }),
-  v.object({
-    kind: v.literal("report"),
-    nodesChecked: v.number(),
-    nodesDead: v.number(),
-    blocksRestored: v.number(),
-    blocksLost: v.number(),
-  }),
-]);
+const healLine = v.variant("kind", [healProgressShape, healReportShape]);
 
 /** The verb `heal`. */
 export const healVerb: Verb = {
@@ -202,18 +194,7 @@ async function* linesOf(response: Response): AsyncGenerator<string> {
   if (rest !== "") yield rest;
 }
 
-const placeSchema = v.object({
-  kind: v.string(),
-  path: v.array(v.object({ node: v.string(), ms: v.number(), answered: v.boolean() })),
-  slot: v.number(),
-  owners: v.array(v.string()),
-  content: v.nullable(v.object({
-    cid: v.string(),
-    slot: v.number(),
-    owners: v.array(v.string()),
-    holders: v.array(v.string()),
-  })),
-});
+const placeSchema = fieldsOf(lookupAnswer, ["kind", "path", "slot", "owners", "content"]);
 
 /** The verb `lookup`. */
 export const lookupVerb: Verb = {

@@ -2,10 +2,11 @@
 // stored, so a wrong token or address never replaces one that works.
 
 import { existsSync } from "node:fs";
-import * as v from "valibot";
 import { hasCode } from "../../../shared/base/errors.ts";
 import { readShape } from "../../../web/client/answer_shape.ts";
 import { SkyringClient } from "../../../web/client/skyring_client.ts";
+import { statusAnswer } from "../../../shared/api/node_answers.ts";
+import { fieldsOf } from "../../../shared/api/fields.ts";
 import { isLoopback } from "../../platform/net/loopback.ts";
 import { homeFolder } from "../launch/program.ts";
 import { CliFailure, exitCodes, failureOf, misuse } from "./cli_failure.ts";
@@ -16,7 +17,7 @@ import { askHidden } from "./secrets.ts";
 
 const addressesMax = 32;
 const answerMsMax = 10_000;
-const statusShape = v.object({ roster: v.object({ lineage: v.string() }) });
+const statusShape = fieldsOf(statusAnswer, ["roster"]);
 
 /** The verb `login`. */
 export const loginVerb: Verb = {

@@ -5,45 +5,47 @@ import * as v from "valibot";
 import { formatDuration, formatSize } from "../../../shared/base/units.ts";
 import { idEnding } from "../../../shared/base/ids.ts";
 import { readShape } from "../../../web/client/answer_shape.ts";
+import { ringAnswer, walkShape } from "../../../shared/api/ring_answers.ts";
+import {
+  inviteAnswer,
+  nodeAnswer,
+  statusAnswer,
+  workerListAnswer,
+} from "../../../shared/api/node_answers.ts";
+import { fieldsOf } from "../../../shared/api/fields.ts";
 import { type ExitCode, exitCodes, misuse } from "./cli_failure.ts";
 import { type Command, linkIn, type Verb } from "./command.ts";
 import { healthRows, readHealth } from "./health_verb.ts";
 
-const nodeSchema = v.object({
-  id: v.string(),
-  name: v.string(),
-  zone: v.string(),
-  state: v.string(),
-  phase: v.object({ phase: v.string(), because: v.string() }),
-  http: v.nullish(v.string()),
-  capacity: v.number(),
-  used: v.number(),
-  share: v.number(),
-  roundTripMs: v.nullish(v.number()),
-  version: v.string(),
-  refused: v.optional(v.object({})),
-});
+const nodeSchema = fieldsOf(nodeAnswer, [
+  "id",
+  "name",
+  "zone",
+  "state",
+  "phase",
+  "http",
+  "capacity",
+  "used",
+  "share",
+  "roundTripMs",
+  "version",
+  "refused",
+]);
 
 const statusSchema = v.object({
   ...nodeSchema.entries,
-  group: v.string(),
-  addresses: v.array(v.string()),
-  startedAt: v.number(),
-  writable: v.boolean(),
-  blocks: v.object({ held: v.number(), wanted: v.number(), surplus: v.number() }),
-  roster: v.object({ epoch: v.number(), members: v.number(), council: v.array(v.string()) }),
-  jobs: v.optional(v.array(v.object({ what: v.string(), note: v.string() })), []),
+  ...fieldsOf(statusAnswer, [
+    "group",
+    "addresses",
+    "startedAt",
+    "writable",
+    "blocks",
+    "roster",
+    "jobs",
+  ]).entries,
 });
 
-const ringSchema = v.object({
-  nodes: v.array(v.object({
-    name: v.string(),
-    position: v.union([v.string(), v.number()]),
-    tokens: v.number(),
-    successor: v.nullish(v.string()),
-    id: v.string(),
-  })),
-});
+const ringSchema = fieldsOf(ringAnswer, ["nodes"]);
 
 /** The verb `status`. */
 export const statusVerb: Verb = {
@@ -71,7 +73,7 @@ async function status(command: Command): Promise<void> {
       `${node.roster.members} nodes, epoch ${node.roster.epoch}, ` +
       `council of ${node.roster.council.length}${node.writable ? "" : "; read-only"}`,
     ],
-    ...node.jobs.map(({ what, note }) => ["job", `${what}: ${note}`]),
+    ...(node.jobs ?? []).map(({ what, note }) => ["job", `${what}: ${note}`]),
     ...healthRows(health),
   ];
   terminal.table(rows, { ...answer, health });
@@ -110,9 +112,7 @@ async function nodes(command: Command): Promise<void> {
       formatSize(node.used),
       formatSize(node.capacity),
       `${(node.share * 100).toFixed(1)} %`,
-      node.roundTripMs === null || node.roundTripMs === undefined
-        ? "-"
-        : formatDuration(node.roundTripMs),
+      node.roundTripMs === null ? "-" : formatDuration(node.roundTripMs),
       node.http ?? "-",
       idEnding(node.id),
       node.version || "-",
@@ -125,17 +125,10 @@ async function nodes(command: Command): Promise<void> {
   terminal.table(rows, { items, next: null, expelled });
 }
 
-const walkSchema = v.object({
-  steps: v.array(v.object({ node: v.string(), ms: v.number() })),
-  broken: v.nullable(
-    v.object({ at: v.string(), next: v.nullable(v.string()), reason: v.string() }),
-  ),
-});
-
 /** Walks from node to node. Fails where the ring is broken. */
 async function walk({ client, terminal }: Command): Promise<ExitCode | void> {
   const answer = await client.json("GET", "/api/ring?walk=1");
-  const { steps, broken } = readShape(walkSchema, answer);
+  const { steps, broken } = readShape(walkShape, answer);
   const rows = readShape(v.array(nodeSchema), await client.items("/api/nodes"));
   const nameOf = (id: string) => rows.find((row) => row.id === id)?.name ?? idEnding(id);
   const lines = steps.map(({ node, ms }, index) => [
@@ -208,20 +201,13 @@ export const inviteVerb: Verb = {
 async function invite(command: Command): Promise<void> {
   const { client, terminal } = command;
   const answer = await client.json("POST", "/api/invites");
-  const token = readShape(v.object({ invite: v.string() }), answer).invite;
+  const token = readShape(inviteAnswer, answer).invite;
   terminal.say(token);
   terminal.give(answer);
   if (!terminal.quiet && !terminal.json && terminal.errorIsTerminal) {
     terminal.complain("It contains the group secret: anyone who has it can join.\n");
   }
 }
-
-const rowSchema = v.object({
-  name: v.string(),
-  state: v.string(),
-  progress: v.string(),
-  lastError: v.nullable(v.string()),
-});
 
 /** The verb `workers`. */
 export const workersVerb: Verb = {
@@ -237,7 +223,7 @@ async function workers({ args, client, terminal }: Command): Promise<void> {
   const [action, name] = args.operands;
   if (action === undefined) {
     const answer = await client.json("GET", "/api/workers");
-    const { items } = readShape(v.object({ items: v.array(rowSchema) }), answer);
+    const { items } = readShape(fieldsOf(workerListAnswer, ["items"]), answer);
     const rows = [["name", "state", "progress", "last error"]];
     for (const { name, state, progress, lastError } of items) {
       rows.push([name, state, progress, lastError ?? "-"]);
