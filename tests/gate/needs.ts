@@ -9,6 +9,9 @@ export type Need =
   | "busybox"
   | "fish"
   | "nginx"
+  | "unzip"
+  | "python3"
+  | "javac"
   | "zsh"
   | "promtool"
   | "chromium"
@@ -36,6 +39,9 @@ const remedies: Readonly<Record<Need, string>> = {
   busybox: "the Debian package busybox-static",
   fish: "the Debian package fish",
   nginx: "the Debian package nginx-light",
+  javac: "the Debian package default-jdk-headless",
+  python3: "the Debian package python3",
+  unzip: "the Debian package unzip",
   zsh: "the Debian package zsh",
   promtool: "the Debian package prometheus",
   chromium: "the Debian package chromium",

@@ -1,125 +1,49 @@
 // Writes a ZIP archive as a stream, without compression: stored files are mostly packed already,
-// and so the length is known before the first byte.
-// Source: APPNOTE.TXT 6.3.10, sections 4.3 and 4.5.3 (ZIP64)
+// and so the length is known before the first byte. The bytes lie in the uncompressed blocks of
+// Deflate. The checksum of a file follows it, and readers of streams, such as Java's, find the end
+// of a file only by those blocks.
+// Source: APPNOTE.TXT 6.3.10, sections 4.3 and 4.5.3 (ZIP64); RFC 1951, 3.2.4; Info-ZIP's
+// extrafld.txt (extended timestamp)
 //
-//   (local header, bytes, data descriptor) for each file, central directory, end records
+//   (local header, blocks, data descriptor) for each file, central directory, end records
 
 import { crc32 } from "node:zlib";
+import { joined } from "../../../shared/base/bytes.ts";
 
-/** A file of the archive. `changedAt` in ms since the epoch. */
+/** A file of the archive; a slash ends the name of a folder. `changedAt` in ms since the epoch. */
 export interface ZipEntry {
   readonly name: string;
   readonly size: number;
   readonly changedAt: number;
 }
 
-/** An entry that has been written: its place and the CRC-32 of its bytes. */
-interface Written extends ZipEntry {
+/** An entry with its place in the archive. */
+interface Placed<Entry extends ZipEntry = ZipEntry> {
+  readonly entry: Entry;
+  readonly name: Uint8Array;
   readonly offset: number;
-  readonly crc: number;
+  /** Bytes of its blocks. */
+  readonly packed: number;
 }
+
+/** A little-endian number: its width in bytes, and its value. */
+type Field = readonly [width: 1 | 2 | 4 | 8, value: number];
 
 const version = 45;
-/** The checksum follows the bytes, and names are UTF-8. */
-const flags = 0x0808;
+/** unzip reads names as UTF-8 only if the archive says that it was made on Unix. */
+const madeOnUnix = (3 << 8) | version;
+const utf8Flag = 0x0800;
+const descriptorFlag = 0x0008;
+const deflate = 8;
+const blockHeadBytes = 5;
 const most16 = 0xffff;
 const most32 = 0xffffffff;
+const none = new Uint8Array(0);
 
-/** Little-endian numbers: pairs of a width in bytes and a value. */
-function record(...fields: readonly (readonly [number, number])[]): Uint8Array {
-  const bytes = new Uint8Array(fields.reduce((sum, [width]) => sum + width, 0));
-  const view = new DataView(bytes.buffer);
-  let at = 0;
-  for (const [width, value] of fields) {
-    if (width === 2) view.setUint16(at, value, true);
-    else if (width === 4) view.setUint32(at, value, true);
-    else view.setBigUint64(at, BigInt(value), true);
-    at += width;
-  }
-  return bytes;
-}
-
-/** Date and time as MS-DOS writes them, in UTC. It begins in 1980. */
-function dosTime(changedAt: number): readonly [time: number, date: number] {
-  const at = new Date(Math.max(changedAt, Date.UTC(1980, 0, 1)));
-  const time = (at.getUTCHours() << 11) | (at.getUTCMinutes() << 5) | (at.getUTCSeconds() >> 1);
-  const years = Math.min(127, at.getUTCFullYear() - 1980);
-  return [time, (years << 9) | ((at.getUTCMonth() + 1) << 5) | at.getUTCDate()];
-}
-
-function localHeader({ size, changedAt }: ZipEntry, name: Uint8Array): Uint8Array {
-  const [time, date] = dosTime(changedAt);
-  const isLarge = size >= most32;
-  const unknown = isLarge ? most32 : 0;
-  // deno-fmt-ignore
-  return record(
-    [4, 0x04034b50], [2, version], [2, flags], [2, 0], [2, time], [2, date],
-    [4, 0], [4, unknown], [4, unknown], [2, name.length], [2, isLarge ? 20 : 0],
-  );
-}
-
-/** In a local header, the sizes of a large file are still unknown. */
-const largeExtra = record([2, 1], [2, 16], [8, 0], [8, 0]);
-
-function descriptor({ size }: ZipEntry, crc: number): Uint8Array {
-  const width = size >= most32 ? 8 : 4;
-  return record([4, 0x08074b50], [4, crc], [width, size], [width, size]);
-}
-
-function directoryEntry({ size, changedAt, offset, crc }: Written, name: Uint8Array): Uint8Array[] {
-  const [time, date] = dosTime(changedAt);
-  const large = [...(size >= most32 ? [size, size] : []), ...(offset >= most32 ? [offset] : [])];
-  const extra = large.length === 0
-    ? new Uint8Array(0)
-    : record([2, 1], [2, 8 * large.length], ...large.map((value) => [8, value] as const));
-  // deno-fmt-ignore
-  const head = record(
-    [4, 0x02014b50], [2, version], [2, version], [2, flags], [2, 0], [2, time],
-    [2, date], [4, crc], [4, Math.min(size, most32)], [4, Math.min(size, most32)],
-    [2, name.length], [2, extra.length], [2, 0], [2, 0], [2, 0], [4, 0],
-    [4, Math.min(offset, most32)],
-  );
-  return [head, name, extra];
-}
-
-/** The end records. The ZIP64 ones are always there, because all readers skip what they can. */
-function ending(count: number, { start, size }: { start: number; size: number }): Uint8Array[] {
-  return [
-    // deno-fmt-ignore
-    record(
-      [4, 0x06064b50], [8, 44], [2, version], [2, version], [4, 0], [4, 0],
-      [8, count], [8, count], [8, size], [8, start],
-    ),
-    record([4, 0x07064b50], [4, 0], [8, start + size], [4, 1]),
-    // deno-fmt-ignore
-    record(
-      [4, 0x06054b50], [2, 0], [2, 0], [2, Math.min(count, most16)],
-      [2, Math.min(count, most16)], [4, Math.min(size, most32)],
-      [4, Math.min(start, most32)], [2, 0],
-    ),
-  ];
-}
-
-/** The archive's length in bytes. @throws never */
+/** The archive's length in bytes. */
 export function zipLength(entries: readonly ZipEntry[]): number {
-  let length = 0;
-  const written = entries.map((entry): Written => {
-    const offset = length;
-    const name = new TextEncoder().encode(entry.name);
-    const extra = entry.size >= most32 ? largeExtra.length : 0;
-    length += localHeader(entry, name).length + name.length + extra + entry.size +
-      descriptor(entry, 0).length;
-    return { ...entry, offset, crc: 0 };
-  });
-  return length + directory(written, length).reduce((sum, part) => sum + part.length, 0);
-}
-
-function directory(written: readonly Written[], start: number): Uint8Array[] {
-  const parts = written.flatMap((entry) =>
-    directoryEntry(entry, new TextEncoder().encode(entry.name))
-  );
-  const size = parts.reduce((sum, part) => sum + part.length, 0);
-  return [...parts, ...ending(written.length, { start, size })];
+  const { placed, end } = layOut(entries);
+  return directory(placed, { end, crcs: [] }).reduce((sum, part) => sum + part.length, end);
 }
 
 /**
@@ -129,22 +53,141 @@ export async function* zipOf<Entry extends ZipEntry>(
   entries: readonly Entry[],
   read: (entry: Entry) => AsyncIterable<Uint8Array>,
 ): AsyncGenerator<Uint8Array> {
-  const written: Written[] = [];
-  let offset = 0;
-  for (const entry of entries) {
-    const { name: text, size, changedAt } = entry;
-    const name = new TextEncoder().encode(text);
-    let crc = 0;
-    const extra = size >= most32 ? [largeExtra] : [];
-    for (const part of [localHeader(entry, name), name, ...extra]) yield part;
-    for await (const part of read(entry)) {
-      crc = crc32(part, crc);
-      yield part;
+  const { placed, end } = layOut(entries);
+  const crcs: number[] = [];
+  for (const one of placed) {
+    const { size } = one.entry;
+    yield localHeader(one);
+    let [crc, at] = [0, 0];
+    for await (const piece of size === 0 ? [] : read(one.entry)) {
+      crc = crc32(piece, crc);
+      yield inBlocks(piece, { at, size });
+      at += piece.length;
     }
-    yield descriptor(entry, crc);
-    written.push({ name: text, size, changedAt, offset, crc });
-    offset += localHeader(entry, name).length + name.length +
-      (extra.length > 0 ? largeExtra.length : 0) + size + descriptor(entry, crc).length;
+    if (size > 0) yield descriptor(one, crc);
+    crcs.push(crc);
   }
-  yield* directory(written, offset);
+  yield* directory(placed, { end, crcs });
+}
+
+function layOut<Entry extends ZipEntry>(entries: readonly Entry[]) {
+  const placed: Placed<Entry>[] = [];
+  let end = 0;
+  for (const entry of entries) {
+    const name = new TextEncoder().encode(safeName(entry.name));
+    if (name.length === 0) continue; // the folder that the archive itself stands for
+    const packed = entry.size + blockHeadBytes * Math.ceil(entry.size / most16);
+    const one = { entry, name, offset: end, packed };
+    placed.push(one);
+    end += localHeader(one).length + packed + (packed > 0 ? descriptor(one, 0).length : 0);
+  }
+  return { placed, end };
+}
+
+/** A name that stays in the folder into which it is unpacked, also where `\` divides folders. */
+function safeName(name: string): string {
+  const escaped = (text: string) =>
+    [...text].map((one) => `%${one.charCodeAt(0).toString(16).toUpperCase()}`).join("");
+  return name.replace(/^\/+/, "").replace(/\\|(?<=^[A-Za-z]):|(?<=^|\/)\.[. ]*(?=\/|$)/g, escaped);
+}
+
+/** A piece that begins `at` a byte of its file, with the heads of the blocks that begin in it. */
+function inBlocks(piece: Uint8Array, { at, size }: { at: number; size: number }): Uint8Array {
+  const parts: Uint8Array[] = [];
+  for (let done = 0; done < piece.length;) {
+    const [inBlock, left] = [(at + done) % most16, size - at - done];
+    const length = Math.min(most16, left);
+    if (inBlock === 0) {
+      parts.push(record([1, left <= most16 ? 1 : 0], [2, length], [2, most16 - length]));
+    }
+    parts.push(piece.subarray(done, done + most16 - inBlock));
+    done += most16 - inBlock;
+  }
+  // In one piece: the buffer of a block is used again as soon as any part of it is sent.
+  return joined(parts);
+}
+
+function record(...fields: readonly Field[]): Uint8Array {
+  const bytes = new Uint8Array(fields.reduce((sum, [width]) => sum + width, 0));
+  let at = 0;
+  for (const [width, value] of fields) {
+    for (let byte = 0; byte < width; byte++) bytes[at++] = Math.floor(value / 256 ** byte) % 256;
+  }
+  return bytes;
+}
+
+/** What both headers of an entry have: version, flags, method, and the time of MS-DOS. */
+function commonFields({ size, changedAt }: ZipEntry): Field[] {
+  // This time has no zone. Readers that know nothing better take it for their own.
+  const at = new Date(Math.min(Math.max(changedAt, Date.UTC(1980, 0, 2)), Date.UTC(2107, 0)));
+  return [
+    [2, version],
+    [2, size === 0 ? utf8Flag : utf8Flag | descriptorFlag],
+    [2, size === 0 ? 0 : deflate],
+    [2, (at.getHours() << 11) | (at.getMinutes() << 5) | (at.getSeconds() >> 1)],
+    [2, ((at.getFullYear() - 1980) << 9) | ((at.getMonth() + 1) << 5) | at.getDate()],
+  ];
+}
+
+/** The time in UTC, if 31 bits hold it, and the numbers that are too large for their fields. */
+function extraOf({ changedAt }: ZipEntry, large: readonly number[]): Uint8Array {
+  const seconds = Math.floor(changedAt / 1_000);
+  return joined([
+    large.length === 0
+      ? none
+      : record([2, 1], [2, 8 * large.length], ...large.map((value): Field => [8, value])),
+    seconds < 0 || seconds >= 2 ** 31 ? none : record([2, 0x5455], [2, 5], [1, 1], [4, seconds]),
+  ]);
+}
+
+function localHeader({ entry, name, packed }: Placed): Uint8Array {
+  const unknown = packed >= most32 ? most32 : 0;
+  const extra = extraOf(entry, packed >= most32 ? [0, 0] : []);
+  const lengths = record([4, 0], [4, unknown], [4, unknown], [2, name.length], [2, extra.length]);
+  return joined([record([4, 0x04034b50], ...commonFields(entry)), lengths, name, extra]);
+}
+
+function descriptor({ entry, packed }: Placed, crc: number): Uint8Array {
+  const width = packed >= most32 ? 8 : 4;
+  return record([4, 0x08074b50], [4, crc], [width, packed], [width, entry.size]);
+}
+
+function directoryEntry({ entry, name, offset, packed }: Placed, crc: number): Uint8Array {
+  const isLarge = packed >= most32;
+  const extra = extraOf(entry, [
+    ...(isLarge ? [entry.size, packed] : []),
+    ...(offset >= most32 ? [offset] : []),
+  ]);
+  // The mode of Unix lies above the attributes of MS-DOS, of which 0x10 means a folder.
+  const attributes = entry.name.endsWith("/") ? 0o040755 * 0x10000 + 0x10 : 0o100644 * 0x10000;
+  return joined([
+    record([4, 0x02014b50], [2, madeOnUnix], ...commonFields(entry), [4, crc]),
+    record([4, isLarge ? most32 : packed], [4, isLarge ? most32 : entry.size]),
+    record([2, name.length], [2, extra.length], [2, 0], [2, 0], [2, 0]),
+    record([4, attributes], [4, Math.min(offset, most32)]),
+    name,
+    extra,
+  ]);
+}
+
+/** The central directory, which begins at the `end` of the files, and the end records. */
+function directory(
+  placed: readonly Placed[],
+  { end, crcs }: { readonly end: number; readonly crcs: readonly number[] },
+): Uint8Array[] {
+  const parts = placed.map((one, index) => directoryEntry(one, crcs[index] ?? 0));
+  const [count, size] = [parts.length, parts.reduce((sum, part) => sum + part.length, 0)];
+  if (count >= most16 || end + size >= most32) {
+    parts.push(
+      record([4, 0x06064b50], [8, 44], [2, version], [2, version], [4, 0], [4, 0]),
+      record([8, count], [8, count], [8, size], [8, end]),
+      record([4, 0x07064b50], [4, 0], [8, end + size], [4, 1]),
+    );
+  }
+  const few = Math.min(count, most16);
+  parts.push(
+    record([4, 0x06054b50], [2, 0], [2, 0], [2, few], [2, few]),
+    record([4, Math.min(size, most32)], [4, Math.min(end, most32)], [2, 0]),
+  );
+  return parts;
 }

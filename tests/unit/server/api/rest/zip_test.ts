@@ -1,60 +1,100 @@
-// Archives, read back by the rules of the format: from the end to the directory to the files.
+// Archives, read back by unzip, by Python and by Java's reader of streams.
 
 import assert from "node:assert/strict";
 import { crc32 } from "node:zlib";
 import { zipLength, zipOf } from "../../../../../server/api/rest/zip.ts";
+import { needing } from "../../../../gate/needs.ts";
+import { pieces, testBytes } from "../../engine/blocks/test_pool.ts";
 
-const changedAt = Date.UTC(2026, 10, 21, 9, 14, 2);
+const changedAt = Date.UTC(2026, 10, 21, 9, 14, 3);
 
-/** The files of an archive by name. @throws {AssertionError} when its parts do not fit */
-function unpack(bytes: Uint8Array): Map<string, Uint8Array> {
-  const view = new DataView(bytes.buffer);
-  const end = bytes.length - 22;
-  assert.equal(view.getUint32(end, true), 0x06054b50);
-  let at = view.getUint32(end + 16, true);
-  const found = new Map<string, Uint8Array>();
-  for (let entry = 0; entry < view.getUint16(end + 10, true); entry++) {
-    assert.equal(view.getUint32(at, true), 0x02014b50);
-    const [crc, size] = [view.getUint32(at + 16, true), view.getUint32(at + 24, true)];
-    const [nameLength, extraLength] = [
-      view.getUint16(at + 28, true),
-      view.getUint16(at + 30, true),
-    ];
-    const local = view.getUint32(at + 42, true);
-    const name = new TextDecoder().decode(bytes.subarray(at + 46, at + 46 + nameLength));
-    assert.equal(view.getUint32(local, true), 0x04034b50);
-    const start = local + 30 + nameLength + view.getUint16(local + 28, true);
-    const content = bytes.slice(start, start + size);
-    assert.equal(crc32(content), crc, name);
-    found.set(name, content);
-    at += 46 + nameLength + extraLength;
+/** The name in the pool, its size, and its name in the archive if that is another one. */
+const files: readonly (readonly [string, number, string?])[] = [
+  ["Grüße 日本.txt", 5],
+  ["folder/", 0],
+  ["folder/empty", 0],
+  ...[65_534, 65_535, 65_536, 131_070, 300_000].map((size) => [`folder/${size}`, size] as const),
+  ["..\\..\\up", 1, "..%5C..%5Cup"],
+  ["/../top", 2, "%2E%2E/top"],
+  ["C:/drive", 3, "C%3A/drive"],
+];
+
+const expected = files.map(([name, size, safe = name]) => `${safe} ${crc32(testBytes(size))}`);
+
+/** Runs a program in a folder with `a.zip`, in a time zone far from UTC. @returns its lines */
+type Run = (program: string, ...args: string[]) => Promise<string[]>;
+
+async function withArchive(use: (run: Run, folder: string) => Promise<void>): Promise<void> {
+  const entries = [...files, ["", 0] as const].map(([name, size]) => ({ name, size, changedAt }));
+  const cwd = await Deno.makeTempDir();
+  try {
+    await Deno.writeFile(
+      `${cwd}/a.zip`,
+      ReadableStream.from(zipOf(entries, ({ size }) => pieces(testBytes(size), 100_000))),
+    );
+    assert.equal((await Deno.stat(`${cwd}/a.zip`)).size, zipLength(entries));
+    await use(async (program, ...args) => {
+      const env = { TZ: "Asia/Tokyo", LC_ALL: "C.UTF-8" };
+      const { code, stdout, stderr } = await new Deno.Command(program, { args, cwd, env }).output();
+      assert.equal(code, 0, new TextDecoder().decode(stderr));
+      return new TextDecoder().decode(stdout).trim().split("\n");
+    }, cwd);
+  } finally {
+    await Deno.remove(cwd, { recursive: true });
   }
-  return found;
 }
 
-Deno.test("zipOf() packs files that come back as they were, with the length told before", async () => {
-  const contents = new Map([
-    ["a.txt", new TextEncoder().encode("hello")],
-    ["folder/ü 日本.bin", new Uint8Array(70_000).fill(7)],
-    ["empty", new Uint8Array(0)],
-  ]);
-  const entries = [...contents].map(([name, { length }]) => ({ name, size: length, changedAt }));
-  const parts: Uint8Array[] = [];
-  const read = async function* ({ name }: typeof entries[number]) {
-    const bytes = contents.get(name) ?? new Uint8Array(0);
-    for (let at = 0; at < bytes.length; at += 30_000) yield bytes.subarray(at, at + 30_000);
-    await Promise.resolve();
-  };
-  for await (const part of zipOf(entries, read)) parts.push(part);
-  const bytes = new Uint8Array(await new Blob(parts.map((part) => part.slice())).arrayBuffer());
-  assert.equal(bytes.length, zipLength(entries));
-  assert.deepEqual(unpack(bytes), contents);
+Deno.test({
+  ...needing(["unzip"], "unzip gives each file its name, bytes and date, in any time zone"),
+  fn: () =>
+    withArchive(async (run, folder) => {
+      await run("unzip", "-q", "a.zip", "-d", "out");
+      for (const [name, size, safe = name] of files.filter(([name]) => !name.endsWith("/"))) {
+        const path = `${folder}/out/${safe}`;
+        assert.deepEqual(await Deno.readFile(path), testBytes(size), name);
+        assert.equal((await Deno.stat(path)).mtime?.getTime(), changedAt, name);
+      }
+    }),
+});
+
+Deno.test({
+  ...needing(["python3"], "Python reads each file of an archive"),
+  fn: () =>
+    withArchive(async (run) => {
+      const script = "import zipfile, zlib\nz = zipfile.ZipFile('a.zip')\n" +
+        "for name in z.namelist(): print(name, zlib.crc32(z.read(name)))";
+      assert.deepEqual(await run("python3", "-c", script), expected);
+    }),
+});
+
+Deno.test({
+  ...needing(["javac"], "Java reads an archive as a stream, with its dates"),
+  fn: () =>
+    withArchive(async (run, folder) => {
+      await Deno.writeTextFile(
+        `${folder}/Read.java`,
+        `import java.util.zip.*;
+        class Read { public static void main(String[] args) throws Exception {
+          var zip = new ZipInputStream(new java.io.FileInputStream("a.zip"));
+          for (ZipEntry entry; (entry = zip.getNextEntry()) != null;) {
+            var crc = new CRC32();
+            crc.update(zip.readAllBytes());
+            System.out.println(entry.getName() + " " + crc.getValue() + " " + entry.getTime());
+          }
+        } }`,
+      );
+      assert.deepEqual(
+        await run("java", "Read.java"),
+        expected.map((line) => `${line} ${changedAt}`),
+      );
+    }),
 });
 
 Deno.test("zipLength() has room for the sizes and places of large files", () => {
   const small = { name: "b", size: 1, changedAt };
-  const large = { name: "a", size: 5e9, changedAt };
+  const large = { name: "a", size: 80_000 * 65_535, changedAt };
   const beside = zipLength([small, { ...small, name: "a" }]);
-  // Sizes in the local header (20), in its descriptor (8) and in the directory (20); a place (12).
-  assert.equal(zipLength([large, small]) - beside, 5e9 - 1 + 20 + 8 + 20 + 12);
+  // Sizes in the local header (20), in its descriptor (8) and in the directory (20); a place (12);
+  // the end records of ZIP64 (76).
+  assert.equal(zipLength([large, small]) - beside, 80_000 * 65_540 - 6 + 20 + 8 + 20 + 12 + 76);
 });
