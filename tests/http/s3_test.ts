@@ -134,3 +134,14 @@ Deno.test("an upload in parts gives one object, and its end can be asked for aga
   await ask("POST", "/photos/next?uploads");
   assert.deepEqual(await uploads(), ["next", "slow"]);
 });
+
+Deno.test("a name that XML cannot hold spoils no list, and its encoded form is exact", async () => {
+  const fixture = createFixture();
+  const ask = await client(fixture);
+  await fixture.ask("/api/files/photos/a%EF%BF%BF%F0%9F%98%80", { method: "PUT", body: "x" });
+  assert.deepEqual(all((await ask("GET", "/photos")).text, "Key"), ["a\ufffd\u{1f600}"]);
+  const encoded = await ask("GET", "/photos?encoding-type=url");
+  assert.deepEqual(all(encoded.text, "Key"), ["a%EF%BF%BF%F0%9F%98%80"]);
+  const drive = await fixture.ask("/dav/photos", { method: "PROPFIND", headers: { depth: "1" } });
+  assert.match(await drive.text(), /a%EF%BF%BF%F0%9F%98%80<.*<D:displayname>a\ufffd/);
+});

@@ -24,15 +24,21 @@ const textEndings: ReadonlySet<string> = new Set((
   "sql lua php pl r tex diff patch srt vtt dot lock env properties gitignore"
 ).split(" "));
 
+/** Pictures, sound and films that browsers show. A HEIC or TIFF file would be a broken picture. */
+const shownTypes = new RegExp(
+  "^(image/(a?png|jpeg|gif|webp|avif|bmp|x-icon|svg\\+xml)|audio/(mpeg|mp4|ogg|flac|wav|webm)|" +
+    "video/(mp4|webm|ogg|x-matroska|quicktime))$",
+);
+
 /** How a file is previewed, by its name. @throws never */
 export function previewKind(name: string, size: number): PreviewKind {
   if (size === 0) return "none";
   const type = typeOfName(name);
   if (textEndings.has(endingOf(name)) || type.startsWith("text/")) return "text";
   if (type === "application/pdf") return "pdf";
+  if (!shownTypes.test(type)) return "none";
   if (type.startsWith("image/")) return size <= imageBytesMax ? "image" : "none";
-  if (type.startsWith("audio/")) return "audio";
-  return type.startsWith("video/") ? "video" : "none";
+  return type.startsWith("audio/") ? "audio" : "video";
 }
 
 function endingOf(name: string): string {

@@ -2,53 +2,20 @@
 // keep stored content from running as part of the dashboard.
 // Source: RFC 6266 and RFC 8187 (file names in headers), Fetch (nosniff), CSP 3 (sandbox)
 
-const types: ReadonlyMap<string, string> = new Map([
-  ["txt", "text/plain; charset=utf-8"],
-  ["log", "text/plain; charset=utf-8"],
-  ["md", "text/markdown; charset=utf-8"],
-  ["csv", "text/csv; charset=utf-8"],
-  ["html", "text/html; charset=utf-8"],
-  ["htm", "text/html; charset=utf-8"],
-  ["xhtml", "application/xhtml+xml"],
-  ["css", "text/css; charset=utf-8"],
-  ["js", "text/javascript; charset=utf-8"],
-  ["mjs", "text/javascript; charset=utf-8"],
-  ["ts", "text/plain; charset=utf-8"],
-  ["json", "application/json"],
-  ["xml", "application/xml"],
+import mime from "mime";
+
+/** Where `mime` has no type, or not the registered one; and `ts`, which it takes for a video. */
+const ownTypes: ReadonlyMap<string, string> = new Map([
+  ["car", "application/vnd.ipld.car"],
+  ["flac", "audio/flac"],
+  ["ico", "image/x-icon"],
+  ["m4v", "video/mp4"],
+  ["rs", "text/plain"],
+  ["tgz", "application/gzip"],
+  ["ts", "text/plain"],
   ["yaml", "application/yaml"],
   ["yml", "application/yaml"],
-  ["toml", "application/toml"],
-  ["pdf", "application/pdf"],
-  ["wasm", "application/wasm"],
-  ["png", "image/png"],
-  ["jpg", "image/jpeg"],
-  ["jpeg", "image/jpeg"],
-  ["gif", "image/gif"],
-  ["webp", "image/webp"],
-  ["avif", "image/avif"],
-  ["bmp", "image/bmp"],
-  ["ico", "image/x-icon"],
-  ["svg", "image/svg+xml"],
-  ["mp3", "audio/mpeg"],
-  ["m4a", "audio/mp4"],
-  ["ogg", "audio/ogg"],
-  ["opus", "audio/ogg"],
-  ["flac", "audio/flac"],
-  ["wav", "audio/wav"],
-  ["mp4", "video/mp4"],
-  ["m4v", "video/mp4"],
-  ["webm", "video/webm"],
-  ["mkv", "video/x-matroska"],
-  ["mov", "video/quicktime"],
-  ["woff2", "font/woff2"],
-  ["zip", "application/zip"],
-  ["gz", "application/gzip"],
-  ["tgz", "application/gzip"],
-  ["tar", "application/x-tar"],
   ["zst", "application/zstd"],
-  ["xz", "application/x-xz"],
-  ["car", "application/vnd.ipld.car"],
 ]);
 
 const sandbox = "sandbox; default-src 'none'; style-src 'unsafe-inline'; " +
@@ -59,14 +26,15 @@ export function typeOfName(name: string): string {
   const base = name.slice(name.lastIndexOf("/") + 1);
   const dot = base.lastIndexOf(".");
   const ending = dot < 0 ? "" : base.slice(dot + 1).toLowerCase();
-  return types.get(ending) ?? "application/octet-stream";
+  const type = ownTypes.get(ending) ?? mime.getType(ending) ?? "application/octet-stream";
+  return type.startsWith("text/") ? `${type}; charset=utf-8` : type;
 }
 
 /** Types that may run a script when opened: the browser must download them. @throws never */
 export function isActiveType(type: string): boolean {
   const essence = (type.split(";", 1)[0] ?? "").trim().toLowerCase();
   return /^(text\/html|text\/xml|text\/javascript|application\/pdf|application\/wasm)$/
-    .test(essence) || /(\/|\+)xml$/.test(essence);
+    .test(essence) || /(\/|\+)xml$|^(message|multipart)\/|ecmascript|shockwave/.test(essence);
 }
 
 /** Content-Disposition of a file: its last segment, in both forms. @throws never */

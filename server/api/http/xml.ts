@@ -40,8 +40,11 @@ export function documentOf(name: string, inner: string, namespace?: string): Uin
   return new TextEncoder().encode(`<?xml version="1.0" encoding="UTF-8"?>\n${root}`);
 }
 
+/** XML has no way to write these characters, and one of them would spoil a whole list. */
+const unwritable = /[^\t\n\r\x20-\ud7ff\ue000-\ufffd\u{10000}-\u{10ffff}]/gu;
+
 function escaped(value: string): string {
-  return value.replace(
+  return value.replace(unwritable, "\ufffd").replace(
     /[&<>"\r]/g,
     (character) => `&#${character.charCodeAt(0)};`,
   );

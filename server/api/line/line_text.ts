@@ -82,8 +82,13 @@ function stateWord(state: Liveness): "Alive" | "Dead" {
   }
 }
 
-function quoted(text: string): string {
-  return /[",\r\n]/.test(text) ? `"${text.replaceAll('"', '""')}"` : text;
+/**
+ * A field of CSV. A spreadsheet would run one that begins like a formula, unless an apostrophe comes
+ * first. Where it divides fields at semicolons, a formula may also begin after one.
+ */
+function quoted(field: string): string {
+  const text = /^\s*[=+\-@]/.test(field) ? `'${field}` : field;
+  return /[",\r\n]|;\s*[=+\-@]/.test(text) ? `"${text.replaceAll('"', '""')}"` : text;
 }
 
 function lineOf(view: LineView, id: string): string | null {

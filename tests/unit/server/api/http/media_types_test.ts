@@ -25,7 +25,10 @@ Deno.test("dispositionOf() is one safe header for any name, and keeps the name",
 Deno.test("typeOfName() goes by the last ending, whatever its case", () => {
   assert.equal(typeOfName("a/b.c/PHOTO.JPG"), "image/jpeg");
   assert.equal(typeOfName("x.tar.gz"), "application/gzip");
-  for (const name of ["README", "a.b/c", "x.unknown", "", "x."]) {
+  assert.equal(typeOfName("IMG_1.HEIC"), "image/heic");
+  assert.match(typeOfName("offer.docx"), /^application\/vnd.openxmlformats-officedocument.word/);
+  assert.equal(typeOfName("main.ts"), "text/plain; charset=utf-8");
+  for (const name of ["README", "html", "a.b/c", "x.unknown", "", "x."]) {
     assert.equal(typeOfName(name), "application/octet-stream", name);
   }
 });
@@ -39,4 +42,7 @@ Deno.test("contentHeaders() sends everything that could run as a download", () =
   }
   assert.ok(isActiveType("application/rss+xml; charset=utf-8"));
   assert.ok(isActiveType("TEXT/HTML"));
+  for (const name of ["a.mhtml", "a.shtml", "a.svgz", "a.xslt", "a.swf"]) {
+    assert.ok(isActiveType(typeOfName(name)), name);
+  }
 });

@@ -61,3 +61,17 @@ Deno.test("fileText() quotes as RFC 4180 where needed", () => {
 Deno.test("errorText() is one line whatever the reason", () => {
   assert.equal(errorText("a\r\nOK\n"), "ERR a OK\n");
 });
+
+Deno.test("fileText() hands no formula to a spreadsheet, and leaves plain names as they are", () => {
+  const fieldOf = (name: string) =>
+    fileText({ name, size: 1, firstOwner: null }, { self: "a", members: [] }).replace(
+      ",<unset>,1\n",
+      "",
+    );
+  for (const name of ["=1+1", "+1", "-1", "@SUM(A1)", " =1"]) {
+    assert.equal(fieldOf(name), `'${name}`);
+  }
+  assert.equal(fieldOf('=A("b",1)'), `"'=A(""b"",1)"`);
+  assert.equal(fieldOf("a;=1"), '"a;=1"');
+  for (const name of ["a=b", "a-1.txt", "me@home", "a;b", "'a"]) assert.equal(fieldOf(name), name);
+});
