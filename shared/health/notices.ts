@@ -137,8 +137,15 @@ function isWorthPosting({ severity, code }: Problem): boolean {
 
 /** Problems of the whole pool stay the same problem while the nodes that they name change. */
 const poolCodes: ReadonlySet<string> = new Set([
-  ...["no_quorum", "blocks_unavailable", "names_blocked", "pool_full", "copies_missing"],
-  ...["space_low", "version_differs", "few_copies", "single_zone"],
+  "no_quorum",
+  "blocks_unavailable",
+  "names_blocked",
+  "pool_full",
+  "copies_missing",
+  "space_low",
+  "version_differs",
+  "few_copies",
+  "single_zone",
 ]);
 
 function keyOf({ code, nodes }: Problem): string {

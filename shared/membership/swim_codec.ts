@@ -75,7 +75,10 @@ const rows = v.pipe(v.array(row), v.maxLength(rosterMembersMax + 1));
 const message = v.pipe(
   v.strictTuple([
     v.pipe(v.number(), v.safeInteger(), v.minValue(0), v.maxValue(kinds.length - 1)),
-    ...[count, v.union([v.null(), id, rows]), updates, profiles] as const,
+    count,
+    v.union([v.null(), id, rows]),
+    updates,
+    profiles,
   ]),
   v.rawTransform(({ dataset: { value }, addIssue, NEVER }): SwimMessage => {
     const [kind, number, subject, facts, entries] = value;

@@ -168,8 +168,19 @@ Deno.test("spreadLiterals() finds literals that are spread at once", () => {
     "server/a.ts": "const a = { ...{ b, c }, d };",
     "server/b.ts": "const a = { ...b, ...(c ? { d } : {}) };",
     "web/c.tsx": "const a = <B {...{ c, d }} />;",
+    "web/d.ts": "const a = { ...{ b } as const };",
+    "web/e.ts": "const a = [...[b, c], d];",
+    "web/f.ts": "a(...([b, c] as const));",
+    "web/g.ts": "const a = [...[b, c].map(d), ...(e ? [f] : [])];",
+    "tests/h.ts": 'run([...["--port", a], b]);',
   });
-  assert.deepEqual(found(spreadLiterals(sources)), ["server/a.ts:1", "web/c.tsx:1"]);
+  assert.deepEqual(found(spreadLiterals(sources)), [
+    "server/a.ts:1",
+    "web/c.tsx:1",
+    "web/d.ts:1",
+    "web/e.ts:1",
+    "web/f.ts:1",
+  ]);
 });
 
 Deno.test("impureCore() finds clock, randomness and I/O in shared only", () => {

@@ -93,12 +93,24 @@ export function emptyCatches(sources: readonly Source[]): Violation[] {
   });
 }
 
-/** Object literals that are spread where they stand: they hide how much an object holds. */
+/**
+ * Literals that are spread where they stand: they hide how much an object or a list holds. A table
+ * that needs its own layout has `deno-fmt-ignore`. Tests may spread lists, to pair flags and
+ * values.
+ */
 export function spreadLiterals(sources: readonly Source[]): Violation[] {
-  return everyNode(sources, (_, node) => {
-    const isSpread = ts.isSpreadAssignment(node) || ts.isJsxSpreadAttribute(node);
-    if (!isSpread || !ts.isObjectLiteralExpression(node.expression)) return undefined;
-    return "spreads an object literal";
+  return everyNode(sources, ({ path }, node) => {
+    const isSpread = ts.isSpreadAssignment(node) || ts.isJsxSpreadAttribute(node) ||
+      ts.isSpreadElement(node);
+    if (!isSpread) return undefined;
+    let spread = node.expression;
+    while (
+      ts.isParenthesizedExpression(spread) || ts.isAsExpression(spread) ||
+      ts.isSatisfiesExpression(spread)
+    ) spread = spread.expression;
+    if (ts.isObjectLiteralExpression(spread)) return "spreads an object literal";
+    const isList = ts.isArrayLiteralExpression(spread) && !path.startsWith("tests/");
+    return isList ? "spreads an array literal" : undefined;
   });
 }
 

@@ -53,7 +53,8 @@ Deno.test("a newcomer does not believe for ever what its first peer said", () =>
   const fresh = addNode(stage.world);
   launch(stage.world, fresh);
   const message = (epoch: number, rosters: readonly Roster[]) => ({
-    ...{ kind: "message", from: stage.id(liar) } as const,
+    kind: "message" as const,
+    from: stage.id(liar),
     message: {
       lineage: roster.lineage,
       epoch,

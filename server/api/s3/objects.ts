@@ -224,7 +224,9 @@ export async function deleteObjects(request: S3Request, ports: S3Ports): Promise
         const { code, message } = asS3Error(error);
         answers[index] = element(
           "Error",
-          ...[text("Key", key), text("Code", code), text("Message", message)],
+          text("Key", key),
+          text("Code", code),
+          text("Message", message),
         );
         return;
       }

@@ -218,7 +218,9 @@ async function aboutFolder(folder: string): Promise<readonly Finding[]> {
       : { what: "disk", state: "good", found: disk },
     ...isOpen
       ? [{
-        ...{ what: "permissions", state: "bad", found: `others may read ${folder}` } as const,
+        what: "permissions",
+        state: "bad" as const,
+        found: `others may read ${folder}`,
         todo: `chmod 700 ${folder}`,
       }]
       : [],

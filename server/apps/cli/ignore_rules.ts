@@ -14,15 +14,16 @@ export const excludeHelp = {
 };
 
 /** What systems and editors leave in folders. It means nothing on another machine. */
+// deno-fmt-ignore
 const litter: readonly string[] = [
-  ...[".DS_Store", "._*", "Icon[\r]", ".Spotlight-V100/", ".fseventsd/", ".Trashes/"],
-  ...[".TemporaryItems/", ".DocumentRevisions-V100/"],
-  ...["[Tt]humbs.db", "ehthumbs.db", "[Dd]esktop.ini", "$RECYCLE.BIN/"],
-  ...["System Volume Information/"],
-  ...["lost+found/", ".Trash-*/", ".directory", ".nfs[0-9a-f][0-9a-f][0-9a-f][0-9a-f]*"],
-  ...[".fuse_hidden*", ".goutputstream-*", "@eaDir/"],
-  ...["~$*", "~*.tmp", ".~lock.*#", ".*.sw[a-p]", "*.kate-swp", ".#*", "\\#*#"],
-  ...["*.crdownload", "**/.git/**/*.lock"],
+  ".DS_Store", "._*", "Icon[\r]", ".Spotlight-V100/", ".fseventsd/", ".Trashes/",
+  ".TemporaryItems/", ".DocumentRevisions-V100/",
+  "[Tt]humbs.db", "ehthumbs.db", "[Dd]esktop.ini", "$RECYCLE.BIN/",
+  "System Volume Information/",
+  "lost+found/", ".Trash-*/", ".directory", ".nfs[0-9a-f][0-9a-f][0-9a-f][0-9a-f]*",
+  ".fuse_hidden*", ".goutputstream-*", "@eaDir/",
+  "~$*", "~*.tmp", ".~lock.*#", ".*.sw[a-p]", "*.kate-swp", ".#*", "\\#*#",
+  "*.crdownload", "**/.git/**/*.lock",
 ];
 
 /** The patterns for one folder and all below it. */

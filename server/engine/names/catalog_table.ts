@@ -196,7 +196,13 @@ export function readDeleted(
        WHERE deleted = 1 AND stamp_ms > ? AND (stamp_ms, name) < (?, ?) AND kind = ?
        AND name >= ? AND name < ? AND length(body) > 0
        ORDER BY stamp_ms DESC, name DESC LIMIT ?`,
-    ...[afterMs, beforeMs, name, kind, prefix, beyondPrefix(prefix), limit],
+    afterMs,
+    beforeMs,
+    name,
+    kind,
+    prefix,
+    beyondPrefix(prefix),
+    limit,
   );
   return rows.map(entryOf);
 }
@@ -232,7 +238,8 @@ export function readKeys(
   const rows = database.read<{ readonly name: string; readonly has: number }>(
     `SELECT name, content IS NOT NULL AS has FROM catalog INDEXED BY catalog_names
        WHERE kind = 'key' AND name > ? AND deleted = 0 ORDER BY name LIMIT ?`,
-    ...[after, limit],
+    after,
+    limit,
   );
   return rows.map(({ name, has }) => ({ name, hasContent: has === 1 }));
 }

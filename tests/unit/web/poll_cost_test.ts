@@ -48,7 +48,8 @@ const ring: RingSnapshot = {
     to: slot,
     owners: [idAt(slot * 7), idAt(slot * 7 + 11), idAt(slot * 7 + 23)],
   })),
-  ...({ zones: [], chord: null }),
+  zones: [],
+  chord: null,
 };
 
 const cids = Array.from(
