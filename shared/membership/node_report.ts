@@ -1,5 +1,5 @@
 // What only a member itself can know about its health: its disk, its clock, the work that waits. It
-// travels in the member's profile, so every node judges the pool by the same facts (shared/health/).
+// travels in the member's profile, so all nodes judge the pool by the same facts (shared/health/).
 //
 // A field is absent while there is nothing to tell, and nodes of earlier releases send no report.
 // A profile is sent again whenever it changes. So a value must stay the same while its state does:

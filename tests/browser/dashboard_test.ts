@@ -106,8 +106,10 @@ Deno.test({
 async function overview(browser: Browser, base: string): Promise<void> {
   await withPage(browser, {}, async ({ page, errors }) => {
     await page.goto(base);
+    await seen(page, "the risk", "h1", /^All nodes are on one machine.*all files are lost/);
+    await page.getByRole("button", { name: "Accept the pool as it is" }).click();
     await seen(page, "a healthy pool", ".health .sign", /All well/);
-    await seen(page, "the count of blocks", "h1", /3 copies, all on one computer/);
+    await seen(page, "the count of blocks", "h1", /^Every block has 3 copies/);
     assert.equal(await page.locator(".ring .stars a").count(), 3);
     // What happens elsewhere appears without a click.
     await put(base, "arrived later.txt", new TextEncoder().encode("later"));

@@ -81,7 +81,14 @@ function factsOf(
     upNodes(world).some((via) => reaches(world, [seenBy, via]) && reaches(world, [via, node]));
   const unreached = others.filter((other) => node !== undefined && !reaches(world, [node, other]));
   return {
-    ...{ id, zone, name: id, version: "", capacity: 1e9, used: 0, metadata: 0, lastSeenAt: 0 },
+    id,
+    zone,
+    name: id,
+    version: "",
+    capacity: 1e9,
+    used: 0,
+    metadata: 0,
+    lastSeenAt: 0,
     state: isAlive ? "alive" : "dead",
     phase: { phase: node?.leaving ? "leaving" : "seeding", since: 0, because: "" },
     blocks: { held: 0, wanted: 0, surplus: 0 },

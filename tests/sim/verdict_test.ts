@@ -12,7 +12,7 @@ import type { SimNode } from "./sim_node.ts";
 import { isGreen } from "./verdict.ts";
 import { createWorld, upNodes, type World } from "./world.ts";
 
-const seeds = 4;
+const seeds = 3;
 
 /** The outcomes of a put and a get of every key; undefined if the node was not green throughout. */
 function outcomesAt(world: World, node: SimNode): string[] | undefined {

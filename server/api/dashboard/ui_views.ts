@@ -69,9 +69,13 @@ export function createViews(services: Services): Views {
       const word = request && readWord(request.headers, services.config.token);
       const peers = services.peers();
       const seen = look(word?.cluster ?? null);
+      let health: PoolView["health"] | undefined;
       return {
         ...seen,
-        health: services.health.report(),
+        // Most pages do not show it.
+        get health() {
+          return health ??= services.health.report();
+        },
         traffic: traffic.sample(seen.now, { wanted: wantedOf(seen.nodes), peers }),
         incidents: services.history.incidents(),
         minutes: services.history.minutes(),

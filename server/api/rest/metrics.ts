@@ -12,6 +12,7 @@ import {
   problemCodes,
   problemKinds,
 } from "../../../shared/health/problem.ts";
+import { idEnding } from "../../../shared/base/ids.ts";
 
 const states: readonly Liveness[] = ["alive", "suspect", "dead", "left"];
 
@@ -91,7 +92,7 @@ function nodesFamily(services: Services): MetricFamily {
 
 function infoFamily({ nodes }: Services): MetricFamily {
   const samples = nodes().map(({ name, id, version, refused }) => ({
-    labels: { node: name, id, version, refused: String(refused !== undefined) },
+    labels: { node: name, id: idEnding(id), version, refused: String(refused !== undefined) },
     value: 1,
   }));
   const help = "1 for each member, with its version, and whether it is refused for it";

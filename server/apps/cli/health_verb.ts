@@ -73,7 +73,9 @@ export function healthRows({ status, summary, problems }: Health): string[][] {
   if (problems.length === 0) return [["health", `ok: ${summary}`]];
   return [
     ["health", status],
-    ...problems.flatMap(({ code, message, action }) => [[code, message], ["", `-> ${action}`]]),
+    ...problems.flatMap((
+      { code, message, action },
+    ) => [["problem", `${message} (${code})`], ["", `-> ${action}`]]),
   ];
 }
 

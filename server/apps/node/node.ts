@@ -187,9 +187,8 @@ async function makeParts(
   const history = new PoolHistory();
   const health = makeHealth({ ...shared, engines, view });
   const faces = { ...shared, engines, view, health, events, codes, history };
-  const nodes = () => view.nodes();
   const offered = () => engines.offers.done();
-  const control = makeControl({ ...faces, nodes, offered, end: given.end });
+  const control = makeControl({ ...faces, nodes: view.nodes, offered, end: given.end });
   const app = makeApp({ ...faces, control, http: () => reach.http });
   network.serve(app, makeS3Face(faces));
   return { ...faces, app, control, reach, sweeping, restored, fail, again: given.again };

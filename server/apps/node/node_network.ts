@@ -87,34 +87,11 @@ export async function makeNetwork(options: NodeNetworkOptions): Promise<NodeNetw
   const self = identity.id;
   const { http, serve } = makeHttp(options);
   const host = await makeHost(options, { http, origins: () => netmap });
-  const goodbyes = openGoodbyes(database, (error) => log.warn("goodbye_not_kept", { error }));
-  const healthFile = await openHealthFile(
-    options.seat.lock.folder,
-    (error) => log.warn("health_file_unreadable", { error }),
-  );
-  const swim = new SwimDriver({
-    self,
-    boot: identity.boot,
-    prng,
-    log,
-    left: goodbyes.left,
-    channel: host.channel("swim", swimChannelLimits),
-  });
-  const reach = createReach(() => performance.now());
-  const refused = new RefusedMembers(() => performance.now());
-  host.onPeer((event) => refused.note(event));
-  const netmap: Netmap = createNetmap({
+  const { refused, ...membership } = await makeMembership(options, {
+    host,
     history: () => consensus.history(),
-    clashWith: (id) => refused.clashWith(id),
-    liveness: swim,
-    goodbyes,
-    keptName: (id) => healthFile.read().nodes[id]?.name,
-    connected: (id) => host.connected().includes(id),
-    isCut: reach.isCut,
-    peers: () => host.peers(),
-    wallNow: Date.now,
-    now: () => performance.now(),
   });
+  const netmap: Netmap = membership.netmap;
   const votes = new VotedChanges(() => performance.now());
   const steady = createSteadyClock({ wall: Date.now, monotonic: () => performance.now() });
   const consensus = createConsensusDriver({
@@ -163,19 +140,44 @@ export async function makeNetwork(options: NodeNetworkOptions): Promise<NodeNetw
   report.add(handoverReport(() => consensus.status(), { now: Date.now, nameOf: netmap.nameOf }));
   report.add(() => ({ refused: refused.among(netmap.roster()?.members ?? []) }));
   const { sleptMs } = steady; // consensus reads this clock all the time
-  const parts = {
-    http,
-    host,
-    swim,
-    goodbyes,
-    healthFile,
-    netmap,
-    reach,
-    consensus,
-    features,
-    votes,
-  };
+  const parts = { http, host, ...membership, consensus, features, votes };
   return { self, serve, sleptMs, shareKey, accessKeys, report, ...parts };
+}
+
+/** Who belongs to the pool and who answers. */
+async function makeMembership(
+  { disk: { identity, database }, seat, log, prng }: NodeNetworkOptions,
+  { host, history }: { readonly host: Host; readonly history: ConsensusDriver["history"] },
+) {
+  const goodbyes = openGoodbyes(database, (error) => log.warn("goodbye_not_kept", { error }));
+  const healthFile = await openHealthFile(
+    seat.lock.folder,
+    (error) => log.warn("health_file_unreadable", { error }),
+  );
+  const swim = new SwimDriver({
+    self: identity.id,
+    boot: identity.boot,
+    prng,
+    log,
+    left: goodbyes.left,
+    channel: host.channel("swim", swimChannelLimits),
+  });
+  const reach = createReach(() => performance.now());
+  const refused = new RefusedMembers(() => performance.now());
+  host.onPeer((event) => refused.note(event));
+  const netmap = createNetmap({
+    history,
+    clashWith: (id) => refused.clashWith(id),
+    liveness: swim,
+    goodbyes,
+    keptName: (id) => healthFile.read().nodes[id]?.name,
+    connected: (id) => host.connected().includes(id),
+    isCut: reach.isCut,
+    peers: () => host.peers(),
+    wallNow: Date.now,
+    now: () => performance.now(),
+  });
+  return { swim, goodbyes, healthFile, netmap, reach, refused };
 }
 
 function makeHttp({ config, seat, log, disk: { buffers } }: NodeNetworkOptions) {

@@ -28,14 +28,15 @@ function pass(history: PoolHistory, span: readonly [from: number, to: number], p
 const kinds = (history: PoolHistory) => history.incidents().map(({ kind }) => kind);
 
 Deno.test("PoolHistory makes one incident of a death, the expulsion and the repair", () => {
+  const three = { a: "alive", c: "alive", d: "alive" } as const;
   const history = new PoolHistory();
-  pass(history, [0, 10], { nodes: { a: "alive", b: "alive" } });
+  pass(history, [0, 10], { nodes: { ...three, b: "alive" } });
   assert.deepEqual(kinds(history), [], "members from before the start did not join now");
-  pass(history, [10, 13], { nodes: { a: "alive", b: "suspect" } });
+  pass(history, [10, 13], { nodes: { ...three, b: "suspect" } });
   assert.equal(history.silentSince("b"), start + 10_000);
-  pass(history, [13, 52], { nodes: { a: "alive", b: "dead" }, short: 1_331 });
-  pass(history, [52, 72], { nodes: { a: "alive" }, short: 900 });
-  pass(history, [72, 74], { nodes: { a: "alive" } });
+  pass(history, [13, 52], { nodes: { ...three, b: "dead" }, short: 1_331 });
+  pass(history, [52, 72], { nodes: three, short: 900 });
+  pass(history, [72, 74], { nodes: three });
   const incident: Incident = {
     kind: "away",
     name: "node-b",
@@ -47,6 +48,16 @@ Deno.test("PoolHistory makes one incident of a death, the expulsion and the repa
   assert.deepEqual(history.incidents(), [incident]);
   assert.deepEqual(history.minutes().map(({ least }) => least), [2, 2]);
   assert.deepEqual(history.minutes()[0]?.went, ["node-b"]);
+});
+
+Deno.test("PoolHistory claims no repair when too few nodes are left for it", () => {
+  const history = new PoolHistory();
+  const two = { a: "alive", b: "alive" } as const;
+  pass(history, [0, 40], { nodes: { ...two, c: "dead" }, short: 13 });
+  pass(history, [40, 45], { nodes: two });
+  const [incident] = history.incidents();
+  assert.ok(incident?.kind === "away");
+  assert.deepEqual([incident.expelledAt, incident.repaired], [start + 40_000, null]);
 });
 
 Deno.test("PoolHistory leaves short silences out, and tells who came and who left", () => {
