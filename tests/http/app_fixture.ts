@@ -118,6 +118,10 @@ export function createFixture(
   const full: Services = {
     pool,
     own: new OwnRecords(services.pool ?? pool),
+    poolRecords: {
+      page: () => Promise.resolve({ items: [], next: null }),
+      restore: (records) => Promise.resolve(records.map(() => ({ outcome: "present" }))),
+    },
     sets: noSets,
     keys: createKeyPool(() => now).keys,
     config: {

@@ -14,6 +14,7 @@ import type { Lookup } from "../../engine/files/lookup.ts";
 import type { NodeActions } from "../../engine/admin/node_actions.ts";
 import type { Keys } from "../../engine/keys/keys.ts";
 import type { Pool } from "../../engine/files/pool.ts";
+import type { PoolRecords } from "../../engine/rescue/pool_records.ts";
 import type { OwnRecords } from "../../engine/own/own_records.ts";
 import type { Sets } from "../../engine/sets/sets.ts";
 import type { RareBlock } from "../../engine/tabs/rare_blocks.ts";
@@ -104,6 +105,8 @@ export type Ready = { readonly ready: true } | { readonly ready: false; readonly
 export interface Services {
   readonly pool: Pool;
   readonly own: OwnRecords;
+  /** All other records, for a backup. */
+  readonly poolRecords: PoolRecords;
   readonly sets: Sets;
   readonly keys: Keys;
   readonly config: HttpConfig;

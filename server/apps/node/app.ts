@@ -27,6 +27,7 @@ import type { Services } from "../../api/rest/services.ts";
 import { routeTabs } from "../../api/rest/tab_api.ts";
 import { routeMoves } from "../../api/rest/moves.ts";
 import { routeTrash } from "../../api/rest/trash.ts";
+import { routeBackup } from "../../api/rest/backup.ts";
 import { routeOwnRecords } from "../../api/rest/own_records.ts";
 import { routeAccess } from "../../api/rest/access.ts";
 import { routeUi } from "../../api/dashboard/ui.ts";
@@ -54,6 +55,7 @@ export function createApp(given: Services): App {
   routeShares(app, services);
   routeAccess(app, services);
   routeOwnRecords(app, services);
+  routeBackup(app, services);
   routeTabs(app, services);
   routeEvents(app, services);
   routeIpfs(app, services);

@@ -45,6 +45,7 @@ export function makeApp(options: NodeFacesOptions): App {
   const services: Services = {
     pool: engines.pool,
     own: engines.own,
+    poolRecords: engines.poolRecords,
     sets: engines.sets,
     keys: engines.keys,
     events,

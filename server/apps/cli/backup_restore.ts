@@ -1,0 +1,259 @@
+// `backup --restore`: fills a pool from a backup. It asks which records the pool lacks, sends their
+// blocks, and then the records. So an interrupted restore goes on where it stopped.
+
+import { Buffer } from "node:buffer";
+import { restoredAnswer } from "../../../shared/api/backup_answers.ts";
+import { isRefusal, SkyringError } from "../../../shared/base/errors.ts";
+import type { Cid } from "../../../shared/base/ids.ts";
+import { formatCount } from "../../../shared/base/units.ts";
+import { encodeCarHeader, encodeCarSection } from "../../../shared/blocks/car.ts";
+import { restoredAtOnceMax } from "../../../shared/names/record_json.ts";
+import { type Content, contentsOf } from "../../../shared/replication/contents.ts";
+import { readShape } from "../../../web/client/answer_shape.ts";
+import { bodyOf } from "../../../web/client/sent_body.ts";
+import { blocksOf } from "../../engine/blocks/dag_blocks.ts";
+import { FoundBlocks } from "../../engine/rescue/found_blocks.ts";
+import { LatestRecords } from "../../engine/rescue/latest_records.ts";
+import {
+  noFindings,
+  readRecordFile,
+  type RecordFile,
+  recordFilesIn,
+} from "../../engine/rescue/record_file.ts";
+import {
+  allContentsOf,
+  jsonOfRecord,
+  lacksContent,
+  type SavedRecord,
+  withVersions,
+} from "../../engine/rescue/saved_record.ts";
+import { readIfThere } from "../../platform/disk/durable_file.ts";
+import { addBackupBlocks, isBackup, ownFileOf } from "./backup_folder.ts";
+import { CliFailure, type ExitCode, exitCodes, misuse } from "./cli_failure.ts";
+import type { Command } from "./command.ts";
+import { type Progress, startProgress } from "./progress.ts";
+import { timeText } from "./terminal.ts";
+
+interface Run extends Command {
+  readonly blocks: FoundBlocks;
+  readonly progress: Progress;
+  readonly counts: RecordCounts;
+  /** Blocks that wait for their request, by the copies that they want. */
+  readonly cars: Map<number, { root: Cid; pieces: Uint8Array[]; bytes: number }>;
+  present: number;
+}
+
+const carBytes = 16 * 2 ** 20;
+/** The records of one request, in bytes of their values. */
+const batchBytes = 256 * 1024;
+/** The node answers after it has counted the copies of every block of these records. */
+const restoreQuietMs = 3_600_000;
+
+/** Counts the records of a backup or a restore, and names those that failed. */
+export class RecordCounts {
+  /** Records of the pool itself. */
+  own = 0;
+  readonly #terminal: Command["terminal"];
+  readonly #counts = { files: 0, deletedFiles: 0, keys: 0, sets: 0 };
+  readonly #failed: string[] = [];
+
+  constructor({ terminal }: Pick<Command, "terminal">) {
+    this.#terminal = terminal;
+  }
+
+  add({ key: { kind }, value: { deleted } }: SavedRecord): void {
+    if (kind !== "member") this.#counts[deleted ? "deletedFiles" : `${kind}s` as const]++;
+  }
+
+  fail(name: string, reason: string): void {
+    this.#failed.push(name);
+    this.#terminal.warn(`${name}: ${reason}`);
+  }
+
+  text(): string {
+    const { files, deletedFiles, keys, sets } = this.#counts;
+    const others = {
+      "deleted file": deletedFiles,
+      "key": keys,
+      "set": sets,
+      "pool record": this.own,
+    };
+    const some = Object.entries(others).filter(([, count]) => count > 0);
+    return [["file", files] as const, ...some].map(([noun, count]) => formatCount(count, noun))
+      .join(", ");
+  }
+
+  json(): Readonly<Record<string, unknown>> {
+    return { ...this.#counts, poolRecords: this.own, failed: this.#failed };
+  }
+
+  /** Says how many failed, if any. `done` is what happened to the others. */
+  exitCode(done: string): ExitCode {
+    if (this.#failed.length === 0) return exitCodes.done;
+    this.#terminal.warn(`${formatCount(this.#failed.length, "name")} not ${done} whole: see above`);
+    return exitCodes.notEnough;
+  }
+}
+
+/** Runs `backup --restore`. @throws {CliFailure} */
+export async function restoreBackup(command: Command, folder: string): Promise<ExitCode> {
+  const { terminal } = command;
+  const list = listOf(command, folder);
+  const counts = new RecordCounts(command);
+  using records = new LatestRecords();
+  const findings = noFindings();
+  for (const record of readRecordFile(list.path, findings)) records.add(record);
+  if (!findings.isWhole) counts.fail(list.path, "it is damaged; --at restores an earlier run");
+  using blocks = new FoundBlocks();
+  addBackupBlocks(folder, blocks);
+  const progress = startProgress({ ...command, label: "restoring", total: undefined });
+  const run: Run = { ...command, blocks, progress, counts, cars: new Map(), present: 0 };
+  try {
+    // Revoked access keys are among these. They must be known before there is anything to read.
+    await restoreOwn(run, ownFileOf(list.path));
+    for (const batch of batchesOf(records.all())) await restoreBatch(run, batch);
+  } finally {
+    progress.end();
+  }
+  const { present } = run;
+  const kept = present === 0 ? "" : `; the pool had ${formatCount(present, "name")} already`;
+  const line = `restored ${counts.text()} from the backup of ${timeText(list.at)}${kept}`;
+  terminal.report(line, { ...counts.json(), present, at: list.at });
+  return counts.exitCode("restored");
+}
+
+function listOf({ args }: Command, folder: string): RecordFile {
+  const lists = isBackup(folder) ? recordFilesIn(folder) : [];
+  const text = args.flags.get("at");
+  // A time is shown to the second, and must find the run that showed it.
+  const before = text === undefined ? Infinity : Date.parse(text) + 1_000;
+  if (Number.isNaN(before)) throw misuse(`Cannot use --at ${text}: expected 2026-12-24T18:00`);
+  const list = lists.find(({ at }) => at < before);
+  if (list !== undefined) return list;
+  const first = lists.at(-1);
+  const state = first ? `its first run is of ${timeText(first.at)}` : "it holds no finished backup";
+  throw new CliFailure(exitCodes.notFound, `Cannot restore from ${folder}: ${state}`);
+}
+
+async function restoreOwn(run: Run, path: string): Promise<void> {
+  const bytes = await readIfThere(path);
+  if (bytes === undefined) return run.counts.fail(path, "it is missing");
+  for (const line of new TextDecoder().decode(bytes).split("\n").filter(Boolean)) {
+    let name = path;
+    try {
+      const json = JSON.parse(line);
+      name = String(json?.name);
+      const answer = await run.client.request("POST", "/api/records", { json, isRepeatable: true });
+      await answer.body?.cancel();
+      if (answer.status === 201) run.counts.own++;
+      else run.present++;
+    } catch (error) {
+      if (error instanceof SyntaxError) run.counts.fail(path, "a line of it is damaged");
+      else if (isOfOneRecord(error)) run.counts.fail(name, error.message);
+      else throw error;
+    }
+  }
+}
+
+function isOfOneRecord(error: unknown): error is SkyringError {
+  return isRefusal(error) && !error.retriable &&
+    !["unauthorized", "forbidden", "not_found", "unreachable"].includes(error.code);
+}
+
+/** No batch mixes kinds: the pages of a set would be removed if they came before the set. */
+function* batchesOf(records: Iterable<SavedRecord>): Generator<SavedRecord[]> {
+  let [batch, bytes] = [[] as SavedRecord[], 0];
+  for (const record of records) {
+    const isFull = batch.length === restoredAtOnceMax || bytes >= batchBytes;
+    if (isFull || batch[0] !== undefined && batch[0].key.kind !== record.key.kind) {
+      yield batch;
+      [batch, bytes] = [[], 0];
+    }
+    batch.push(record);
+    bytes += record.value.body.length + (record.value.content?.length ?? 0);
+  }
+  if (batch.length > 0) yield batch;
+}
+
+async function restoreBatch(run: Run, batch: readonly SavedRecord[]): Promise<void> {
+  const ready: SavedRecord[] = [];
+  for (const record of await post(run, { records: batch, dryRun: true })) {
+    const whole = await sendBlocks(run, record);
+    if (whole !== undefined) ready.push(whole);
+  }
+  for (const replicas of [...run.cars.keys()]) await sendCar(run, replicas);
+  for (const record of await post(run, { records: ready, dryRun: false })) run.counts.add(record);
+  run.progress.label(run.counts.text());
+}
+
+/** @returns the records that were restored, or would be */
+async function post(
+  run: Run,
+  { records, dryRun }: { readonly records: readonly SavedRecord[]; readonly dryRun: boolean },
+): Promise<SavedRecord[]> {
+  if (records.length === 0) return [];
+  const answer = await run.client.json("POST", `/api/backup/records${dryRun ? "?dry-run=1" : ""}`, {
+    json: { items: records.map(jsonOfRecord) },
+    isRepeatable: true,
+    quietMs: restoreQuietMs,
+  });
+  const { items } = readShape(restoredAnswer, answer);
+  return records.filter(({ key }, index) => {
+    const { outcome = "failed", reason = "the node gave no reason" } = items[index] ?? {};
+    if (outcome === "present") run.present++;
+    if (outcome === "failed") run.counts.fail(key.name, reason);
+    return outcome === "restored";
+  });
+}
+
+/** @returns the record without the versions that are damaged; undefined if nothing is left */
+async function sendBlocks(run: Run, record: SavedRecord): Promise<SavedRecord | undefined> {
+  const { key: { name }, value: { deleted } } = record;
+  if (lacksContent(record)) return void run.counts.fail(name, "the backup lacks its value");
+  const present = new Set(deleted ? [] : contentsOf(record).map(({ cid }) => cid));
+  const damaged = new Set<Cid>();
+  for (const content of allContentsOf(record)) {
+    const fault = await sendContent(run, content);
+    if (fault === undefined) continue;
+    if (present.has(content.cid)) return void run.counts.fail(name, fault);
+    damaged.add(content.cid);
+  }
+  if (damaged.size > 0) run.counts.fail(name, "an earlier version is damaged in the backup");
+  return withVersions(record, ({ cid }) => !damaged.has(cid));
+}
+
+/** @returns why the backup cannot give it, if so */
+async function sendContent(
+  run: Run,
+  { cid: root, size, replicas }: Content,
+): Promise<string | undefined> {
+  const { blocks, cars } = run;
+  const all = blocksOf({ root, size }, (cid) => blocks.require(cid));
+  for (;;) {
+    let next: { readonly cid: Cid; readonly bytes: Uint8Array };
+    try {
+      const { done, value } = await all.next();
+      if (done) return undefined;
+      next = { cid: value.cid, bytes: blocks.require(value.cid) };
+    } catch (error) {
+      if (error instanceof SkyringError) return `${error.message} in the backup`;
+      throw error;
+    }
+    const { cid, bytes } = next;
+    const car = cars.get(replicas) ?? { root: cid, pieces: [], bytes: 0 };
+    cars.set(replicas, car);
+    car.pieces.push(encodeCarSection(cid, bytes.length), bytes);
+    car.bytes += bytes.length;
+    if (car.bytes >= carBytes) await sendCar(run, replicas);
+  }
+}
+
+async function sendCar({ client, cars, progress }: Run, replicas: number): Promise<void> {
+  const car = cars.get(replicas);
+  if (car === undefined) return;
+  cars.delete(replicas);
+  const body = bodyOf(Buffer.concat([encodeCarHeader(car.root), ...car.pieces]));
+  const path = `/api/cars?replicas=${replicas}`;
+  await (await client.request("POST", path, { body, isRepeatable: true })).arrayBuffer();
+  progress.add(car.bytes);
+}
