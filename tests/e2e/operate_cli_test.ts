@@ -122,7 +122,9 @@ Deno.test("cli heal shows the report, and exits with 1 when a block is lost", as
     assert.match(healed.out, /blocks restored +1\n/);
   });
   await withServer(async (cli) => {
-    assert.equal((await cli("heal")).code, 1);
+    const { code, out } = await cli("heal");
+    assert.equal(code, 1);
+    assert.match(out, /files with such blocks +1\n +team\/report\.pdf\n/);
   }, {
     heal: async function* () {
       await Promise.resolve();

@@ -43,6 +43,7 @@ const requests: readonly (readonly [operation: string, path: string, json?: unkn
   ["PUT /api/health/accepted", "/api/health/accepted"],
   ["DELETE /api/health/accepted", "/api/health/accepted"],
   ["POST /api/collect", "/api/collect"],
+  ["POST /api/heal/read", "/api/heal/read"],
   ["POST /api/workers/{name}/{verb}", "/api/workers/scrub/pause"],
   ["POST /api/invites", "/api/invites"],
   ["POST /api/logins", "/api/logins"],

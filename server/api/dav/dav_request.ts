@@ -8,7 +8,7 @@ import { isOwnName, ownNameRefused } from "../../../shared/names/own_names.ts";
 import type { ChangeCaller, Pool } from "../../engine/files/pool.ts";
 import type { Log } from "../../platform/work/log.ts";
 import { callerOf, decodeSegments, readSmall } from "../http/requests.ts";
-import { type Element, parseXml } from "../http/xml.ts";
+import { type Element, parseXml, unreadXmlReason } from "../http/xml.ts";
 
 /** What a path names. */
 export interface DavPath {
@@ -71,5 +71,5 @@ export async function documentIn({ raw }: DavRequest): Promise<Element | undefin
   if (bytes.length === 0) return undefined;
   const root = parseXml(new TextDecoder().decode(bytes));
   if (root !== undefined) return root;
-  throw new SkyringError("bad_request", "Cannot read body: it is not the XML that was expected");
+  throw new SkyringError("bad_request", `Cannot read the XML of this body: ${unreadXmlReason}`);
 }

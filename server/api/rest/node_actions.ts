@@ -134,8 +134,14 @@ export function routeJobs(app: App, services: Services): void {
     statuses: [202],
     handle: async ({ req }) => startedJob(await actions.collect(optionsOf(req.url))),
   });
+  route(app, "POST /api/heal/read", {
+    summary: "Reads every block on every node, and replaces damaged ones",
+    gives: startedJobAnswer,
+    statuses: [202],
+    handle: async () => startedJob(await actions.checkAll()),
+  });
   route(app, "POST /api/heal", {
-    summary: "Checks every node and block, repairs, and reports",
+    summary: "Makes missing copies on all nodes and reports; reads no stored block",
     answers: "application/x-ndjson",
     handle: ({ req }) => {
       return new Response(streamOf(linesOf(heal(req.raw.signal))), {

@@ -1,4 +1,4 @@
-// `jobs`, `collect`, `heal`, `lookup`, `share`: long work with its result, and short questions.
+// `jobs`, `collect`, `lookup`, `share`: long work with its result, and short questions.
 
 import * as v from "valibot";
 import { encodeName } from "../../../shared/base/name.ts";
@@ -13,17 +13,11 @@ import { waitFor } from "../../../shared/peer/wait.ts";
 import { readShape } from "../../../web/client/answer_shape.ts";
 import { lookupAnswer } from "../../../shared/api/ring_answers.ts";
 import { fieldsOf } from "../../../shared/api/fields.ts";
-import {
-  healProgressShape,
-  healReportShape,
-  jobAnswer,
-  startedJobAnswer,
-} from "../../../shared/api/job_answers.ts";
-import { CliFailure, type ExitCode, exitCodes, misuse } from "./cli_failure.ts";
+import { jobAnswer, startedJobAnswer } from "../../../shared/api/job_answers.ts";
+import { CliFailure, exitCodes, misuse } from "./cli_failure.ts";
 import { type Command, linkIn, operandsMax, type Verb } from "./command.ts";
 import { startProgress } from "./progress.ts";
 import { checkedName, orFolder } from "./remote_file.ts";
-import { awaitHealth, exitCodeOf, healthRows } from "./health_verb.ts";
 
 const jobSchema = fieldsOf(jobAnswer, [
   "id",
@@ -42,8 +36,6 @@ type Job = v.InferOutput<typeof jobSchema>;
 const pollMs = 300;
 /** How many questions may fail before the job counts as lost. */
 const missesMax = 20;
-/** The count of copies follows the last repair within this time. */
-const countMsMax = 10_000;
 const notEnough: ReadonlySet<string> = new Set(["conflict", "full", "no_quorum", "read_only"]);
 
 /** The verb `jobs`. */
@@ -90,10 +82,20 @@ async function collect(command: Command): Promise<void> {
 
 /** Shows a job until its end. @returns 0 when it succeeded @throws {CliFailure} */
 export async function followJob(command: Command, id: string): Promise<void> {
+  const { job, answer } = await awaitJob(command, id);
+  command.terminal.give(answer);
+  endOf(command, job);
+}
+
+/** Shows a job until its end, good or bad. `answer` is the job as the node sent it. */
+export async function awaitJob(
+  command: Command,
+  id: string,
+): Promise<{ readonly job: Job; readonly answer: Record<string, unknown> }> {
   const { client, terminal, now, signal } = command;
   const progress = startProgress({ label: "waits", total: undefined, terminal, now });
   let bar: ReturnType<typeof startProgress> | undefined;
-  let shown = 0;
+  let [shown, total] = [0, 0];
   let misses = 0;
   try {
     for (;;) {
@@ -108,13 +110,13 @@ export async function followJob(command: Command, id: string): Promise<void> {
         await waitFor(pollMs, signal);
         continue;
       }
-      if (job.state !== "waiting" && job.state !== "running") {
-        terminal.give(answer);
-        return endOf(command, job);
-      }
-      if (bar === undefined && job.bytes.total > 0) {
-        progress.end();
-        bar = startProgress({ label: job.what, total: job.bytes.total, terminal, now });
+      if (job.state !== "waiting" && job.state !== "running") return { job, answer };
+      // A job of several nodes learns its size from one after the other.
+      if (job.bytes.total > 1.02 * total) {
+        (bar ?? progress).end();
+        total = job.bytes.total;
+        bar = startProgress({ label: job.what, total, terminal, now });
+        bar.skip(shown);
       }
       (bar ?? progress).label(printable(bar === undefined ? job.note : job.what));
       bar?.add(Math.max(0, job.bytes.done - shown));
@@ -134,64 +136,6 @@ function endOf({ terminal }: Command, job: Job): void {
   const detail = job.error?.detail ?? `it was ${job.state}`;
   const code = notEnough.has(job.error?.code ?? "") ? exitCodes.notEnough : exitCodes.failed;
   throw new CliFailure(code, printable(detail));
-}
-
-const healLine = v.variant("kind", [healProgressShape, healReportShape]);
-
-/** The verb `heal`. */
-export const healVerb: Verb = {
-  usage: "heal",
-  help: "checks and repairs the pool",
-  examples: ["heal"],
-  run: heal,
-};
-
-/**
- * Runs `heal`. The exit code is 1 when a block is lost for good, or when the health report has
- * a fault. @throws {CliFailure}
- */
-async function heal(command: Command): Promise<ExitCode> {
-  const { client, terminal, now } = command;
-  const response = await client.request("POST", "/api/heal");
-  const progress = startProgress({ label: "heals", total: undefined, terminal, now });
-  try {
-    for await (const text of linesOf(response)) {
-      const line = v.parse(healLine, JSON.parse(text));
-      if (line.kind === "progress") {
-        progress.label(
-          `${line.nodesDone} of ${line.nodes} nodes checked, ${line.blocksWanted} blocks wanted, ` +
-            `${line.blocksRestored} restored`,
-        );
-        continue;
-      }
-      const isPassing = (code: string) => ["counting", "copies_missing"].includes(code);
-      const health = await awaitHealth(command, { isPassing, withinMs: countMsMax });
-      const { blocksShort } = health;
-      progress.end();
-      terminal.table([
-        ["nodes checked", `${line.nodesChecked}, ${line.nodesDead} dead`],
-        ["blocks restored", String(line.blocksRestored)],
-        ["blocks lost for good", String(line.blocksLost)],
-        ["blocks with too few copies", String(blocksShort ?? "not known yet")],
-        ...healthRows(health),
-      ], { ...line, blocksShort, health });
-      return line.blocksLost > 0 ? exitCodes.failed : exitCodeOf(health);
-    }
-  } finally {
-    progress.end();
-  }
-  throw new CliFailure(exitCodes.failed, "Cannot heal: the answer ended before its report");
-}
-
-async function* linesOf(response: Response): AsyncGenerator<string> {
-  let rest = "";
-  const decoder = new TextDecoder();
-  for await (const bytes of response.body ?? []) {
-    const parts = (rest + decoder.decode(bytes, { stream: true })).split("\n");
-    rest = parts.pop() ?? "";
-    yield* parts.filter((part) => part !== "");
-  }
-  if (rest !== "") yield rest;
 }
 
 const placeSchema = fieldsOf(lookupAnswer, ["kind", "path", "slot", "owners", "content"]);

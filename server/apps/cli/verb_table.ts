@@ -9,7 +9,8 @@ import { completionVerb } from "./completion_verb.ts";
 import { doctorVerb } from "./doctor_verb.ts";
 import { healthVerb } from "./health_verb.ts";
 import { copiesVerb, cpVerb, linkVerb, lsVerb, mvVerb, rmVerb, statVerb } from "./file_verbs.ts";
-import { collectVerb, healVerb, jobsVerb, lookupVerb, shareVerb } from "./job_verbs.ts";
+import { healVerb } from "./heal_verb.ts";
+import { collectVerb, jobsVerb, lookupVerb, shareVerb } from "./job_verbs.ts";
 import { kvVerb } from "./kv_verb.ts";
 import { loginVerb, logoutVerb } from "./login_verbs.ts";
 import {
