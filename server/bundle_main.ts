@@ -3,6 +3,7 @@
 // without a network at the first time, or in a checkout that may not be written. Then it says so,
 // and the node runs without that page.
 
+import "./deno_check_main.ts";
 import { createHash } from "node:crypto";
 import { brotliCompressSync } from "node:zlib";
 import { dirname, join } from "node:path";

@@ -4,10 +4,10 @@
 
 import { join, resolve } from "node:path";
 import { version } from "../shared/base/version.ts";
+import { denoVersion } from "./apps/launch/deno_program.ts";
 import { bundleInto, checkout, emptyFolder } from "./apps/package/bundled_folder.ts";
 import { bundleNames, bundlePath } from "./api/dashboard/tab_bundle.ts";
 
-const denoVersion = "2.9.6";
 const folder = resolve(Deno.args[0] ?? join(checkout, "built/skyring"));
 const entries = [
   "server/skyring_main.ts",
@@ -17,6 +17,7 @@ const entries = [
   "server/apps/cluster/gateway_main.ts",
   "server/apps/gateway/main.ts",
   "server/apps/edge/main.ts",
+  "server/apps/service/main.ts",
   "server/apps/example/main.ts",
   "server/platform/disk/database_worker.ts",
   "server/platform/disk/direct_worker.ts",
@@ -42,8 +43,6 @@ await adapt(folder);
 const lost = changes.filter(([pattern]) => !seen.has(pattern));
 if (lost.length > 0) throw new Error(`Cannot find ${lost.join(", ")} in the bundled scripts`);
 await Deno.copyFile(bundlePath, join(folder, "tab_bundle.json"));
-const start = '#!/usr/bin/env node\nimport "./skyring_main.js";\n';
-await Deno.writeTextFile(join(folder, "skyring.js"), start, { mode: 0o755 });
 await Deno.writeTextFile(
   join(folder, "package.json"),
   JSON.stringify(
@@ -61,6 +60,9 @@ await Deno.writeTextFile(
     2,
   ),
 );
+const start = '#!/usr/bin/env node\nimport "./skyring_main.js";\n';
+// It comes last: npm_command.js takes a package with this file as complete.
+await Deno.writeTextFile(join(folder, "skyring.js"), start, { mode: 0o755 });
 console.log(`made the package skyring ${version} in ${folder}`);
 
 async function adapt(place: string): Promise<void> {

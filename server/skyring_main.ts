@@ -1,9 +1,10 @@
-// The command `skyring`: runs a node, a cluster, a gateway or an edge node, or a verb of the
-// command line client. `deno task node` starts here, too. It runs in Deno, in Node.js, and as a
-// single file.
+// The command `skyring`: runs a node, a cluster, a gateway or an edge node, manages services, or
+// runs a verb of the command line client. `deno task node` starts here, too. It runs in Deno, in
+// Node.js, and as a single file.
 
 import { pathToFileURL } from "node:url";
 import process from "node:process";
+import { requireNewDeno } from "./apps/launch/deno_program.ts";
 import { rightsOfGateway, rightsOfNode, runDeno } from "./apps/launch/launch.ts";
 import { sayFailure } from "./apps/launch/plain_or_json.ts";
 import {
@@ -30,10 +31,12 @@ const rightsOf = {
   gateway: rightsOfGateway,
   cluster: () => ["--allow-all"],
   edge: () => ["--no-prompt", "--allow-net", "--allow-env"],
+  service: () => ["--allow-all"],
 };
 
 /** Runs what the user asked for. @returns its exit code, or nothing when the part ends by itself */
 async function run(): Promise<number | void> {
+  requireNewDeno();
   const inside = askedPart();
   if (inside !== undefined) return await load(inside);
   // `cluster` with a word after it is an order to a running cluster, so a verb of the client.
@@ -44,11 +47,12 @@ async function run(): Promise<number | void> {
     return await runDeno([...partArguments(client, ["--allow-all"]), ...words], false);
   }
   const file = programFile(name);
-  // A cluster needs all rights of the user. A single file has them, whatever it runs.
-  if (isSingleFile || isDeno && name === "cluster") return await load(file);
+  const needsAllRights = name === "cluster" || name === "service";
+  // A single file has all rights of the user, whatever it runs.
+  if (isSingleFile || isDeno && needsAllRights) return await load(file);
   const isHelp = args.some((arg) => ["--help", "-h"].includes(arg));
   const rights = rightsOf[name](isHelp ? [] : args);
-  return await runDeno([...partArguments(file, rights), ...args], name !== "cluster");
+  return await runDeno([...partArguments(file, rights), ...args], !needsAllRights);
 }
 
 async function load(file: string): Promise<void> {

@@ -13,9 +13,11 @@ export const entryPoints: ReadonlySet<string> = new Set<string>([
   "server/apps/example/main.ts",
   "server/bundle_main.ts",
   "server/package_main.ts",
+  "server/install_main.ts",
   "server/client_package_main.ts",
   // Started by the command and by the cluster.
   "server/main.ts",
+  "server/apps/service/main.ts",
   "server/apps/cluster/gateway_main.ts",
   // Loaded by the client library when a program encrypts.
   "web/client/encryption.ts",

@@ -101,7 +101,7 @@ export function helpText(verbs: Readonly<Record<string, VerbUsage>>): string {
     ...rows.map(({ usage, help }) => `  ${usage.padEnd(width)}  ${help}`),
     "",
     "VERB --help shows examples. `deno task node --help` explains how to run a node; `cluster` and",
-    "`gateway` are programs, too.",
+    "`gateway` are programs, too. `skyring service --help` explains how to run a node from boot.",
     "",
     "Every verb takes:",
     ...flagLines(commonFlagHelp),

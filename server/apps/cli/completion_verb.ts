@@ -57,6 +57,16 @@ function wordsOf(verbs: Verbs): readonly Word[] {
     },
     gateway: { help: "runs one entry to the pool", flags: { ...settingFlags, nodes: "value" } },
     edge: { help: "runs an entry that keeps files in memory", flags: settingFlags },
+    service: {
+      help: "runs a node or a sync from boot or login",
+      flags: {
+        ...settingFlags,
+        user: "switch",
+        system: "switch",
+        "run-as": "value",
+        print: "switch",
+      },
+    },
   } as const;
   const all: readonly (readonly [string, { help: string; flags: Flags }])[] = [
     ...Object.entries(programs),

@@ -3,11 +3,12 @@
 // npm package brings Deno with it.
 
 import { spawn } from "node:child_process";
-import { createRequire } from "node:module";
+import { constants } from "node:os";
 import { join } from "node:path";
 import process from "node:process";
 import { readTextFile } from "../../platform/disk/text_file.ts";
 import { type Config, resolveConfig, takeFlags } from "./config.ts";
+import { denoPath } from "./deno_program.ts";
 import { gatewayRights, nodeRights } from "./permissions.ts";
 import { homeFolder, pathPlaces, programFolder } from "./program.ts";
 
@@ -35,19 +36,12 @@ export function runDeno(args: readonly string[], isSupervised: boolean): Promise
   for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) process.on(signal, tell);
   return new Promise((resolve, reject) => {
     child.on("error", reject);
-    child.on("exit", (code) => resolve(code ?? interruptedCode));
+    child.on("exit", (code, signal) => {
+      // A service manager must not take a crash for an order to stop.
+      const crashCode = signal === null ? 1 : 128 + constants.signals[signal];
+      resolve(code ?? (toldAt === undefined ? crashCode : interruptedCode));
+    });
   });
-}
-
-/** This Deno; in Node.js, that of the package `deno` beside this one, or the one on the path. */
-function denoPath(): string {
-  if ("Deno" in globalThis) return process.execPath;
-  try {
-    // Its own command is a script of Node.js, which would not pass signals on.
-    return createRequire(import.meta.url)("deno/install_api.cjs").runInstall();
-  } catch {
-    return "deno";
-  }
 }
 
 /** Rights of a node with these arguments. @throws {SkyringError} bad_setting */

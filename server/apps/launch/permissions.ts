@@ -5,6 +5,7 @@
 
 import { existsSync, realpathSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
+import { knownV8Flags } from "./deno_program.ts";
 
 /**
  * Settings of V8's garbage collector: a small young generation that one thread collects, and a full
@@ -28,10 +29,11 @@ export function nodeRights(paths: {
   readonly write: readonly string[];
   readonly chain?: string | undefined;
 }): string[] {
+  const tuning = knownV8Flags([...collectorFlags, compilerFlag]);
   return [
     ...trustOf(paths.chain),
     // Blocks live for a short time. Frequent collections keep memory small (ARCHITECTURE.md).
-    `--v8-flags=${collectorFlags.join(",")},${compilerFlag}`,
+    ...tuning.length === 0 ? [] : [`--v8-flags=${tuning.join(",")}`],
     "--no-prompt",
     "--allow-net",
     "--allow-sys=hostname,networkInterfaces,statfs,homedir",

@@ -24,9 +24,10 @@ const programs = {
   cluster: "server/apps/cluster/main.ts",
   gateway: "server/apps/gateway/main.ts",
   edge: "server/apps/edge/main.ts",
+  service: "server/apps/service/main.ts",
 } as const;
 
-/** Programs that run until they are stopped. All other verbs belong to the command line client. */
+/** Programs with flags of their own. All other verbs belong to the command line client. */
 export type ProgramName = keyof typeof programs;
 
 /** Whether a word of the command line names a program. @throws never */
@@ -47,7 +48,9 @@ export function partFile(path: string): string {
 
 /** Arguments of Deno that start a part with these rights. A single file has all rights. */
 export function partArguments(file: string, rights: readonly string[]): string[] {
-  return isSingleFile ? [file] : ["run", "--quiet", ...rights, file];
+  // A package needs nothing from a deno.json or package.json in the folders above it.
+  const alone = isCheckout ? [] : ["--no-config", "--no-lock"];
+  return isSingleFile ? [file] : ["run", "--quiet", ...alone, ...rights, file];
 }
 
 /** The part that a single file was started for; see partArguments(). @throws never */
@@ -92,12 +95,16 @@ function exists(path: string): boolean {
   }
 }
 
-/** Source: the XDG Base Directory Specification, and the habits of macOS and Windows. */
-export function userDataFolder(): string {
+/**
+ * The folder for Skyring's data of this user, or of the user with another home folder.
+ * Source: the XDG Base Directory Specification, and the habits of macOS and Windows
+ */
+export function userDataFolder(othersHome?: string): string {
   const { XDG_DATA_HOME, LOCALAPPDATA } = process.env;
-  if (process.platform === "win32") return join(LOCALAPPDATA || homedir(), "skyring");
-  if (process.platform === "darwin") return join(homedir(), "Library/Application Support/skyring");
+  const home = othersHome ?? homedir();
+  if (process.platform === "win32") return join(LOCALAPPDATA || home, "skyring");
+  if (process.platform === "darwin") return join(home, "Library/Application Support/skyring");
   // The specification says to ignore a relative path.
-  const isSet = XDG_DATA_HOME !== undefined && XDG_DATA_HOME.startsWith("/");
-  return join(isSet ? XDG_DATA_HOME : join(homedir(), ".local/share"), "skyring");
+  const isSet = othersHome === undefined && XDG_DATA_HOME?.startsWith("/");
+  return join(isSet && XDG_DATA_HOME || join(home, ".local/share"), "skyring");
 }

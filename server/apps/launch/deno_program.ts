@@ -1,0 +1,54 @@
+// The Deno that runs Skyring: where it is, whether it is new enough, and which flags its V8 knows.
+// Node.js and old versions of Deno load this file, too.
+
+import { spawnSync } from "node:child_process";
+import { createRequire } from "node:module";
+import process from "node:process";
+import { SkyringError } from "../../../shared/base/errors.ts";
+
+/** The version that the gate runs, and that packages bring with them. */
+export const denoVersion = "2.9.6";
+const [majorMin, minorMin] = [2, 9];
+const probeMsMax = 30_000;
+
+const isDeno = "Deno" in globalThis;
+
+/** This Deno; in Node.js, that of the package `deno` beside this one, or the one on the path. */
+export function denoPath(): string {
+  return isDeno ? process.execPath : packagedDeno() ?? "deno";
+}
+
+function packagedDeno(): string | undefined {
+  try {
+    // Its own command is a script of Node.js, which would not pass signals on.
+    return createRequire(import.meta.url)("deno/install_api.cjs").runInstall();
+  } catch {
+    return undefined; // npm has no Deno for this system, or was told to leave it out
+  }
+}
+
+/** Refuses a Deno that is missing or too old. @throws {SkyringError} bad_setting */
+export function requireNewDeno(): void {
+  if (!isDeno && packagedDeno() !== undefined) return;
+  const version = isDeno ? Deno.version.deno : /^deno (\S+)/.exec(outputOf(["--version"]))?.[1];
+  const [major = 0, minor = 0] = version?.split(".").map(Number) ?? [];
+  if (major > majorMin || (major === majorMin && minor >= minorMin)) return;
+  const state = version === undefined
+    ? "none is on the PATH: get it from https://deno.com"
+    : `this is Deno ${version}: run "deno upgrade"`;
+  const needed = `Deno ${majorMin}.${minorMin} or later`;
+  throw new SkyringError("bad_setting", `Skyring needs ${needed}, and ${state}`);
+}
+
+/** Those of the flags that V8 knows. It may drop one at any time, and then refuses to start. */
+export function knownV8Flags(flags: readonly string[]): readonly string[] {
+  if (isDeno && (Deno.version.deno === denoVersion || Deno.build.standalone)) return flags;
+  const listed = outputOf(["run", "--v8-flags=--help"]).matchAll(/^ +--([\w-]+) /gm);
+  const known = new Set([...listed].map(([, name]) => name));
+  return flags.filter((flag) => known.has(flag.replace(/^--(?:no-)?|=.*$/g, "")));
+}
+
+/** Empty when Deno cannot be started. */
+function outputOf(args: readonly string[]): string {
+  return spawnSync(denoPath(), args, { encoding: "utf8", timeout: probeMsMax }).stdout ?? "";
+}

@@ -1,0 +1,27 @@
+// npm runs this after it has installed the sources: see npm_build.js.
+//
+// For a git URL, npm first runs `npm install` in a temporary clone. That run inherits --global, and
+// puts a link to the clone in the place of the package. npm would then unpack the package into the
+// clone, delete the clone, and report success. So that run builds nothing, and takes the link away.
+
+import { existsSync, lstatSync, mkdirSync, realpathSync, unlinkSync } from "node:fs";
+import { join } from "node:path";
+import process from "node:process";
+import { build, root } from "./npm_build.js";
+
+const { _PACOTE_NO_PREPARE_: clones, npm_config_global_prefix: prefix = "" } = process.env;
+
+if (clones === undefined) {
+  try {
+    build();
+  } catch (error) {
+    console.error(`Cannot build Skyring: ${error.message}`);
+    process.exit(1);
+  }
+} else {
+  const place = join(prefix, process.platform === "win32" ? "" : "lib", "node_modules", "skyring");
+  if (existsSync(place) && lstatSync(place).isSymbolicLink() && realpathSync(place) === root) {
+    unlinkSync(place);
+    mkdirSync(place);
+  }
+}

@@ -1,0 +1,105 @@
+// Services of macOS: an agent for one user, or a daemon of the system.
+// Source: launchd.plist(5), launchctl(1)
+
+import { join } from "node:path";
+import { waitFor } from "../../../shared/peer/wait.ts";
+import {
+  madeMark,
+  openFilesMax,
+  restartSeconds,
+  type RunProgram,
+  type Service,
+  type ServiceManager,
+  stopSeconds,
+  xmlText,
+} from "./service_manager.ts";
+
+const pollMs = 250;
+
+/** `library` is /Library, or the user's ~/Library. `logs` must exist before a service starts. */
+export function launchd({ isSystem, library, uid, logs, run }: {
+  readonly isSystem: boolean;
+  readonly library: string;
+  readonly uid: number;
+  readonly logs: string;
+  readonly run: RunProgram;
+}): ServiceManager {
+  const domain = isSystem ? "system" : `gui/${uid}`;
+  const folder = join(library, isSystem ? "LaunchDaemons" : "LaunchAgents");
+  const pathOf = (name: string) => join(folder, `${name}.plist`);
+  const logOf = (name: string) => join(logs, `${name}.log`);
+  // It fails for a service that is not loaded.
+  const print = (name: string) =>
+    run("launchctl", ["print", `${domain}/${name}`]).catch(() => undefined);
+  const stop = async (name: string) => {
+    if (await print(name) === undefined) return;
+    await run("launchctl", ["bootout", `${domain}/${name}`]);
+    // That returns before the program has ended, and until then the name cannot be loaded again.
+    for (let ms = 0; ms <= stopSeconds * 1_000 && await print(name) !== undefined; ms += pollMs) {
+      await waitFor(pollMs);
+    }
+  };
+  return {
+    folder,
+    ending: ".plist",
+    filesOf: (service) => [{
+      path: pathOf(service.name),
+      text: plistOf(service, { isSystem, log: logOf(service.name) }),
+      isPrivate: true,
+    }],
+    otherPaths: () => [],
+    start: async (name) => {
+      await stop(name);
+      await run("launchctl", ["enable", `${domain}/${name}`]);
+      await run("launchctl", ["bootstrap", domain, pathOf(name)]);
+    },
+    stop,
+    stateOf: async (name) => {
+      const text = await print(name) ?? "";
+      if (/^\s*state = running$/m.test(text)) return "running";
+      return /^\s*last exit code = [1-9]/m.test(text) ? "failing" : "stopped";
+    },
+    logOf,
+    runsWhen: isSystem ? "from boot" : "while you are logged in",
+  };
+}
+
+type Value = string | number | boolean | readonly string[] | { readonly [key: string]: Value };
+
+function plistOf(
+  service: Service,
+  { isSystem, log }: { readonly isSystem: boolean; readonly log: string },
+): string {
+  const job: Value = {
+    Label: service.name,
+    ...isSystem ? { UserName: service.user } : {},
+    ProgramArguments: service.command,
+    EnvironmentVariables: { ...service.environment, ...service.secrets },
+    RunAtLoad: true,
+    KeepAlive: { SuccessfulExit: false },
+    ThrottleInterval: restartSeconds,
+    ExitTimeOut: stopSeconds,
+    SoftResourceLimits: { NumberOfFiles: openFilesMax },
+    StandardOutPath: log,
+    StandardErrorPath: log,
+  };
+  return [
+    '<?xml version="1.0" encoding="UTF-8"?>',
+    `<!-- ${madeMark}. Run that again to change it. -->`,
+    '<plist version="1.0">',
+    ...linesOf(job),
+    "</plist>",
+    "",
+  ].join("\n");
+}
+
+function linesOf(value: Value): string[] {
+  if (typeof value === "string") return [`<string>${xmlText(value)}</string>`];
+  if (typeof value === "number") return [`<integer>${value}</integer>`];
+  if (typeof value === "boolean") return [`<${value}/>`];
+  const [tag, inner] = Array.isArray(value) ? ["array", value.flatMap(linesOf)] : [
+    "dict",
+    Object.entries(value).flatMap(([key, item]) => [`<key>${key}</key>`, ...linesOf(item)]),
+  ];
+  return [`<${tag}>`, ...inner.map((line) => `  ${line}`), `</${tag}>`];
+}

@@ -1,0 +1,268 @@
+// `skyring service install | status | remove`. It is a program and no verb of the client, because
+// it takes the flags of a node.
+
+import { existsSync } from "node:fs";
+import { resolve } from "node:path";
+import { messageOf } from "../../../shared/base/errors.ts";
+import { waitFor } from "../../../shared/peer/wait.ts";
+import { holderOf } from "../../platform/disk/folder_lock.ts";
+import { readTextFile } from "../../platform/disk/text_file.ts";
+import { CliFailure, type ExitCode, exitCodes, misuse } from "../cli/cli_failure.ts";
+import { createTerminal, type Terminal } from "../cli/terminal.ts";
+import { type Flags, hint, readArguments } from "../launch/flags.ts";
+import {
+  homeFolder,
+  isSingleFile,
+  partArguments,
+  partFile,
+  pathPlaces,
+  userDataFolder,
+  userFolder,
+} from "../launch/program.ts";
+import { installedIn, removeFiles, writeFiles } from "./service_files.ts";
+import type { Service, ServiceManager } from "./service_manager.ts";
+import { nodeServiceName, planService, syncServiceName } from "./service_plan.ts";
+import {
+  type Account,
+  accountOf,
+  makeFolderFor,
+  managerOf,
+  mayUse,
+  mountPointOf,
+} from "./this_machine.ts";
+
+const help = `Usage: skyring service install [node] [FLAGS OF A NODE]
+       skyring service install sync DIR [FOLDER] [FLAGS OF SYNC]
+       skyring service status
+       skyring service remove [NAME | sync DIR]
+  runs a node or a sync from boot or login, with systemd, launchd or the Windows task scheduler
+
+  --user          a service of this user, from login (default)
+  --system        a service of the system, from boot (default for root)
+  --run-as USER   who runs a service of the system (default: who called sudo)
+  --service NAME  another name, which begins with skyring, such as skyring-disk2
+  --print         install only prints the files that it would write, without secrets
+  --json          prints JSON, for scripts
+
+Examples:
+  skyring service install --host 0.0.0.0 --data /mnt/disk/skyring
+  skyring service install sync Documents`;
+
+const ownFlags: Flags = {
+  user: "switch",
+  system: "switch",
+  "run-as": "value",
+  service: "value",
+  print: "switch",
+  json: "switch",
+};
+/** A program with a port that is taken, or a folder that it cannot use, ends within this time. */
+const startMs = 3_000;
+
+interface Order {
+  readonly flags: ReadonlyMap<string, string>;
+  /** The words after the action, without `flags`. */
+  readonly words: readonly string[];
+  readonly account: Account;
+  readonly home: string;
+  readonly isSystem: boolean;
+  readonly manager: ServiceManager;
+  readonly logs?: string;
+  readonly terminal: Terminal;
+}
+
+const actions: Readonly<Record<string, (order: Order) => Promise<ExitCode | void>>> = {
+  install,
+  status,
+  remove,
+};
+
+/** Runs the command. @throws {CliFailure} or an error that failureOf() reads */
+export async function runService(args: readonly string[]): Promise<ExitCode> {
+  if (args.length === 0 || args.some((arg) => arg === "--help" || arg === "-h")) {
+    console.log(help);
+    return args.length === 0 ? exitCodes.usage : exitCodes.done;
+  }
+  const { flags, others: [name = "", ...words] } = takeOwnFlags(args);
+  const action = Object.hasOwn(actions, name) ? actions[name] : undefined;
+  if (action === undefined) {
+    throw misuse(
+      `Cannot run service: expected install, status or remove${hint(name, Object.keys(actions))}`,
+    );
+  }
+  if (flags.has("user") && (flags.has("system") || flags.has("run-as"))) {
+    throw misuse("Cannot use --user with --system or --run-as");
+  }
+  const isRoot = Deno.uid() === 0;
+  const isSystem = flags.has("system") || flags.has("run-as") || (isRoot && !flags.has("user"));
+  const caller = isSystem && isRoot ? Deno.env.get("SUDO_USER") || undefined : undefined;
+  const account = await accountOf(flags.get("run-as") ?? caller);
+  const isOthers = account.ids !== undefined && homeFolder() === userDataFolder();
+  const home = isOthers ? userDataFolder(account.homeFolder) : homeFolder();
+  const terminal = createTerminal({ json: flags.has("json"), quiet: false });
+  const order = {
+    flags,
+    words,
+    account,
+    home,
+    isSystem,
+    terminal,
+    ...managerOf({ isSystem, home }),
+  };
+  return await action(order) ?? exitCodes.done;
+}
+
+function takeOwnFlags(args: readonly string[]): { flags: Order["flags"]; others: string[] } {
+  const own: string[] = [];
+  const others: string[] = [];
+  for (const [index, arg] of args.entries()) {
+    const isValue = ownFlags[/^--(.*)/.exec(args[index - 1] ?? "")?.[1] ?? ""] === "value";
+    const isOwn = isValue || Object.hasOwn(ownFlags, /^--([^=]*)/.exec(arg)?.[1] ?? "");
+    (isOwn ? own : others).push(arg);
+  }
+  return { flags: readArguments(own, ownFlags).flags, others };
+}
+
+async function install(order: Order): Promise<void> {
+  const { flags, manager, terminal } = order;
+  const service = serviceOf(order);
+  const { name, folder, kind } = service;
+  if (flags.has("print")) return print(order, service);
+  requireRights(order);
+  const isNew = !installedIn(manager).includes(name);
+  const holder = kind === "node" && isNew ? await holderOf(folder) : undefined;
+  if (holder !== undefined) {
+    throw new Error(
+      `Cannot install ${name}: a node runs in ${folder} (pid ${holder.pid}); stop it first`,
+    );
+  }
+  await prepareAccount(order, service);
+  const files = manager.filesOf(service);
+  await writeFiles(files);
+  const [file, log] = [files[0]?.path ?? "", manager.logOf(name)];
+  await manager.start(name).catch((cause) => {
+    throw new Error(`Cannot start ${name}, though ${file} is written: ${messageOf(cause)}`, {
+      cause,
+    });
+  });
+  await waitFor(startMs);
+  if (await manager.stateOf(name) === "failing") {
+    throw new Error(`Cannot start ${name}: it is installed, but ends with an error; see ${log}`);
+  }
+  const variables = Object.keys(service.secrets);
+  terminal.say(`installed ${name}`);
+  terminal.table([
+    ["  runs", `as ${service.user}, ${manager.runsWhen}`],
+    [kind === "node" ? "  data" : "  folder", folder],
+    ["  file", file],
+    ...variables.length > 0 ? [["  variables", variables.join(", ")]] : [],
+    ["  log", log],
+  ], { name, user: service.user, folder, file, variables, log });
+}
+
+function serviceOf({ flags, words, account, home }: Order): Service {
+  const script = partArguments(partFile("server/skyring_main.ts"), ["--allow-all"]);
+  const service = planService(words, {
+    ...pathPlaces(),
+    tildeFolder: () => account.homeFolder,
+    environment: Deno.env.toObject(),
+    readFile: readTextFile,
+    home,
+    // A service has no PATH on which it would find Node.js or Deno.
+    launcher: [Deno.execPath(), ...isSingleFile ? [] : script],
+    user: account.name,
+    mountPointOf: (path) => mountPointOf(path, account),
+  });
+  // A folder that is missing is a typing error, or lies on a disk that is not mounted.
+  if (service.kind === "sync" && !existsSync(service.folder)) {
+    throw misuse(`Cannot sync ${service.folder}: there is no such folder; make it first`);
+  }
+  const name = flags.get("service") ?? service.name;
+  if (/^skyring[\w-]{0,60}$/.test(name)) return { ...service, name };
+  throw misuse(`Cannot use --service ${name}: expected skyring, then letters, digits, '_' or '-'`);
+}
+
+function print({ manager, terminal }: Order, service: Service): void {
+  const secrets = Object.fromEntries(
+    Object.keys(service.secrets).map((name) => [name, "(not shown)"]),
+  );
+  const files = manager.filesOf({ ...service, secrets }).map(({ path, text }) => ({ path, text }));
+  for (const { path, text } of files) {
+    for (const line of [`# ${path}`, ...text.split(/\r?\n/)]) terminal.say(line);
+  }
+  terminal.give({ files });
+}
+
+function requireRights({ isSystem }: Order): void {
+  if (!isSystem || Deno.build.os === "windows" || Deno.uid() === 0) return;
+  throw new CliFailure(exitCodes.notAllowed, "Cannot change a service of the system: use sudo");
+}
+
+async function prepareAccount(
+  { account, logs }: Order,
+  { home, folder, command }: Service,
+): Promise<void> {
+  if (account.ids !== undefined) {
+    const scripts = isSingleFile ? [] : [partFile("server/skyring_main.ts")];
+    for (const path of [command[0] ?? "", ...scripts]) {
+      if (await mayUse(account, { test: "-r", path })) continue;
+      const advice = "install Skyring for all users, such as in /usr/local";
+      throw new Error(`Cannot run as ${account.name}, who may not read ${path}: ${advice}`);
+    }
+  }
+  for (const path of [home, folder, ...logs === undefined ? [] : [logs]]) {
+    await makeFolderFor(account, path);
+  }
+}
+
+/** The exit code is 0 only if there are services, and all of them run. */
+async function status({ flags, words, isSystem, home, terminal }: Order): Promise<ExitCode> {
+  if (words.length > 0) throw misuse("Cannot run service status: it takes no operands");
+  // Who installed with sudo looks without it.
+  const scopes = isSystem || flags.has("user") ? [isSystem] : [false, true];
+  const items = [];
+  for (const isSystem of scopes) {
+    const { manager } = managerOf({ isSystem, home });
+    for (const name of installedIn(manager)) {
+      const state = await manager.stateOf(name).catch((error) => {
+        terminal.warn(messageOf(error));
+        return "unknown";
+      });
+      items.push({ name, scope: isSystem ? "system" : "user", state, log: manager.logOf(name) });
+    }
+  }
+  if (items.length === 0) {
+    terminal.report("no service is installed; see skyring service --help", { items });
+    return exitCodes.notFound;
+  }
+  const rows = items.map(({ name, scope, state, log }) => [name, scope, state, log]);
+  terminal.table([["NAME", "OF", "STATE", "LOG"], ...rows], { items });
+  return items.every(({ state }) => state === "running") ? exitCodes.done : exitCodes.failed;
+}
+
+async function remove(order: Order): Promise<ExitCode> {
+  const { flags, words: [first = "node", dir, ...more], manager, terminal } = order;
+  if (more.length > 0 || (first === "sync") !== (dir !== undefined) || flags.has("print")) {
+    throw misuse("Cannot run service remove: usage is service remove [NAME | sync DIR]");
+  }
+  const named = first === "node" ? nodeServiceName : first;
+  const name = flags.get("service") ??
+    (dir === undefined ? named : syncServiceName(resolve(userFolder(), dir)));
+  const names = installedIn(manager);
+  if (!names.includes(name)) {
+    const scope = order.isSystem ? "the system" : "this user";
+    const message =
+      `Cannot remove ${name}: ${scope} has no such service; see skyring service status`;
+    throw new CliFailure(exitCodes.notFound, message);
+  }
+  requireRights(order);
+  // Where the service manager does not run, the files must go all the same.
+  const faults: string[] = [];
+  await manager.stop(name).catch((error) => faults.push(messageOf(error)));
+  await removeFiles(manager, name);
+  await manager.forget?.().catch((error) => faults.push(messageOf(error)));
+  terminal.report(`removed ${name}; its data stay`, { name });
+  if (faults.length === 0) return exitCodes.done;
+  terminal.warn(`it may still run: ${faults[0]}`);
+  return exitCodes.failed;
+}

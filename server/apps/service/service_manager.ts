@@ -1,0 +1,70 @@
+// What `skyring service` needs from systemd, launchd or the Windows task scheduler.
+
+/** Each file that defines a service has this text. Other files are never replaced or removed. */
+export const madeMark = "Made by skyring service install";
+/** The pause before a program that failed is started again. Its disk or network may come later. */
+export const restartSeconds = 10;
+/** Longer than a node takes to stop in order. */
+export const stopSeconds = 20;
+/** A node holds a file for each segment, and sockets for each peer and client. */
+export const openFilesMax = 65_536;
+
+/** A program to run from boot or login. All paths are absolute. */
+export interface Service {
+  readonly name: string;
+  readonly kind: "node" | "sync";
+  /** The data folder of the node, or the folder that is synced. */
+  readonly folder: string;
+  /** Where its disk is mounted, unless it is the disk of the system or of the user's home. */
+  readonly mountPoint: string | undefined;
+  /** The folder of skyring.json, data/ and login.json. */
+  readonly home: string;
+  /** The user that it runs as. */
+  readonly user: string;
+  /** The program and its arguments, which everybody on the machine can see. */
+  readonly command: readonly string[];
+  readonly environment: Readonly<Record<string, string>>;
+  /** Variables that only the user and administrators may read. */
+  readonly secrets: Readonly<Record<string, string>>;
+}
+
+/** A file that belongs to a service. */
+export interface ServiceFile {
+  readonly path: string;
+  readonly text: string;
+  readonly isPrivate: boolean;
+  readonly isUtf16?: true;
+}
+
+/** "failing": it has ended with an error, and is started again. */
+export type ServiceState = "running" | "stopped" | "failing";
+
+/** Runs a program of the system. @returns its standard output @throws with what it said */
+export type RunProgram = (program: string, args: readonly string[]) => Promise<string>;
+
+/** The services of one user, or those of the system. Methods throw what RunProgram throws. */
+export interface ServiceManager {
+  /** The service NAME is defined by the file NAME + `ending` in `folder`. */
+  readonly folder: string;
+  readonly ending: string;
+  /** Its files; the definition comes first. */
+  filesOf(service: Service): readonly ServiceFile[];
+  /** The files that it may have beside its definition. */
+  otherPaths(name: string): readonly string[];
+  /** Starts it now, in place of an earlier one of that name, and at each boot or login. */
+  start(name: string): Promise<void>;
+  /** Stops it, now and for later. Its files are still there. */
+  stop(name: string): Promise<void>;
+  /** Called when its files are gone. */
+  forget?(): Promise<void>;
+  stateOf(name: string): Promise<ServiceState>;
+  /** The file or the command that shows its log. */
+  logOf(name: string): string;
+  /** When it runs, for people. */
+  readonly runsWhen: string;
+}
+
+/** Text for XML. */
+export function xmlText(text: string): string {
+  return text.replaceAll("&", "&amp;").replaceAll("<", "&lt;").replaceAll(">", "&gt;");
+}

@@ -1,0 +1,114 @@
+// Services of systemd, for one user or for the system.
+// Source: systemd.service(5), systemd.exec(5), systemd.syntax(7)
+
+import { join } from "node:path";
+import {
+  madeMark,
+  openFilesMax,
+  restartSeconds,
+  type RunProgram,
+  type Service,
+  type ServiceManager,
+  stopSeconds,
+} from "./service_manager.ts";
+
+/** `configFolder` is /etc, or the user's ~/.config. */
+export function systemd({ isSystem, configFolder, run }: {
+  readonly isSystem: boolean;
+  readonly configFolder: string;
+  readonly run: RunProgram;
+}): ServiceManager {
+  const scope = isSystem ? [] : ["--user"];
+  const systemctl = (...args: string[]) => run("systemctl", [...scope, ...args]);
+  const folder = join(configFolder, "systemd", isSystem ? "system" : "user");
+  const secretsPath = (name: string) => join(configFolder, "skyring", `${name}.env`);
+  return {
+    folder,
+    ending: ".service",
+    filesOf: (service) => [{
+      path: join(folder, `${service.name}.service`),
+      text: unitOf(service, { isSystem, secretsPath: secretsPath(service.name) }),
+      isPrivate: false,
+    }, { path: secretsPath(service.name), text: secretsOf(service), isPrivate: true }],
+    otherPaths: (name) => [secretsPath(name)],
+    start: async (name) => {
+      await systemctl("daemon-reload");
+      await systemctl("enable", `${name}.service`);
+      await systemctl("restart", `${name}.service`);
+    },
+    stop: async (name) => void await systemctl("disable", "--now", `${name}.service`),
+    forget: async () => void await systemctl("daemon-reload"),
+    stateOf: async (name) => {
+      const state = await systemctl("show", "--property=SubState", "--value", `${name}.service`);
+      if (/^(?:failed|auto-restart)/.test(state)) return "failing";
+      return /^(?:running|start)/.test(state) ? "running" : "stopped";
+    },
+    logOf: (name) => ["journalctl", ...scope, "--unit", name].join(" "),
+    runsWhen: isSystem
+      ? "from boot"
+      : "while you are logged in; from boot after `loginctl enable-linger`",
+  };
+}
+
+function unitOf(
+  service: Service,
+  { isSystem, secretsPath }: { readonly isSystem: boolean; readonly secretsPath: string },
+): string {
+  const { kind, folder, home, mountPoint, command: [program = "", ...args] } = service;
+  const paths = [...new Set([home, folder])];
+  const argument = (text: string) => word(text).replaceAll("$", () => "$$");
+  return [
+    `# ${madeMark}. Run that again to change it.`,
+    "[Unit]",
+    `Description=Skyring ${kind} in ${folder.replaceAll("%", "%%").replaceAll("\\", "/")}`,
+    // The systemd of a user can wait neither for the network nor for a disk.
+    ...isSystem
+      ? [
+        "Wants=network-online.target",
+        "After=network-online.target",
+        `RequiresMountsFor=${paths.map(word).join(" ")}`,
+      ]
+      : [],
+    "StartLimitIntervalSec=0",
+    "",
+    "[Service]",
+    ...isSystem ? [`User=${service.user}`] : [],
+    ...Object.entries(service.environment).map(([name, text]) =>
+      `Environment=${word(`${name}=${text}`)}`
+    ),
+    `EnvironmentFile=${secretsPath.replaceAll("%", "%%")}`,
+    ...mountPoint === undefined ? [] : [`ExecStartPre=mountpoint -q ${argument(mountPoint)}`],
+    `ExecStart=${[word(program), ...args.map(argument)].join(" ")}`,
+    // `skyring stop` and `skyring leave` end a node with 0, and it stays off.
+    "Restart=on-failure",
+    `RestartSec=${restartSeconds}`,
+    // The launcher passes the signal on.
+    "KillMode=mixed",
+    `TimeoutStopSec=${stopSeconds}`,
+    // A verb that is told to stop ends as after Ctrl-C.
+    ...kind === "sync" ? ["SuccessExitStatus=130"] : [],
+    `LimitNOFILE=${openFilesMax}`,
+    "NoNewPrivileges=yes",
+    ...isSystem ? sandboxOf(paths) : [],
+    "",
+    "[Install]",
+    `WantedBy=${isSystem ? "multi-user" : "default"}.target`,
+    "",
+  ].join("\n");
+}
+
+/** Only these paths can be written, and the temporary folders, where SQLite sorts large tables. */
+function sandboxOf(paths: readonly string[]): string[] {
+  return ["ProtectSystem=strict", `ReadWritePaths=${paths.map(word).join(" ")} /tmp -/var/tmp`];
+}
+
+function word(text: string): string {
+  if (/^[\w/.,:=@+-]+$/.test(text)) return text;
+  return `"${text.replace(/["\\]/g, "\\$&").replaceAll("%", "%%")}"`;
+}
+
+function secretsOf({ secrets }: Service): string {
+  const lines = Object.entries(secrets)
+    .map(([name, text]) => `${name}="${text.replace(/["\\`$]/g, "\\$&")}"\n`);
+  return `# ${madeMark}.\n${lines.join("")}`;
+}

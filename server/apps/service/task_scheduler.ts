@@ -1,0 +1,128 @@
+// Services as tasks of the Windows task scheduler, from logon or from boot. A task has no variables
+// and no log, and is not started again after an error. So it runs a batch file that does all three.
+// Source: Task Scheduler Schema, https://learn.microsoft.com/windows/win32/taskschd/
+
+import { join } from "node:path";
+import {
+  madeMark,
+  restartSeconds,
+  type RunProgram,
+  type Service,
+  type ServiceManager,
+  xmlText,
+} from "./service_manager.ts";
+
+/** `folder` lies in the user's profile, which others cannot read. `logs` must exist. */
+export function taskScheduler({ isSystem, folder, logs, run }: {
+  readonly isSystem: boolean;
+  readonly folder: string;
+  readonly logs: string;
+  readonly run: RunProgram;
+}): ServiceManager {
+  const pathOf = (name: string, ending: string) => join(folder, name + ending);
+  const logOf = (name: string) => join(logs, `${name}.log`);
+  const schtasks = (verb: string, name: string, ...more: string[]) =>
+    run("schtasks", [verb, "/TN", name, ...more]);
+  // It fails for a task that does not exist or does not run.
+  const end = (name: string) => schtasks("/End", name).catch(() => undefined);
+  return {
+    folder,
+    ending: ".xml",
+    filesOf: (service) => [{
+      path: pathOf(service.name, ".xml"),
+      text: taskOf(service, { isSystem, folder }),
+      isPrivate: false,
+      isUtf16: true,
+    }, {
+      path: pathOf(service.name, ".cmd"),
+      text: batchOf(service, logOf(service.name)),
+      isPrivate: true,
+    }],
+    otherPaths: (name) => [pathOf(name, ".cmd")],
+    start: async (name) => {
+      await end(name);
+      await schtasks("/Create", name, "/XML", pathOf(name, ".xml"), "/F");
+      await schtasks("/Run", name);
+    },
+    stop: async (name) => {
+      await end(name);
+      await schtasks("/Delete", name, "/F");
+    },
+    stateOf: async (name) => {
+      // schtasks answers in the language of the system.
+      const script = `(Get-ScheduledTask -TaskName '${name}' -ErrorAction Ignore).State`;
+      const state = await run("powershell", ["-NoProfile", "-Command", `${script}; exit 0`]);
+      return state.trim() === "Running" ? "running" : "stopped";
+    },
+    logOf,
+    runsWhen: isSystem ? "from boot" : "while you are logged in",
+  };
+}
+
+function taskOf(
+  { name, user }: Service,
+  { isSystem, folder }: { readonly isSystem: boolean; readonly folder: string },
+): string {
+  const userId = `<UserId>${xmlText(user)}</UserId>`;
+  // S4U runs as the user without a logon and without a stored password. By default a task ends
+  // after three days or on battery, and has a low priority for the disk.
+  return `<?xml version="1.0" encoding="UTF-16"?>
+<Task version="1.2" xmlns="http://schemas.microsoft.com/windows/2004/02/mit/task">
+  <RegistrationInfo><Description>${madeMark}</Description></RegistrationInfo>
+  <Triggers>${isSystem ? "<BootTrigger/>" : `<LogonTrigger>${userId}</LogonTrigger>`}</Triggers>
+  <Principals>
+    <Principal id="Author">
+      ${userId}
+      <LogonType>${isSystem ? "S4U" : "InteractiveToken"}</LogonType>
+    </Principal>
+  </Principals>
+  <Settings>
+    <MultipleInstancesPolicy>IgnoreNew</MultipleInstancesPolicy>
+    <DisallowStartIfOnBatteries>false</DisallowStartIfOnBatteries>
+    <StopIfGoingOnBatteries>false</StopIfGoingOnBatteries>
+    <ExecutionTimeLimit>PT0S</ExecutionTimeLimit>
+    <Priority>5</Priority>
+  </Settings>
+  <Actions Context="Author">
+    <Exec>
+      <Command>conhost.exe</Command>
+      <Arguments>--headless cmd.exe /d /c .\\${name}.cmd</Arguments>
+      <WorkingDirectory>${xmlText(folder)}</WorkingDirectory>
+    </Exec>
+  </Actions>
+</Task>
+`;
+}
+
+function batchOf(service: Service, log: string): string {
+  const { command: [program = "", ...args], environment, secrets } = service;
+  const path = (text: string) => `"${text.replaceAll("%", "%%")}"`;
+  const words = [path(program), ...args.map((text) => literal(argument(text)))];
+  return [
+    "@echo off",
+    `rem ${madeMark}. Run that again to change it.`,
+    "chcp 65001 >nul",
+    "setlocal DisableDelayedExpansion",
+    ...Object.entries({ ...environment, ...secrets }).map(([name, text]) =>
+      `set ${name}=${literal(text)}`
+    ),
+    ":again",
+    `${words.join(" ")} >>${path(log)} 2>&1`,
+    "if %errorlevel% equ 0 exit /b 0",
+    // `timeout` needs a keyboard.
+    `ping -n ${restartSeconds + 1} 127.0.0.1 >nul`,
+    "goto again",
+    "",
+  ].join("\r\n");
+}
+
+/** One argument by the rules of the C runtime: backslashes count only before a quote. */
+function argument(text: string): string {
+  if (/^[^\s"]+$/.test(text)) return text;
+  return `"${text.replace(/(\\*)("|$)/g, (_, run, quote) => run + run + (quote && '\\"'))}"`;
+}
+
+/** A text in which cmd.exe finds nothing to act on. */
+function literal(text: string): string {
+  return text.replace(/[\^"&|<>()]/g, "^$&").replaceAll("%", "%%");
+}

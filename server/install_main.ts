@@ -1,0 +1,56 @@
+// `deno task install [--root FOLDER]` installs the command `skyring` as `deno install` does, in
+// FOLDER/bin. Such a command only points to its script. So the package goes to FOLDER/lib/skyring
+// first, and the checkout may move or go.
+
+import { existsSync } from "node:fs";
+import { homedir } from "node:os";
+import { basename, dirname, join, resolve } from "node:path";
+import { readArguments } from "./apps/launch/flags.ts";
+import { sayFailure } from "./apps/launch/plain_or_json.ts";
+import { userFolder } from "./apps/launch/program.ts";
+import { checkout } from "./apps/package/bundled_folder.ts";
+import { removeIfThere } from "./platform/disk/durable_file.ts";
+
+async function install(): Promise<void> {
+  const { flags, operands } = readArguments(Deno.args, { root: "value", help: "switch" });
+  if (flags.has("help") || operands.length > 0) {
+    console.log("Usage: deno task install [--root FOLDER]\n  FOLDER/bin gets the command");
+    return Deno.exit(operands.length > 0 ? 2 : 0);
+  }
+  const given = flags.get("root") || Deno.env.get("DENO_INSTALL_ROOT") || join(homedir(), ".deno");
+  const named = resolve(userFolder(), given);
+  const root = basename(named) === "bin" ? dirname(named) : named;
+  const folder = join(root, "lib", "skyring");
+  const script = join(folder, "skyring_main.js");
+  if (existsSync(folder) && !existsSync(script)) {
+    throw new Error(`Cannot install in ${folder}: it holds something else`);
+  }
+  // The installed command stays as it is if the build fails.
+  const fresh = `${folder}.new`;
+  await deno(["task", "--quiet", "package", fresh], "null");
+  await removeIfThere(folder, { recursive: true });
+  await Deno.rename(fresh, folder);
+  const rights = ["--allow-all", "--no-config", "--no-lock"];
+  await deno([
+    "install",
+    "--global",
+    "--force",
+    ...rights,
+    "--root",
+    root,
+    "-n",
+    "skyring",
+    script,
+  ]);
+}
+
+async function deno(args: string[], stdout: "inherit" | "null" = "inherit"): Promise<void> {
+  const command = new Deno.Command(Deno.execPath(), { args, cwd: checkout, stdout });
+  const { success } = await command.spawn().status;
+  if (!success) throw new Error(`Cannot install: deno ${args[0]} failed; see above`);
+}
+
+await install().catch((error) => {
+  sayFailure(error, []);
+  Deno.exit(1);
+});
