@@ -37,13 +37,13 @@ await assert.rejects(keys.set("lib/count", "9", { onlyIf: "absent" }), {
   code: "precondition_failed",
 });
 await keys.update("lib/count", (old: unknown) => String(Number(old) + 1));
-assert.equal(String(await keys.get("lib/count")), "2");
+assert.equal((await keys.get("lib/count")).text, "2");
 assert.deepEqual(await all(keys.list("lib/"), "key"), ["lib/count"]);
 await keys.delete("lib/count");
 
 await sets.put("lib-pair", ["one", "two"]);
 assert.equal(new TextDecoder().decode(await sets.get("lib-pair", 1)), "two");
-assert.equal((await sets.info("lib-pair")).count, 2);
+assert.equal((await sets.info("lib-pair")).size, 2);
 assert.deepEqual(await all(sets.list("lib-"), "id"), ["lib-pair"]);
 await sets.delete("lib-pair");
 

@@ -21,7 +21,7 @@ export async function useCommandLine(cli: Cli, folder: string): Promise<void> {
   await Promise.all([
     run([
       ["push -r cli"],
-      ["push b.txt cli/a.txt"],
+      ["push --as cli/a.txt b.txt"],
       ["versions cli/a.txt", /baf/],
       ["restore cli/a.txt"],
       ["cp cli/a.txt cli/c.txt"],
