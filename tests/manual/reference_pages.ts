@@ -30,7 +30,9 @@ export function makeReferencePages(): Promise<Page[]> {
 
 async function commandsPage(): Promise<string> {
   const all = Object.entries(verbs).toSorted(([left], [right]) => left < right ? -1 : 1);
-  const [cluster, gateway, edge] = await Promise.all(["cluster", "gateway", "edge"].map(helpOf));
+  const [cluster, ...others] = await Promise.all(
+    ["cluster", "gateway", "edge", "service"].map(helpOf),
+  );
   return `# Commands
 
 \`skyring --help\` prints a short form of this page, and \`skyring VERB --help\` one verb.
@@ -39,10 +41,9 @@ ${all.map(([name]) => `[${name}](#${name})`).join(" · ")}
 
 ## Programs
 
-These run until they are stopped. \`skyring node\` runs one node, and takes the
-[settings](settings.md).
+\`skyring node\` runs one node, and takes the [settings](settings.md). The other programs:
 
-${block([cluster?.split("\n\n")[0], gateway, edge].join("\n\n"))}
+${block([cluster?.split("\n\n")[0], ...others].join("\n\n"))}
 
 ## Flags of every verb
 

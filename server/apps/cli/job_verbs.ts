@@ -182,6 +182,7 @@ export const shareVerb: Verb = {
   examples: ["share --for 7d photo.jpg", "share a.txt b.txt photos/"],
   operands: [1, operandsMax],
   flags: { for: "value", expires: "value" },
+  flagHelp: { "--expires TIME": "the same as --for" },
   run: share,
 };
 

@@ -2,6 +2,7 @@
 
 import type { Verb } from "./command.ts";
 import { accessVerb } from "./access_verb.ts";
+import { backupVerb } from "./backup_verb.ts";
 import { rescueVerb } from "./rescue_verb.ts";
 import { exportVerb, importVerb } from "./car_verbs.ts";
 import { clusterVerb } from "./cluster_verb.ts";
@@ -58,6 +59,7 @@ export const verbs: Readonly<Record<string, Verb>> = byName([
   resizeVerb,
   jobsVerb,
   collectVerb,
+  backupVerb,
   rescueVerb,
   shareVerb,
   accessVerb,

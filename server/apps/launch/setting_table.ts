@@ -253,7 +253,7 @@ export const settingTable = {
     readItem: readJoined,
   }),
   data: file("data", "data folder (default data/<name>; without a name data/node-1, node-2 ...)"),
-  capacity: size("capacity", "space for blocks; the node never uses more (default 10GiB)", {
+  capacity: size("capacity", "space for blocks in use; the folder can be larger (default 10GiB)", {
     min: 2 ** 20,
     fallback: 10 * GiB,
   }),
