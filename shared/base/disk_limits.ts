@@ -41,6 +41,8 @@ export const callsSlowMax = 2;
 export const callStallMs = 25;
 /** Then this many calls go to another thread. */
 export const callsAsideCount = 64;
+/** A lease or verification of a block that lies further in the future comes from a wrong clock. */
+export const blockTimeAheadMsMax = 3_600_000;
 /** Bad blocks kept for inspection; the oldest go first. */
 export const quarantinedBlocksMax = 256;
 /** How often a node checks a full disk: another program may have made room. */

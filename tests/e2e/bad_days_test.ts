@@ -36,14 +36,13 @@ Deno.test("a pool lives through bad days", (test) =>
 async function correct(pool: NodePool): Promise<void> {
   for (const node of pool.nodes) await store(node, node.name, "next year");
   await Deno.remove(`${pool.folder}/ahead`);
-  for (const node of pool.nodes) {
-    await until(`a write of today through ${node.name}`, async () => {
-      const { status, answer } = await put(node, `today/${node.name}`, { body: "today" });
-      return status < 300 && Math.abs(answer.modifiedAt - Date.now()) < 60_000;
-    });
-  }
+  await until("all nodes to start again", () => {
+    return pool.nodes.every((node) => /clock_set_back[^]*node_started/.test(node.output()));
+  });
   await pool.formed();
   for (const node of pool.nodes) {
+    const { answer } = await put(node, `today/${node.name}`, { body: "today" });
+    assert.ok(Math.abs(answer.modifiedAt - Date.now()) < 60_000, JSON.stringify(answer));
     assert.equal((await get(node, node.name)).text, "next year");
     // The deciders have to accept the value again, with its stamp of next year.
     const refused = await put(node, node.name, { body: "new", headers: { "if-match": '"other"' } });
@@ -70,10 +69,9 @@ async function pullRotten(node: NodeChild): Promise<void> {
 
 async function healRotten(pool: NodePool): Promise<void> {
   for (const index of [0, 2]) await rot(pool.node(index), 2);
-  const accepted = await pool.node(1).request("/api/health/accepted", { method: "PUT" });
-  await accepted.body?.cancel();
   const plain = await cli(pool.node(1), "heal");
-  assert.match(plain.out, /not checked .*heal --read.*\nlast full check +none yet/);
+  assert.match(plain.out, /blocks with too few copies +0\n/);
+  assert.match(plain.out, /not checked .*heal --read/);
   const read = await cli(pool.node(1), "heal", "--read");
   assert.match(read.out, /full check +read \d+ blocks .* on 3 nodes, 2 damaged; nothing is lost/);
   for (const node of pool.nodes) assert.ok(await placeOf(node, 2), node.name);

@@ -120,6 +120,7 @@ Deno.test("cli heal shows the report, and exits with 1 when a block is lost", as
     const healed = await cli("heal");
     assert.equal(healed.code, 0, healed.err);
     assert.match(healed.out, /blocks restored +1\n/);
+    assert.match(healed.out, /last full check +none yet/);
   });
   await withServer(async (cli) => {
     const { code, out } = await cli("heal");

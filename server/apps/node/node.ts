@@ -23,7 +23,7 @@ import type { Features } from "../../engine/membership/features.ts";
 import { startHistory } from "../../engine/membership/history_loop.ts";
 import { withSingles } from "../../../shared/replication/copy_count.ts";
 import { PoolHistory } from "../../../shared/membership/pool_history.ts";
-import { every } from "../../platform/work/clock.ts";
+import { createSetBackCheck, every } from "../../platform/work/clock.ts";
 import { Workers } from "../../platform/work/workers.ts";
 import { createEventHub } from "../../api/rest/event_hub.ts";
 import { LoginCodes } from "../../api/http/login_codes.ts";
@@ -106,6 +106,7 @@ export async function startNode(
   };
   try {
     await startParts(parts, stopping);
+    stopping.push(watchSetBack(options.log, () => exit.resolve("again")));
   } catch (error) {
     await stop();
     throw error;
@@ -118,6 +119,20 @@ export async function startNode(
   const invite = () => inviteOf({ ...parts, http: () => parts.reach.http });
   const running = { id, bootId, http: local, dashboard, invite, p2p, line, stop };
   return { ...running, features: network.features, exited: exit.promise };
+}
+
+/**
+ * Many loops and caches remember times of the wall clock. After it was set back, each of them would
+ * wait until that time comes again. A new start forgets them all. @returns its stop function
+ */
+function watchSetBack(log: NodeOptions["log"], startAgain: () => void): () => void {
+  const setBackMs = createSetBackCheck({ wall: Date.now, monotonic: () => performance.now() });
+  return every(viewEveryMs, () => {
+    const byMs = setBackMs();
+    if (byMs === undefined) return;
+    log.warn("clock_set_back", { byMs, next: "the node starts again" });
+    startAgain();
+  });
 }
 
 async function makeParts(

@@ -6,6 +6,7 @@
 // A full check (full_check.ts) skips nothing, and goes as fast as the disk allows. The node that
 // runs it asks for one step after the other, so nothing of it is kept here.
 
+import { blockTimeAheadMsMax } from "../../../shared/base/disk_limits.ts";
 import { hasCode, undefinedIf } from "../../../shared/base/errors.ts";
 import type { Cid } from "../../../shared/base/ids.ts";
 import {
@@ -43,8 +44,6 @@ const busyPauseMs = 500;
 const readStepMs = 1_000;
 /** A block that nobody has read for this long means that the scrubber does not keep up. */
 const overdueMs = 4 * scrubAgainMs;
-/** A verification that lies further in the future comes from a wrong clock. */
-const aheadMsMax = 3_600_000;
 
 /** The loop that reads blocks back. */
 export class Scrub {
@@ -110,7 +109,7 @@ export class Scrub {
   /** Whether a verification at this time still counts. */
   #isRecent(at: number | undefined): boolean {
     const ageMs = this.#options.clock.now() - (at ?? -Infinity);
-    return ageMs < scrubAgainMs && ageMs > -aheadMsMax;
+    return ageMs < scrubAgainMs && ageMs > -blockTimeAheadMsMax;
   }
 
   async #step(signal: AbortSignal): Promise<StepReport> {

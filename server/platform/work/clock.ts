@@ -67,6 +67,24 @@ export function every(ms: number, action: () => void): () => void {
   return () => clearTimeout(timer);
 }
 
+/** A smaller step only delays some work by as much. */
+const setBackMsMin = 60_000;
+
+/**
+ * Tells whether the wall clock was set far back.
+ * @returns a function that gives the step in ms since its last call; undefined without one
+ */
+export function createSetBackCheck(
+  { wall, monotonic }: { readonly wall: () => number; readonly monotonic: () => number },
+): () => number | undefined {
+  let drift = wall() - monotonic();
+  return () => {
+    const before = drift;
+    drift = wall() - monotonic();
+    return before - drift >= setBackMsMin ? Math.round(before - drift) : undefined;
+  };
+}
+
 /** The clock of this process. */
 export const systemClock: Clock = {
   now: () => Date.now(),

@@ -64,7 +64,7 @@ function skippedBefore(
   { counts, now }: { readonly counts: Counts; readonly now: number },
 ): number | undefined {
   const count = counts.get(event);
-  if (count === undefined || now - count.since >= whileMs) {
+  if (count === undefined || Math.abs(now - count.since) >= whileMs) {
     counts.set(event, { since: now, lines: 1 });
     return Math.max(0, (count?.lines ?? 0) - linesMax);
   }

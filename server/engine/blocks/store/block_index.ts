@@ -10,6 +10,8 @@
 // counts as new.
 
 import type { BlockKind, HeldBlock } from "../../../../shared/blocks/block_store.ts";
+import { blockTimeAheadMsMax } from "../../../../shared/base/disk_limits.ts";
+import { isClockSet } from "../../../../shared/consensus/clock.ts";
 import type { Cid } from "../../../../shared/base/ids.ts";
 import type { Database, Migrations, Statement } from "../../../platform/disk/database.ts";
 import { placeAt } from "./segment_format.ts";
@@ -265,12 +267,15 @@ export function touchBlocks(cids: readonly Cid[], at: number): Statement {
   };
 }
 
-/** Notes that blocks were read back and are correct. @throws never */
+/**
+ * Notes that blocks were read back and are correct. A clock that was ahead may have left times in
+ * the future. These end here, or the block could not be removed until then.
+ */
 export function verifyBlocks(cids: readonly Cid[], at: number): Statement {
+  const latest = isClockSet(at) ? at + blockTimeAheadMsMax : Number.MAX_SAFE_INTEGER;
   return {
-    // The old time may come from a clock that was ahead.
-    sql: `UPDATE blocks SET verified_at = ?
-      WHERE cid IN (SELECT value FROM json_each(?))`,
-    params: [at, JSON.stringify(cids)],
+    sql: `UPDATE blocks SET verified_at = ?1, touched_at = iif(touched_at > ?2, ?1, touched_at)
+      WHERE cid IN (SELECT value FROM json_each(?3))`,
+    params: [at, latest, JSON.stringify(cids)],
   };
 }

@@ -2,7 +2,10 @@
 // slept.
 
 import assert from "node:assert/strict";
-import { createSteadyClock } from "../../../../../server/platform/work/clock.ts";
+import {
+  createSetBackCheck,
+  createSteadyClock,
+} from "../../../../../server/platform/work/clock.ts";
 
 function clock() {
   const at = { wall: 1_700_000_000_000, monotonic: 5_000 };
@@ -32,4 +35,21 @@ Deno.test("createSteadyClock() counts the time in which the machine slept", () =
   assert.equal(sleptMs(), 3_600_000);
   assert.equal(pass(5_000, 5_000), 5_000);
   assert.equal(sleptMs(), 3_605_000, "the process was stopped, and its machine ran");
+});
+
+Deno.test("createSetBackCheck() tells a large step back once, and no other step", () => {
+  const at = { wall: 10_000_000, monotonic: 0 };
+  const check = createSetBackCheck({ wall: () => at.wall, monotonic: () => at.monotonic });
+  const after = (wallMs: number) => {
+    at.wall += 500 + wallMs;
+    at.monotonic += 500;
+    return check();
+  };
+  assert.deepEqual([0, 7_200_000, -5_000, -7_200_000, 0].map(after), [
+    undefined,
+    undefined,
+    undefined,
+    7_200_000,
+    undefined,
+  ]);
 });

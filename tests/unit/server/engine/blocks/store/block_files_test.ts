@@ -13,6 +13,8 @@ import {
 import {
   blockMigrations,
   findBlock,
+  touchBlocks,
+  verifyBlocks,
 } from "../../../../../../server/engine/blocks/store/block_index.ts";
 import { type Database, openDatabase } from "../../../../../../server/platform/disk/database.ts";
 import {
@@ -334,5 +336,20 @@ Deno.test("put() leaves a segment that was removed while the store was open", ()
       await assert.rejects(getVerified(store, large(1).cid), failsWith("corrupt"));
       await put(store, large(1));
       assert.deepEqual(await getVerified(store, large(1).cid), large(1).bytes);
+    })
+  ));
+
+Deno.test("markVerified() ends a lease that a wrong clock has dated far ahead", () =>
+  inFolder((folder) =>
+    during(folder, async ({ store, database }) => {
+      const { cid } = small(1);
+      const [today, nextYear] = [Date.UTC(2026, 5, 1), Date.UTC(2027, 5, 1)];
+      await put(store, small(1));
+      await store.touch([cid]);
+      await database.write([touchBlocks([cid], nextYear)]);
+      await store.markVerified([cid]);
+      assert.equal(store.list(undefined, 1)[0]?.touchedAt, nextYear, "not by a clock of 1970");
+      await database.write([verifyBlocks([cid], today)]);
+      assert.equal(await store.removeUntouched(cid, today + 1), true);
     })
   ));
