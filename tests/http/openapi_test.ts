@@ -16,6 +16,8 @@ const requests: readonly (readonly [operation: string, path: string, json?: unkn
   ["POST /api/access", "/api/access", { bucket: "photos", rights: "read" }],
   ["GET /api/access", "/api/access"],
   ["GET /api/records", "/api/records"],
+  ["GET /api/backup/records", "/api/backup/records"],
+  ["POST /api/backup/records", "/api/backup/records", { items: [] }],
   ["POST /api/shares", "/api/shares", { name: "a", expires: "2023-11-15T00:00:00Z" }],
   ["PUT /api/files/{name}", "/api/files/c"],
   ["POST /api/moves", "/api/moves", { from: "c", to: "b" }],
