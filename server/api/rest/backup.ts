@@ -1,5 +1,5 @@
-// /api/backup/records: all records of the pool as a backup keeps them, and their way back. Blocks go
-// out through /api/blocks, and come back through /api/cars.
+// /api/backup/records: all records of the pool as a backup keeps them, and their way back. Blocks
+// go out through /api/blocks, and come back through /api/cars.
 
 import * as v from "valibot";
 import { restoredAnswer, savedRecordsAnswer } from "../../../shared/api/backup_answers.ts";

@@ -1,4 +1,5 @@
-// The folder of a backup. It has the form of a data folder without a database, so `rescue` reads it.
+// The folder of a backup. It has the form of a data folder without a database, so `rescue` reads
+// it.
 //
 //   skyring-backup              says what the folder is
 //   blocks/segments/N           blocks (segment_format.ts); a closed segment never changes

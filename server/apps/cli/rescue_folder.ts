@@ -1,5 +1,6 @@
-// Writes rescued items into a folder that was empty. Their paths come from damaged disks, so each is
-// checked. An item that cannot have its path, such as `a/b` beside a file `a`, goes to lost+found.
+// Writes rescued items into a folder that was empty. Their paths come from damaged disks, so each
+// is checked. An item that cannot have its path, such as `a/b` beside a file `a`, goes to
+// lost+found.
 //
 // Invariants: nothing is replaced, nothing is written outside the folder or through a link, and a
 // file gets its name only when all its bytes were checked.

@@ -60,7 +60,7 @@ export interface CountedStart {
 /**
  * Counts this start, before the first message. If the database has seen fewer starts than the
  * identity file, it was lost or restored from a backup. Its votes are gone, so the node takes a new
- * identity (CONSENSUS.md, "What is on disk"). `beforeForgetting` runs while the registers are there.
+ * identity (CONSENSUS.md, "What is on disk"). `beforeForgetting` runs before the registers go.
  * @throws {SkyringError} corrupt, disk_failed
  */
 export async function beginStart(

@@ -1,5 +1,5 @@
-// Looks through folders for all that a node or a backup has left: databases, snapshots, segments and
-// loose blocks. A folder may be a data folder, any part of one, or hold several of them.
+// Looks through folders for all that a node or a backup has left: databases, snapshots, segments
+// and loose blocks. A folder may be a data folder, any part of one, or hold several of them.
 
 import { basename, dirname, join } from "node:path";
 import { messageOf } from "../../../shared/base/errors.ts";

@@ -1,6 +1,6 @@
 // The blocks that lie in some folders, found without any index of a node: in segments, by the
-// header of each record, and in the loose files of format 1. It changes nothing there. Its own index
-// is a temporary database, so memory does not grow with the blocks.
+// header of each record, and in the loose files of format 1. It changes nothing there. Its own
+// index is a temporary database, so memory does not grow with the blocks.
 //
 // Invariant: every block is checked against its CID when it is read. A bad copy is passed over for
 // the next one.

@@ -1,6 +1,6 @@
-// Finds the records that a data folder still has, whatever is damaged: in the pages of its database,
-// and in its snapshots. It writes nothing. A row is known by its columns, because the schema may be
-// lost. Callers keep the latest value of each key.
+// Finds the records that a data folder still has, whatever is damaged: in the pages of its
+// database, and in its snapshots. It writes nothing. A row is known by its columns, because the
+// schema may be lost. Callers keep the latest value of each key.
 
 import { Buffer } from "node:buffer";
 import { decode } from "cborg";
