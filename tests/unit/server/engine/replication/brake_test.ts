@@ -35,7 +35,12 @@ Deno.test("the brake doubts after each break of the catalog, and not after delet
     const warned: string[] = [];
     const open = (more: Partial<BrakeOptions> = {}) =>
       openBrake({
-        ...{ folder, database, node: "a", rebuilt: false, renewed: false, now: () => 2 * hour },
+        folder,
+        database,
+        node: "a",
+        rebuilt: false,
+        renewed: false,
+        now: () => 2 * hour,
         log: { warn: (event) => void warned.push(event) },
         ...more,
       });
