@@ -19,6 +19,7 @@ export type Need =
   | "node"
   | "npm"
   | "strace"
+  | "systemd-analyze"
   | "ps"
   | "litmus"
   | "rclone"
@@ -49,6 +50,7 @@ const remedies: Readonly<Record<Need, string>> = {
   node: "Node.js 20 or later (the Debian package nodejs)",
   npm: "npm (the Debian package npm, or Node.js with it)",
   strace: "the Debian package strace",
+  "systemd-analyze": "the Debian package systemd",
   ps: "the Debian package procps",
   git: "the Debian package git",
   litmus: "the Debian package litmus",
@@ -74,7 +76,7 @@ export function needing(
 
 /** How to make an ignored test run, taken from its name; undefined when it does not say. */
 export function remedyOf(testName: string): string | undefined {
-  const needs = testName.match(/\[needs ([a-z0-9., ]+)\]$/)?.[1]?.split(", ") ?? [];
+  const needs = testName.match(/\[needs ([a-z0-9., -]+)\]$/)?.[1]?.split(", ") ?? [];
   const known = needs.filter((need): need is Need => need in remedies);
   const missing = known.filter((need) => !isPresent(need));
   return missing.length === 0 ? undefined : missing.map((need) => remedies[need]).join(", and ");

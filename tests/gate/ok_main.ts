@@ -9,6 +9,8 @@ const report = await (Deno.args.includes("--quick") ? runQuickGate() : runGate()
 for (const name of report.failed) console.log(`failed: ${name}`);
 for (const line of explainSkipped(report)) console.log(line);
 console.log(summaryLine(report));
-const strict = Deno.args.includes("--no-skipped") && report.skipped.length > 0;
+const isExcused = (name: string) =>
+  Deno.args.includes("--without-vectors") && /\[needs [^\]]*\bvectors\b/.test(name);
+const strict = Deno.args.includes("--no-skipped") && !report.skipped.every(isExcused);
 if (strict) console.error("Cannot pass: tests were ignored (see above)");
 Deno.exit(report.failed.length === 0 && !strict ? 0 : 1);

@@ -1,5 +1,5 @@
 // Makes the command after npm has installed the sources, as it does from a git URL. Node.js runs
-// this, so it is JavaScript. It fetches Deno into built/node_modules, and lets it make built/skyring.
+// this, so it is JavaScript. It fetches Deno into built/node_modules, which makes built/skyring.
 //
 // package.json names no dependency on Deno: each `deno task` of a checkout would then download it.
 

@@ -1,6 +1,6 @@
 // Turns the words after `skyring service install` into a service. They are checked as the node or
-// `sync` would check them, so a mistake is told now and not at the next boot. Paths become absolute,
-// and secrets leave the command line.
+// `sync` would check them, so a mistake is told now and not at the next boot. Paths become
+// absolute, and secrets leave the command line.
 
 import { basename, join, resolve } from "node:path";
 import { sha256Text, toHex } from "../../../shared/base/hash.ts";

@@ -65,7 +65,7 @@ export async function accountOf(name: string | undefined): Promise<Account> {
   return { name: found, homeFolder, ids: { uid: Number(uid), gid: Number(gid) } };
 }
 
-/** Makes a folder for an account. Folders that exist keep their owner. @throws if it cannot write */
+/** Makes a folder for an account. One that exists keeps its owner. @throws if it may not write */
 export async function makeFolderFor(account: Account, folder: string): Promise<void> {
   const { name, ids } = account;
   const make = async (path: string): Promise<void> => {
@@ -113,7 +113,7 @@ export function mountPointOf(path: string, { homeFolder }: Account): string | un
   return point === "/" || point === above(real(homeFolder)) ? undefined : point;
 }
 
-/** The service manager of this system. `home` is Skyring's, and gets logs where nobody keeps them. */
+/** The service manager of this system. Where it keeps no log, Skyring's `home` gets one. */
 export function managerOf(
   { isSystem, home }: { readonly isSystem: boolean; readonly home: string },
 ): { readonly manager: ServiceManager; readonly logs?: string } {

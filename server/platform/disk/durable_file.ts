@@ -32,6 +32,8 @@ export async function writeDurably(
 
 /** Syncs the entries of a folder to disk. @throws system errors */
 export async function syncFolder(path: string): Promise<void> {
+  // Windows refuses to flush a folder that is open for reading.
+  if (Deno.build.os === "windows") return;
   const folder = await Deno.open(path, { read: true });
   try {
     await folder.sync();
