@@ -1,0 +1,189 @@
+// What `service install` plans, and the files that it makes for each system. The files are read
+// back by programs that know their formats.
+
+import assert from "node:assert/strict";
+import { join } from "node:path";
+import { launchd } from "../../../../../server/apps/service/launchd.ts";
+import {
+  installedIn,
+  removeFiles,
+  writeFiles,
+} from "../../../../../server/apps/service/service_files.ts";
+import { planService, type PlanSources } from "../../../../../server/apps/service/service_plan.ts";
+import { systemd } from "../../../../../server/apps/service/systemd.ts";
+import { taskScheduler } from "../../../../../server/apps/service/task_scheduler.ts";
+import { encodeInvite } from "../../../../../shared/peer/invite.ts";
+import { needing } from "../../../../gate/needs.ts";
+import { tempFolder } from "../../../../temp_folder.ts";
+
+const token = 'hush-"$HOME"-\\&-100%-hush';
+const data = '/mnt/my disk/100% "Küche" & $x';
+
+function plan(words: readonly string[], sources: Partial<PlanSources> = {}) {
+  return planService(words, {
+    environment: {},
+    userFolder: "/work",
+    tildeFolder: () => "/home/me",
+    exists: () => false,
+    readFile: () => undefined,
+    home: "/home/me/skyring",
+    launcher: ["/bin/true"],
+    user: "nobody",
+    mountPointOf: (path) => path.startsWith("/mnt/") ? "/mnt/my disk" : undefined,
+    ...sources,
+  });
+}
+
+const odd = plan(["--data", data, "--token", token]);
+
+/** Stands in for the programs of a system, and notes their calls. */
+function recorder(answer: (call: string) => string = () => "") {
+  const calls: string[] = [];
+  const run = async (program: string, args: readonly string[]) => {
+    calls.push([program, ...args].join(" "));
+    return await Promise.resolve(answer(calls.at(-1) ?? ""));
+  };
+  return { calls, run };
+}
+
+async function outputOf(program: string, args: string[], env = {}): Promise<string> {
+  const { success, stdout, stderr } = await new Deno.Command(program, { args, env }).output();
+  const text = new TextDecoder().decode(stdout) + new TextDecoder().decode(stderr);
+  assert.ok(success, text);
+  return text;
+}
+
+Deno.test("planService() makes paths absolute, and keeps secrets off the command line", () => {
+  const invite = encodeInvite({ group: "skyring", addresses: ["http://a:1"], secret: token });
+  const environment = {
+    SKYRING_ZONE: "attic\r",
+    SKYRING_PUBLIC: "",
+    SKYRING_RENEW: "1",
+    PATH: "/",
+  };
+  const words = ["node", "--data", "pool", "--tls-cert=~/c", "--tls-key=k", "--join", invite];
+  const { command, secrets, folder } = plan([...words, "--token", token], { environment });
+  assert.deepEqual(command.slice(1), [
+    "node",
+    "--data=/work/pool",
+    "--tls-cert=/home/me/c",
+    "--tls-key=/work/k",
+    "--log=json",
+  ]);
+  assert.deepEqual(secrets, { SKYRING_ZONE: "attic", SKYRING_JOIN: invite, SKYRING_TOKEN: token });
+  assert.equal(folder, "/work/pool");
+});
+
+Deno.test("planService() finds the data folder wherever it is set", () => {
+  assert.equal(plan([]).folder, "/home/me/skyring/data/node-1");
+  assert.equal(plan(["--name=a"]).folder, "/home/me/skyring/data/a");
+  assert.equal(plan([], { environment: { SKYRING_DATA: "/mnt/a" } }).mountPoint, "/mnt/my disk");
+  assert.equal(plan([], { readFile: () => '{"data": "/mnt/b"}' }).folder, "/mnt/b");
+});
+
+Deno.test("planService() gives each synced folder a service of its own", () => {
+  const one = plan(["sync", "--token", token, "a/Briefe ü", "Post", "--node=a:1"]);
+  assert.deepEqual(one.command.slice(1), ["sync", "/work/a/Briefe ü", "Post", "--node=a:1"]);
+  assert.deepEqual(one.secrets, { SKYRING_TOKEN: token });
+  assert.match(one.name, /^skyring-sync-Briefe-[0-9a-f]{6}$/);
+  assert.notEqual(plan(["sync", "b/Briefe ü"]).name, one.name);
+});
+
+Deno.test("planService() refuses what would fail or do harm at each boot", () => {
+  assert.throws(() => plan(["--capacity=lots"]), /Cannot use capacity/);
+  assert.throws(() => plan(["--new-pool"]), /for one start by hand/);
+  assert.throws(() => plan(["sync", "a", "--force"]), /for one start by hand/);
+  assert.throws(() => plan(["sync"]), /usage is sync/);
+  assert.throws(() => plan(["sync", "a", "--hide-names"]), /needs SKYRING_PASSPHRASE/);
+  assert.throws(() => plan(["sync", "a\nUser=root"]), /control character/);
+});
+
+Deno.test({
+  ...needing(["systemd-analyze"], "systemd reads the units as they are meant"),
+  fn: async () => {
+    await using temp = await tempFolder();
+    for (const isSystem of [true, false]) {
+      const manager = systemd({ isSystem, configFolder: temp.path, run: recorder().run });
+      for (const service of [odd, plan(["sync", data])]) {
+        const files = manager.filesOf(service);
+        await writeFiles(files);
+        const [unit = "", secrets = ""] = files.map(({ path }) => path);
+        assert.equal((Deno.statSync(secrets).mode ?? 0) & 0o077, 0);
+        assert.ok(!Deno.readTextFileSync(unit).includes("hush"));
+        const verify = ["verify", "--man=no", "--generators=no", "--recursive-errors=no", unit];
+        const warnings = (await outputOf("systemd-analyze", verify)).split("\n");
+        assert.deepEqual(warnings.filter((line) => line !== "" && !/nobody/.test(line)), []);
+        if (!isSystem) continue;
+        const read = await outputOf("systemd-analyze", verify, { SYSTEMD_LOG_LEVEL: "debug" });
+        assert.ok(read.includes(`RequiresMountsFor: ${data} `), read);
+        assert.match(read, /ReadWritePaths: .*\/mnt\/my disk\/100% "Küche" & \$x /);
+        assert.match(read, /Command Line: \S*mountpoint -q "\/mnt\/my disk"/);
+      }
+    }
+    const file = join(temp.path, "skyring/skyring.env");
+    assert.equal(await outputOf("sh", ["-c", `. ${file}; printf %s "$SKYRING_TOKEN"`]), token);
+  },
+});
+
+Deno.test({
+  ...needing(["python3"], "the property list of launchd has the command and the secrets"),
+  fn: async () => {
+    await using temp = await tempFolder();
+    let isLoaded = true;
+    const { calls, run } = recorder((call) => {
+      if (call.includes("bootout")) isLoaded = false;
+      else if (call.includes("print") && !isLoaded) throw new Error("not found");
+      return "\tstate = running\n";
+    });
+    const manager = launchd({ isSystem: true, library: temp.path, uid: 0, logs: "/logs", run });
+    await writeFiles(manager.filesOf(odd));
+    const path = join(temp.path, "LaunchDaemons/skyring.plist");
+    const script =
+      "import json,plistlib,sys; print(json.dumps(plistlib.load(open(sys.argv[1],'rb'))))";
+    const job = JSON.parse(await outputOf("python3", ["-c", script, path]));
+    assert.deepEqual(job.ProgramArguments, odd.command);
+    assert.equal(job.EnvironmentVariables.SKYRING_TOKEN, token);
+    assert.deepEqual([job.UserName, job.KeepAlive], ["nobody", { SuccessfulExit: false }]);
+    assert.equal(await manager.stateOf("skyring"), "running");
+    await manager.start("skyring");
+    assert.deepEqual(calls.filter((call) => !call.includes("print")), [
+      "launchctl bootout system/skyring",
+      "launchctl enable system/skyring",
+      `launchctl bootstrap system ${path}`,
+    ]);
+  },
+});
+
+Deno.test({
+  ...needing(["python3"], "the task of Windows is XML in UTF-16, and its batch file is escaped"),
+  fn: async () => {
+    await using temp = await tempFolder();
+    const folder = join(temp.path, "R&D");
+    const manager = taskScheduler({ isSystem: false, folder, logs: "/logs", run: recorder().run });
+    await writeFiles(
+      manager.filesOf({ ...odd, command: ["C:\\a b\\deno.exe", "D:\\50% & more\\"] }),
+    );
+    const script = "import sys,xml.etree.ElementTree as t; task = t.parse(sys.argv[1])\n" +
+      "for tag in sys.argv[2:]: print(task.find('.//{*}' + tag).text)";
+    const tags = ["WorkingDirectory", "ExecutionTimeLimit", "LogonTrigger/{*}UserId"];
+    const read = await outputOf("python3", ["-c", script, join(folder, "skyring.xml"), ...tags]);
+    assert.equal(read, `${folder}\nPT0S\nnobody\n`);
+    const lines = Deno.readTextFileSync(join(folder, "skyring.cmd")).split("\r\n");
+    assert.ok(lines.includes('set SKYRING_TOKEN=hush-^"$HOME^"-\\^&-100%%-hush'));
+    assert.ok(
+      lines.includes('"C:\\a b\\deno.exe" ^"D:\\50%% ^& more\\\\^" >>"/logs/skyring.log" 2>&1'),
+    );
+    assert.deepEqual(installedIn(manager), ["skyring"]);
+    await removeFiles(manager, "skyring");
+    assert.deepEqual([...Deno.readDirSync(folder)], []);
+  },
+});
+
+Deno.test("writeFiles() leaves a unit alone that somebody else wrote", async () => {
+  await using temp = await tempFolder();
+  const manager = systemd({ isSystem: true, configFolder: temp.path, run: recorder().run });
+  await Deno.mkdir(manager.folder, { recursive: true });
+  await Deno.writeTextFile(join(manager.folder, "skyring.service"), "[Service]\n");
+  await assert.rejects(writeFiles(manager.filesOf(odd)), /this command did not make it/);
+  assert.deepEqual(installedIn(manager), []);
+});
