@@ -12,6 +12,8 @@ import { testToken } from "../http/token_fetch.ts";
 import { createFakeActions, healReport, job } from "../http/fake_actions.ts";
 import { unreadLog } from "../http/test_logs.ts";
 import { freePort } from "./free_port.ts";
+import { healthOf } from "../../shared/health/health.ts";
+import { type Changes, poolOf } from "../unit/shared/health/sample_pool.ts";
 
 const root = fileURLToPath(new URL("../..", import.meta.url));
 const flags = ["run", "--quiet", "--no-prompt", "--no-check", "--allow-net"];
@@ -27,13 +29,21 @@ type Cli = (...args: string[]) => Promise<Result>;
 
 async function withServer(
   use: (cli: Cli, orders: readonly string[]) => Promise<void>,
-  more: { readonly actions?: Partial<NodeActions>; readonly heal?: Services["heal"] } = {},
+  more: {
+    readonly actions?: Partial<NodeActions>;
+    readonly heal?: Services["heal"];
+    readonly pool?: Changes;
+  } = {},
 ): Promise<void> {
   const port = freePort();
   const fake = createFakeActions();
   const nodeActions = { ...fake, ...more.actions };
   const heal = more.heal === undefined ? {} : { heal: more.heal };
-  const { app } = createFixture({ port }, { nodeActions, ...heal });
+  const health = {
+    report: () => healthOf(poolOf("a b c", more.pool)),
+    accept: () => Promise.resolve(),
+  };
+  const { app } = createFixture({ port }, { nodeActions, health, ...heal });
   const server = createHttpServer(
     async (request, connection) => await app.fetch(request, connection),
     { host: "127.0.0.1", port, log: unreadLog },
@@ -132,6 +142,11 @@ Deno.test("cli heal shows the report, and exits with 1 when a block is lost", as
       yield { ...healReport, blocksLost: 1, filesLost: 1, files: ["team/report.pdf"] };
     },
   });
+  await withServer(async (cli) => {
+    const { code, out } = await cli("heal");
+    assert.equal(code, 1);
+    assert.match(out, /not possible without a majority.*until b or c is back/s);
+  }, { pool: { of: { b: { state: "dead" }, c: { state: "dead" } } } });
   await withServer(async (cli) => {
     const broken = await cli("heal");
     assert.equal(broken.code, 1);

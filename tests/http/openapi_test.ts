@@ -60,7 +60,7 @@ const requests: readonly (readonly [operation: string, path: string, json?: unkn
   ],
   ...["/health", "/ready", "/api/status", "/api/nodes", "/api/peers", "/api/tabs", "/api/jobs"]
     .map((path) => [`GET ${path}`, path] as const),
-  ...["/api/workers", "/api/tab/rare", "/api/ring", "/api/openapi.json"]
+  ...["/api/health", "/api/workers", "/api/tab/rare", "/api/ring", "/api/openapi.json"]
     .map((path) => [`GET ${path}`, path] as const),
 ];
 

@@ -144,6 +144,10 @@ export function routeJobs(app: App, services: Services): void {
     summary: "Makes missing copies on all nodes and reports; reads no stored block",
     answers: "application/x-ndjson",
     handle: ({ req }) => {
+      const stop = services.health.report().problems.find(({ code }) => code === "no_quorum");
+      if (stop !== undefined) {
+        throw new SkyringError("read_only", `Cannot heal: ${stop.message}`, { retriable: true });
+      }
       return new Response(streamOf(linesOf(heal(req.raw.signal))), {
         headers: { "content-type": "application/x-ndjson", "cache-control": "no-store" },
       });

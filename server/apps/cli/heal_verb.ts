@@ -12,7 +12,7 @@ import { formatDuration } from "../../../shared/base/units.ts";
 import { readShape } from "../../../web/client/answer_shape.ts";
 import { CliFailure, type ExitCode, exitCodes } from "./cli_failure.ts";
 import type { Command, Verb } from "./command.ts";
-import { awaitHealth, exitCodeOf, healthRows } from "./health_verb.ts";
+import { awaitHealth, exitCodeOf, healthRows, readHealth } from "./health_verb.ts";
 import { awaitJob } from "./job_verbs.ts";
 import { startProgress } from "./progress.ts";
 
@@ -37,6 +37,13 @@ export const healVerb: Verb = {
  * blocks could be read. @throws {CliFailure}
  */
 async function heal(command: Command): Promise<ExitCode> {
+  const before = await readHealth(command);
+  if (before.problems.some(({ code }) => code === "no_quorum")) {
+    // A node without a majority moves no block, so a healing would wait for as long as that lasts.
+    const rows = [["heal", "not possible without a majority"], ...healthRows(before)];
+    command.terminal.table(rows, { health: before });
+    return exitCodes.failed;
+  }
   const read = command.args.flags.has("read") ? await readAll(command) : undefined;
   const report = await repair(command);
   const isPassing = (code: string) => ["counting", "copies_missing"].includes(code);
