@@ -1,11 +1,11 @@
 // What every verb gets, how many transfers run at once, and how failed ones are reported.
 
-import * as v from "valibot";
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { isLoopback } from "../../platform/net/loopback.ts";
 import { forEachConcurrent, Semaphore } from "../../platform/work/semaphore.ts";
 import { readShape } from "../../../web/client/answer_shape.ts";
 import type { SkyringClient } from "../../../web/client/skyring_client.ts";
+import { loginAnswer } from "../../../shared/api/node_answers.ts";
 import type { CliArguments, VerbUsage } from "./cli_arguments.ts";
 import { CliFailure, type ExitCode, failureOf } from "./cli_failure.ts";
 import type { Terminal } from "./terminal.ts";
@@ -22,14 +22,12 @@ export interface Command {
   readonly now: () => number;
 }
 
-const placeSchema = v.object({ url: v.string(), address: v.optional(v.string()) });
-
 /**
  * The address in an answer that people can open. Beside a node this is its public one, and a
  * gateway's address is better than that of a node behind it.
  */
 export function linkIn(answer: unknown, { url: asked }: Pick<SkyringClient, "url">): string {
-  const { url, address } = readShape(placeSchema, answer);
+  const { url, address } = readShape(loginAnswer, answer);
   return address !== undefined && isLoopback(new URL(asked).hostname) ? address : asked + url;
 }
 
