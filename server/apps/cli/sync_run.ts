@@ -2,13 +2,14 @@
 // always ends. A name that fails is not tried again in it, and one that keeps changing is given up.
 
 import { basename } from "node:path";
-import * as v from "valibot";
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { formatCount } from "../../../shared/base/units.ts";
 import { massDeletion, withoutDeletions } from "../../../shared/sync/mass_deletion.ts";
 import { bare, foldersAbove, isFolder, type Step } from "../../../shared/sync/sides.ts";
 import { planRound } from "../../../shared/sync/sync_plan.ts";
 import { readShape } from "../../../web/client/answer_shape.ts";
+import { statusAnswer } from "../../../shared/api/node_answers.ts";
+import { fieldsOf } from "../../../shared/api/fields.ts";
 import { CliFailure, exitCodes } from "./cli_failure.ts";
 import { type Command, type FailedFile, isFailureOfPool, transferEach } from "./command.ts";
 import { ignoreFileName } from "./ignore_rules.ts";
@@ -85,7 +86,7 @@ const retryMs = 60_000;
 /** An unfinished pull is kept this long for the next try. */
 const partMsMax = 7 * 86_400_000;
 
-const statusShape = v.object({ roster: v.object({ lineage: v.string() }) });
+const statusShape = fieldsOf(statusAnswer, ["roster"]);
 
 /** Brings both sides in step, as far as it can. @throws {CliFailure}, SkyringError of the pool */
 export async function runSync(command: Command, session: SyncSession): Promise<RunResult> {
