@@ -13,6 +13,7 @@ import { type FilesView, pageRows } from "./files_view.ts";
 import { LinkDays, ShareAddress } from "./share_box.tsx";
 import { Sheet } from "./sheet.tsx";
 import { capital, cliCommand, counted, whole } from "./words.ts";
+import { replicasDefault } from "../../shared/base/limits.ts";
 
 /** How long the list offers to restore a file that was just deleted. */
 const undoMs = 120_000;
@@ -219,12 +220,16 @@ function filesSentence(view: FilesView): string {
     : `${capital(many)} ${level.files === 1 ? "begins" : "begin"} with “${prefix}”, ${size}.`;
 }
 
-function copiesSentence({ copiesKnown, copies }: FilesView): string {
+function copiesSentence({ copiesKnown, copies, nodes }: FilesView): string {
   if (!copiesKnown) {
     return "The numbers of copies are not known yet, because this node has just started.";
   }
   if (copies === null) return "The copies are being counted.";
-  if (copies.short === 0) return "Every block of the pool has all its copies.";
+  if (copies.short === 0) {
+    return nodes < replicasDefault
+      ? `With ${counted(nodes, "node")}, a file has no more than ${counted(nodes, "copy")}.`
+      : "Every block of the pool has all its copies.";
+  }
   return copies.least > 0
     ? "Every file can be read, but some blocks of the pool have too few copies now."
     : "No copy of some blocks answers, so some files may not be readable now.";

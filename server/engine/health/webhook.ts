@@ -1,6 +1,6 @@
 // Posts one notice to the address of --notify, in one form for all receivers. Slack and Mattermost
 // show the field `text`, Discord shows `content`, and ntfy fills its headers from the fields.
-// Source: docs.ntfy.sh/publish, "Message templating"; api.slack.com/messaging/webhooks
+// Source: the release notes of ntfy 2.10.0, "Message templating"
 
 import { Buffer } from "node:buffer";
 import { unescape } from "node:querystring";
