@@ -1,7 +1,7 @@
 // Finds renamed files by their content: a deletion and a new file with the same bytes are a move.
 // A move sends no bytes, keeps the file's versions, and does not count as a deletion.
 
-import { kindOf } from "../names/file_attributes.ts";
+import { isPrivate, kindOf } from "../names/file_attributes.ts";
 import { bare, type Deed, foldersAbove, isFolder, type Sides, type Step } from "./sides.ts";
 
 type SidesWithCids = Sides & { readonly cids: ReadonlyMap<string, readonly string[]> };
@@ -33,8 +33,36 @@ export function pairMoves(steps: readonly Step[], sides: SidesWithCids): Step[] 
         .flatMap((step) => offer(step, there.get(step.name)?.cid)),
     }),
   ];
+  pairs.push(...movedMarks(steps, { moves: pairs, sides }));
   const moved = new Set(pairs.flatMap(({ name, from }) => [name, from]));
   return [...steps.filter(({ name }) => !moved.has(name)), ...pairs];
+}
+
+/**
+ * A disk without permissions does not show that a folder is private. If it is renamed there, its
+ * mark follows its files, so that it stays private for the others.
+ */
+function movedMarks(
+  steps: readonly Step[],
+  { moves, sides: { here, there, common } }: { moves: readonly Step[]; sides: Sides },
+): Step[] {
+  const marks = new Set(
+    steps.filter(({ deed, name }) =>
+      deed === "delete there" && isFolder(name) && isPrivate(there.get(name) ?? {}) &&
+      !isPrivate(common.get(name) ?? {})
+    ).map(({ name }) => name),
+  );
+  const taken = new Set(steps.map(({ name }) => name));
+  return moves.flatMap(({ deed, name, from = "" }) =>
+    foldersAbove(from).flatMap((old): Step[] => {
+      const rest = from.slice(old.length);
+      const folder = name.endsWith(`/${rest}`) ? name.slice(0, -rest.length) : "";
+      const isFree = here.has(folder) && !there.has(folder) && !taken.has(folder);
+      if (deed !== "move there" || !isFree || !marks.delete(old)) return [];
+      taken.add(folder);
+      return [{ deed, name: folder, from: old }];
+    })
+  );
 }
 
 interface Offer {

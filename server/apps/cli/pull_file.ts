@@ -75,11 +75,19 @@ export async function pullFile(command: Command, options: PullOptions): Promise<
         "Interrupted; run the same pull again to continue",
       );
     }
-    const message = `Cannot pull ${file.name} to ${path}: ${reasonOf(error)}`;
+    const message = `Cannot pull ${file.name} to ${path}: ${refusalOf(error)}`;
     throw new CliFailure(exitCodes.failed, message, { cause: error });
   } finally {
     part?.close();
   }
+}
+
+/** Disks refuse names and links with errors that say something else. */
+function refusalOf(error: unknown): string {
+  const text = String(error);
+  if (/\(os error (2|22|84)\): rename/.test(text)) return "this disk does not allow its name";
+  if (/\(os error (1|38|95|1314)\): symlink/.test(text)) return "this disk allows no links";
+  return reasonOf(error);
 }
 
 async function pullLink(command: Command, options: PullOptions): Promise<void> {

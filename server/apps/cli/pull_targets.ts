@@ -8,7 +8,7 @@ import { clashWith, foldCase } from "../../../shared/sync/name_clashes.ts";
 import { bare, foldersAround } from "../../../shared/sync/sides.ts";
 import type { KnownFile } from "../../../web/client/file_info.ts";
 import { decodeText } from "../../platform/disk/text_file.ts";
-import type { Command, FailedFile } from "./command.ts";
+import { type Command, type FailedFile, isFailureOfPool } from "./command.ts";
 import { ignoreFileName, type IgnoreRules, ignoreRulesOf } from "./ignore_rules.ts";
 import { habitsOf, pathFinder } from "./local_disk.ts";
 import { infoAt } from "./local_entry.ts";
@@ -77,17 +77,18 @@ async function rulesOf(command: Command, { files, folder, root }: Folder): Promi
     }
     return addIgnoreFile(rules, { folder: dirname(path), above: above.normalize("NFC") });
   };
-  for (const above of ["", ...foldersAround(byInner.keys())].sort()) {
-    if ((above !== "" && rules.ignores(above)) || hasLocal(above)) continue;
+  const add = async (above: string) => {
+    if ((above !== "" && rules.ignores(above)) || hasLocal(above)) return;
     const file = byInner.get(above + ignoreFileName);
-    if (file === undefined || kindOf(file) !== "file" || file.size > ignoreBytesMax) continue;
+    if (file === undefined || kindOf(file) !== "file" || file.size > ignoreBytesMax) return;
     const content = await command.client.files.get(file.name, { decrypt: decryptionOf(command) });
-    const bytes = await content.bytes();
-    try {
-      rules.add(above.normalize("NFC"), decodeText(bytes));
-    } catch (error) {
-      command.terminal.warn(`${file.name} is not used: ${messageOf(error)}`);
-    }
+    rules.add(above.normalize("NFC"), decodeText(await content.bytes()));
+  };
+  for (const above of ["", ...foldersAround(byInner.keys())].sort()) {
+    await add(above).catch((error) => {
+      if (isFailureOfPool(error) || command.signal.aborted) throw error;
+      command.terminal.warn(`${above}${ignoreFileName} is not used: ${messageOf(error)}`);
+    });
   }
   return rules;
 }

@@ -103,6 +103,10 @@ Deno.test("sync opens no private folder because another disk keeps no permission
     try {
       for (let turn = 0; turn < 3; turn++) await syncBoth(bench);
       assert.equal((await bench.run("sync", "--once", "two", "shared")).said, "");
+      for (const [from, to] of [["two/own", "two/mine"], ["two/mine", "two/own"]] as const) {
+        Deno.renameSync(join(folder, from), join(folder, to));
+        await syncBoth(bench);
+      }
     } finally {
       Reflect.set(Deno, "chmodSync", real);
     }
