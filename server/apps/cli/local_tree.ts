@@ -22,7 +22,7 @@ export interface LeftOut {
 
 /** What lies below a folder. */
 export interface LocalTree {
-  /** Files, links and folders. A folder follows what lies in it, so the one that was read is last. */
+  /** Files, links and folders. A folder follows what lies in it, so the top one is last. */
   readonly entries: readonly LocalEntry[];
   readonly left: readonly LeftOut[];
   /** Folders that lie on another device than their parent, each with the id of its disk. */

@@ -178,7 +178,7 @@ async function composedName({ command, folder, survey }: Round, name: string): P
   if (file === undefined || file.name === whole) return whole;
   const { cid, mode } = file;
   await command.client.files.link(whole, cid, { formerly: file.name, onlyIf: "absent", mode });
-  await command.client.files.delete(file.name, { cid, moved: true });
+  await command.client.files.delete(file.name, { cid, moved: whole });
   return whole;
 }
 
@@ -353,7 +353,7 @@ async function moveThere(round: Round, { name, from }: Move): Promise<string> {
   // If the pool has lost blocks of the content, the file is sent again.
   if (file === undefined) await push(round, name);
   else note(round, { name, local, file, hash });
-  await client.files.delete(old.name, { cid, moved: file !== undefined });
+  await client.files.delete(old.name, { cid, moved: file?.name ?? false });
   common.delete(from);
   return `moved in the pool ${from} to ${name}`;
 }
