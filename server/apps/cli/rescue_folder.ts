@@ -28,7 +28,8 @@ export async function writeItem(
   const part = join(folder, ".skyring-part");
   const kind = item.path.endsWith("/") && item.size === 0 ? "folder" : kindOf(item);
   try {
-    if (kind === "folder") await Deno.mkdir(part);
+    // Its owner must still be able to put the files into a folder.
+    if (kind === "folder") await Deno.mkdir(part, { mode: (item.mode ?? 0o777) & 0o777 | 0o700 });
     else await writeFile(part, { item, pieces });
     if (kind === "link" && item.size <= linkBytesMax) await turnIntoLink(part);
     const segments = item.path.replace(/\/$/, "").split("/");
