@@ -1,5 +1,6 @@
-// How programs tell the date of a file, for which WebDAV itself has no way. The apps of ownCloud and
-// Nextcloud, and rclone, send a header or set `lastmodified`. Explorer sets a property of its own.
+// How programs tell the date of a file, for which WebDAV itself has no way. The apps of ownCloud
+// and Nextcloud, and rclone, send a header or set `lastmodified`. Explorer sets a property of its
+// own.
 
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { parseHttpDate } from "../http/conditions.ts";

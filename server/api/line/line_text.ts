@@ -83,8 +83,8 @@ function stateWord(state: Liveness): "Alive" | "Dead" {
 }
 
 /**
- * A field of CSV. A spreadsheet would run one that begins like a formula, unless an apostrophe comes
- * first. Where it divides fields at semicolons, a formula may also begin after one.
+ * A field of CSV. A spreadsheet would run one that begins like a formula, unless an apostrophe
+ * comes first. Where it divides fields at semicolons, a formula may also begin after one.
  */
 function quoted(field: string): string {
   const text = /^\s*[=+\-@]/.test(field) ? `'${field}` : field;

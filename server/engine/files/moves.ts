@@ -77,7 +77,7 @@ interface Work<Given extends Order = Order> {
   readonly outcome: Outcome;
 }
 
-/** A `goesOn` for so many ms. They begin with the first change, so each turn gets something done. */
+/** A `goesOn` for so many ms. They begin with the first change, so each turn does something. */
 export function timeLimit(ms: number): () => boolean {
   let endsAt: number | undefined;
   return () => performance.now() < (endsAt ??= performance.now() + ms);
@@ -120,7 +120,8 @@ export async function removeAll(
 
 /**
  * Gives files and folders new names, with their dates and versions.
- * @throws {SkyringError} bad_name, bad_request, forbidden, no_quorum; of a folder: not_found, exists
+ * @throws {SkyringError} bad_name, bad_request, forbidden, no_quorum; of a folder also
+ * not_found and exists
  */
 export function moveAll(
   pool: Pool,
