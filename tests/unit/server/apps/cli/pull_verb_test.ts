@@ -32,7 +32,7 @@ Deno.test("pull -r keeps files apart whose names look like those of unfinished p
 /** A node that describes each file under a different name. */
 function renaming(name: string): Forge {
   const cid = cidOfDigest(hashBlock(new TextEncoder().encode("evil")), "raw");
-  const file = { name, cid, size: 4, blocks: 1 };
+  const file = { name, cid, size: 4, blocks: 1, modifiedAt: 0, writer: "" };
   const described = { ...file, replicas: { wanted: 1, least: 1, zones: 1 } };
   return (request) => {
     const { pathname, searchParams } = new URL(request.url);
