@@ -3,7 +3,7 @@
 
 /** No body of the API is nested deeper than three levels. */
 export const jsonDepthMax = 32;
-/** A JSON body may have one value for so many bytes of its size limit. A member of a set needs 17. */
+/** A JSON body may have a value for so many bytes of its limit. A set's member has two in 17. */
 export const jsonBytesPerValue = 8;
 /** Small bodies may be as dense as JSON can be. */
 export const jsonValuesMin = 32_768;

@@ -52,13 +52,16 @@ async function heal(command: Command): Promise<ExitCode> {
   command.terminal.table([
     ...read === undefined ? unreadRows(report) : [["full check", read.job.note]],
     ["nodes checked", `${report.nodesChecked}, ${report.nodesDead} dead`],
-    ["blocks restored", String(report.blocksRestored)],
+    // The job has replaced what it found, so nothing is left to restore after it.
+    ...read === undefined ? [["blocks restored", String(report.blocksRestored)]] : [],
     ...lostRows(report),
     ["blocks with too few copies", String(blocksShort ?? "not known yet")],
     ...healthRows(health),
   ], { ...report, blocksShort, health, ...(read === undefined ? {} : { job: read.answer }) });
   const hasFailed = report.blocksLost > 0 || (read !== undefined && read.job.state !== "done");
-  return hasFailed ? exitCodes.failed : exitCodeOf(health);
+  // Scripts heal between the steps of an upgrade.
+  const problems = health.problems.filter(({ code }) => code !== "version_differs");
+  return hasFailed ? exitCodes.failed : exitCodeOf({ ...health, problems });
 }
 
 async function readAll(command: Command): ReturnType<typeof awaitJob> {

@@ -11,9 +11,23 @@ import { asCid, type Cid, type NodeId } from "../../../shared/base/ids.ts";
 import { formatCount, formatSize } from "../../../shared/base/units.ts";
 import type { BlockAmount, ReadStep } from "../../../shared/replication/repair_message.ts";
 import type { Clock } from "../../platform/work/clock.ts";
-import type { JobReport, JobRun } from "../admin/jobs.ts";
 import type { HealLine, HealReport } from "./heal.ts";
 import type { RepairTalk } from "./repair_talk.ts";
+
+/** The progress of the job. Missing fields keep their last value. */
+export interface CheckReport {
+  readonly note?: string;
+  readonly blocks?: { readonly done: number; readonly total: number };
+  readonly bytes?: { readonly done: number; readonly total: number };
+}
+
+/** What the check needs of its job (admin/jobs.ts). */
+export interface CheckRun {
+  readonly signal: AbortSignal;
+  readonly mark: string;
+  report(report: CheckReport): void;
+  setMark(mark: string, options: { readonly final: boolean }): Promise<void>;
+}
 
 export interface FullCheckPorts {
   readonly self: NodeId;
@@ -55,7 +69,7 @@ const filesNamed = 3;
  * Runs the job.
  * @throws {SkyringError} corrupt: blocks are lost; unavailable: some member did not read its blocks
  */
-export async function checkAllBlocks(run: JobRun, ports: FullCheckPorts): Promise<void> {
+export async function checkAllBlocks(run: CheckRun, ports: FullCheckPorts): Promise<void> {
   const { signal } = run;
   const saved = run.mark === "" ? {} : v.parse(markShape, JSON.parse(run.mark));
   const readings = new Map(ports.members().map((id) => [id, saved[id] ?? notBegun]));
@@ -134,7 +148,7 @@ function sumOf(amounts: readonly BlockAmount[]): BlockAmount {
   return { blocks: sum("blocks"), bytes: sum("bytes") };
 }
 
-function progressOf(readings: readonly Reading[]): JobReport {
+function progressOf(readings: readonly Reading[]): CheckReport {
   const done = sumOf(readings.map(({ read }) => read));
   // Blocks come and go meanwhile, so only a member that has ended knows its total.
   const total = sumOf(readings.map(({ isDone, read, held }) => isDone ? read : held));

@@ -9,9 +9,8 @@ import type { RepairReply, RepairRequest } from "../../../shared/replication/rep
 import { SlotHolds } from "../../../shared/replication/trim_rule.ts";
 import type { Channel } from "../../platform/net/network.ts";
 import type { NodeReport } from "../../../shared/membership/node_report.ts";
-import type { JobRun } from "../admin/jobs.ts";
 import { BadBlocks } from "./bad_blocks.ts";
-import { checkAllBlocks } from "./full_check.ts";
+import { checkAllBlocks, type CheckRun } from "./full_check.ts";
 import { type Collected, type CollectOptions, Collector } from "./collect.ts";
 import { CopyCounter, type CopyCounterOptions } from "./copy_counter.ts";
 import type { CopyCount } from "../../../shared/replication/copy_count.ts";
@@ -74,7 +73,7 @@ export interface RepairService {
   /** Fetches what is missing in the whole pool; the last line is the report. */
   heal(signal: AbortSignal): AsyncIterable<HealLine>;
   /** The job in which all members read their blocks back. @throws as checkAllBlocks() */
-  checkAll(run: JobRun): Promise<void>;
+  checkAll(run: CheckRun): Promise<void>;
   /** What this node knows about the state of its blocks. */
   report(): Pick<NodeReport, "badBlocks" | "scrub">;
   /** Removes unreferenced blocks of this node now. @throws as Collector.now() */

@@ -5,7 +5,7 @@ import type { Cid } from "../../../../../shared/base/ids.ts";
 import { collectPageBlocks, MiB } from "../../../../../shared/base/limits.ts";
 import { sha256 } from "../../../../../shared/base/hash.ts";
 import { cidOfDigest } from "../../../../../shared/blocks/cid.ts";
-import type { JobReport } from "../../../../../server/engine/admin/jobs.ts";
+import type { CheckReport } from "../../../../../server/engine/replication/full_check.ts";
 import { isIntact } from "../../../../../server/engine/blocks/store/verified_store.ts";
 import { inVirtualTime, testBytes } from "../blocks/test_pool.ts";
 import { createUpkeepPool, type UpkeepNode, type UpkeepPool, whileRunning } from "./upkeep_pool.ts";
@@ -13,11 +13,9 @@ import { createUpkeepPool, type UpkeepNode, type UpkeepPool, whileRunning } from
 const dayMs = 86_400_000;
 
 /** Runs the job on the first node. @returns its last progress */
-async function checkAll(upkeep: UpkeepPool, mark = ""): Promise<JobReport> {
-  let last: JobReport = {};
+async function checkAll(upkeep: UpkeepPool, mark = ""): Promise<CheckReport> {
+  let last: CheckReport = {};
   const job = upkeep.at(0).service.checkAll({
-    id: "job",
-    params: {},
     signal: new AbortController().signal,
     mark,
     report: (report) => last = { ...last, ...report },
