@@ -117,8 +117,11 @@ function expelled(pool: Survey): Problem[] {
       nodes: [node],
       forget: mayForget(pool, node) ? [node] : [],
       message: `${node.name} was expelled${left}.`,
-      action: `Start ${node.name} again, or add another node. To go on without it, run ` +
-        "`skyring health --accept`.",
+      // Neither a new node nor an acceptance frees the names that wait for it.
+      action: pool.undecided.waitsFor.some(({ id }) => id === node.id)
+        ? `Start ${node.name} again. Some files cannot be saved without it.`
+        : `Start ${node.name} again, or add another node. To go on without it, run ` +
+          "`skyring health --accept`.",
     })
   );
 }

@@ -78,8 +78,8 @@ const rules: Partial<Record<ProblemCode, Rule>> = {
       `${name} cannot post notifications.`,
       "Check its --notify address. Its log has the reason.",
     ],
-  handover_stuck: ({ name, report }, { now }) =>
-    !report?.handoverStuck || report.awaited ? undefined : [
+  handover_stuck: ({ name, report }, { now, undecided }) =>
+    !report?.handoverStuck || undecided.share > 0 ? undefined : [
       `${name} has made no progress in taking over its names for ` +
       `${sinceText(now - report.handoverStuck.since)}, so some files may not be saved.`,
       "Check that all nodes run, reach each other and are not overloaded.",
