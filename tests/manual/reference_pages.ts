@@ -98,7 +98,8 @@ give one, and the first that is given counts:
 | --- | --- |
 | a flag | \`skyring node --keep-versions 90d\` |
 | an environment variable | \`SKYRING_KEEP_VERSIONS=90d\` |
-| a key of \`skyring.json\` in [Skyring's home](install.md), or of the file that \`--config\` names | \`{ "keep-versions": "90d" }\` |
+| a key of \`skyring.json\` in [Skyring's home](install.md), or of the file that \`--config\` \
+names | \`{ "keep-versions": "90d" }\` |
 
 A flag without a value, such as \`--public\`, is \`true\` or \`false\` in a variable or the file. A
 node reads its settings when it starts.
@@ -107,12 +108,13 @@ node reads its settings when it starts.
 | --- | --- |
 | a size | \`512MiB\`, \`2GB\`, \`1.5 TB\`, \`10g\`. GB is 10^9 bytes; GiB and a lone G are 2^30 |
 | a rate | \`10MB/s\`, \`100Mbit/s\`. \`10Mb/s\` is refused: it could be bits or bytes |
-| a time | \`30s\`, \`30 min\`, \`1h30m\`, \`7d\`, \`2w\`, \`6mo\` (of 30 days), \`1y\` (365 days). \`6M\` is refused |
+| a time | \`30s\`, \`30 min\`, \`1h30m\`, \`7d\`, \`2w\`, \`6mo\`, \`1y\`. \`6M\` is refused |
 | a switch | \`true\`, \`yes\`, \`on\`, \`1\`, or \`false\`, \`no\`, \`off\`, \`0\`, in any case |
 | a list | items with commas or spaces between them; in the file also \`["a", "b"]\` |
 | a path | relative to the current folder; \`~/\` is your home folder. Variables are not replaced |
 
-An empty variable is not set. The file may have \`//\` comments and trailing commas. All files may be
+A month has 30 days, and a year 365. An empty variable is not set.
+The file may have \`//\` comments and trailing commas. All files may be
 UTF-8 or UTF-16, with any line ends.
 
 ${entries.join("\n")}
