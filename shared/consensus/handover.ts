@@ -63,7 +63,7 @@ const lookEveryMs = 100;
 
 /** Time-outs grow to four times their first length. */
 const doublingsMax = 2;
-/** They grow further for a peer whose answers come late, since a repeated question loads it more. */
+/** They grow further for a peer whose answers come late, since each question adds load. */
 const lateDoublingsMax = 3;
 /** A rest for nodes that are away grows to a minute. Their return ends it at once. */
 const restDoublingsMax = 6;

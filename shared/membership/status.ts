@@ -47,7 +47,7 @@ export interface NodeSnapshot extends NodeFacts {
   readonly roundTripMs: number | null;
   /** Time of its last message; 0 if there was none since this node started. */
   readonly lastSeenAt: number;
-  /** Set while it runs, but its program and this node's cannot work together. Its state is `left`. */
+  /** Set while it runs, but cannot work with this node's program. Its state is `left`. */
   readonly refused?: { readonly version: string; readonly mustUpgrade: "it" | "this node" };
 }
 

@@ -98,7 +98,9 @@ export async function flagsOf({ checkout }: Program, settings: string): Promise<
       console.log(verb);
       for (const [flag, kind] of Object.entries(flags)) console.log(verb, flag, kind !== "switch");
     }
-    for (const { flag, takes } of Object.values(settingTable)) console.log(flag, takes !== "switch");`;
+    for (const { flag, takes } of Object.values(settingTable)) {
+      console.log(flag, takes !== "switch");
+    }`;
   const env = { NO_COLOR: "1" };
   return (await succeed(Deno.execPath(), ["eval", code], { cwd: checkout, env })).split("\n");
 }

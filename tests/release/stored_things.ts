@@ -52,7 +52,7 @@ async function assertAbsent(node: NodeChild, path: string): Promise<void> {
 
 export const sameNodes: Thing = async ({ pool }) => {
   const listed = async (node: NodeChild) =>
-    (await node.json("/api/nodes")).items.map(({ id, name }: Record<string, string>) => `${id} ${name}`);
+    (await node.json("/api/nodes")).items.map(({ id, name }: Record<string, string>) => [id, name]);
   const before = (await listed(pool.node(0))).sort();
   return async ({ pool }) => assert.deepEqual((await listed(pool.node(2))).sort(), before);
 };

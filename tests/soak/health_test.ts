@@ -40,7 +40,7 @@ Deno.test("one of three dies: amber until a node is added", async () => {
   });
 });
 
-Deno.test("two of five die: red beyond the grace, until the page's buttons forget them", async () => {
+Deno.test("two of five die: red beyond the grace, until the page forgets them", async () => {
   await withGreenPool({ nodes: 5, flags: ["--grace=10s"] }, async (pool, files) => {
     const [rest, asked] = [pool.nodes.slice(0, 3), pool.node(1)];
     await Promise.all(pool.nodes.slice(3).map((node) => node.kill()));

@@ -1,5 +1,5 @@
-// Remembers, from one push to the next, which nodes kept a small write waiting. A small push is over
-// before it can learn that by itself, so each one would wait for the slowest of its three nodes.
+// Remembers, from one push to the next, which nodes kept a small write waiting. A small push is
+// over before it can learn that itself, so each one would wait for the slowest of its three nodes.
 
 import type { NodeId } from "../../../shared/base/ids.ts";
 
