@@ -65,6 +65,7 @@ async function pullRotten(node: NodeChild): Promise<void> {
   assert.equal(digest, digestOfSeed(1, fileBytes));
   await untilIntact([node], 1);
   assert.match(node.output(), /block_quarantined/);
+  assert.match(await (await node.request("/metrics")).text(), /^skyring_bad_blocks_total 1$/m);
 }
 
 async function healRotten(pool: NodePool): Promise<void> {

@@ -8,6 +8,7 @@ import { createApp } from "./app.ts";
 import type { EventHub } from "../../api/rest/event_hub.ts";
 import type { SignedHandler } from "../../api/http/raw_request.ts";
 import { hearsCouncil } from "../../engine/membership/opinions.ts";
+import { blockFamilies } from "../../api/rest/block_metrics.ts";
 import { createS3Face } from "../../api/s3/s3_face.ts";
 import type { LoginCodes } from "../../api/http/login_codes.ts";
 import type { App } from "../../api/rest/routes.ts";
@@ -91,7 +92,11 @@ export function makeApp(options: NodeFacesOptions): App {
     invite: () => Promise.resolve(inviteOf(options)),
     wanted: (after, limit) => engines.repair.wantedPage(after, limit),
     holders: (cids) => engines.holdersOf(cids),
-    metrics: () => [...timingFamilies(options.timings), ringFamily(engines.chord)],
+    metrics: () => [
+      ...timingFamilies(options.timings),
+      ringFamily(engines.chord),
+      ...blockFamilies(engines.repair.report()),
+    ],
     holds: (cid) => disk.blocks.has(cid),
     fileCount: () => view.fileCount(),
     health: options.health,
