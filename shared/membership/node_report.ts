@@ -89,3 +89,16 @@ export const nodeReportShape = v.object({
 
 /** The facts of one member. */
 export type NodeReport = Readonly<v.InferOutput<typeof nodeReportShape>>;
+
+/** The report for a profile that is too long. Every fault stays in it, with fewer details. */
+export function briefReport(report: NodeReport): NodeReport {
+  const { awaited, collectorWaits, refused, stoppedWorkers } = report;
+  const reason = "they may have lost their names";
+  return {
+    ...report,
+    ...awaited && { awaited: awaited.map(({ node }) => ({ node, name: node })) },
+    ...collectorWaits && { collectorWaits: { ...collectorWaits, reason } },
+    ...refused && { refused: refused.map(({ node }) => ({ node, version: "" })) },
+    ...stoppedWorkers && { stoppedWorkers: stoppedWorkers.slice(0, 1) },
+  };
+}

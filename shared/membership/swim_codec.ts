@@ -15,7 +15,7 @@ import { SkyringError } from "../base/errors.ts";
 import { featureNames } from "../base/feature_name.ts";
 import { asNodeId } from "../base/ids.ts";
 import { profileBytesMax, rosterMembersMax } from "../base/limits.ts";
-import { nodeReportShape } from "./node_report.ts";
+import { briefReport, nodeReportShape } from "./node_report.ts";
 import type { Profile } from "./profile.ts";
 import { tabMarksMax } from "./tab_count.ts";
 import type { SwimBody, SwimMessage } from "./swim_message.ts";
@@ -185,18 +185,27 @@ const profileShape = v.object({
   })),
 });
 
+/** The texts of a report may take the place of all addresses but these. */
+const addressesMin = 4;
+
 /**
- * A profile as bytes. If it is too long, its last addresses are left out. The report goes
- * before the first address does, since nobody could dial the member without one.
+ * A profile as bytes. If it is too long, its last addresses are left out, and the details of its
+ * report. The rest of the report goes before the first address does, since nobody could dial the
+ * member without one.
  * @throws {SkyringError} too_large
  */
 export function encodeProfile(facts: Profile): Uint8Array {
   const { report, ...plain } = facts;
-  for (let kept = Math.min(16, facts.addresses.length); kept >= 0; kept--) {
-    const told = report === undefined ? plain : facts;
-    const bytes = encode({ ...told, addresses: facts.addresses.slice(0, kept) });
-    if (bytes.length <= profileBytesMax) return bytes;
-    if (report !== undefined && kept <= 1) return encodeProfile(plain);
+  const forms: [Profile, number][] = report === undefined ? [] : [
+    [facts, addressesMin],
+    [{ ...plain, report: briefReport(report) }, 1],
+  ];
+  const all = Math.min(16, facts.addresses.length);
+  for (const [told, least] of [...forms, [plain, 0] as const]) {
+    for (let kept = all; kept >= Math.min(all, least); kept--) {
+      const bytes = encode({ ...told, addresses: facts.addresses.slice(0, kept) });
+      if (bytes.length <= profileBytesMax) return bytes;
+    }
   }
   throw new SkyringError("too_large", "Cannot send this node's profile: it is too long", {
     data: { limit: profileBytesMax },

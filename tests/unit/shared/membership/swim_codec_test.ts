@@ -6,6 +6,11 @@ import fc from "fast-check";
 import { hasCode } from "../../../../shared/base/errors.ts";
 import { asNodeId } from "../../../../shared/base/ids.ts";
 import { controlMessageBytesMax, profileBytesMax } from "../../../../shared/base/limits.ts";
+import {
+  type NodeReport,
+  reportedNodesMax,
+  reportedVersionMax,
+} from "../../../../shared/membership/node_report.ts";
 import type { Profile } from "../../../../shared/membership/profile.ts";
 import type { SwimBody, SwimMessage } from "../../../../shared/membership/swim_message.ts";
 import { updateBytes } from "../../../../shared/membership/swim_core.ts";
@@ -124,6 +129,41 @@ Deno.test("encodeProfile() drops addresses that do not fit, decodeProfile() read
   ok(kept.length >= 5);
   deepStrictEqual(kept, addresses.slice(0, kept.length));
   strictEqual(decodeProfile(bytes).name, "node-1");
+});
+
+Deno.test("encodeProfile() keeps every fault of a node that has all faults at once", () => {
+  const time = 1_800_000_000_000;
+  const others = Array.from({ length: reportedNodesMax }, (_, index) => `ending-${index}`);
+  const report: Required<NodeReport> = {
+    badBlocks: { found: 1e6, unrepaired: 1e6, lastAt: time },
+    scrub: { lastAt: time, isOverdue: true },
+    slowDisk: { syncMs: 20_000 },
+    diskFull: true,
+    clock: { aheadMs: -time },
+    metadataMax: 2 ** 40,
+    collectorWaits: { since: time, reason: "r".repeat(160) },
+    handoverStuck: { since: time },
+    refused: others.map((node) => ({ node, version: "v".repeat(reportedVersionMax) })),
+    unreached: others,
+    awaited: others.map((node) => ({ node, name: "n".repeat(64) })),
+    awaitedEpoch: 1_000,
+    stoppedWorkers: others,
+    accepted: { version: 100, lineage: "l".repeat(12), epoch: 1_000, members: "m".repeat(12) },
+    notify: { target: "t".repeat(6), posted: "p".repeat(144), isFailing: true },
+  };
+  const address = `/ip6/${"abcd:".repeat(7)}abcd/tcp/65000/p2p/${"i".repeat(52)}`;
+  const told = decodeProfile(encodeProfile({
+    ...facts,
+    report,
+    name: "n".repeat(64),
+    zone: "z".repeat(64),
+    addresses: Array(16).fill(address),
+    copies: { basis: "b".repeat(12), blocks: [0, 0, 1e6, 1e6], short: 1e6, ticks: "a".repeat(256) },
+  }));
+  const kept = Object.entries(told.report ?? {}).filter(([, value]) => value !== undefined);
+  deepStrictEqual(kept.map(([field]) => field).sort(), Object.keys(report).sort());
+  deepStrictEqual(told.report?.awaited?.map(({ node }) => node), others);
+  strictEqual(told.addresses[0], address);
 });
 
 Deno.test("decodeProfile() passes over unknown fields, refuses wrong and missing ones", () => {
