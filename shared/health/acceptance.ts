@@ -3,9 +3,11 @@
 
 import { sha256Text, toHex } from "../base/hash.ts";
 import type { Acceptance } from "../membership/node_report.ts";
-import type { PoolFacts } from "./facts.ts";
+import type { MemberFacts, PoolFacts } from "./facts.ts";
 
-type Pool = Pick<PoolFacts, "roster" | "members" | "acceptance">;
+interface Pool extends Pick<PoolFacts, "roster" | "acceptance"> {
+  readonly members: readonly Pick<MemberFacts, "id" | "zone">[];
+}
 
 const markLength = 12;
 
@@ -17,6 +19,21 @@ export function nextAcceptance(pool: Pool, isOn: boolean): Acceptance {
     epoch: isOn ? pool.roster?.epoch ?? 0 : 0,
     members: isOn ? markOf(pool) : "",
   };
+}
+
+/**
+ * The acceptance that counts now. One for other members ends for good: otherwise it would hide the
+ * problems of a pool that grows, and much later shrinks to the same members again.
+ */
+export function presentAcceptance(pool: Pool): Acceptance | undefined {
+  const { acceptance, roster } = pool;
+  if (acceptance === undefined || acceptance.members === "" || roster === undefined) {
+    return acceptance;
+  }
+  // A node whose roster is older than the acceptance cannot judge it.
+  const isLater = roster.epoch > acceptance.epoch && roster.lineage.startsWith(acceptance.lineage);
+  if (!isLater || isPoolAccepted(pool)) return acceptance;
+  return { ...acceptance, version: acceptance.version + 1, members: "" };
 }
 
 /** The one of two acceptances that counts. Every node chooses the same. */

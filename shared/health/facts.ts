@@ -30,6 +30,8 @@ export interface MemberFacts extends
   > {
   readonly copies?: NodeSnapshot["copies"] | undefined;
   readonly refused?: { readonly version: string } | undefined;
+  /** What its /ready answers. */
+  readonly ready?: boolean | undefined;
   readonly report?: NodeReport | undefined;
 }
 

@@ -9,7 +9,7 @@ import { isEpochAccepted, isPoolAccepted } from "./acceptance.ts";
 import { copyProblems, designProblems, wellSummary } from "./copy_problems.ts";
 import type { PoolFacts } from "./facts.ts";
 import { memberProblems } from "./member_problems.ts";
-import { nodeProblems, ownProblems } from "./node_problems.ts";
+import { nodeProblems, ownProblems, unreadyProblems } from "./node_problems.ts";
 import { type HealthReport, type Problem, problem, problemCodes } from "./problem.ts";
 import { roomOf } from "./room.ts";
 import { surveyOf } from "./survey.ts";
@@ -27,7 +27,8 @@ export function healthOf(facts: PoolFacts): HealthReport {
     ...nodeProblems(pool, room),
     ...design.filter((one) => !accepted.includes(one)),
   ];
-  const problems = [...found, ...isKnown ? ownProblems(facts, found) : []].sort(byRank);
+  const unready = isKnown ? [...ownProblems(facts, found), ...unreadyProblems(pool, found)] : [];
+  const problems = [...found, ...unready].sort(byRank);
   return {
     status: problems[0]?.severity ?? "ok",
     summary: problems[0]?.message ?? wellSummary(pool, accepted),

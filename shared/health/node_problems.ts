@@ -128,6 +128,22 @@ export function ownProblems(
   return [problem(code, { nodes: [self], message, action })];
 }
 
+/** Other members that say that they do not serve, unless `others` give the reason. */
+export function unreadyProblems(pool: Survey, others: readonly Problem[]): Problem[] {
+  if (pool.lacksQuorum) return [];
+  const explains = ({ code }: Problem) => ["starting", "handover", "clock_wrong"].includes(code);
+  const told = new Set(others.filter(explains).flatMap(({ nodes }) => nodes.map(({ id }) => id)));
+  return pool.present
+    .filter(({ id, ready }) => ready === false && id !== pool.self.id && !told.has(id))
+    .map((node) =>
+      problem("starting", {
+        nodes: [node],
+        message: `${node.name} is not ready, so requests through it may fail.`,
+        action: "Wait. If this lasts for minutes, run `skyring health` on that node.",
+      })
+    );
+}
+
 function metadataShare({ metadata, report }: MemberFacts): number {
   return metadata / (report?.metadataMax ?? Infinity);
 }

@@ -3,7 +3,11 @@
 
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { asNodeId, idEnding, type NodeId } from "../../../shared/base/ids.ts";
-import { newerAcceptance, nextAcceptance } from "../../../shared/health/acceptance.ts";
+import {
+  newerAcceptance,
+  nextAcceptance,
+  presentAcceptance,
+} from "../../../shared/health/acceptance.ts";
 import { expelledIn } from "../../../shared/health/expelled.ts";
 import type { PoolFacts } from "../../../shared/health/facts.ts";
 import { healthOf } from "../../../shared/health/health.ts";
@@ -101,7 +105,8 @@ export class HealthWatch implements PoolHealth {
     const { netmap, history, file, replicas } = this.#ports;
     const roster = netmap.roster();
     const members = netmap.snapshot().map((row) => {
-      return { ...row, report: netmap.profileOf(asNodeId(row.id))?.report };
+      const { ready, report } = netmap.profileOf(asNodeId(row.id)) ?? {};
+      return { ...row, ready, report };
     });
     const name = members.find(({ id }) => id === netmap.self)?.name ?? this.#ports.name;
     const expelled = expelledIn(history(), (id) => file.read().nodes[id]?.epoch);
@@ -130,8 +135,10 @@ export class HealthWatch implements PoolHealth {
 
   #acceptance(): HealthMemory["acceptance"] {
     const { netmap, file } = this.#ports;
-    return netmap.aliveOthers().map((id) => netmap.profileOf(id)?.report?.accepted)
+    const acceptance = netmap.aliveOthers().map((id) => netmap.profileOf(id)?.report?.accepted)
       .reduce(newerAcceptance, file.read().acceptance);
+    const roster = netmap.roster();
+    return presentAcceptance({ acceptance, roster, members: roster?.members ?? [] });
   }
 
   async #step(): Promise<StepReport> {

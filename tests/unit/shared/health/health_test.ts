@@ -3,7 +3,11 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
 import { idEnding } from "../../../../shared/base/ids.ts";
-import { newerAcceptance, nextAcceptance } from "../../../../shared/health/acceptance.ts";
+import {
+  newerAcceptance,
+  nextAcceptance,
+  presentAcceptance,
+} from "../../../../shared/health/acceptance.ts";
 import type { MemberFacts, PoolFacts } from "../../../../shared/health/facts.ts";
 import { healthOf } from "../../../../shared/health/health.ts";
 import { problemCodes, problemKinds } from "../../../../shared/health/problem.ts";
@@ -134,6 +138,8 @@ const table: readonly (readonly [PoolFacts, string, string])[] = [
   ],
   [desk(inPhase("leaving")), "node_leaving", "desk is handing over its copies."],
   [desk(inPhase("joining")), "starting", "desk is joining the pool."],
+  [desk({ ready: false }), "starting", "desk is not ready"],
+  [desk({ ready: false, report: { clock: { aheadMs: 9e5 } } }), "clock_wrong", "The clock of"],
   [desk(dead, { settled: false }), "starting", "home has just started."],
   [poolOf(three, { count: null }), "counting", "The nodes count the copies."],
   [poolOf(three, { count: { blocks: [0, 0, 0, 0], short: 0 } }), "counting", "The nodes count"],
@@ -187,6 +193,22 @@ Deno.test("an acceptance holds for the members of its moment, and hides no fault
   assert.equal(codesOf({ ...two, acceptance: undone }), "node_expelled few_copies");
   const rival = { ...undone, version: acceptance.version };
   assert.equal(newerAcceptance(acceptance, rival), newerAcceptance(rival, acceptance));
+});
+
+Deno.test("an acceptance does not come back when a pool shrinks to its earlier members", () => {
+  const at = (epoch: number, pool: PoolFacts): PoolFacts => {
+    return { ...pool, roster: pool.roster && { ...pool.roster, epoch } };
+  };
+  const two = poolOf("home attic", expelledDesk);
+  const acceptance = nextAcceptance(two, true);
+  assert.equal(presentAcceptance(at(8, { ...two, acceptance })), acceptance);
+  assert.equal(presentAcceptance(at(6, poolOf(three, { acceptance }))), acceptance);
+  const grown = at(8, poolOf("home attic shed", { acceptance }));
+  const ended = presentAcceptance(grown);
+  assert.equal(newerAcceptance(acceptance, ended), ended);
+  assert.equal(codesOf({ ...two, acceptance: ended }), "few_copies");
+  const renewed = nextAcceptance(grown, true);
+  assert.equal(newerAcceptance(ended, renewed), renewed);
 });
 
 Deno.test("advice gives the id where a living node has the name of a lost one", () => {
