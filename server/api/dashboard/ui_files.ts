@@ -94,7 +94,10 @@ export function createFileViews(services: Services, views: Views): FileViews {
           least: uncovered > 0 ? 0 : copies.blocks.findIndex((blocks) => blocks > 0),
         },
         nodes: views.members().size,
-        room: views.room(),
+        // It takes a whole health report, and a poll does not show it.
+        get room() {
+          return views.room();
+        },
         copiesKnown: views.copiesKnown(),
         writable: takesChanges(services.status()),
       };
