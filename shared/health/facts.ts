@@ -29,7 +29,7 @@ export interface MemberFacts extends
     | "lastSeenAt"
   > {
   readonly copies?: NodeSnapshot["copies"] | undefined;
-  readonly refused?: { readonly version: string } | undefined;
+  readonly refused?: NodeSnapshot["refused"] | undefined;
   /** What its /ready answers. */
   readonly ready?: boolean | undefined;
   readonly report?: NodeReport | undefined;

@@ -29,12 +29,17 @@ function noQuorum(pool: Survey): Problem {
     ? `${namesOf(nodes, "or")} is back`
     : `${needed} of ${namesOf(nodes)} are back`;
   // From here, a dead machine and a broken network look the same. So the advice names no node.
+  const otherwise = nodes.length > 0 && nodes.every(({ state }) => state === "left")
+    ? ""
+    : " Only for a machine that is lost for good: `skyring forget --force NODE`.";
+  const isRefused = nodes.some(({ refused }) => refused !== undefined);
   return problem("no_quorum", {
     nodes,
     message: `Nothing can be saved until ${who}.`,
-    action: `Start ${verbFor(nodes, ["it", "them"])} again, or repair the network of ` +
-      `${pool.self.name}. Only for a machine that is lost for good: ` +
-      "`skyring forget --force NODE`.",
+    action: isRefused
+      ? "Upgrade the nodes with the older version. Keep all data."
+      : `Start ${verbFor(nodes, ["it", "them"])} again, or repair the network of ` +
+        `${pool.self.name}.${otherwise}`,
   });
 }
 
@@ -96,11 +101,21 @@ function refusedVersions(pool: Survey): Problem[] {
     const node = [...pool.members, ...pool.expelled].find(({ id }) => id.endsWith(ending)) ??
       { id: ending, name: `Node ${ending}` };
     const runs = version === "" ? "a version" : `version ${version},`;
+    const clash = pool.members.find(({ id }) => id === node.id)?.refused;
+    // An older version may not open the data of a newer one, so the advice is always an upgrade.
+    const [here, action] = clash?.mustUpgrade === "this node"
+      ? [pool.self.name, `Upgrade ${pool.self.name} to that version. Keep the data of both.`]
+      : [
+        "this pool",
+        clash === undefined
+          ? "Upgrade the nodes with the older version. Keep all data."
+          : "Upgrade it to the version of the other nodes, and start it again. Keep its data.",
+      ];
     return problem("version_refused", {
       nodes: [node],
-      message: `${node.name} runs ${runs} ${version === "" ? "that" : "which"} this pool cannot ` +
+      message: `${node.name} runs ${runs} ${version === "" ? "that" : "which"} ${here} cannot ` +
         "work with.",
-      action: "Install the version of the other nodes on it, and start it again. Keep its data.",
+      action,
     });
   });
 }

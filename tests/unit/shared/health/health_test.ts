@@ -34,9 +34,9 @@ const table: readonly (readonly [PoolFacts, string, string])[] = [
   [desk(dead, { count: short }), "node_down copies_missing", "desk has not answered for 18 s."],
   [desk({ state: "left" }), "node_stopped", "desk is switched off."],
   [
-    desk({ state: "left", refused: { version: "9.0.0" } }),
+    desk({ state: "left", refused: { version: "0.1.0", mustUpgrade: "it" } }),
     "version_refused",
-    "desk runs version 9.0.0, which this pool cannot work with.",
+    "desk runs version 0.1.0, which this pool cannot work with.",
   ],
   [
     poolOf("home attic", expelledDesk),
@@ -209,6 +209,20 @@ Deno.test("an acceptance does not come back when a pool shrinks to its earlier m
   assert.equal(codesOf({ ...two, acceptance: ended }), "few_copies");
   const renewed = nextAcceptance(grown, true);
   assert.equal(newerAcceptance(ended, renewed), renewed);
+});
+
+Deno.test("a node that is too old asks for its own upgrade, and for no forget", () => {
+  const newer = { state: "left", refused: { version: "9.0.0", mustUpgrade: "this node" } } as const;
+  const { problems } = healthOf(poolOf(three, { of: { attic: newer, desk: newer } }));
+  assert.deepEqual(problems.map(({ action }) => action.split(".")[0]), [
+    "Upgrade the nodes with the older version",
+    "Upgrade home to that version",
+    "Upgrade home to that version",
+  ]);
+  const off = { state: "left" } as const;
+  const stopped = healthOf(poolOf(three, { of: { attic: off, desk: off } })).problems;
+  assert.equal(stopped[0]?.code, "no_quorum");
+  for (const { action } of [...problems, ...stopped]) assert.doesNotMatch(action, /forget/);
 });
 
 Deno.test("advice gives the id where a living node has the name of a lost one", () => {
