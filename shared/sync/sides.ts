@@ -27,6 +27,8 @@ export interface Content extends FileAttributes {
    * that was joined from uneven parts.
    */
   readonly hash?: string | undefined;
+  /** When the pool got it, by the pool's clock. */
+  readonly modifiedAt?: number | undefined;
 }
 
 /** A version that both sides had. `mode` and the stamp are those of the disk. */

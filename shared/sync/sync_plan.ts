@@ -102,10 +102,10 @@ export function planRound(given: CheckedSides): SyncPlan {
 /** The common version of a local file that has this content of the pool. */
 export function commonOf(
   local: Pick<CommonFile, "mtime" | "ctime" | "inode" | "mode" | "isRecent">,
-  { cid, size, chunkBytes = chunkBytesOf(size), hash, mode: poolMode }: Content,
+  { cid, size, chunkBytes = chunkBytesOf(size), hash, mode: poolMode, modifiedAt }: Content,
 ): CommonFile {
   const { mtime, ctime, inode, mode, isRecent } = local;
-  return { cid, chunkBytes, size, mtime, ctime, inode, mode, poolMode, hash, isRecent };
+  return { cid, chunkBytes, size, mtime, ctime, inode, mode, poolMode, hash, modifiedAt, isRecent };
 }
 
 function byName(one: { readonly name: string }, other: { readonly name: string }): number {

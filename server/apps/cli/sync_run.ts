@@ -7,9 +7,6 @@ import { formatCount } from "../../../shared/base/units.ts";
 import { massDeletion, withoutDeletions } from "../../../shared/sync/mass_deletion.ts";
 import { bare, foldersAbove, isFolder, type Step } from "../../../shared/sync/sides.ts";
 import { planRound } from "../../../shared/sync/sync_plan.ts";
-import { readShape } from "../../../web/client/answer_shape.ts";
-import { statusAnswer } from "../../../shared/api/node_answers.ts";
-import { fieldsOf } from "../../../shared/api/fields.ts";
 import { CliFailure, exitCodes } from "./cli_failure.ts";
 import { type Command, type FailedFile, isFailureOfPool, transferEach } from "./command.ts";
 import { ignoreFileName } from "./ignore_rules.ts";
@@ -19,6 +16,7 @@ import { OutwardLink } from "./local_files.ts";
 import { isPartName, lastSegment } from "./local_name.ts";
 import { startProgress } from "./progress.ts";
 import { agrees, someOf } from "./question.ts";
+import { statusOf } from "./sync_proofs.ts";
 import { lockRoot, noteItsDisk, requireItsDisk } from "./sync_root.ts";
 import {
   emptyState,
@@ -86,14 +84,12 @@ const retryMs = 60_000;
 /** An unfinished pull is kept this long for the next try. */
 const partMsMax = 7 * 86_400_000;
 
-const statusShape = fieldsOf(statusAnswer, ["roster"]);
-
 /** Brings both sides in step, as far as it can. @throws {CliFailure}, SkyringError of the pool */
 export async function runSync(command: Command, session: SyncSession): Promise<RunResult> {
   const { root, folder } = session;
   if (!session.resets) requireItsDisk(root);
   const dev = deviceOf(root);
-  const { roster } = readShape(statusShape, await command.client.json("GET", "/api/status"));
+  const { roster, bootId } = await statusOf(command);
   using _lock = await lockRoot(root, command.signal);
   const hidesNames = command.args.flags.has("hide-names");
   const place = { root, binding: { pool: roster.lineage, folder, hidesNames } };
@@ -126,6 +122,7 @@ export async function runSync(command: Command, session: SyncSession): Promise<R
   const run = { command, session, state, startedAt: command.now(), attempts: new Map() };
   for (let round = 1;; round++) {
     const survey = await surveySides(command, { ...session, state });
+    state.bootId = bootId;
     if (survey.device !== dev) {
       throw new CliFailure(exitCodes.failed, `Cannot sync ${root}: its disk has changed`);
     }

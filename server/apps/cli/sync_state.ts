@@ -27,6 +27,8 @@ export interface SyncState {
   isUnbound: boolean;
   /** It was copied here with the folder, and that copy may lack files. */
   isCopy: boolean;
+  /** Which start of which node answered in the last run. */
+  bootId?: string | undefined;
 }
 
 /** No push and no sync sends this file (local_name.ts). */
@@ -42,6 +44,7 @@ const fileShape = v.object({
   inode: number,
   mode: number,
   poolMode: number,
+  modifiedAt: number,
   hash: v.optional(v.string()),
   wasIgnored: v.optional(v.boolean()),
 });
@@ -52,6 +55,7 @@ const stateShape = v.object({
   root: v.optional(v.object({ inode: v.number(), born: v.number() })),
   mounts: v.optional(v.array(v.tuple([v.string(), v.string()])), []),
   wereRefused: v.optional(v.boolean(), false),
+  bootId: v.optional(v.string()),
   // Not v.record(), which drops files named `constructor` or `prototype`.
   files: v.custom<object>((files) => typeof files === "object" && files !== null),
 });
@@ -107,7 +111,8 @@ export function parseState(
     const isCopy = read.root !== undefined && read.root.inode !== now.inode &&
       read.root.born !== now.born;
     const isUnbound = read.folder === undefined;
-    return { state: { ...empty, wereRefused: read.wereRefused, isUnbound, isCopy } };
+    const { wereRefused, bootId } = read;
+    return { state: { ...empty, wereRefused, isUnbound, isCopy, bootId } };
   } catch (error) {
     return { state: emptyState(), anew: `its ${stateName} is damaged (${reasonOf(error)})` };
   }
@@ -115,7 +120,7 @@ export function parseState(
 
 /** The text of a state. */
 export function stateText(
-  { common, mounts, wereRefused, isUnbound }: SyncState,
+  { common, mounts, wereRefused, isUnbound, bootId }: SyncState,
   { root, binding }: { readonly root: string; readonly binding: Binding },
 ): string {
   const files = [...common].map(([name, { isRecent, hash, ...file }]) => [name, {
@@ -129,6 +134,7 @@ export function stateText(
     root: identityOf(root),
     mounts: [...mounts],
     wereRefused,
+    bootId,
     files: Object.fromEntries(files),
   });
 }

@@ -2,7 +2,7 @@
 // tell enough. Whatever cannot be read or named is held: it is left as it is on both sides.
 
 import { dirname, join } from "node:path";
-import { hasCode, messageOf, SkyringError } from "../../../shared/base/errors.ts";
+import { messageOf, SkyringError } from "../../../shared/base/errors.ts";
 import { checkMark, checkName, checkOldName } from "../../../shared/base/name.ts";
 import { kindOf, modeOf } from "../../../shared/names/file_attributes.ts";
 import { missingDisks, type Mounts } from "../../../shared/sync/inner_disks.ts";
@@ -18,6 +18,7 @@ import { leadsInside } from "./local_files.ts";
 import { localPath } from "./local_name.ts";
 import { type LeftOut, readTree } from "./local_tree.ts";
 import { hasContent, type Hashes, hashOf } from "./same_content.ts";
+import { forgetForeignFiles, forgetLostVersions } from "./sync_proofs.ts";
 import type { SyncState } from "./sync_state.ts";
 
 /** A folder on this disk, and its name in the pool. */
@@ -81,6 +82,7 @@ export async function surveySides(command: Command, options: SurveyOptions): Pro
   const sides = { here, there, common, held };
   holdAbsentDisks(sides, { root, state, mounts });
   await forgetForeignFiles(command, { ...options, sides });
+  await forgetLostVersions(command, { ...options, sides });
   const checked = await checkContents(command, sides);
   const ignoresCase = (name: string) => habitsAt(name).ignoresCase;
   return { ...sides, ...checked, ignoresCase, left, device, mounts };
@@ -181,37 +183,6 @@ function holdAbsentDisks(
       "ignore it, or delete the folder in the pool";
     held.set(name, { why, isFault: true });
   }
-}
-
-/**
- * A state may be about other files than these. Then each common version needs proof before it can
- * cause a deletion: the pool has it as an earlier version, or under another name.
- */
-async function forgetForeignFiles(
-  { client }: Command,
-  { folder, state, sides: { here, there, common, held } }: SurveyOptions & { sides: OpenSides },
-): Promise<void> {
-  const watched = [...common].filter(([name]) => topOf(name, held) === undefined);
-  for (const [name] of state.isCopy ? watched : []) if (!here.has(name)) common.delete(name);
-  state.isCopy = false;
-  // The pool's folder may have been renamed, or --hide-names has got another passphrase.
-  const isAllGone = !state.wereRefused && !watched.some(([name]) => there.has(name));
-  if (!state.isUnbound && !isAllGone) return;
-  const cids = new Set([...there.values()].map(({ cid }) => cid));
-  const doubted = [...common].filter(([name, { cid, wasIgnored }]) =>
-    there.get(name)?.cid !== cid && wasIgnored !== true
-  );
-  const isMostlySame = doubted.length < common.size / 2;
-  // Any two folders may have an empty file in common.
-  const isRelated = [...common.values()].some(({ cid, size }) => size > 0 && cids.has(cid));
-  await forEachConcurrent(doubted, comparedAtOnce, async ([name, { cid }]) => {
-    if (there.has(name) ? isMostlySame : isRelated && cids.has(cid)) return;
-    const past = await client.files.versions(`${folder}/${name}`).catch((error) => {
-      if (!hasCode(error, "not_found", "bad_name")) throw error;
-    });
-    if (past?.items.some((version) => version.cid === cid) !== true) common.delete(name);
-  });
-  state.isUnbound = false;
 }
 
 async function checkContents(
