@@ -103,8 +103,10 @@ async function runSeated(start: StartNode, config: Config, log: Log): Promise<nu
   // A service may have no home folder that it can write to.
   const note = () => noteUsedFolder(config).catch((error) => log.debug("not_noted", { error }));
   try {
-    for (;;) {
-      const node = await start({ config, seat, log });
+    // These orders were given for the folder as it was then, not for a start months later.
+    const later = { ...config, renew: false, newPool: false };
+    for (let settings = config;; settings = later) {
+      const node = await start({ config: settings, seat, log });
       await note();
       const { id, bootId, http, line } = node;
       const places = { http, tlsChain: tlsOf(config)?.cert, p2p: [...node.p2p], line };

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { type RunningNode, runNodeProcess } from "../../../../../server/apps/node/node_process.ts";
+import { runNodeProcess, type StartNode } from "../../../../../server/apps/node/node_process.ts";
 import { tempFolder } from "../../../../temp_folder.ts";
 
 Deno.test("runNodeProcess() starts a forgotten node again, once it has stopped", async () => {
@@ -10,7 +10,9 @@ Deno.test("runNodeProcess() starts a forgotten node again, once it has stopped",
   const folder = temp.path;
   const seen: string[] = [];
   const ends = ["again", 0] as const;
-  const start = (): Promise<RunningNode> => {
+  const orders: boolean[][] = [];
+  const start: StartNode = ({ config }) => {
+    orders.push([config.renew, config.newPool]);
     const exited = Promise.resolve(ends[seen.filter((one) => one === "started").length] ?? 1);
     seen.push("started");
     const stop = () => Promise.resolve(void seen.push("stopped"));
@@ -19,6 +21,7 @@ Deno.test("runNodeProcess() starts a forgotten node again, once it has stopped",
     return Promise.resolve({ id: "n", bootId: "b", ...addresses, ...shown, exited, stop });
   };
   const args = [`--data=${join(folder, "node")}`, "--group=process-test", "--log-level=error"];
-  assert.equal(await runNodeProcess(start, args), 0);
+  assert.equal(await runNodeProcess(start, [...args, "--renew", "--new-pool"]), 0);
+  assert.deepEqual(orders, [[true, true], [false, false]], "both count for one start");
   assert.deepEqual(seen, ["started", "stopped", "started"]);
 });
