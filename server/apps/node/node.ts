@@ -263,7 +263,7 @@ function keepSnapshots({ seat, disk, network, engines, workers, log }: NodeParts
     return isWhole ? roster?.members.length : undefined;
   };
   const source = { folder: seat.lock.folder, database: disk.database, now: Date.now };
-  const takeLast = startSnapshots({ ...source, catalog, workers, members });
+  const takeLast = startSnapshots({ ...source, catalog, workers, members, log });
   return () => takeLast().catch((error) => log.warn("snapshot_failed", { error }));
 }
 

@@ -3,6 +3,7 @@
 
 import { join } from "node:path";
 import { hasCode, SkyringError } from "../../../shared/base/errors.ts";
+import type { NodeId } from "../../../shared/base/ids.ts";
 import { chunkBytesDefault, chunkBytesLarge } from "../../../shared/base/limits.ts";
 import { type BufferPool, createBufferPool } from "../../engine/blocks/buffer_pool.ts";
 import { addressMigrations } from "../../engine/membership/mesh.ts";
@@ -161,12 +162,15 @@ async function begin(
 ): Promise<Pick<NodeDisk, "identity" | "returns" | "brake">> {
   const { folder, now, log } = options;
   const source = { folder, database, now };
-  const { identity, renewed } = await beginStart(source, () => saveBeforeForgetting(source));
+  const save = (old: NodeId | undefined) => saveBeforeForgetting(source, old);
+  const { identity, renewed, wasBehind } = await beginStart(source, save);
   if (renewed) {
     log.warn("identity_renewed", { id: identity.id, why: "its earlier votes do not count" });
   }
-  const { returns, sources, rebuilt } = await recallPool(source, options);
-  for (const { path, records, isWhole } of sources) {
+  const recalled = await recallPool(source, options);
+  const { returns } = recalled;
+  const rebuilt = recalled.rebuilt || wasBehind && !returns;
+  for (const { path, records, isWhole } of recalled.sources) {
     log.warn("names_recovered", { from: path, records, whole: isWhole });
   }
   if (returns) {

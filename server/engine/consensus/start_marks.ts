@@ -55,6 +55,8 @@ export function createStartMarks(
 export interface CountedStart {
   readonly identity: Identity;
   readonly renewed: boolean;
+  /** The database had seen fewer starts than the identity file, so it may lack changes. */
+  readonly wasBehind: boolean;
 }
 
 /**
@@ -65,16 +67,16 @@ export interface CountedStart {
  */
 export async function beginStart(
   { folder, database }: { readonly folder: string; readonly database: Database },
-  beforeForgetting: () => Promise<void>,
+  beforeForgetting: (old: NodeId | undefined) => Promise<void>,
 ): Promise<CountedStart> {
   const counted = await readStarts(folder);
   const lost = counted === undefined
     ? startsSeen(database) > 0
     : checkStarts(database, counted.starts) === "new identity";
-  if (lost) await beforeForgetting().then(() => forgetConsensus(database));
+  if (lost) await beforeForgetting(counted?.id).then(() => forgetConsensus(database));
   const identity = lost ? await renewIdentity(folder) : await begin(folder, counted, database);
   await countStart(database, identity.boot);
-  return { identity, renewed: lost };
+  return { identity, renewed: lost, wasBehind: lost && counted !== undefined };
 }
 
 /** Counts in the database first, so a crash in between leaves it ahead, never behind. */

@@ -348,6 +348,12 @@ export function countKeptSince(
   return database.readOne<{ count: number }>(sql, fromMs, toMs)?.count ?? 0;
 }
 
+/** The latest stamp of all entries, in ms since the epoch; -1 without an entry. */
+export function readLatestStampMs(database: Database): number {
+  const sql = "SELECT max(stamp_ms) AS ms FROM catalog";
+  return database.readOne<{ ms: number | null }>(sql)?.ms ?? -1;
+}
+
 /** When the last whole comparison with another node ended, ms since the epoch; undefined: never. */
 export function readComparedAt(database: Database): number | undefined {
   return database.readOne<{ at: number }>("SELECT at FROM catalog_compared")?.at;

@@ -8,7 +8,7 @@ import { waitFor } from "../../../shared/peer/wait.ts";
 import type { FoundBlocks } from "./found_blocks.ts";
 import type { LatestRecords } from "./latest_records.ts";
 import { databasesIn } from "./renewed_start.ts";
-import { salvageRecords, type Source } from "./salvage.ts";
+import { byTrust, recordsOf, type Source, surveySources } from "./salvage.ts";
 
 /** What a search found. */
 export interface Searched {
@@ -38,6 +38,12 @@ export async function searchFolders(
 ): Promise<Searched> {
   const searched: Searched = { sources: [], copies: 0, unreadable: [] };
   for (const path of paths) await search(path, { ...options, searched, depth: 0 });
+  for (const source of byTrust(searched.sources)) {
+    await addRecords(source, options).catch((error) => {
+      options.signal.throwIfAborted();
+      searched.unreadable.push(`${source.path}: ${messageOf(error)}`);
+    });
+  }
   return searched;
 }
 
@@ -54,7 +60,7 @@ async function search(path: string, state: Search): Promise<void> {
       blocks.add(name, { path, offset: 0, bytes: info.size });
       searched.copies++;
     } else if (depth === 0 && /\.db$/.test(name)) {
-      await addRecords({ folder: dirname(path), databases: [path] }, state);
+      searched.sources.push(...surveySources({ folder: dirname(path), databases: [path] }));
     } else if (depth === 0 || /^\d+$/.test(name)) {
       searched.copies += blocks.addSegment(path);
     }
@@ -71,16 +77,15 @@ async function searchFolder(folder: string, state: Search): Promise<void> {
     if (passedOver.test(name)) continue;
     await search(join(folder, name), { ...state, depth: state.depth + 1 });
   }
-  await addRecords({ folder, databases: await databasesIn(folder) }, state);
+  state.searched.sources.push(...surveySources({ folder, databases: await databasesIn(folder) }));
 }
 
 async function addRecords(
-  from: { readonly folder: string; readonly databases: readonly string[] },
-  { blocks, records, searched: { sources }, signal }: Search,
+  source: Source,
+  { blocks, records, signal }: SearchOptions,
 ): Promise<void> {
   let count = 0;
-  const onBytes = (bytes: Uint8Array) => blocks.addBytes(bytes);
-  for (const record of salvageRecords({ ...from, sources, onBytes })) {
+  for (const record of recordsOf(source, (bytes) => blocks.addBytes(bytes))) {
     records.add(record);
     if (++count % recordsPerTurn > 0) continue;
     await waitFor(0);

@@ -122,6 +122,13 @@ export function* readRecordFile(path: string, findings: Findings): Generator<Sav
   }
 }
 
+/** What the first line of a file says of the pool. @throws system errors */
+export function poolOfRecordFile(path: string): KnownPool {
+  const [line = ""] = linesOf(path);
+  const json = jsonOf(line);
+  return v.is(firstSchema, json) ? json.pool : noFindings().pool;
+}
+
 async function writeLines(
   path: string,
   { pool, pages }: Pick<Parameters<typeof writeRecordFile>[1], "pool" | "pages">,

@@ -5,23 +5,30 @@
 //
 // Invariant: a node that may have had other members founds no pool on its own.
 
-import { join } from "node:path";
+import { basename, join } from "node:path";
 import { SkyringError } from "../../../shared/base/errors.ts";
-import { asNodeId } from "../../../shared/base/ids.ts";
+import { asNodeId, type NodeId } from "../../../shared/base/ids.ts";
 import { isCid } from "../../../shared/blocks/cid.ts";
 import { formatCount } from "../../../shared/base/units.ts";
 import { registerKey } from "../../../shared/consensus/register_key.ts";
 import type { Database } from "../../platform/disk/database.ts";
-import { blocksFolder } from "../../platform/disk/disk_space.ts";
-import { namesIn } from "../../platform/disk/durable_file.ts";
+import { blocksFolder, isDiskFull } from "../../platform/disk/disk_space.ts";
+import { namesIn, statIfThere } from "../../platform/disk/durable_file.ts";
 import { databaseFile, holdsDatabase, renewalIn } from "../../platform/disk/renewal.ts";
 import { createBlockPaths } from "../blocks/store/block_paths.ts";
 import { putOffer, setAside } from "../consensus/offer_table.ts";
 import { loadConsensus } from "../consensus/roster_table.ts";
 import { dropAddresses, putAddresses, readAddresses } from "../membership/mesh.ts";
-import { readCatalogLineage } from "../names/catalog_table.ts";
-import { type KnownPool, recordFilesIn } from "./record_file.ts";
-import { poolOf, salvageRecords, type Source } from "./salvage.ts";
+import { readCatalogLineage, readLatestStampMs } from "../names/catalog_table.ts";
+import { type KnownPool, recordFilesIn, snapshotsFolder } from "./record_file.ts";
+import {
+  byTrust,
+  poolOf,
+  recordsOf,
+  type Source,
+  surveySnapshots,
+  surveySources,
+} from "./salvage.ts";
 import { poolIn, type SnapshotSource, takeSnapshot } from "./snapshots.ts";
 
 /** What the settings of a start say about the node's pool. */
@@ -73,7 +80,8 @@ export async function databasesIn(folder: string): Promise<string[]> {
  */
 export async function requireWayOn(folder: string, told: Told): Promise<void> {
   if (told.hasOthers || told.newPool) return;
-  const { members, addresses } = knownPool(folder, await databasesIn(folder));
+  const databases = await databasesIn(folder);
+  const { members, addresses } = poolOf(surveySources({ folder, databases }));
   if (members === 1 || Object.keys(addresses).length > 0) return;
   throw new SkyringError(
     "bad_setting",
@@ -85,14 +93,24 @@ export async function requireWayOn(folder: string, told: Told): Promise<void> {
   );
 }
 
-/** Saves the records of a sound database before its votes are deleted. @throws as takeSnapshot() */
-export async function saveBeforeForgetting(source: SnapshotSource): Promise<void> {
-  const { database } = source;
-  const { members } = poolIn(database);
-  if (members > 1) await takeSnapshot(source);
-  if (members !== 1) return;
-  const strangers = [...readAddresses(database).keys()];
-  await database.write([...setAside({ late: false }), ...strangers.map(dropAddresses)]);
+/**
+ * Saves the records of a sound database before its votes are deleted. The database may be older
+ * than the newest snapshot: it has lost its log, or is an old copy. `self` is its node, if known.
+ * @throws as takeSnapshot()
+ */
+export async function saveBeforeForgetting(source: SnapshotSource, self?: NodeId): Promise<void> {
+  const { folder, database } = source;
+  const latestMs = readLatestStampMs(database);
+  const snapshots = surveySnapshots(folder, latestMs).filter(({ at = 0 }) => at >= latestMs);
+  const [own, saved] = [poolIn(database, self), poolOf(snapshots)];
+  if (own.members > 1 || saved.members > 1) {
+    await learnAddresses(database, saved);
+    if (snapshots.every(({ records }) => records === 0)) await takeSnapshot(source);
+  } else if (own.members === 1 || saved.members === 1) {
+    const strangers = [...readAddresses(database).keys()];
+    await database.write([...setAside({ late: false }), ...strangers.map(dropAddresses)]);
+    await offerAll(database, snapshots);
+  }
 }
 
 /**
@@ -105,42 +123,55 @@ export async function recallPool(
 ): Promise<Recalled> {
   const { rosters, ended } = loadConsensus(database);
   if (rosters.length + ended.length > 0) return { returns: false, sources: [], rebuilt: false };
-  const isRenewing = await renewalIn(folder) !== undefined;
+  const kept = await renewalIn(folder);
   const databases = (await databasesIn(folder)).filter((path) =>
     path !== join(folder, databaseFile)
   );
-  const known = isRenewing ? knownPool(folder, databases) : undefined;
-  const addresses = Object.entries(known?.addresses ?? {});
-  if (addresses.length > 0) {
-    await database.write(addresses.map(([id, all]) => putAddresses(asNodeId(id), all)));
-  }
+  const found = kept === undefined ? undefined : surveySources({ folder, databases });
+  if (kept !== undefined) await keepSnapshots({ folder, kept });
+  const known = found && poolOf(found);
+  if (known !== undefined) await learnAddresses(database, known);
   const hadOthers = known === undefined ? readAddresses(database).size > 0 : known.members !== 1;
   if (hadOthers && !told.newPool) return { returns: true, sources: [], rebuilt: false };
-  const sources: Source[] = [];
-  const hasCatalog = readCatalogLineage(database) !== undefined;
-  if (hasCatalog) await database.write(setAside({ late: false }));
   // The registers of a node that was alone are offers already (saveBeforeForgetting).
-  if (isRenewing || hasCatalog && hadOthers) {
-    await offerAll(database, { folder, databases, sources });
+  const sources = found ?? (hadOthers ? surveySnapshots(folder) : []);
+  if (readCatalogLineage(database) !== undefined) await database.write(setAside({ late: false }));
+  await offerAll(database, sources);
+  const isWhole = sources.length === 1 && sources[0]?.pages !== undefined && sources[0].isWhole;
+  return { returns: false, sources, rebuilt: found !== undefined && !isWhole };
+}
+
+/**
+ * Puts the snapshots beside the old database, too. If the new node joins the wrong pool, later
+ * snapshots replace them, and they may be the only copy of the names.
+ */
+async function keepSnapshots({ folder, kept }: Record<"folder" | "kept", string>): Promise<void> {
+  try {
+    for (const { path } of recordFilesIn(folder)) {
+      const copy = join(snapshotsFolder(kept), basename(path));
+      if (await statIfThere(copy) !== undefined) continue;
+      await Deno.mkdir(snapshotsFolder(kept), { recursive: true, mode: 0o700 });
+      await Deno.link(path, copy).catch(() => Deno.copyFile(path, copy));
+    }
+  } catch (error) {
+    if (!isDiskFull(error)) throw error;
   }
-  const isWhole = sources[0]?.pages !== undefined && sources[0].isWhole;
-  return { returns: false, sources, rebuilt: isRenewing && !isWhole };
 }
 
-function knownPool(folder: string, databases: readonly string[]): KnownPool {
-  const sources: Source[] = [];
-  for (const _ of salvageRecords({ folder, databases, sources }));
-  return poolOf(sources);
+async function learnAddresses(database: Database, { addresses }: KnownPool): Promise<void> {
+  const known = readAddresses(database);
+  const news = Object.entries(addresses).filter(([id]) => !known.has(asNodeId(id)));
+  if (news.length === 0) return;
+  await database.write(news.map(([id, all]) => putAddresses(asNodeId(id), all)));
 }
 
-async function offerAll(
-  database: Database,
-  from: Parameters<typeof salvageRecords>[0],
-): Promise<void> {
+async function offerAll(database: Database, sources: readonly Source[]): Promise<void> {
   const statements = [];
-  for (const { key, value } of salvageRecords(from)) {
-    statements.push(putOffer(registerKey(key), value));
-    if (statements.length === offersAtOnce) await database.write(statements.splice(0));
+  for (const source of byTrust(sources)) {
+    for (const { key, value } of recordsOf(source)) {
+      statements.push(putOffer(registerKey(key), value));
+      if (statements.length === offersAtOnce) await database.write(statements.splice(0));
+    }
   }
   if (statements.length > 0) await database.write(statements);
 }

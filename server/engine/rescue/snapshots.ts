@@ -8,19 +8,21 @@
 // Invariant: the loop takes none while the catalog may lack names. So it never replaces a good
 // snapshot by an empty one.
 
+import type { NodeId } from "../../../shared/base/ids.ts";
 import { formatCount } from "../../../shared/base/units.ts";
 import { waitFor } from "../../../shared/peer/wait.ts";
 import type { Database } from "../../platform/disk/database.ts";
 import { freeBytes } from "../../platform/disk/disk_space.ts";
 import { removeIfThere } from "../../platform/disk/durable_file.ts";
 import { endRenewal } from "../../platform/disk/renewal.ts";
+import type { Log } from "../../platform/work/log.ts";
 import type { StepReport, Workers } from "../../platform/work/workers.ts";
 import { loadConsensus } from "../consensus/roster_table.ts";
 import { readAddresses } from "../membership/mesh.ts";
 import type { Catalog } from "../names/catalog.ts";
 import { readAfter, readEntry } from "../names/catalog_table.ts";
-import { type KnownPool, recordFilesIn, writeRecordFile } from "./record_file.ts";
-import { recordOfRegister } from "./salvage.ts";
+import { type KnownPool, poolOfRecordFile, recordFilesIn, writeRecordFile } from "./record_file.ts";
+import { recordOfRegister, sizeOfPool } from "./salvage.ts";
 import { lacksContent, type SavedRecord } from "./saved_record.ts";
 
 /** Where a snapshot comes from, and where it goes. */
@@ -35,6 +37,7 @@ export interface SnapshotOptions extends SnapshotSource {
   readonly workers: Pick<Workers, "start">;
   /** The members of this node's pool; undefined while its catalog may lack names. */
   readonly members: () => number | undefined;
+  readonly log: Pick<Log, "warn">;
 }
 
 const snapshotsKept = 3;
@@ -47,20 +50,30 @@ const atStopBytesMax = 8 * 2 ** 20;
 /** A snapshot leaves this much of the disk to the node. */
 const spareBytes = 64 * 2 ** 20;
 const pageRows = 250;
+const noRoom = "the disk has too little free space for a snapshot";
 
 /** Starts the loop. @returns what to call when the loops have stopped; it throws as a snapshot */
 export function startSnapshots(options: SnapshotOptions): () => Promise<void> {
   const { folder, database, now, members } = options;
-  let takenAt = Math.min(now(), recordFilesIn(folder)[0]?.at ?? -Infinity);
+  const [newest] = recordFilesIn(folder);
+  let takenAt = Math.min(now(), newest?.at ?? -Infinity);
   let hasChanged = true;
+  let hasBegun = false;
+  /** What the newest snapshot says. */
   let wasAlone: boolean | undefined;
   let progress = "none taken in this start";
   options.catalog.onChange(() => hasChanged = true);
 
   async function take(signal?: AbortSignal): Promise<void> {
+    const before = takenAt;
     [hasChanged, takenAt] = [false, now()];
     try {
-      progress = await takeSnapshot(options, signal);
+      const saved = await takeSnapshot(options, signal);
+      if (saved === undefined && progress !== noRoom) {
+        options.log.warn("snapshot_failed", { why: noRoom });
+      }
+      if (saved === undefined) [hasChanged, takenAt] = [true, before];
+      progress = saved ?? noRoom;
     } catch (error) {
       hasChanged = true;
       throw error;
@@ -69,13 +82,19 @@ export function startSnapshots(options: SnapshotOptions): () => Promise<void> {
 
   async function step(signal: AbortSignal): Promise<StepReport> {
     if (members() === undefined) return { more: false, progress: "waiting for a whole catalog" };
-    if (wasAlone === undefined) await endRenewal(folder);
     // Whether a renewed node may found a pool follows from this, so it is saved at once.
     const isAlone = members() === 1 || readAddresses(database).size === 0;
+    if (!hasBegun) {
+      await endRenewal(folder);
+      hasBegun = true;
+      wasAlone = newest && Object.keys(poolOfRecordFile(newest.path).addresses).length === 0;
+    }
     const pauseMs = Math.max(pauseMsMin, database.sizeBytes().database / bytesPerMs);
     const isDue = hasChanged && now() - takenAt >= Math.min(pauseMsMax, pauseMs);
-    if (isDue || isAlone !== (wasAlone ?? isAlone)) await take(signal);
-    wasAlone = isAlone;
+    if (isDue || isAlone !== wasAlone) {
+      await take(signal);
+      if (progress !== noRoom) wasAlone = isAlone;
+    }
     return { more: false, progress };
   }
 
@@ -89,23 +108,30 @@ export function startSnapshots(options: SnapshotOptions): () => Promise<void> {
 
 /**
  * Takes a snapshot if the disk has room, and removes the oldest.
- * @returns what it did, in words @throws as writeRecordFile() and Database.read()
+ * @returns what it did, in words; undefined without room
+ * @throws as writeRecordFile() and Database.read()
  */
-export async function takeSnapshot(source: SnapshotSource, signal?: AbortSignal): Promise<string> {
+export async function takeSnapshot(
+  source: SnapshotSource,
+  signal?: AbortSignal,
+): Promise<string | undefined> {
   const { folder, database, now } = source;
-  if (freeBytes(folder) < database.sizeBytes().database + spareBytes) {
-    return "none taken: the disk has too little free space";
-  }
+  if (freeBytes(folder) < database.sizeBytes().database + spareBytes) return undefined;
   const pages = pagesOf(database, signal);
   const { records } = await writeRecordFile(folder, { now: now(), pool: poolIn(database), pages });
   for (const { path } of recordFilesIn(folder).slice(snapshotsKept)) await removeIfThere(path);
   return `${formatCount(records, "record")} saved at ${new Date(now()).toISOString()}`;
 }
 
-/** What a sound database knows of its pool. @throws {SkyringError} corrupt */
-export function poolIn(database: Database): KnownPool {
-  const members = loadConsensus(database).rosters.at(-1)?.members.length ?? 0;
-  const known = members === 1 ? [] : [...readAddresses(database)];
+/**
+ * What a sound database knows of its pool. `self` is the id of its node, if that is known.
+ * @throws {SkyringError} corrupt
+ */
+export function poolIn(database: Database, self?: NodeId): KnownPool {
+  const addresses = readAddresses(database);
+  const isOther = (id: NodeId) => self === undefined ? addresses.has(id) : id !== self;
+  const members = sizeOfPool(loadConsensus(database).rosters.at(-1), isOther);
+  const known = members === 1 ? [] : [...addresses];
   return { members, addresses: Object.fromEntries(known.map(([id, all]) => [id, [...all]])) };
 }
 
