@@ -3,15 +3,28 @@
 // enough. Versions of two chains cannot be compared, so the later stamp wins. The stamps of one
 // register grow with each change (operation.ts).
 
+import { equals } from "uint8arrays/equals";
 import type { NodeId } from "../base/ids.ts";
 import type { Roster } from "../ring/roster.ts";
 import type { Change } from "./consensus_port.ts";
-import { compareStamps } from "./clock.ts";
+import { compareStamps, isClockSet, stampIsPlausible } from "./clock.ts";
 import { holds } from "./operation.ts";
 import type { Value, Written } from "./value.ts";
 
 /** The part of a value that moves to the next chain. Copies from a catalog lack the content. */
-export type OfferedValue = Written;
+export interface OfferedValue extends Written {
+  /** Its stamp came from a wrong clock and was replaced, so nobody knows how old it is. */
+  readonly isUndated?: true;
+}
+
+/**
+ * An offer as a pool can take it at wall time `now` (ms). Nodes refuse a stamp that is far ahead,
+ * and such a stamp would win over every later change. So it becomes `now`, and replaces nothing.
+ */
+export function offeredAt(offered: OfferedValue, now: number): OfferedValue {
+  if (stampIsPlausible(offered.stamp, now) || !isClockSet(now)) return offered;
+  return { ...offered, stamp: [Math.floor(now), 0], isUndated: true };
+}
 
 /**
  * The change that writes an offer if the register is absent or older, or has the same value without
@@ -23,10 +36,14 @@ export function offerOf(offered: OfferedValue): Change {
 
 /** What the offer writes over a value; undefined leaves it. @throws never */
 export function offeredOver(
-  { stamp, deleted, body, content }: OfferedValue,
+  { stamp, deleted, body, content, isUndated }: OfferedValue,
   present: Value | undefined,
 ): Written | undefined {
   const offered = { stamp, deleted, body, ...(content === undefined ? {} : { content }) };
+  if (isUndated && present !== undefined) {
+    const lacksIt = !present.deleted && present.content === undefined && content !== undefined;
+    return lacksIt && equals(present.body, body) ? offered : undefined;
+  }
   const isLater = holds({ kind: "older", stamp }, present);
   return isLater || completes(offered, present) ? offered : undefined;
 }

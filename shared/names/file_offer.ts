@@ -27,7 +27,7 @@ export function offerOfFile(offered: OfferedValue): FileOffer {
     isOther = false;
     const now = Math.max(offered.stamp[0], present.stamp[0]);
     const versions = joined(versionsIn(offered.body), versionsIn(present.body), now);
-    return { ...offered, body: encodeFileRecord(file, versions) };
+    return { stamp: offered.stamp, deleted: false, body: encodeFileRecord(file, versions) };
   };
   return { change: { kind: "edit", edit }, isOther: () => isOther };
 }

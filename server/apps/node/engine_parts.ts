@@ -27,6 +27,8 @@ export interface EngineParts extends CommonParts {
   readonly assertWritable: () => void;
   /** Throws clock_off while this node's clock is too wrong for timestamps. */
   readonly assertClock: () => void;
+  /** Whether this node's clock agrees with those of the others. */
+  readonly clockIsRight: () => boolean;
   /** Whether blocks may be moved and deleted. */
   readonly writable: () => boolean;
   /** Time since the last pass over this node's registers that found nothing to do. */

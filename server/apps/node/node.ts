@@ -150,12 +150,13 @@ async function makeParts(
   const sweeping: NodeParts["sweeping"] = { records: undefined, contents: undefined };
   const prng = createPrng(crypto.getRandomValues(new Int32Array(1))[0] ?? 1);
   const workers = new Workers((name, error) => log.warn("worker_failed", { name, error }));
+  const clockIsRight = (): boolean => control.clock.fault() === undefined;
   const network = await makeNetwork({
     ...options,
     disk,
     prng,
     fail,
-    clockIsRight: () => control.clock.fault() === undefined,
+    clockIsRight,
   });
   const shared = { ...options, disk, network, workers, timings: createTimings() };
   const restored = watchRestoredDisk({
@@ -170,6 +171,7 @@ async function makeParts(
     prng,
     assertWritable: () => assertWritable({ view, network, control, restored }),
     assertClock: () => control.clock.assertRight(),
+    clockIsRight,
     writable: () => view.maintains() && !control.handingOff(),
     quietMs: () => sweeping.records?.quietMs(),
   });

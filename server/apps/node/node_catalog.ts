@@ -110,6 +110,7 @@ function makeOffers(
     catalog,
     workers: options.workers,
     now: () => performance.now(),
+    wallNow: () => options.clockIsRight() ? Date.now() : undefined,
     part: Math.random(),
     lineage: () => {
       const { member, readOnly, roster } = consensus.status();

@@ -10,7 +10,12 @@
 import { asLineage, type Lineage, type NodeId } from "../../../shared/base/ids.ts";
 import { offerAskMs, operationDeadlineMs } from "../../../shared/base/limits.ts";
 import type { Change, Outcome } from "../../../shared/consensus/consensus_port.ts";
-import { latestOf, type OfferedValue, offerOf } from "../../../shared/consensus/offer.ts";
+import {
+  latestOf,
+  offeredAt,
+  type OfferedValue,
+  offerOf,
+} from "../../../shared/consensus/offer.ts";
 import { areStrangers, offerOfFile, secondName } from "../../../shared/names/file_offer.ts";
 import { compareStamps } from "../../../shared/consensus/clock.ts";
 import { recordKeyOf, registerKey } from "../../../shared/consensus/register_key.ts";
@@ -55,6 +60,8 @@ export interface OffersOptions {
   readonly onSecondName: (name: string, second: string) => void;
   /** Milliseconds that never go back. */
   readonly now: () => number;
+  /** Milliseconds since the epoch; undefined while this node's clock may be wrong. */
+  readonly wallNow: () => number | undefined;
   /** Where in the offers to begin, from 0 to 1. */
   readonly part: number;
 }
@@ -171,9 +178,11 @@ function bringOverAll(options: OffersOptions, { key, values }: Offered): Promise
 async function bringOver(
   options: OffersOptions,
   key: RecordKey,
-  latest: OfferedValue,
+  offered: OfferedValue,
 ): Promise<boolean> {
   const { database, catalog, lineage, operate } = options;
+  const wallMs = options.wallNow();
+  const latest = wallMs === undefined ? offered : offeredAt(offered, wallMs);
   // Until the catalog follows this chain, it holds the offered records themselves.
   const copied = readCatalogLineage(database) === (lineage() ?? asLineage(""))
     ? catalog.getAny(key)?.value

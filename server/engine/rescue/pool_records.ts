@@ -6,7 +6,7 @@
 
 import { isRefusal, messageOf, SkyringError } from "../../../shared/base/errors.ts";
 import { checkOldName } from "../../../shared/base/name.ts";
-import { offeredOver, offerOf } from "../../../shared/consensus/offer.ts";
+import { offeredAt, offeredOver, offerOf } from "../../../shared/consensus/offer.ts";
 import type { RecordKey } from "../../../shared/consensus/value.ts";
 import { keyFault } from "../../../shared/names/key_record.ts";
 import { isPage } from "../../../shared/sets/member_page.ts";
@@ -123,7 +123,8 @@ async function restore(
     readonly signal: AbortSignal;
   },
 ): Promise<"restored" | "present"> {
-  const { key, value } = record;
+  const { key } = record;
+  const value = offeredAt(record.value, ports.clock.now());
   const fault = faultOf(record);
   if (fault !== undefined) throw new SkyringError("bad_request", `Cannot restore it: ${fault}`);
   if (dryRun) {
@@ -135,10 +136,7 @@ async function restore(
     if (found.size === size) continue;
     throw new SkyringError("bad_request", `Cannot restore it: ${cid} has another size`);
   }
-  // Each later change of a key gets a later stamp, so one from the future would stay for long.
-  const now = Math.floor(ports.clock.now());
-  const stamp = value.stamp[0] > now ? [now, 0] as const : value.stamp;
-  const outcome = await ports.offers.operate(key, offerOf({ ...value, stamp }));
+  const outcome = await ports.offers.operate(key, offerOf(value));
   if (outcome.kind === "failed") return "present";
   if (outcome.kind !== "ok" || outcome.value === undefined) {
     throw new SkyringError("no_quorum", "Cannot restore it: most of its deciders do not answer");

@@ -116,6 +116,7 @@ export function createTestCluster(
       workers,
       catalog: { getAny: () => undefined },
       part: 0,
+      wallNow: () => undefined,
       onSecondName: () => undefined,
       lineage: () => driver.status().member ? driver.roster()?.lineage : undefined,
       operate: (key, change, limits) => driver.operate(key, change, limits),

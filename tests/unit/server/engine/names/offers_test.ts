@@ -12,7 +12,7 @@ import {
   putCatalogLineage,
 } from "../../../../../server/engine/names/catalog_table.ts";
 import { openDatabase } from "../../../../../server/platform/disk/database.ts";
-import { setAside } from "../../../../../server/engine/consensus/offer_table.ts";
+import { putOffer, setAside } from "../../../../../server/engine/consensus/offer_table.ts";
 import { registerStatements } from "../../../../../server/engine/consensus/register_rows.ts";
 import { createOffers } from "../../../../../server/engine/names/offers.ts";
 import type { StepReport, WorkerOptions } from "../../../../../server/platform/work/workers.ts";
@@ -68,6 +68,7 @@ Deno.test("createOffers() offers each record until its outcome is known, unless 
       part: 0.5,
       lineage: () => present,
       now: () => 0,
+      wallNow: () => 9,
       offering: () => [],
       mayOffer: () => true,
       ask: () => Promise.reject(new Error("nobody is there")),
@@ -127,6 +128,7 @@ Deno.test("no name is missing while a member that may offer it does not answer",
       offering: () => offering,
       mayOffer: () => true,
       now: () => asked * 1_000,
+      wallNow: () => 9,
       onSecondName: () => undefined,
       ask: (peer) => {
         asked += 1;
@@ -150,6 +152,47 @@ Deno.test("no name is missing while a member that may offer it does not answer",
     const waiting = get();
     isSilent = false; // it is asked again
     assert.deepEqual(await waiting, { kind: "ok", value: valueOf(5), version: undefined });
+  } finally {
+    await database.stop();
+    await Deno.remove(folder, { recursive: true });
+  }
+});
+
+Deno.test("an offer of a clock that was far ahead gets today's stamp, and replaces nothing", async () => {
+  const folder = await Deno.makeTempDir();
+  const migrations = [catalogMigrations, ...consensusMigrations];
+  const database = await openDatabase({ path: `${folder}/test.sqlite`, migrations });
+  const today = Date.UTC(2026, 0);
+  const ahead = { ...valueOf(Date.UTC(2027, 0)), content: new Uint8Array([7]) };
+  const deleted = { ...valueOf(today - 1), deleted: true };
+  const registers = new Map([["deleted", deleted], ["bare", valueOf(today - 1)]]);
+  const keys = ["absent", "deleted", "bare"].map((name) => ({ kind: "key", name } as const));
+  try {
+    await database.write(keys.map((key) => putOffer(registerKey(key), ahead)));
+    const offers = createOffers({
+      database,
+      part: 0,
+      lineage: () => present,
+      offering: () => [],
+      mayOffer: () => true,
+      now: () => 0,
+      wallNow: () => today,
+      onSecondName: () => undefined,
+      ask: () => Promise.reject(new Error("nobody is there")),
+      operate: ({ name }, change) => {
+        const attempts = { mine: [], least: undefined, ballot };
+        const verdict = judge(change, registers.get(name) ?? null, attempts);
+        assert.ok(verdict.kind === "accept");
+        if (verdict.next !== null) registers.set(name, verdict.next);
+        return Promise.resolve(verdict.outcome);
+      },
+      catalog: { getAny: () => undefined },
+      workers: { start: () => ({ wake: () => undefined }) },
+    });
+    for (const key of keys) await offers.operate(key, { kind: "get" });
+    assert.deepEqual(registers.get("absent")?.stamp, [today, 0]);
+    assert.deepEqual(registers.get("deleted"), deleted);
+    assert.deepEqual([...registers.get("bare")?.content ?? []], [7]);
   } finally {
     await database.stop();
     await Deno.remove(folder, { recursive: true });
