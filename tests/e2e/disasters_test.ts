@@ -4,6 +4,8 @@
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import { join } from "node:path";
+import { timeText } from "../../server/apps/cli/terminal.ts";
+import { recordFilesIn } from "../../server/engine/rescue/record_file.ts";
 import { assertSameBytes, store } from "./content.ts";
 import {
   assertFilled,
@@ -151,5 +153,16 @@ Deno.test("the files of a single node come out, whatever breaks", (test) =>
       await store(node, "typed", "later");
       assert.match(await type(node, [...backup, "--restore"]), /^restored 0 files/m);
       assert.equal(await send(node, "GET /api/files/typed"), "later");
+    });
+
+    await test.step("--at restores an earlier run", async () => {
+      await type(node, backup);
+      const [, before] = recordFilesIn(join(pool.folder, "backup"));
+      const restoredAt = async (time: string) =>
+        JSON.parse(await type(node, [...backup, "--restore", "--json", "--at", time])).at;
+      assert.equal(await restoredAt(timeText(before?.at ?? 0)), before?.at);
+      assert.ok(await restoredAt(timeText(Date.now()).slice(0, 10)) > (before?.at ?? 0));
+      const early = await skyring(node, "backup", "backup", "--restore", "--at", "2020-01-01");
+      assert.match(early.text, /its first run is of/);
     });
   }));

@@ -29,9 +29,10 @@ import {
 } from "../../engine/rescue/saved_record.ts";
 import { readIfThere } from "../../platform/disk/durable_file.ts";
 import { addBackupBlocks, isBackup, ownFileOf } from "./backup_folder.ts";
-import { CliFailure, type ExitCode, exitCodes, misuse } from "./cli_failure.ts";
+import { CliFailure, type ExitCode, exitCodes } from "./cli_failure.ts";
 import type { Command } from "./command.ts";
 import { type Progress, startProgress } from "./progress.ts";
+import { readTime } from "./read_time.ts";
 import { timeText } from "./terminal.ts";
 
 interface Run extends Command {
@@ -125,10 +126,8 @@ export async function restoreBackup(command: Command, folder: string): Promise<E
 function listOf({ args }: Command, folder: string): RecordFile {
   const lists = isBackup(folder) ? recordFilesIn(folder) : [];
   const text = args.flags.get("at");
-  // A time is shown to the second, and must find the run that showed it.
-  const before = text === undefined ? Infinity : Date.parse(text) + 1_000;
-  if (Number.isNaN(before)) throw misuse(`Cannot use --at ${text}: expected 2026-12-24T18:00`);
-  const list = lists.find(({ at }) => at < before);
+  const latest = text === undefined ? Infinity : readTime(text, Date.now());
+  const list = lists.find(({ at }) => at <= latest);
   if (list !== undefined) return list;
   const first = lists.at(-1);
   const state = first ? `its first run is of ${timeText(first.at)}` : "it holds no finished backup";

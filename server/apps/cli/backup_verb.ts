@@ -37,7 +37,8 @@ export const backupVerb: Verb = {
   flagHelp: {
     "--check": "reads back the blocks that the folder has, and fetches damaged ones again",
     "--restore": "fills the pool from the folder; a later change in the pool stays",
-    "--at TIME": "restores the last run before this time, such as 2026-12-24T18:00",
+    "--at TIME":
+      "restores the last run up to this time, such as 2026-12-24, 2026-12-24T18:00 or 2h",
   },
   run: (command) => {
     const { args: { flags, operands: [given = ""] }, userFolder } = command;
@@ -77,9 +78,14 @@ async function backup(command: Command, folder: string): Promise<ExitCode> {
   };
   for (const name of own.unreadable) run.counts.fail(name, "the pool has lost its content");
   try {
-    const pages = savedPages(run, folder);
-    const list = await writeRecordFile(folder, { now: Date.now(), pool: noFindings().pool, pages });
-    await writeDurably(ownFileOf(list.path), new TextEncoder().encode(own.text), { mode: 0o600 });
+    const ownBytes = new TextEncoder().encode(own.text);
+    await writeRecordFile(folder, {
+      now: Date.now(),
+      pool: noFindings().pool,
+      pages: savedPages(run, folder),
+      // A run without its revocations would let revoked access keys work again.
+      beforeNaming: (path) => writeDurably(ownFileOf(path), ownBytes, { mode: 0o600 }),
+    });
   } finally {
     run.progress.end();
     await run.writer.close().finally(() => lock.release());

@@ -2,7 +2,7 @@
 // replaces becomes an earlier version itself.
 
 import { hasCode, SkyringError } from "../../../shared/base/errors.ts";
-import { formatCount, formatSize, parseDuration } from "../../../shared/base/units.ts";
+import { formatCount, formatSize } from "../../../shared/base/units.ts";
 import type { PastVersion, PastVersions } from "../../../web/client/past_files.ts";
 import type { SkyringClient } from "../../../web/client/skyring_client.ts";
 import type { TrashOptions } from "../../../web/client/trash.ts";
@@ -10,6 +10,7 @@ import { CliFailure, type ExitCode, exitCodes, misuse } from "./cli_failure.ts";
 import type { Command, Verb } from "./command.ts";
 import { startProgress } from "./progress.ts";
 import { agrees } from "./question.ts";
+import { readTime } from "./read_time.ts";
 import { checkedName } from "./remote_file.ts";
 import { timeText } from "./terminal.ts";
 
@@ -187,18 +188,6 @@ export function versionAt(
   { items }: PastVersions,
   { text, now }: { readonly text: string; readonly now: number },
 ): PastVersion | undefined {
-  const ago = parseDuration(text);
-  const at = ago === undefined ? endOf(text) : now - ago;
-  if (at === undefined) {
-    throw misuse(`Cannot read the time ${text}: write 2026-12-31, 2026-12-31T18:30 or 2h`);
-  }
+  const at = readTime(text, now);
   return items.find(({ writtenAt, replacedAt }) => writtenAt <= at && at < replacedAt);
-}
-
-/** Without a Z it is the time of this machine. */
-function endOf(text: string): number | undefined {
-  const [, date, minutes = "23:59", seconds = ":59", zone = ""] =
-    /^(\d{4}-\d\d-\d\d)(?:[T ](\d\d:\d\d)(:\d\d)?(Z)?)?$/.exec(text) ?? [];
-  const end = Date.parse(`${date}T${minutes}${seconds}.999${zone}`);
-  return Number.isNaN(end) ? undefined : end;
 }

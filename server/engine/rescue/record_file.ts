@@ -82,10 +82,12 @@ export function recordFilesIn(folder: string): RecordFile[] {
  */
 export async function writeRecordFile(
   folder: string,
-  { now, pool, pages }: {
+  { now, pool, pages, beforeNaming }: {
     readonly now: number;
     readonly pool: KnownPool;
     readonly pages: AsyncIterable<readonly SavedRecord[]>;
+    /** Writes what must be on disk before the file counts. It gets the file's path. */
+    readonly beforeNaming?: (path: string) => Promise<void>;
   },
 ): Promise<{ readonly path: string; readonly records: number }> {
   const place = snapshotsFolder(folder);
@@ -97,6 +99,7 @@ export async function writeRecordFile(
   try {
     const records = await writeLines(temporary, { pool, pages });
     await requireWhole(temporary);
+    await beforeNaming?.(path);
     await Deno.rename(temporary, path);
     await syncFolder(place);
     return { path, records };

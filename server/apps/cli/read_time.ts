@@ -1,0 +1,23 @@
+// Reads the time that a user gives with `--at`.
+
+import { parseDuration } from "../../../shared/base/units.ts";
+import { misuse } from "./cli_failure.ts";
+
+/**
+ * The end of a day, minute or second, or a duration before `now`, in ms since the epoch.
+ * @throws {CliFailure}
+ */
+export function readTime(text: string, now: number): number {
+  const ago = parseDuration(text);
+  const at = ago === undefined ? endOf(text) : now - ago;
+  if (at !== undefined) return at;
+  throw misuse(`Cannot read the time ${text}: write 2026-12-31, 2026-12-31T18:30 or 2h`);
+}
+
+/** Without a Z it is the time of this machine. */
+function endOf(text: string): number | undefined {
+  const [, date, minutes = "23:59", seconds = ":59", zone = ""] =
+    /^(\d{4}-\d\d-\d\d)(?:[T ](\d\d:\d\d)(:\d\d)?(Z)?)?$/.exec(text) ?? [];
+  const end = Date.parse(`${date}T${minutes}${seconds}.999${zone}`);
+  return Number.isNaN(end) ? undefined : end;
+}
