@@ -4,9 +4,11 @@ import { dirname, join } from "node:path";
 import { infoAt, isAbsence } from "./local_entry.ts";
 import { localPath } from "./local_name.ts";
 
-/** How a disk treats names. */
+/** How a disk treats names and permissions. */
 export interface DiskHabits {
   readonly ignoresCase: boolean;
+  /** Whether every file shows permissions for all users, as on FAT and on Windows' disks in WSL. */
+  readonly fakesModes: boolean;
   /** Whose rules names must follow. FAT and shares of Windows have that system's everywhere. */
   readonly system: typeof Deno.build.os;
 }
@@ -35,15 +37,16 @@ export function habitsOf(folder: string): DiskHabits {
     }
   };
   try {
-    Deno.writeFileSync(join(folder, name), new Uint8Array(0));
+    Deno.writeFileSync(join(folder, name), new Uint8Array(0), { mode: 0o600 });
     const habits = {
+      fakesModes: ((infoAt(join(folder, name))?.mode ?? 0) & 0o004) !== 0,
       ignoresCase: isThere(name.toUpperCase()),
       system: isThere(`${name}.`) ? "windows" : os,
     };
     Deno.removeSync(join(folder, name));
     return habits;
   } catch {
-    return { ignoresCase: os === "darwin" || os === "windows", system: os };
+    return { ignoresCase: os === "darwin" || os === "windows", fakesModes: false, system: os };
   }
 }
 

@@ -1,5 +1,5 @@
 // The state of `sync` says that the pool got certain bytes. Where that is in doubt, the pool must
-// prove it. A version without proof is forgotten, so its local file is neither replaced nor deleted.
+// prove it. A version without proof is forgotten, so its local file stays.
 
 import { fieldsOf } from "../../../shared/api/fields.ts";
 import { statusAnswer } from "../../../shared/api/node_answers.ts";

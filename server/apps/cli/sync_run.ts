@@ -9,7 +9,7 @@ import { bare, foldersAbove, isFolder, type Step } from "../../../shared/sync/si
 import { planRound } from "../../../shared/sync/sync_plan.ts";
 import { CliFailure, exitCodes } from "./cli_failure.ts";
 import { type Command, type FailedFile, isFailureOfPool, transferEach } from "./command.ts";
-import { ignoreFileName } from "./ignore_rules.ts";
+import { ignoreFileName, type IgnoreRules } from "./ignore_rules.ts";
 import { type DiskHabits, pathFinder } from "./local_disk.ts";
 import { infoAt, type LocalEntry, reasonOf } from "./local_entry.ts";
 import { OutwardLink } from "./local_files.ts";
@@ -20,6 +20,8 @@ import { statusOf } from "./sync_proofs.ts";
 import { lockRoot, noteItsDisk, requireItsDisk } from "./sync_root.ts";
 import {
   emptyState,
+  identityOf,
+  isSameFolder,
   parseState,
   readStateText,
   stateText,
@@ -57,6 +59,7 @@ export interface RunResult {
   readonly count: number;
   /** Changes when the folder or a disk inside it is another one than before. */
   readonly disks: string;
+  readonly rules: IgnoreRules;
 }
 
 interface Failure {
@@ -89,6 +92,9 @@ export async function runSync(command: Command, session: SyncSession): Promise<R
   const { root, folder } = session;
   if (!session.resets) requireItsDisk(root);
   const dev = deviceOf(root);
+  const identity = identityOf(root);
+  // The state is about this very folder, and not about one that has taken its name meanwhile.
+  const isSameRoot = () => deviceOf(root) === dev && isSameFolder(identity, identityOf(root));
   const { roster, bootId } = await statusOf(command);
   using _lock = await lockRoot(root, command.signal);
   const hidesNames = command.args.flags.has("hide-names");
@@ -102,7 +108,7 @@ export async function runSync(command: Command, session: SyncSession): Promise<R
   const problems: FailedFile[] = [];
   const save = () => {
     try {
-      if (Deno.statSync(root).dev !== dev) return;
+      if (!isSameRoot()) return;
       session.unsaved = stateText(state, place);
       session.resets = false;
       if (session.unsaved !== saved) writeStateText(root, session.unsaved);
@@ -123,8 +129,8 @@ export async function runSync(command: Command, session: SyncSession): Promise<R
   for (let round = 1;; round++) {
     const survey = await surveySides(command, { ...session, state });
     state.bootId = bootId;
-    if (survey.device !== dev) {
-      throw new CliFailure(exitCodes.failed, `Cannot sync ${root}: its disk has changed`);
+    if (survey.device !== dev || !isSameRoot()) {
+      throw new CliFailure(exitCodes.failed, `Cannot sync ${root}: it was replaced or unmounted`);
     }
     const result = await runRound(run, { survey, isLast: round === roundsMax }).finally(save);
     if (result === undefined) continue;
@@ -182,7 +188,7 @@ async function runRound(
     survey.device,
     ...survey.mounts,
   ]);
-  return { failed, remarks, refusal, count, disks };
+  return { failed, remarks, refusal, count, disks, rules: survey.rules };
 }
 
 function bringsPatterns({ deed, name }: Step, { here }: Survey): boolean {

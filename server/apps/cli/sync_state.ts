@@ -31,6 +31,11 @@ export interface SyncState {
   bootId?: string | undefined;
 }
 
+interface FolderIdentity {
+  readonly inode: number;
+  readonly born: number;
+}
+
 /** No push and no sync sends this file (local_name.ts). */
 const stateName = ".skyring-sync";
 
@@ -107,9 +112,7 @@ export function parseState(
         empty.common.set(composed, v.parse(fileShape, file));
       }
     }
-    const now = identityOf(root);
-    const isCopy = read.root !== undefined && read.root.inode !== now.inode &&
-      read.root.born !== now.born;
+    const isCopy = read.root !== undefined && !isSameFolder(read.root, identityOf(root));
     const isUnbound = read.folder === undefined;
     const { wereRefused, bootId } = read;
     return { state: { ...empty, wereRefused, isUnbound, isCopy, bootId } };
@@ -155,7 +158,12 @@ export function writeStateText(root: string, text: string): void {
 }
 
 /** A rename keeps both values, and a copy neither. Some disks change one of them by themselves. */
-function identityOf(root: string): { readonly inode: number; readonly born: number } {
+export function isSameFolder(one: FolderIdentity, other: FolderIdentity): boolean {
+  return one.inode === other.inode || one.born === other.born;
+}
+
+/** What tells a folder from a copy of it. @throws the system's error */
+export function identityOf(root: string): FolderIdentity {
   const { ino, birthtime } = Deno.statSync(root);
   return { inode: ino ?? 0, born: birthtime?.getTime() || 0 };
 }

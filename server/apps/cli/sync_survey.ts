@@ -34,6 +34,7 @@ export interface Survey extends CheckedSides {
   readonly there: ReadonlyMap<string, KnownFile>;
   readonly hashes: ReadonlyMap<string, Hashes>;
   readonly left: readonly LeftOut[];
+  readonly rules: IgnoreRules;
   /** The device of the folder itself, and the disks inside it that are mounted now. */
   readonly device: number;
   readonly mounts: Mounts;
@@ -69,6 +70,11 @@ export async function surveySides(command: Command, options: SurveyOptions): Pro
     options.habits.set(key, habits);
     return habits;
   };
+  for (const [name, entry] of here) {
+    if (kindOf(entry) !== "file") continue;
+    if (habitsAt(name).fakesModes) here.set(name, { ...entry, mode: undefined });
+  }
+  holdDataFolders({ here, held });
   for (const name of there.keys()) {
     if (here.has(name)) continue;
     const why = whyNotLocal(name, { root, system: habitsAt(name).system });
@@ -85,7 +91,7 @@ export async function surveySides(command: Command, options: SurveyOptions): Pro
   await forgetLostVersions(command, { ...options, sides });
   const checked = await checkContents(command, sides);
   const ignoresCase = (name: string) => habitsAt(name).ignoresCase;
-  return { ...sides, ...checked, ignoresCase, left, device, mounts };
+  return { ...sides, ...checked, ignoresCase, left, rules, device, mounts };
 }
 
 interface OpenSides extends Pick<Survey, "here" | "there"> {
@@ -156,6 +162,15 @@ function whyNotLocal(
     return void localPath(root, bare(name), system);
   } catch (error) {
     return messageOf(error);
+  }
+}
+
+/** Each upload changes the folder of a node, and another machine's files would destroy the node. */
+function holdDataFolders({ here, held }: Pick<OpenSides, "here" | "held">): void {
+  for (const name of here.keys()) {
+    if (!isFolder(name) || topOf(name, held) !== undefined) continue;
+    if (!here.has(`${name}skyring.db`) || !here.has(`${name}identity`)) continue;
+    held.set(bare(name), { why: "it is the data folder of a node; ignore it", isFault: true });
   }
 }
 

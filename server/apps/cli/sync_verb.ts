@@ -98,7 +98,7 @@ async function keepInStep(command: Command, given: SyncSession): Promise<ExitCod
       try {
         last = await runSync(command, session);
         tell(linesOf(last));
-        watch.follow(last.disks);
+        watch.follow(last);
         if (last.failed.some(({ error }) => isFailureOfPool(error))) waitMsMax = retryMs;
       } catch (error) {
         if (signal.aborted || error instanceof ReaderGone) throw error;

@@ -1,9 +1,10 @@
 // Tells a running `sync` when to look again: after a change on this disk or in the pool, and else
 // at an interval. Events only make it faster, so nothing here can end the command.
 
-import { basename } from "node:path";
+import { basename, relative, sep } from "node:path";
 import { waitFor, workIsOver } from "../../../shared/peer/wait.ts";
 import type { Command } from "./command.ts";
+import type { IgnoreRules } from "./ignore_rules.ts";
 import { reasonOf } from "./local_entry.ts";
 import { isOwnName } from "./local_name.ts";
 import type { SyncedFolder } from "./sync_survey.ts";
@@ -17,8 +18,11 @@ const blindLookMs = 10_000;
 export interface SyncWatch {
   /** Resolves when something has changed since it last resolved, or after `msMax`. */
   changed(msMax?: number): Promise<void>;
-  /** Watches the folder anew if `disks` differs from the last call: a watch stays with its disk. */
-  follow(disks: string): void;
+  /**
+   * Takes the patterns of the last run. It watches the folder anew if `disks` differs from the last
+   * call: a watch stays with its disk.
+   */
+  follow(run: { readonly disks: string; readonly rules: IgnoreRules }): void;
   stop(): Promise<void>;
 }
 
@@ -31,6 +35,14 @@ export function watchSides(command: Command, { root, folder }: SyncedFolder): Sy
   const note = () => change.abort(workIsOver);
   let watcher: Deno.FsWatcher | undefined;
   let watched: string | undefined;
+  let patterns: IgnoreRules | undefined;
+  // A build or a log that is ignored may write all the time.
+  const isLeftOut = (path: string) => {
+    if (isOwnName(basename(path))) return true;
+    const inner = relative(root, path).split(sep).join("/");
+    return inner !== "" && !inner.startsWith("../") &&
+      [inner, `${inner}/`].every((name) => patterns?.ignores(name));
+  };
   const close = () => {
     try {
       watcher?.close();
@@ -45,7 +57,7 @@ export function watchSides(command: Command, { root, folder }: SyncedFolder): Sy
       watcher = Deno.watchFs(root, { recursive: true });
       for await (const { kind, paths } of watcher) {
         // To read a file is an event, too, and each round would cause the next one.
-        if (kind !== "access" && !(paths.length > 0 && paths.every(isOwnPath))) note();
+        if (kind !== "access" && !(paths.length > 0 && paths.every(isLeftOut))) note();
       }
     } catch (error) {
       // The system limits how many folders can be watched, and new folders count, too.
@@ -79,7 +91,8 @@ export function watchSides(command: Command, { root, folder }: SyncedFolder): Sy
       await waitFor(ms, AbortSignal.any([signal, change.signal]));
       change = new AbortController();
     },
-    follow: (disks) => {
+    follow: ({ disks, rules }) => {
+      patterns = rules;
       if (watched !== undefined && watched !== disks) {
         hearing = hear();
         note();
@@ -92,8 +105,4 @@ export function watchSides(command: Command, { root, folder }: SyncedFolder): Sy
       await Promise.all([hearing, listening]);
     },
   };
-}
-
-function isOwnPath(path: string): boolean {
-  return isOwnName(basename(path));
 }

@@ -3,6 +3,12 @@
 
 import assert from "node:assert/strict";
 import { join } from "node:path";
+import { parseCliArguments } from "../../../../../server/apps/cli/cli_arguments.ts";
+import type { Command } from "../../../../../server/apps/cli/command.ts";
+import { ignoreRulesOf } from "../../../../../server/apps/cli/ignore_rules.ts";
+import { watchSides } from "../../../../../server/apps/cli/sync_watch.ts";
+import { verbs } from "../../../../../server/apps/cli/verb_table.ts";
+import { waitFor } from "../../../../../shared/peer/wait.ts";
 import { entryOf } from "../../../../../server/apps/cli/local_entry.ts";
 import { until } from "../../../../e2e/until.ts";
 import {
@@ -13,6 +19,7 @@ import {
   syncBoth,
   textsOf,
   withDeno,
+  withInfo,
 } from "./synced_folders.ts";
 import { withVerbs } from "./verb_bench.ts";
 
@@ -232,5 +239,84 @@ Deno.test("sync goes on when its watch fails, tells a fault once, and lists it a
       warnings.join("|"),
       /control character.*\|.*watch limit.*\|not synced: dir\/bad\n$/s,
     );
+  });
+});
+
+Deno.test("sync sends no permissions from a disk that gives all of them to everybody", async () => {
+  await withVerbs(async (bench) => {
+    const { folder, pool } = bench;
+    const two = join(folder, "two");
+    change(folder, "one/old", "1");
+    Deno.chmodSync(join(folder, "one/old"), 0o600);
+    change(two, "new", "2");
+    const fat = withInfo((path, { isFile }) =>
+      isFile && path.startsWith(two) ? { mode: 0o100777 } : {}
+    );
+    await withDeno(fat, async () => {
+      await syncBoth(bench);
+      change(two, "old", "edited");
+      await syncBoth(bench);
+    });
+    const modes = ["new", "old"].map((name) => pool.files.get(`shared/${name}`)?.mode);
+    assert.deepEqual(modes, [undefined, 0o100600]);
+    assert.deepEqual(textsOf(join(folder, "one")), { new: "2", old: "edited" });
+  });
+});
+
+Deno.test("sync neither sends nor replaces the files of a node", async () => {
+  await withVerbs(async (bench) => {
+    const files = { "node/identity": "key", "node/skyring.db": "names", "note": "1" };
+    for (const [name, text] of Object.entries(files)) change(bench.folder, `home/${name}`, text);
+    await bench.store("home/node/identity", "the key of another node");
+    assert.match(await failureOf(bench, "sync", "--once", "home"), /home\/node: it is the data/);
+    assert.deepEqual(textsOf(join(bench.folder, "home")), files);
+    assert.deepEqual(storedNames(bench), ["home/node/identity", "home/note"]);
+  });
+});
+
+Deno.test("sync deletes nothing when its folder is replaced during a run", async () => {
+  let onUpload = () => {};
+  await withVerbs(async (bench) => {
+    const root = join(bench.folder, "one");
+    change(root, "a", "1");
+    await bench.run("sync", "--once", "one");
+    const bornLater = withInfo((path, { ino }) =>
+      path === root ? { birthtime: new Date(ino ?? 0) } : {}
+    );
+    Deno.mkdirSync(join(root, "empty"));
+    onUpload = () => {
+      Deno.renameSync(root, `${root}.old`);
+      Deno.mkdirSync(root);
+    };
+    await withDeno(bornLater, async () => {
+      assert.match(await failureOf(bench, "sync", "--once", "one"), /it was replaced/);
+      await bench.run("sync", "--once", "one");
+    });
+    assert.deepEqual(textsOf(root), { a: "1" });
+  }, ({ method }) => void (method === "PUT" && onUpload()));
+});
+
+Deno.test("sync is not woken by changes of what it ignores", async () => {
+  const events = new TransformStream<Deno.FsEvent>();
+  const watchFs = () => Object.assign(events.readable, { close: () => void writer.close() });
+  const writer = events.writable.getWriter();
+  const rules = ignoreRulesOf({ args: parseCliArguments(["sync", "dir"], verbs) }, {
+    hasLitter: true,
+  });
+  rules.add("", "build/\n");
+  const command = { client: { events: () => [] }, signal: new AbortController().signal };
+  await withDeno({ watchFs: watchFs as unknown as typeof Deno.watchFs }, async () => {
+    const watch = watchSides(command as unknown as Command, { root: "/dir", folder: "dir" });
+    watch.follow({ disks: "", rules });
+    let isWoken = false;
+    const changed = watch.changed().then(() => isWoken = true);
+    for (const path of ["/dir/build/out", "/dir/.a.swp", "/dir/.skyring-sync"]) {
+      await writer.write({ kind: "modify", paths: [path] });
+    }
+    await waitFor(0);
+    assert.equal(isWoken, false);
+    await writer.write({ kind: "modify", paths: ["/dir/source"] });
+    await until("the change", () => isWoken);
+    await Promise.all([changed, watch.stop()]);
   });
 });
