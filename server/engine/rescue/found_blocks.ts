@@ -5,7 +5,6 @@
 // Invariant: every block is checked against its CID when it is read. A bad copy is passed over for
 // the next one.
 
-import { Buffer } from "node:buffer";
 import { DatabaseSync, type StatementSync } from "node:sqlite";
 import { SkyringError } from "../../../shared/base/errors.ts";
 import type { Cid } from "../../../shared/base/ids.ts";
@@ -13,7 +12,7 @@ import { cidOfDigest, codecOf } from "../../../shared/blocks/cid.ts";
 import { DagWalk, leafPart } from "../../../shared/blocks/dag_reader.ts";
 import { readAt } from "../../platform/disk/durable_file.ts";
 import { hashBlock } from "../blocks/block_hash.ts";
-import { parseHeader, recordHeaderBytes } from "../blocks/store/segment_format.ts";
+import { nextMagic, parseHeader, recordHeaderBytes } from "../blocks/store/segment_format.ts";
 import { matches } from "../blocks/store/verified_store.ts";
 
 /** Where one copy of a block lies. */
@@ -31,7 +30,6 @@ export interface ContentPart {
   readonly end?: number;
 }
 
-const searchBytes = 1024 * 1024;
 const pageRows = 1_000;
 
 /** Blocks by their CIDs. Methods throw errors of the temporary database. */
@@ -77,10 +75,12 @@ export class FoundBlocks implements Disposable {
       // After damage, a header may be part of a block that holds a segment itself.
       if (header && (isSure || matches(header.cid, readOrZeros(file, offset, header.bytes)))) {
         this.add(header.cid, { path, offset, bytes: header.bytes });
-        at = isSure ? offset + header.bytes : nextMagic(file, { from: offset, size });
+        at = isSure
+          ? offset + header.bytes
+          : nextMagic(file, { from: offset, size, read: readOrZeros });
         records++;
       } else {
-        [at, isSure] = [nextMagic(file, { from: at + 1, size }), false];
+        [at, isSure] = [nextMagic(file, { from: at + 1, size, read: readOrZeros }), false];
       }
     }
     return records;
@@ -175,18 +175,4 @@ function readOrZeros(file: Deno.FsFile, offset: number, length: number): Uint8Ar
   } catch {
     return new Uint8Array(length);
   }
-}
-
-/** Where the next header may begin; `size` when nowhere. */
-function nextMagic(
-  file: Deno.FsFile,
-  { from, size }: { readonly from: number; readonly size: number },
-): number {
-  // Small blocks lie close together, so the search begins with little.
-  for (let [at, length] = [from, 4_096]; at < size; length = Math.min(searchBytes, 2 * length)) {
-    const found = Buffer.from(readOrZeros(file, at, length + 3).buffer).indexOf("SkyB");
-    if (found >= 0) return at + found;
-    at += length;
-  }
-  return size;
 }

@@ -14,6 +14,7 @@
 // after a crash, only the last `appendBytesMax` bytes of a file can hold a header without its
 // block.
 
+import { Buffer } from "node:buffer";
 import { crc32 } from "node:zlib";
 import type { Cid } from "../../../../shared/base/ids.ts";
 import { appendBytesMax } from "../../../../shared/base/disk_limits.ts";
@@ -26,6 +27,7 @@ import { matches } from "./verified_store.ts";
 export const recordHeaderBytes = 48;
 
 const magic = 0x536b7942;
+const searchBytes = 1024 * 1024;
 const crcAt = recordHeaderBytes - 4;
 
 /** The segment of a place: 1 and up; 0 and below for loose blocks. @throws never */
@@ -56,22 +58,43 @@ export interface FoundRecord {
 }
 
 /**
- * Lists complete records of an open segment from an offset on, up to the first invalid header. It
- * reads headers, and blocks only where one may be torn. @throws disk errors
+ * Lists complete records of an open segment from an offset on. It reads headers, and blocks only
+ * where one may be torn. It goes on after damage, since compaction deletes what has no row.
+ * @throws disk errors
  */
 export function* scanRecords(file: Deno.FsFile, from: number): Generator<FoundRecord> {
   const { size } = file.statSync();
+  // After damage, a header may be part of a block that holds a segment itself.
+  let isSure = true;
   for (let offset = from; offset + recordHeaderBytes <= size;) {
     const header = parseHeader(readAt(file, offset, recordHeaderBytes));
-    if (header === undefined) return;
-    const end = offset + recordHeaderBytes + header.bytes;
-    if (end > size) return;
-    const mayBeTorn = offset >= size - appendBytesMax;
-    if (!mayBeTorn || matches(header.cid, readAt(file, end - header.bytes, header.bytes))) {
-      yield { cid: header.cid, bytes: header.bytes, offset, end };
-    }
-    offset = end;
+    const end = offset + recordHeaderBytes + (header?.bytes ?? 0);
+    if (header !== undefined && end > size && isSure) return;
+    const mayBeWrong: boolean = !isSure || offset >= size - appendBytesMax;
+    const isWhole: boolean = header !== undefined && end <= size &&
+      (!mayBeWrong || matches(header.cid, readAt(file, end - header.bytes, header.bytes)));
+    if (header !== undefined && isWhole) yield { ...header, offset, end };
+    isSure &&= header !== undefined;
+    offset = isSure || isWhole ? end : nextMagic(file, { from: offset + 1, size, read: readAt });
   }
+}
+
+/** Where the next header may begin; `size` when nowhere. @throws as `read` */
+export function nextMagic(
+  file: Deno.FsFile,
+  { from, size, read }: {
+    readonly from: number;
+    readonly size: number;
+    readonly read: (file: Deno.FsFile, offset: number, length: number) => Uint8Array;
+  },
+): number {
+  // Small blocks lie close together, so the search begins with little.
+  for (let [at, length] = [from, 4_096]; at < size; length = Math.min(searchBytes, 2 * length)) {
+    const found = Buffer.from(read(file, at, Math.min(length + 3, size - at))).indexOf("SkyB");
+    if (found >= 0) return at + found;
+    at += length;
+  }
+  return size;
 }
 
 /** The block that a header announces; undefined for other bytes. */

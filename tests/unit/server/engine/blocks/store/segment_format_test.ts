@@ -43,3 +43,17 @@ Deno.test("scanRecords() finds every record before a fault, and no block that is
     );
     return Promise.resolve();
   }));
+
+Deno.test("scanRecords() finds the records after a damaged header, whatever its block holds", () =>
+  inFolder(async (folder) => {
+    const [first, ...later] = [9, 70_000, 5].map((length, seed) => testBlock(seed, length));
+    // The damaged record holds the beginning of another segment.
+    const lost = Buffer.concat([Buffer.alloc(5_000), headerOf(testBlock(9, 30_000))]);
+    const records = later.flatMap((block) => [headerOf(block), block.bytes]);
+    assert.ok(first);
+    const bytes = Buffer.concat([headerOf(first), first.bytes, lost, ...records]);
+    await Deno.writeFile(`${folder}/1`, bytes);
+    using file = Deno.openSync(`${folder}/1`);
+    const found = [...scanRecords(file, 0)].map(({ cid }) => cid);
+    assert.deepEqual(found, [first, ...later].map(({ cid }) => cid));
+  }));
