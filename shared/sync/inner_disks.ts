@@ -5,7 +5,7 @@
 
 import { isFolder, type Sides } from "./sides.ts";
 
-/** Folders that lie on another device than their parent, each with an id of its disk. */
+/** Folders at which a disk is mounted, each with an id of that disk. */
 export type Mounts = ReadonlyMap<string, string>;
 
 /** @returns the folders whose disk is away, and the mounts to note for the next round */

@@ -25,6 +25,24 @@ export function diskIdOf({ dev, birthtime }: Deno.FileInfo): string {
   return `${dev}:${birthtime?.getTime() ?? 0}`;
 }
 
+/**
+ * The paths below `root` at which something is mounted. A folder that is bound there from the same
+ * disk has no device of its own, so only this list shows it. Source: proc_pid_mountinfo(5)
+ */
+export function mountPointsIn(root: string): ReadonlySet<string> {
+  try {
+    const top = join(Deno.realPathSync(root), "/");
+    const paths = Deno.readTextFileSync("/proc/self/mountinfo").split("\n").map((line) =>
+      (line.split(" ")[4] ?? "")
+        .replace(/\\([0-7]{3})/g, (_, code: string) => String.fromCharCode(parseInt(code, 8)))
+    );
+    const inside = paths.filter((path) => path.startsWith(top));
+    return new Set(inside.map((path) => join(root, path.slice(top.length))));
+  } catch {
+    return new Set(); // only Linux has the list, and Deno shows it only with all permissions
+  }
+}
+
 /** Finds the habits with a small file. A disk that takes none counts as usual for its system. */
 export function habitsOf(folder: string): DiskHabits {
   const { os } = Deno.build;

@@ -6,7 +6,7 @@ import { kindOf } from "../../../shared/names/file_attributes.ts";
 import { bare } from "../../../shared/sync/sides.ts";
 import { readTextFile } from "../../platform/disk/text_file.ts";
 import { ignoreFileName, type IgnoreRules } from "./ignore_rules.ts";
-import { diskIdOf } from "./local_disk.ts";
+import { diskIdOf, mountPointsIn } from "./local_disk.ts";
 import { entryOf, infoAt, isAbsence, isSpecial, type LocalEntry } from "./local_entry.ts";
 import { isOwnName } from "./local_name.ts";
 
@@ -25,7 +25,7 @@ export interface LocalTree {
   /** Files, links and folders. A folder follows what lies in it, so the top one is last. */
   readonly entries: readonly LocalEntry[];
   readonly left: readonly LeftOut[];
-  /** Folders that lie on another device than their parent, each with the id of its disk. */
+  /** Folders at which a disk is mounted, each with the id of that disk. */
   readonly mounts: ReadonlyMap<string, string>;
 }
 
@@ -40,6 +40,7 @@ export function readTree(root: string, rules: IgnoreRules): LocalTree {
   const entries: LocalEntry[] = [];
   const left: LeftOut[] = [];
   const mounts = new Map<string, string>();
+  const mountPoints = mountPointsIn(root);
   const walk = (folder: string, { above, info }: { above: string; info: Deno.FileInfo }) => {
     const found = [...Deno.readDirSync(folder)].sort((a, b) => a.name < b.name ? -1 : 1);
     if (found.some(({ name }) => name === ignoreFileName)) addIgnoreFile(rules, { folder, above });
@@ -64,7 +65,7 @@ export function readTree(root: string, rules: IgnoreRules): LocalTree {
     if (info === undefined) {
       if (inner.includes(unknownCharacter)) throw notUtf8();
     } else if (info.isDirectory) {
-      if (info.dev !== parent.dev) mounts.set(`${inner}/`, diskIdOf(info));
+      if (info.dev !== parent.dev || mountPoints.has(path)) mounts.set(`${inner}/`, diskIdOf(info));
       walk(path, { above: `${inner}/`, info });
     } else if (isSpecial(info)) left.push({ ...place, kind: "special" });
     else entries.push(entryOf(path, { inner, info }));

@@ -322,11 +322,11 @@ async function moveHere(round: Round, { name, from }: Move): Promise<string> {
   requireAsFound(path, undefined);
   Deno.mkdirSync(dirname(path), { recursive: true });
   // A link must pass its check at the new place, and no rename leads to another disk.
-  if (kindOf(local) === "link" || Deno.statSync(dirname(path)).dev !== deviceOf(round, from)) {
+  const isOnOneDisk = Deno.statSync(dirname(path)).dev === deviceOf(round, from);
+  if (kindOf(local) === "link" || !isOnOneDisk || !tryRename({ from: local.path, to: path })) {
     await pull(round, name);
     await deleteHere(round, from);
   } else {
-    Deno.renameSync(local.path, path);
     common.set(name, sideOf(common, from));
     common.delete(from);
     setAttributes(path, file);
@@ -338,6 +338,17 @@ async function moveHere(round: Round, { name, from }: Move): Promise<string> {
 /** On layered disks a file shows another device than its folder, so the folder is asked. */
 function deviceOf({ survey }: Round, name: string): number {
   return survey.here.get(foldersAbove(name).at(-1) ?? "")?.device ?? survey.device;
+}
+
+/** @returns false between two mounts of one disk, where no rename leads either */
+function tryRename({ from, to }: { readonly from: string; readonly to: string }): boolean {
+  try {
+    Deno.renameSync(from, to);
+    return true;
+  } catch (error) {
+    if (/\(os error 18\)/.test(String(error))) return false;
+    throw error;
+  }
 }
 
 async function moveThere(round: Round, { name, from }: Move): Promise<string> {

@@ -157,6 +157,30 @@ Deno.test("sync leaves a folder alone while its disk is away, and goes on afterw
     }));
 });
 
+Deno.test("sync moves files into a bind mount, and waits while it is away", () =>
+  inStep({ "my scans/a": "1", "note": "2" }, async (bench) => {
+    const { folder, one, two } = bench;
+    const { readTextFileSync: read, renameSync: rename } = Deno;
+    const point = join(Deno.realPathSync(one), "my scans");
+    const bound: Partial<typeof Deno> = {
+      readTextFileSync: (path) =>
+        path === "/proc/self/mountinfo"
+          ? `36 35 8:1 /srv/scans ${point.replaceAll(" ", "\\040")} rw - ext4 /dev/sda1 rw\n`
+          : read(path),
+      renameSync: (from, to) => {
+        if (from !== join(one, "note")) return rename(from, to);
+        throw new Error("Invalid cross-device link (os error 18): rename");
+      },
+    };
+    rename(join(two, "note"), join(two, "my scans/note"));
+    await withDeno(bound, () => syncBoth(bench));
+    assert.deepEqual(textsOf(one), { "my scans/a": "1", "my scans/note": "2" });
+    rename(point, join(folder, "scans"));
+    Deno.mkdirSync(point);
+    assert.match(await failureOf(bench, "sync", "--once", "one", "shared"), /is not there/);
+    assert.equal(storedNames(bench).length, 2);
+  }));
+
 Deno.test("sync does not fill the disk below one that is unmounted, unless it is reset", async () => {
   await withVerbs(async (bench) => {
     const { folder, run } = bench;
