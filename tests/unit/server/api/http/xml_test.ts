@@ -46,7 +46,10 @@ Deno.test("parseXml() refuses a damaged document, or gives one that can be read 
   fc.assert(
     fc.property(damaged(good), (bytes) => {
       const root = parseXml(new TextDecoder().decode(bytes));
-      if (root !== undefined) assert.equal(parseXml(xmlOf(root))?.text, root.text);
+      if (root === undefined) return;
+      // The writer replaces what XML cannot carry, such as NUL.
+      const writable = root.text.replace(/[^\t\n\r\x20-\ufffd]/g, "\ufffd");
+      assert.equal(parseXml(xmlOf(root))?.text, writable);
     }),
     seeded(1_000),
   );
