@@ -71,6 +71,18 @@ async function onlyCopies(node: NodeChild): Promise<void> {
   );
 }
 
+async function earlierRun(node: NodeChild): Promise<void> {
+  const backup = ["skyring", "backup", "backup"];
+  await type(node, backup);
+  const [, before] = recordFilesIn(join(node.options.folder, "backup"));
+  const restoredAt = async (time: string) =>
+    JSON.parse(await type(node, [...backup, "--restore", "--json", "--at", time])).at;
+  assert.equal(await restoredAt(timeText(before?.at ?? 0)), before?.at);
+  assert.ok(await restoredAt(timeText(Date.now()).slice(0, 10)) > (before?.at ?? 0));
+  const early = await skyring(node, "backup", "backup", "--restore", "--at", "2020-01-01");
+  assert.match(early.text, /its first run is of/);
+}
+
 /** All that must survive a backup, as the API shows it. */
 async function shown(node: NodeChild): Promise<unknown> {
   const pick = (items: Record<string, unknown>[], fields: readonly string[]) =>
@@ -155,14 +167,5 @@ Deno.test("the files of a single node come out, whatever breaks", (test) =>
       assert.equal(await send(node, "GET /api/files/typed"), "later");
     });
 
-    await test.step("--at restores an earlier run", async () => {
-      await type(node, backup);
-      const [, before] = recordFilesIn(join(pool.folder, "backup"));
-      const restoredAt = async (time: string) =>
-        JSON.parse(await type(node, [...backup, "--restore", "--json", "--at", time])).at;
-      assert.equal(await restoredAt(timeText(before?.at ?? 0)), before?.at);
-      assert.ok(await restoredAt(timeText(Date.now()).slice(0, 10)) > (before?.at ?? 0));
-      const early = await skyring(node, "backup", "backup", "--restore", "--at", "2020-01-01");
-      assert.match(early.text, /its first run is of/);
-    });
+    await test.step("--at restores an earlier run", () => earlierRun(node));
   }));

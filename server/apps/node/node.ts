@@ -151,13 +151,7 @@ async function makeParts(
   const prng = createPrng(crypto.getRandomValues(new Int32Array(1))[0] ?? 1);
   const workers = new Workers((name, error) => log.warn("worker_failed", { name, error }));
   const clockIsRight = (): boolean => control.clock.fault() === undefined;
-  const network = await makeNetwork({
-    ...options,
-    disk,
-    prng,
-    fail,
-    clockIsRight,
-  });
+  const network = await makeNetwork({ ...options, disk, prng, fail, clockIsRight });
   const shared = { ...options, disk, network, workers, timings: createTimings() };
   const restored = watchRestoredDisk({
     self: network.self,

@@ -158,7 +158,7 @@ Deno.test("no name is missing while a member that may offer it does not answer",
   }
 });
 
-Deno.test("an offer of a clock that was far ahead gets today's stamp, and replaces nothing", async () => {
+Deno.test("an offer from the future gets today's stamp, and replaces nothing", async () => {
   const folder = await Deno.makeTempDir();
   const migrations = [catalogMigrations, ...consensusMigrations];
   const database = await openDatabase({ path: `${folder}/test.sqlite`, migrations });
