@@ -9,6 +9,7 @@ import {
   decodeFileRecord,
   encodeFileRecord,
   fileKey,
+  type FileRecord,
   versionsIn,
 } from "../../../shared/names/file_record.ts";
 import { contentsIn, versionsAfter } from "../../../shared/names/file_versions.ts";
@@ -48,6 +49,16 @@ export function createFileRemoval(
       if (!isRefusal(error)) throw error;
     }
   };
+  /** Two clients that rename a file in opposite directions delete both of its names. */
+  const trashIfLost = async (name: string, movedTo: string, before: Value): Promise<void> => {
+    const file = decodeFileRecord(before.body);
+    if (file === undefined || await keeperOf(ports, movedTo, file) !== undefined) return;
+    const now = ports.now();
+    const since = now - ports.keepVersionsMs;
+    const body = encodeFileRecord(file, versionsAfter(before, { next: undefined, now, since }));
+    const edit: RecordEdit = (current) => current ? undefined : { deleted: true, body };
+    await changeRecord(ports, { name, edit });
+  };
   return {
     async remove(name, { condition, moved = false, movedTo, ...caller } = {}) {
       const known = ports.catalog.get(fileKey(name))?.value;
@@ -67,6 +78,7 @@ export function createFileRemoval(
       if (!written.ok) {
         throw written.value === undefined ? notFound(name) : conditionFailed(name, written.value);
       }
+      if (moved && movedTo && written.before) await trashIfLost(name, movedTo, written.before);
       if (known === undefined && written.before) await keepBucket(name, written.before);
     },
   };
@@ -78,14 +90,23 @@ export async function predecessorOf(ports: RemovalPorts, name: string): Promise<
   if (!left?.deleted || ports.now() - left.stamp[0] > saveMsMax) return undefined;
   const file = decodeFileRecord(left.body);
   const movedTo = file?.headers?.[movedHeader];
-  if (movedTo === undefined) return undefined;
-  const last = await readRecord(ports, movedTo).then((read) => read.last, (error) => {
-    // If that name cannot be read, the new content is stored all the same.
+  return file === undefined || movedTo === undefined
+    ? undefined
+    : await keeperOf(ports, movedTo, file);
+}
+
+/** The record of a name if it is known to keep this content, as its file or as a version. */
+async function keeperOf(
+  ports: RemovalPorts,
+  name: string,
+  file: Pick<FileRecord, "cid">,
+): Promise<Value | undefined> {
+  const last = await readRecord(ports, name).then((read) => read.last, (error) => {
     if (isRefusal(error)) return undefined;
     throw error;
   });
   // If it has moved on, or was deleted for good, no record keeps its blocks.
   if (last === undefined) return undefined;
   const kept = last.deleted ? versionsIn(last.body) : contentsIn(last);
-  return kept.some(({ cid }) => cid === file?.cid) ? last : undefined;
+  return kept.some(({ cid }) => cid === file.cid) ? last : undefined;
 }

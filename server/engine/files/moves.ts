@@ -70,6 +70,9 @@ export interface Outcome {
   isDone: boolean;
 }
 
+/** A file as it was when it got its new name. */
+type Linked = Pick<FileInfo, "name" | "cid" | "modifiedAt">;
+
 /** An order under way. */
 interface Work<Given extends Order = Order> {
   readonly pool: Pool;
@@ -194,7 +197,7 @@ async function transferFolder(work: Transfer, pair: Pair): Promise<void> {
   const begunAt = order.isMove ? await moveBegunAt(pool, pair) : undefined;
   if (begunAt === undefined) await begin(work, pair);
   const stayed = outcome.stayed.length;
-  const linked: Pick<FileInfo, "name" | "cid">[] = [];
+  const linked: Linked[] = [];
   for await (const page of pagesOf(pool, pair.from)) {
     linked.push(...await linkPage(work, { ...pair, page, begunAt }));
     if (hasEnded(work)) return;
@@ -214,7 +217,9 @@ async function transferFolder(work: Transfer, pair: Pair): Promise<void> {
   const mark = linked.find(({ name }) => name === pair.from);
   if (mark !== undefined && outcome.stayed.length === stayed) await removeMoved(work, mark);
   else {
-    await pool.setHeaders(pair.from, ({ [moveHeader]: _id, ...others }) => others);
+    // Another order for these folders may have taken the mark away.
+    const unmarked = pool.setHeaders(pair.from, ({ [moveHeader]: _id, ...others }) => others);
+    await undefinedIf("not_found", unmarked);
     await dropImplied(pair.from, pool);
   }
   await dropImplied(pair.to, pool);
@@ -241,7 +246,7 @@ async function linkPage(
     readonly page: readonly FileInfo[];
     readonly begunAt: number | undefined;
   },
-): Promise<readonly Pick<FileInfo, "name" | "cid">[]> {
+): Promise<readonly Linked[]> {
   const { pool, order } = work;
   const targetOf = ({ name }: FileInfo) => (to + name.slice(from.length)).normalize("NFC");
   const found = new Map((await pool.find(page.map(targetOf))).items.map((one) => [one.name, one]));
@@ -256,8 +261,13 @@ async function linkPage(
     if (there !== undefined && !isFolder(target)) {
       // An earlier turn may have linked this file, and one of its two names has changed since.
       const wasLinked = isSinceBegin(there);
-      if (wasLinked && await hasHeld(pool, target, file)) return void linked.push(file);
-      const mayReplace = wasLinked && await hasHeld(pool, file.name, there) ||
+      const hasOldChanged = wasLinked && await hasHeld(pool, file.name, there);
+      // Each name has held the other's content if an earlier version was restored.
+      const isOldLater = hasOldChanged && file.modifiedAt > there.modifiedAt;
+      if (wasLinked && !isOldLater && await hasHeld(pool, target, file)) {
+        return void linked.push(file);
+      }
+      const mayReplace = hasOldChanged ||
         order.onTaken === "replace" && there.modifiedAt <= (begunAt ?? Infinity);
       if (!mayReplace) throw taken(target);
     }
@@ -266,7 +276,7 @@ async function linkPage(
     await link(work, { file, to: target, condition: { kind: "judged", allows } });
     linked.push(file);
   });
-  return linked.map(({ name, cid }) => ({ name, cid }));
+  return linked.map(({ name, cid, modifiedAt }) => ({ name, cid, modifiedAt }));
 }
 
 async function link(
@@ -292,13 +302,18 @@ async function link(
   });
 }
 
-/** Deletes an old name, unless its file has changed since it got the new one. */
+/**
+ * Deletes an old name, unless its record has changed since the file got the new one. Equal content
+ * is not enough: somebody may have moved the file back.
+ */
 async function removeMoved(
   { pool, order }: Work,
-  { name, cid }: Pick<FileInfo, "name" | "cid">,
+  { name, cid, modifiedAt }: Linked,
   movedTo?: string,
 ): Promise<void> {
-  const allows = (current: KnownFile | undefined) => current?.name === name && current.cid === cid;
+  const allows = (current: KnownFile | undefined) =>
+    current?.name === name && current.cid === cid &&
+    (isFolder(name) || current.modifiedAt === modifiedAt);
   const condition = guarded(order, { kind: "judged", allows });
   await undefinedIf(
     "not_found",

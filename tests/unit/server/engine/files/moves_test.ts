@@ -89,6 +89,41 @@ Deno.test("moveAll() loses no change that either name got between two turns", ()
     await assert.rejects(move({}), { code: "exists" }, "that move has ended");
   }));
 
+Deno.test("moveAll() keeps an earlier version that was restored between two turns", () =>
+  withBench(async ({ put, all, move }) => {
+    for (const text of ["good", "bad"]) await put("a/1", text);
+    await move({ goesOn: only(1) });
+    await put("a/1", "good");
+    await move({});
+    assert.deepEqual(await all(), ["b/1=good"]);
+  }));
+
+Deno.test("moveAll() keeps a file that is moved back before its old name is deleted", async () => {
+  for (const [from, to] of [["a/1", "b/1"], ["a/", "b/"]] as const) {
+    await withBench(async ({ put, all, pool }) => {
+      await put("a/1", "only copy");
+      const order = { onTaken: "replace", caller: {} } as const;
+      let back: Promise<unknown> | undefined;
+      const remove: Pool["remove"] = async (name, options) => {
+        await (back ??= moveAll(pool, { ...order, pairs: [{ from: to, to: from }] }));
+        await pool.remove(name, options);
+      };
+      await moveAll({ ...pool, remove }, { ...order, pairs: [{ from, to }] });
+      assert.deepEqual((await all()).filter((line) => line.includes("1")), ["a/1=only copy"]);
+    });
+  }
+});
+
+Deno.test("remove() puts a moved file into the trash when its new name has lost it", () =>
+  withBench(async ({ put, pool }) => {
+    // The steps of two clients that rename a file in opposite directions.
+    for (const name of ["a", "b"]) await put(name, "only copy");
+    await pool.remove("a", { moved: true, movedTo: "b" });
+    assert.deepEqual((await pool.deleted({ limit: 9 })).items, []);
+    await pool.remove("b", { moved: true, movedTo: "a" });
+    assert.deepEqual((await pool.deleted({ limit: 9 })).items.map(({ name }) => name), ["b"]);
+  }));
+
 Deno.test("moveAll() merges folders over several turns, and replaces only when told to", async () => {
   for (const onTaken of ["keep", "replace"] as const) {
     await withBench(async ({ put, all, move }) => {
