@@ -112,6 +112,8 @@ Deno.test("no route tells anything about a record with a secret", () =>
     for (const request of lists) {
       assert.doesNotMatch((await send(...request)).text, /hunter2|alic[ei]|alibaba/, request[0]);
     }
+    const trash = JSON.parse((await send("GET /api/trash?prefix=.skyring/&limit=1")).text);
+    assert.deepEqual(trash, { items: [], next: null }, "a cursor has the name of its record");
     assert.deepEqual((await own.get(users, "alice"))?.value, { hash: "hunter2" });
   }));
 

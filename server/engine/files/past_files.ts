@@ -49,9 +49,9 @@ export function createPastFiles(
     async deleted({ prefix = "", after, limit }): Promise<TrashPage> {
       await ports.assertReadable();
       const afterMs = now() - keepVersionsMs;
-      const entries = catalog.deleted("file", { prefix, after, afterMs, limit });
+      const hidden = hiddenFrom(prefix);
+      const entries = catalog.deleted("file", { prefix, after, afterMs, limit, hidden });
       const items = entries.flatMap(({ key: { name }, value }): DeletedFile[] => {
-        if (name.startsWith(hiddenFrom(prefix))) return [];
         const [file] = versionsIn(value.body);
         if (file === undefined || keptUntil(file, true) <= now()) return []; // it was moved
         return [{ ...file, name, deletedAt: file.replacedAt, keptUntil: keptUntil(file, true) }];

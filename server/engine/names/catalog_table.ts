@@ -176,7 +176,7 @@ export function readBodyBytes(
 }
 
 /** Which tombstones to read: those below a prefix, and made after a wall time. */
-export interface DeletedPage {
+export interface DeletedPage extends Pick<NamePage, "hidden"> {
   readonly prefix: string;
   readonly afterMs: number;
   /** The stamp and name of the last one of the page before. */
@@ -188,13 +188,13 @@ export interface DeletedPage {
 export function readDeleted(
   database: Database,
   kind: RecordKind,
-  { prefix, afterMs, after, limit }: DeletedPage,
+  { prefix, afterMs, after, limit, hidden = "" }: DeletedPage,
 ): CatalogEntry[] {
   const [beforeMs, name] = after ?? [Number.MAX_SAFE_INTEGER, ""];
   const rows = database.read<Row>(
     `SELECT ${columns} FROM catalog INDEXED BY catalog_deleted
        WHERE deleted = 1 AND stamp_ms > ? AND (stamp_ms, name) < (?, ?) AND kind = ?
-       AND name >= ? AND name < ? AND length(body) > 0
+       AND name >= ? AND name < ? AND length(body) > 0 ${notHidden}
        ORDER BY stamp_ms DESC, name DESC LIMIT ?`,
     afterMs,
     beforeMs,
@@ -202,6 +202,7 @@ export function readDeleted(
     kind,
     prefix,
     beyondPrefix(prefix),
+    ...rangeOf(hidden),
     limit,
   );
   return rows.map(entryOf);

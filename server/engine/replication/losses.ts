@@ -5,6 +5,7 @@ import { SkyringError } from "../../../shared/base/errors.ts";
 import type { Cid, NodeId } from "../../../shared/base/ids.ts";
 import { haveCidsMax, slotCount } from "../../../shared/base/limits.ts";
 import type { CatalogEntry } from "../../../shared/names/catalog_entry.ts";
+import { ownFolders } from "../../../shared/names/own_names.ts";
 import { type Content, contentKinds, contentsOf } from "../../../shared/replication/contents.ts";
 import { allSlots, decidersOf } from "../../../shared/ring/placement.ts";
 import { majority } from "../../../shared/consensus/roster_change.ts";
@@ -121,10 +122,12 @@ async function hasAny(
 /** All live records with content, page by page. */
 function* entriesOf(catalog: Pick<Catalog, "names">): Generator<CatalogEntry> {
   for (const kind of contentKinds) {
+    // Records with secrets have no content to lose, and no report may name them.
+    const hidden = kind === "file" ? ownFolders.secret : undefined;
     let page: readonly CatalogEntry[] | undefined;
     do {
       const after = page?.at(-1)?.key.name;
-      page = catalog.names(kind, { prefix: "", after, limit: pageRecords });
+      page = catalog.names(kind, { prefix: "", after, limit: pageRecords, hidden });
       yield* page;
     } while (page.length === pageRecords);
   }

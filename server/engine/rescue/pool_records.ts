@@ -9,6 +9,7 @@ import { checkOldName } from "../../../shared/base/name.ts";
 import { offeredAt, offeredOver, offerOf } from "../../../shared/consensus/offer.ts";
 import type { RecordKey } from "../../../shared/consensus/value.ts";
 import { keyFault } from "../../../shared/names/key_record.ts";
+import { isSecretName, ownFolders } from "../../../shared/names/own_names.ts";
 import { isPage } from "../../../shared/sets/member_page.ts";
 import { checkSetId, ownerOfPage } from "../../../shared/sets/set_record.ts";
 import { forEachConcurrent } from "../../platform/work/semaphore.ts";
@@ -69,9 +70,10 @@ export function createPoolRecords(ports: PoolRecordsPorts): PoolRecords {
         const text = "Cannot list all records: this node may lack some of them now";
         throw new SkyringError("unavailable", text, { retriable: true });
       }
-      const entries = ports.catalog.page({ after, limit });
+      const entries = ports.catalog.page({ after: pastSecrets(after), limit });
       const items = await mapConcurrent(entries, (entry) => savedOf(ports, entry));
-      return { items: items.flatMap((item) => item ?? []), next: entries.at(-1)?.key ?? null };
+      const next = pastSecrets(entries.at(-1)?.key ?? null);
+      return { items: items.flatMap((item) => item ?? []), next };
     },
     async restore(records, options) {
       await ports.assertReadable();
@@ -87,6 +89,12 @@ export function createPoolRecords(ports: PoolRecordsPorts): PoolRecords {
       });
     },
   };
+}
+
+/** A cursor must neither name a record with a secret, nor let a caller search among them. */
+function pastSecrets(key: RecordKey | null): RecordKey | null {
+  const isSecret = key?.kind === "file" && isSecretName(key.name);
+  return isSecret ? { kind: "file", name: `${ownFolders.secret}\u{10FFFF}` } : key;
 }
 
 async function mapConcurrent<Item, Result>(

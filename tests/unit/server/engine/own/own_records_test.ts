@@ -1,0 +1,38 @@
+// Parts of the engine that walk the whole catalog must not name a record with a secret.
+
+import assert from "node:assert/strict";
+import { recordKeyOf, registerKey } from "../../../../../shared/consensus/register_key.ts";
+import type { RecordKey } from "../../../../../shared/consensus/value.ts";
+import { ownFolders } from "../../../../../shared/names/own_names.ts";
+import { createPool } from "../../../../../server/engine/files/pool_service.ts";
+import { filesWith } from "../../../../../server/engine/replication/losses.ts";
+import { createPoolRecords } from "../../../../../server/engine/rescue/pool_records.ts";
+import { withPoolPorts } from "../files/real_pool.ts";
+
+const unused = () => Promise.reject(new Error("not used by this test"));
+
+Deno.test("neither the cursors of a backup nor the list of damaged files name a secret", () =>
+  withPoolPorts(Date.now, async (ports) => {
+    const own = createPool({ ...ports, isOwn: true });
+    for (const name of [".a", `${ownFolders.secret}alice`, `${ownFolders.secret}bob`, "z"]) {
+      await own.push(new Blob([]).stream(), { name });
+    }
+    const records = createPoolRecords({
+      ...ports,
+      records: { ...ports.records, decided: unused },
+      offers: { operate: unused },
+    });
+    const names: string[] = [];
+    let after: RecordKey | null = null;
+    do {
+      const { items, next } = await records.page({ after, limit: 1 });
+      names.push(...items.map(({ key }) => key.name));
+      assert.doesNotMatch(next?.name ?? "", /alice|bob/);
+      after = next && (recordKeyOf(registerKey(next)) ?? null);
+    } while (after !== null);
+    assert.deepEqual(names, [".a", "z"]);
+
+    const cids = new Set([(await own.stat("z")).cid]);
+    const damaged = await filesWith({ ...ports, loadInner: unused }, { cids, withinMs: 60_000 });
+    assert.deepEqual(damaged.files, [".a", "z"]);
+  }));
