@@ -130,9 +130,15 @@ export class CopyCounter {
 
   /** Members that answer and lack nothing. */
   #whole(): NodeId[] {
-    const { roster, ring, lacksNothing } = this.#options;
+    const { roster, lacksNothing } = this.#options;
     return (roster()?.members ?? []).map(({ id }) => id)
-      .filter((id) => ring.isUsable(id) && lacksNothing(id));
+      .filter((id) => this.#answers(id) && lacksNothing(id));
+  }
+
+  /** A member that answers only others still has its copies, and counts its own slots. */
+  #answers(id: NodeId): boolean {
+    const { ring, stateOf } = this.#options;
+    return ring.isUsable(id) || stateOf(id) === "alive";
   }
 
   #progress(): string {
@@ -228,8 +234,8 @@ export class CopyCounter {
   #counts(slot: Slot): boolean {
     const { ring } = this.#options;
     const [first] = ring.placement().ownersOf(slot, 1);
-    if (first !== undefined && ring.isUsable(first)) return first === ring.self;
-    for (const id of ring.placement().walk(slot)) if (ring.isUsable(id)) return id === ring.self;
+    if (first !== undefined && this.#answers(first)) return first === ring.self;
+    for (const id of ring.placement().walk(slot)) if (this.#answers(id)) return id === ring.self;
     return false;
   }
 
@@ -243,7 +249,8 @@ export class CopyCounter {
     const asked = new Map<NodeId, Counted[]>();
     for (const block of blocks) {
       for (const id of peersOf(block)) {
-        if (!ring.isUsable(id)) continue;
+        if (!this.#answers(id)) continue;
+        if (!ring.isUsable(id)) return false;
         const some = asked.get(id) ?? [];
         some.push(block);
         asked.set(id, some);

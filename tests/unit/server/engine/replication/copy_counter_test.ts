@@ -112,3 +112,15 @@ Deno.test("CopyCounter publishes nothing when a member does not answer the quest
     const counts = [0, 1, 2].map((at) => upkeep.at(at).service.copies());
     assert.ok(counts.includes(undefined), "those that share blocks with it have no count");
   }));
+
+Deno.test("CopyCounter misses no copy when two members cannot reach each other", () =>
+  inVirtualTime(async (clock) => {
+    const upkeep = createUpkeepPool(clock, 4);
+    await upkeep.push("a", content(4 << 20));
+    await upkeep.runAll("references", "repair");
+    upkeep.at(2).cutFrom.add(upkeep.at(3).node.id);
+    upkeep.at(3).cutFrom.add(upkeep.at(2).node.id);
+    await upkeep.runAll("copies");
+    const counted = countsOf(upkeep, 1);
+    assert.deepEqual([counted?.blocks, counted?.short], [truth(upkeep), 0]);
+  }));

@@ -40,6 +40,8 @@ export interface UpkeepNode {
   quietMs: number | undefined;
   /** Whether others can compare their catalogs with its. */
   compares: boolean;
+  /** Members that answer the others, and not this node. */
+  readonly cutFrom: Set<NodeId>;
   /** Its brake, which has no doubt until a test replaces the methods. */
   readonly brake: Brake;
   /** Runs a loop's steps until it has no more to do now. */
@@ -203,8 +205,11 @@ function makeNode(
   const base = pool.ports(parts.at);
   const fullMembers = () =>
     new Set(pool.nodes.filter(({ store }) => store.use().full).map(({ id }) => id));
-  const ring = { ...base.ring, placement: () => placement(roster()), fullMembers };
+  const cutFrom = new Set<NodeId>();
+  const isUsable = (id: NodeId) => base.ring.isUsable(id) && !cutFrom.has(id);
+  const ring = { ...base.ring, placement: () => placement(roster()), fullMembers, isUsable };
   const state = {
+    cutFrom,
     writable: true,
     quietMs: 0 as number | undefined,
     compares: true,
