@@ -165,7 +165,6 @@ Deno.test("the files of a single node come out, whatever breaks", (test) =>
       await store(node, "typed", "later");
       assert.match(await type(node, [...backup, "--restore"]), /^restored 0 files/m);
       assert.equal(await send(node, "GET /api/files/typed"), "later");
+      await earlierRun(node);
     });
-
-    await test.step("--at restores an earlier run", () => earlierRun(node));
   }));
