@@ -197,8 +197,9 @@ Deno.test("cluster runs its gateway in another process, which may start no progr
     const rights = Deno.readTextFileSync(`/proc/${first}/cmdline`).split("\0")
       .filter((arg) => arg.startsWith("--allow") || arg === "-A");
     assert.deepEqual(rights.map((right) => right.split("=")[0]), [
-      ...["--allow-net", "--allow-env", "--allow-read", "--allow-write"],
+      ...["--allow-net", "--allow-sys", "--allow-env", "--allow-read", "--allow-write"],
     ]);
+    assert.ok(rights.includes("--allow-sys=homedir"), "only for the ~ in its settings");
     assert.ok(rights.includes(`--allow-write=${join(cluster.folder, "gateway")}`));
     Deno.kill(first, "SIGKILL");
     await allGone([first]);

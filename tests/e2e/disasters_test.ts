@@ -128,9 +128,13 @@ Deno.test("the files of a single node come out, whatever breaks", (test) =>
     });
 
     await test.step("the collector waits for a file that no snapshot has", async () => {
-      await until("a snapshot", () =>
-        [...Deno.readDirSync(join(node.data, "snapshots"))]
-          .some(({ name }) => name.endsWith(".records")));
+      // The folder comes with the first snapshot.
+      const files = () =>
+        Array.fromAsync(Deno.readDir(join(node.data, "snapshots"))).catch(() => []);
+      await until(
+        "a snapshot",
+        async () => (await files()).some(({ name }) => name.endsWith(".records")),
+      );
       await store(node, "late", "after the snapshot");
       await node.kill();
       removeDatabase(node);
