@@ -8,6 +8,23 @@ import type { Program } from "../e2e/node_child.ts";
 import { testToken } from "../http/token_fetch.ts";
 import { type Cli, succeed } from "./releases.ts";
 
+/** Moves a folder by the present command line at a node that has no route for moves. */
+export async function moveAtEarlierNode(cli: Cli, folder: string): Promise<void> {
+  await Deno.mkdir(join(folder, "café/in"), { recursive: true });
+  for (const name of ["a.txt", "in/b.txt"]) {
+    await Deno.writeTextFile(join(folder, "café", name), name);
+  }
+  await cli("push", "-r", "café");
+  // macOS completes names in this form.
+  assert.match(await cli("mv", "café".normalize("NFD"), "moved"), /moved 2 files/);
+  const { items } = JSON.parse(await cli("ls", "--json"));
+  const names: string[] = items.map(({ name }: { name: string }) => name);
+  assert.deepEqual(
+    names.filter((name) => /^(café|moved)\/.*[^/]$/.test(name)),
+    ["moved/a.txt", "moved/in/b.txt"],
+  );
+}
+
 /** Runs the verbs that talk to a node, and checks what each prints. */
 export async function useCommandLine(cli: Cli, folder: string): Promise<void> {
   await Deno.mkdir(join(folder, "cli"));

@@ -10,7 +10,13 @@ import { NodePool } from "../e2e/node_pool.ts";
 import { until } from "../e2e/until.ts";
 import { needing } from "../gate/needs.ts";
 import { BusyClients } from "./busy_clients.ts";
-import { flagsOf, missingIn, useClientLibrary, useCommandLine } from "./earlier_programs.ts";
+import {
+  flagsOf,
+  missingIn,
+  moveAtEarlierNode,
+  useClientLibrary,
+  useCommandLine,
+} from "./earlier_programs.ts";
 import { cliOf, lastRelease, presentProgram, programOf } from "./releases.ts";
 import { ask, noHarm } from "./stored_things.ts";
 
@@ -54,6 +60,11 @@ Deno.test({
         for (const node of pool.nodes.slice(1)) await restart(node, withFeature);
       });
       await step("one node goes back one release", () => restart(pool.node(2), old));
+      await step(
+        "the present command line moves a folder through that node",
+        () =>
+          moveAtEarlierNode(cliOf(presentProgram, { ...user, url: pool.node(2).url }), user.folder),
+      );
       await step("a feature is refused while a member lacks it, also a stopped one", async () => {
         const refusal = /Upgrade and start n2 \(0\.1\.0\)$/;
         assert.match(await useFeature(pool.node(0)), refusal);

@@ -73,11 +73,13 @@ export async function moveEach(
     throw new SkyringError("exists", `Cannot use ${to}: the name is taken`);
   }
   const stayed: Moved["stayed"][number][] = [];
+  // A node also lists the folder in its other Unicode form, which has another length.
+  const depth = from.split("/").length - 1;
   let [count, isThere] = [0, false];
   for await (const file of files.list(from, listed)) {
     isThere = true;
     try {
-      await rename(file, to + file.name.slice(from.length));
+      await rename(file, to + file.name.split("/").slice(depth).join("/"));
       if (!file.name.endsWith("/")) count++;
       onProgress?.(count);
     } catch (error) {
