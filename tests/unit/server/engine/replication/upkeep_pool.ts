@@ -182,6 +182,17 @@ export function createUpkeepPool(
   };
 }
 
+/** How one node sees the members. */
+function ringOf({ pool, at, roster }: { pool: TestPool; at: number; roster: () => Roster }) {
+  const { ring } = pool.ports(at);
+  const fullMembers = () =>
+    new Set(pool.nodes.filter(({ store }) => store.use().full).map(({ id }) => id));
+  const cutFrom = new Set<NodeId>();
+  const isUsable = (id: NodeId) => ring.isUsable(id) && !cutFrom.has(id);
+  const placed = () => placement(roster());
+  return { cutFrom, ring: { ...ring, placement: placed, fullMembers, isUsable } };
+}
+
 function makeNode(
   parts: {
     readonly pool: TestPool;
@@ -203,11 +214,7 @@ function makeNode(
     service.lost(cid, bytes);
   });
   const base = pool.ports(parts.at);
-  const fullMembers = () =>
-    new Set(pool.nodes.filter(({ store }) => store.use().full).map(({ id }) => id));
-  const cutFrom = new Set<NodeId>();
-  const isUsable = (id: NodeId) => base.ring.isUsable(id) && !cutFrom.has(id);
-  const ring = { ...base.ring, placement: () => placement(roster()), fullMembers, isUsable };
+  const { ring, cutFrom } = ringOf(parts);
   const state = {
     cutFrom,
     writable: true,
