@@ -65,7 +65,7 @@ Deno.test("isNewPool() is false where only the first node lost its data", async 
   for (const [index, isNew] of [[0, true], [2, false]] as const) {
     const folder = plan.nodes[index]?.folder ?? "";
     await Deno.mkdir(folder);
-    await Deno.writeTextFile(`${folder}/skyring.db`, "");
+    await Deno.writeTextFile(`${folder}/skyring.db`, "SQLite format 3");
     assert.equal(await isNewPool(plan), isNew);
   }
 });
