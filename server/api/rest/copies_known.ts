@@ -21,13 +21,14 @@ export function copiesKnown(services: Pick<Services, "status" | "nodes" | "now">
   return isSettled(services.status(), services.nodes(), services.now());
 }
 
-/** The same for lists. A node that knows the copies is asked again after a second. @throws never */
+/** For answers of the API. A node that knows the copies is asked again after a second. */
 export function createCopiesKnown(services: Parameters<typeof copiesKnown>[0]): () => boolean {
   let knownUntil = -Infinity;
   return () => {
     const now = services.now();
     if (now < knownUntil && now >= knownUntil - againMs) return true;
-    const known = copiesKnown(services);
+    // A node without peers counts only its own copies. A program must not take that for a loss.
+    const known = services.status().phase.phase !== "looking for peers" && copiesKnown(services);
     if (known) knownUntil = now + againMs;
     return known;
   };
