@@ -2,7 +2,6 @@
 // others. Only its own ones count as votes for lists (voted_changes.ts).
 
 import type { NodeId } from "../../../shared/base/ids.ts";
-import { sameBallot } from "../../../shared/consensus/ballot.ts";
 import type {
   ConsensusInput,
   ConsensusMessage,
@@ -10,14 +9,15 @@ import type {
 } from "../../../shared/consensus/consensus_port.ts";
 
 /**
- * A change that the sender makes now; undefined for other messages. A value that it repeats keeps
- * its stamp, which may come from a clock that has been corrected since.
+ * A change that the sender has made since its start; undefined for other messages. A value of an
+ * earlier start keeps its stamp when it is repeated, though the clock may have been corrected: a
+ * node starts again when its clock is set far back.
  */
 export function ownChange(from: NodeId, message: ConsensusMessage) {
   const made = changeBy(from, message);
   const { body } = message;
-  const isRepeated = body.kind === "accept" && !sameBallot(body.ballot, made?.version ?? null);
-  return isRepeated ? undefined : made;
+  const isOfEarlierStart = body.kind === "accept" && body.ballot[3] !== made?.version[3];
+  return isOfEarlierStart ? undefined : made;
 }
 
 function changeBy(from: NodeId, { body }: ConsensusMessage) {
