@@ -8,7 +8,7 @@
 // a while, all nodes start afresh.
 //
 // A small push is in a hurry. Once a block has two copies, a further node gets
-// a second, or almost no time if it was too slow for that lately (slow_nodes.ts).
+// less time than otherwise, and almost none if it was too slow for that lately (slow_nodes.ts).
 //
 // A long push tries such a node again, after a rest that doubles each time. Otherwise one stall
 // would send all further blocks to stand-ins, and repair would write them a second time.

@@ -61,6 +61,7 @@ export class SentCopies {
   readonly #sweeper: Promise<void>;
   /** When the first block began to go to nodes, if none had it before. */
   #firstSentAt = -Infinity;
+  #hasAll = false;
 
   constructor(ports: HoldersPorts, options: SendOptions) {
     this.#ports = ports;
@@ -81,6 +82,11 @@ export class SentCopies {
     const row = this.#ledger.add(cid);
     for (const id of holders) this.#ledger.confirm(row, id);
     return row;
+  }
+
+  /** No more blocks come. If they are few, they do not wait long for a slow node. */
+  noteLast(): void {
+    this.#hasAll = true;
   }
 
   /**
@@ -250,7 +256,7 @@ export class SentCopies {
     while (!signal.aborted) {
       const hurries = isSmall() && slow?.any(clock.now()) === true;
       await clock.sleep(hurries ? slowPatienceMs : sweepMs, signal);
-      this.#lanes.sweep({ isSmall: isSmall() });
+      this.#lanes.sweep({ isSmall: this.#hasAll && isSmall() });
     }
   }
 }

@@ -4,7 +4,7 @@
 import type { NodeId } from "../../../shared/base/ids.ts";
 
 /** How long a write that has enough copies waits for a further one, and from a slow node. */
-const patienceMs = 1_000;
+const patienceMs = 1_500;
 export const slowPatienceMs = 25;
 /** A node gets its full time again this long after it was last too slow for that. */
 const rememberedMs = 30_000;

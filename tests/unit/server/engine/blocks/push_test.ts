@@ -195,7 +195,7 @@ Deno.test("pushBytes() does not wait for the slowest of three once it knows that
       return { least, ms: clock.now() - startedAt };
     };
     const [first, second] = [await write(100), await write(101)];
-    assert.ok(first.least === 2 && first.ms < 1_600, JSON.stringify(first));
+    assert.ok(first.least === 2 && first.ms < 2_000, JSON.stringify(first));
     assert.ok(second.least === 2 && second.ms < 200, JSON.stringify(second));
     syncMs = 0;
     assert.equal((await write(102)).least, 3);
