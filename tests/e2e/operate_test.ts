@@ -186,10 +186,13 @@ async function resizes(a: NodeChild, b: NodeChild): Promise<void> {
 
 /** Told by another to leave, killed as soon as it began, started again: it goes on leaving. */
 async function leavesThroughKill(a: NodeChild, leaver: NodeChild): Promise<void> {
-  const dry = await call("POST", `${a.url}/api/nodes/${leaver.name}/leave?dry-run=1`);
-  assert.equal(dry.status, 200, JSON.stringify(dry.json));
-  assert.deepEqual([dry.json.plan.remaining, dry.json.plan.below], [4, 0]);
-  assert.ok(dry.json.plan.blocks > 0 && dry.json.plan.bytes > 10 * MB);
+  // If the leaver was slow during the pushes, its next owners have copies until those are trimmed.
+  await until("a plan that moves its blocks", async () => {
+    const dry = await call("POST", `${a.url}/api/nodes/${leaver.name}/leave?dry-run=1`);
+    assert.equal(dry.status, 200, JSON.stringify(dry.json));
+    assert.deepEqual([dry.json.plan.remaining, dry.json.plan.below], [4, 0]);
+    return dry.json.plan.blocks > 0 && dry.json.plan.bytes > 10 * MB;
+  }, { everyMs: 1_000 });
   const told = await call("POST", `${a.url}/api/nodes/${leaver.name}/leave`);
   assert.equal(told.status, 202, JSON.stringify(told.json));
   await leaver.kill();
