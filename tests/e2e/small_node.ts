@@ -5,8 +5,11 @@
 
 import { runNodeProcess } from "../../server/apps/node/node_process.ts";
 import { tlsOf } from "../../server/apps/launch/process_config.ts";
+import { databaseFile } from "../../server/platform/disk/renewal.ts";
 
 const code = await runNodeProcess(({ config, seat }) => {
+  // A used folder without a database is refused.
+  Deno.writeTextFileSync(`${seat.lock.folder}/${databaseFile}`, "no real database");
   const exited = Promise.withResolvers<number>();
   const server = Deno.serve({
     hostname: config.host,
