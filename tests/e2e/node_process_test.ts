@@ -76,8 +76,7 @@ Deno.test("node says how to reach it, is found, and ends by SIGTERM", async () =
 
 Deno.test("node refuses a data folder that another one has, and gets it after kill -9", async () => {
   await withNode([], async ({ child }, folder) => {
-    // The small node has no database, so its folder looks as if its data were lost.
-    const second = await nodeCommand(folder, ["--data=d", "--port=0", "--new-pool"]).output();
+    const second = await nodeCommand(folder, ["--data=d", "--port=0"]).output();
     assert.equal(second.code, 2);
     const text = new TextDecoder().decode(second.stderr);
     assert.match(
