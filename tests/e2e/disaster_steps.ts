@@ -8,6 +8,12 @@ import { commandsOf } from "../manual/pages.ts";
 import { assertSameBytes, bytesOf, store } from "./content.ts";
 import { checkout, filePath, type NodeChild } from "./node_child.ts";
 import { until } from "./until.ts";
+import config from "../../deno.json" with { type: "json" };
+
+/** The rights of `deno task cli`, which has the fewest of all ways to run a verb. */
+const cliRights = config.tasks.cli.command.split(" ").filter((word) =>
+  /^--(allow|ignore)-/.test(word)
+);
 
 /** Files by name: one of several blocks, small ones, and an empty one. */
 export const files: ReadonlyMap<string, Uint8Array<ArrayBuffer>> = new Map([
@@ -55,7 +61,7 @@ export async function skyring(
 ): Promise<{ readonly code: number; readonly text: string }> {
   const { folder } = node.options;
   const { code, stdout, stderr } = await new Deno.Command(Deno.execPath(), {
-    args: ["run", "--quiet", "-A", "--no-check", "server/apps/cli/main.ts", ...words],
+    args: ["run", "--quiet", ...cliRights, "--no-check", "server/apps/cli/main.ts", ...words],
     cwd: checkout,
     env: {
       SKYRING_CWD: folder,

@@ -127,32 +127,7 @@ Deno.test("the files of a single node come out, whatever breaks", (test) =>
       assert.deepEqual(await shown(node), before);
     });
 
-    await test.step("the collector waits for a file that no snapshot has", async () => {
-      // The folder comes with the first snapshot.
-      const files = () =>
-        Array.fromAsync(Deno.readDir(join(node.data, "snapshots"))).catch(() => []);
-      await until(
-        "a snapshot",
-        async () => (await files()).some(({ name }) => name.endsWith(".records")),
-      );
-      await store(node, "late", "after the snapshot");
-      await node.kill();
-      removeDatabase(node);
-      assert.match(await refusal(node), /but no database/);
-      const said = node.output().length;
-      await type(node, commandsFor("The only database is damaged")[0]);
-      await assertFilled(node);
-      await until("the warning", () => node.output().slice(said).includes("collector_waits"));
-      assert.match((await skyring(node, "collect")).text, /lost their names without a delete/);
-      for (const line of commandsFor("The collector waits", { saved: "found" })) {
-        await type(node, line);
-      }
-      const found = join(pool.folder, "found/lost+found");
-      const texts = [...Deno.readDirSync(found)].map(({ name }) =>
-        Deno.readTextFileSync(join(found, name))
-      );
-      assert.ok(texts.includes("after the snapshot"));
-    });
+    await test.step("the collector waits for a file that no snapshot has", () => lateFile(node));
 
     await test.step("a disk is not mounted, and the backup fills a new pool", async () => {
       await node.stop();
@@ -172,3 +147,29 @@ Deno.test("the files of a single node come out, whatever breaks", (test) =>
       await earlierRun(node);
     });
   }));
+
+async function lateFile(node: NodeChild): Promise<void> {
+  // The folder comes with the first snapshot.
+  const files = () => Array.fromAsync(Deno.readDir(join(node.data, "snapshots"))).catch(() => []);
+  await until(
+    "a snapshot",
+    async () => (await files()).some(({ name }) => name.endsWith(".records")),
+  );
+  await store(node, "late", "after the snapshot");
+  await node.kill();
+  removeDatabase(node);
+  assert.match(await refusal(node), /but no database/);
+  const said = node.output().length;
+  await type(node, commandsFor("The only database is damaged")[0]);
+  await assertFilled(node);
+  await until("the warning", () => node.output().slice(said).includes("collector_waits"));
+  assert.match((await skyring(node, "collect")).text, /lost their names without a delete/);
+  for (const line of commandsFor("The collector waits", { saved: "found" })) {
+    await type(node, line);
+  }
+  const found = join(node.options.folder, "found/lost+found");
+  const texts = [...Deno.readDirSync(found)].map(({ name }) =>
+    Deno.readTextFileSync(join(found, name))
+  );
+  assert.ok(texts.includes("after the snapshot"));
+}

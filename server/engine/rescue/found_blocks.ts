@@ -36,7 +36,8 @@ const pageRows = 1_000;
 export class FoundBlocks implements Disposable {
   /** Copies that did not match their CID or could not be read. */
   badCopies = 0;
-  readonly #database = new DatabaseSync("");
+  /** Its tables are TEMP, so that they spill into a file. Deno opens "" only with all rights. */
+  readonly #database = new DatabaseSync(":memory:");
   readonly #paths: string[] = [];
   readonly #add: StatementSync;
   readonly #find: StatementSync;
@@ -45,10 +46,10 @@ export class FoundBlocks implements Disposable {
 
   constructor() {
     this.#database.exec(`
-      PRAGMA journal_mode = OFF;
-      CREATE TABLE copy (cid TEXT, file INTEGER, offset INTEGER, bytes INTEGER, held BLOB);
+      PRAGMA temp_store = FILE; PRAGMA temp.journal_mode = OFF;
+      CREATE TEMP TABLE copy (cid TEXT, file INTEGER, offset INTEGER, bytes INTEGER, held BLOB);
       CREATE INDEX copy_cid ON copy (cid);
-      CREATE TABLE claimed (cid TEXT PRIMARY KEY) WITHOUT ROWID; BEGIN`);
+      CREATE TEMP TABLE claimed (cid TEXT PRIMARY KEY) WITHOUT ROWID; BEGIN`);
     this.#add = this.#database.prepare("INSERT INTO copy VALUES (?, ?, ?, ?, ?)");
     this.#find = this.#database.prepare("SELECT rowid AS id, * FROM copy WHERE cid = ?");
     this.#drop = this.#database.prepare("DELETE FROM copy WHERE rowid = ?");

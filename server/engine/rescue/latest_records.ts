@@ -7,13 +7,14 @@ import type { SavedRecord } from "./saved_record.ts";
 
 /** Records by key. Methods throw errors of the temporary database. */
 export class LatestRecords implements Disposable {
-  readonly #database = new DatabaseSync("");
+  /** Its tables are TEMP, so that they spill into a file. Deno opens "" only with all rights. */
+  readonly #database = new DatabaseSync(":memory:");
   readonly #add: StatementSync;
 
   constructor() {
     this.#database.exec(`
-      PRAGMA journal_mode = OFF;
-      CREATE TABLE record (
+      PRAGMA temp_store = FILE; PRAGMA temp.journal_mode = OFF;
+      CREATE TEMP TABLE record (
         kind TEXT, name TEXT, ms INTEGER, counter INTEGER, deleted INTEGER, body BLOB, content BLOB,
         PRIMARY KEY (kind DESC, name)
       ); BEGIN`);
