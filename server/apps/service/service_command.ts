@@ -218,8 +218,8 @@ async function prepareAccount(
 /** The exit code is 0 only if there are services, and all of them run. */
 async function status({ flags, words, isSystem, home, terminal }: Order): Promise<ExitCode> {
   if (words.length > 0) throw misuse("Cannot run service status: it takes no operands");
-  // Who installed with sudo looks without it.
-  const scopes = isSystem || flags.has("user") ? [isSystem] : [false, true];
+  // A service may have been installed with sudo, or by root with --user.
+  const scopes = flags.has("system") || flags.has("user") ? [isSystem] : [false, true];
   const items = [];
   for (const isSystem of scopes) {
     const { manager } = managerOf({ isSystem, home });
