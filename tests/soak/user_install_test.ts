@@ -8,9 +8,9 @@ import { join } from "node:path";
 import { denoVersion } from "../../server/apps/launch/deno_program.ts";
 import { needing } from "../gate/needs.ts";
 import { tempFolder } from "../temp_folder.ts";
-import { freePort } from "./free_port.ts";
-import { checkout } from "./node_child.ts";
-import { until } from "./until.ts";
+import { freePort } from "../e2e/free_port.ts";
+import { checkout } from "../e2e/node_child.ts";
+import { until } from "../e2e/until.ts";
 
 const nobody = 65_534;
 const commandMsMax = 280_000;
