@@ -8,10 +8,11 @@ import { commandsOf } from "../manual/pages.ts";
 import { assertSameBytes, bytesOf, store } from "./content.ts";
 import { checkout, filePath, type NodeChild } from "./node_child.ts";
 import { until } from "./until.ts";
-import config from "../../deno.json" with { type: "json" };
+
+const config = JSON.parse(await Deno.readTextFile(`${checkout}/deno.json`));
 
 /** The rights of `deno task cli`, which has the fewest of all ways to run a verb. */
-const cliRights = config.tasks.cli.command.split(" ").filter((word) =>
+const cliRights = String(config.tasks.cli.command).split(" ").filter((word) =>
   /^--(allow|ignore)-/.test(word)
 );
 
