@@ -68,8 +68,9 @@ const rules: Partial<Record<ProblemCode, Rule>> = {
       `${name} deletes no unused blocks, because ${report.collectorWaits.reason}.`,
       "Run `skyring rescue` to see what they hold. `skyring collect --force` deletes them.",
     ],
+  // On a full disk, work fails now and then. That is the same problem, with the same remedy.
   worker_stopped: ({ name, report }) =>
-    report?.stoppedWorkers && [
+    !report?.stoppedWorkers || report.diskFull ? undefined : [
       `Background work on ${name} is paused or fails: ${listed(report.stoppedWorkers)}.`,
       "Run `skyring workers` on that node. It shows the error, and can resume a paused worker.",
     ],

@@ -95,6 +95,11 @@ const table: readonly (readonly [PoolFacts, string, string])[] = [
   ],
   [reports({ diskFull: true }), "disk_full space_low", "The disk of desk is full"],
   [
+    reports({ diskFull: true, stoppedWorkers: ["catalog sync"] }),
+    "disk_full space_low",
+    "The disk",
+  ],
+  [
     desk({ ...inPhase("full"), ...wants }, { count: short }),
     "node_full copies_missing space_low",
     "desk is full",
