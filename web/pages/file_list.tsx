@@ -76,13 +76,13 @@ export function FileTable({ view }: { readonly view: FilesView }) {
 }
 
 /** A head cell that sorts by its column. */
-function sorted(order: LevelOrder, { prefix, level, ...view }: FilesView): Column {
+function sorted(order: LevelOrder, { prefix, level, order: chosen }: FilesView): Column {
   const [look, way] = order === "name"
     ? ["", "ascending"] as const
     : ["num", "descending"] as const;
   if (level === null) return [orderNames[order], look];
   const link = <a class="sort" href={filesHref({ prefix, order })}>{orderNames[order]}</a>;
-  return [link, look, view.order === order ? way : undefined];
+  return [link, look, chosen === order ? way : undefined];
 }
 
 /** The order that an address asks for. @throws never */
