@@ -200,7 +200,8 @@ Deno.test("faults of one node reach the others: a paused worker, a clock, bad bl
     await agreed(asked, { codes: ["clock_wrong"], summary: /^The clock of n3 is 1 h.* ahead/ });
     await agreed(late, { codes: ["clock_wrong"], ready: false });
     await late.stop();
-    await agreed(asked, { codes: ["node_stopped", "copies_missing"] });
+    // With its wrong clock it has taken over no block, so the others have kept all copies.
+    await agreed(asked, { codes: ["node_stopped"] });
     assert.equal((await cli(asked, "forget", "n3")).code, 0);
     await keepsPromise(pool.nodes.slice(0, 3), { files, copies: 3 });
 
