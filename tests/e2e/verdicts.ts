@@ -90,7 +90,9 @@ async function compare(node: NodeChild, report: HealthReport, expected: Expected
   assert.equal((await node.json("/health")).ok, true);
 
   const exitCode = report.problems.some(isFault) ? 1 : 0;
-  const verbs = [["status", 0], ["doctor", exitCode], ["heal", exitCode]] as const;
+  // Scripts heal between the steps of an upgrade, so different versions do not fail `heal`.
+  const healFails = report.problems.some((one) => isFault(one) && one.code !== "version_differs");
+  const verbs = [["status", 0], ["doctor", exitCode], ["heal", healFails ? 1 : 0]] as const;
   const runs = await Promise.all(verbs.map(([verb]) => cli(node, verb, "--json")));
   for (const [index, [verb, code]] of verbs.entries()) {
     const run = runs[index];
