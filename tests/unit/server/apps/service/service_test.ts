@@ -22,7 +22,7 @@ const data = '/mnt/my disk/100% "Küche" & $x';
 function plan(words: readonly string[], sources: Partial<PlanSources> = {}) {
   return planService(words, {
     environment: {},
-    userFolder: "/work",
+    userFolder: "/site",
     tildeFolder: () => "/home/me",
     exists: () => false,
     readFile: () => undefined,
@@ -65,13 +65,13 @@ Deno.test("planService() makes paths absolute, and keeps secrets off the command
   const { command, secrets, folder } = plan([...words, "--token", token], { environment });
   assert.deepEqual(command.slice(1), [
     "node",
-    "--data=/work/pool",
+    "--data=/site/pool",
     "--tls-cert=/home/me/c",
-    "--tls-key=/work/k",
+    "--tls-key=/site/k",
     "--log=json",
   ]);
   assert.deepEqual(secrets, { SKYRING_ZONE: "attic", SKYRING_JOIN: invite, SKYRING_TOKEN: token });
-  assert.equal(folder, "/work/pool");
+  assert.equal(folder, "/site/pool");
 });
 
 Deno.test("planService() finds the data folder wherever it is set", () => {
@@ -83,7 +83,7 @@ Deno.test("planService() finds the data folder wherever it is set", () => {
 
 Deno.test("planService() gives each synced folder a service of its own", () => {
   const one = plan(["sync", "--token", token, "a/Briefe ü", "Post", "--node=a:1"]);
-  assert.deepEqual(one.command.slice(1), ["sync", "/work/a/Briefe ü", "Post", "--node=a:1"]);
+  assert.deepEqual(one.command.slice(1), ["sync", "/site/a/Briefe ü", "Post", "--node=a:1"]);
   assert.deepEqual(one.secrets, { SKYRING_TOKEN: token });
   assert.match(one.name, /^skyring-sync-Briefe-[0-9a-f]{6}$/);
   assert.notEqual(plan(["sync", "b/Briefe ü"]).name, one.name);
