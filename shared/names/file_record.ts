@@ -22,23 +22,29 @@ export interface FileContent extends FileAttributes {
   readonly replicas: number;
 }
 
+/** What S3 clients gave with a file's content, or computed from it. */
+export interface FileLabels {
+  /** The tag under which S3 clients know this content, without quotes. */
+  readonly etag?: string | undefined;
+  /** Headers that a client gave with the content, by their names in lower case. */
+  readonly headers?: Readonly<Record<string, string>> | undefined;
+}
+
 /** A version that is no longer the file. Times in ms since the epoch. */
-export interface FileVersion extends FileContent {
+export interface FileVersion extends FileContent, FileLabels {
   readonly writtenAt: number;
   /** When another version or a delete took its place. */
   readonly replacedAt: number;
 }
 
 /** A file as its record describes it. */
-export interface FileRecord extends FileContent {
+export interface FileRecord extends FileContent, FileLabels {
   /** Name of the node that took the write. */
   readonly writer: string;
   /** SHA-256 of the whole content as hex, if the push knew it (RFC 9530 Repr-Digest). */
   readonly sha256?: string;
-  /** The tag under which S3 clients know this content, without quotes. */
-  readonly etag?: string | undefined;
-  /** Headers that a client gave with the content, by their names in lower case. */
-  readonly headers?: Readonly<Record<string, string>> | undefined;
+  /** When the pool got this version, in ms since the epoch. Without it, the record's stamp tells. */
+  readonly writtenAt?: number | undefined;
 }
 
 const mtime = v.pipe(v.number(), v.integer(), v.minValue(-mtimeMax), v.maxValue(mtimeMax));
@@ -58,13 +64,14 @@ interface WireFile {
   readonly m?: number;
   readonly e?: string;
   readonly h?: unknown;
+  readonly a?: number;
 }
 
 const whole = v.pipe(v.number(), v.safeInteger(), v.minValue(0));
 // deno-fmt-ignore
 const versionSchema = v.tuple([
   v.string(), whole, whole, whole, whole, whole, whole,
-  v.nullable(mtime), v.nullable(mode),
+  v.nullable(mtime), v.nullable(mode), v.nullish(v.string()), v.nullish(headers),
 ]);
 
 /** The register key of a file name. The name was checked by shared/base/name.ts. */
@@ -89,6 +96,7 @@ export function encodeFileRecord(
     ...(file.mode === undefined ? {} : { m: file.mode }),
     ...(file.etag === undefined ? {} : { e: file.etag }),
     ...(file.headers === undefined ? {} : { h: file.headers }),
+    ...(file.writtenAt === undefined ? {} : { a: file.writtenAt }),
     ...(versions.length === 0 ? {} : { o: versions.map(wireOf) }),
   });
 }
@@ -97,7 +105,7 @@ export function encodeFileRecord(
 export function decodeFileRecord(body: Uint8Array): FileRecord | undefined {
   const read = decodeCbor(body);
   if (!isFile(read)) return undefined;
-  const { c, s, b, k, r, w, d, t, m, e, h } = read;
+  const { c, s, b, k, r, w, d, t, m, e, h, a } = read;
   return {
     cid: c,
     size: s,
@@ -109,19 +117,21 @@ export function decodeFileRecord(body: Uint8Array): FileRecord | undefined {
     ...knownAttributes({ mtime: t, mode: m }),
     ...(e === undefined ? {} : { etag: e }),
     ...(h === undefined ? {} : { headers: v.parse(headers, h) }),
+    ...(a === undefined ? {} : { writtenAt: a }),
   };
 }
 
 /** A list checks a thousand records at once. A schema would take longer than all else. */
 function isFile(read: unknown): read is WireFile {
   if (typeof read !== "object" || read === null) return false;
-  const { c, s, b, k, r, w, d, t, m, e, h }: Partial<Record<keyof WireFile, unknown>> = read;
+  const { c, s, b, k, r, w, d, t, m, e, h, a }: Partial<Record<keyof WireFile, unknown>> = read;
   return isText(c, 128) && isCid(c) && isWhole(s, 0) && isWhole(b, 1) &&
     isWhole(k, 1, blockBytesMax) && isWhole(r, 1, replicasMax) && isText(w, 256) &&
     (d === undefined || isText(d, 64) && /^[0-9a-f]{64}$/.test(d)) &&
     (t === undefined || isWhole(t, -mtimeMax, mtimeMax)) &&
     (m === undefined || isWhole(m, 0, modeMax)) &&
-    (e === undefined || isText(e, 64)) && (h === undefined || v.is(headers, h));
+    (e === undefined || isText(e, 64)) && (h === undefined || v.is(headers, h)) &&
+    (a === undefined || isWhole(a, 0, mtimeMax));
 }
 
 /** The earlier versions in a value's body, the last replaced one first. @throws never */
@@ -131,17 +141,30 @@ export function versionsIn(body: Uint8Array): readonly FileVersion[] {
   return Array.isArray(listed) ? listed.slice(0, fileVersionsMax).flatMap(readVersion) : [];
 }
 
-function wireOf(version: FileVersion): readonly (string | number | null)[] {
+function wireOf(version: FileVersion): readonly unknown[] {
   const { cid, size, blocks, chunkBytes, replicas, writtenAt, replacedAt, mtime, mode } = version;
   const attributes = [mtime ?? null, mode ?? null];
-  return [cid, size, blocks, chunkBytes, replicas, writtenAt, replacedAt, ...attributes];
+  const { etag = null, headers = null } = version;
+  const labels = etag === null && headers === null ? [] : [etag, headers];
+  return [cid, size, blocks, chunkBytes, replicas, writtenAt, replacedAt, ...attributes, ...labels];
 }
 
 function readVersion(wire: unknown): FileVersion[] {
   const parsed = v.safeParse(versionSchema, wire);
   if (!parsed.success || !isCid(parsed.output[0])) return [];
-  const [cid, size, blocks, chunkBytes, replicas, writtenAt, replacedAt, mtime, mode] =
-    parsed.output;
+  const [
+    cid,
+    size,
+    blocks,
+    chunkBytes,
+    replicas,
+    writtenAt,
+    replacedAt,
+    mtime,
+    mode,
+    etag,
+    headers,
+  ] = parsed.output;
   return [{
     cid: asCid(cid),
     size,
@@ -151,5 +174,7 @@ function readVersion(wire: unknown): FileVersion[] {
     writtenAt,
     replacedAt,
     ...knownAttributes({ mtime: mtime ?? undefined, mode: mode ?? undefined }),
+    ...(typeof etag === "string" && { etag }),
+    ...(headers && { headers }),
   }];
 }

@@ -5,7 +5,24 @@
 import type { Cid } from "../base/ids.ts";
 import { fileVersionsMax } from "../base/limits.ts";
 import type { Value } from "../consensus/value.ts";
-import { decodeFileRecord, type FileContent, type FileVersion, versionsIn } from "./file_record.ts";
+import {
+  decodeFileRecord,
+  type FileContent,
+  type FileLabels,
+  type FileVersion,
+  versionsIn,
+} from "./file_record.ts";
+
+/** The header with the locks of WebDAV. They hold for a name, and no move takes them along. */
+export const locksHeader = "skyring-locks";
+/** The header that the marks of two folders share while one is moved to the other. */
+export const moveHeader = "skyring-move";
+
+/** The labels that go with a content to another name or into the past. */
+export function labelsOfContent({ etag, headers: all = {} }: FileLabels): FileLabels {
+  const { [locksHeader]: _locks, [moveHeader]: _move, ...headers } = all;
+  return { etag, headers: Object.keys(headers).length > 0 ? headers : undefined };
+}
 
 /**
  * The versions to list once `next` takes the place of `last`; undefined deletes the file. Equal
@@ -22,8 +39,9 @@ export function versionsAfter(
 ): readonly FileVersion[] {
   if (last === undefined) return [];
   const file = last.deleted ? undefined : decodeFileRecord(last.body);
-  const [writtenAt] = last.stamp;
-  const replaced = file && { ...file, writtenAt, replacedAt: Math.max(now, writtenAt) };
+  const writtenAt = file?.writtenAt ?? last.stamp[0];
+  const replacedAt = Math.max(now, last.stamp[0]);
+  const replaced = file && { ...file, ...labelsOfContent(file), writtenAt, replacedAt };
   return joined(replaced === undefined ? [] : [replaced], versionsIn(last.body), now)
     .filter(({ cid, replacedAt }) => cid !== next && replacedAt > since);
 }
@@ -60,7 +78,7 @@ function thinned(versions: readonly FileVersion[], now: number): readonly FileVe
 }
 
 /** The last content of a name and the earlier ones. */
-export function contentsIn({ body }: Value): readonly FileContent[] {
+export function contentsIn({ body }: Value): readonly (FileContent & FileLabels)[] {
   const file = decodeFileRecord(body);
   return [...(file === undefined ? [] : [file]), ...versionsIn(body)];
 }

@@ -1,21 +1,14 @@
 // Headers of files: what clients of S3 and WebDAV keep beside the content. They are in the file's
 // record, so each change of them is exact, and every list has them.
 
-import {
-  decodeFileRecord,
-  encodeFileRecord,
-  type FileRecord,
-  versionsIn,
-} from "../../../shared/names/file_record.ts";
+import { edited } from "../../../shared/names/file_edit.ts";
+import { decodeFileRecord, type FileRecord } from "../../../shared/names/file_record.ts";
 import type { Value } from "../../../shared/consensus/value.ts";
 import type { RecordEdit } from "../names/records.ts";
 import { changeOf } from "../names/request_mark.ts";
 import { conditionFailed, fileOf, knownOf, notFound } from "./file_info.ts";
 import { changeRecord, type FileRecordsPorts } from "./file_records.ts";
 import type { Pool, PushOptions } from "./pool.ts";
-
-/** The header with the locks of WebDAV. They hold for a name, and no move takes them along. */
-export const locksHeader = "skyring-locks";
 
 /** The part of the pool that changes headers alone. */
 export function createFileHeaders(ports: FileRecordsPorts): Pick<Pool, "setHeaders"> {
@@ -25,10 +18,7 @@ export function createFileHeaders(ports: FileRecordsPorts): Pick<Pool, "setHeade
         const file = current && decodeFileRecord(current.body);
         const headers = file && editHeaders(file.headers ?? {});
         if (current === undefined || file === undefined || headers === undefined) return undefined;
-        // The record gets a new date, but the content keeps its own.
-        const mtime = given ?? file.mtime ?? current.stamp[0];
-        const body = encodeFileRecord({ ...file, headers, mtime }, versionsIn(current.body));
-        return { deleted: false, body };
+        return edited(current, { file: { ...file, headers, mtime: given ?? file.mtime } });
       };
       const written = await changeRecord(ports, { name, edit, ...changeOf(caller, "headers") });
       if (!written.ok && written.value === undefined) throw notFound(name);

@@ -74,7 +74,7 @@ export function knownOf(
   name: string,
   { file, value }: { readonly file: FileRecord; readonly value: Pick<Value, "stamp"> | undefined },
 ): KnownFile {
-  const { cid, size, chunkBytes, writer, etag, headers } = file;
+  const { cid, size, chunkBytes, writer, etag, headers, writtenAt } = file;
   const blocks = codecOf(cid) === "raw" ? 1 : file.blocks;
   const modifiedAt = value?.stamp[0] ?? 0;
   return {
@@ -85,6 +85,7 @@ export function knownOf(
     chunkBytes,
     writer,
     modifiedAt,
+    ...(writtenAt === undefined ? {} : { writtenAt }),
     ...knownAttributes(file),
     ...(etag === undefined ? {} : { etag }),
     ...(headers === undefined ? {} : { headers }),

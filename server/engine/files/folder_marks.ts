@@ -9,8 +9,8 @@
 import { nothing } from "../../../shared/base/bytes.ts";
 import { hasCode } from "../../../shared/base/errors.ts";
 import { modeOf } from "../../../shared/names/file_attributes.ts";
-import { decodeFileRecord } from "../../../shared/names/file_record.ts";
-import type { FileInfo, FileLabels, Pool } from "./pool.ts";
+import { decodeFileRecord, type FileLabels } from "../../../shared/names/file_record.ts";
+import type { FileInfo, Pool } from "./pool.ts";
 
 /** The mode of marks. */
 export const folderMode = modeOf("folder", 0o755);

@@ -9,6 +9,7 @@ import { hasCode, isRefusal, SkyringError, undefinedIf } from "../../../shared/b
 import { allowed, checkMark, checkName } from "../../../shared/base/name.ts";
 import { isBucketName } from "../../../shared/names/bucket_name.ts";
 import { dateOf, kindOf } from "../../../shared/names/file_attributes.ts";
+import { labelsOfContent, locksHeader, moveHeader } from "../../../shared/names/file_versions.ts";
 import {
   isOwnName,
   isOwnRecord,
@@ -16,7 +17,6 @@ import {
   ownNameRefused,
 } from "../../../shared/names/own_names.ts";
 import { forEachConcurrent } from "../../platform/work/semaphore.ts";
-import { locksHeader } from "./file_headers.ts";
 import { findMark, isImplied, keepFolder } from "./folder_marks.ts";
 import {
   type ChangeCaller,
@@ -32,8 +32,6 @@ import {
 } from "./pool.ts";
 
 const changesAtOnce = 16;
-/** The header that the marks of two folders share while one is moved to the other. */
-const moveHeader = "skyring-move";
 
 /** Who orders a change, and what limits it. */
 export interface Order {
@@ -287,7 +285,6 @@ async function link(
     readonly condition: WriteCondition | undefined;
   },
 ): Promise<void> {
-  const { [locksHeader]: _locks, [moveHeader]: _move, ...headers } = file.headers ?? {};
   await pool.link(file.cid, {
     name: to,
     ...order.caller,
@@ -298,7 +295,7 @@ async function link(
     formerly: order.isMove ? file.name : undefined,
     condition: guarded(order, condition),
     inherits: order.unlocks === undefined ? [moveHeader] : [moveHeader, locksHeader],
-    labels: () => ({ etag: file.etag, ...(Object.keys(headers).length > 0 && { headers }) }),
+    labels: () => labelsOfContent(file),
   });
 }
 

@@ -2,9 +2,9 @@
 // blocks stay for `keepVersionsMs`. To restore one, link() gives its content the name again.
 
 import { tombstoneAgeMs } from "../../../shared/base/limits.ts";
+import { edited } from "../../../shared/names/file_edit.ts";
 import {
   decodeFileRecord,
-  encodeFileRecord,
   type FileVersion,
   versionsIn,
 } from "../../../shared/names/file_record.ts";
@@ -42,8 +42,9 @@ export function createPastFiles(
         .map((version) => ({ ...version, keptUntil: keptUntil(version, value === undefined) }))
         .filter((version) => version.keptUntil > now());
       if (value === undefined && items.length === 0) throw notFound(name);
-      const cid = value && decodeFileRecord(value.body)?.cid;
-      return { cid: cid ?? null, writtenAt: value?.stamp[0] ?? null, items, stale };
+      const file = value && decodeFileRecord(value.body);
+      const writtenAt = file?.writtenAt ?? value?.stamp[0] ?? null;
+      return { cid: file?.cid ?? null, writtenAt, items, stale };
     },
 
     async deleted({ prefix = "", after, limit }): Promise<TrashPage> {
@@ -75,13 +76,10 @@ export function createPastFiles(
 
     async giveUp(name, replacedUntil) {
       const edit: RecordEdit = (_, last) => {
-        const file = last && decodeFileRecord(last.body);
-        if (last === undefined || file === undefined) return undefined;
+        if (last === undefined) return undefined;
         const all = versionsIn(last.body);
         const kept = all.filter(({ replacedAt }) => replacedAt > replacedUntil);
-        if (kept.length === all.length) return undefined;
-        const mtime = file.mtime ?? last.stamp[0]; // The record gets a new date, but not the file.
-        return { deleted: last.deleted, body: encodeFileRecord({ ...file, mtime }, kept) };
+        return kept.length === all.length ? undefined : edited(last, { versions: kept });
       };
       await changeRecord(ports, { name, edit });
     },

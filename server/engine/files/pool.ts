@@ -7,7 +7,7 @@ import type { ContentOptions } from "../blocks/push.ts";
 import type { GivenBlock } from "../blocks/store_blocks.ts";
 import type { FileAttributes } from "../../../shared/names/file_attributes.ts";
 import type { FolderLevel } from "../../../shared/names/folder_level.ts";
-import type { FileRecord, FileVersion } from "../../../shared/names/file_record.ts";
+import type { FileLabels, FileVersion } from "../../../shared/names/file_record.ts";
 
 const entriesAtOnce = 1_000;
 
@@ -19,8 +19,10 @@ export interface FileInfo extends FileAttributes {
   readonly blocks: number;
   readonly chunkBytes: number;
   readonly replicas: { readonly wanted: number; readonly least: number; readonly zones: number };
-  /** When the pool got this version, in ms since the epoch. */
+  /** When its record last changed, in ms since the epoch. */
   readonly modifiedAt: number;
+  /** Read it with writtenAtOf(). */
+  readonly writtenAt?: number;
   /** The name of the node that took the write. */
   readonly writer: string;
   /** True when the answer came without a quorum. The API shows `Skyring-Stale: 1`. */
@@ -35,8 +37,10 @@ export type HeaderEdit = (
   headers: Readonly<Record<string, string>>,
 ) => Readonly<Record<string, string>> | undefined;
 
-/** What S3 clients gave with a file's content, or computed from it. */
-export type FileLabels = Pick<FileRecord, "etag" | "headers">;
+/** When the pool got a version, in ms since the epoch. A change of its headers does not move it. */
+export function writtenAtOf(file: Pick<FileInfo, "writtenAt" | "modifiedAt">): number {
+  return file.writtenAt ?? file.modifiedAt;
+}
 
 /**
  * Throws if the version may be stale. Conditions and links need the present version, as do answers

@@ -17,7 +17,13 @@ import {
   versionsIn,
 } from "../../../shared/names/file_record.ts";
 import { knownAttributes } from "../../../shared/names/file_attributes.ts";
-import { contentsIn, joined, versionsAfter } from "../../../shared/names/file_versions.ts";
+import { edited } from "../../../shared/names/file_edit.ts";
+import {
+  contentsIn,
+  joined,
+  labelsOfContent,
+  versionsAfter,
+} from "../../../shared/names/file_versions.ts";
 import type { Value } from "../../../shared/consensus/value.ts";
 import type { Catalog } from "../names/catalog.ts";
 import { holdersOf, weakest } from "../blocks/holders.ts";
@@ -84,7 +90,7 @@ export function createPool(ports: PoolPorts): Pool {
   };
 
   const decide = async (
-    options: Omit<LinkOptions, "labels"> & Slept,
+    options: LinkOptions & Slept & { readonly isRestore?: boolean },
     file: FileRecord,
     copies: { readonly least: number; readonly zones: number },
     formerly: readonly FileVersion[] = [],
@@ -101,7 +107,8 @@ export function createPool(ports: PoolPorts): Pool {
       // Content that comes back to its name gets its date back, unless the caller gives one.
       const known = last && contentsIn(last).find(({ cid }) => cid === file.cid);
       const dated = { ...(known && knownAttributes(known)), ...file };
-      const whole = { ...dated, ...headersAfter(current, file, options) };
+      const labels = options.isRestore && known ? labelsOfContent(known) : file;
+      const whole = { ...dated, etag: labels.etag, ...headersAfter(current, labels, options) };
       return { deleted: false, body: encodeFileRecord(whole, versions) };
     };
     const change = changeOf(options, `put ${file.cid}`);
@@ -149,7 +156,8 @@ export function createPool(ports: PoolPorts): Pool {
       ...knownAttributes(options),
     };
     const versions = old === undefined ? [] : versionsIn(old.body);
-    return await decide({ ...options, sleptMs }, file, copies, versions);
+    const isRestore = options.labels === undefined && was === undefined;
+    return await decide({ ...options, sleptMs, isRestore }, file, copies, versions);
   };
 
   const push: Pool["push"] = async (body, options) => {
@@ -245,13 +253,7 @@ export function createPool(ports: PoolPorts): Pool {
     async setReplicas(name, replicas, caller = {}) {
       const edit: RecordEdit = (current) => {
         const file = current && decodeFileRecord(current.body);
-        if (file === undefined) return undefined;
-        const mtime = file.mtime ?? current?.stamp[0];
-        const body = encodeFileRecord(
-          { ...file, replicas, mtime },
-          versionsIn(current?.body ?? nothing),
-        );
-        return { deleted: false, body };
+        return current && file && edited(current, { file: { ...file, replicas } });
       };
       const change = changeOf(caller, `copies ${replicas}`);
       const written = await changeRecord(ports, { name, edit, ...change });
@@ -308,8 +310,6 @@ function contentOf(
 }
 
 type Slept = Pick<ChangeOptions, "sleptMs">;
-
-const nothing = new Uint8Array(0);
 
 function granted(name: string, written: RecordWrite): Extract<RecordWrite, { ok: true }> {
   if (!written.ok) throw conditionFailed(name, written.value);

@@ -1,6 +1,7 @@
 // Earlier versions and the trash over a real catalog, with a register of one decider.
 
 import assert from "node:assert/strict";
+import { writtenAtOf } from "../../../../../server/engine/files/pool.ts";
 import { createPool } from "../../../../../server/engine/files/pool_service.ts";
 import { emptyTrash, restoreFiles } from "../../../../../server/engine/files/trash.ts";
 import { pieces } from "../blocks/test_pool.ts";
@@ -51,5 +52,22 @@ Deno.test("a replaced and a deleted file come back, and an emptied trash stays e
     await pool.remove("b");
     now += 1_000_000;
     assert.deepEqual(await pool.trashSize(""), { files: 0, bytes: 0 }, "its time is over");
+  });
+});
+
+Deno.test("a file comes back from the trash with its ETag and headers", () => {
+  let now = Date.now();
+  return withPoolPorts(() => now, async (ports) => {
+    const pool = createPool(ports);
+    const headers = { "content-type": "text/x-poem", "x-amz-meta-by": "ann" };
+    const labels = () => ({ etag: "abc", headers: { ...headers, "skyring-locks": "[]" } });
+    const { info } = await pool.push(pieces(new Uint8Array(3)), { name: "a", labels });
+    now += 1_000;
+    const changed = await pool.setHeaders("a", (all) => all);
+    assert.deepEqual([writtenAtOf(changed), changed.modifiedAt], [info.modifiedAt, now]);
+    await pool.remove("a");
+    await restoreFiles(pool, { prefix: "", limit: 9, signal: new AbortController().signal });
+    const back = await pool.stat("a");
+    assert.deepEqual([back.etag, back.headers], ["abc", headers]);
   });
 });
