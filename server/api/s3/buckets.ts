@@ -4,6 +4,7 @@ import { isBucketName } from "../../../shared/names/bucket_name.ts";
 import { hasBucket, removeBucket } from "../../engine/buckets/buckets.ts";
 import { keepFolder } from "../../engine/files/folder_marks.ts";
 import { requireWhole } from "../../engine/files/pool.ts";
+import type { Operation } from "./operation.ts";
 import { emptyAnswer, xmlAnswer } from "./s3_answers.ts";
 import { S3Error } from "./s3_error.ts";
 import { countOf, type S3Ports, type S3Request } from "./s3_request.ts";
@@ -17,6 +18,35 @@ const address = /^\d+\.\d+\.\d+\.\d+$/;
 /** The owner of everything, as S3 clients want to see one. */
 export const ownerXml = element("Owner", text("ID", "skyring"), text("DisplayName", "skyring"));
 
+/** The operations on buckets themselves. */
+export const bucketOperations: readonly Operation[] = [
+  {
+    name: "ListBuckets",
+    method: "GET",
+    on: "service",
+    query: ["max-buckets", "prefix", "continuation-token", "bucket-region"],
+    right: "read",
+    run: listBuckets,
+  },
+  {
+    name: "CreateBucket",
+    method: "PUT",
+    on: "bucket",
+    headers: ["x-amz-acl", "x-amz-object-ownership"],
+    right: "write",
+    run: createBucket,
+  },
+  {
+    name: "HeadBucket",
+    method: "HEAD",
+    on: "bucket",
+    action: "ListBucket",
+    right: "read",
+    run: headBucket,
+  },
+  { name: "DeleteBucket", method: "DELETE", on: "bucket", right: "write", run: deleteBucket },
+];
+
 /** @throws {S3Error} NoSuchBucket; {SkyringError} when nobody can tell */
 export async function requireBucket(bucket: string, { pool }: S3Ports): Promise<void> {
   if (await hasBucket(pool, { bucket })) return;
@@ -24,7 +54,7 @@ export async function requireBucket(bucket: string, { pool }: S3Ports): Promise<
 }
 
 /** GET /: the buckets that the key may read. @throws {S3Error}, {SkyringError} */
-export async function listBuckets(request: S3Request, { pool }: S3Ports): Promise<Response> {
+async function listBuckets(request: S3Request, { pool }: S3Ports): Promise<Response> {
   const limit = Math.max(1, countOf(request, { name: "max-buckets", most: bucketsMax }));
   const prefix = request.query.get("prefix") ?? "";
   let after = request.query.get("continuation-token") || undefined;
@@ -54,7 +84,7 @@ export async function listBuckets(request: S3Request, { pool }: S3Ports): Promis
 }
 
 /** PUT /B: clients call it before uploads, so an existing bucket is no error. @throws {S3Error} */
-export async function createBucket(request: S3Request, ports: S3Ports): Promise<Response> {
+async function createBucket(request: S3Request, ports: S3Ports): Promise<Response> {
   const { bucket } = request;
   if (!await hasBucket(ports.pool, { bucket, isSure: true })) {
     if (!newName.test(bucket) || address.test(bucket)) {
@@ -70,13 +100,13 @@ export async function createBucket(request: S3Request, ports: S3Ports): Promise<
 }
 
 /** HEAD /B. @throws {S3Error} NoSuchBucket */
-export async function headBucket({ bucket }: S3Request, ports: S3Ports): Promise<Response> {
+async function headBucket({ bucket }: S3Request, ports: S3Ports): Promise<Response> {
   await requireBucket(bucket, ports);
   return emptyAnswer(200, { "x-amz-bucket-region": "us-east-1" });
 }
 
 /** DELETE /B: only an empty one. @throws {S3Error} NoSuchBucket, BucketNotEmpty */
-export async function deleteBucket({ bucket }: S3Request, ports: S3Ports): Promise<Response> {
+async function deleteBucket({ bucket }: S3Request, ports: S3Ports): Promise<Response> {
   await requireBucket(bucket, ports);
   if (await removeBucket(ports, bucket)) return emptyAnswer(204);
   throw new S3Error("BucketNotEmpty", "The bucket you tried to delete is not empty", {

@@ -5,6 +5,7 @@ import { Buffer } from "node:buffer";
 import { type EntryPage, type FileInfo, requireWhole } from "../../engine/files/pool.ts";
 import { ownerXml, requireBucket } from "./buckets.ts";
 import { tagOf } from "./object_headers.ts";
+import type { Operation } from "./operation.ts";
 import { xmlAnswer } from "./s3_answers.ts";
 import { S3Error } from "./s3_error.ts";
 import { countOf, type S3Ports, type S3Request } from "./s3_request.ts";
@@ -22,6 +23,34 @@ interface ListQuery {
 }
 
 type Page = EntryPage & { readonly query: ListQuery };
+
+const common = ["prefix", "delimiter", "max-keys", "encoding-type"];
+const headers = ["x-amz-optional-object-attributes"];
+
+/** The lists of objects. */
+export const listOperations: readonly Operation[] = [
+  {
+    name: "ListObjects",
+    method: "GET",
+    on: "bucket",
+    query: [...common, "marker"],
+    headers,
+    action: "ListBucket",
+    right: "read",
+    run: listObjects,
+  },
+  {
+    name: "ListObjectsV2",
+    method: "GET",
+    on: "bucket",
+    when: ["list-type"],
+    query: [...common, "continuation-token", "start-after", "fetch-owner", "metadata"],
+    headers,
+    action: "ListBucket",
+    right: "read",
+    run: listObjectsV2,
+  },
+];
 
 /** GET /B?list-type=2. @throws {S3Error}, {SkyringError} when the list may lack a name */
 export async function listObjectsV2(request: S3Request, ports: S3Ports): Promise<Response> {
@@ -44,7 +73,7 @@ export async function listObjectsV2(request: S3Request, ports: S3Ports): Promise
 }
 
 /** GET /B, the older form. @throws as listObjectsV2() */
-export async function listObjects(request: S3Request, ports: S3Ports): Promise<Response> {
+async function listObjects(request: S3Request, ports: S3Ports): Promise<Response> {
   const marker = request.query.get("marker") ?? "";
   const page = await pageOf(request, ports, marker || undefined);
   const encoded = encoderOf(page.query);

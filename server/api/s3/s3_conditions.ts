@@ -2,9 +2,10 @@
 // decides the name, so of many writers that may only create, one wins.
 // Source: RFC 9110, 13.1 and 13.2.2
 
+import { hasCode } from "../../../shared/base/errors.ts";
 import type { FileInfo, WriteCondition } from "../../engine/files/pool.ts";
 import { type Tagged, tagOf } from "./object_headers.ts";
-import { S3Error } from "./s3_error.ts";
+import { noKey, S3Error } from "./s3_error.ts";
 import { headerOf, type WireRequest } from "./signature.ts";
 
 /** Whether a list of ETags, with or without quotes, has that of a file. `*` has all. */
@@ -82,4 +83,14 @@ function failed(): S3Error {
     "PreconditionFailed",
     "The object has another version than the condition says",
   );
+}
+
+/** If-Match on nothing is a missing key. */
+export function absentAs404(
+  request: WireRequest & { readonly key: string },
+  error: unknown,
+): unknown {
+  const isAbsent = hasCode(error, "precondition_failed") &&
+    error.data["cid"] === "" && headerOf(request, "if-match") !== undefined;
+  return isAbsent ? noKey(request) : error;
 }

@@ -67,3 +67,21 @@ export class S3Error extends Error {
     return statuses[this.code];
   }
 }
+
+/** The refusal of something that S3 has and this server has not. */
+export function missing(what: string): S3Error {
+  return new S3Error("NotImplemented", `Cannot do this: ${what} is not supported`);
+}
+
+/** The error for a key without an object. */
+export function noKey({ key }: { readonly key: string }): S3Error {
+  return new S3Error("NoSuchKey", "The specified key does not exist", { Key: key });
+}
+
+/** The error for an id that no version has. */
+export function noVersion(): S3Error {
+  return new S3Error(
+    "NoSuchVersion",
+    "Cannot find that version: the API of S3 has only the present",
+  );
+}

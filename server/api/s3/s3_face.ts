@@ -71,11 +71,11 @@ async function answer(
   const operation = operationOf(full);
   const isOther = rights.bucket !== undefined && full.bucket !== "" &&
     rights.bucket !== full.bucket;
-  const reads = request.method === "GET" || request.method === "HEAD";
-  if (isOther || (!reads && !rights.mayWrite)) {
+  const has = { read: true, write: rights.mayWrite, admin: rights.isAdmin === true };
+  if (isOther || !has[operation.right]) {
     throw new S3Error("AccessDenied", "Cannot do this: the key has no right to it");
   }
-  return await operation(full, ports);
+  return await operation.run(full, ports);
 }
 
 /** A page's question whether it may ask. No cookie counts here, so any page may. */

@@ -3,7 +3,8 @@
 import { Buffer } from "node:buffer";
 import { partName, uploadsTo } from "../../engine/buckets/uploads.ts";
 import { ownerXml, requireBucket } from "./buckets.ts";
-import { versionXml } from "./objects.ts";
+import { versionXml } from "./object_writes.ts";
+import type { Operation } from "./operation.ts";
 import { xmlAnswer } from "./s3_answers.ts";
 import { countOf, type S3Ports, type S3Request } from "./s3_request.ts";
 import { openUpload } from "./uploads.ts";
@@ -11,8 +12,39 @@ import { element, text } from "../http/xml.ts";
 
 const pageNames = 1_000;
 
+/** The lists of uploads and of their parts. */
+export const uploadListOperations: readonly Operation[] = [
+  {
+    name: "ListParts",
+    method: "GET",
+    on: "object",
+    when: ["uploadId"],
+    query: ["max-parts", "part-number-marker", "encoding-type"],
+    action: "ListMultipartUploadParts",
+    right: "read",
+    run: listParts,
+  },
+  {
+    name: "ListMultipartUploads",
+    method: "GET",
+    on: "bucket",
+    when: ["uploads"],
+    query: [
+      "prefix",
+      "delimiter",
+      "key-marker",
+      "upload-id-marker",
+      "max-uploads",
+      "encoding-type",
+    ],
+    action: "ListBucketMultipartUploads",
+    right: "read",
+    run: listUploads,
+  },
+];
+
 /** GET ?uploadId: the parts that have come. @throws {S3Error} NoSuchUpload */
-export async function listParts(request: S3Request, ports: S3Ports): Promise<Response> {
+async function listParts(request: S3Request, ports: S3Ports): Promise<Response> {
   const { place } = await openUpload(request, ports);
   const { bucket, key, query } = request;
   const marker = Number(query.get("part-number-marker") || 0);
@@ -48,7 +80,7 @@ export async function listParts(request: S3Request, ports: S3Ports): Promise<Res
 const initiator = ownerXml.replaceAll("Owner>", "Initiator>");
 
 /** GET /B?uploads: unfinished uploads by key. @throws {S3Error}, {SkyringError} */
-export async function listUploads(request: S3Request, ports: S3Ports): Promise<Response> {
+async function listUploads(request: S3Request, ports: S3Ports): Promise<Response> {
   const { bucket, query } = request;
   await requireBucket(bucket, ports);
   const [prefix, keyMarker] = [query.get("prefix") ?? "", query.get("key-marker") ?? ""];

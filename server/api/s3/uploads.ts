@@ -16,7 +16,9 @@ import { forEachConcurrent } from "../../platform/work/semaphore.ts";
 import { requireBucket } from "./buckets.ts";
 import { checkedBody } from "./checked_body.ts";
 import { keptHeaders, tagOf } from "./object_headers.ts";
-import { documentIn, openSource, refuseUnknown, versionXml } from "./objects.ts";
+import { openSource, refuseUnknown, versionXml } from "./object_writes.ts";
+import { newObjectHeaders, type Operation, sourceHeaders } from "./operation.ts";
+import { documentIn } from "./request_body.ts";
 import { emptyAnswer, xmlAnswer } from "./s3_answers.ts";
 import { bareTag, changeCondition } from "./s3_conditions.ts";
 import { S3Error } from "./s3_error.ts";
@@ -28,8 +30,60 @@ const partsMax = 10_000;
 const partBytesMin = 5 * 1024 * 1024;
 const openedAtOnce = 16;
 
+/** The operations that make an object of parts. */
+export const uploadOperations: readonly Operation[] = [
+  {
+    name: "CreateMultipartUpload",
+    method: "POST",
+    on: "object",
+    when: ["uploads"],
+    headers: newObjectHeaders,
+    action: "PutObject",
+    right: "write",
+    run: createUpload,
+  },
+  {
+    name: "UploadPart",
+    method: "PUT",
+    on: "object",
+    when: ["uploadId", "partNumber"],
+    action: "PutObject",
+    right: "write",
+    run: putPart,
+  },
+  {
+    name: "UploadPartCopy",
+    method: "PUT",
+    on: "object",
+    when: ["uploadId", "partNumber", "x-amz-copy-source"],
+    headers: [...sourceHeaders, "x-amz-copy-source-range"],
+    action: "PutObject",
+    right: "write",
+    run: putPart,
+  },
+  {
+    name: "CompleteMultipartUpload",
+    method: "POST",
+    on: "object",
+    when: ["uploadId"],
+    headers: ["x-amz-mp-object-size"],
+    action: "PutObject",
+    right: "write",
+    run: completeUpload,
+  },
+  {
+    name: "AbortMultipartUpload",
+    method: "DELETE",
+    on: "object",
+    when: ["uploadId"],
+    action: "AbortMultipartUpload",
+    right: "write",
+    run: abortUpload,
+  },
+];
+
 /** POST ?uploads. @throws {S3Error}, {SkyringError} */
-export async function createUpload(request: S3Request, ports: S3Ports): Promise<Response> {
+async function createUpload(request: S3Request, ports: S3Ports): Promise<Response> {
   refuseUnknown(request);
   const { bucket, key } = request;
   await requireBucket(bucket, ports);
@@ -50,7 +104,7 @@ export async function openUpload(
 }
 
 /** PUT ?partNumber: the body, or a range of another object. @throws {S3Error}, {SkyringError} */
-export async function putPart(request: S3Request, ports: S3Ports): Promise<Response> {
+async function putPart(request: S3Request, ports: S3Ports): Promise<Response> {
   const number = Number(request.query.get("partNumber"));
   if (!Number.isInteger(number) || number < 1 || number > partsMax) {
     throw new S3Error("InvalidArgument", `Cannot use partNumber: expected 1 to ${partsMax}`);
@@ -102,7 +156,7 @@ interface NamedPart {
 }
 
 /** POST ?uploadId: joins the parts under their key. @throws {S3Error}, {SkyringError} */
-export async function completeUpload(request: S3Request, ports: S3Ports): Promise<Response> {
+async function completeUpload(request: S3Request, ports: S3Ports): Promise<Response> {
   const named = partsIn(await documentIn(request, ports));
   const sum = createHash("md5");
   for (const { tag } of named) sum.update(Buffer.from(tag, "hex"));
@@ -182,7 +236,7 @@ async function foundParts(
 }
 
 /** DELETE ?uploadId. @throws {S3Error} NoSuchUpload */
-export async function abortUpload(request: S3Request, ports: S3Ports): Promise<Response> {
+async function abortUpload(request: S3Request, ports: S3Ports): Promise<Response> {
   await dropUpload(ports.own, await openUpload(request, ports));
   return emptyAnswer(204);
 }

@@ -13,6 +13,8 @@ export interface AccessRights {
   /** undefined: all buckets. */
   readonly bucket: string | undefined;
   readonly mayWrite: boolean;
+  /** Whether it may change who can read a bucket, and how long its data stays. */
+  readonly isAdmin?: boolean;
   /** Milliseconds since the epoch; undefined: for ever. */
   readonly expiresAt: number | undefined;
 }

@@ -1,0 +1,29 @@
+// The small documents that clients send, with their sums checked.
+
+import { type Element, parseXml, unreadXmlReason } from "../http/xml.ts";
+import { checkedBody } from "./checked_body.ts";
+import { S3Error } from "./s3_error.ts";
+import type { S3Ports, S3Request } from "./s3_request.ts";
+
+/** Documents that clients send: a list of 10,000 parts fits. */
+const xmlBytesMax = 4 * 1024 * 1024;
+
+/** The XML that a client sent. @throws {S3Error} */
+export async function documentIn(request: S3Request, ports: S3Ports): Promise<Element> {
+  const root = parseXml(await smallBody(request, ports));
+  if (root !== undefined) return root;
+  throw new S3Error("MalformedXML", `Cannot read the XML of this request: ${unreadXmlReason}`);
+}
+
+/** A small document that a client sent, with its sums checked. @throws {S3Error} */
+export async function smallBody(request: S3Request, { held }: S3Ports): Promise<string> {
+  const { bytes } = checkedBody(request, { ...request, held });
+  const decoder = new TextDecoder();
+  let [document, length] = ["", 0];
+  for await (const piece of bytes) {
+    length += piece.length;
+    if (length > xmlBytesMax) throw new S3Error("EntityTooLarge", "Cannot read so long a document");
+    document += decoder.decode(piece, { stream: true });
+  }
+  return document + decoder.decode();
+}

@@ -1,0 +1,32 @@
+// Reads and changes the settings of buckets (shared/buckets/bucket_settings.ts).
+
+import { bucketRecords, type BucketSettings } from "../../../shared/buckets/bucket_settings.ts";
+import type { OwnRecords } from "../own/own_records.ts";
+
+/**
+ * The settings as this node's catalog has them; `{}` without any. Requests use these: a quorum
+ * for each would stop some buckets whenever two nodes are away.
+ */
+export async function knownSettings(own: OwnRecords, bucket: string): Promise<BucketSettings> {
+  return (await own.peek(bucketRecords, bucket))?.value ?? {};
+}
+
+/** The present settings, read through a quorum. @throws {SkyringError} no_quorum */
+export async function currentSettings(own: OwnRecords, bucket: string): Promise<BucketSettings> {
+  return (await own.get(bucketRecords, bucket))?.value ?? {};
+}
+
+/** Gives the fields that change; `undefined` removes one. It may run several times, and throw. */
+export type SettingsEdit = (settings: BucketSettings) => BucketSettings;
+
+/** Changes settings, so that no other change is lost. @throws as `edit` and OwnRecords.change() */
+export async function changeSettings(
+  { own, now }: { readonly own: OwnRecords; readonly now: () => number },
+  { bucket, edit }: { readonly bucket: string; readonly edit: SettingsEdit },
+): Promise<void> {
+  const first = { createdAt: now() };
+  await own.change(bucketRecords, {
+    id: bucket,
+    edit: (settings = first) => ({ ...settings, ...edit(settings) }),
+  });
+}
