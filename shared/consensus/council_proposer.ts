@@ -26,6 +26,8 @@ export interface CouncilHost {
   alive(): ReadonlySet<NodeId>;
   /** Members that sent a message under a roster that lists them. */
   followers(): ReadonlySet<NodeId>;
+  /** Members whose program seats the council by zones. */
+  heedZones(): ReadonlySet<NodeId>;
   /** Whether no member is still taking over slots, so that a new roster disturbs nobody. */
   isCalm(): boolean;
   send(to: NodeId, body: RosterBody): void;
@@ -94,13 +96,14 @@ export function createCouncilProposer(host: CouncilHost): CouncilProposer {
   let failures = 0;
   let waitUntil = 0;
   let forwardedAt = -Infinity;
-  /** Since when there is a better pool, or the council could be larger. */
+  /** Since when there is a better pool, or the council could be better. */
   let dueSince = Infinity;
 
   const context = () => ({
     history: host.history(),
     alive: host.alive(),
     followers: host.followers(),
+    heedZones: host.heedZones(),
   });
   const present = () => host.history()[host.history().length - 1];
   const needed = (roster: Roster) => majority(roster.council.length);

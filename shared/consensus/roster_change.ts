@@ -10,6 +10,7 @@ import { asLineage, type Lineage, type NodeId } from "../base/ids.ts";
 import { councilMax, forcesKept, rosterMembersMax } from "../base/limits.ts";
 import { placementVersion } from "../ring/placement.ts";
 import type { Feature, Member, Roster } from "../ring/roster.ts";
+import { spreadCouncil, zoneWithMajority } from "./council_zones.ts";
 import type { RosterChange } from "./roster_message.ts";
 
 /** What a change is checked against. `history` ends with the present roster. */
@@ -18,6 +19,11 @@ export interface ChangeContext {
   readonly alive: ReadonlySet<NodeId>;
   /** Members that sent a message under a roster that lists them. Others may not have joined yet. */
   readonly followers: ReadonlySet<NodeId>;
+  /**
+   * Members whose program seats the council by zones. Version 0.1.0 fills every seat that it can,
+   * so beside it a council would shrink and grow without end.
+   */
+  readonly heedZones?: ReadonlySet<NodeId>;
 }
 
 /** The next roster while changes are applied to it. */
@@ -95,19 +101,24 @@ export function forcedRoster(
 
 /**
  * Council of a roster: the longest-standing members that seem alive, then others by standing. Its
- * size is the greatest odd number up to the number of members and `councilMax` (R3).
+ * size is the greatest odd number up to the number of members and `councilMax` (R3). If one zone
+ * would have most seats, it is spread over the zones instead, with `seatsMin` seats or more.
  * @returns 1, 3, 5 or 7 ids; none of no members
  */
 export function councilOf(
   members: readonly Member[],
   alive: ReadonlySet<NodeId>,
+  seatsMin = 1,
 ): readonly NodeId[] {
   const bound = Math.min(councilMax, members.length);
   const size = bound === 0 ? 0 : bound - (1 - (bound % 2));
   const standing = [...members].sort(byStanding);
   const live = standing.filter((member) => alive.has(member.id));
   const rest = standing.filter((member) => !alive.has(member.id));
-  return [...live, ...rest].slice(0, size).map((member) => member.id);
+  const ranked = [...live, ...rest];
+  const eldest = ranked.slice(0, size).map((member) => member.id);
+  if (zoneWithMajority(eldest, members) === undefined) return eldest;
+  return spreadCouncil(ranked, { alive, least: Math.min(seatsMin, size), most: size }) ?? eldest;
 }
 
 /** Whether a change can have no effect on the present roster (R4). @throws never */
@@ -126,12 +137,12 @@ export function isVoid(change: RosterChange, history: readonly Roster[]): boolea
 }
 
 /**
- * The roster after `changes` (R3). undefined when all are void and the council cannot grow. A
+ * The roster after `changes` (R3). undefined when all are void and the council cannot improve. A
  * change that would empty the roster is void too. @throws never
  */
 export function nextRoster(
   changes: readonly RosterChange[],
-  { history, alive, followers }: ChangeContext,
+  { history, alive, followers, heedZones }: ChangeContext,
 ): Roster | undefined {
   const roster = history[history.length - 1];
   if (roster === undefined) return undefined;
@@ -147,8 +158,9 @@ export function nextRoster(
   const members = draft.members.sort(byStanding);
   // New members have no seat yet: if two left at once, the council would lose its majority.
   const seated = members.filter(({ id }) => roster.council.includes(id) || followers.has(id));
-  const council = councilOf(seated.length === 0 ? members : seated, alive);
-  if (applied === 0 && council.length <= roster.council.length) return undefined;
+  const seatsMin = members.every(({ id }) => heedZones?.has(id)) ? 1 : roster.council.length;
+  const council = councilOf(seated.length === 0 ? members : seated, alive, seatsMin);
+  if (applied === 0 && !isBetterCouncil(council, roster)) return undefined;
   const { lost, features } = draft;
   const next = { ...roster, epoch, placement: placementVersion, members, council, lost };
   return features.length === 0 ? next : { ...next, features };
@@ -169,6 +181,12 @@ export function byStanding(left: Member, right: Member): number {
 /** Whether a node is in a roster. @throws never */
 export function has(roster: Roster, id: NodeId): boolean {
   return roster.members.some((member) => member.id === id);
+}
+
+/** A council that outlives any zone is better than one that does not. Else the larger one is. */
+function isBetterCouncil(next: readonly NodeId[], { council, members }: Roster): boolean {
+  const isSpread = (ids: readonly NodeId[]) => zoneWithMajority(ids, members) === undefined;
+  return isSpread(next) === isSpread(council) ? next.length > council.length : isSpread(next);
 }
 
 function compareText(left: string, right: string): number {

@@ -1,6 +1,7 @@
 // Problems of copies: blocks that have too few, and what a single failure would lose.
 
 import { capital, counted, percent, whole } from "../base/words.ts";
+import { zoneWithMajority } from "../consensus/council_zones.ts";
 import { shareOf } from "./layout.ts";
 import { type Problem, problem } from "./problem.ts";
 import { isFull } from "./room.ts";
@@ -70,7 +71,10 @@ function missing(pool: Survey): Problem[] {
 
 /** What one failure would lose, because of how the pool is built. */
 export function designProblems(pool: Survey): Problem[] {
-  return [...fewCopies(pool), ...singleZone(pool)];
+  const lost = singleZone(pool);
+  // The loss of files says enough about a zone.
+  const isTold = ({ nodes }: Problem) => lost.some((one) => one.nodes[0]?.id === nodes[0]?.id);
+  return [...fewCopies(pool), ...lost, ...neededZones(pool).filter((one) => !isTold(one))];
 }
 
 const orAccept = "To keep the pool as it is, run `skyring health --accept`.";
@@ -119,6 +123,34 @@ function singleZone({ members, layout, replicas }: Survey): Problem[] {
       });
     },
   );
+}
+
+/** Zones that have most of the council, or most deciders of some names. */
+function neededZones({ members, layout, roster }: Survey): Problem[] {
+  const zones = Map.groupBy(members, ({ zone }) => zone);
+  if (zones.size < 2 || layout.soleDecider !== undefined) return [];
+  const council = roster?.council ?? [];
+  // A council of one grows within seconds of the third member's entry.
+  const ruling = council.length > 1 ? zoneWithMajority(council, members) : undefined;
+  return [...zones].filter(([, nodes]) => nodes.length > 1).flatMap(([zone, nodes]) => {
+    const ids = new Set(nodes.map(({ id }) => id));
+    const share = zone === ruling ? 1 : shareOf(
+      layout.deciders.filter((group) => group.nodes.filter((id) => ids.has(id)).length > 1),
+    );
+    if (share === 0) return [];
+    const what = share === 1 ? "nothing can" : `${percent(share)} of all files cannot`;
+    const advice = zones.size < 3
+      ? "Start a node on a third machine."
+      : zone === ruling
+      ? "Upgrade and start all nodes: the pool then spreads its council over the machines."
+      : "Add space on the other machines, or offer less on this one (`skyring resize`).";
+    return [problem("zone_needed", {
+      nodes,
+      message: `${namesOf(nodes)} are on one machine or in one zone: while it is off, ${what} ` +
+        "be saved.",
+      action: `${advice} ${orAccept}`,
+    })];
+  });
 }
 
 /** What a pool without problems can bear. `accepted` are its accepted problems. */

@@ -3,6 +3,7 @@
 // long as the roster.
 
 import { asSlot, type Slot } from "../base/ids.ts";
+import { decidersMax } from "../base/limits.ts";
 import { allSlots, decidersOf, placement } from "../ring/placement.ts";
 import type { Roster } from "../ring/roster.ts";
 
@@ -17,13 +18,16 @@ export interface Layout {
   /** The member that decides all names alone, in a pool of one or two. */
   readonly soleDecider: string | undefined;
   readonly owners: readonly Group[];
+  readonly deciders: readonly Group[];
   /** For each member, the bytes that it gets of one byte of a file: 0 to 1. */
   readonly loads: ReadonlyMap<string, number>;
 }
 
 /** The layout of a roster whose files have `replicas` copies. */
 export function layoutOf(roster: Pick<Roster, "members">, replicas: number): Layout {
-  if (roster.members.length === 0) return { soleDecider: undefined, owners: [], loads: new Map() };
+  if (roster.members.length === 0) {
+    return { soleDecider: undefined, owners: [], deciders: [], loads: new Map() };
+  }
   const placed = placement(roster);
   const owners = groupsOf(allSlots(), (slot) => placed.ownersOf(slot, replicas));
   const loads = new Map<string, number>();
@@ -31,7 +35,10 @@ export function layoutOf(roster: Pick<Roster, "members">, replicas: number): Lay
     for (const id of nodes) loads.set(id, (loads.get(id) ?? 0) + share);
   }
   const [first, second] = decidersOf(roster, asSlot(0));
-  return { soleDecider: second === undefined ? first : undefined, owners, loads };
+  const deciders = replicas === decidersMax && second !== undefined
+    ? owners
+    : groupsOf(allSlots(), (slot) => decidersOf(roster, slot));
+  return { soleDecider: second === undefined ? first : undefined, owners, deciders, loads };
 }
 
 /** The distinct sets of nodes that slots have. */

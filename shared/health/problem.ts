@@ -42,6 +42,7 @@ export const problemKinds = {
   version_differs: { severity: "warning", title: "Versions differ" },
   few_copies: { severity: "warning", title: "Few copies" },
   single_zone: { severity: "warning", title: "Copies in one place" },
+  zone_needed: { severity: "warning", title: "Depends on one machine" },
   starting: { severity: "info", title: "Starting" },
   node_leaving: { severity: "info", title: "Handing over" },
   handover: { severity: "info", title: "Moving names" },
@@ -114,7 +115,7 @@ export function problem(
 
 /** Whether the problem is how the pool was built, and not something that broke. */
 export function isByDesign(code: string): boolean {
-  return code === "few_copies" || code === "single_zone";
+  return code === "few_copies" || code === "single_zone" || code === "zone_needed";
 }
 
 /** Whether the owner can accept this problem, and keep the pool as it is. */

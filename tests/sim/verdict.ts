@@ -57,7 +57,7 @@ function reportOf(world: World, node: SimNode): HealthReport | undefined {
     }),
     roster,
     members: members.map((member) => factsOf(world, { member, seenBy: node })),
-    layout: { soleDecider: undefined, owners: [], loads: new Map() },
+    layout: { soleDecider: undefined, owners: [], deciders: [], loads: new Map() },
     undecided: { share: 0, waitsFor: [] },
     replicas: 3,
     expelled: expelledIn(node.machine.history(), () => undefined)

@@ -40,7 +40,7 @@ const startMsMax = 5_000;
 
 /** The column in which a problem appears, by its code. */
 const subjects: Readonly<Record<string, readonly string[]>> = {
-  writing: ["no_quorum", "node_read_only", "handover"],
+  writing: ["no_quorum", "node_read_only", "handover", "zone_needed"],
   names: ["names_blocked", "handover_stuck", "link_broken"],
   members: ["node_down", "node_stopped", "node_expelled", "node_leaving", "version_refused"],
   copies: ["blocks_unavailable", "copies_missing", "few_copies", "single_zone", "counting"],

@@ -52,6 +52,7 @@ export interface ConsensusOpinions {
     readonly id: NodeId;
     readonly epoch: number;
     readonly arriving: number;
+    readonly isOld?: boolean;
   }[];
 }
 

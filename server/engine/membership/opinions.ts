@@ -4,6 +4,7 @@
 // cut ends. Open connections prove nothing either: they outlive a cut by half a minute.
 
 import type { NodeId } from "../../../shared/base/ids.ts";
+import { decidersMax } from "../../../shared/base/limits.ts";
 import type { ConsensusDriverOptions } from "../consensus/consensus_driver.ts";
 import type { Netmap } from "./netmap.ts";
 
@@ -50,18 +51,25 @@ export function opinionsOf(ports: OpinionPorts): ConsensusDriverOptions["opinion
       if (!hearsCouncil(netmap)) apartAt = now();
       const judgingMs = Math.min(inTouchMs, now() - apartAt);
       const members = netmap.roster()?.members ?? [];
-      const isOneMachine = new Set(members.map(({ zone }) => zone)).size <= 1;
-      const graceMs = ports.graceMs ?? graceMsOf[isOneMachine ? "process" : "machine"];
+      const zones = new Set(members.map(({ zone }) => zone)).size;
+      const graceMs = ports.graceMs ?? graceMsOf[zones <= 1 ? "process" : "machine"];
       if (judgingMs <= graceMs) return [];
-      return members.map(({ id }) => id).filter((id) =>
+      const overdue = members.map(({ id }) => id).filter((id) =>
         (netmap.deadFor(id) ?? 0) > graceMs || (netmap.awayFor(id) ?? 0) > awayMs
       );
+      if (ports.graceMs !== undefined || zones < decidersMax) return overdue;
+      // In a pool of two the elder decides alone, and repair has no place for a third copy. So a
+      // third member stays as long as a stopped one: when it is back, any two machines can write.
+      const thirds = overdue.filter((id) => (netmap.deadFor(id) ?? Infinity) <= awayMs)
+        .slice(0, Math.max(0, decidersMax - (members.length - overdue.length)));
+      return overdue.filter((id) => !thirds.includes(id));
     },
     reports: () =>
       (netmap.roster()?.members ?? []).flatMap(({ id }) => {
         const profile = netmap.profileOf(id);
         if (profile === undefined) return [];
-        return [{ id, epoch: profile.epoch, arriving: profile.arriving }];
+        const { epoch, arriving, features } = profile;
+        return [{ id, epoch, arriving, isOld: features === undefined }];
       }),
   };
 }

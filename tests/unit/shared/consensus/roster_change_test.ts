@@ -176,3 +176,35 @@ Deno.test("a feature and a node that was not asked about it never meet in a rost
   ]).map((roster) => [roster?.members.length, roster?.features?.length]);
   assert.deepEqual(outcomes, [[2, 1], [2, 1], [3, undefined], [3, undefined]]);
 });
+
+/** A roster of members A, B, C ... in these zones, with the council of the first `seats`. */
+function zoned(zones: string, seats: number): Roster {
+  const members = [...zones].map((zone, n) => ({ ...member("ABCDEFGHI"[n] ?? "", n + 1), zone }));
+  const council = members.slice(0, seats).map((one) => one.id);
+  return { ...chain()[0] as Roster, epoch: 10, members, council };
+}
+
+Deno.test("councilOf() gives no zone most seats, if three zones have live members", () => {
+  const councilIn = (zones: string, alive = everyone) =>
+    councilOf(zoned(zones, 1).members, alive).join("");
+  assert.equal(councilIn("xxxyz"), "ADE");
+  assert.equal(councilIn("xxxyyz"), "ABDEF");
+  assert.equal(councilIn("xxxxyyyzz"), "ABCEFGH");
+  assert.equal(councilIn("xxxyy"), "ABCDE", "two zones cannot outlive either");
+  assert.equal(councilIn("xxxyz", new Set([id("D"), id("E")])), "DEA");
+  assert.equal(councilIn("xxxyz", new Set(["A", "B", "C"].map(id))), "ABCDE", "most must live");
+});
+
+Deno.test("nextRoster() spreads the council once, and shrinks none beside version 0.1.0", () => {
+  const context = { alive: everyone, followers: everyone, heedZones: everyone };
+  const after = (roster: Roster, changed: Partial<typeof context> = {}) =>
+    nextRoster([], { history: [roster], ...context, ...changed });
+  const spread = after(zoned("xxxyz", 5)) as Roster;
+  assert.deepEqual(spread.council, ["A", "D", "E"]);
+  for (const alive of ["ABCDE", "DE", "ABCD", "ABC"]) {
+    assert.equal(after(spread, { alive: new Set([...alive].map(id)) }), undefined, alive);
+  }
+  const heedZones = new Set(["A", "B", "C", "D"].map(id));
+  assert.equal(after(zoned("xxxyz", 5), { heedZones }), undefined);
+  assert.deepEqual(after(zoned("xxxyz", 3), { heedZones })?.council, ["A", "D", "E"]);
+});

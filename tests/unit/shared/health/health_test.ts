@@ -61,6 +61,16 @@ const table: readonly (readonly [PoolFacts, string, string])[] = [
     "All nodes are on one machine or in one zone: if it fails, all files are lost.",
   ],
   [
+    poolOf(three, { of: { attic: { zone: "home" } } }),
+    "zone_needed",
+    "attic and home are on one machine or in one zone: while it is off, nothing can be saved.",
+  ],
+  [
+    poolOf("a b c d e", { of: { b: { zone: "a" }, c: { zone: "a" } } }),
+    "zone_needed",
+    "a, b and c are on one machine or in one zone: while it is off, nothing can be saved.",
+  ],
+  [
     poolOf(three, { of: { attic: dead, desk: dead } }),
     "no_quorum node_down node_down",
     "Nothing can be saved until attic or desk is back.",

@@ -8,15 +8,20 @@ const self = ids[3] as NodeId;
 const graceMs = 15_000;
 
 /** Node `d` of five, at a given time, with its beliefs about the others. */
-function judge(options: { readonly graceMs?: number; readonly zones?: number } = { graceMs }) {
+function judge(
+  options: { readonly graceMs?: number; readonly zones?: number; readonly from?: number } = {
+    graceMs,
+  },
+) {
+  const members = ids.slice(options.from);
   const deadSince = new Map<NodeId, number>();
   const awaySince = new Map<NodeId, number>();
   const clock = { now: 0 };
   const netmap: OpinionPorts["netmap"] = {
     roster: () =>
       ({
-        council: ids,
-        members: ids.map((id, index) => ({ id, zone: `${index % (options.zones ?? 1)}` })),
+        council: members,
+        members: members.map((id, index) => ({ id, zone: `${index % (options.zones ?? 1)}` })),
       }) as unknown as Roster,
     alive: () => ids.filter((id) => !deadSince.has(id)),
     stateOf: (id) => deadSince.has(id) ? "dead" : "alive",
@@ -88,4 +93,18 @@ Deno.test("overdue() waits longer for another machine, and for one that said goo
   clock.now += 7 * 86_400_000 - 60_000;
   assert.deepEqual(pass(60_000), []);
   assert.deepEqual(pass(1_000), [first]);
+});
+
+Deno.test("overdue() waits for the third of three machines as long as for a stopped one", () => {
+  const third = ids[4] as NodeId;
+  const { clock, deadSince, pass } = judge({ zones: 3, from: 2 });
+  deadSince.set(third, 0);
+  assert.deepEqual(pass(3_600_000), []);
+  clock.now += 7 * 86_400_000;
+  assert.deepEqual(pass(500), [third]);
+  for (const options of [{ zones: 3, from: 1 }, { zones: 3, from: 2, graceMs }, { from: 2 }]) {
+    const other = judge(options);
+    other.deadSince.set(third, 0);
+    assert.deepEqual(other.pass(700_000), [third]);
+  }
 });
