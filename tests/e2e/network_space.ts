@@ -90,7 +90,8 @@ export class NetworkSpace {
   }
 }
 
-async function ip(args: readonly string[]): Promise<void> {
+/** Runs `ip`. @throws with its errors when it fails */
+export async function ip(args: readonly string[]): Promise<void> {
   const { code, stderr } = await new Deno.Command("ip", { args: [...args], stdin: "null" })
     .output();
   if (code === 0) return;

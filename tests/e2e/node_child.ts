@@ -27,6 +27,8 @@ export interface NodeChildOptions {
   readonly wrapper?: readonly string[];
   /** Address where it listens; loopback when not given. */
   readonly host?: string;
+  /** Address where the test reaches it, if that is not `host`. */
+  readonly reachedAt?: string;
 }
 
 /** A file to run, from the root of a checkout. */
@@ -52,7 +54,7 @@ export class NodeChild {
     this.program = { checkout, entry: options.entry ?? "server/main.ts" };
     this.name = options.name;
     this.data = join(options.folder, options.name);
-    this.url = `http://${options.host ?? "127.0.0.1"}:${options.port}`;
+    this.url = `http://${options.reachedAt ?? options.host ?? "127.0.0.1"}:${options.port}`;
   }
 
   get running(): boolean {

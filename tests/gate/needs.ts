@@ -8,6 +8,7 @@ export type Need =
   | "buildah"
   | "busybox"
   | "fish"
+  | "nft"
   | "nginx"
   | "unzip"
   | "python3"
@@ -39,6 +40,7 @@ const remedies: Readonly<Record<Need, string>> = {
   buildah: "the Debian package buildah",
   busybox: "the Debian package busybox-static",
   fish: "the Debian package fish",
+  nft: "the Debian package nftables",
   nginx: "the Debian package nginx-light",
   javac: "the Debian package default-jdk-headless",
   python3: "the Debian package python3",
