@@ -3,10 +3,12 @@
 
 import * as v from "valibot";
 import { ownFolders } from "../names/own_names.ts";
+import { versioningFields } from "./versioning.ts";
 
 const shape = v.object({
   /** In ms since the epoch. */
   createdAt: v.optional(v.number()),
+  ...versioningFields,
 });
 
 /** Every field is optional. A node keeps the fields that it does not know. */

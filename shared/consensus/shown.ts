@@ -2,7 +2,7 @@
 
 import { compareBallots, isCreated, sameBallot } from "./ballot.ts";
 import { majority } from "./roster_change.ts";
-import type { Ballot, Value } from "./value.ts";
+import { type Ballot, expires, type Value } from "./value.ts";
 
 /** The answer of one decider. */
 export interface Shown {
@@ -69,6 +69,6 @@ export function answerOf(answers: readonly Shown[], at: ShownAt): Shown | undefi
  */
 export function showsLess(shown: Value | null, known: Value | undefined): known is Value {
   if (known === undefined) return false;
-  if (shown === null) return !known.deleted;
+  if (shown === null) return !expires(known);
   return compareBallots(known.version, shown.version) > 0;
 }

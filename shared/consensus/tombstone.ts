@@ -9,7 +9,7 @@ import { answers } from "./acceptor.ts";
 import { type Core, rosterOf } from "./consensus_core.ts";
 import { compareBallots, sameBallot } from "./ballot.ts";
 import type { RecordBody } from "./register_message.ts";
-import type { Ballot } from "./value.ts";
+import { type Ballot, expires } from "./value.ts";
 
 interface Asked {
   readonly slot: Slot;
@@ -37,7 +37,8 @@ export function createTombstones(core: Core): Tombstones {
     const slot = core.placement.slotOf(key);
     if (!answers(core, slot)) return undefined;
     const row = core.rows.get(slot, key);
-    if (row === undefined || row.accepted === null || row.value?.deleted !== true) return undefined;
+    if (row === undefined || row.accepted === null || row.value === null) return undefined;
+    if (!expires(row.value)) return undefined;
     return { slot, ballot: row.accepted, promised: row.promised ?? row.accepted };
   }
 

@@ -1,14 +1,18 @@
 // Files of a pool that joins another one. Both pools may have a file of the same name. Then none
 // replaces or deletes the other: the file of the joining pool gets a second name. If one is an
-// earlier version of the other, both have one origin, and the later one counts as usual.
+// earlier version of the other, both have one origin, and the later one counts as usual. Kept
+// versions of both stay in any case (history_join.ts).
 
 import { fromString } from "uint8arrays/from-string";
 import { nameBytesMax } from "../base/limits.ts";
 import type { Change } from "../consensus/consensus_port.ts";
 import { offeredOver, type OfferedValue } from "../consensus/offer.ts";
-import type { Value } from "../consensus/value.ts";
-import { decodeFileRecord, encodeFileRecord, versionsIn } from "./file_record.ts";
+import { hasVersions, type Value } from "../consensus/value.ts";
+import { recordOfFile } from "./file_edit.ts";
+import { decodeFileRecord, versionsIn } from "./file_record.ts";
 import { joined } from "./file_versions.ts";
+import { withHistoryOf } from "./history_join.ts";
+import { keptIn } from "./kept_list.ts";
 
 /** The change that offers a file, and whether the last value that it saw was another file. */
 export interface FileOffer {
@@ -21,15 +25,26 @@ export function offerOfFile(offered: OfferedValue): FileOffer {
   let isOther = false;
   const edit = (present: Value | undefined) => {
     isOther = present !== undefined && areStrangers(offered, present);
-    if (!isOther || present === undefined) return offeredOver(offered, present);
-    const file = decodeFileRecord(offered.body);
-    if (offered.deleted || !present.deleted || file === undefined) return undefined;
-    isOther = false;
-    const now = Math.max(offered.stamp[0], present.stamp[0]);
-    const versions = joined(versionsIn(offered.body), versionsIn(present.body), now);
-    return { stamp: offered.stamp, deleted: false, body: encodeFileRecord(file, versions) };
+    if (present === undefined) return offeredOver(offered, present);
+    if (isOther && !offered.deleted && !present.deleted) return undefined;
+    const won = isOther ? overStranger(offered, present) : offeredOver(offered, present);
+    isOther &&= won === undefined;
+    if (won !== undefined) return withHistoryOf(won, present);
+    const { stamp, deleted, body } = present;
+    const stays = { stamp, deleted, body };
+    const grown = hasVersions(offered.body) ? withHistoryOf(stays, offered) : stays;
+    return grown === stays ? undefined : grown;
   };
   return { change: { kind: "edit", edit }, isOther: () => isOther };
+}
+
+/** A file takes a name that was deleted here, and keeps what the trash has under it. */
+function overStranger(offered: OfferedValue, present: Value): OfferedValue | undefined {
+  const file = decodeFileRecord(offered.body);
+  if (offered.deleted || file === undefined) return undefined;
+  const now = Math.max(offered.stamp[0], present.stamp[0]);
+  const versions = joined(versionsIn(offered.body), versionsIn(present.body), now);
+  return { stamp: offered.stamp, ...recordOfFile(file, { versions, kept: keptIn(offered.body) }) };
 }
 
 /** Whether neither has the content of the other, now or as an earlier version. @throws never */

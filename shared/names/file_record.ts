@@ -1,6 +1,6 @@
 // The record of a file. It points to the root of a UnixFS DAG. It also has what lists and the
 // placement of blocks need, so they need not read the DAG. And it lists the file's earlier versions
-// (file_versions.ts).
+// (file_versions.ts), and those that its bucket keeps (kept_list.ts).
 
 import { encode } from "cborg";
 import * as v from "valibot";
@@ -37,8 +37,26 @@ export interface FileVersion extends FileContent, FileLabels {
   readonly replacedAt: number;
 }
 
+/** How strict a retention is. Governance yields to an administrator, and compliance to nobody. */
+export const retentionModes = ["GOVERNANCE", "COMPLIANCE"] as const;
+
+/** Until when a version cannot be removed, in ms since the epoch. */
+export interface Retention {
+  readonly mode: typeof retentionModes[number];
+  readonly until: number;
+}
+
+/** What keeps a version from being removed (object_lock.ts). */
+export interface VersionLock {
+  readonly retention?: Retention | undefined;
+  /** Locks it without a date. */
+  readonly legalHold?: boolean | undefined;
+}
+
 /** A file as its record describes it. */
-export interface FileRecord extends FileContent, FileLabels {
+export interface FileRecord extends FileContent, FileLabels, VersionLock {
+  /** Its id in a bucket with versions. Without one, it is the version `null`. */
+  readonly versionId?: string | undefined;
   /** Name of the node that took the write. */
   readonly writer: string;
   /** SHA-256 of the whole content as hex, if the push knew it (RFC 9530 Repr-Digest). */
@@ -65,9 +83,13 @@ interface WireFile {
   readonly e?: string;
   readonly h?: unknown;
   readonly a?: number;
+  readonly i?: string;
+  readonly l?: unknown;
+  readonly g?: boolean;
 }
 
 const whole = v.pipe(v.number(), v.safeInteger(), v.minValue(0));
+const retention = v.tuple([v.picklist(retentionModes), whole]);
 // deno-fmt-ignore
 const versionSchema = v.tuple([
   v.string(), whole, whole, whole, whole, whole, whole,
@@ -79,12 +101,29 @@ export function fileKey(name: string): RecordKey {
   return { kind: "file", name };
 }
 
-/** A file record as the body of a value, with earlier versions. @throws never */
+/**
+ * A file record as the body of a value, with earlier versions. `kept` comes from kept_list.ts. To
+ * change a record, use file_edit.ts, which loses none of them.
+ */
 export function encodeFileRecord(
-  file: FileRecord,
+  file: FileRecord | undefined,
   versions: readonly FileVersion[] = [],
+  kept: readonly unknown[] = [],
 ): Uint8Array {
+  const isVersioned = kept.length > 0 ||
+    (file?.versionId ?? file?.retention ?? file?.legalHold) !== undefined;
   return encode({
+    // Canonical CBOR puts this field first, where hasVersions() finds it without decoding.
+    ...(isVersioned && { "!": true }),
+    ...(file && wireOfFile(file)),
+    ...(versions.length === 0 ? {} : { o: versions.map(wireOf) }),
+    ...(kept.length === 0 ? {} : { v: kept }),
+  });
+}
+
+/** The fields of one version as they are stored. */
+export function wireOfFile(file: FileRecord): WireFile {
+  return {
     c: file.cid,
     s: file.size,
     b: file.blocks,
@@ -97,15 +136,22 @@ export function encodeFileRecord(
     ...(file.etag === undefined ? {} : { e: file.etag }),
     ...(file.headers === undefined ? {} : { h: file.headers }),
     ...(file.writtenAt === undefined ? {} : { a: file.writtenAt }),
-    ...(versions.length === 0 ? {} : { o: versions.map(wireOf) }),
-  });
+    ...(file.versionId === undefined ? {} : { i: file.versionId }),
+    ...(file.retention && { l: [file.retention.mode, file.retention.until] }),
+    ...(file.legalHold === undefined ? {} : { g: file.legalHold }),
+  };
 }
 
 /** The file record in a value's body, or undefined when the bytes are not one. @throws never */
 export function decodeFileRecord(body: Uint8Array): FileRecord | undefined {
-  const read = decodeCbor(body);
+  return fileOfWire(decodeCbor(body));
+}
+
+/** The version in stored fields; undefined when they are none. */
+export function fileOfWire(read: unknown): FileRecord | undefined {
   if (!isFile(read)) return undefined;
-  const { c, s, b, k, r, w, d, t, m, e, h, a } = read;
+  const { c, s, b, k, r, w, d, t, m, e, h, a, i, l, g } = read;
+  const lock = l === undefined ? undefined : v.parse(retention, l);
   return {
     cid: c,
     size: s,
@@ -118,20 +164,25 @@ export function decodeFileRecord(body: Uint8Array): FileRecord | undefined {
     ...(e === undefined ? {} : { etag: e }),
     ...(h === undefined ? {} : { headers: v.parse(headers, h) }),
     ...(a === undefined ? {} : { writtenAt: a }),
+    ...(i === undefined ? {} : { versionId: i }),
+    ...(lock && { retention: { mode: lock[0], until: lock[1] } }),
+    ...(g === undefined ? {} : { legalHold: g }),
   };
 }
 
 /** A list checks a thousand records at once. A schema would take longer than all else. */
 function isFile(read: unknown): read is WireFile {
   if (typeof read !== "object" || read === null) return false;
-  const { c, s, b, k, r, w, d, t, m, e, h, a }: Partial<Record<keyof WireFile, unknown>> = read;
+  const { c, s, b, k, r, w, d, t, m, e, h, a, i, l, g }: Partial<Record<keyof WireFile, unknown>> =
+    read;
   return isText(c, 128) && isCid(c) && isWhole(s, 0) && isWhole(b, 1) &&
     isWhole(k, 1, blockBytesMax) && isWhole(r, 1, replicasMax) && isText(w, 256) &&
     (d === undefined || isText(d, 64) && /^[0-9a-f]{64}$/.test(d)) &&
     (t === undefined || isWhole(t, -mtimeMax, mtimeMax)) &&
     (m === undefined || isWhole(m, 0, modeMax)) &&
     (e === undefined || isText(e, 64)) && (h === undefined || v.is(headers, h)) &&
-    (a === undefined || isWhole(a, 0, mtimeMax));
+    (a === undefined || isWhole(a, 0, mtimeMax)) && (i === undefined || isText(i, 256)) &&
+    (l === undefined || v.is(retention, l)) && (g === undefined || typeof g === "boolean");
 }
 
 /** The earlier versions in a value's body, the last replaced one first. @throws never */

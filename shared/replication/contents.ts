@@ -5,6 +5,7 @@
 import type { Cid } from "../base/ids.ts";
 import type { RecordKey, RecordKind, Value } from "../consensus/value.ts";
 import { decodeFileRecord, versionsIn } from "../names/file_record.ts";
+import { keptIn, type KeptItem } from "../names/kept_list.ts";
 import { decodeKeyRecord } from "../names/key_record.ts";
 import { membersOf, replicasOfPage } from "../sets/member_page.ts";
 import { decodeSetRecord } from "../sets/set_record.ts";
@@ -21,7 +22,7 @@ export interface Content {
 /** A record, as far as its contents depend on it. */
 interface Entry {
   readonly key: RecordKey;
-  readonly value: Pick<Value, "body">;
+  readonly value: Pick<Value, "body"> & Partial<Pick<Value, "deleted">>;
 }
 
 /** The kinds of records that refer to blocks. */
@@ -32,12 +33,13 @@ export const contentKinds = [
   "key",
 ] as const satisfies readonly RecordKind[];
 
-/** The contents of a live entry; none for other kinds, and for bodies that cannot be read. */
-export function contentsOf({ key, value: { body } }: Entry): readonly Content[] {
+/** The contents that stay without a time limit. A tombstone has only kept versions. */
+export function contentsOf({ key, value: { body, deleted = false } }: Entry): readonly Content[] {
+  if (deleted && key.kind !== "file") return [];
   switch (key.kind) {
     case "file": {
-      const file = decodeFileRecord(body);
-      return file === undefined ? [] : [file];
+      const file = deleted ? undefined : decodeFileRecord(body);
+      return [...(file === undefined ? [] : [file]), ...keptIn(body).flatMap(contentsOfKept)];
     }
     case "set": {
       const set = decodeSetRecord(body);
@@ -56,6 +58,12 @@ export function contentsOf({ key, value: { body } }: Entry): readonly Content[] 
     default:
       return key.kind satisfies never;
   }
+}
+
+/** The contents of a kept version or of a page. */
+export function contentsOfKept(item: KeptItem): readonly Content[] {
+  if (item.kind !== "page") return item.kind === "file" ? [item] : [];
+  return [item, ...item.empty.map((cid) => ({ cid, size: 0, replicas: item.replicas }))];
 }
 
 /**

@@ -189,7 +189,7 @@ Deno.test("a move that broke off goes on, and what was moved stays as it is now"
       ...pool,
       async remove(name, options) {
         if (isBroken && name === "a/2") throw new SkyringError("no_quorum", "Cannot remove a/2");
-        await pool.remove(name, options);
+        return await pool.remove(name, options);
       },
     },
   });

@@ -160,6 +160,7 @@ function writes(
         if (moved) past.delete(name);
         else replace(name);
         files.delete(name);
+        return {};
       }),
     setHeaders: (name, edit, { mtime } = {}) =>
       attempt(() => {
@@ -259,6 +260,7 @@ function reads(
         const all = trash(prefix);
         return { files: all.length, bytes: all.reduce((sum, { size }) => sum + size, 0) };
       }),
+    kept: nullVersions(files),
     giveUp: (name) => attempt(() => void past.delete(name)),
     blocks: (name, { after, limit }) =>
       attempt(() => {
@@ -268,6 +270,30 @@ function reads(
         return { items, next: last < rows.length - 1 ? last : null };
       }),
     block,
+  };
+}
+
+/** This pool has no buckets with versioning. Tests of those use real_fixture.ts. */
+function nullVersions(files: Map<string, FileInfo>): Pool["kept"] {
+  const refuse = () => Promise.reject(new SkyringError("conflict", "Cannot keep versions here"));
+  const below = (prefix: string) =>
+    [...files.values()].filter(({ name }) => name.startsWith(prefix));
+  return {
+    list: ({ prefix, after, limit, isExact }) =>
+      attempt(() => {
+        const items = below(prefix)
+          .filter(({ name }) => name > (after?.name ?? "") && (!isExact || name === prefix))
+          .slice(0, limit).map((file) => {
+            const { name, modifiedAt: writtenAt } = file;
+            const version = { name, versionId: "null", isLatest: true, writtenAt, file };
+            return { kind: "version", version } as const;
+          });
+        return { items, next: null, stale: false };
+      }),
+    usedBy: (bucket) => attempt(() => below(`${bucket}/`).reduce((sum, { size }) => sum + size, 0)),
+    remove: refuse,
+    setLock: refuse,
+    editFor: refuse,
   };
 }
 

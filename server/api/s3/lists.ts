@@ -2,9 +2,17 @@
 // in byte order over all pages: sync programs merge by it.
 
 import { Buffer } from "node:buffer";
-import { type EntryPage, type FileInfo, requireWhole } from "../../engine/files/pool.ts";
+import {
+  type EntryPage,
+  type EntryQuery,
+  type FileInfo,
+  type KnownFile,
+  requireWhole,
+  writtenAtOf,
+} from "../../engine/files/pool.ts";
 import { ownerXml, requireBucket } from "./buckets.ts";
 import { tagOf } from "./object_headers.ts";
+import { checkedVersionId } from "./object_versions.ts";
 import type { Operation } from "./operation.ts";
 import { xmlAnswer } from "./s3_answers.ts";
 import { S3Error } from "./s3_error.ts";
@@ -87,28 +95,40 @@ async function listObjects(request: S3Request, ports: S3Ports): Promise<Response
   return xmlAnswer("ListBucketResult", inner.join(""));
 }
 
-/** GET /B?versions: the same list, with one version a key. @throws as listObjectsV2() */
+/** GET /B?versions: versions and markers, the newest of a key first. @throws as listObjectsV2() */
 export async function listVersions(request: S3Request, ports: S3Ports): Promise<Response> {
+  const { bucket } = request;
   const marker = request.query.get("key-marker") ?? "";
-  const page = await pageOf(request, ports, marker || undefined);
-  const encoded = encoderOf(page.query);
-  const next = nextOf(page, request);
+  const versionId = checkedVersionId(request.query.get("version-id-marker") || undefined);
+  if (marker === "" && versionId !== undefined) {
+    throw new S3Error("InvalidArgument", "Cannot use version-id-marker without key-marker");
+  }
+  const query = listQueryOf(request, marker || undefined);
+  const after = { name: `${bucket}/${marker}`, versionId };
+  const page = await ports.pool.kept.list({ ...entryQueryOf(request, query), after });
+  requireWhole(page);
+  if (page.items.length === 0) await requireBucket(bucket, ports);
+  const encoded = (name: string) => encoderOf(query)(keyOf(request, name));
+  const versions = page.items.flatMap((item) => {
+    if (item.kind === "prefix") return [];
+    const { name, versionId, isLatest, writtenAt, file } = item.version;
+    const head = text("Key", encoded(name)) + text("VersionId", versionId) +
+      text("IsLatest", isLatest);
+    return file === undefined
+      ? element("DeleteMarker", head, text("LastModified", isoOf(writtenAt)), ownerXml)
+      : element("Version", head, ...factsXml(file), ownerXml, text("StorageClass", "STANDARD"));
+  });
+  const prefixes = page.items.flatMap((item) =>
+    item.kind === "prefix" ? element("CommonPrefixes", text("Prefix", encoded(item.prefix))) : []
+  );
   const inner = [
-    ...headXml(request, page),
-    text("KeyMarker", encoded(marker)),
-    text("VersionIdMarker", ""),
-    text("NextKeyMarker", next && encoded(next)),
-    text("NextVersionIdMarker", next && "null"),
-    ...entriesXml(request, page, (info) =>
-      element(
-        "Version",
-        text("Key", encoded(keyOf(request, info.name))),
-        text("VersionId", "null"),
-        text("IsLatest", true),
-        ...factsXml(info),
-        ownerXml,
-        text("StorageClass", "STANDARD"),
-      )),
+    ...headXml(request, { query, next: page.next?.name ?? null }),
+    text("KeyMarker", encoderOf(query)(marker)),
+    text("VersionIdMarker", versionId ?? ""),
+    text("NextKeyMarker", page.next === null ? undefined : encoded(page.next.name)),
+    text("NextVersionIdMarker", page.next?.versionId),
+    ...versions,
+    ...prefixes,
   ];
   return xmlAnswer("ListVersionsResult", inner.join(""));
 }
@@ -118,30 +138,40 @@ async function pageOf(
   ports: S3Ports,
   after: string | undefined,
 ): Promise<Page> {
-  const { bucket, query } = request;
+  const query = listQueryOf(request, after);
+  const page = await ports.pool.entries(entryQueryOf(request, query));
+  requireWhole(page);
+  if (page.items.length === 0) await requireBucket(request.bucket, ports);
+  return { ...page, query };
+}
+
+function listQueryOf(request: S3Request, after: string | undefined): ListQuery {
+  const { query } = request;
   const encoding = query.get("encoding-type") || undefined;
   if (encoding !== undefined && encoding !== "url") {
     throw new S3Error("InvalidArgument", "Cannot use encoding-type: expected url");
   }
-  const asked: ListQuery = {
+  return {
     prefix: query.get("prefix") ?? "",
     delimiter: query.get("delimiter") ?? "",
     maxKeys: countOf(request, { name: "max-keys", most: keysMax }),
     encoding,
     after,
   };
-  const page = await ports.pool.entries({
+}
+
+function entryQueryOf({ bucket }: S3Request, asked: ListQuery): EntryQuery {
+  return {
     prefix: `${bucket}/${asked.prefix}`,
     delimiter: asked.delimiter,
     // The bucket's own mark is in no list, and comes before all other names.
-    after: `${bucket}/${after ?? ""}`,
+    after: `${bucket}/${asked.after ?? ""}`,
     limit: asked.maxKeys,
-    fresh: after === undefined,
-  });
-  requireWhole(page);
-  if (page.items.length === 0) await requireBucket(bucket, ports);
-  return { ...page, query: asked };
+    fresh: asked.after === undefined,
+  };
 }
+
+const isoOf = (ms: number) => new Date(ms).toISOString();
 
 const keyOf = ({ bucket }: S3Request, name: string) => name.slice(bucket.length + 1);
 
@@ -161,7 +191,7 @@ function encoderOf({ encoding }: ListQuery): (key: string) => string {
   return (key) => encodeURIComponent(key.toWellFormed()).replaceAll("%2F", "/");
 }
 
-function headXml({ bucket }: S3Request, { query, next }: Page): string[] {
+function headXml({ bucket }: S3Request, { query, next }: Pick<Page, "query" | "next">): string[] {
   const encoded = encoderOf(query);
   return [
     text("Name", bucket),
@@ -205,9 +235,9 @@ function contentsXml(
   );
 }
 
-function factsXml(info: FileInfo): string[] {
+function factsXml(info: KnownFile): string[] {
   return [
-    text("LastModified", new Date(info.modifiedAt).toISOString()),
+    text("LastModified", isoOf(writtenAtOf(info))),
     text("ETag", `"${tagOf(info)}"`),
     text("Size", info.size),
   ];

@@ -1,21 +1,47 @@
-// DeleteObject and DeleteObjects.
+// DeleteObject and DeleteObjects. With the id of a version they remove that one. Otherwise they
+// delete the key, which in a bucket with versioning only puts a marker on top.
 
-import { hasCode } from "../../../shared/base/errors.ts";
-import type { WriteCondition } from "../../engine/files/pool.ts";
+import { undefinedIf } from "../../../shared/base/errors.ts";
+import { knownSettings } from "../../engine/buckets/settings.ts";
+import { type ChangeCaller, type KnownFile, writtenAtOf } from "../../engine/files/pool.ts";
 import { forEachConcurrent } from "../../platform/work/semaphore.ts";
-import { element, text, textOf } from "../http/xml.ts";
+import { type Element, element, text, textOf } from "../http/xml.ts";
 import { requireBucket } from "./buckets.ts";
 import { tagOf } from "./object_headers.ts";
+import {
+  bypassesGovernance,
+  bypassHeader,
+  checkedVersionId,
+  versionHeader,
+  versionPlaceOf,
+} from "./object_versions.ts";
 import type { Operation } from "./operation.ts";
 import { documentIn } from "./request_body.ts";
 import { asS3Error, emptyAnswer, xmlAnswer } from "./s3_answers.ts";
-import { absentAs404, bareTag, changeCondition } from "./s3_conditions.ts";
-import { noKey, noVersion, S3Error } from "./s3_error.ts";
+import { bareTag } from "./s3_conditions.ts";
+import { noKey, S3Error } from "./s3_error.ts";
 import { callerOf, checkedKey, nameOf, type S3Ports, type S3Request } from "./s3_request.ts";
 import { headerOf } from "./signature.ts";
 
 const deletedAtOnce = 16;
 const deletedMax = 1_000;
+const sizeHeader = "x-amz-if-match-size";
+const timeHeader = "x-amz-if-match-last-modified-time";
+
+/** What to delete, and what it must be like. */
+interface Deletion {
+  readonly key: string;
+  readonly versionId: string | undefined;
+  readonly tags: string | undefined;
+  readonly size: string | undefined;
+  readonly time: string | undefined;
+}
+
+/** The version that a delete removed, or the marker that it made. */
+interface Deleted {
+  readonly versionId?: string | undefined;
+  readonly isMarker?: boolean;
+}
 
 /** The operations that delete objects. */
 export const deleteOperations: readonly Operation[] = [
@@ -24,6 +50,7 @@ export const deleteOperations: readonly Operation[] = [
     method: "DELETE",
     on: "object",
     query: ["versionId"],
+    headers: [bypassHeader, sizeHeader, timeHeader],
     action: "DeleteObject",
     right: "write",
     run: deleteObject,
@@ -33,7 +60,7 @@ export const deleteOperations: readonly Operation[] = [
     method: "POST",
     on: "bucket",
     when: ["delete"],
-    headers: ["x-amz-bypass-governance-retention"],
+    headers: [bypassHeader],
     right: "write",
     run: deleteObjects,
   },
@@ -41,16 +68,18 @@ export const deleteOperations: readonly Operation[] = [
 
 /** DELETE of one object, which may be absent. @throws {S3Error}, {SkyringError} */
 async function deleteObject(request: S3Request, ports: S3Ports): Promise<Response> {
-  if ((request.query.get("versionId") ?? "null") !== "null") throw noVersion();
   await requireBucket(request.bucket, ports);
-  try {
-    const condition = changeCondition(request);
-    await ports.pool.remove(nameOf(request), { ...callerOf(request), condition });
-  } catch (error) {
-    if (!hasCode(error, "not_found")) throw absentAs404(request, error);
-    if (headerOf(request, "if-match") !== undefined) throw noKey(request);
-  }
-  return emptyAnswer(204);
+  const [tags, size, time] = ["if-match", sizeHeader, timeHeader].map((name) =>
+    headerOf(request, name)
+  );
+  const deletion = { ...versionPlaceOf(request), tags, size, time };
+  const deleted = await remove(request, { ports, deletion, caller: callerOf(request) });
+  if (deleted === undefined && tags !== undefined) throw noKey(request);
+  const { versionId = deletion.versionId, isMarker = false } = deleted ?? {};
+  return emptyAnswer(204, {
+    ...(versionId && versionHeader({ versionId })),
+    ...(isMarker && { "x-amz-delete-marker": "true" }),
+  });
 }
 
 /** POST ?delete: up to 1,000 keys, each with its own outcome. @throws {S3Error} */
@@ -63,32 +92,71 @@ async function deleteObjects(request: S3Request, ports: S3Ports): Promise<Respon
   await requireBucket(request.bucket, ports);
   const isQuiet = textOf(root, "Quiet")?.toLowerCase() === "true";
   const answers: string[] = [];
-  await forEachConcurrent([...objects.entries()], deletedAtOnce, async ([index, object]) => {
-    const key = object.children.find(({ name }) => name === "Key")?.text ?? "";
-    const tag = textOf(object, "ETag");
-    const condition: WriteCondition | undefined = tag === undefined ? undefined : {
-      kind: "judged",
-      allows: (current) => current !== undefined && ["*", tagOf(current)].includes(bareTag(tag)),
-    };
-    try {
-      if (key === "") throw new S3Error("MalformedXML", "Cannot delete: an object has no key");
-      await ports.pool.remove(nameOf({ bucket: request.bucket, key: checkedKey(key) }), {
-        signal: request.signal,
-        condition,
-      });
-    } catch (error) {
-      if (!hasCode(error, "not_found")) {
+  const keyOf = ({ children }: Element) => children.find(({ name }) => name === "Key")?.text ?? "";
+  // Changes of one key would only compete with each other.
+  const byKey = Map.groupBy(objects.entries(), ([, object]) => keyOf(object));
+  await forEachConcurrent([...byKey], deletedAtOnce, async ([key, ofKey]) => {
+    for (const [index, object] of ofKey) {
+      const [id, tags, size, time] = ["VersionId", "ETag", "Size", "LastModifiedTime"]
+        .map((name) => textOf(object, name) || undefined);
+      const head = text("Key", key) + text("VersionId", id);
+      try {
+        if (key === "") throw new S3Error("MalformedXML", "Cannot delete: an object has no key");
+        const deletion = {
+          key: checkedKey(key),
+          versionId: checkedVersionId(id),
+          tags,
+          size,
+          time,
+        };
+        const { versionId, isMarker } =
+          await remove(request, { ports, deletion, caller: { signal: request.signal } }) ?? {};
+        const marker = text("DeleteMarker", true) + text("DeleteMarkerVersionId", versionId);
+        answers[index] = isQuiet ? "" : element("Deleted", head, isMarker ? marker : "");
+      } catch (error) {
         const { code, message } = asS3Error(error);
-        answers[index] = element(
-          "Error",
-          text("Key", key),
-          text("Code", code),
-          text("Message", message),
-        );
-        return;
+        answers[index] = element("Error", head, text("Code", code), text("Message", message));
       }
     }
-    answers[index] = isQuiet ? "" : element("Deleted", text("Key", key));
   });
   return xmlAnswer("DeleteResult", answers.join(""));
+}
+
+/** @returns undefined if there was nothing to delete */
+async function remove(
+  request: S3Request,
+  { ports: { pool, own }, deletion, caller }: {
+    readonly ports: S3Ports;
+    readonly deletion: Deletion;
+    readonly caller: ChangeCaller;
+  },
+): Promise<Deleted | undefined> {
+  const { key, versionId, tags, size, time } = deletion;
+  const name = nameOf({ bucket: request.bucket, key });
+  const allows = (tags ?? size ?? time) === undefined
+    ? undefined
+    : (file: KnownFile | undefined) => file !== undefined && fits(file, deletion);
+  const isKey = versionId === undefined ||
+    (versionId === "null" && (await knownSettings(own, request.bucket)).versioning === undefined);
+  if (isKey) {
+    const condition = allows && { kind: "judged", allows } as const;
+    const removal = pool.remove(name, { ...caller, condition, marksAbsent: true });
+    const done = await undefinedIf("not_found", removal);
+    return done && { versionId: done.marker, isMarker: done.marker !== undefined };
+  }
+  const removal = pool.kept.remove(name, {
+    ...caller,
+    versionId,
+    allows: ({ file }) => allows?.(file) ?? true,
+    bypassesGovernance: bypassesGovernance(request),
+  });
+  const done = await undefinedIf("not_found", removal);
+  return done && { versionId, isMarker: done.file === undefined };
+}
+
+function fits(file: KnownFile, { tags = "*", size, time }: Deletion): boolean {
+  const secondOf = (ms: number) => Math.floor(ms / 1_000);
+  return tags.split(",").some((tag) => ["*", tagOf(file)].includes(bareTag(tag))) &&
+    (size === undefined || Number(size) === file.size) &&
+    (time === undefined || secondOf(Date.parse(time)) === secondOf(writtenAtOf(file)));
 }

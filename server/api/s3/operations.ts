@@ -4,6 +4,7 @@
 import { bucketOperations } from "./buckets.ts";
 import { fixedOperations } from "./fixed_settings.ts";
 import { listOperations } from "./lists.ts";
+import { lockOperations } from "./locks.ts";
 import { deleteOperations } from "./object_deletes.ts";
 import { readOperations } from "./object_reads.ts";
 import { writeOperations } from "./object_writes.ts";
@@ -25,6 +26,7 @@ export const operations: readonly Operation[] = [
   uploadOperations,
   uploadListOperations,
   versionOperations,
+  lockOperations,
 ].flat().sort((one, other) => (other.when?.length ?? 0) - (one.when?.length ?? 0));
 
 /** Headers of the signature, of the body's frames and sums, and those that ask for nothing here. */

@@ -14,8 +14,10 @@ const codes: Partial<Record<ErrorCode, S3Code>> = {
   bad_setting: "InvalidArgument",
   busy: "SlowDown",
   clock_off: "ServiceUnavailable",
+  conflict: "InvalidBucketState",
   digest_mismatch: "BadDigest",
   exists: "PreconditionFailed",
+  forbidden: "AccessDenied",
   full: "InsufficientStorage",
   metadata_full: "InsufficientStorage",
   no_quorum: "ServiceUnavailable",
@@ -69,7 +71,7 @@ export function asS3Error(thrown: unknown): S3Error {
 
 /** The document of an error. @throws never */
 export function errorAnswer(
-  { code, status, message, details }: S3Error,
+  { code, status, message, details, headers }: S3Error,
   { resource, requestId }: { readonly resource: string; readonly requestId: string },
 ): Response {
   const parts = [
@@ -81,6 +83,6 @@ export function errorAnswer(
   ];
   return bytesResponse(documentOf("Error", parts.join("")), {
     status,
-    headers: { "content-type": "application/xml" },
+    headers: { "content-type": "application/xml", ...headers },
   });
 }

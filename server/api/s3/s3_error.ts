@@ -15,12 +15,14 @@ const statuses = {
   InvalidAccessKeyId: 403,
   InvalidArgument: 400,
   InvalidBucketName: 400,
+  InvalidBucketState: 409,
   InvalidDigest: 400,
   InvalidPart: 400,
   InvalidPartNumber: 416,
   InvalidPartOrder: 400,
   InvalidRange: 416,
   InvalidRequest: 400,
+  InvalidRetentionPeriod: 400,
   KeyTooLongError: 400,
   MalformedXML: 400,
   MetadataTooLarge: 400,
@@ -31,6 +33,7 @@ const statuses = {
   NoSuchCORSConfiguration: 404,
   NoSuchKey: 404,
   NoSuchLifecycleConfiguration: 404,
+  NoSuchObjectLockConfiguration: 404,
   NoSuchPublicAccessBlockConfiguration: 404,
   NoSuchTagSet: 404,
   NoSuchUpload: 404,
@@ -56,6 +59,8 @@ export class S3Error extends Error {
   override readonly name = "S3Error";
   readonly code: S3Code;
   readonly details: Readonly<Record<string, string>>;
+  /** Headers of the answer. */
+  readonly headers: Record<string, string> = {};
 
   constructor(code: S3Code, message: string, details: Readonly<Record<string, string>> = {}) {
     super(message);

@@ -1,13 +1,17 @@
-// The operations on versions and their locks.
+// The operations on the versions of a bucket.
 
+import { changeSettings, knownSettings } from "../../engine/buckets/settings.ts";
+import type { VersioningChange } from "../../engine/files/kept_versions.ts";
+import { text, textOf } from "../http/xml.ts";
 import { requireBucket } from "./buckets.ts";
 import { listVersions } from "./lists.ts";
 import type { Operation } from "./operation.ts";
-import { xmlAnswer } from "./s3_answers.ts";
-import { S3Error } from "./s3_error.ts";
+import { documentIn } from "./request_body.ts";
+import { emptyAnswer, xmlAnswer } from "./s3_answers.ts";
+import { missing, S3Error } from "./s3_error.ts";
 import type { S3Ports, S3Request } from "./s3_request.ts";
 
-/** The operations on versions and their locks. */
+/** The operations on the versions of a bucket. */
 export const versionOperations: readonly Operation[] = [
   {
     name: "ListObjectVersions",
@@ -35,21 +39,45 @@ export const versionOperations: readonly Operation[] = [
     run: getVersioning,
   },
   {
-    name: "GetObjectLockConfiguration",
-    method: "GET",
+    name: "PutBucketVersioning",
+    method: "PUT",
     on: "bucket",
-    when: ["object-lock"],
-    right: "read",
-    run: getLock,
+    when: ["versioning"],
+    right: "admin",
+    run: putVersioning,
   },
 ];
 
-async function getVersioning({ bucket }: S3Request, ports: S3Ports): Promise<Response> {
+/** Changes versioning or object lock of a request's bucket. @throws {S3Error}, {SkyringError} */
+export async function changeVersioning(
+  { bucket, signal }: S3Request,
+  { ports, change }: { readonly ports: S3Ports; readonly change: VersioningChange },
+): Promise<void> {
   await requireBucket(bucket, ports);
-  return xmlAnswer("VersioningConfiguration", "");
+  const edit = await ports.pool.kept.editFor({ bucket, signal, ...change });
+  await changeSettings(ports, { bucket, edit });
 }
 
-async function getLock({ bucket }: S3Request, ports: S3Ports): Promise<Response> {
+async function getVersioning({ bucket }: S3Request, ports: S3Ports): Promise<Response> {
   await requireBucket(bucket, ports);
-  throw new S3Error("ObjectLockConfigurationNotFoundError", "This bucket has no object lock");
+  const { versioning } = await knownSettings(ports.own, bucket);
+  return xmlAnswer("VersioningConfiguration", text("Status", versioning));
+}
+
+async function putVersioning(request: S3Request, ports: S3Ports): Promise<Response> {
+  const root = await documentIn(request, ports);
+  const versioning = textOf(root, "Status");
+  if (
+    root.name !== "VersioningConfiguration" ||
+    (versioning !== "Enabled" && versioning !== "Suspended")
+  ) {
+    throw new S3Error("MalformedXML", "Cannot set versioning: Status must be Enabled or Suspended");
+  }
+  // MinIO's ExcludedPrefixes and ExcludeFolders are among them.
+  const other = root.children.find(({ name, text, children }) =>
+    name !== "Status" && (children.length > 0 || !["", "Disabled", "false"].includes(text.trim()))
+  );
+  if (other !== undefined) throw missing(`versioning with ${other.name}`);
+  await changeVersioning(request, { ports, change: { versioning } });
+  return emptyAnswer(200);
 }

@@ -209,16 +209,19 @@ async function post(
 async function sendBlocks(run: Run, record: SavedRecord): Promise<SavedRecord | undefined> {
   const { key: { name }, value: { deleted } } = record;
   if (lacksContent(record)) return void run.counts.fail(name, "the backup lacks its value");
-  const present = new Set(deleted ? [] : contentsOf(record).map(({ cid }) => cid));
+  const [present] = deleted ? [] : contentsOf(record);
   const damaged = new Set<Cid>();
   for (const content of allContentsOf(record)) {
     const fault = await sendContent(run, content);
     if (fault === undefined) continue;
-    if (present.has(content.cid)) return void run.counts.fail(name, fault);
+    if (record.key.kind !== "file" || content.cid === present?.cid) {
+      return void run.counts.fail(name, fault);
+    }
     damaged.add(content.cid);
   }
   if (damaged.size > 0) run.counts.fail(name, "an earlier version is damaged in the backup");
-  return withVersions(record, ({ cid }) => !damaged.has(cid));
+  const isWhole = ({ cid }: Content) => !damaged.has(cid);
+  return withVersions(record, isWhole, isWhole);
 }
 
 /** @returns why the backup cannot give it, if so */

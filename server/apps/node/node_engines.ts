@@ -22,6 +22,7 @@ import {
   createRepairService,
   type RepairService,
 } from "../../engine/replication/repair_service.ts";
+import { createBucketRules } from "../../engine/buckets/bucket_rules.ts";
 import { createSets, type SetService } from "../../engine/sets/set_service.ts";
 import { setChannelLimits } from "../../engine/sets/set_talk.ts";
 import type { TabBlocks } from "../../engine/tabs/tab_blocks.ts";
@@ -69,14 +70,18 @@ export async function makeEngines(options: EngineParts): Promise<NodeEngines> {
     assertRoom: (contentLength: number | undefined) =>
       assertRoom(contentLength ?? 0, { use: options.disk.blocks.use(), netmap: network.netmap }),
   };
+  const useFeature = (name: string, signal: AbortSignal) => network.features.use(name, signal);
+  const lockMsMax = 3_653 * 86_400_000;
   const files = {
     ...service,
+    buckets: createBucketRules({ catalog: named.catalog, own: () => own, useFeature, lockMsMax }),
     nodeName: options.seat.name,
     sleptMs: network.sleptMs,
     keepVersionsMs: config.keepVersionsMs,
     now: Date.now,
     timings: options.timings,
   };
+  const own: OwnRecords = new OwnRecords(createPool({ ...files, isOwn: true }));
   const channel = network.host.channel("sets", setChannelLimits);
   const members = () => network.netmap.roster()?.members.length ?? 0;
   return {
@@ -88,8 +93,8 @@ export async function makeEngines(options: EngineParts): Promise<NodeEngines> {
     mesh: makeMesh(options),
     chord: makeRing(options),
     pool: createPool(files),
-    own: new OwnRecords(createPool({ ...files, isOwn: true })),
-    poolRecords: createPoolRecords({ ...service, keepVersionsMs: config.keepVersionsMs }),
+    own,
+    poolRecords: createPoolRecords({ ...files, useFeature }),
     sets: createSets({ ...service, workers, writable, channel }),
     keys: createKeys({ ...service, members }),
     holdersOf: (cids) => holdersOf(ports, cids, { lease: false }),

@@ -25,15 +25,18 @@ export interface JoinedPart {
  */
 export async function joinContent(
   ports: PullPorts,
-  { parts, replicas, signal }: {
+  { parts, replicas, signal, keepsRoots = false }: {
     readonly parts: readonly [JoinedPart, ...JoinedPart[]];
     readonly replicas: number;
+    /** Whether all blocks of the parts must be blocks of the whole. */
+    readonly keepsRoots?: boolean;
     readonly signal?: AbortSignal | undefined;
   },
 ): Promise<Cid> {
   const filled = parts.filter(({ size }) => size > 0);
   if (filled.length < 2) return (filled[0] ?? parts[0]).cid;
-  const isEven = filled.slice(0, -1).every(({ size }) => size % chunkBytesLarge === 0);
+  const isEven = !keepsRoots &&
+    filled.slice(0, -1).every(({ size }) => size % chunkBytesLarge === 0);
   const fetcher = new BlockFetcher(ports);
   const fetch = (cid: Cid) => orAborted(fetcher.get(cid), signal);
   const copies = new SentCopies(ports, { replicas, signal, fetch });

@@ -17,7 +17,7 @@ import type {
 } from "../../../shared/consensus/consensus_port.ts";
 import { KeyFilter } from "../../../shared/base/key_filter.ts";
 import type { AcceptedRow } from "../../../shared/consensus/register_message.ts";
-import type { Ballot, Value } from "../../../shared/consensus/value.ts";
+import { type Ballot, expires, type Value } from "../../../shared/consensus/value.ts";
 import { decodeValue, encodeValue } from "../../../shared/consensus/value_codec.ts";
 import type { Database, SqlValue, Statement } from "../../platform/disk/database.ts";
 import { ballotBytes, ballotOf } from "./ballot_bytes.ts";
@@ -353,7 +353,7 @@ function wholeSlots(
 
 function valueParams(value: Value | null): SqlValue[] {
   if (value === null) return [null, null];
-  return [encodeValue(value), value.deleted ? value.stamp[0] : null];
+  return [encodeValue(value), expires(value) ? value.stamp[0] : null];
 }
 
 function rowOf({ promised, accepted, value }: StoredRow, key: string): RegisterRow {

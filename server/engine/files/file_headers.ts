@@ -1,29 +1,31 @@
 // Headers of files: what clients of S3 and WebDAV keep beside the content. They are in the file's
 // record, so each change of them is exact, and every list has them.
 
-import { edited } from "../../../shared/names/file_edit.ts";
 import { decodeFileRecord, type FileRecord } from "../../../shared/names/file_record.ts";
 import type { Value } from "../../../shared/consensus/value.ts";
-import type { RecordEdit } from "../names/records.ts";
 import { changeOf } from "../names/request_mark.ts";
-import { conditionFailed, fileOf, knownOf, notFound } from "./file_info.ts";
-import { changeRecord, type FileRecordsPorts } from "./file_records.ts";
+import { conditionFailed, knownOf } from "./file_info.ts";
+import type { Histories, HistoryEdit } from "./history_changes.ts";
 import type { Pool, PushOptions } from "./pool.ts";
+import { requireVersion, withVersion } from "./version_changes.ts";
 
 /** The part of the pool that changes headers alone. */
-export function createFileHeaders(ports: FileRecordsPorts): Pick<Pool, "setHeaders"> {
+export function createFileHeaders(histories: Histories): Pick<Pool, "setHeaders"> {
   return {
-    async setHeaders(name, editHeaders, { mtime: given, ...caller } = {}) {
-      const edit: RecordEdit = (current) => {
-        const file = current && decodeFileRecord(current.body);
-        const headers = file && editHeaders(file.headers ?? {});
-        if (current === undefined || file === undefined || headers === undefined) return undefined;
-        return edited(current, { file: { ...file, headers, mtime: given ?? file.mtime } });
-      };
-      const written = await changeRecord(ports, { name, edit, ...changeOf(caller, "headers") });
-      if (!written.ok && written.value === undefined) throw notFound(name);
+    async setHeaders(name, editHeaders, { mtime, versionId, ...caller } = {}) {
+      const edit: HistoryEdit = (last, open) =>
+        withVersion(last, { name, versionId, open }, (file) => {
+          const headers = editHeaders(file.headers ?? {});
+          return headers && { ...file, headers, mtime: mtime ?? file.mtime };
+        });
+      const written = await histories.change(name, { edit, ...changeOf(caller, "headers") });
       if (!written.ok) throw conditionFailed(name, written.value);
-      return knownOf(name, fileOf(name, written.value));
+      const { value } = written;
+      await histories.fold(name, { isLazy: true });
+      const { version } = await histories.withPages((open) =>
+        requireVersion(value, { name, versionId, open })
+      );
+      return knownOf(name, { file: version, value });
     },
   };
 }

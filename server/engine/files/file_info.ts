@@ -74,7 +74,18 @@ export function knownOf(
   name: string,
   { file, value }: { readonly file: FileRecord; readonly value: Pick<Value, "stamp"> | undefined },
 ): KnownFile {
-  const { cid, size, chunkBytes, writer, etag, headers, writtenAt } = file;
+  const {
+    cid,
+    size,
+    chunkBytes,
+    writer,
+    etag,
+    headers,
+    writtenAt,
+    versionId,
+    retention,
+    legalHold,
+  } = file;
   const blocks = codecOf(cid) === "raw" ? 1 : file.blocks;
   const modifiedAt = value?.stamp[0] ?? 0;
   return {
@@ -86,6 +97,9 @@ export function knownOf(
     writer,
     modifiedAt,
     ...(writtenAt === undefined ? {} : { writtenAt }),
+    ...(versionId === undefined ? {} : { versionId }),
+    ...(retention === undefined ? {} : { retention }),
+    ...(legalHold === undefined ? {} : { legalHold }),
     ...knownAttributes(file),
     ...(etag === undefined ? {} : { etag }),
     ...(headers === undefined ? {} : { headers }),

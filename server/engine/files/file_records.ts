@@ -34,11 +34,18 @@ export async function readRecord(ports: FileRecordsPorts, name: string): Promise
 /** Changes the record of a name. @throws {SkyringError} forbidden, and as Records.change() */
 export async function changeRecord(
   ports: FileRecordsPorts,
-  { name, edit, ...options }: ChangeOptions & { readonly name: string; readonly edit: RecordEdit },
+  { name, edit, wasChecked = false, ...options }: ChangeOptions & {
+    readonly name: string;
+    readonly edit: RecordEdit;
+    /** True at the end of an upload, which only the deciders of its name may still refuse. */
+    readonly wasChecked?: boolean;
+  },
 ): Promise<RecordWrite> {
   if (!ports.isOwn && isOwnRecord(name)) throw ownNameRefused(name);
-  await ports.assertReadable();
-  ports.assertWritable();
+  if (!wasChecked) {
+    await ports.assertReadable();
+    ports.assertWritable();
+  }
   return await ports.records.change(fileKey(name), edit, options);
 }
 

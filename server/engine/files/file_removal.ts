@@ -3,27 +3,29 @@
 // its name to the new content and deleting the old one. The document must keep its versions.
 
 import { isRefusal } from "../../../shared/base/errors.ts";
-import type { Value } from "../../../shared/consensus/value.ts";
+import { hasVersions, type Value } from "../../../shared/consensus/value.ts";
 import { bucketOf } from "../../../shared/names/bucket_name.ts";
-import {
-  decodeFileRecord,
-  encodeFileRecord,
-  fileKey,
-  type FileRecord,
-  versionsIn,
-} from "../../../shared/names/file_record.ts";
-import { contentsIn, versionsAfter } from "../../../shared/names/file_versions.ts";
+import { historyOf, recordOfHistory } from "../../../shared/names/file_edit.ts";
+import { asEarlier, below, idOf } from "../../../shared/names/file_history.ts";
+import { decodeFileRecord, fileKey, type FileRecord, versionsIn } from "../../../shared/names/file_record.ts";
+import { contentsIn, joined, versionsAfter } from "../../../shared/names/file_versions.ts";
+import type { DeleteMarker } from "../../../shared/names/kept_list.ts";
 import type { Catalog } from "../names/catalog.ts";
-import type { RecordEdit } from "../names/records.ts";
 import { changeOf } from "../names/request_mark.ts";
 import { conditionFailed, holdsFor, notFound } from "./file_info.ts";
-import { changeRecord, type FileRecordsPorts, readRecord } from "./file_records.ts";
+import { type FileRecordsPorts, readRecord } from "./file_records.ts";
 import { isImplied, keepFolder } from "./folder_marks.ts";
+import type { Histories, HistoryEdit } from "./history_changes.ts";
+import type { BucketRules } from "./kept_versions.ts";
+import { newVersionId } from "./new_versions.ts";
 import type { PastFilesPorts } from "./past_files.ts";
-import type { Pool } from "./pool.ts";
+import type { Pool, RemoveOptions } from "./pool.ts";
 
-interface RemovalPorts extends FileRecordsPorts, Pick<PastFilesPorts, "now" | "keepVersionsMs"> {
+export interface RemovalPorts
+  extends FileRecordsPorts, Pick<PastFilesPorts, "now" | "keepVersionsMs"> {
   readonly catalog: Pick<Catalog, "get" | "getAny">;
+  readonly buckets: BucketRules;
+  readonly histories: Histories;
 }
 
 /** In the tombstone of a renamed file: its new name. */
@@ -55,32 +57,68 @@ export function createFileRemoval(
     if (file === undefined || await keeperOf(ports, movedTo, file) !== undefined) return;
     const now = ports.now();
     const since = now - ports.keepVersionsMs;
-    const body = encodeFileRecord(file, versionsAfter(before, { next: undefined, now, since }));
-    const edit: RecordEdit = (current) => current ? undefined : { deleted: true, body };
-    await changeRecord(ports, { name, edit });
+    const versions = versionsAfter(before, { next: undefined, now, since });
+    const edit: HistoryEdit = (last) =>
+      last?.deleted === false
+        ? undefined
+        : recordOfHistory(historyOf(last), { versions, gone: file });
+    await ports.histories.change(name, { edit });
   };
   return {
-    async remove(name, { condition, moved = false, movedTo, ...caller } = {}) {
+    async remove(name, options = {}) {
       const known = ports.catalog.get(fileKey(name))?.value;
       if (known !== undefined) await keepBucket(name, known);
+      const settings = await ports.buckets.settingsFor(name, options.signal);
+      await ports.histories.fold(name);
       const now = ports.now();
+      const marker = {
+        kind: "marker",
+        versionId: newVersionId(settings, { ...options, what: `delete ${name}` }),
+        writtenAt: options.imported?.writtenAt ?? now,
+      } as const;
+      const isVersioned = settings.versioning !== undefined;
       const since = now - ports.keepVersionsMs;
-      const edit: RecordEdit = (current) => {
-        const file = current && decodeFileRecord(current.body);
-        if (file === undefined || !holdsFor(condition, { name, current })) return undefined;
-        const headers = movedTo === undefined ? undefined : { [movedHeader]: movedTo };
-        const body = moved || isImplied(file)
-          ? encodeFileRecord({ ...file, headers })
-          : encodeFileRecord(file, versionsAfter(current, { next: undefined, now, since }));
-        return { deleted: true, body };
-      };
-      const written = await changeRecord(ports, { name, edit, ...changeOf(caller, "delete") });
+      const edit = deletion(name, { ...options, marker, isVersioned, now, since });
+      const written = await ports.histories.change(name, { edit, ...changeOf(options, "delete") });
       if (!written.ok) {
         throw written.value === undefined ? notFound(name) : conditionFailed(name, written.value);
       }
+      const { moved, movedTo } = options;
       if (moved && movedTo && written.before) await trashIfLost(name, movedTo, written.before);
       if (known === undefined && written.before) await keepBucket(name, written.before);
+      return hasVersions(written.value.body) ? { marker: idOf(marker) } : {};
     },
+  };
+}
+
+/** The edit that deletes a name. With versions, the file stays below a marker. */
+function deletion(
+  name: string,
+  order: RemoveOptions & {
+    readonly marker: DeleteMarker;
+    readonly isVersioned: boolean;
+    readonly now: number;
+    readonly since: number;
+  },
+): HistoryEdit {
+  const { condition, moved = false, movedTo, marker, now, since } = order;
+  return (last, open) => {
+    const current = last?.deleted ? undefined : last;
+    const file = current && decodeFileRecord(current.body);
+    if (file === undefined && !(order.isVersioned && order.marksAbsent)) return undefined;
+    if (!holdsFor(condition, { name, current })) return undefined;
+    const headers = movedTo === undefined ? undefined : { [movedHeader]: movedTo };
+    const isTraceless = file !== undefined && (moved || isImplied(file));
+    const gone = isTraceless ? { ...file, headers } : last && decodeFileRecord(last.body);
+    const versions = isTraceless ? [] : versionsAfter(last, { next: undefined, now, since });
+    const history = historyOf(last);
+    if (isImplied(file)) return recordOfHistory(history.slice(1), { versions, gone });
+    // A node may not have heard of the setting yet. What has an id stays in any case.
+    const keeps = order.isVersioned || (last !== undefined && hasVersions(last.body));
+    if (!keeps) return recordOfHistory([], { versions, gone });
+    const { kept, replaced } = below(history, { id: idOf(marker), open });
+    const lost = isTraceless && replaced === history[0] ? [] : asEarlier(replaced, now);
+    return recordOfHistory([marker, ...kept], { versions: joined(versions, lost, now), gone });
   };
 }
 

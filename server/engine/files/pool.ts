@@ -7,12 +7,15 @@ import type { ContentOptions } from "../blocks/push.ts";
 import type { GivenBlock } from "../blocks/store_blocks.ts";
 import type { FileAttributes } from "../../../shared/names/file_attributes.ts";
 import type { FolderLevel } from "../../../shared/names/folder_level.ts";
-import type { FileLabels, FileVersion } from "../../../shared/names/file_record.ts";
+import type { FileLabels, FileVersion, VersionLock } from "../../../shared/names/file_record.ts";
+import type { KeptVersions } from "./kept_versions.ts";
 
 const entriesAtOnce = 1_000;
 
-export interface FileInfo extends FileAttributes {
+export interface FileInfo extends FileAttributes, VersionLock {
   readonly name: string;
+  /** Its id, if its bucket keeps versions. */
+  readonly versionId?: string;
   readonly cid: Cid;
   readonly size: number;
   /** Leaves of the file's DAG; an empty file has one. */
@@ -80,6 +83,15 @@ export interface PushOptions extends ChangeCaller, FileAttributes, ContentOption
   readonly labels?: () => FileLabels;
   /** Headers of the version before that the new one keeps. */
   readonly inherits?: readonly string[];
+  /** Without a retention, it gets the default of its bucket. */
+  readonly lock?: VersionLock | undefined;
+  readonly imported?: ImportedVersion | undefined;
+}
+
+/** What a version had in the store that it comes from. Only the admin token may tell it. */
+export interface ImportedVersion {
+  readonly versionId?: string | undefined;
+  readonly writtenAt: number;
 }
 
 export type WriteCondition =
@@ -267,6 +279,15 @@ export interface RemoveOptions extends ChangeCaller {
   readonly moved?: boolean;
   /** Its new name. Content that soon takes the old name continues the versions of that file. */
   readonly movedTo?: string | undefined;
+  /** Whether a name without a file gets a delete marker, too, if its bucket keeps versions. */
+  readonly marksAbsent?: boolean;
+  readonly imported?: ImportedVersion | undefined;
+}
+
+/** What a delete left behind. */
+export interface Removal {
+  /** The id of the delete marker, if the bucket keeps versions. */
+  readonly marker?: string;
 }
 
 /** All methods throw SkyringError with the codes that api.md maps to statuses. */
@@ -281,13 +302,18 @@ export interface Pool {
   link(cid: Cid, options: LinkOptions): Promise<PushResult>;
   /** Gives a name to the contents of several files in a row. No byte moves. */
   join(parts: readonly Pick<FileInfo, "cid" | "size">[], options: LinkOptions): Promise<PushResult>;
-  /** A file by its name. This reads the record alone, and no block. */
-  open(name: string): Promise<OpenFile>;
+  /**
+   * A file by its name, or one of its kept versions. This reads no block of it. If a delete marker
+   * is there, the error has its id as `data.marker`.
+   */
+  open(name: string, options?: { readonly versionId?: string | undefined }): Promise<OpenFile>;
   /** A file by its root CID, without a name. */
   openCid(cid: Cid, signal?: AbortSignal): Promise<OpenFile>;
   stat(name: string): Promise<FileInfo>;
   /** Moves a file to the trash. Its bucket stays, also if it was the last file there. */
-  remove(name: string, options?: RemoveOptions): Promise<void>;
+  remove(name: string, options?: RemoveOptions): Promise<Removal>;
+  /** The versions that buckets keep. */
+  readonly kept: KeptVersions;
   setReplicas(name: string, replicas: number, caller?: ChangeCaller): Promise<FileInfo>;
   /**
    * Changes the headers of a file; its content stays, and its date unless `mtime` is given. `edit`
@@ -296,7 +322,9 @@ export interface Pool {
   setHeaders(
     name: string,
     edit: HeaderEdit,
-    options?: ChangeCaller & Pick<FileAttributes, "mtime">,
+    options?: ChangeCaller & Pick<FileAttributes, "mtime"> & {
+      readonly versionId?: string | undefined;
+    },
   ): Promise<KnownFile>;
   list(
     options: {

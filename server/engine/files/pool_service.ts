@@ -10,20 +10,12 @@ import { toHex } from "../../../shared/base/hash.ts";
 import type { Cid, NodeId } from "../../../shared/base/ids.ts";
 import {
   decodeFileRecord,
-  encodeFileRecord,
   fileKey,
   type FileRecord,
-  type FileVersion,
   versionsIn,
 } from "../../../shared/names/file_record.ts";
 import { knownAttributes } from "../../../shared/names/file_attributes.ts";
 import { edited } from "../../../shared/names/file_edit.ts";
-import {
-  contentsIn,
-  joined,
-  labelsOfContent,
-  versionsAfter,
-} from "../../../shared/names/file_versions.ts";
 import type { Value } from "../../../shared/consensus/value.ts";
 import type { Catalog } from "../names/catalog.ts";
 import { holdersOf, weakest } from "../blocks/holders.ts";
@@ -32,10 +24,10 @@ import type { Durations } from "../../platform/work/durations.ts";
 import type { Activity } from "./activity.ts";
 import { withTrashSize } from "./trash.ts";
 import { blockRows } from "./block_rows.ts";
-import { createFileHeaders, headersAfter } from "./file_headers.ts";
-import { conditionFailed, fileOf, holdsFor, infoOf, ownersUsable } from "./file_info.ts";
+import { createFileHeaders } from "./file_headers.ts";
+import { fileOf, infoOf, ownersUsable } from "./file_info.ts";
 import { assertFreeToUse, changeRecord, readRecord } from "./file_records.ts";
-import { createFileRemoval, predecessorOf } from "./file_removal.ts";
+import { createFileRemoval } from "./file_removal.ts";
 import { createFileLists } from "./file_lists.ts";
 import type { FreshCatalog } from "../names/fresh_page.ts";
 import { joinContent } from "../blocks/join.ts";
@@ -46,13 +38,20 @@ import { createPastFiles, type PastFilesPorts } from "./past_files.ts";
 import { fetchBlock, type OpenDag, openDag, type PullPorts } from "../blocks/pull.ts";
 import { storeBlocks } from "../blocks/store_blocks.ts";
 import { pushBytes } from "../blocks/push.ts";
-import type { ChangeOptions, RecordEdit, Records, RecordWrite } from "../names/records.ts";
-import { changeOf, isMarkOfRequest } from "../names/request_mark.ts";
+import type { RecordEdit, Records } from "../names/records.ts";
+import { changeOf } from "../names/request_mark.ts";
+import { assertMayHold, writeFile } from "./file_writes.ts";
+import { Histories } from "./history_changes.ts";
+import type { BucketRules, QuotaRoom } from "./kept_versions.ts";
+import { assertFits, assertLockAllowed, roomOf, within } from "./new_versions.ts";
+import { createVersionChanges, requireVersion } from "./version_changes.ts";
+import { createVersionLists } from "./version_lists.ts";
 
 export interface PoolPorts
   extends PullPorts, ChangePorts, Omit<PastFilesPorts, "records" | "catalog" | "clock"> {
   readonly records: Pick<Records, "read" | "change" | "assertDecidable">;
   readonly catalog: Catalog;
+  readonly buckets: BucketRules;
   /** The name of this node, which becomes the writer of files pushed here. */
   readonly nodeName: string;
   /** How long this process has slept since its start, in milliseconds. */
@@ -64,7 +63,9 @@ export interface PoolPorts
 }
 
 /** Creates the pool on top of its engines. */
-export function createPool(ports: PoolPorts): Pool {
+export function createPool(given: PoolPorts): Pool {
+  const histories = new Histories(given);
+  const ports = { ...given, histories };
   const loadInner = (cid: Cid) => fetchBlock(ports, cid);
   /** New content gets as many copies as the file had, if the caller names no other number. */
   const copiesFor = ({ name, formerly = name, replicas }: LinkOptions): number => {
@@ -75,9 +76,16 @@ export function createPool(ports: PoolPorts): Pool {
 
   const read = async (
     name: string,
+    versionId?: string,
   ): Promise<{ file: FileRecord; value: Value; stale: boolean }> => {
-    const { value, stale } = await readRecord(ports, name);
-    return { ...fileOf(name, value), stale };
+    const { value, last, stale } = await readRecord(ports, name);
+    if (last === undefined || (value !== undefined && versionId === undefined)) {
+      return { ...fileOf(name, value), stale };
+    }
+    const { version } = await histories.withPages((open) =>
+      requireVersion(last, { name, versionId, open })
+    );
+    return { file: version, value: last, stale };
   };
 
   const countOf = async (file: FileRecord) => {
@@ -89,50 +97,22 @@ export function createPool(ports: PoolPorts): Pool {
     return weakest(ports, holders);
   };
 
-  const decide = async (
-    options: LinkOptions & Slept & { readonly isRestore?: boolean },
-    file: FileRecord,
-    copies: { readonly least: number; readonly zones: number },
-    formerly: readonly FileVersion[] = [],
-  ): Promise<PushResult> => {
-    const { name, condition } = options;
-    const predecessor = await predecessorOf(ports, name);
-    // The time is that of the request, so that a repeated attempt writes the same.
-    const now = ports.now();
-    const past = (last: Value | undefined) =>
-      versionsAfter(last, { next: file.cid, now, since: now - ports.keepVersionsMs });
-    const edit: RecordEdit = (current, last) => {
-      if (!holdsFor(condition, { name, current })) return undefined;
-      const versions = joined(formerly, [...past(last), ...past(predecessor)], now);
-      // Content that comes back to its name gets its date back, unless the caller gives one.
-      const known = last && contentsIn(last).find(({ cid }) => cid === file.cid);
-      const dated = { ...(known && knownAttributes(known)), ...file };
-      const labels = options.isRestore && known ? labelsOfContent(known) : file;
-      const whole = { ...dated, etag: labels.etag, ...headersAfter(current, labels, options) };
-      return { deleted: false, body: encodeFileRecord(whole, versions) };
-    };
-    const change = changeOf(options, `put ${file.cid}`);
-    const written = await ports.records.change(fileKey(options.name), edit, change);
-    const { value, before } = granted(options.name, written);
-    const info = infoOf(options.name, { file, value, stale: false, copies });
-    return { created: before === undefined, info };
-  };
-
-  const refuseEarly = async ({ name, condition, request }: PushOptions): Promise<void> => {
+  /** @returns the room in the bucket's quota, if it has one */
+  const refuseEarly = async (options: PushOptions): Promise<QuotaRoom | undefined> => {
+    const { name, lock, signal } = options;
     assertFreeToUse(ports, name);
     await ports.assertReadable();
     ports.assertWritable();
-    if (condition === undefined) return ports.records.assertDecidable(fileKey(name));
-    const { value, stale, requests } = await ports.records.read(fileKey(name));
-    // If another node has already made this change, its condition held at that time.
-    const made = request !== undefined && requests.some((mark) => isMarkOfRequest(mark, request));
-    if (stale || made || holdsFor(condition, { name, current: value })) return;
-    throw conditionFailed(name, value);
+    await assertMayHold(ports, options);
+    const settings = await ports.buckets.settingsFor(name, signal);
+    if (lock !== undefined) assertLockAllowed(ports, { name, lock, settings });
+    return await roomOf(ports, { ...options, settings });
   };
 
-  const link = async (cid: Cid, options: LinkOptions): Promise<PushResult> => {
+  /** `isCounted`: the content is in the quota already, as the parts of an upload. */
+  const link = async (cid: Cid, options: LinkOptions, isCounted = false): Promise<PushResult> => {
     const sleptMs = ports.sleptMs();
-    await refuseEarly(options);
+    const room = await refuseEarly(options);
     const replicas = copiesFor(options);
     const { formerly, signal } = options;
     const { size, blocks, chunkBytes, ...copies } = await linkContent(ports, {
@@ -140,6 +120,7 @@ export function createPool(ports: PoolPorts): Pool {
       replicas,
       signal,
     });
+    if (!isCounted) assertFits(room, size);
     const old = formerly === undefined ? undefined : (await readRecord(ports, formerly)).value;
     const was = old && decodeFileRecord(old.body);
     const { etag, headers } = options.labels?.() ?? was ?? {};
@@ -157,16 +138,24 @@ export function createPool(ports: PoolPorts): Pool {
     };
     const versions = old === undefined ? [] : versionsIn(old.body);
     const isRestore = options.labels === undefined && was === undefined;
-    return await decide({ ...options, sleptMs, isRestore }, file, copies, versions);
+    return await writeFile(ports, {
+      ...options,
+      sleptMs,
+      isRestore,
+      file,
+      copies,
+      earlier: versions,
+    });
   };
 
   const push: Pool["push"] = async (body, options) => {
     const sleptMs = ports.sleptMs();
-    await refuseEarly(options);
+    const room = await refuseEarly(options);
+    assertFits(room, options.contentLength ?? 0);
     ports.assertRoom(options.contentLength);
     const replicas = copiesFor(options);
     const { contentLength, digests, signal } = options;
-    const stored = await pushBytes(ports, body, {
+    const stored = await pushBytes(ports, room === undefined ? body : within(room, body), {
       replicas,
       chunkBytes: options.chunkBytes,
       contentLength,
@@ -185,7 +174,7 @@ export function createPool(ports: PoolPorts): Pool {
       ...(sha256 === undefined ? {} : { sha256: toHex(sha256) }),
       ...options.labels?.(),
     };
-    return await decide({ ...options, sleptMs }, file, stored);
+    return await writeFile(ports, { ...options, sleptMs, file, copies: stored });
   };
 
   const pastFiles = createPastFiles(ports);
@@ -203,7 +192,7 @@ export function createPool(ports: PoolPorts): Pool {
       const replicas = copiesFor(options);
       const parts = [first, ...others] as const;
       return await ports.activity.countPush(async () =>
-        await link(await joinContent(ports, { parts, replicas, signal }), options)
+        await link(await joinContent(ports, { parts, replicas, signal }), options, true)
       );
     },
 
@@ -225,9 +214,9 @@ export function createPool(ports: PoolPorts): Pool {
       await ports.activity.countPush(() => storeBlocks(ports, blocks, { replicas, signal }));
     },
 
-    async open(name) {
+    async open(name, { versionId } = {}) {
       const startedAt = performance.now();
-      const { file, value, stale } = await read(name);
+      const { file, value, stale } = await read(name, versionId);
       const copies = ownersUsable(ports, file);
       const info = infoOf(name, { file, value, stale, copies });
       const earlier = () => versionsIn(value.body);
@@ -265,7 +254,14 @@ export function createPool(ports: PoolPorts): Pool {
 
     ...createFileRemoval(ports, { ...lists, push: countedPush }),
 
-    ...createFileHeaders(ports),
+    ...createFileHeaders(histories),
+
+    kept: {
+      ...createVersionLists(ports),
+      ...createVersionChanges(ports),
+      usedBy: (bucket) => ports.buckets.usedBy(bucket),
+      editFor: (change) => ports.buckets.editFor(change),
+    },
 
     ...createFolderLevels(ports),
 
@@ -307,11 +303,4 @@ function contentOf(
       ports.timings.pull.add(performance.now() - startedAt);
     },
   };
-}
-
-type Slept = Pick<ChangeOptions, "sleptMs">;
-
-function granted(name: string, written: RecordWrite): Extract<RecordWrite, { ok: true }> {
-  if (!written.ok) throw conditionFailed(name, written.value);
-  return written;
 }

@@ -49,7 +49,7 @@ export async function withTrashSize(
   error: unknown,
   pool: Pick<Pool, "trashSize">,
 ): Promise<unknown> {
-  if (!hasCode(error, "full")) return error;
+  if (!hasCode(error, "full") || "quota" in error.data) return error;
   const { bytes } = await pool.trashSize("");
   if (bytes === 0) return error;
   const message = `${error.message}; the trash holds ${formatSize(bytes)}`;

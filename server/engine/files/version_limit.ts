@@ -7,6 +7,7 @@
 // when this node takes over, it only collects for a while.
 
 import { type FileVersion, versionsIn } from "../../../shared/names/file_record.ts";
+import { keptIn } from "../../../shared/names/kept_list.ts";
 import {
   allowedBytes,
   type Excess,
@@ -66,7 +67,7 @@ export function startVersionLimit(options: VersionLimitOptions): void {
     if (!isFull && clock.now() - scannedAt < scanMs) return { more: false, progress };
     const ages = new VersionAges();
     await forEachFile(options, signal, ({ value }) => {
-      for (const version of versionsIn(value.body)) ages.add(version.replacedAt, bytesOf(version));
+      for (const version of spareIn(value.body)) ages.add(version.replacedAt, bytesOf(version));
       return Promise.resolve();
     });
     scannedAt = clock.now();
@@ -81,6 +82,12 @@ export function startVersionLimit(options: VersionLimitOptions): void {
   workers.start({ name: "versions", everyMs, step });
 }
 
+/** Giving up a version frees nothing while its bucket keeps it. */
+function spareIn(body: Uint8Array): readonly FileVersion[] {
+  const kept = new Set(keptIn(body).map((item) => item.kind === "file" && item.cid));
+  return versionsIn(body).filter(({ cid }) => !kept.has(cid));
+}
+
 function bytesOf({ size, replicas }: FileVersion): number {
   return size * replicas;
 }
@@ -93,7 +100,7 @@ async function giveUpOldest(
   let left = bytes;
   await forEachFile(options, signal, async ({ key, value }) => {
     let last: number | undefined;
-    for (const version of versionsIn(value.body).toReversed()) {
+    for (const version of spareIn(value.body).toReversed()) {
       const { replacedAt } = version;
       if (replacedAt >= until || (replacedAt >= before && left <= 0)) break;
       if (replacedAt >= before) left -= bytesOf(version);

@@ -26,7 +26,12 @@ import { ByteWriter } from "../../../shared/base/byte_writer.ts";
 import { type JournalMark, withinPage } from "../../../shared/names/catalog_message.ts";
 import type { CatalogView } from "../../../shared/names/reconcile.ts";
 import { registerKey } from "../../../shared/consensus/register_key.ts";
-import type { Ballot, RecordKey, RecordKind } from "../../../shared/consensus/value.ts";
+import {
+  type Ballot,
+  expires,
+  type RecordKey,
+  type RecordKind,
+} from "../../../shared/consensus/value.ts";
 import { readBallot, readValue, writeValue } from "../../../shared/consensus/value_codec.ts";
 import {
   clearCatalog,
@@ -49,6 +54,7 @@ import {
   readNamesOnly,
   readOldTombstones,
   readRebuilding,
+  readWithVersions,
   scanMarks,
 } from "./catalog_table.ts";
 import type { Database } from "../../platform/disk/database.ts";
@@ -177,6 +183,16 @@ export class Catalog implements CatalogView {
     page: NamePage,
   ): CatalogEntry[] {
     return readNames(this.#options.database, kind, page);
+  }
+
+  /** The same with the deleted names that have kept versions. */
+  withVersions(kind: RecordKind, page: NamePage): CatalogEntry[] {
+    return readWithVersions(this.#options.database, kind, page);
+  }
+
+  /** Runs a read between two merges: listeners have heard of exactly the changes that it sees. */
+  betweenMerges<Result>(read: () => Result): Promise<Result> {
+    return this.#queue.inTurn(() => Promise.resolve(read()));
   }
 
   /** Live names in byte order, without their values. */
@@ -351,9 +367,9 @@ export class Catalog implements CatalogView {
       const key = registerKey(entry.key);
       const chosen = changes.get(key);
       const before = chosen === undefined ? this.getAny(entry.key) : chosen.before;
-      // An old tombstone was dropped here, or will be. It is taken only if it deletes a live name.
-      const isLive = before !== undefined && !before.value.deleted;
-      if (entry.value.deleted && entry.value.stamp[0] < oldest && !isLive) continue;
+      // An old tombstone was dropped here, or will be. It is taken only over an entry that stays.
+      const stays = before !== undefined && !expires(before.value);
+      if (expires(entry.value) && entry.value.stamp[0] < oldest && !stays) continue;
       if (!entrySupersedes(entry.value, chosen?.entry.value ?? before?.value)) continue;
       changes.set(key, { entry, mark: markOf(entry), before });
     }

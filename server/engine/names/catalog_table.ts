@@ -9,7 +9,13 @@ import { encodePlain } from "../../../shared/base/cbor.ts";
 import type { Lineage, Slot } from "../../../shared/base/ids.ts";
 import { slotCount } from "../../../shared/base/limits.ts";
 import type { CatalogEntry, EntryMark } from "../../../shared/names/catalog_entry.ts";
-import type { Ballot, RecordKey, RecordKind } from "../../../shared/consensus/value.ts";
+import { toHex } from "../../../shared/base/hash.ts";
+import {
+  type Ballot,
+  type RecordKey,
+  type RecordKind,
+  versionsFlag,
+} from "../../../shared/consensus/value.ts";
 import type { Database, Migrations, Statement } from "../../platform/disk/database.ts";
 
 /** The catalog's table, for openDatabase(). */
@@ -62,6 +68,8 @@ export interface NamePage {
   readonly hidden?: string | undefined;
 }
 
+/** As hasVersions() of value.ts. */
+const hasVersions = `substr(body, 2, 3) IS x'${toHex(Uint8Array.from(versionsFlag))}'`;
 const notHidden = "AND NOT (name >= ? AND name < ?)";
 
 /** The names below a folder; none for "". `0` follows the slash. */
@@ -91,6 +99,24 @@ export function readNames(database: Database, kind: RecordKind, page: NamePage):
     beyondPrefix(prefix),
     after ?? "",
     ...rangeOf(hidden),
+    limit,
+  );
+  return rows.map(entryOf);
+}
+
+/** Live entries of a kind and tombstones with kept versions, in byte order of the names. */
+export function readWithVersions(
+  database: Database,
+  kind: RecordKind,
+  { prefix, after = "", limit }: NamePage,
+): CatalogEntry[] {
+  const rows = database.read<Row>(
+    `SELECT ${columns} FROM catalog WHERE kind = ?1 AND name >= max(?2, ?4) AND name < ?3
+       AND name <> ?4 AND (deleted = 0 OR ${hasVersions}) ORDER BY name LIMIT ?5`,
+    kind,
+    prefix,
+    beyondPrefix(prefix),
+    after,
     limit,
   );
   return rows.map(entryOf);
@@ -333,7 +359,8 @@ export function readOldTombstones(
   { beforeMs, limit }: { beforeMs: number; limit: number },
 ): EntryMark[] {
   return database.read<EntryMark>(
-    "SELECT point, id FROM catalog WHERE deleted = 1 AND stamp_ms < ? LIMIT ?",
+    `SELECT point, id FROM catalog
+       WHERE deleted = 1 AND stamp_ms < ? AND NOT (${hasVersions}) LIMIT ?`,
     beforeMs,
     limit,
   );
@@ -345,7 +372,7 @@ export function countKeptSince(
   { fromMs, toMs }: { readonly fromMs: number; readonly toMs: number },
 ): number {
   const sql = `SELECT count(*) AS count FROM catalog
-    WHERE iif(stamp_ms > ?2, n > 1, deleted = 0 OR stamp_ms > ?1)`;
+    WHERE iif(stamp_ms > ?2, n > 1, deleted = 0 OR stamp_ms > ?1 OR ${hasVersions})`;
   return database.readOne<{ count: number }>(sql, fromMs, toMs)?.count ?? 0;
 }
 

@@ -19,7 +19,7 @@ import {
 import { areStrangers, offerOfFile, secondName } from "../../../shared/names/file_offer.ts";
 import { compareStamps } from "../../../shared/consensus/clock.ts";
 import { recordKeyOf, registerKey } from "../../../shared/consensus/register_key.ts";
-import type { RecordKey } from "../../../shared/consensus/value.ts";
+import { hasVersions, type RecordKey } from "../../../shared/consensus/value.ts";
 import { waitFor } from "../../../shared/peer/wait.ts";
 import { readCatalogLineage } from "./catalog_table.ts";
 import type { Database } from "../../platform/disk/database.ts";
@@ -190,7 +190,9 @@ async function bringOver(
   // The catalog cannot tell whether the register has the content.
   const order = copied === undefined ? -1 : compareStamps(copied.stamp, latest.stamp);
   const isOther = key.kind === "file" && copied !== undefined && areStrangers(copied, latest);
-  if (!isOther && (order > 0 || (order === 0 && latest.content === undefined))) return true;
+  // A later record may lack kept versions of the offer.
+  const isOutdated = order > 0 && !(key.kind === "file" && hasVersions(latest.body));
+  if (!isOther && (isOutdated || (order === 0 && latest.content === undefined))) return true;
   if (key.kind === "file") return await bringFile(options, key.name, latest);
   return isDecided(await operate(key, offerOf(latest)));
 }

@@ -19,9 +19,13 @@ import { SkyringError } from "../../../shared/base/errors.ts";
 import { operationDeadlineMs } from "../../../shared/base/limits.ts";
 import { compareBallots } from "../../../shared/consensus/ballot.ts";
 import { recordKeyOf } from "../../../shared/consensus/register_key.ts";
-import type { Ballot, RecordKey } from "../../../shared/consensus/value.ts";
+import { type Ballot, expires, type RecordKey } from "../../../shared/consensus/value.ts";
 import type { Database } from "../../platform/disk/database.ts";
-import { readLastRegisterNumber, readRegisterPage } from "../consensus/committed_rows.ts";
+import {
+  readLastRegisterNumber,
+  readRegister,
+  readRegisterPage,
+} from "../consensus/committed_rows.ts";
 import type { RegisterHead } from "../consensus/written_rows.ts";
 import type { Catalog } from "./catalog.ts";
 import { orAborted } from "../../platform/work/until_aborted.ts";
@@ -184,7 +188,7 @@ async function readOn(
       const page = pass.rows === undefined
         ? readRegisterPage(database, { after: pass.after, limit: pageRows })
         : pageOf(pass.rows, pass.after);
-      return [judge(page.rows, { pass, catalog, isDue }), page.next];
+      return [judge(page.rows, { pass, catalog, database, isDue }), page.next];
     });
     await readAll(due, options, signal);
     pass.after = next;
@@ -207,8 +211,9 @@ interface Due {
 /** Notes rows that the catalog lacks. @returns those to read through a quorum now */
 function judge(
   rows: readonly RegisterHead[],
-  { pass, catalog, isDue }: {
+  { pass, catalog, database, isDue }: {
     readonly pass: Pass;
+    readonly database: Database;
     readonly catalog: Catalog;
     readonly isDue: (row: RegisterHead, behind: boolean) => boolean;
   },
@@ -219,13 +224,19 @@ function judge(
     if (key === undefined) continue;
     const behind = isBehind(row.version, catalog.versionOf(key));
     if (behind && (pass.lacked?.push(row) ?? 0) > lackedMax) pass.lacked = undefined;
-    if (behind && !row.deleted && row.version !== null) {
+    if (behind && row.version !== null && namesBlocks(row, database)) {
       pass.open?.set(row.key, { key, version: row.version });
       if ((pass.open?.size ?? 0) > behindMax) pass.open = undefined;
     }
     if (isDue(row, behind)) due.push({ key, version: row.version });
   }
   return due;
+}
+
+/** A deleted name keeps blocks if it has kept versions. */
+function namesBlocks({ key, deleted }: RegisterHead, database: Database): boolean {
+  const value = deleted ? readRegister(database, key) : undefined;
+  return !deleted || (value !== undefined && !expires(value));
 }
 
 /** Whether the catalog now has every live row that a pass saw. */

@@ -21,6 +21,7 @@ import {
   observeStamp,
 } from "../../../shared/consensus/clock.ts";
 import type { Ballot, RecordKey, Stamp, Value, Written } from "../../../shared/consensus/value.ts";
+import { assertLocksKept, type LockRights } from "../../../shared/names/object_lock.ts";
 import type { Database, Migrations } from "../../platform/disk/database.ts";
 import type { Catalog } from "./catalog.ts";
 import type { CatalogSync } from "./catalog_sync.ts";
@@ -74,6 +75,8 @@ export interface ChangeOptions {
   readonly signal?: AbortSignal | undefined;
   /** The value of `sleptMs` when the change was requested. Later sleep shortens the deadline. */
   readonly sleptMs?: number | undefined;
+  /** What the change may do about locked versions of a file. By default nothing. */
+  readonly lock?: LockRights | undefined;
 }
 
 /**
@@ -174,12 +177,12 @@ export class Records {
    * which the node slept counts, since others may have made the same change meanwhile. For the same
    * reason, an operation that a pause ended is not repeated.
    * @throws {SkyringError} no_quorum (nothing was written), outcome_unknown, busy, clock_off,
-   * too_large; the signal's reason or the error of `edit`: nothing was written
+   * too_large, forbidden (a version is locked); the signal's reason or the error of `edit`: nothing was written
    */
   async change(
     key: RecordKey,
     edit: RecordEdit,
-    { mark, signal, sleptMs = this.#options.sleptMs() }: ChangeOptions = {},
+    { mark, signal, lock, sleptMs = this.#options.sleptMs() }: ChangeOptions = {},
   ): Promise<RecordWrite> {
     this.#options.assertClock?.();
     if (this.#awaitedFor(key).length > 0) await this.assertDecidable(key);
@@ -188,8 +191,13 @@ export class Records {
     const apply: Edit = (current) => {
       if (signal?.aborted) return undefined;
       const next = edit(live(current), current);
-      if (next !== undefined) before = live(current);
-      return next === undefined ? undefined : { ...next, stamp };
+      if (next === undefined) return undefined;
+      if (key.kind === "file") {
+        const now = this.#options.now();
+        assertLocksKept({ ...lock, name: key.name, before: current, after: next, now });
+      }
+      before = live(current);
+      return { ...next, stamp };
     };
     const { era } = this.#options.catalog;
     const change = { kind: "edit", edit: apply, request: mark } as const;

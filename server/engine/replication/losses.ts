@@ -86,7 +86,9 @@ export interface DamagedFiles {
 
 /** Finds the files that have one of these blocks. @throws as the catalog */
 export async function filesWith(
-  ports: Pick<LossesPorts, "loadInner" | "clock"> & { readonly catalog: Pick<Catalog, "names"> },
+  ports: Pick<LossesPorts, "loadInner" | "clock"> & {
+    readonly catalog: Pick<Catalog, "withVersions">;
+  },
   { cids, withinMs }: { readonly cids: ReadonlySet<Cid>; readonly withinMs: number },
 ): Promise<DamagedFiles> {
   const { clock, loadInner } = ports;
@@ -119,15 +121,15 @@ async function hasAny(
   }
 }
 
-/** All live records with content, page by page. */
-function* entriesOf(catalog: Pick<Catalog, "names">): Generator<CatalogEntry> {
+/** All records with content that stays, page by page. */
+function* entriesOf(catalog: Pick<Catalog, "withVersions">): Generator<CatalogEntry> {
   for (const kind of contentKinds) {
     // Records with secrets have no content to lose, and no report may name them.
     const hidden = kind === "file" ? ownFolders.secret : undefined;
     let page: readonly CatalogEntry[] | undefined;
     do {
       const after = page?.at(-1)?.key.name;
-      page = catalog.names(kind, { prefix: "", after, limit: pageRecords, hidden });
+      page = catalog.withVersions(kind, { prefix: "", after, limit: pageRecords, hidden });
       yield* page;
     } while (page.length === pageRecords);
   }

@@ -16,7 +16,7 @@ import type { BlockStore } from "../../../shared/blocks/block_store.ts";
 import { compareBallots } from "../../../shared/consensus/ballot.ts";
 import { registerKey } from "../../../shared/consensus/register_key.ts";
 import type { CatalogEntry } from "../../../shared/names/catalog_entry.ts";
-import type { RecordKey } from "../../../shared/consensus/value.ts";
+import { expires, type RecordKey } from "../../../shared/consensus/value.ts";
 import {
   type Content,
   contentKinds,
@@ -105,7 +105,7 @@ export class ReferenceSweep implements WantedView {
         this.changed(entry);
         // A page of members only grows.
         const grows = entry.key.kind === "member" && !entry.value.deleted;
-        if (before !== undefined && !before.value.deleted && !grows) this.#outdated = true;
+        if (before !== undefined && !expires(before.value) && !grows) this.#outdated = true;
       }
     });
   }
@@ -158,7 +158,7 @@ export class ReferenceSweep implements WantedView {
     // Blocks that only an earlier version references must not be noted any more.
     this.#changed.delete(key);
     this.#unknown.delete(key);
-    if (entry.value.deleted) return;
+    if (expires(entry.value)) return;
     if (this.#changed.size >= changedFilesMax) this.#due = true;
     else this.#changed.set(key, entry);
     this.#wake();
@@ -299,7 +299,7 @@ export class ReferenceSweep implements WantedView {
   #contentsOf(entry: CatalogEntry): readonly Content[] {
     const { clock, keepVersionsMs } = this.#options;
     const past = pastContentsOf(entry, clock.now() - keepVersionsMs);
-    return entry.value.deleted ? past : [...contentsOf(entry), ...past];
+    return [...contentsOf(entry), ...past];
   }
 
   async #walkContent(

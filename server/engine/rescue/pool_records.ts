@@ -2,12 +2,14 @@
 // keys, and come back with their times and versions. The pool's own records have another way.
 //
 // Invariants: a page is refused if it may lack a change. A restored record never replaces a later
-// change, and is written only when the pool has all its blocks.
+// change, removes no kept version, and is written only when the pool has all its blocks.
 
 import { isRefusal, messageOf, SkyringError } from "../../../shared/base/errors.ts";
 import { checkOldName } from "../../../shared/base/name.ts";
-import { offeredAt, offeredOver, offerOf } from "../../../shared/consensus/offer.ts";
-import type { RecordKey } from "../../../shared/consensus/value.ts";
+import { offeredAt, offeredOver } from "../../../shared/consensus/offer.ts";
+import { hasVersions, type RecordKey, type Value } from "../../../shared/consensus/value.ts";
+import { withHistoryOf } from "../../../shared/names/history_join.ts";
+import { assertLocksKept } from "../../../shared/names/object_lock.ts";
 import { keyFault } from "../../../shared/names/key_record.ts";
 import { isSecretName, ownFolders } from "../../../shared/names/own_names.ts";
 import { isPage } from "../../../shared/sets/member_page.ts";
@@ -38,6 +40,7 @@ export interface PoolRecordsPorts extends PullPorts {
   readonly keepVersionsMs: number;
   readonly assertReadable: () => Promise<void>;
   readonly assertWritable: () => void;
+  readonly useFeature: (name: string, signal: AbortSignal) => Promise<void>;
 }
 
 /** What a restore did with a record, or would do. `present`: the pool has it, or a later change. */
@@ -144,7 +147,17 @@ async function restore(
     if (found.size === size) continue;
     throw new SkyringError("bad_request", `Cannot restore it: ${cid} has another size`);
   }
-  const outcome = await ports.offers.operate(key, offerOf(value));
+  const now = Math.floor(ports.clock.now());
+  if (key.kind === "file" && hasVersions(value.body)) await ports.useFeature("versions", signal);
+  const edit = (before: Value | undefined) => {
+    const offered = offeredOver(value, before);
+    if (offered === undefined || key.kind !== "file") return offered;
+    const after = withHistoryOf(offered, before);
+    assertLocksKept({ name: key.name, before, after, now });
+    return after;
+  };
+  const outcome = await ports.offers.operate(key, { kind: "edit", edit });
+  if (outcome.kind === "failed" && "thrown" in outcome) throw outcome.thrown;
   if (outcome.kind === "failed") return "present";
   if (outcome.kind !== "ok" || outcome.value === undefined) {
     throw new SkyringError("no_quorum", "Cannot restore it: most of its deciders do not answer");

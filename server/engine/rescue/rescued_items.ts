@@ -4,6 +4,7 @@
 //   .skyring/keys/KEY               the value of a key; KEY is escaped as in a URL
 //   .skyring/sets/ID/INDEX          a member of a set
 //   .skyring/versions/NAME/TIME     an earlier version, or a deleted file
+//   .skyring/versions/NAME/TIME-ID  a version that its bucket kept
 //   lost+found/CID                  content that no record names
 
 import { Buffer } from "node:buffer";
@@ -13,7 +14,19 @@ import { codecOf } from "../../../shared/blocks/cid.ts";
 import { fileSizeOf } from "../../../shared/blocks/dag_reader.ts";
 import { readFolderNode } from "../../../shared/blocks/folder_node.ts";
 import type { FileAttributes } from "../../../shared/names/file_attributes.ts";
-import { decodeFileRecord, versionsIn } from "../../../shared/names/file_record.ts";
+import { idOf } from "../../../shared/names/file_history.ts";
+import {
+  decodeFileRecord,
+  type FileVersion,
+  versionsIn,
+} from "../../../shared/names/file_record.ts";
+import {
+  decodeList,
+  type KeptFile,
+  keptIn,
+  type Version,
+  type VersionPage,
+} from "../../../shared/names/kept_list.ts";
 import { decodeKeyRecord } from "../../../shared/names/key_record.ts";
 import { membersOf } from "../../../shared/sets/member_page.ts";
 import {
@@ -115,13 +128,37 @@ function* membersOfList(
   }
 }
 
-function versionsOf({ key, value }: SavedRecord, blocks: FoundBlocks): RescuedItem[] {
-  return versionsIn(value.body).map((version) => {
-    const time = new Date(version.writtenAt).toISOString().replaceAll(":", "");
-    const path = `.skyring/versions/${key.name.replace(/\/$/, "")}/${time}`;
+function* versionsOf({ key, value }: SavedRecord, blocks: FoundBlocks): Generator<RescuedItem> {
+  const folder = `.skyring/versions/${key.name.replace(/\/$/, "")}`;
+  const itemOf = (version: FileVersion | KeptFile, id = ""): RescuedItem => {
+    const path = `${folder}/${new Date(version.writtenAt).toISOString().replaceAll(":", "")}${id}`;
     const { size, mtime = version.writtenAt } = version;
     return { kind: "version", path, size, mtime, read: () => blocks.read(version) };
-  });
+  };
+  const kept = new Set<Cid>();
+  for (const item of keptIn(value.body)) {
+    const versions = item.kind === "page" ? versionsOfPage(item, blocks) : [item];
+    if (versions === undefined && item.kind === "page") {
+      // Without its list, a page still gives the contents of its versions in a row.
+      const read = () => blocks.read({ ...item, end: item.size - item.list.size });
+      const size = item.size - item.list.size;
+      yield { kind: "version", path: `${folder}/${item.cid}`, size, read };
+    }
+    for (const version of versions?.filter((one) => one.kind === "file") ?? []) {
+      kept.add(version.cid);
+      yield itemOf(version, `-${idOf(version)}`);
+    }
+  }
+  for (const version of versionsIn(value.body)) if (!kept.has(version.cid)) yield itemOf(version);
+}
+
+function versionsOfPage(page: VersionPage, blocks: FoundBlocks): readonly Version[] | undefined {
+  try {
+    return decodeList(Buffer.concat([...blocks.read(page.list)]), page);
+  } catch (error) {
+    if (error instanceof SkyringError) return undefined;
+    throw error;
+  }
 }
 
 /** A block that neither a record nor an inner block of a file names is the root of a file. */

@@ -11,10 +11,16 @@ import {
   type FileVersion,
   versionsIn,
 } from "../../../shared/names/file_record.ts";
+import { keptIn, wireOfItem } from "../../../shared/names/kept_list.ts";
 import { decodeKeyRecord } from "../../../shared/names/key_record.ts";
 import { isOwnRecord } from "../../../shared/names/own_names.ts";
 import type { RecordJson } from "../../../shared/names/record_json.ts";
-import { type Content, contentsOf, pastContentsOf } from "../../../shared/replication/contents.ts";
+import {
+  type Content,
+  contentsOf,
+  contentsOfKept,
+  pastContentsOf,
+} from "../../../shared/replication/contents.ts";
 import { decodeSetRecord } from "../../../shared/sets/set_record.ts";
 
 /** A name with its value. */
@@ -63,21 +69,26 @@ export function isPoolRecord({ kind, name }: RecordKey): boolean {
 
 /** All content that a record names, with the earlier versions of a file. */
 export function allContentsOf(record: SavedRecord): readonly Content[] {
-  return [...record.value.deleted ? [] : contentsOf(record), ...pastContentsOf(record, -1)];
+  return [...contentsOf(record), ...pastContentsOf(record, -1)];
 }
 
-/** The record with only some of its earlier versions; undefined for a tombstone without any. */
+/**
+ * The record with only some of its earlier versions, and with the kept ones that are whole;
+ * undefined for a tombstone without any.
+ */
 export function withVersions(
   record: SavedRecord,
   keeps: (version: FileVersion) => boolean,
+  isWhole: (content: Content) => boolean = () => true,
 ): SavedRecord | undefined {
   const { key, value } = record;
-  const file = key.kind === "file" ? decodeFileRecord(value.body) : undefined;
-  if (file === undefined) return value.deleted ? undefined : record;
-  const versions = versionsIn(value.body);
-  const kept = versions.filter(keeps);
-  if (value.deleted && kept.length === 0) return undefined;
-  if (kept.length === versions.length) return record;
+  if (key.kind !== "file") return value.deleted ? undefined : record;
+  const [earlier, all] = [versionsIn(value.body), keptIn(value.body)];
+  const versions = earlier.filter(keeps);
+  const kept = all.filter((item) => contentsOfKept(item).every(isWhole));
+  if (value.deleted && versions.length + kept.length === 0) return undefined;
+  if (versions.length === earlier.length && kept.length === all.length) return record;
   const { stamp, deleted } = value;
-  return { key, value: { stamp, deleted, body: encodeFileRecord(file, kept) } };
+  const body = encodeFileRecord(decodeFileRecord(value.body), versions, kept.map(wireOfItem));
+  return { key, value: { stamp, deleted, body } };
 }

@@ -95,6 +95,7 @@ Deno.test("push() keeps a file's number of copies, and the register judges its c
     const pool = createPool({
       ...createTestPool({ nodes: 1, clock }).ports(0),
       records,
+      buckets: { settingsFor: () => ({}), roomFor: () => undefined },
       catalog: { get: () => ({ key, value }), getAny: () => ({ key, value }) },
       nodeName: "a",
       activity: new Activity(() => 0),

@@ -2,9 +2,12 @@
 
 import { asNodeId } from "../../../../../shared/base/ids.ts";
 import type { Value } from "../../../../../shared/consensus/value.ts";
+import { assertLocksKept } from "../../../../../shared/names/object_lock.ts";
 import { createTimings } from "../../../../../server/apps/node/node_timings.ts";
+import { createBucketRules } from "../../../../../server/engine/buckets/bucket_rules.ts";
+import { OwnRecords } from "../../../../../server/engine/own/own_records.ts";
 import { Activity } from "../../../../../server/engine/files/activity.ts";
-import type { PoolPorts } from "../../../../../server/engine/files/pool_service.ts";
+import { createPool, type PoolPorts } from "../../../../../server/engine/files/pool_service.ts";
 import type { Catalog } from "../../../../../server/engine/names/catalog.ts";
 import { systemClock } from "../../../../../server/platform/work/clock.ts";
 import { createTestPool } from "../blocks/test_pool.ts";
@@ -17,7 +20,14 @@ export async function withPoolPorts(
 ): Promise<void> {
   const { catalog, stop } = await openNode("a", { wire: new Wire(), peers: [], start: false, now });
   try {
-    await use({
+    const buckets = createBucketRules({
+      catalog,
+      own: () => new OwnRecords(createPool({ ...ports, isOwn: true })),
+      useFeature: () => Promise.resolve(),
+      lockMsMax: 3_653 * 86_400_000,
+    });
+    const ports: PoolPorts & { readonly activity: Activity } = {
+      buckets,
       ...createTestPool({ nodes: 1, clock: systemClock }).ports(0),
       catalog,
       records: recordsOf(catalog, now),
@@ -32,7 +42,8 @@ export async function withPoolPorts(
       assertWritable: () => undefined,
       sleptMs: () => 0,
       assertReadable: () => Promise.resolve(),
-    });
+    };
+    await use(ports);
   } finally {
     await stop();
   }
@@ -48,10 +59,11 @@ function recordsOf(catalog: Catalog, now: () => number): PoolPorts["records"] {
       const last = registers.get(key.name);
       return Promise.resolve({ value: live(last), last, stale: false, requests: [] });
     },
-    change: async (key, edit) => {
+    change: async (key, edit, { lock } = {}) => {
       const last = registers.get(key.name);
       const written = edit(live(last), last);
       if (written === undefined) return { ok: false, value: live(last) };
+      assertLocksKept({ ...lock, name: key.name, before: last, after: written, now: now() });
       const version = [1, ++round, asNodeId("a"), 1] as const;
       const stamp = [now(), round] as const;
       const value = { ...written, version, n: round, stamp, recent: [version] };

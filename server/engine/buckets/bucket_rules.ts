@@ -1,0 +1,76 @@
+// Gives the pool what the settings of buckets ask of each write, and changes those settings. The
+// pool applies them, so they hold through every API.
+
+import { RecentMap } from "../../../shared/base/recent_map.ts";
+import { bucketRecords } from "../../../shared/buckets/bucket_settings.ts";
+import {
+  assertLockable,
+  assertRetainable,
+  lengthOf,
+  type VersioningSettings,
+} from "../../../shared/buckets/versioning.ts";
+import { sameBallot } from "../../../shared/consensus/ballot.ts";
+import type { Ballot } from "../../../shared/consensus/value.ts";
+import { bucketOf } from "../../../shared/names/bucket_name.ts";
+import { fileKey } from "../../../shared/names/file_record.ts";
+import type { BucketRules } from "../files/kept_versions.ts";
+import type { Catalog } from "../names/catalog.ts";
+import type { OwnRecords } from "../own/own_records.ts";
+import { BucketUsage, countedIn } from "./bucket_usage.ts";
+import { currentSettings, knownSettings } from "./settings.ts";
+
+export interface BucketRulesPorts {
+  readonly catalog: Catalog;
+  /** A function, since the store of own records is made from a pool that has these rules. */
+  readonly own: () => OwnRecords;
+  readonly useFeature: (name: string, signal: AbortSignal) => Promise<void>;
+  readonly lockMsMax: number;
+}
+
+const cachedBucketsMax = 1_000;
+
+/** The rules of a node's buckets. */
+export function createBucketRules(ports: BucketRulesPorts): BucketRules {
+  const { catalog, own, lockMsMax } = ports;
+  const usage = new BucketUsage(catalog);
+  const cache = new RecentMap<string, readonly [Ballot, VersioningSettings]>(cachedBucketsMax);
+  const known = async (bucket: string): Promise<VersioningSettings> => {
+    const version = catalog.get(fileKey(bucketRecords.folder + bucket))?.value.version;
+    if (version === undefined) return {};
+    const [cachedAt, cached] = cache.get(bucket) ?? [];
+    if (cachedAt && cached && sameBallot(cachedAt, version)) return cached;
+    const settings = await knownSettings(own(), bucket);
+    cache.set(bucket, [version, settings]);
+    return settings;
+  };
+  const useVersions = (signal = new AbortController().signal) =>
+    ports.useFeature("versions", signal);
+  return {
+    lockMsMax,
+    usedBy: (bucket) => usage.of(bucket),
+    async settingsFor(name, signal) {
+      const bucket = bucketOf(name);
+      if (bucket === undefined || name === `${bucket}/`) return {};
+      const settings = await known(bucket);
+      // Settings may come from a backup, into a pool that never had versions.
+      if (settings.versioning !== undefined) await useVersions(signal);
+      // A version that misses its default retention could not be protected afterwards.
+      return settings.lock === undefined ? settings : await currentSettings(own(), bucket);
+    },
+    async roomFor(name) {
+      const bucket = countedIn(name);
+      const { quota } = bucket === undefined ? {} : await known(bucket);
+      if (bucket === undefined || quota === undefined) return undefined;
+      return { bucket, quota, left: quota - await usage.of(bucket) };
+    },
+    async editFor({ bucket, signal, ...change }) {
+      const retention = change.lock?.retention;
+      if (retention !== undefined) assertRetainable(lengthOf(retention), lockMsMax);
+      if (change.versioning !== undefined) await useVersions(signal);
+      return (settings) => {
+        assertLockable(bucket, { ...settings, ...change });
+        return change;
+      };
+    },
+  };
+}

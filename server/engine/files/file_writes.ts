@@ -1,0 +1,91 @@
+// Gives a name to content whose blocks have their copies. Every API writes through here, so each
+// keeps earlier versions, and follows the settings of the name's bucket.
+
+import type { Value } from "../../../shared/consensus/value.ts";
+import { knownAttributes } from "../../../shared/names/file_attributes.ts";
+import { historyOf, recordOfFile } from "../../../shared/names/file_edit.ts";
+import { asEarlier, below, idOf } from "../../../shared/names/file_history.ts";
+import { fileKey, type FileRecord, type FileVersion } from "../../../shared/names/file_record.ts";
+import {
+  contentsIn,
+  joined,
+  labelsOfContent,
+  versionsAfter,
+} from "../../../shared/names/file_versions.ts";
+import type { ChangeOptions, Records } from "../names/records.ts";
+import { changeOf, isMarkOfRequest } from "../names/request_mark.ts";
+import { headersAfter } from "./file_headers.ts";
+import { conditionFailed, holdsFor, infoOf } from "./file_info.ts";
+import { predecessorOf, type RemovalPorts } from "./file_removal.ts";
+import { isImplied } from "./folder_marks.ts";
+import type { HistoryEdit } from "./history_changes.ts";
+import { newLock, newVersionId } from "./new_versions.ts";
+import type { LinkOptions, PushOptions, PushResult } from "./pool.ts";
+
+/** Content, and the name that it is to get. */
+interface FileWrite extends LinkOptions, Pick<ChangeOptions, "sleptMs"> {
+  readonly file: FileRecord;
+  readonly copies: { readonly least: number; readonly zones: number };
+  /** The earlier versions that it brings from its old name. */
+  readonly earlier?: readonly FileVersion[];
+  /** Whether content that the name had before gets its ETag and headers back. */
+  readonly isRestore?: boolean;
+}
+
+/** Decides the name. @throws {SkyringError} precondition_failed, and as Records.change() */
+export async function writeFile(ports: RemovalPorts, write: FileWrite): Promise<PushResult> {
+  const { name, condition, copies, imported, earlier = [] } = write;
+  const predecessor = await predecessorOf(ports, name);
+  const isMark = isImplied(write.file);
+  const settings = isMark ? {} : await ports.buckets.settingsFor(name, write.signal);
+  await ports.histories.fold(name);
+  // Time and id are those of the request, so that a repeated attempt writes the same.
+  const now = ports.now();
+  const what = `put ${write.file.cid}`;
+  const file: FileRecord = {
+    ...write.file,
+    ...newLock(settings, { ...write, now }),
+    versionId: newVersionId(settings, { ...write, what: `${what} ${name}` }),
+    writtenAt: imported?.writtenAt,
+  };
+  const past = (last: Value | undefined) =>
+    versionsAfter(last, { next: file.cid, now, since: now - ports.keepVersionsMs });
+  const edit: HistoryEdit = (last, open) => {
+    const current = last?.deleted ? undefined : last;
+    if (!holdsFor(condition, { name, current })) return undefined;
+    // An implied mark is no version. It replaces none, and none keeps it.
+    const history = historyOf(last).filter((item) => item.kind !== "file" || !isImplied(item));
+    const { kept, replaced } = isMark
+      ? { kept: history, replaced: undefined }
+      : below(history, { id: idOf(file), open });
+    const lost = current && replaced === history[0] ? [] : asEarlier(replaced, now);
+    const versions = joined(earlier, [...past(last), ...past(predecessor), ...lost], now);
+    // Content that comes back to its name gets its date back, unless the caller gives one.
+    const known = last && contentsIn(last).find(({ cid }) => cid === file.cid);
+    const dated = { ...(known && knownAttributes(known)), ...file };
+    const labels = write.isRestore && known ? labelsOfContent(known) : file;
+    const whole = { ...dated, etag: labels.etag, ...headersAfter(current, labels, write) };
+    return recordOfFile(whole, { versions, kept });
+  };
+  const change = { edit, wasChecked: true, ...changeOf(write, what) };
+  const written = await ports.histories.change(name, change);
+  if (!written.ok) throw conditionFailed(name, written.value);
+  const info = infoOf(name, { file, value: written.value, stale: false, copies });
+  return { created: written.before === undefined, info };
+}
+
+/**
+ * Refuses a write before its content is stored, if its name cannot be decided or its condition
+ * fails already. @throws {SkyringError} precondition_failed, no_quorum
+ */
+export async function assertMayHold(
+  { records }: { readonly records: Pick<Records, "read" | "assertDecidable"> },
+  { name, condition, request }: PushOptions,
+): Promise<void> {
+  if (condition === undefined) return records.assertDecidable(fileKey(name));
+  const { value, stale, requests } = await records.read(fileKey(name));
+  // If another node has already made this change, its condition held at that time.
+  const made = request !== undefined && requests.some((mark) => isMarkOfRequest(mark, request));
+  if (stale || made || holdsFor(condition, { name, current: value })) return;
+  throw conditionFailed(name, value);
+}

@@ -1,0 +1,189 @@
+// Changes the history of a name. The edit of a record cannot wait, so when it needs a page that was
+// not read yet, it stops. The page is read, and the edit is made again.
+//
+// Invariant: a page is stored before a record names it, and only in the place of versions that the
+// record still lists unchanged. Its versions' blocks are therefore referenced all the time.
+
+import { joined } from "../../../shared/base/bytes.ts";
+import { isRefusal, SkyringError } from "../../../shared/base/errors.ts";
+import type { Cid } from "../../../shared/base/ids.ts";
+import { RecentMap } from "../../../shared/base/recent_map.ts";
+import { hasVersions, type Value } from "../../../shared/consensus/value.ts";
+import { type Edited, edited } from "../../../shared/names/file_edit.ts";
+import { folded, foldsOf } from "../../../shared/names/file_history.ts";
+import { fileKey } from "../../../shared/names/file_record.ts";
+import {
+  decodeList,
+  encodeList,
+  factsOfPage,
+  keptIn,
+  type OpenPage,
+  type Version,
+  type VersionPage,
+} from "../../../shared/names/kept_list.ts";
+import type { LockRights } from "../../../shared/names/object_lock.ts";
+import { blocksOf } from "../blocks/dag_blocks.ts";
+import { joinContent } from "../blocks/join.ts";
+import { fetchBlock, openDag, type PullPorts } from "../blocks/pull.ts";
+import { pushBytes } from "../blocks/push.ts";
+import type { Catalog } from "../names/catalog.ts";
+import type { ChangeOptions, RecordWrite } from "../names/records.ts";
+import type { Activity } from "./activity.ts";
+import { changeRecord, type FileRecordsPorts } from "./file_records.ts";
+
+export interface HistoryPorts extends PullPorts, FileRecordsPorts {
+  readonly catalog: Pick<Catalog, "getAny">;
+  readonly activity: Pick<Activity, "countPush">;
+  /** The fewest copies of a page. */
+  readonly replicas: number;
+}
+
+/** As RecordEdit. `last` is the live value or the tombstone. */
+export type HistoryEdit = (last: Value | undefined, open: OpenPage) => Edited | undefined;
+
+type Opened = Map<Cid, readonly Version[]>;
+
+/** Lists of pages that stay in memory, by their stored bytes. */
+const cachedBytesMax = 4 * 2 ** 20;
+/** A record is folded after other changes than new versions only above this size. */
+const unfoldedBytesMax = 256 * 1024;
+
+/** Ends work that needs a page which was not read. */
+class ClosedPage extends Error {
+  readonly page: VersionPage;
+
+  constructor(page: VersionPage) {
+    super(`Cannot use page ${page.cid}: it was not read`);
+    this.page = page;
+  }
+}
+
+/** The histories of a pool's names. Methods throw as those of Pool. */
+export class Histories {
+  readonly #ports: HistoryPorts;
+  readonly #lists = new RecentMap<Cid, readonly Version[]>(cachedBytesMax);
+  readonly #folding = new Map<string, Promise<void>>();
+
+  constructor(ports: HistoryPorts) {
+    this.#ports = ports;
+  }
+
+  /** The versions in a page. @throws {SkyringError} unavailable, corrupt */
+  async versionsOf(page: VersionPage): Promise<readonly Version[]> {
+    const { list: { cid, size }, replicas } = page;
+    const known = this.#lists.get(cid);
+    if (known !== undefined) return known;
+    const dag = await openDag(this.#ports, cid, { replicas });
+    const read = decodeList(joined(await Array.fromAsync(dag.read({ start: 0, end: size }))), page);
+    if (read === undefined) {
+      throw new SkyringError("corrupt", `Cannot read the versions in ${cid}: it is no such list`);
+    }
+    this.#lists.set(cid, read, size);
+    return read;
+  }
+
+  /** Runs pure work, again after each page that it needs was read. */
+  async withPages<Result>(
+    work: (open: OpenPage) => Result,
+    opened: Opened = new Map(),
+  ): Promise<Result> {
+    for (;;) {
+      try {
+        return work(openerOf(opened));
+      } catch (error) {
+        if (!(error instanceof ClosedPage)) throw error;
+        opened.set(error.page.cid, await this.versionsOf(error.page));
+      }
+    }
+  }
+
+  /** Changes the record of a name. */
+  async change(
+    name: string,
+    { edit, lock, ...options }: Omit<ChangeOptions, "lock"> & {
+      readonly edit: HistoryEdit;
+      readonly lock?: Omit<LockRights, "open"> | undefined;
+      readonly wasChecked?: boolean;
+    },
+  ): Promise<RecordWrite> {
+    const opened: Opened = new Map();
+    const open = openerOf(opened);
+    for (let seen: Value | undefined;;) {
+      try {
+        const change = { name, ...options, lock: { ...lock, open } };
+        return await changeRecord(this.#ports, {
+          ...change,
+          edit: (_, last) => edit(seen = last, open),
+        });
+      } catch (error) {
+        if (!(error instanceof ClosedPage)) throw error;
+        opened.set(error.page.cid, await this.versionsOf(error.page));
+        // A search may need many pages. They are all read before the deciders are asked again.
+        await this.withPages((open) => edit(seen, open), opened);
+      }
+    }
+  }
+
+  /**
+   * Moves older versions into pages if the record has grown. If that fails, the record just stays
+   * larger. `isLazy` leaves a few unfolded pages, since their other versions often go next.
+   */
+  async fold(name: string, { isLazy = false } = {}): Promise<void> {
+    const body = this.#ports.catalog.getAny(fileKey(name))?.value.body;
+    if (body === undefined || !hasVersions(body)) return;
+    if ((isLazy && body.length < unfoldedBytesMax)) return;
+    const running = this.#folding.get(name) ??
+      this.#fold(name, body).finally(() => this.#folding.delete(name));
+    this.#folding.set(name, running);
+    await running.catch((error) => {
+      if (!isRefusal(error)) throw error;
+    });
+  }
+
+  async #fold(name: string, body: Uint8Array): Promise<void> {
+    const kept = keptIn(body);
+    for (const { items, pages: lists } of await this.withPages((open) => foldsOf(kept, open))) {
+      await this.#ports.activity.countPush(async () => {
+        const pages: VersionPage[] = [];
+        for (const versions of lists) pages.push(await this.#store(versions));
+        const edit: HistoryEdit = (last) => {
+          const before = last === undefined ? [] : keptIn(last.body);
+          const after = folded(before, { items, pages });
+          return last === undefined || after === before ? undefined : edited(last, { kept: after });
+        };
+        await this.change(name, { edit });
+      });
+    }
+  }
+
+  async #store(versions: readonly Version[]): Promise<VersionPage> {
+    const ports = this.#ports;
+    const facts = factsOfPage(versions, ports.replicas);
+    const { replicas } = facts;
+    const bytes = encodeList(versions);
+    const stream = ReadableStream.from([bytes]);
+    const { root } = await pushBytes(ports, stream, { replicas, contentLength: bytes.length });
+    const list = { cid: root, size: bytes.length };
+    const files = versions.filter((version) => version.kind === "file");
+    const [first = list, ...others] = [
+      ...new Map(files.map((one) => [one.cid, one])).values(),
+      list,
+    ];
+    const parts = [first, ...others] as const;
+    const cid = await joinContent(ports, { parts, replicas, keepsRoots: true });
+    const size = parts.reduce((sum, part) => sum + part.size, 0);
+    // A page that no node could walk, such as one that is too deep, would keep nothing.
+    const blocks = blocksOf({ root: cid, size }, (inner) => fetchBlock(ports, inner));
+    while (!(await blocks.next()).done);
+    this.#lists.set(root, versions, bytes.length);
+    return { ...facts, cid, size, list };
+  }
+}
+
+function openerOf(opened: Opened): OpenPage {
+  return (page) => {
+    const versions = opened.get(page.cid);
+    if (versions === undefined) throw new ClosedPage(page);
+    return versions;
+  };
+}

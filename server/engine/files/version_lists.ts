@@ -1,0 +1,121 @@
+// Lists of all versions below a prefix, from this node's catalog and from the pages that it names.
+
+import { historyOf } from "../../../shared/names/file_edit.ts";
+import { idOf } from "../../../shared/names/file_history.ts";
+import type { CatalogEntry } from "../../../shared/names/catalog_entry.ts";
+import { isOwnName } from "../../../shared/names/own_names.ts";
+import type { Catalog } from "../names/catalog.ts";
+import { freshPage, type FreshPagePorts } from "../names/fresh_page.ts";
+import type { Histories } from "./history_changes.ts";
+import type { KeptVersions, VersionInfo, VersionList, VersionQuery } from "./kept_versions.ts";
+import { type ChangePorts, requireWhole } from "./pool.ts";
+import { versionInfoOf } from "./version_changes.ts";
+
+interface ListPorts extends FreshPagePorts, Pick<ChangePorts, "assertReadable"> {
+  readonly catalog: Catalog;
+  readonly histories: Histories;
+}
+
+type Item = VersionList["items"][number];
+
+const namesAtOnce = 64;
+const versionsAtOnce = 1_000;
+/** No name that begins with a text comes after that text with this code point. */
+const lastCodePoint = "\u{10FFFF}";
+
+/** The lists of versions. */
+export function createVersionLists(ports: ListPorts): Pick<KeptVersions, "list"> {
+  return {
+    async list(query) {
+      await ports.assertReadable();
+      const { prefix, after, fresh = false, limit } = query;
+      const scope = { kind: "file", prefix, after: after?.name, fresh } as const;
+      const { items, cursor, stale } = await freshPage(ports, scope, async () => {
+        const items: Item[] = [];
+        for await (const item of limit === 0 ? [] : itemsOf(ports, query)) {
+          if (items.push(item) > limit) break;
+        }
+        const last = items.length > limit ? items[limit - 1] : undefined;
+        const cursor = last?.kind === "version"
+          ? { name: last.version.name, versionId: last.version.versionId }
+          : last && { name: last.prefix };
+        return { items: items.slice(0, limit), cursor, next: cursor?.name ?? null };
+      });
+      return { items, next: cursor ?? null, stale };
+    },
+  };
+}
+
+/** All versions below a prefix, page by page. @throws {SkyringError} no_quorum, as list() */
+export async function* versionPages(
+  kept: Pick<KeptVersions, "list">,
+  { fresh = false, ...query }: Pick<VersionQuery, "prefix" | "fresh" | "isExact">,
+): AsyncGenerator<readonly VersionInfo[]> {
+  let after: VersionQuery["after"];
+  do {
+    const page = await kept.list({
+      ...query,
+      after,
+      limit: versionsAtOnce,
+      fresh: fresh && !after,
+    });
+    requireWhole(page);
+    yield page.items.flatMap((item) => item.kind === "version" ? [item.version] : []);
+    after = page.next ?? undefined;
+  } while (after !== undefined);
+}
+
+async function* itemsOf(
+  { catalog, histories }: ListPorts,
+  { prefix, delimiter = "", after: cursor, isExact = false }: VersionQuery,
+): AsyncGenerator<Item> {
+  const commonOf = (name: string) => {
+    const at = delimiter === "" ? -1 : name.indexOf(delimiter, prefix.length);
+    return at < 0 || !name.startsWith(prefix) ? undefined : name.slice(0, at + delimiter.length);
+  };
+  const endOf = (name: string) => commonOf(name)?.concat(lastCodePoint) ?? name;
+  const isInside = cursor?.versionId !== undefined && cursor.name.startsWith(prefix) &&
+    commonOf(cursor.name) === undefined;
+  const begun = isInside ? catalog.getAny({ kind: "file", name: cursor.name }) : undefined;
+  if (begun !== undefined) yield* versionsOf(begun, { histories, after: cursor?.versionId });
+  let after = cursor && endOf(cursor.name);
+  for (let isMore = true; isMore;) {
+    const entries = catalog.withVersions("file", { prefix, after, limit: namesAtOnce });
+    isMore = entries.length === namesAtOnce;
+    for (const entry of entries) {
+      const { name } = entry.key;
+      if (isExact && name !== prefix) return;
+      if (after === endOf(name)) continue;
+      after = endOf(name);
+      const common = commonOf(name);
+      if (common === undefined) yield* versionsOf(entry, { histories, after: undefined });
+      else if (!isOwnName(common)) yield { kind: "prefix", prefix: common };
+    }
+  }
+}
+
+/** The versions of one name after an id. If that one is gone, all of them: none may be missed. */
+async function* versionsOf(
+  entry: CatalogEntry,
+  { histories, after }: { readonly histories: Histories; readonly after: string | undefined },
+): AsyncGenerator<Item> {
+  const { key: { name }, value } = entry;
+  if (isOwnName(name)) return;
+  // After two pools have met, a version may be both in the record and in a page.
+  const seen = new Set<string>();
+  let replacedAt: number | undefined;
+  for (const item of historyOf(value)) {
+    for (const version of item.kind === "page" ? await histories.versionsOf(item) : [item]) {
+      if (seen.has(idOf(version))) continue;
+      if (after === undefined || seen.has(after)) {
+        const info = versionInfoOf(name, { version, isLatest: seen.size === 0 });
+        yield { kind: "version", version: { ...info, replacedAt } };
+      }
+      seen.add(idOf(version));
+      replacedAt = version.writtenAt;
+    }
+  }
+  if (after !== undefined && !seen.has(after)) {
+    yield* versionsOf(entry, { histories, after: undefined });
+  }
+}

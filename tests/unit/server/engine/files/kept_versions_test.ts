@@ -1,0 +1,197 @@
+// Versions, locks and quotas of buckets, in the real pool over a real catalog.
+
+import assert from "node:assert/strict";
+import { Buffer } from "node:buffer";
+import type { BucketSettings } from "../../../../../shared/buckets/bucket_settings.ts";
+import { fileKey } from "../../../../../shared/names/file_record.ts";
+import { keptIn } from "../../../../../shared/names/kept_list.ts";
+import { contentsOf } from "../../../../../shared/replication/contents.ts";
+import { blocksOf } from "../../../../../server/engine/blocks/dag_blocks.ts";
+import { bucketRecords } from "../../../../../shared/buckets/bucket_settings.ts";
+import { moveAll, removeAll } from "../../../../../server/engine/files/moves.ts";
+import type { Pool, PushOptions } from "../../../../../server/engine/files/pool.ts";
+import { createPool, type PoolPorts } from "../../../../../server/engine/files/pool_service.ts";
+import { emptyTrash } from "../../../../../server/engine/files/trash.ts";
+import { versionPages } from "../../../../../server/engine/files/version_lists.ts";
+import { OwnRecords } from "../../../../../server/engine/own/own_records.ts";
+import { pieces } from "../blocks/test_pool.ts";
+import { withPoolPorts } from "./real_pool.ts";
+
+const dayMs = 86_400_000;
+const signal = new AbortController().signal;
+
+interface Bucket {
+  readonly pool: Pool;
+  readonly ports: PoolPorts;
+  readonly own: OwnRecords;
+  readonly clock: { time: number };
+  set(settings: BucketSettings): Promise<void>;
+  /** @returns the id of the version */
+  put(text: string, options?: Partial<PushOptions>): Promise<string>;
+  /** The contents of all versions of `box/a`, the newest first; `-` for a marker. */
+  texts(): Promise<string[]>;
+}
+
+function withBucket(settings: BucketSettings, use: (bucket: Bucket) => Promise<void>) {
+  const clock = { time: Date.now() };
+  return withPoolPorts(() => clock.time, async (ports) => {
+    const pool = createPool(ports);
+    const own = new OwnRecords(createPool({ ...ports, isOwn: true }));
+    const set = (next: BucketSettings) =>
+      own.change(bucketRecords, { id: "box", edit: () => next });
+    await set(settings);
+    const put: Bucket["put"] = async (text, options) => {
+      clock.time++;
+      const { info } = await pool.push(pieces(Buffer.from(text)), { name: "box/a", ...options });
+      return info.versionId ?? "null";
+    };
+    const texts = async () => {
+      // A pool of its own has no page in memory.
+      const other = createPool(ports);
+      const pages = versionPages(other.kept, { prefix: "box/a", isExact: true });
+      const all: string[] = [];
+      for (const { versionId, file } of (await Array.fromAsync(pages)).flat()) {
+        const read = file &&
+          (await other.open("box/a", { versionId })).read({ start: 0, end: file.size });
+        all.push(read ? Buffer.concat(await Array.fromAsync(read)).toString() : "-");
+      }
+      return all;
+    };
+    await use({ pool, ports, own, clock, set, put, texts });
+  });
+}
+
+Deno.test("versions and markers stack up, and the version null is replaced while suspended", () =>
+  withBucket({}, async ({ pool, set, put, texts }) => {
+    assert.equal(await put("plain"), "null");
+    await set({ versioning: "Enabled" });
+    const one = await put("one");
+    await put("one");
+    const { marker = "" } = await pool.remove("box/a");
+    assert.deepEqual(await texts(), ["-", "one", "one", "plain"]);
+    await assert.rejects(pool.open("box/a"), { code: "not_found", message: /was deleted/ });
+    await pool.kept.remove("box/a", { versionId: marker });
+    assert.equal((await pool.open("box/a")).info.size, 3, "the next one is the present");
+    await set({ versioning: "Suspended" });
+    await put("new");
+    assert.deepEqual(await texts(), ["new", "one", "one"]);
+    assert.deepEqual(await pool.remove("box/a"), { marker: "null" });
+    assert.deepEqual(await texts(), ["-", "one", "one"]);
+    await set({});
+    await put("by a node that knows no settings");
+    await pool.remove("box/a", { moved: true });
+    await pool.kept.remove("box/a", { versionId: one });
+    assert.deepEqual(await texts(), ["-", "one"]);
+  }));
+
+Deno.test("older versions lie in pages that keep all their blocks, and can be changed there", () =>
+  withBucket({ versioning: "Enabled" }, async ({ pool, ports, put, texts }) => {
+    const all = ["", "x".repeat(2 ** 20), ...Array.from({ length: 44 }, (_, at) => `text ${at}`)];
+    const ids: string[] = [];
+    const needed: string[] = [];
+    for (const text of all) {
+      ids.push(await put(text, { chunkBytes: 262_144 }));
+      needed.push(
+        ...(await pool.blocks("box/a", { after: -1, limit: 9 })).items.map(({ cid }) => cid),
+      );
+      needed.push((await pool.open("box/a")).info.cid);
+    }
+    await pool.remove("box/a");
+    await emptyTrash(pool, { prefix: "", limit: 9, signal });
+    const entry = ports.catalog.getAny(fileKey("box/a")) ?? assert.fail();
+    const kept = keptIn(entry.value.body);
+    assert.ok(kept.length <= 22 && kept.filter(({ kind }) => kind === "page").length === 1);
+    const walked = new Set<string>();
+    for (const { cid: root, size } of contentsOf(entry)) {
+      for await (const { cid } of blocksOf({ root, size }, (cid) => pool.block(cid))) {
+        walked.add(cid);
+      }
+    }
+    assert.deepEqual(needed.filter((cid) => !walked.has(cid)), []);
+
+    const listed: string[] = [];
+    for (let after; after !== null;) {
+      const page = await pool.kept.list({ prefix: "box/a", limit: 7, after });
+      listed.push(
+        ...page.items.map((item) => item.kind === "version" ? item.version.versionId : ""),
+      );
+      after = page.next;
+    }
+    assert.deepEqual(listed.slice(1), ids.toReversed());
+    await pool.setHeaders("box/a", () => ({ tag: "old" }), { versionId: ids[2] });
+    assert.deepEqual((await pool.open("box/a", { versionId: ids[2] })).info.headers, {
+      tag: "old",
+    });
+    await pool.kept.remove("box/a", { versionId: ids[1] ?? "" });
+    await put("last");
+    assert.deepEqual(await texts(), ["last", "-", ...all.toSpliced(1, 1).toReversed()]);
+    for (const versionId of listed.filter((id) => id !== ids[1]).slice(0, -1)) {
+      await pool.kept.remove("box/a", { versionId });
+    }
+    assert.deepEqual(await texts(), ["last", ""]);
+  }));
+
+Deno.test("a locked version stays through every change of the pool, also inside of a page", () => {
+  const lock = { retention: { mode: "COMPLIANCE", days: 2 } } as const;
+  return withBucket({ versioning: "Enabled", lock }, async ({ pool, clock, set, put, texts }) => {
+    const refused = (work: Promise<unknown>) => assert.rejects(work, { code: "forbidden" });
+    const until = clock.time + dayMs;
+    const strict = await put("strict", { replicas: 2 });
+    await refused(pool.setReplicas("box/a", 1));
+    const mild = await put("mild", { lock: { retention: { mode: "GOVERNANCE", until } } });
+    const held = await put("held", { lock: { legalHold: true } });
+    for (let count = 0; count < 21; count++) await put("later");
+    await moveAll(pool, { pairs: [{ from: "box/", to: "away/" }], caller: {}, onTaken: "refuse" });
+    await removeAll(pool, { names: ["box/", "away/"], caller: {} });
+    await emptyTrash(pool, { prefix: "", limit: 9, signal });
+    await set({});
+    await put("without settings");
+    await set({ versioning: "Enabled", lock });
+    const remove = (versionId: string, bypassesGovernance = false) =>
+      pool.kept.remove("box/a", { versionId, bypassesGovernance });
+    await refused(remove(strict, true));
+    await refused(remove(mild));
+    const weaken = { versionId: strict, bypassesGovernance: true };
+    for (
+      const retention of [undefined, { mode: "COMPLIANCE", until }, {
+        mode: "GOVERNANCE",
+        until: until + 9 * dayMs,
+      }] as const
+    ) {
+      await refused(pool.kept.setLock("box/a", { ...weaken, lock: { retention } }));
+    }
+    assert.deepEqual((await texts()).slice(-3), ["held", "mild", "strict"]);
+    await remove(mild, true);
+    clock.time += 3 * dayMs;
+    await remove(strict);
+    await refused(remove(held, true));
+    await pool.kept.setLock("box/a", { versionId: held, lock: { legalHold: false } });
+    await remove(held);
+    const tooLong = { retention: { mode: "COMPLIANCE", until: until + 4_000 * dayMs } } as const;
+    await assert.rejects(put("x", { lock: tooLong }), { code: "bad_setting" });
+  });
+});
+
+Deno.test("a quota counts files, kept versions and parts, and never stops a delete", () =>
+  withBucket({ quota: 10 }, async ({ pool, own, set, put }) => {
+    const full = (work: Promise<unknown>) =>
+      assert.rejects(work, { code: "full", message: /quota/ });
+    await put("123456");
+    await full(put("12345", { name: "box/b", contentLength: 5 }));
+    await full(put("12345", { name: "box/b" }));
+    await full(pool.link((await pool.stat("box/a")).cid, { name: "box/b" }));
+    await put("1234567890");
+    await moveAll(pool, { pairs: [{ from: "box/a", to: "box/b" }], caller: {}, onTaken: "refuse" });
+    await pool.remove("box/b");
+    assert.equal(await pool.kept.usedBy("box"), 0);
+    await set({ quota: 10, versioning: "Enabled" });
+    const first = await put("1234");
+    await put("1234");
+    await pool.remove("box/a");
+    const part = (text: string) =>
+      own.files.push(pieces(Buffer.from(text)), { name: `.skyring/uploads/box/id/${text}` });
+    await part("12");
+    await full(part("1"));
+    await pool.kept.remove("box/a", { versionId: first });
+    assert.equal(await pool.kept.usedBy("box"), 6);
+  }));
