@@ -14,8 +14,9 @@ export const accessKeyListAnswer = answer(
   "AccessKeyList",
   listOf(v.object({
     id: text,
-    bucket: v.nullable(text),
+    bucket: v.pipe(v.nullable(text), v.description("Several have commas between them")),
     rights: v.picklist(["read", "write"]),
+    admin: v.optional(v.boolean()),
     expires: v.nullable(time),
     madeAt: time,
   })),

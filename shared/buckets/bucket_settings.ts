@@ -3,9 +3,23 @@
 
 import * as v from "valibot";
 import { ownFolders } from "../names/own_names.ts";
+import { corsRuleShape } from "./cors.ts";
+import { lifecycleRuleShape } from "./lifecycle.ts";
+import { tagsShape } from "./tags.ts";
 import { versioningFields } from "./versioning.ts";
 
 const shape = v.object({
+  /** The document as it came. */
+  policy: v.optional(v.string()),
+  acl: v.optional(v.picklist(["public-read", "public-read-write"])),
+  /** The four switches of PublicAccessBlock, by their names in S3. */
+  blocked: v.optional(v.record(v.string(), v.boolean())),
+  cors: v.optional(v.array(corsRuleShape)),
+  tags: v.optional(tagsShape),
+  lifecycle: v.optional(v.array(lifecycleRuleShape)),
+  /** The trash keeps files of this bucket for so many days at most. */
+  trashDays: v.optional(v.number()),
+  website: v.optional(v.object({ index: v.string(), error: v.optional(v.string()) })),
   /** In ms since the epoch. */
   createdAt: v.optional(v.number()),
   ...versioningFields,
@@ -15,4 +29,8 @@ const shape = v.object({
 export type BucketSettings = v.InferOutput<typeof shape>;
 
 /** The kind of these records. The id of one is the name of its bucket. */
-export const bucketRecords = { folder: `${ownFolders.records}buckets/`, shape } as const;
+export const bucketRecords = {
+  folder: `${ownFolders.records}buckets/`,
+  shape,
+  isUrgent: true,
+} as const;

@@ -3,8 +3,8 @@
 import * as v from "valibot";
 import { SkyringError } from "../base/errors.ts";
 import { type Retention, retentionModes } from "../names/file_record.ts";
+import { dayMs } from "./lifecycle.ts";
 
-const dayMs = 86_400_000;
 const count = v.pipe(v.number(), v.safeInteger(), v.minValue(1));
 
 /** The retention of new versions whose upload names none. It has days or years. */

@@ -7,6 +7,16 @@ export function isBucketName(name: string): boolean {
   return bucketName.test(name);
 }
 
+/** What isNewBucketName() allows, for messages. */
+export const newBucketRule = "3 to 63 of a-z, 0-9, `.` and `-`";
+
+/** Whether a bucket of this name can be created. It must fit into a host name. */
+export function isNewBucketName(name: string): boolean {
+  const labels = name.split(".");
+  return name.length >= 3 && name.length <= 63 && !/^\d+\.\d+\.\d+\.\d+$/.test(name) &&
+    labels.every((label) => /^[a-z0-9](?:[a-z0-9-]*[a-z0-9])?$/.test(label));
+}
+
 /** The bucket that has a name in it; undefined without one. */
 export function bucketOf(name: string): string | undefined {
   const top = name.slice(0, Math.max(0, name.indexOf("/")));

@@ -28,13 +28,18 @@ async function withFailing(error: Error, use: (served: Served) => Promise<void>)
       host: "127.0.0.1",
       port: 0,
       log: logInto(logged),
-      signed: createS3Face({
-        hasMajority: () => true,
-        own: new OwnRecords(pool),
-        pool,
-        now: () => now,
-        poolKeys: () => [],
-      }),
+      s3: {
+        domains: {},
+        answer: createS3Face({
+          hosts: { loopback: false, allowHosts: [], token: "t" },
+          isInStep: () => true,
+          hasMajority: () => true,
+          own: new OwnRecords(pool),
+          pool,
+          now: () => now,
+          poolKeys: () => [],
+        }),
+      },
     },
   );
   const base = `http://127.0.0.1:${await server.start()}`;

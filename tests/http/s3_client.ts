@@ -32,6 +32,8 @@ export async function s3Client(
     pool: fixture.services.pool,
     own: fixture.services.own,
     now: () => now,
+    hosts: { loopback: false, allowHosts: [], token: "t" },
+    isInStep: () => true,
     hasMajority: () => true,
     poolKeys: () => [new Uint8Array(32).fill(8)],
   });

@@ -55,7 +55,7 @@ Deno.test("objects keep their headers, and writes follow their conditions", asyn
   assert.equal((await ask("GET", "/photos/copy")).text, "more");
   assert.equal(codeOf(await ask("GET", "/photos/none")), "NoSuchKey");
   assert.equal(codeOf(await ask("GET", "/nothing/none")), "NoSuchBucket");
-  assert.equal(codeOf(await ask("PUT", "/photos/a?tagging", { body: "x" })), "NotImplemented");
+  assert.equal(codeOf(await ask("PUT", "/photos/a?annotation", { body: "x" })), "NotImplemented");
 });
 
 Deno.test("lists have each key and common prefix once over all pages", async () => {

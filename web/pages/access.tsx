@@ -8,7 +8,8 @@ import { counted, exactTime, sinceText } from "./words.ts";
 
 interface KeyRow {
   readonly id: string;
-  readonly bucket: string | undefined;
+  readonly buckets: readonly string[] | undefined;
+  readonly isAdmin?: boolean;
   readonly mayWrite: boolean;
   readonly expiresAt: number | undefined;
   readonly madeAt: number;
@@ -88,6 +89,7 @@ function MakeForm() {
         <select class="select" name="rights">
           <option value="write">read and write</option>
           <option value="read">only read</option>
+          <option value="admin">admin: also settings</option>
         </select>
       </label>
       <label class="field">
@@ -126,15 +128,18 @@ function KeyTable({ view: { items, now } }: { readonly view: AccessView }) {
       ]}
     >
       {items.toSorted((one, other) => other.madeAt - one.madeAt).map((
-        { id, bucket, mayWrite, expiresAt, madeAt },
+        { id, buckets, mayWrite, isAdmin, expiresAt, madeAt },
       ) => (
         <tr>
           <td class="name clip">
-            {bucket === undefined
-              ? "All buckets"
-              : <a href={`/ui/files?${new URLSearchParams({ prefix: `${bucket}/` })}`}>{bucket}</a>}
+            {buckets?.map((bucket, at) => (
+              <>
+                {at > 0 && ", "}
+                <a href={`/ui/files?${new URLSearchParams({ prefix: `${bucket}/` })}`}>{bucket}</a>
+              </>
+            )) ?? "All buckets"}
           </td>
-          <td>{mayWrite ? "write" : "read"}</td>
+          <td>{isAdmin ? "admin" : mayWrite ? "write" : "read"}</td>
           <td class="num">
             {expiresAt === undefined ? "no end" : <Ends at={expiresAt} now={now} />}
           </td>

@@ -42,7 +42,8 @@ async function made(ports: KeyPorts, form: URLSearchParams): Promise<Omit<NewKey
     throw new SkyringError("bad_setting", "Cannot use days: expected a whole number");
   }
   const key = await makeKey(ports, {
-    bucket: bucket ?? undefined,
+    buckets: bucket === null ? undefined : [bucket],
+    isAdmin: form.get("rights") === "admin",
     mayWrite: form.get("rights") !== "read",
     expiresAt: days === 0 ? undefined : ports.now() + days * dayMs,
   });

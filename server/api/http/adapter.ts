@@ -21,7 +21,8 @@ import type { Connection, HttpSocket } from "./http_sockets.ts";
 import { fieldsOf, plainHeaders } from "./plain_headers.ts";
 import { plainRequest } from "./plain_request.ts";
 import { problemResponse } from "./problems.ts";
-import { headersAsSent, isSigned, type SignedHandler } from "./raw_request.ts";
+import { headersAsSent, type RawRequest, type S3Handler } from "./raw_request.ts";
+import { type S3Domains, s3RouteOf } from "./s3_routing.ts";
 import { streamOf, wholeBodyOf } from "./responses.ts";
 import { type TargetReader, targetReader } from "./target.ts";
 import { loggedOf, type RequestEnd } from "./request_end.ts";
@@ -30,8 +31,8 @@ import { loggedOf, type RequestEnd } from "./request_end.ts";
 export type FetchHandler = (request: Request, connection: Connection) => Promise<Response>;
 
 export interface ListenerOptions {
-  /** Answers signed requests; without it, they are like all others. */
-  readonly signed?: SignedHandler | undefined;
+  /** Answers the requests for S3; without it, they are like all others. */
+  readonly s3?: { readonly answer: S3Handler; readonly domains: S3Domains } | undefined;
   readonly log: Log;
   readonly end: RequestEnd;
   readonly encrypted: boolean;
@@ -108,9 +109,11 @@ async function answer(exchange: Exchange, listener: Listener): Promise<void> {
 
 async function responseTo(exchange: Exchange, listener: Listener): Promise<Response> {
   const { incoming, connection } = exchange;
-  if (listener.signed !== undefined && isSigned(incoming)) {
-    const response = await listener.signed(rawRequest(exchange, listener));
-    if (response.ok && incoming.method !== "OPTIONS") connection.trust();
+  const { s3 } = listener;
+  const route = s3 && s3RouteOf(incoming, s3.domains);
+  if (s3 !== undefined && route !== undefined) {
+    const response = await s3.answer(rawRequest(exchange, listener));
+    if (route === "signed" && response.ok && incoming.method !== "OPTIONS") connection.trust();
     return response;
   }
   try {
@@ -120,7 +123,7 @@ async function responseTo(exchange: Exchange, listener: Listener): Promise<Respo
   }
 }
 
-function rawRequest(exchange: Exchange, listener: Listener): Parameters<SignedHandler>[0] {
+function rawRequest(exchange: Exchange, listener: Listener): RawRequest {
   const { method = "GET", url: target = "" } = exchange.incoming;
   const headers = headersAsSent(exchange.incoming);
   const chunks = bodyOf(exchange, listener);

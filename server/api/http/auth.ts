@@ -141,12 +141,18 @@ function checkHost(question: AccessQuestion, config: HttpConfig): void {
   if (question.url.host !== host) checkName(hostName(question.url.host), config);
 }
 
-function checkName(name: string, { allowHosts }: HttpConfig): void {
-  if (isLoopbackName(name) || allowHosts.includes(name)) return;
+/** Whether a listener on loopback answers to a host name. */
+export function acceptsHost(name: string, { allowHosts }: Pick<HttpConfig, "allowHosts">): boolean {
+  return isLoopbackName(name) || allowHosts.includes(name);
+}
+
+function checkName(name: string, config: HttpConfig): void {
+  if (acceptsHost(name, config)) return;
   throw new SkyringError("forbidden", `Cannot serve host ${name}: allow it with --allow-host`);
 }
 
-function hostName(host: string): string {
+/** The name in a Host header, in lower case. */
+export function hostName(host: string): string {
   return host.replace(/:\d*$/, "").replace(/^\[(.*)\]$/, "$1").toLowerCase();
 }
 

@@ -12,11 +12,14 @@ import { chunksOf } from "./plain_request.ts";
 /** One part. Its bytes must be read before the next part is asked for. */
 export interface FormPart {
   readonly name: string;
+  readonly filename: string | undefined;
   readonly bytes: AsyncIterable<Uint8Array>;
 }
 
+type FormRequest = Pick<Request, "headers"> & { readonly body: AsyncIterable<Uint8Array> | null };
+
 /** Reads the parts in order. @throws {SkyringError} bad_request; the body's own error */
-export async function* formParts(request: Request): AsyncGenerator<FormPart, void, void> {
+export async function* formParts(request: FormRequest): AsyncGenerator<FormPart, void, void> {
   const parser = parserOf(request.headers);
   const parts: FormPart[] = [];
   let [arrived, taken] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
@@ -38,11 +41,11 @@ export async function* formParts(request: Request): AsyncGenerator<FormPart, voi
       throw ended.error ?? malformed(cause);
     }
   }
-  parser.on("file", (name: string | undefined, stream: Readable) => {
+  parser.on("file", (name: string | undefined, stream: Readable, filename?: string) => {
     // An error without a listener would end the process, and this part may have no reader yet.
     stream.on("error", (cause: unknown) => end(malformed(cause)));
     newest = stream;
-    parts.push({ name: name ?? "", bytes: bytesOf(stream) });
+    parts.push({ name: name ?? "", filename, bytes: bytesOf(stream) });
     arrived.resolve();
   });
   parser.on("finish", () => end());
@@ -85,7 +88,7 @@ function parserOf(headers: Headers): BusboyInstance {
 }
 
 async function feed(
-  request: Request,
+  request: FormRequest,
   { parser, hasRoom }: {
     readonly parser: BusboyInstance;
     /** Waits while too many parts have no reader. false: nobody wants more. */

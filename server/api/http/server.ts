@@ -18,8 +18,7 @@ import {
 } from "../../../shared/base/limits.ts";
 import type { Log } from "../../platform/work/log.ts";
 import { keepSockets } from "./http_sockets.ts";
-import { createListener, type FetchHandler } from "./adapter.ts";
-import type { SignedHandler } from "./raw_request.ts";
+import { createListener, type FetchHandler, type ListenerOptions } from "./adapter.ts";
 import { createRequestEnd, type RequestEnd } from "./request_end.ts";
 
 /** Parser errors that have an HTTP status of their own. */
@@ -52,8 +51,7 @@ export interface HttpServerOptions {
   /** 0 takes any free port. */
   readonly port: number;
   readonly log: Log;
-  /** Answers signed requests. */
-  readonly signed?: SignedHandler;
+  readonly s3?: ListenerOptions["s3"];
   /** Sent as Skyring-Version with answers that the handler did not make. */
   readonly version?: string | undefined;
   /** Called when bytes of a body have left. */
@@ -65,7 +63,7 @@ export interface HttpServerOptions {
 
 /** A server for `handler`, not yet listening. @throws never */
 export function createHttpServer(handler: FetchHandler, options: HttpServerOptions): HttpServer {
-  const { limits = {}, log, signed, version, onWritten } = options;
+  const { limits = {}, log, s3, version, onWritten } = options;
   const encrypted = options.tls !== undefined;
   const settings = {
     connectionsCheckingInterval: 500,
@@ -93,7 +91,7 @@ export function createHttpServer(handler: FetchHandler, options: HttpServerOptio
   node.setTimeout(limits.idleMs ?? httpIdleTimeoutMs, (socket) => socket.destroy());
   const isStopping = () => !node.listening;
   const end = createRequestEnd(log);
-  const given = { log, end, signed, version, encrypted, onWritten, connectionOf, isStopping };
+  const given = { log, end, s3, version, encrypted, onWritten, connectionOf, isStopping };
   const serve = createListener(handler, { ...given, ...limits });
   node.on("request", (incoming, outgoing) => serve(incoming, outgoing));
   node.on("checkContinue", (incoming, outgoing) => serve(incoming, outgoing, true));

@@ -50,8 +50,14 @@ function targetAt(
   if (split.path.includes("#")) {
     return refused("Cannot read request target: it has a fragment, or a # that must be encoded");
   }
-  const url = new PlainUrl(site, split.path);
+  const url = new PlainUrl(site, ownPathOf(split.path));
   return hasDots(url.pathname) ? dotRefused(url.pathname) : { ok: true, url };
+}
+
+/** Our path for a health check of MinIO, which compose files and `mc ready` ask. Others stay. */
+export function ownPathOf(path: string): string {
+  const [, check] = /^\/minio\/health\/(live|ready|cluster|cluster\/read)(\?|$)/.exec(path) ?? [];
+  return check === undefined ? path : check === "live" ? "/health" : "/ready";
 }
 
 /** A URL without the parser, which took as long as finding the answer. */

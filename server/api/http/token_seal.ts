@@ -4,7 +4,7 @@
 import { createHmac } from "node:crypto";
 
 /** What a seal proves. */
-export type SealPurpose = "session" | "gateway";
+export type SealPurpose = "session" | "gateway" | "host";
 
 /** The seal of a text: hex. @throws never */
 export function sealOf(

@@ -1,25 +1,39 @@
 // /api/access: makes, lists and revokes access keys for S3.
 
 import * as v from "valibot";
+import { SkyringError } from "../../../shared/base/errors.ts";
 import { accessKeyAnswer, accessKeyListAnswer } from "../../../shared/api/access_answers.ts";
 import { encodeCursor, pageOf, readJson } from "../http/requests.ts";
 import { jsonResponse } from "../http/responses.ts";
-import { type KeyPorts, listKeys, makeKey, revokeKey } from "../../engine/buckets/made_keys.ts";
+import type { AccessKey } from "../../engine/buckets/access_keys.ts";
+import {
+  type KeyPorts,
+  listKeys,
+  makeKey,
+  revokeKey,
+  storeKey,
+} from "../../engine/buckets/made_keys.ts";
 import { staleHeader } from "./file_pull.ts";
 import { visitedOrigin } from "./gateway_word.ts";
 import { type App, pageQuery, route } from "./routes.ts";
 import type { Services } from "./services.ts";
 
-/** A wish for a key: `expires` in ms since the epoch; without a bucket it opens all. */
+/**
+ * A wish for a key: `expires` in ms since the epoch; without a bucket it opens all. With `id` and
+ * `secret`, that key is stored.
+ */
 const accessBody = v.strictObject({
+  id: v.optional(v.string()),
+  secret: v.optional(v.string()),
   bucket: v.nullish(v.string()),
-  rights: v.optional(v.picklist(["read", "write"]), "write"),
+  buckets: v.optional(v.array(v.string())),
+  rights: v.optional(v.picklist(["read", "write", "admin"]), "write"),
   expires: v.nullish(v.number()),
 });
 
 /** What access keys need of a node. @throws never */
-export function keyPortsOf({ accessKeys, own, now }: Services): KeyPorts {
-  return { own, poolKeys: accessKeys, now };
+export function keyPortsOf({ accessKeys, own, now, rootKey }: Services): KeyPorts {
+  return { own, poolKeys: accessKeys, now, rootKey };
 }
 
 /** Adds the routes. */
@@ -31,10 +45,11 @@ export function routeAccess(app: App, services: Services): void {
     gives: accessKeyListAnswer,
     handle: async ({ req }) => {
       const { items, next, stale } = await listKeys(ports, pageOf(req.url));
-      const shown = items.map(({ id, bucket = null, mayWrite, expiresAt = null, madeAt }) => ({
+      const shown = items.map(({ id, buckets, mayWrite, isAdmin, expiresAt = null, madeAt }) => ({
         id,
-        bucket,
+        bucket: buckets?.join(",") ?? null,
         rights: mayWrite ? "write" as const : "read" as const,
+        ...(isAdmin && { admin: true }),
         expires: expiresAt,
         madeAt,
       }));
@@ -49,12 +64,7 @@ export function routeAccess(app: App, services: Services): void {
     gives: accessKeyAnswer,
     statuses: [201],
     handle: async ({ req: { raw } }) => {
-      const { bucket, rights, expires } = await readJson(raw, accessBody);
-      const key = await makeKey(ports, {
-        bucket: bucket ?? undefined,
-        mayWrite: rights === "write",
-        expiresAt: expires ?? undefined,
-      });
+      const key = await keyFor(ports, await readJson(raw, accessBody));
       return jsonResponse({ ...key, endpoint: visitedOrigin(raw, services.config) }, {
         status: 201,
       });
@@ -68,4 +78,20 @@ export function routeAccess(app: App, services: Services): void {
       return new Response(null, { status: 204 });
     },
   });
+}
+
+async function keyFor(ports: KeyPorts, wish: v.InferOutput<typeof accessBody>): Promise<AccessKey> {
+  const { id, secret, bucket } = wish;
+  const rights = {
+    buckets: typeof bucket === "string" ? [bucket, ...wish.buckets ?? []] : wish.buckets,
+    mayWrite: wish.rights !== "read",
+    isAdmin: wish.rights === "admin",
+    expiresAt: wish.expires ?? undefined,
+  };
+  if (id === undefined && secret === undefined) return await makeKey(ports, rights);
+  if (id === undefined || secret === undefined) {
+    throw new SkyringError("bad_setting", "Cannot store the key: it needs both id and secret");
+  }
+  await storeKey(ports, { id, secret, ...rights });
+  return { id, secret };
 }

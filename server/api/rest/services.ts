@@ -15,6 +15,7 @@ import type { NodeActions } from "../../engine/admin/node_actions.ts";
 import type { Keys } from "../../engine/keys/keys.ts";
 import type { Pool } from "../../engine/files/pool.ts";
 import type { PoolRecords } from "../../engine/rescue/pool_records.ts";
+import type { AccessKey } from "../../engine/buckets/access_keys.ts";
 import type { OwnRecords } from "../../engine/own/own_records.ts";
 import type { Sets } from "../../engine/sets/sets.ts";
 import type { RareBlock } from "../../engine/tabs/rare_blocks.ts";
@@ -105,6 +106,8 @@ export type Ready = { readonly ready: true } | { readonly ready: false; readonly
 export interface Services {
   readonly pool: Pool;
   readonly own: OwnRecords;
+  /** The access key of this node's settings. */
+  readonly rootKey?: AccessKey | undefined;
   /** All other records, for a backup. */
   readonly poolRecords: PoolRecords;
   readonly sets: Sets;

@@ -1,19 +1,25 @@
 // The operations of S3 on buckets: list, create, head and delete.
 
-import { isBucketName } from "../../../shared/names/bucket_name.ts";
-import { hasBucket, removeBucket } from "../../engine/buckets/buckets.ts";
+import type { BucketSettings } from "../../../shared/buckets/bucket_settings.ts";
+import { isNewBucketName, newBucketRule } from "../../../shared/names/bucket_name.ts";
+import { reaches } from "../../engine/buckets/access_keys.ts";
+import { allBuckets, hasBucket, removeBucket } from "../../engine/buckets/buckets.ts";
+import { changeSettings } from "../../engine/buckets/settings.ts";
 import { keepFolder } from "../../engine/files/folder_marks.ts";
-import { requireWhole } from "../../engine/files/pool.ts";
+import { smallBody } from "./request_body.ts";
+import { headerOf } from "./signature.ts";
 import type { Operation } from "./operation.ts";
 import { emptyAnswer, xmlAnswer } from "./s3_answers.ts";
-import { S3Error } from "./s3_error.ts";
+import { denied, noBucket, S3Error } from "./s3_error.ts";
 import { countOf, type S3Ports, type S3Request } from "./s3_request.ts";
-import { element, text } from "../http/xml.ts";
+import { element, parseXml, text } from "../http/xml.ts";
 
+const lockHeader = "x-amz-bucket-object-lock-enabled";
 const bucketsMax = 1_000;
-const newName =
-  /^(?=.{3,63}$)[a-z0-9](?:[a-z0-9-]*[a-z0-9])?(?:\.[a-z0-9](?:[a-z0-9-]*[a-z0-9])?)*$/;
-const address = /^\d+\.\d+\.\d+\.\d+$/;
+const configurationBytesMax = 64 * 1024;
+const privateAcls = ["private", "bucket-owner-read", "bucket-owner-full-control"];
+/** The settings that a key without the right `admin` may end, with their bucket. */
+const plainSettings = ["createdAt", "cors", "tags"];
 
 /** The owner of everything, as S3 clients want to see one. */
 export const ownerXml = element("Owner", text("ID", "skyring"), text("DisplayName", "skyring"));
@@ -32,7 +38,7 @@ export const bucketOperations: readonly Operation[] = [
     name: "CreateBucket",
     method: "PUT",
     on: "bucket",
-    headers: ["x-amz-acl", "x-amz-object-ownership"],
+    headers: ["x-amz-acl", "x-amz-object-ownership", lockHeader],
     right: "write",
     run: createBucket,
   },
@@ -48,55 +54,74 @@ export const bucketOperations: readonly Operation[] = [
 ];
 
 /** @throws {S3Error} NoSuchBucket; {SkyringError} when nobody can tell */
-export async function requireBucket(bucket: string, { pool }: S3Ports): Promise<void> {
-  if (await hasBucket(pool, { bucket })) return;
-  throw new S3Error("NoSuchBucket", "The specified bucket does not exist", { BucketName: bucket });
+export async function requireBucket(bucket: string, ports: S3Ports): Promise<void> {
+  if (!await hasBucket(ports, { bucket })) throw noBucket(bucket);
+}
+
+/** The ACL that a request names; undefined for the owner alone. @throws {S3Error} */
+export function aclAskedBy(request: S3Request): BucketSettings["acl"] {
+  const acl = headerOf(request, "x-amz-acl") || "private";
+  if (acl === "public-read" || acl === "public-read-write") return acl;
+  if (privateAcls.includes(acl)) return undefined;
+  throw new S3Error("AccessControlListNotSupported", `Cannot set the access list ${acl}`);
 }
 
 /** GET /: the buckets that the key may read. @throws {S3Error}, {SkyringError} */
-async function listBuckets(request: S3Request, { pool }: S3Ports): Promise<Response> {
+async function listBuckets(request: S3Request, ports: S3Ports): Promise<Response> {
   const limit = Math.max(1, countOf(request, { name: "max-buckets", most: bucketsMax }));
   const prefix = request.query.get("prefix") ?? "";
-  let after = request.query.get("continuation-token") || undefined;
-  const found: string[] = [];
-  let last: string | undefined;
-  let isMore = true;
-  while (isMore && found.length < limit) {
-    const query = { prefix, delimiter: "/", after, limit, fresh: after === undefined };
-    const page = await pool.entries(query);
-    requireWhole(page);
-    for (const entry of page.items) {
-      if (found.length === limit) break;
-      after = entry.kind === "prefix" ? entry.prefix : entry.info.name;
-      const name = after.slice(0, -1);
-      if (entry.kind === "file" || !isBucketName(name)) continue;
-      if ((request.rights.bucket ?? name) !== name) continue;
-      const created = new Date(entry.first.modifiedAt).toISOString();
-      found.push(element("Bucket", text("Name", name), text("CreationDate", created)));
-      last = after;
-    }
-    isMore = page.next !== null;
-  }
-  const inner = ownerXml + element("Buckets", ...found) +
-    (prefix === "" ? "" : text("Prefix", prefix)) +
-    text("ContinuationToken", isMore ? last : undefined);
+  const after = request.query.get("continuation-token")?.replace(/\/$/, "") ?? "";
+  const found = (await allBuckets(ports))
+    .filter(({ name }) => name.startsWith(prefix) && name > after && reaches(request.rights, name));
+  const shown = found.slice(0, limit).map(({ name, createdAt }) =>
+    element("Bucket", text("Name", name), text("CreationDate", new Date(createdAt).toISOString()))
+  );
+  const inner = ownerXml + element("Buckets", ...shown) + text("Prefix", prefix || undefined) +
+    text("ContinuationToken", found.length > limit ? `${found[limit - 1]?.name}/` : undefined);
   return xmlAnswer("ListAllMyBucketsResult", inner);
 }
 
-/** PUT /B: clients call it before uploads, so an existing bucket is no error. @throws {S3Error} */
+/** PUT /B. Clients call it before uploads, so a bucket that exists is no error, and stays as it is. */
 async function createBucket(request: S3Request, ports: S3Ports): Promise<Response> {
   const { bucket } = request;
-  if (!await hasBucket(ports.pool, { bucket, isSure: true })) {
-    if (!newName.test(bucket) || address.test(bucket)) {
-      throw new S3Error(
-        "InvalidBucketName",
-        "Cannot create this bucket: expected 3 to 63 of a-z, 0-9, `.` and `-`",
-        { BucketName: bucket },
-      );
+  await checkConfiguration(request, ports);
+  const isLocked = headerOf(request, lockHeader)?.toLowerCase() === "true";
+  if (!await hasBucket(ports, { bucket, isSure: true })) {
+    const acl = aclAskedBy(request);
+    if ((acl !== undefined || isLocked) && request.rights.isAdmin !== true) throw denied("admin");
+    if (!isNewBucketName(bucket)) {
+      const text = `Cannot create this bucket: expected ${newBucketRule}`;
+      throw new S3Error("InvalidBucketName", text, { BucketName: bucket });
+    }
+    const { signal } = request;
+    const locks = isLocked &&
+      await ports.pool.kept.editFor({ bucket, signal, versioning: "Enabled", lock: {} });
+    // The settings come first, so that the bucket is never there without its lock.
+    if (acl !== undefined || locks) {
+      await changeSettings(ports, {
+        bucket,
+        edit: (settings) => ({ acl, ...(locks && locks(settings)) }),
+      });
     }
     await keepFolder(bucket, ports.pool);
+  } else if (isLocked && request.settings.lock === undefined) {
+    throw new S3Error("BucketAlreadyOwnedByYou", "This bucket exists, and has no object lock");
   }
   return emptyAnswer(200, { location: `/${bucket}` });
+}
+
+/** Another body is an object whose bucket is in a host name that this node does not know. */
+async function checkConfiguration(request: S3Request, ports: S3Ports): Promise<void> {
+  const isLong = Number(headerOf(request, "content-length")) > configurationBytesMax;
+  const document = request.body === null || isLong ? "" : await smallBody(request, ports);
+  if (!isLong && (document === "" || parseXml(document)?.name === "CreateBucketConfiguration")) {
+    return;
+  }
+  throw new S3Error(
+    "MalformedXML",
+    "Cannot create a bucket with this body. If it is an object, name its bucket in the path " +
+      "(path style), or start the nodes with --s3-domain",
+  );
 }
 
 /** HEAD /B. @throws {S3Error} NoSuchBucket */
@@ -106,8 +131,11 @@ async function headBucket({ bucket }: S3Request, ports: S3Ports): Promise<Respon
 }
 
 /** DELETE /B: only an empty one. @throws {S3Error} NoSuchBucket, BucketNotEmpty */
-async function deleteBucket({ bucket }: S3Request, ports: S3Ports): Promise<Response> {
+async function deleteBucket(request: S3Request, ports: S3Ports): Promise<Response> {
+  const { bucket, settings, rights } = request;
   await requireBucket(bucket, ports);
+  const isPlain = Object.keys(settings).every((name) => plainSettings.includes(name));
+  if (!isPlain && rights.isAdmin !== true) throw denied("admin");
   if (await removeBucket(ports, bucket)) return emptyAnswer(204);
   throw new S3Error("BucketNotEmpty", "The bucket you tried to delete is not empty", {
     BucketName: bucket,

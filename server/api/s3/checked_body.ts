@@ -5,112 +5,126 @@ import { Buffer } from "node:buffer";
 import { createHash } from "node:crypto";
 import { assert } from "../../../shared/base/assert.ts";
 import { nothing } from "../../../shared/base/bytes.ts";
-import { createSum, isSumName, type Sum } from "./checksums.ts";
+import { createSum, isSumName, type Sum, type SumName } from "./checksums.ts";
 import { type HeldChunks, unframed } from "./chunk_frames.ts";
-import { S3Error } from "./s3_error.ts";
+import type { ObjectSum } from "./object_sums.ts";
+import { type S3Code, S3Error } from "./s3_error.ts";
 import { type Claim, headerOf, type Seal, type WireRequest } from "./signature.ts";
 
 export interface CheckedBody {
   readonly bytes: AsyncIterable<Uint8Array>;
   /** Bytes of the object; undefined when they come in chunks without a length. */
   readonly length: number | undefined;
-  /** MD5 of the bytes as hex, unless it was left out; to be called when they have ended. */
-  md5(): string | undefined;
-  /** The checksum header, which the answer repeats. */
-  readonly repeated: Readonly<Record<string, string>>;
+  /** MD5 of the bytes as hex; to be called when they have ended. */
+  md5(): string;
+  /** Their checksum, if one was sent or asked for; to be called when they have ended. */
+  sum(): ObjectSum | undefined;
 }
 
-interface Check {
-  readonly sum: Sum;
-  expected: string | undefined;
-  readonly encoding: "hex" | "base64";
-  readonly code: "BadDigest" | "XAmzContentSHA256Mismatch";
+interface BodyOptions {
+  readonly claim?: Claim | undefined;
+  readonly seal?: Seal | undefined;
+  readonly held: HeldChunks;
+  /** The checksum to compute, whatever the client sent. */
+  readonly algorithm?: SumName | undefined;
 }
 
 const sumHeader = /^x-amz-checksum-(?!algorithm$|type$|mode$)(.*)$/;
 
-/**
- * Prepares the body of a signed request. A body over `md5BytesMax` gets an MD5 only if the client
- * sent one: it costs a fifth of the node's work on an upload.
- * @throws {S3Error} when it can already be refused
- */
+/** Prepares the body of a request. @throws {S3Error} when it can already be refused */
 export function checkedBody(
   request: WireRequest & { readonly body: ReadableStream<Uint8Array> | null },
-  { claim, seal, held, md5BytesMax = Infinity }: {
-    readonly claim: Claim;
-    readonly seal: Seal;
-    readonly held: HeldChunks;
-    readonly md5BytesMax?: number;
-  },
+  { claim, seal, held, algorithm }: BodyOptions,
 ): CheckedBody {
-  const { payload } = claim;
-  const checks = new Map<string, Check>();
-  const repeated: Record<string, string> = {};
-  const addSum = (name: string, expected: string | undefined) => {
-    const algorithm = sumHeader.exec(name)?.[1] ?? "";
-    if (!isSumName(algorithm)) {
-      throw new S3Error("InvalidRequest", `Cannot check ${name}: this sum is not known here`);
-    }
-    checks.set(name, {
-      sum: createSum(algorithm),
-      expected,
-      encoding: "base64",
-      code: "BadDigest",
-    });
-    if (expected !== undefined) repeated[name] = expected;
-  };
-  for (const [name, value] of request.headers) if (sumHeader.test(name)) addSum(name, value);
-  const trailers = (headerOf(request, "x-amz-trailer") ?? "").toLowerCase().split(",");
-  for (const name of trailers) if (sumHeader.test(name.trim())) addSum(name.trim(), undefined);
-  if (/^[0-9a-f]{64}$/.test(payload)) {
-    checks.set("payload", {
-      sum: createHash("sha256"),
-      expected: payload,
-      encoding: "hex",
-      code: "XAmzContentSHA256Mismatch",
-    });
-  }
+  const payload = claim?.payload ?? headerOf(request, "x-amz-content-sha256") ?? "";
+  const expected = sumsSent(request);
   const announced = digestHeader(headerOf(request, "content-md5"));
   const length = lengthOf(request, payload);
-  const needsMd5 = announced !== undefined || (length ?? 0) <= md5BytesMax;
-  const md5 = needsMd5 ? createHash("md5") : undefined;
   const source: AsyncIterable<Uint8Array> = request.body ?? nothing();
   const plain = !payload.startsWith("STREAMING-") ? source : unframed(source, {
     seal: payload.startsWith("STREAMING-AWS4") ? seal : undefined,
     held,
     onTrailer(name, value) {
-      const check = checks.get(name);
-      if (check !== undefined) check.expected = value;
+      const sent = sumHeader.exec(name)?.[1] ?? "";
+      if (isSumName(sent) && expected.has(sent)) expected.set(sent, value);
     },
   });
-  let [digest, ended]: [string | undefined, boolean] = [undefined, false];
+  const hash = /^[0-9a-f]{64}$/.test(payload) ? createHash("sha256") : undefined;
+  const summed = summedBytes(plain, {
+    algorithms: [...algorithm === undefined ? [] : [algorithm], ...expected.keys()],
+    also: hash,
+  });
   async function* bytes(): AsyncGenerator<Uint8Array, void, void> {
     let received = 0;
-    for await (const piece of plain) {
+    for await (const piece of summed.bytes) {
       received += piece.length;
-      md5?.update(piece);
-      for (const { sum } of checks.values()) sum.update(piece);
       yield piece;
     }
     if (length !== undefined && received !== length) {
       throw new S3Error("IncompleteBody", `Cannot store ${received} of ${length} bytes`);
     }
-    digest = md5?.digest("hex");
-    ended = true;
-    if (announced !== undefined && announced !== digest) throw wrong("content-md5", "BadDigest");
-    for (const [name, { sum, expected, encoding, code }] of checks) {
-      if (Buffer.from(sum.digest()).toString(encoding) !== expected) throw wrong(name, code);
+    if (announced !== undefined && announced !== summed.md5()) throw wrong("content-md5");
+    for (const [name, value] of expected) {
+      if (summed.base64Of(name) !== value) throw wrong(`x-amz-checksum-${name}`);
+    }
+    if (hash !== undefined && hash.digest("hex") !== payload) {
+      throw wrong("payload", "XAmzContentSHA256Mismatch");
     }
   }
+  return { ...summed, bytes: bytes(), length };
+}
+
+/** Bytes that are summed as they pass. The first algorithm gives their checksum. */
+export function summedBytes(
+  source: AsyncIterable<Uint8Array>,
+  { algorithms, also }: {
+    readonly algorithms: readonly SumName[];
+    readonly also?: Sum | undefined;
+  },
+): Omit<CheckedBody, "length"> & { base64Of(name: SumName | "md5"): string } {
+  const sums = new Map<string, Sum>(algorithms.map((name) => [name, createSum(name)]));
+  sums.set("md5", createHash("md5"));
+  const values = new Map<string, string>();
+  async function* bytes(): AsyncGenerator<Uint8Array, void, void> {
+    for await (const piece of source) {
+      also?.update(piece);
+      for (const sum of sums.values()) sum.update(piece);
+      yield piece;
+    }
+    for (const [name, sum] of sums) values.set(name, Buffer.from(sum.digest()).toString("base64"));
+  }
+  const base64Of = (name: string) => {
+    const value = values.get(name);
+    assert(value !== undefined, "the bytes have ended");
+    return value;
+  };
+  const [algorithm] = algorithms;
   return {
     bytes: bytes(),
-    length,
-    md5() {
-      assert(ended, "the bytes have ended");
-      return digest;
-    },
-    repeated,
+    base64Of,
+    md5: () => Buffer.from(base64Of("md5"), "base64").toString("hex"),
+    sum: () => algorithm && { algorithm, type: "FULL_OBJECT", value: base64Of(algorithm) },
   };
+}
+
+/** The checksums of a request. Those that come in a trailer have no value yet. */
+function sumsSent(request: WireRequest): Map<SumName, string | undefined> {
+  const trailers = (headerOf(request, "x-amz-trailer") ?? "").toLowerCase().split(",");
+  const sent = new Map<SumName, string | undefined>();
+  for (
+    const [name, value] of [
+      ...request.headers,
+      ...trailers.map((one) => [one.trim()] as const),
+    ]
+  ) {
+    const algorithm = sumHeader.exec(name)?.[1];
+    if (algorithm === undefined) continue;
+    if (!isSumName(algorithm)) {
+      throw new S3Error("InvalidRequest", `Cannot check ${name}: this sum is not known here`);
+    }
+    sent.set(algorithm, value);
+  }
+  return sent;
 }
 
 function lengthOf(request: WireRequest, payload: string): number | undefined {
@@ -131,6 +145,6 @@ function digestHeader(header: string | undefined): string | undefined {
   throw new S3Error("InvalidDigest", "Cannot read Content-MD5: it is not 16 bytes in base64");
 }
 
-function wrong(name: string, code: Check["code"]): S3Error {
+function wrong(name: string, code: S3Code = "BadDigest"): S3Error {
   return new S3Error(code, `Cannot store the body: it does not match ${name}`);
 }

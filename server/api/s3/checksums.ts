@@ -6,10 +6,12 @@ import { Buffer } from "node:buffer";
 import { createHash } from "node:crypto";
 import { crc32 } from "node:zlib";
 
+const polynomials = { crc32: 0xedb88320n, crc32c: 0x82f63b78n, crc64nvme: 0x9a6c9329ac4bc9b5n };
+
 const makers = {
   crc32: createCrc32,
-  crc32c: () => createCrc(0x82f63b78n, 4),
-  crc64nvme: () => createCrc(0x9a6c9329ac4bc9b5n, 8),
+  crc32c: () => createCrc(polynomials.crc32c, 4),
+  crc64nvme: () => createCrc(polynomials.crc64nvme, 8),
   sha1: () => createHash("sha1"),
   sha256: () => createHash("sha256"),
 };
@@ -30,6 +32,41 @@ export function isSumName(name: string): name is SumName {
 /** The sum of no bytes yet. @throws never */
 export function createSum(name: SumName): Sum {
   return makers[name]();
+}
+
+/**
+ * The CRC of pieces in a row, from their own CRCs and sizes; undefined for a hash.
+ * Source: the algebra of crc32_combine() in zlib
+ */
+export function joinedCrc(
+  name: SumName,
+  pieces: readonly { readonly digest: Uint8Array; readonly size: number }[],
+): Uint8Array | undefined {
+  if (name === "sha1" || name === "sha256") return undefined;
+  const bits = name === "crc64nvme" ? 64 : 32;
+  const one = 1n << BigInt(bits - 1);
+  const times = (left: bigint, right: bigint) => {
+    let product = 0n;
+    for (let bit = one; bit > 0n; bit >>= 1n) {
+      if ((left & bit) !== 0n) product ^= right;
+      right = (right >> 1n) ^ ((right & 1n) * polynomials[name]);
+    }
+    return product;
+  };
+  /** By a size: the polynomial x to the power of its bits. */
+  const shifts = new Map([[0, one], [1, one >> 8n]]);
+  const shiftOf = (size: number): bigint => {
+    const half = Math.floor(size / 2);
+    const shift = shifts.get(size) ?? times(shiftOf(half), shiftOf(size - half));
+    shifts.set(size, shift);
+    return shift;
+  };
+  const sum = pieces.reduce(
+    (before, { digest, size }) =>
+      times(before, shiftOf(size)) ^ BigInt(`0x${Buffer.from(digest).toString("hex")}`),
+    0n,
+  );
+  return Buffer.from(sum.toString(16).padStart(bits / 4, "0"), "hex");
 }
 
 function createCrc32(): Sum {

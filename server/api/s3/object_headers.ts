@@ -4,10 +4,13 @@ import { Buffer } from "node:buffer";
 import { toHex } from "../../../shared/base/hash.ts";
 import type { Cid } from "../../../shared/base/ids.ts";
 import { digestOf } from "../../../shared/blocks/cid.ts";
-import type { FileInfo } from "../../engine/files/pool.ts";
+import { type FileInfo, writtenAtOf } from "../../engine/files/pool.ts";
+import { expiryOf } from "../../../shared/buckets/lifecycle.ts";
+import { tagsOf } from "../../../shared/buckets/tags.ts";
 import { contentHeaders } from "../http/media_types.ts";
 import { S3Error } from "./s3_error.ts";
-import type { WireRequest } from "./signature.ts";
+import type { UncheckedRequest } from "./s3_request.ts";
+import { trimmed, type WireRequest } from "./signature.ts";
 
 const kept: ReadonlySet<string> = new Set([
   "cache-control",
@@ -32,7 +35,7 @@ export function tagOf({ cid, etag }: Tagged): string {
 }
 
 /** Whether a header belongs to S3. Others are of the pool itself. */
-function isKept(name: string): boolean {
+export function isKept(name: string): boolean {
   return name.startsWith(metadataPrefix) || kept.has(name);
 }
 
@@ -46,7 +49,7 @@ export function keptHeaders({ headers }: WireRequest): Record<string, string> {
     } else if (!kept.has(name)) {
       continue;
     }
-    const plain = name === "content-encoding" ? withoutFrames(value) : value.trim();
+    const plain = name === "content-encoding" ? withoutFrames(value) : trimmed(value);
     if (plain === "" && !name.startsWith(metadataPrefix)) continue;
     found[name] = found[name] === undefined ? plain : `${found[name]},${plain}`;
   }
@@ -59,37 +62,63 @@ export function keptHeaders({ headers }: WireRequest): Record<string, string> {
 
 /** `aws-chunked` says how the body came, not how the object is encoded. */
 function withoutFrames(value: string): string {
-  return value.split(",").map((part) => part.trim()).filter((part) => part !== "aws-chunked")
-    .join(",");
+  return value.split(",").filter((part) => part.trim() !== "aws-chunked").join(",").trim();
 }
 
-/** The headers of an object, for GET and HEAD. @throws never */
-export function objectHeaders(
-  info: FileInfo,
-  query: ReadonlyMap<string, string>,
-): Record<string, string> {
-  const stored = Object.fromEntries(
+/** The headers of an object, for GET and HEAD. */
+export function objectHeaders(info: FileInfo, request: UncheckedRequest): Record<string, string> {
+  const given = Object.fromEntries(
     Object.entries(info.headers ?? {}).filter(([name]) => isKept(name)),
   );
-  const type = query.get("response-content-type") ?? stored["content-type"];
-  const headers: Record<string, string> = {
-    ...contentHeaders(info.name, type === undefined ? {} : { type: latin(type) }),
-    ...stored,
+  for (const name of kept) {
+    const instead = request.query.get(`response-${name}`);
+    if (instead !== undefined) given[name] = latin(instead);
+  }
+  const type = given["content-type"];
+  const made = contentHeaders(info.name, type === undefined ? {} : { type });
+  // Browsers show no PDF in a sandbox. Their viewers give its scripts no access to the origin.
+  const isFree = request.isSite ||
+    /^application\/pdf *(;[^,]*)?$/i.test(made["content-type"] ?? "");
+  if (isFree) delete made["content-security-policy"];
+  // Programs would keep a disposition that nobody gave as the object's own.
+  if (isFree || made["content-disposition"]?.startsWith("inline;")) {
+    delete made["content-disposition"];
+  }
+  const tags = tagsOf(info).length;
+  return {
+    ...made,
+    ...given,
+    ...(tags > 0 && { "x-amz-tagging-count": String(tags) }),
+    ...(request.query.has("versionId") ? {} : expiryHeader(info, request)),
     "cross-origin-resource-policy": "cross-origin",
     "accept-ranges": "bytes",
     "etag": `"${tagOf(info)}"`,
-    "last-modified": new Date(info.modifiedAt).toUTCString(),
+    "last-modified": new Date(writtenAtOf(info)).toUTCString(),
   };
-  // Programs would keep a disposition that nobody gave as the object's own.
-  if (headers["content-disposition"]?.startsWith("inline;")) delete headers["content-disposition"];
-  for (const name of kept) {
-    const instead = query.get(`response-${name}`);
-    if (instead !== undefined) headers[name] = latin(instead);
-  }
-  return headers;
 }
 
-/** Text of a query as a header can hold it. */
+/** The header that tells when a lifecycle rule ends an object. */
+export function expiryHeader(
+  info: FileInfo,
+  { key, settings: { lifecycle } }: UncheckedRequest,
+): Record<string, string> {
+  const expiry = lifecycle &&
+    expiryOf(lifecycle, { key, size: info.size, tags: tagsOf(info), writtenAt: writtenAtOf(info) });
+  if (expiry === undefined) return {};
+  const [date, id] = [
+    new Date(expiry.at).toUTCString(),
+    encodeURIComponent(expiry.id.toWellFormed()),
+  ];
+  return { "x-amz-expiration": `expiry-date="${date}", rule-id="${id}"` };
+}
+
+/** A field of a query or a form as a header. @throws {S3Error} InvalidArgument */
+export function headerPair([name, value]: readonly [string, string]): readonly [string, string] {
+  if (/^[\w!#$%&'*+.^`|~-]+$/.test(name)) return [name.toLowerCase(), latin(value)];
+  throw new S3Error("InvalidArgument", `Cannot use ${name}: no header can have this name`);
+}
+
+/** Text as a header can hold it. */
 function latin(value: string): string {
-  return Buffer.from(value.replace(/[\r\n\0]/g, " ")).toString("latin1");
+  return Buffer.from(value.replace(/\p{Cc}/gu, " ")).toString("latin1");
 }

@@ -1,16 +1,16 @@
 // GetObject and HeadObject.
 
-import { hasCode } from "../../../shared/base/errors.ts";
-import { requireCurrent } from "../../engine/files/pool.ts";
+import { type FileInfo, type OpenFile, requireCurrent } from "../../engine/files/pool.ts";
 import { chooseRange } from "../http/ranges.ts";
 import { streamOf } from "../http/responses.ts";
 import { staleHeader } from "../rest/file_pull.ts";
-import { requireBucket } from "./buckets.ts";
 import { objectHeaders } from "./object_headers.ts";
+import { partsOf, sumAnswer, sumOf } from "./object_sums.ts";
+import { lockHeaders, openVersion, versionHeader, versionPlaceOf } from "./object_versions.ts";
 import type { Operation } from "./operation.ts";
 import { isUnchanged, rangeApplies } from "./s3_conditions.ts";
-import { noKey, noVersion, S3Error } from "./s3_error.ts";
-import { nameOf, type S3Ports, type S3Request } from "./s3_request.ts";
+import { S3Error } from "./s3_error.ts";
+import type { S3Ports, S3Request } from "./s3_request.ts";
 import { headerOf } from "./signature.ts";
 
 const read = {
@@ -27,28 +27,48 @@ export const readOperations: readonly Operation[] = [
   { name: "HeadObject", method: "HEAD", ...read },
 ];
 
-/** GET and HEAD. @throws {S3Error}, and {SkyringError} of the pool */
-async function getObject(request: S3Request, ports: S3Ports): Promise<Response> {
-  const { query, signal } = request;
-  if ((query.get("versionId") ?? "null") !== "null") throw noVersion();
-  const file = await ports.pool.open(nameOf(request)).catch(async (error) => {
-    if (!hasCode(error, "not_found")) throw error;
-    await requireBucket(request.bucket, ports);
-    throw noKey(request);
-  });
-  const { info } = file;
+/** The bytes that an answer has, and the headers that say so. */
+interface Section {
+  readonly start: number;
+  readonly end: number;
+  readonly isPartial: boolean;
+  readonly headers: Readonly<Record<string, string>>;
+}
+
+/** The object that a request names. @throws {S3Error} NoSuchKey, NoSuchBucket, NoSuchVersion */
+export async function openObject(request: S3Request, ports: S3Ports): Promise<OpenFile> {
+  const file = await openVersion(versionPlaceOf(request), ports);
   // S3 programs read no warning, and beyond a cut the others may have changed the object.
-  if (!ports.hasMajority()) requireCurrent(info);
-  const headers = { ...objectHeaders(info, query), ...staleHeader(info) };
+  if (!ports.hasMajority()) requireCurrent(file.info);
+  return file;
+}
+
+async function getObject(request: S3Request, ports: S3Ports): Promise<Response> {
+  const file = await openObject(request, ports);
+  const { info } = file;
+  const headers = {
+    ...objectHeaders(info, request),
+    ...versionHeader(info),
+    ...lockHeaders(info),
+    ...staleHeader(info),
+  };
   if (["if-match", "if-unmodified-since"].some((name) => headerOf(request, name) !== undefined)) {
     requireCurrent(info);
   }
   if (isUnchanged(request, info) && !info.stale) {
     return new Response(null, { status: 304, headers });
   }
-  if (!["", "1"].includes(query.get("partNumber") ?? "")) {
-    throw new S3Error("InvalidPartNumber", "Cannot find that part: objects have one part here");
-  }
+  const section = request.query.get("partNumber") ? partOf(request, info) : rangeOf(request, info);
+  const { start, end, isPartial } = section;
+  Object.assign(headers, section.headers, { "content-length": String(end - start) });
+  if (isPartial) headers["content-range"] = `bytes ${start}-${end - 1}/${info.size}`;
+  const status = isPartial ? 206 : 200;
+  if (request.method === "HEAD" || start === end) return new Response(null, { status, headers });
+  await file.load(request.signal);
+  return new Response(streamOf(file.read({ start, end }, request.signal)), { status, headers });
+}
+
+function rangeOf(request: S3Request, info: FileInfo): Section {
   const asked = rangeApplies(request, info) ? headerOf(request, "range") ?? null : null;
   const range = chooseRange(asked, info.size);
   if (range.kind === "unsatisfiable") {
@@ -57,11 +77,29 @@ async function getObject(request: S3Request, ports: S3Ports): Promise<Response> 
       ActualObjectSize: String(info.size),
     });
   }
-  const { start, end } = range.kind === "part" ? range : { start: 0, end: info.size };
-  headers["content-length"] = String(end - start);
-  if (range.kind === "part") headers["content-range"] = `bytes ${start}-${end - 1}/${info.size}`;
-  const status = range.kind === "part" ? 206 : 200;
-  if (request.method === "HEAD" || start === end) return new Response(null, { status, headers });
-  await file.load(signal);
-  return new Response(streamOf(file.read({ start, end }, signal)), { status, headers });
+  if (range.kind === "part") return { ...range, isPartial: true, headers: {} };
+  const headers = sumAnswer(wantsSum(request) ? sumOf(info) : undefined);
+  return { start: 0, end: info.size, isPartial: false, headers };
+}
+
+function partOf(request: S3Request, info: FileInfo): Section {
+  if (headerOf(request, "range") !== undefined) {
+    throw new S3Error("InvalidRequest", "Cannot send a range of a part: ask for one of the two");
+  }
+  const parts = partsOf(info);
+  const sum = sumOf(info);
+  const whole = { start: 0, size: info.size, sum: sum?.type === "COMPOSITE" ? "" : sum?.value };
+  const part = (parts ?? [whole])[Number(request.query.get("partNumber")) - 1];
+  if (part === undefined) {
+    throw new S3Error("InvalidPart", `Cannot find that part: the last is ${parts?.length ?? 1}`);
+  }
+  const headers = {
+    ...(parts && { "x-amz-mp-parts-count": String(parts.length) }),
+    ...sumAnswer(sum && wantsSum(request) ? { ...sum, value: part.sum ?? "" } : undefined),
+  };
+  return { start: part.start, end: part.start + part.size, isPartial: part.size > 0, headers };
+}
+
+function wantsSum(request: S3Request): boolean {
+  return headerOf(request, "x-amz-checksum-mode")?.toUpperCase() === "ENABLED";
 }

@@ -1,18 +1,30 @@
 // PutObject and CopyObject.
 
-import { hasCode } from "../../../shared/base/errors.ts";
+import { isBucketName } from "../../../shared/names/bucket_name.ts";
+import { allows } from "../../../shared/buckets/policy.ts";
+import { grantsOf } from "../../../shared/buckets/public_access.ts";
+import { tagsOf } from "../../../shared/buckets/tags.ts";
+import { reaches } from "../../engine/buckets/access_keys.ts";
+import { knownSettings } from "../../engine/buckets/settings.ts";
 import { folderMode } from "../../engine/files/folder_marks.ts";
-import { type FileInfo, requireCurrent } from "../../engine/files/pool.ts";
+import { type FileInfo, requireCurrent, writtenAtOf } from "../../engine/files/pool.ts";
 import { text } from "../http/xml.ts";
 import { requireBucket } from "./buckets.ts";
 import { checkedBody } from "./checked_body.ts";
-import { keptHeaders, tagOf } from "./object_headers.ts";
+import { expiryHeader, isKept, keptHeaders, tagOf } from "./object_headers.ts";
+import { openObject } from "./object_reads.ts";
+import { keptSum, sumAnswer, sumHeadersOf, sumOf, sumXml } from "./object_sums.ts";
+import { tagHeaders, tagsAskedBy } from "./tag_sets.ts";
+import { lockIn, versionHeader } from "./object_versions.ts";
 import { newObjectHeaders, type Operation, sourceHeaders } from "./operation.ts";
 import { emptyAnswer, xmlAnswer } from "./s3_answers.ts";
 import { absentAs404, changeCondition, checkSource } from "./s3_conditions.ts";
-import { missing, noKey, noVersion, S3Error } from "./s3_error.ts";
+import { denied, missing, noBucket, S3Error } from "./s3_error.ts";
 import { callerOf, nameOf, pathOf, type S3Ports, type S3Request } from "./s3_request.ts";
-import { headerOf } from "./signature.ts";
+import { headerOf, queryOf } from "./signature.ts";
+
+/** All objects get the copies of the pool, whichever of these is asked for. */
+const storageClasses = ["STANDARD", "REDUCED_REDUNDANCY"];
 
 /** The operations that write a whole object. */
 export const writeOperations: readonly Operation[] = [
@@ -38,89 +50,103 @@ export const writeOperations: readonly Operation[] = [
     ],
     action: "PutObject",
     right: "write",
+    mayBeSlow: true,
     run: copyObject,
   },
 ];
 
 /** PUT of an object's bytes. @throws {S3Error}, and {SkyringError} of the pool */
 async function putObject(request: S3Request, ports: S3Ports): Promise<Response> {
-  refuseUnknown(request);
   const body = checkedBody(request, { ...request, held: ports.held });
-  const headers = keptHeaders(request);
+  const headers = headersOfNew(request);
   await requireBucket(request.bucket, ports);
   const { info } = await ports.pool.push(body.bytes, {
     name: nameOf(request),
     ...(request.key.endsWith("/") ? { mode: folderMode } : {}),
     ...callerOf(request),
     condition: changeCondition(request),
+    lock: lockIn(request, ports.now()),
     contentLength: body.length,
-    labels: () => ({ etag: body.md5(), headers }),
+    labels: () => ({ etag: body.md5(), headers: { ...headers, ...keptSum(body.sum()) } }),
   }).catch((error) => {
     throw absentAs404(request, error);
   });
-  return emptyAnswer(200, { etag: `"${tagOf(info)}"`, ...body.repeated });
+  return emptyAnswer(200, {
+    etag: `"${tagOf(info)}"`,
+    ...sumAnswer(sumOf(info)),
+    ...versionHeader(info),
+    ...expiryHeader(info, request),
+  });
 }
 
-/** Refuses headers that ask for what is not done here. @throws {S3Error} NotImplemented */
-export function refuseUnknown(request: S3Request): void {
-  const storage = headerOf(request, "x-amz-storage-class") ?? "STANDARD";
-  if (storage !== "STANDARD") throw missing(`storage class ${storage}`);
-  const asked = request.headers.find(([name]) =>
-    /^x-amz-(server-side-encryption|tagging$|object-lock|website-redirect)/.test(name)
-  );
-  if (asked !== undefined) throw missing(asked[0]);
-  checkAcl(request);
-}
-
-/** Refuses access lists that open an object to others. @throws {S3Error} */
-export function checkAcl(request: S3Request): void {
-  const acl = headerOf(request, "x-amz-acl") ?? "private";
-  if (["private", "bucket-owner-read", "bucket-owner-full-control"].includes(acl)) return;
-  throw new S3Error("AccessControlListNotSupported", `Cannot set the access list ${acl}`);
+/** The headers and tags that a new object keeps of its request. @throws {S3Error} */
+export function headersOfNew(request: S3Request): Record<string, string> {
+  const storage = headerOf(request, "x-amz-storage-class") || "STANDARD";
+  if (!storageClasses.includes(storage)) throw missing(`storage class ${storage}`);
+  // Objects have no ACL. Many programs send one all the same, and the policy decides.
+  const acl = headerOf(request, "x-amz-acl") ?? "";
+  if (acl.startsWith("public-") && request.settings.blocked?.BlockPublicAcls) throw denied();
+  return { ...keptHeaders(request), ...tagHeaders(tagsAskedBy(request)) };
 }
 
 /** Copies by content: no bytes move. @throws {S3Error}, and {SkyringError} of the pool */
 async function copyObject(request: S3Request, ports: S3Ports): Promise<Response> {
-  refuseUnknown(request);
+  const asked = headersOfNew(request);
   const source = await openSource(request, ports);
   const replaces = headerOf(request, "x-amz-metadata-directive")?.toUpperCase() === "REPLACE";
   const name = nameOf(request);
-  if (source.name === name && !replaces) {
+  if (source.name === name && !replaces && !/\?versionId=/.test(sourceOf(request))) {
     throw new S3Error("InvalidRequest", "Cannot copy an object to itself without new metadata");
   }
   await requireBucket(request.bucket, ports);
-  const headers = replaces ? keptHeaders(request) : source.headers;
+  const takesTags = headerOf(request, "x-amz-tagging-directive")?.toUpperCase() === "REPLACE";
+  const plain = Object.entries(replaces ? asked : source.headers ?? {}).filter(([one]) =>
+    isKept(one)
+  );
+  const headers = {
+    ...Object.fromEntries(plain),
+    ...tagHeaders(tagsOf(takesTags ? { headers: asked } : source)),
+    ...sumHeadersOf(source),
+  };
   const { info } = await ports.pool.link(source.cid, {
     name,
     replicas: source.replicas.wanted,
+    lock: lockIn(request, ports.now()),
     ...callerOf(request),
     condition: changeCondition(request),
-    labels: () => ({ etag: tagOf(source), ...(headers === undefined ? {} : { headers }) }),
+    labels: () => ({ etag: tagOf(source), headers }),
   }).catch((error) => {
     throw absentAs404(request, error);
   });
-  return xmlAnswer("CopyObjectResult", versionXml(info));
+  return xmlAnswer("CopyObjectResult", versionXml(info), {
+    ...expiryHeader(info, request),
+    ...versionHeader(info),
+    ...versionHeader(source, "x-amz-copy-source-version-id"),
+  });
 }
 
 /** Time and ETag of a version, as the answers to copies have them. @throws never */
 export function versionXml(info: FileInfo): string {
-  return text("LastModified", new Date(info.modifiedAt).toISOString()) +
-    text("ETag", `"${tagOf(info)}"`);
+  return text("LastModified", new Date(writtenAtOf(info)).toISOString()) +
+    text("ETag", `"${tagOf(info)}"`) + sumXml(sumOf(info));
 }
 
-/** The present version of what a copy names as its source. @throws {S3Error} */
-export async function openSource(request: S3Request, { pool }: S3Ports): Promise<FileInfo> {
-  const [path = "", version = "versionId=null"] = (headerOf(request, "x-amz-copy-source") ?? "")
-    .split("?");
+/** What a copy names as its source, if the caller may read that. @throws {S3Error} */
+export async function openSource(request: S3Request, ports: S3Ports): Promise<FileInfo> {
+  const [path = ""] = sourceOf(request).split("?");
   const source = pathOf(`/${path.replace(/^\//, "")}`);
-  if (version !== "versionId=null") throw noVersion();
-  if (request.rights.bucket !== undefined && request.rights.bucket !== source.bucket) {
-    throw new S3Error("AccessDenied", "Cannot copy: this key is for another bucket");
+  const query = new Map(queryOf(sourceOf(request)));
+  if (!reaches(request.rights, source.bucket)) {
+    const grants = grantsOf(await knownSettings(ports.own, source.bucket), source.bucket);
+    if (query.size > 0 || !allows(grants, { action: "GetObject", ...source })) throw denied();
   }
-  const { info } = await pool.open(nameOf(source)).catch((error) => {
-    throw hasCode(error, "not_found") ? noKey(source) : error;
-  });
+  if (!isBucketName(source.bucket)) throw noBucket(source.bucket);
+  const { info } = await openObject({ ...request, ...source, query }, ports);
   requireCurrent(info);
   checkSource(request, info);
   return info;
+}
+
+function sourceOf(request: S3Request): string {
+  return headerOf(request, "x-amz-copy-source") ?? "";
 }

@@ -3,6 +3,7 @@
 // S3 adds later would run as a plain PUT or DELETE, and destroy the object.
 
 import type { PolicyAction } from "../../../shared/buckets/policy.ts";
+import { lockHeaderNames } from "./object_versions.ts";
 import type { S3Ports, S3Request } from "./s3_request.ts";
 
 export interface Operation {
@@ -20,6 +21,8 @@ export interface Operation {
   readonly right: "read" | "write" | "admin";
   /** The action by which a bucket's policy opens it to everybody. Without one, no policy does. */
   readonly action?: PolicyAction;
+  /** Its work may take minutes without a byte on the wire (slow_answer.ts). */
+  readonly mayBeSlow?: boolean;
   readonly run: (request: S3Request, ports: S3Ports) => Promise<Response>;
 }
 
@@ -28,6 +31,8 @@ export const newObjectHeaders: readonly string[] = [
   "x-amz-meta-*",
   "x-amz-acl",
   "x-amz-storage-class",
+  "x-amz-tagging",
+  ...lockHeaderNames,
 ];
 
 /** The conditions on the source of a copy. */

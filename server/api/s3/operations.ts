@@ -2,6 +2,12 @@
 // for what was not done.
 
 import { bucketOperations } from "./buckets.ts";
+import { corsOperations } from "./cors.ts";
+import { lifecycleOperations } from "./lifecycle.ts";
+import { attributeOperations } from "./object_attributes.ts";
+import { policyOperations } from "./policies.ts";
+import { tagOperations } from "./tagging.ts";
+import { websiteOperations } from "./website_settings.ts";
 import { fixedOperations } from "./fixed_settings.ts";
 import { listOperations } from "./lists.ts";
 import { lockOperations } from "./locks.ts";
@@ -19,6 +25,12 @@ import { versionOperations } from "./versions.ts";
 export const operations: readonly Operation[] = [
   bucketOperations,
   fixedOperations,
+  policyOperations,
+  corsOperations,
+  tagOperations,
+  lifecycleOperations,
+  websiteOperations,
+  attributeOperations,
   listOperations,
   readOperations,
   writeOperations,
@@ -38,8 +50,8 @@ const commonHeaders = [
   "x-amz-api-version",
 ];
 
-/** S3 ignores the names with `x-`, so that clients can mark requests for their logs. */
-const commonQuery = /^(x-|AWSAccessKeyId$|Signature$|Expires$)/i;
+/** S3 ignores the names with `x-`, which clients add for their logs. The others are of version 2. */
+const commonQuery = /^(x-|AWSAccessKeyId$|Signature$|Expires$|content-(type|md5)$)/i;
 
 type Asked = Pick<S3Request, "method" | "bucket" | "key" | "query" | "headers">;
 

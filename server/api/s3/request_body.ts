@@ -1,6 +1,6 @@
 // The small documents that clients send, with their sums checked.
 
-import { type Element, parseXml, unreadXmlReason } from "../http/xml.ts";
+import { type Element, parseXml, textOf, unreadXmlReason } from "../http/xml.ts";
 import { checkedBody } from "./checked_body.ts";
 import { S3Error } from "./s3_error.ts";
 import type { S3Ports, S3Request } from "./s3_request.ts";
@@ -13,6 +13,29 @@ export async function documentIn(request: S3Request, ports: S3Ports): Promise<El
   const root = parseXml(await smallBody(request, ports));
   if (root !== undefined) return root;
   throw new S3Error("MalformedXML", `Cannot read the XML of this request: ${unreadXmlReason}`);
+}
+
+/** The XML that a client sent, with the root that is expected. @throws {S3Error} MalformedXML */
+export async function documentNamed(
+  request: S3Request,
+  { ports, name }: { readonly ports: S3Ports; readonly name: string },
+): Promise<Element> {
+  const root = await documentIn(request, ports);
+  if (root.name === name) return root;
+  throw new S3Error("MalformedXML", `Cannot read the XML of this request: expected ${name}`);
+}
+
+/** The children of an element that have a name. */
+export function childrenNamed(parent: Element, name: string): Element[] {
+  return parent.children.filter((child) => child.name === name);
+}
+
+/** The whole number in a child; undefined without that child. @throws {S3Error} InvalidArgument */
+export function wholeIn(parent: Element, name: string): number | undefined {
+  const digits = textOf(parent, name);
+  if (digits === undefined) return undefined;
+  if (/^\d{1,15}$/.test(digits)) return Number(digits);
+  throw new S3Error("InvalidArgument", `Cannot use ${name}: expected a whole number`);
 }
 
 /** A small document that a client sent, with its sums checked. @throws {S3Error} */

@@ -4,8 +4,10 @@
 const statuses = {
   AccessControlListNotSupported: 400,
   AccessDenied: 403,
+  AccessForbidden: 403,
   AuthorizationHeaderMalformed: 400,
   BadDigest: 400,
+  BucketAlreadyOwnedByYou: 409,
   BucketNotEmpty: 409,
   EntityTooLarge: 400,
   EntityTooSmall: 400,
@@ -18,12 +20,14 @@ const statuses = {
   InvalidBucketState: 409,
   InvalidDigest: 400,
   InvalidPart: 400,
-  InvalidPartNumber: 416,
   InvalidPartOrder: 400,
+  InvalidPolicyDocument: 400,
   InvalidRange: 416,
   InvalidRequest: 400,
   InvalidRetentionPeriod: 400,
+  InvalidTag: 400,
   KeyTooLongError: 400,
+  MalformedPolicy: 400,
   MalformedXML: 400,
   MetadataTooLarge: 400,
   MethodNotAllowed: 405,
@@ -78,15 +82,18 @@ export function missing(what: string): S3Error {
   return new S3Error("NotImplemented", `Cannot do this: ${what} is not supported`);
 }
 
+/** The refusal of a request without the right for it. It tells nothing of the bucket. */
+export function denied(right?: "admin"): S3Error {
+  const reason = right === undefined ? "no key or policy allows it" : "it needs an admin key";
+  return new S3Error("AccessDenied", `Cannot do this: ${reason}`);
+}
+
+/** The error for a bucket that does not exist. */
+export function noBucket(bucket: string): S3Error {
+  return new S3Error("NoSuchBucket", "The specified bucket does not exist", { BucketName: bucket });
+}
+
 /** The error for a key without an object. */
 export function noKey({ key }: { readonly key: string }): S3Error {
   return new S3Error("NoSuchKey", "The specified key does not exist", { Key: key });
-}
-
-/** The error for an id that no version has. */
-export function noVersion(): S3Error {
-  return new S3Error(
-    "NoSuchVersion",
-    "Cannot find that version: the API of S3 has only the present",
-  );
 }

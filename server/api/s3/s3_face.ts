@@ -1,92 +1,95 @@
-// The S3 face of a node: checks who asks, finds the operation, and turns every failure into an
-// error of S3. A request's signature is its only authority.
+// The S3 face of a node: finds what a request names and who asks, runs its operation if that is
+// allowed, and turns every failure into an error of S3. Only a signature or the bucket's policy
+// gives a right: cookies and tokens count for nothing here.
 
 import { randomBytes } from "node:crypto";
-import { secretOf } from "../../engine/buckets/access_keys.ts";
-import { type KeyPorts, liveRights } from "../../engine/buckets/made_keys.ts";
-import type { Pool } from "../../engine/files/pool.ts";
-import type { RawRequest, SignedHandler } from "../http/raw_request.ts";
+import { SkyringError } from "../../../shared/base/errors.ts";
+import type { BucketSettings } from "../../../shared/buckets/bucket_settings.ts";
+import { isBucketName } from "../../../shared/names/bucket_name.ts";
+import type { KeyPorts } from "../../engine/buckets/made_keys.ts";
+import { knownSettings } from "../../engine/buckets/settings.ts";
+import type { RawRequest, S3Handler } from "../http/raw_request.ts";
 import { causedBy } from "../http/request_end.ts";
-import { operationOf } from "./operations.ts";
+import {
+  hostCheckedHeader,
+  hostCheckedSeal,
+  isServedHost,
+  isSigned,
+  type S3Hosts,
+} from "../http/s3_routing.ts";
+import { isSame } from "../http/token_seal.ts";
+import { corsHeaders, preflight } from "./cors.ts";
+import { answerForm, isForm } from "./forms.ts";
+import { runIfAllowed } from "./permission.ts";
 import { asS3Error, errorAnswer } from "./s3_answers.ts";
 import { S3Error } from "./s3_error.ts";
-import { pathOf, type S3Ports, type S3Request } from "./s3_request.ts";
-import { checkSignature, checkTime, headerOf, queryOf, readClaim } from "./signature.ts";
+import { type Place, placeOf, withQueryHeaders } from "./s3_place.ts";
+import type { S3Ports, UncheckedRequest } from "./s3_request.ts";
+import { headerOf, queryOf } from "./signature.ts";
+import { signerOf } from "./signer.ts";
+import { answerSite } from "./website.ts";
 
-export interface S3FaceOptions extends KeyPorts, Pick<S3Ports, "hasMajority"> {
-  readonly pool: Pool;
+export interface S3FaceOptions extends KeyPorts, Omit<S3Ports, "held"> {
+  readonly hosts: S3Hosts;
+  /** Whether this node has compared its catalog with the others. Before, it may have old policies. */
+  readonly isInStep: () => boolean;
 }
 
-/** The face over a pool. @throws never */
-export function createS3Face(options: S3FaceOptions): SignedHandler {
-  const ports: S3Ports = {
-    pool: options.pool,
-    own: options.own,
-    now: options.now,
-    hasMajority: options.hasMajority,
-    held: { bytes: 0 },
-  };
+type FacePorts = S3FaceOptions & S3Ports;
+
+/** The face over a pool. */
+export function createS3Face(options: S3FaceOptions): S3Handler {
+  const ports: FacePorts = { ...options, held: { bytes: 0 } };
   return async (request) => {
     const requestId = randomBytes(8).toString("hex");
     const resource = request.target.split("?", 1)[0] ?? "";
+    let settings: BucketSettings = {};
     let response: Response;
     try {
+      const place = await placeOf(request, ports);
+      if (isBucketName(place.bucket)) settings = await knownSettings(ports.own, place.bucket);
       response = request.method === "OPTIONS"
-        ? preflight(request)
-        : await answer(request, { options, ports });
+        ? preflight(request, settings)
+        : await answer(request, { place, settings, ports });
     } catch (thrown) {
       response = causedBy(errorAnswer(asS3Error(thrown), { resource, requestId }), thrown);
     }
     response.headers.set("x-amz-request-id", requestId);
-    if (headerOf(request, "origin") !== undefined) {
-      response.headers.set("access-control-allow-origin", "*");
-      response.headers.set("access-control-expose-headers", "*");
-    }
+    for (const [name, value] of corsHeaders(request, settings)) response.headers.set(name, value);
     return response;
   };
 }
 
 async function answer(
-  request: RawRequest,
-  { options, ports }: { readonly options: S3FaceOptions; readonly ports: S3Ports },
+  raw: RawRequest,
+  { place, settings, ports }: {
+    readonly place: Place;
+    readonly settings: BucketSettings;
+    readonly ports: FacePorts;
+  },
 ): Promise<Response> {
-  const claim = readClaim(request);
-  const rights = await liveRights(options, claim.id);
-  if (rights === undefined) {
-    throw new S3Error("InvalidAccessKeyId", "This access key is unknown, expired or revoked", {
-      AWSAccessKeyId: claim.id,
-    });
+  const { bucket, key, hosted } = place;
+  const query = new Map(queryOf(raw.target));
+  const request: UncheckedRequest = { ...withQueryHeaders(raw), bucket, key, query, settings };
+  if (hosted !== "site" && isSigned(raw.target, headerOf(raw, "authorization"))) {
+    const signer = await signerOf(raw, { place, ports });
+    return await runIfAllowed(request, { signer, ports });
   }
-  checkTime(claim, options.now());
-  const secrets = options.poolKeys().map((key) => secretOf(claim.id, key));
-  const seal = checkSignature(request, { claim, secrets });
-  const full: S3Request = {
-    ...request,
-    ...pathOf(request.target),
-    query: new Map(queryOf(request.target)),
-    claim,
-    seal,
-    rights,
-  };
-  const operation = operationOf(full);
-  const isOther = rights.bucket !== undefined && full.bucket !== "" &&
-    rights.bucket !== full.bucket;
-  const has = { read: true, write: rights.mayWrite, admin: rights.isAdmin === true };
-  if (isOther || !has[operation.right]) {
-    throw new S3Error("AccessDenied", "Cannot do this: the key has no right to it");
+  // A form has its signature in its body, and may be sent to any name of this node.
+  if (hosted !== "site" && isForm(request)) {
+    return await answerForm(request, { ports, checkStranger: () => checkStranger(raw, ports) });
   }
-  return await operation.run(full, ports);
+  checkStranger(raw, ports);
+  if (hosted === "site") return await answerSite(request, ports);
+  return await runIfAllowed(request, { signer: undefined, ports });
 }
 
-/** A page's question whether it may ask. No cookie counts here, so any page may. */
-function preflight(request: RawRequest): Response {
-  return new Response(null, {
-    status: 204,
-    headers: {
-      "access-control-allow-origin": "*",
-      "access-control-allow-methods": "GET, HEAD, PUT, POST, DELETE",
-      "access-control-allow-headers": headerOf(request, "access-control-request-headers") ?? "*",
-      "access-control-max-age": "3600",
-    },
-  });
+function checkStranger(request: RawRequest, { hosts, isInStep }: FacePorts): void {
+  const isChecked = isServedHost(headerOf(request, "host"), hosts) ||
+    isSame(headerOf(request, hostCheckedHeader) ?? "", hostCheckedSeal(hosts));
+  if (!isChecked) {
+    throw new S3Error("AccessDenied", "Cannot serve this host: allow it with --allow-host");
+  }
+  if (isInStep()) return;
+  throw new SkyringError("not_ready", "Cannot answer yet: this node may lack the newest policies");
 }

@@ -1,5 +1,6 @@
-// A request to S3 whose signature is verified: what it names, and who asks.
+// A request to S3: what it names, and who asks.
 
+import type { BucketSettings } from "../../../shared/buckets/bucket_settings.ts";
 import { isOwnName } from "../../../shared/names/own_names.ts";
 import type { AccessRights } from "../../engine/buckets/access_keys.ts";
 import type { OwnRecords } from "../../engine/own/own_records.ts";
@@ -9,16 +10,28 @@ import type { HeldChunks } from "./chunk_frames.ts";
 import { S3Error } from "./s3_error.ts";
 import { type Claim, headerOf, type Seal } from "./signature.ts";
 
-export interface S3Request extends RawRequest {
+/** A request before anybody has asked whether it is allowed. */
+export interface UncheckedRequest extends RawRequest {
   /** "" for the list of buckets. */
   readonly bucket: string;
   /** "" for the bucket itself. */
   readonly key: string;
   readonly query: ReadonlyMap<string, string>;
-  readonly claim: Claim;
-  readonly seal: Seal;
-  readonly rights: AccessRights;
+  /** Those of its bucket, as this node knows them. */
+  readonly settings: BucketSettings;
+  /** It came to the host of a website. */
+  readonly isSite?: boolean;
 }
+
+/** Who has signed. Only version 4 has a claim and a seal, which say how the body is signed. */
+export interface Signer {
+  readonly rights: AccessRights;
+  readonly claim?: Claim;
+  readonly seal?: Seal;
+}
+
+/** A request that is allowed. If only the bucket's policy allows it, its rights are none. */
+export interface S3Request extends UncheckedRequest, Signer {}
 
 /** What the operations need. */
 export interface S3Ports {

@@ -49,7 +49,12 @@ const expiresMax = 604_800;
 /** All values of a header, joined as they are signed. @throws never */
 export function headerOf({ headers }: WireRequest, name: string): string | undefined {
   const values = headers.filter(([held]) => held === name).map(([, value]) => value);
-  return values.length === 0 ? undefined : values.map((value) => value.trim()).join(",");
+  return values.length === 0 ? undefined : values.map(trimmed).join(",");
+}
+
+/** A header's value without blanks around it. trim() would also cut the last byte of `à`. */
+export function trimmed(value: string): string {
+  return value.replace(/^[ \t]+|(?<![ \t])[ \t]+$/g, "");
 }
 
 /** Names and values of a query, decoded, in the order in which they came. @throws never */
@@ -71,8 +76,7 @@ export function readClaim(request: WireRequest): Claim {
   if (authorization?.startsWith(`${algorithm} `) !== true) {
     throw new S3Error(
       "InvalidRequest",
-      "Cannot check the signature: sign with version 4 (for aws s3 presign: " +
-        "aws configure set default.s3.signature_version s3v4)",
+      "Cannot check the signature: sign with version 4, or presign a URL",
     );
   }
   const fields = new Map(
@@ -111,7 +115,8 @@ function readPresigned(request: WireRequest, query: ReadonlyMap<string, string>)
   };
 }
 
-function credentialOf(text: string): Pick<Claim, "id" | "scope"> {
+/** The key and scope in a credential. @throws {S3Error} AuthorizationHeaderMalformed */
+export function credentialOf(text: string): Pick<Claim, "id" | "scope"> {
   const match = /^([^/]+)\/(\d{8}\/[^/]*\/s3\/aws4_request)$/.exec(text);
   if (match === null) {
     throw new S3Error(
@@ -221,7 +226,8 @@ function decoded(text: string): string {
   return Buffer.from(bytesOf(text.replaceAll("+", " ")), "latin1").toString("utf8");
 }
 
-function signingKey(secret: string, scope: string): Uint8Array {
+/** The key that a secret has for a scope. */
+export function signingKey(secret: string, scope: string): Uint8Array {
   return scope.split("/").reduce<Uint8Array>(
     (key, part) => createHmac("sha256", key).update(part).digest(),
     Buffer.from(`AWS4${secret}`),

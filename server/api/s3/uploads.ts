@@ -14,13 +14,16 @@ import {
 import { type FileInfo, openIfThere } from "../../engine/files/pool.ts";
 import { forEachConcurrent } from "../../platform/work/semaphore.ts";
 import { requireBucket } from "./buckets.ts";
-import { checkedBody } from "./checked_body.ts";
-import { keptHeaders, tagOf } from "./object_headers.ts";
-import { openSource, refuseUnknown, versionXml } from "./object_writes.ts";
+import { type CheckedBody, checkedBody, summedBytes } from "./checked_body.ts";
+import type { SumName } from "./checksums.ts";
+import { tagOf } from "./object_headers.ts";
+import { joinedSums, keptSum, sumAnswer, sumAskedBy, sumOf, sumXml } from "./object_sums.ts";
+import { headersOfNew, openSource, versionXml } from "./object_writes.ts";
+import { lockHeaderNames, lockHeaders, lockIn, versionHeader } from "./object_versions.ts";
 import { newObjectHeaders, type Operation, sourceHeaders } from "./operation.ts";
 import { documentIn } from "./request_body.ts";
 import { emptyAnswer, xmlAnswer } from "./s3_answers.ts";
-import { bareTag, changeCondition } from "./s3_conditions.ts";
+import { absentAs404, bareTag, changeCondition } from "./s3_conditions.ts";
 import { S3Error } from "./s3_error.ts";
 import { callerOf, nameOf, type S3Ports, type S3Request } from "./s3_request.ts";
 import { headerOf } from "./signature.ts";
@@ -57,6 +60,7 @@ export const uploadOperations: readonly Operation[] = [
     on: "object",
     when: ["uploadId", "partNumber", "x-amz-copy-source"],
     headers: [...sourceHeaders, "x-amz-copy-source-range"],
+    mayBeSlow: true,
     action: "PutObject",
     right: "write",
     run: putPart,
@@ -69,6 +73,7 @@ export const uploadOperations: readonly Operation[] = [
     headers: ["x-amz-mp-object-size"],
     action: "PutObject",
     right: "write",
+    mayBeSlow: true,
     run: completeUpload,
   },
   {
@@ -84,13 +89,22 @@ export const uploadOperations: readonly Operation[] = [
 
 /** POST ?uploads. @throws {S3Error}, {SkyringError} */
 async function createUpload(request: S3Request, ports: S3Ports): Promise<Response> {
-  refuseUnknown(request);
   const { bucket, key } = request;
   await requireBucket(bucket, ports);
-  const headers = keptHeaders(request);
+  const sum = sumAskedBy(request);
+  const headers = {
+    ...headersOfNew(request),
+    ...keptSum(sum),
+    ...lockHeaders(lockIn(request, ports.now())),
+  };
   const id = await beginUpload(ports, { bucket, key, headers, ...callerOf(request) });
   const inner = [text("Bucket", bucket), text("Key", key), text("UploadId", id)];
-  return xmlAnswer("InitiateMultipartUploadResult", inner.join(""));
+  return xmlAnswer(
+    "InitiateMultipartUploadResult",
+    inner.join(""),
+    sum &&
+      { "x-amz-checksum-algorithm": sum.algorithm.toUpperCase(), "x-amz-checksum-type": sum.type },
+  );
 }
 
 /** The upload that a request names. @throws {S3Error} NoSuchUpload */
@@ -110,44 +124,43 @@ async function putPart(request: S3Request, ports: S3Ports): Promise<Response> {
     throw new S3Error("InvalidArgument", `Cannot use partNumber: expected 1 to ${partsMax}`);
   }
   const isCopy = headerOf(request, "x-amz-copy-source") !== undefined;
-  const body = isCopy ? await copiedBody(request, ports) : checkedBody(request, {
-    ...request,
-    held: ports.held,
-  });
+  const upload = await openUpload(request, ports);
+  const algorithm = sumOf(upload)?.algorithm;
+  const body = isCopy
+    ? await copiedBody(request, { ports, algorithm })
+    : checkedBody(request, { ...request, held: ports.held, algorithm });
   const { info } = await ports.own.files.push(body.bytes, {
-    name: partName(await openUpload(request, ports), number),
+    name: partName(upload, number),
     chunkBytes: chunkBytesLarge,
     ...callerOf(request),
     contentLength: body.length,
-    labels: () => ({ etag: body.md5() }),
+    labels: () => ({ etag: body.md5(), headers: keptSum(body.sum()) }),
   });
   if (isCopy) return xmlAnswer("CopyPartResult", versionXml(info));
-  return emptyAnswer(200, { etag: `"${tagOf(info)}"`, ...body.repeated });
+  return emptyAnswer(200, { etag: `"${tagOf(info)}"`, ...sumAnswer(sumOf(info)) });
 }
 
 async function copiedBody(
   request: S3Request,
-  ports: S3Ports,
-): Promise<Pick<ReturnType<typeof checkedBody>, "bytes" | "length" | "md5" | "repeated">> {
+  { ports, algorithm }: { readonly ports: S3Ports; readonly algorithm: SumName | undefined },
+): Promise<CheckedBody> {
   const source = await openSource(request, ports);
   const header = headerOf(request, "x-amz-copy-source-range");
   const asked = /^bytes=(\d{1,15})-(\d{1,15})$/.exec(header ?? `bytes=0-${source.size - 1}`);
   const [start, end] = [Number(asked?.[1] ?? 0), Number(asked?.[2] ?? -1) + 1];
-  if ((header !== undefined && asked === null) || start > end || end > source.size) {
+  if (header !== undefined && asked === null) {
+    throw new S3Error("InvalidArgument", "Cannot read the range: expected bytes=FIRST-LAST");
+  }
+  if (start > end || end > source.size) {
     throw new S3Error(
       "InvalidRange",
       `Cannot copy that range: the source has ${source.size} bytes`,
     );
   }
   const file = await ports.pool.openCid(source.cid, request.signal);
-  const md5 = createHash("md5");
-  async function* bytes(): AsyncGenerator<Uint8Array, void, void> {
-    for await (const piece of file.read({ start, end }, request.signal)) {
-      md5.update(piece);
-      yield piece;
-    }
-  }
-  return { bytes: bytes(), length: end - start, md5: () => md5.digest("hex"), repeated: {} };
+  const bytes = file.read({ start, end }, request.signal);
+  const algorithms = algorithm === undefined ? [] : [algorithm];
+  return { ...summedBytes(bytes, { algorithms }), length: end - start };
 }
 
 interface NamedPart {
@@ -157,40 +170,53 @@ interface NamedPart {
 
 /** POST ?uploadId: joins the parts under their key. @throws {S3Error}, {SkyringError} */
 async function completeUpload(request: S3Request, ports: S3Ports): Promise<Response> {
-  const named = partsIn(await documentIn(request, ports));
+  // These checksums are of the object, and not of this document.
+  const headers = request.headers.filter(([name]) => !name.startsWith("x-amz-checksum-"));
+  const named = partsIn(await documentIn({ ...request, headers }, ports));
   const sum = createHash("md5");
   for (const { tag } of named) sum.update(Buffer.from(tag, "hex"));
   const etag = `${sum.digest("hex")}-${named.length}`;
-  const answer = () => {
-    const { bucket, key } = request;
-    const location = `/${bucket}/${encodeURIComponent(key).replaceAll("%2F", "/")}`;
-    const inner = [
-      text("Location", location),
-      text("Bucket", bucket),
-      text("Key", key),
-      text("ETag", `"${etag}"`),
-    ];
-    return xmlAnswer("CompleteMultipartUploadResult", inner.join(""));
-  };
   let upload: Upload;
   try {
     upload = await openUpload(request, ports);
   } catch (error) {
     // Asked again after a lost answer: the object is there already.
-    const isThere = error instanceof S3Error &&
-      (await openIfThere(nameOf(request), ports.pool))?.info.etag === etag;
-    if (isThere) return answer();
+    const there = error instanceof S3Error && await openIfThere(nameOf(request), ports.pool);
+    if (there && there.info.etag === etag) return completed(request, there.info);
     throw error;
   }
   const parts = await foundParts(upload, { ports, named });
-  await ports.pool.join(parts, {
+  const size = parts.reduce((bytes, part) => bytes + part.size, 0);
+  if (Number(headerOf(request, "x-amz-mp-object-size") ?? size) !== size) {
+    throw new S3Error("InvalidRequest", `Cannot end the upload: its parts have ${size} bytes`);
+  }
+  const asked = Object.entries(upload.headers);
+  const plain = asked.filter(([name]) => !lockHeaderNames.includes(name));
+  const kept = { ...Object.fromEntries(plain), ...joinedSums(request, { upload, parts }) };
+  const { info } = await ports.pool.join(parts, {
     name: nameOf(request),
     ...callerOf(request),
-    labels: () => ({ etag, headers: upload.headers }),
+    lock: lockIn({ headers: asked }, 0),
+    labels: () => ({ etag, headers: kept }),
     condition: changeCondition(request),
+  }).catch((error) => {
+    throw absentAs404(request, error);
   });
   await dropUpload(ports.own, upload);
-  return answer();
+  return completed(request, info);
+}
+
+function completed({ bucket, key }: S3Request, info: FileInfo): Response {
+  const sum = sumOf(info);
+  const inner = [
+    text("Location", `/${bucket}/${encodeURIComponent(key).replaceAll("%2F", "/")}`),
+    text("Bucket", bucket),
+    text("Key", key),
+    text("ETag", `"${tagOf(info)}"`),
+    sumXml(sum),
+    text("ChecksumType", sum?.type),
+  ];
+  return xmlAnswer("CompleteMultipartUploadResult", inner.join(""), versionHeader(info));
 }
 
 function partsIn(root: Element): readonly NamedPart[] {

@@ -18,18 +18,19 @@ import { sendFile } from "../../api/rest/file_pull.ts";
 import { answerAtFront } from "../../api/dashboard/front.ts";
 import { createRequestEnd } from "../../api/http/request_end.ts";
 import { targetReader } from "../../api/http/target.ts";
-import { isSigned } from "../../api/http/raw_request.ts";
+import { type S3Domains, s3RouteOf } from "../../api/http/s3_routing.ts";
 import type { Log } from "../../platform/work/log.ts";
 import type { NodeSet } from "../gateway/node_set.ts";
 import { requestHeaders } from "../gateway/passed_headers.ts";
 import { answerAtEntrance } from "../gateway/entrance.ts";
-import { createSignedForward } from "../gateway/forward_signed.ts";
+import { createS3Forward } from "../gateway/forward_s3.ts";
 import { createHeldBodies } from "../gateway/held_body.ts";
 import type { EdgeBlocks } from "./edge_blocks.ts";
 import { askNode, joinSockets, type NodeQuestion } from "./edge_relay.ts";
 
 export interface EdgeOptions {
   readonly desk: LoginDesk;
+  readonly domains: S3Domains;
   readonly nodes: NodeSet;
   readonly blocks: Pick<EdgeBlocks, "load" | "read">;
   readonly log: Log;
@@ -42,11 +43,14 @@ const conditions = ["range", "if-range", "if-match", "if-none-match", "if-modifi
 
 /** The handler of an edge node for Deno.serve(). */
 export function serveEdge(options: EdgeOptions): Deno.ServeHandler<Deno.NetAddr> {
-  const { desk, nodes, log } = options;
+  const { desk, domains, nodes, log } = options;
   const end = createRequestEnd(log);
   const readTarget = targetReader({ encrypted: false });
   const bodies = createHeldBodies();
-  const signed = createSignedForward({ nodes, bodies, token: desk.config.token, log });
+  const s3 = createS3Forward({ nodes, bodies, token: desk.config.token, log }, {
+    ...desk.config,
+    ...domains,
+  });
   const answer = (
     came: Request,
     visit: Pick<Visit, "client"> & { readonly signal: AbortSignal },
@@ -56,13 +60,18 @@ export function serveEdge(options: EdgeOptions): Deno.ServeHandler<Deno.NetAddr>
     const [, host = "", target = "/"] = /^https?:\/\/([^/]*)(.*)$/s.exec(url) ?? [];
     // HTTP/2 has no Host header, but a signature covers one.
     const headers = { host, ...Object.fromEntries(came.headers) };
-    if (isSigned({ method, url, headers })) {
+    if (s3RouteOf({ method, url, headers }, domains) !== undefined) {
       const sent = body && streamOf(clientBytes(body));
-      return signed({ method, target, headers: Object.entries(headers), body: sent, signal });
+      return s3({ method, target, headers: Object.entries(headers), body: sent, signal });
     }
     const read = readTarget(target, headers.host);
     if (!read.ok) return problemResponse(new SkyringError(read.code, read.detail));
-    const request = new Request(url, { method, headers, body, signal });
+    const request = new Request(new URL(url).origin + read.url.pathname + read.url.search, {
+      method,
+      headers,
+      body,
+      signal,
+    });
     const upgrade = () => Deno.upgradeWebSocket(came);
     return answerAtFront(request, {
       desk,

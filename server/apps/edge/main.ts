@@ -23,7 +23,8 @@ const help = `Usage: deno task edge --join URL,URL --token TOKEN [flags]
   --token TOKEN     their admin token
   --capacity SIZE   memory for the files that are asked for most (default 256MiB)
   --port PORT       HTTP (default ${defaultPort})
-  --host, --allow-host, --public, --read-token, --log, --log-level: as of a node`;
+  --host, --allow-host, --public, --read-token, --s3-domain, --site-domain, --log,
+  --log-level: as of a node`;
 
 async function run(args: readonly string[]): Promise<void> {
   const config = resolveConfig({
@@ -70,17 +71,26 @@ async function run(args: readonly string[]): Promise<void> {
       isPublic: config.public,
     },
   };
-  Deno.serve({
-    hostname: host,
-    port,
-    onListen: () => {
-      const base = localUrl({ host, port });
-      if (config.log === "json") return log.info("edge_listens", { http: base, nodes });
-      console.log(`Skyring edge node, ${config.capacity / 2 ** 20} MiB of memory for files`);
-      console.log(`  dashboard  ${base}/?token=${desk.codes.make()}`);
-      console.log(`  nodes      ${nodes.join(", ")}`);
+  Deno.serve(
+    {
+      hostname: host,
+      port,
+      onListen: () => {
+        const base = localUrl({ host, port });
+        if (config.log === "json") return log.info("edge_listens", { http: base, nodes });
+        console.log(`Skyring edge node, ${config.capacity / 2 ** 20} MiB of memory for files`);
+        console.log(`  dashboard  ${base}/?token=${desk.codes.make()}`);
+        console.log(`  nodes      ${nodes.join(", ")}`);
+      },
     },
-  }, serveEdge({ desk, nodes: known, blocks, log }));
+    serveEdge({
+      desk,
+      domains: { s3Domains: config.s3Domains, siteDomains: config.siteDomains },
+      nodes: known,
+      blocks,
+      log,
+    }),
+  );
 }
 
 const args = ownArguments();

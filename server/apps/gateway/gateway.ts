@@ -26,7 +26,8 @@ import type { FetchHandler } from "../../api/http/adapter.ts";
 import { urlOf } from "../../api/http/plain_request.ts";
 import type { RequestUrl } from "../../api/http/target.ts";
 import { forward, type ForwardOptions } from "./forward.ts";
-import { createSignedForward } from "./forward_signed.ts";
+import { createS3Forward } from "./forward_s3.ts";
+import type { S3Domains } from "../../api/http/s3_routing.ts";
 import { createHeldBodies } from "./held_body.ts";
 import { NodeSet } from "./node_set.ts";
 import { joinUpgrades } from "./upgrades.ts";
@@ -41,7 +42,8 @@ export interface OwnRoutes {
   clusterAt(url: RequestUrl): ClusterWord | null;
 }
 
-export interface GatewayOptions extends Omit<HttpConfig, "version" | "loopback" | "tls"> {
+export interface GatewayOptions
+  extends Omit<HttpConfig, "version" | "loopback" | "tls">, S3Domains {
   readonly host: string;
   readonly lineHost: string;
   readonly linePort: number;
@@ -85,7 +87,7 @@ export async function startGateway(options: GatewayOptions): Promise<Gateway> {
   const config = accessOf(options);
   const codes = new LoginCodes(() => performance.now());
   const desk: LoginDesk = { config, codes, now: Date.now };
-  const signed = createSignedForward(passing);
+  const s3 = { answer: createS3Forward(passing, config), domains: options };
   const { routes } = options;
   const handler: FetchHandler = (request, connection) => {
     const answer = () =>
@@ -102,7 +104,7 @@ export async function startGateway(options: GatewayOptions): Promise<Gateway> {
     host,
     port,
     log,
-    signed,
+    s3,
     tls: options.tls,
     onWritten: freeBehind,
   });
@@ -149,7 +151,7 @@ export async function startGateway(options: GatewayOptions): Promise<Gateway> {
   };
 }
 
-function accessOf(options: GatewayOptions): HttpConfig {
+function accessOf(options: GatewayOptions): HttpConfig & S3Domains {
   return {
     ...options,
     version,

@@ -119,6 +119,8 @@ export async function startSeated(
       token,
       readToken: config.readToken,
       allowHosts: config.allowHosts,
+      s3Domains: config.s3Domains,
+      siteDomains: config.siteDomains,
       isPublic: config.public,
       publicUrl: publicUrlOf(config),
       hasSecret: config.secrets !== undefined,

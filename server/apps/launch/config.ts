@@ -30,6 +30,8 @@ type Values = {
 export interface Config extends Omit<Values, "secretFile" | "tokenFile" | "group" | "capacity"> {
   readonly group: string;
   readonly capacity: number;
+  /** The S3 key of --access-key and --secret-key. */
+  readonly rootKey: { readonly id: string; readonly secret: string } | undefined;
   /** Folder that holds the data folders of nodes started without `--data`. */
   readonly dataRoot: string;
 }
@@ -60,6 +62,7 @@ export function resolveConfig(sources: ConfigSources): Config {
   const environment = readEnvironment(sources.environment);
   const file = readSettingsFile({ ...environment, ...flags }, sources);
   const given = override(override(file, environment), flags);
+  if (!given.accessKey && !given.secretKey) Object.assign(given, readMinioKey(sources.environment));
   const values = Object.fromEntries(
     keys.map((key) => [key, readValue(key, given[key], sources)]),
   ) as Values;
@@ -72,10 +75,33 @@ export function resolveConfig(sources: ConfigSources): Config {
     join: invited.addresses,
     secrets: values.secrets ?? fromFile("secrets", secretFile, sources) ?? invited.secrets,
     token: values.token ?? fromFile("token", tokenFile, sources),
+    rootKey: rootKeyOf(values),
     dataRoot: join(sources.home, "data"),
   };
   checkTogether(config);
   return config;
+}
+
+/** The variables with the root key in a compose file that was written for MinIO. */
+export const minioNames = ["MINIO_ROOT_USER", "MINIO_ROOT_PASSWORD"] as const;
+
+function readMinioKey(environment: ConfigSources["environment"]): GivenSettings {
+  const given: GivenSettings = {};
+  const names = [["accessKey", minioNames[0]], ["secretKey", minioNames[1]]] as const;
+  for (const [key, name] of names) {
+    const text = variableValue(environment[name]);
+    if (text !== undefined) given[key] = { text, origin: `environment ${name}` };
+  }
+  return given;
+}
+
+function rootKeyOf({ accessKey: id, secretKey: secret }: Values): Config["rootKey"] {
+  if (id !== undefined && secret !== undefined) return { id, secret };
+  if (id === undefined && secret === undefined) return undefined;
+  throw badUse(
+    "Cannot use the S3 key: access-key and secret-key must be given together",
+    "access-key",
+  );
 }
 
 /** Replaces lower settings by higher ones. A secret and its file count as one setting. */

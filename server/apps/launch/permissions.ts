@@ -37,7 +37,7 @@ export function nodeRights(paths: {
     "--no-prompt",
     "--allow-net",
     "--allow-sys=hostname,networkInterfaces,statfs,homedir",
-    "--allow-env=SKYRING_*",
+    "--allow-env=SKYRING_*,MINIO_ROOT_USER,MINIO_ROOT_PASSWORD",
     "--ignore-env",
     `--allow-read=${listOf(paths.read)}`,
     `--allow-write=${listOf(paths.write)}`,

@@ -3,7 +3,7 @@
 
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { readTextFile } from "../../platform/disk/text_file.ts";
-import { type Config, resolveConfig } from "./config.ts";
+import { type Config, minioNames, resolveConfig } from "./config.ts";
 import { homeFolder, pathPlaces } from "./program.ts";
 import { environmentName, settingTable } from "./setting_table.ts";
 
@@ -12,7 +12,9 @@ export function readProcessConfig(args: readonly string[]): Config {
   const names = Object.values(settingTable).map(({ flag }) => environmentName(flag));
   return resolveConfig({
     args,
-    environment: Object.fromEntries(names.map((name) => [name, Deno.env.get(name)])),
+    environment: Object.fromEntries(
+      [...names, ...minioNames].map((name) => [name, Deno.env.get(name)]),
+    ),
     ...pathPlaces(),
     home: homeFolder(),
     readFile: readTextFile,

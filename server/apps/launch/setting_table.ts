@@ -14,6 +14,14 @@ import {
   sizeDoubt,
   sizeExamples,
 } from "../../../shared/base/units.ts";
+import {
+  chosenIdRule,
+  chosenSecretRule,
+  isChosenId,
+  isChosenSecret,
+} from "../../../shared/buckets/key_forms.ts";
+import { publicLevels } from "../../../shared/buckets/policy.ts";
+import { isNewBucketName, newBucketRule } from "../../../shared/names/bucket_name.ts";
 import { itemsOf, readBoolean, readHost, readOrigin, readPort, readWhole } from "./typed_values.ts";
 
 /** One setting. `read` returns undefined for a value that is not allowed. */
@@ -227,6 +235,20 @@ const notifySetting = setting<string | undefined>("notify", "URL", {
   fallback: undefined,
 });
 
+function domains(flag: string, help: string): Setting<readonly string[]> {
+  return list(flag, {
+    help,
+    allowed: "host names separated by commas",
+    readItem: (text) => readHostName(text)?.toLowerCase(),
+  });
+}
+
+function readBucket(text: string): string | undefined {
+  const [name = "", level = "none", more] = text.split(":");
+  const isKnown = more === undefined && publicLevels.some((one) => one === level);
+  return isKnown && isNewBucketName(name) ? text : undefined;
+}
+
 function isPrintable(text: string): boolean {
   return /^[!-+\--~]{1,256}$/.test(text);
 }
@@ -314,6 +336,26 @@ export const settingTable = {
     readItem: readAddress,
   }),
   public: toggle("public", "anyone may read content by CID, without a token"),
+  accessKey: setting<string | undefined>("access-key", "ID", {
+    allowed: chosenIdRule,
+    help: "id of an S3 key with all rights (default: MINIO_ROOT_USER, if that is set)",
+    read: (text) => isChosenId(text) ? text : undefined,
+    fallback: undefined,
+  }),
+  secretKey: setting<string | undefined>("secret-key", "TEXT", {
+    allowed: chosenSecretRule,
+    help: "secret of that key (default: MINIO_ROOT_PASSWORD, if that is set)",
+    read: (text) => isChosenSecret(text) ? text : undefined,
+    isSecret: true,
+    fallback: undefined,
+  }),
+  buckets: list("buckets", {
+    help: "buckets to create if they are missing, as in media:download,backups",
+    allowed: `NAME or NAME:${publicLevels.join("|")}, where a name is ${newBucketRule}`,
+    readItem: readBucket,
+  }),
+  s3Domains: domains("s3-domain", "domain below which a host names a bucket: BUCKET.DOMAIN"),
+  siteDomains: domains("site-domain", "domain below which buckets are served as websites"),
   control: oneOf("control", ["any", "self"], "who may stop, resize or remove this node"),
   noMdns: toggle("no-mdns", "do not look for nodes on the local network"),
   renew: toggle(

@@ -4,6 +4,7 @@
 import { messageOf } from "../../../shared/base/errors.ts";
 import { recordMessageBytesMax, tombstoneAgeMs } from "../../../shared/base/limits.ts";
 import type { NodeId } from "../../../shared/base/ids.ts";
+import { fileKey } from "../../../shared/names/file_record.ts";
 import { Catalog } from "../../engine/names/catalog.ts";
 import { createCatalogWitness } from "../../engine/names/catalog_witness.ts";
 import { createFreshCatalog } from "../../engine/names/fresh_catalog.ts";
@@ -37,6 +38,8 @@ export interface NodeCatalog {
   /** Adds the changes of these members to the catalog, as far as this node voted on them. */
   readonly settle: Settle;
   readonly freshCatalog: FreshCatalog;
+  /** Gives the record of a file to the catalogs of all members that answer. */
+  readonly spread: (name: string) => Promise<void>;
 }
 
 /** Opens the catalog and connects it. @throws as Catalog.open() */
@@ -56,7 +59,16 @@ export async function makeCatalog(options: EngineParts): Promise<NodeCatalog> {
   const records = makeRecords(options, { catalog, channel, sync, operate: offers.operate });
   serveCatalog(options, { sync, catalog });
   const freshCatalog = createFreshCatalog({ netmap, reach, log, sync, settle, catalog });
-  return { catalog, sync, offers, records, settle, freshCatalog };
+  const spread = async (name: string) => {
+    const { self } = options.network;
+    const entry = catalog.getAny(fileKey(name));
+    const ports = { self, catalog, channel, lineage: () => netmap.roster()?.lineage };
+    const gives = netmap.aliveOthers().map((id) =>
+      createSecondCatalog({ ...ports, other: () => id })
+    );
+    if (entry !== undefined) await Promise.all(gives.map((give) => give(entry, self)));
+  };
+  return { catalog, sync, offers, records, settle, freshCatalog, spread };
 }
 
 function makeSync(

@@ -81,7 +81,7 @@ export async function makeEngines(options: EngineParts): Promise<NodeEngines> {
     now: Date.now,
     timings: options.timings,
   };
-  const own: OwnRecords = new OwnRecords(createPool({ ...files, isOwn: true }));
+  const own: OwnRecords = new OwnRecords(createPool({ ...files, isOwn: true }), named.spread);
   const channel = network.host.channel("sets", setChannelLimits);
   const members = () => network.netmap.roster()?.members.length ?? 0;
   return {

@@ -6,7 +6,7 @@ import { encodeInvite, inviteAddressesMax } from "../../../shared/peer/invite.ts
 import { publicUrlOf } from "../launch/config.ts";
 import { createApp } from "./app.ts";
 import type { EventHub } from "../../api/rest/event_hub.ts";
-import type { SignedHandler } from "../../api/http/raw_request.ts";
+import type { S3Handler } from "../../api/http/raw_request.ts";
 import { hearsCouncil } from "../../engine/membership/opinions.ts";
 import { blockFamilies } from "../../api/rest/block_metrics.ts";
 import { createS3Face } from "../../api/s3/s3_face.ts";
@@ -102,6 +102,7 @@ export function makeApp(options: NodeFacesOptions): App {
     health: options.health,
     shareKey: () => network.shareKey(),
     accessKeys: () => network.accessKeys(),
+    rootKey: config.rootKey,
     nodeActions: options.control.actions,
     lookup: (key, cid) => options.control.lookup(key, cid),
     heal: (signal) => engines.repair.heal(signal),
@@ -113,12 +114,21 @@ export function makeApp(options: NodeFacesOptions): App {
 
 /** What answers S3 clients. */
 export function makeS3Face(
-  { engines, network }: Pick<
+  { config, seat, engines, network }: Pick<
     NodeFacesOptions,
-    "engines" | "network"
+    "config" | "seat" | "engines" | "network"
   >,
-): SignedHandler {
+): S3Handler {
   return createS3Face({
+    hosts: {
+      s3Domains: config.s3Domains,
+      siteDomains: config.siteDomains,
+      loopback: isLoopback(config.host),
+      allowHosts: config.allowHosts.map((name) => name.toLowerCase()),
+      token: seat.token,
+    },
+    rootKey: config.rootKey,
+    isInStep: () => engines.sync.synced,
     hasMajority: () => hearsCouncil(network.netmap),
     pool: engines.pool,
     own: engines.own,

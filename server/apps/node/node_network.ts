@@ -26,7 +26,7 @@ import { opinionsOf } from "../../engine/membership/opinions.ts";
 import { VotedChanges } from "../../engine/names/voted_changes.ts";
 import { problemResponse } from "../../api/http/problems.ts";
 import type { App } from "../../api/rest/routes.ts";
-import type { SignedHandler } from "../../api/http/raw_request.ts";
+import type { S3Handler } from "../../api/http/raw_request.ts";
 import { asS3Error, errorAnswer } from "../../api/s3/s3_answers.ts";
 import { createHttpServer, type HttpServer } from "../../api/http/server.ts";
 import type { Log } from "../../platform/work/log.ts";
@@ -60,7 +60,7 @@ export interface NodeNetwork {
   readonly self: NodeId;
   readonly http: HttpServer;
   /** Sets the app that answers requests. Before that, they get 503. */
-  serve(app: App, signed: SignedHandler): void;
+  serve(app: App, s3: S3Handler): void;
   readonly host: Host;
   readonly swim: SwimDriver;
   readonly goodbyes: Goodbyes;
@@ -182,7 +182,7 @@ async function makeMembership(
 
 function makeHttp({ config, seat, log, disk: { buffers } }: NodeNetworkOptions) {
   let app: App | undefined;
-  let s3: SignedHandler | undefined;
+  let s3: S3Handler | undefined;
   const http = createHttpServer(
     async (request, connection) =>
       await app?.fetch(request, connection) ?? problemResponse(starting),
@@ -192,13 +192,16 @@ function makeHttp({ config, seat, log, disk: { buffers } }: NodeNetworkOptions) 
       version,
       log,
       onWritten: buffers.giveBack,
-      signed: (request) => s3?.(request) ?? Promise.resolve(startingAnswer(request.target)),
+      s3: {
+        domains: config,
+        answer: (request) => s3?.(request) ?? Promise.resolve(startingAnswer(request.target)),
+      },
       tls: tlsOf(config),
     },
   );
-  const serve = (served: App, signed: SignedHandler) => {
+  const serve = (served: App, face: S3Handler) => {
     app = served;
-    s3 = signed;
+    s3 = face;
   };
   return { http, serve };
 }

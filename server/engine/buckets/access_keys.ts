@@ -5,13 +5,14 @@
 //   secret = base64url of HMAC-SHA256(pool key, "skyring s3 key\n" id)
 
 import { createHmac, randomInt } from "node:crypto";
+import { madeIdForm } from "../../../shared/buckets/key_forms.ts";
 
 const saltCharacters = "0123456789abcdefghijklmnopqrstuvwxyz";
 const saltLength = 8;
 
 export interface AccessRights {
   /** undefined: all buckets. */
-  readonly bucket: string | undefined;
+  readonly buckets: readonly string[] | undefined;
   readonly mayWrite: boolean;
   /** Whether it may change who can read a bucket, and how long its data stays. */
   readonly isAdmin?: boolean;
@@ -26,24 +27,23 @@ export interface AccessKey {
 
 /** A new key. `poolKey` is the newest of the pool's. @throws never */
 export function makeAccessKey(
-  { bucket, mayWrite, expiresAt }: AccessRights,
+  { buckets = [], mayWrite, expiresAt }: AccessRights,
   poolKey: Uint8Array,
 ): AccessKey {
   const expiry = expiresAt === undefined ? "0" : Math.ceil(expiresAt / 1_000).toString(36);
   const salt = Array.from({ length: saltLength }, () => saltCharacters[randomInt(36)]).join("");
-  const id = [mayWrite ? "rw" : "r", expiry, salt, ...(bucket === undefined ? [] : [bucket])]
+  const id = [mayWrite ? "rw" : "r", expiry, salt, ...buckets]
     .join("-");
   return { id, secret: secretOf(id, poolKey) };
 }
 
 /** What a key may do, as its id says; undefined when it is no id. @throws never */
 export function rightsOf(id: string): AccessRights | undefined {
-  const match = /^(rw?)-([0-9a-z]{1,9})-[0-9a-z]{8}(?:-([A-Za-z0-9][A-Za-z0-9._-]{2,254}))?$/
-    .exec(id);
+  const match = madeIdForm.exec(id);
   if (match === null) return undefined;
   const expiry = parseInt(match[2] ?? "", 36);
   return {
-    bucket: match[3],
+    buckets: match[3] === undefined ? undefined : [match[3]],
     mayWrite: match[1] === "rw",
     expiresAt: expiry === 0 ? undefined : expiry * 1_000,
   };
@@ -52,4 +52,9 @@ export function rightsOf(id: string): AccessRights | undefined {
 /** The secret of an id under one of the pool's keys. @throws never */
 export function secretOf(id: string, poolKey: Uint8Array): string {
   return createHmac("sha256", poolKey).update(`skyring s3 key\n${id}`).digest("base64url");
+}
+
+/** Whether a key is for a bucket. */
+export function reaches({ buckets }: AccessRights, bucket: string): boolean {
+  return buckets?.includes(bucket) ?? true;
 }

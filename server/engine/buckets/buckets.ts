@@ -1,35 +1,62 @@
 // Buckets: the top folders of names. A bucket exists as long as any name is below it. Its mark
-// `BUCKET/` keeps an empty one, and Pool.remove() makes that mark when a file goes.
+// `BUCKET/` keeps an empty one, and Pool.remove() makes that mark when a file goes. It also exists
+// as long as its settings do: else a new folder of its name could be public, unseen.
 
 import { SkyringError, undefinedIf } from "../../../shared/base/errors.ts";
+import { bucketRecords } from "../../../shared/buckets/bucket_settings.ts";
 import { isBucketName } from "../../../shared/names/bucket_name.ts";
-import { type FileInfo, openIfThere, type Pool, requireWhole } from "../files/pool.ts";
+import { entryPages, type FileInfo, openIfThere, type Pool, requireWhole } from "../files/pool.ts";
 import type { OwnRecords } from "../own/own_records.ts";
 import { dropUploadsTo } from "./uploads.ts";
+
+/** Where buckets are kept. */
+export interface BucketPorts {
+  readonly pool: Pool;
+  readonly own: OwnRecords;
+}
+
+/** All buckets in the order of their names. Times in ms. @throws {SkyringError} no_quorum */
+export async function allBuckets(
+  { pool, own }: BucketPorts,
+): Promise<readonly { readonly name: string; readonly createdAt: number }[]> {
+  const found = new Map<string, number>();
+  for await (const page of entryPages(pool, { prefix: "", delimiter: "/", fresh: true })) {
+    for (const { prefix, first } of page.filter((entry) => entry.kind === "prefix")) {
+      if (isBucketName(prefix.slice(0, -1))) found.set(prefix.slice(0, -1), first.modifiedAt);
+    }
+  }
+  for await (const { id, madeAt } of own.all(bucketRecords)) {
+    found.set(id, Math.min(found.get(id) ?? Infinity, madeAt));
+  }
+  return [...found].map(([name, createdAt]) => ({ name, createdAt }))
+    .sort((one, other) => one.name < other.name ? -1 : 1);
+}
 
 /**
  * Whether a bucket exists. With `isSure`, one that another node has just deleted does not count.
  * @throws {SkyringError} no_quorum when nobody can tell
  */
 export async function hasBucket(
-  pool: Pool,
+  { pool, own }: BucketPorts,
   { bucket, isSure = false }: { readonly bucket: string; readonly isSure?: boolean },
 ): Promise<boolean> {
   const first = await firstIn(pool, { bucket, fresh: false });
   if (first !== undefined && (!isSure || await openIfThere(first.name, pool))) return true;
+  if (isBucketName(bucket) && await own.peek(bucketRecords, bucket) !== undefined) return true;
   // Another node may have created it just now.
   return await firstIn(pool, { bucket, fresh: true }) !== undefined;
 }
 
-/** Deletes an empty bucket with its unfinished uploads. @returns false when it is not empty */
+/** Deletes an empty bucket with its settings and uploads. @returns false when it is not empty */
 export async function removeBucket(
-  { pool, own }: { readonly pool: Pool; readonly own: OwnRecords },
+  { pool, own }: BucketPorts,
   bucket: string,
 ): Promise<boolean> {
   const mark = `${bucket}/`;
-  const page = await pool.entries({ prefix: mark, after: mark, limit: 1, fresh: true });
+  const page = await pool.kept.list({ prefix: mark, after: { name: mark }, limit: 1, fresh: true });
   if (page.items.length > 0) return false;
   requireWhole(page);
+  await own.remove(bucketRecords, bucket);
   await dropUploadsTo(own, bucket);
   await undefinedIf("not_found", pool.remove(mark, { moved: true }));
   return true;

@@ -1,6 +1,7 @@
 // Reads and changes the settings of buckets (shared/buckets/bucket_settings.ts).
 
 import { bucketRecords, type BucketSettings } from "../../../shared/buckets/bucket_settings.ts";
+import { checkOpening } from "../../../shared/buckets/public_access.ts";
 import type { OwnRecords } from "../own/own_records.ts";
 
 /**
@@ -27,6 +28,10 @@ export async function changeSettings(
   const first = { createdAt: now() };
   await own.change(bucketRecords, {
     id: bucket,
-    edit: (settings = first) => ({ ...settings, ...edit(settings) }),
+    edit(settings = first) {
+      const changed = edit(settings);
+      checkOpening(changed, { bucket, settings });
+      return { ...settings, ...changed };
+    },
   });
 }

@@ -14,6 +14,7 @@ import type { ownFolders } from "../../../shared/names/own_names.ts";
 import {
   type EntryQuery,
   type FileInfo,
+  filePages,
   type HeaderEdit,
   openIfThere,
   type Pool,
@@ -30,6 +31,8 @@ type Fields = Readonly<Record<string, unknown>>;
 export interface OwnKind<Value extends Fields> {
   readonly folder: `${typeof ownFolders[keyof typeof ownFolders]}${string}`;
   readonly shape: v.GenericSchema<unknown, Value>;
+  /** Requests peek at it. So a change ends only when every member that answers has it. */
+  readonly isUrgent?: boolean;
 }
 
 export interface OwnRecord<Value> {
@@ -51,9 +54,15 @@ export class OwnRecords {
   /** The same records as files, for those that have content: parts of uploads, lists of links. */
   readonly files: Pool;
 
-  /** @param files a pool that reaches the own folder */
-  constructor(files: Pool) {
+  readonly #spread: ((name: string) => Promise<void>) | undefined;
+
+  /**
+   * @param files a pool that reaches the own folder
+   * @param spread gives the record of a name to the catalogs of the other members
+   */
+  constructor(files: Pool, spread?: (name: string) => Promise<void>) {
     this.files = files;
+    this.#spread = spread;
   }
 
   /** The present record, read through a quorum. */
@@ -88,6 +97,13 @@ export class OwnRecords {
     return { items: records, next, stale };
   }
 
+  /** All records as this node knows them. */
+  async *all<Value extends Fields>(kind: OwnKind<Value>): AsyncGenerator<OwnRecord<Value>> {
+    for await (const page of filePages(this.files, { prefix: kind.folder })) {
+      for (const info of page) yield recordOf(kind, info);
+    }
+  }
+
   /**
    * Makes or changes a record, so that no other change is lost. `edit` may run several times.
    * Fields that the shape does not know stay: a later release may have written them.
@@ -97,6 +113,24 @@ export class OwnRecords {
     { id, edit }: { readonly id: string; readonly edit: (value: Value | undefined) => Value },
   ): Promise<void> {
     const name = allowed(checkOldName(kind.folder + id));
+    while (!await this.changeIfThere(kind, { id, edit })) {
+      const headers = headersOf(edit(undefined));
+      const made = { name, contentLength: 0, condition: { kind: "absent" } } as const;
+      try {
+        await this.files.push(nothing(), { ...made, labels: () => ({ headers }) });
+        return await this.#changed(kind, id);
+      } catch (error) {
+        if (!hasCode(error, "exists", "precondition_failed")) throw error;
+      }
+    }
+  }
+
+  /** Changes a record as change() does. @returns false when there is none */
+  async changeIfThere<Value extends Fields>(
+    kind: OwnKind<Value>,
+    { id, edit }: { readonly id: string; readonly edit: (value: Value) => Value },
+  ): Promise<boolean> {
+    const name = kind.folder + id;
     let refusal: unknown;
     const editHeaders: HeaderEdit = (headers) => {
       try {
@@ -108,25 +142,23 @@ export class OwnRecords {
         return undefined;
       }
     };
-    for (;;) {
-      try {
-        if (await undefinedIf("not_found", this.files.setHeaders(name, editHeaders))) return;
-      } catch (error) {
-        throw refusal ?? error;
-      }
-      const headers = headersOf(edit(undefined));
-      const made = { name, contentLength: 0, condition: { kind: "absent" } } as const;
-      try {
-        return void await this.files.push(nothing(), { ...made, labels: () => ({ headers }) });
-      } catch (error) {
-        if (!hasCode(error, "exists", "precondition_failed")) throw error;
-      }
+    try {
+      if (!await undefinedIf("not_found", this.files.setHeaders(name, editHeaders))) return false;
+    } catch (error) {
+      throw refusal ?? error;
     }
+    await this.#changed(kind, id);
+    return true;
   }
 
   /** Deletes a record, which may be gone already. It does not go to the trash. */
-  async remove({ folder }: Pick<OwnKind<Fields>, "folder">, id: string): Promise<void> {
-    await undefinedIf("not_found", this.files.remove(folder + id, { moved: true }));
+  async remove(kind: Omit<OwnKind<Fields>, "shape">, id: string): Promise<void> {
+    await undefinedIf("not_found", this.files.remove(kind.folder + id, { moved: true }));
+    await this.#changed(kind, id);
+  }
+
+  async #changed({ folder, isUrgent }: Omit<OwnKind<Fields>, "shape">, id: string): Promise<void> {
+    if (isUrgent) await this.#spread?.(folder + id);
   }
 }
 

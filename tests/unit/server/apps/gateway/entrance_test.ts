@@ -46,6 +46,7 @@ function atEachEntrance(isPublic: boolean, check: Check): Promise<void> {
       const edge = Deno.serve(
         { hostname: "127.0.0.1", port: 0, onListen: () => undefined },
         serveEdge({
+          domains: {},
           desk: createFixture({ isPublic }).services,
           nodes: known,
           blocks: {

@@ -4,7 +4,7 @@ import type { Pool } from "../../../../../server/engine/files/pool.ts";
 import { createHttpServer, type HttpServer } from "../../../../../server/api/http/server.ts";
 import type { HttpConfig } from "../../../../../server/api/http/auth.ts";
 import type { Services } from "../../../../../server/api/rest/services.ts";
-import type { SignedHandler } from "../../../../../server/api/http/raw_request.ts";
+import type { S3Handler } from "../../../../../server/api/http/raw_request.ts";
 import { freePort } from "../../../../e2e/free_port.ts";
 import { createFixture } from "../../../../http/app_fixture.ts";
 import { createMemoryPool, type MemoryPool } from "../../../../http/memory_pool.ts";
@@ -27,7 +27,7 @@ export interface FakeOptions {
   /** Called before the app. If it throws, the connection breaks. */
   readonly before?: (request: Request) => Promise<void> | void;
   /** Answers signed requests. */
-  readonly signed?: SignedHandler;
+  readonly signed?: S3Handler;
   /** The answer in place of the app's. */
   readonly instead?: (request: Request, answer: Response) => Response;
 }
@@ -59,7 +59,7 @@ export async function startFake(options: FakeOptions = {}): Promise<FakeNode> {
     host: "127.0.0.1",
     port,
     log: unreadLog,
-    ...(options.signed && { signed: options.signed }),
+    ...(options.signed && { s3: { answer: options.signed, domains: {} } }),
   });
   await http.start();
   const stop = () => http.stop();

@@ -1,9 +1,18 @@
-// Sends signed requests (S3) to a node. The signature covers method, target, Host and other
-// headers, so they pass as they came, and the gateway judges nothing. Downloads that break are not
-// taken up here: these clients do it themselves.
+// Sends requests for S3 to a node. A signature covers method, target, Host and other headers, so
+// they pass as they came, and the node decides who may do what. Downloads that break are not taken
+// up here: these clients do it themselves.
 
 import { requestKeyHeader } from "../../api/http/requests.ts";
-import type { RawRequest, SignedHandler } from "../../api/http/raw_request.ts";
+import type { RawRequest, S3Handler } from "../../api/http/raw_request.ts";
+import {
+  hostCheckedHeader,
+  hostCheckedSeal,
+  hostedBucket,
+  isServedHost,
+  isSigned,
+  type S3Hosts,
+} from "../../api/http/s3_routing.ts";
+import { S3Error } from "../../api/s3/s3_error.ts";
 import { asS3Error, errorAnswer } from "../../api/s3/s3_answers.ts";
 import { causedBy } from "../../api/http/request_end.ts";
 import { carry, type ForwardOptions } from "./forward.ts";
@@ -11,13 +20,20 @@ import { hopByHop } from "./passed_headers.ts";
 
 /** Any node serves objects. Lists and changes stay at one node, where both are in step. */
 const objectTarget = /^\/[^/?]+\/[^?]/;
+const hostedTarget = /^\/[^?]/;
 
-/** The handler of a gateway. @throws never */
-export function createSignedForward(options: ForwardOptions): SignedHandler {
+/** The handler of a gateway. */
+export function createS3Forward(options: ForwardOptions, hosts: S3Hosts): S3Handler {
+  const seal = hostCheckedSeal(hosts);
   return async (request) => {
     const { method, target, signal } = request;
     try {
       const headers = passedHeaders(request);
+      const hosted = hostedBucket(headers.host, hosts);
+      if (isServedHost(headers.host, hosts)) headers[hostCheckedHeader] = seal;
+      else if (!isSigned(target, headers.authorization)) {
+        throw new S3Error("AccessDenied", "Cannot serve this host: allow it with --allow-host");
+      }
       const length = headers["content-length"];
       const source = {
         body: request.body as Request["body"],
@@ -25,7 +41,7 @@ export function createSignedForward(options: ForwardOptions): SignedHandler {
       };
       const safe = ["GET", "HEAD", "OPTIONS"].includes(method);
       const path = target.replace(/^https?:\/\/[^/]*/i, "");
-      const spread = safe && objectTarget.test(target);
+      const spread = safe && (hosted === undefined ? objectTarget : hostedTarget).test(path);
       const passage = { ...options, method, path, headers, signal, safe, spread, repeatable: true };
       return await carry(source, passage);
     } catch (error) {

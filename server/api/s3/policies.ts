@@ -1,0 +1,144 @@
+// The operations that open a bucket to everybody: its policy, its ACL, and the block on both.
+
+import { hasCode } from "../../../shared/base/errors.ts";
+import type { BucketSettings } from "../../../shared/buckets/bucket_settings.ts";
+import { readPolicy } from "../../../shared/buckets/policy.ts";
+import { grantsOf } from "../../../shared/buckets/public_access.ts";
+import { bytesResponse } from "../http/responses.ts";
+import { element, text, textOf } from "../http/xml.ts";
+import { aclAskedBy, ownerXml, requireBucket } from "./buckets.ts";
+import { openObject } from "./object_reads.ts";
+import type { Operation } from "./operation.ts";
+import { documentNamed, smallBody } from "./request_body.ts";
+import { emptyAnswer, xmlAnswer } from "./s3_answers.ts";
+import { denied, S3Error } from "./s3_error.ts";
+import type { S3Ports, S3Request } from "./s3_request.ts";
+import { editBucket, settingOperations } from "./setting_operations.ts";
+
+const blocks = [
+  "BlockPublicAcls",
+  "IgnorePublicAcls",
+  "BlockPublicPolicy",
+  "RestrictPublicBuckets",
+] as const;
+
+const getAcl = { method: "GET", when: ["acl"], right: "read", run: showAcl } as const;
+const putAcl = { method: "PUT", when: ["acl"], headers: ["x-amz-acl"], right: "write" } as const;
+
+/** The operations on who may use a bucket without a key. */
+export const policyOperations: readonly Operation[] = [
+  ...settingOperations({
+    name: "BucketPolicy",
+    query: "policy",
+    field: "policy",
+    right: "admin",
+    absent: "NoSuchBucketPolicy",
+    headers: ["x-amz-confirm-remove-self-bucket-access"],
+    status: 204,
+    read: policyIn,
+    show: (policy) =>
+      bytesResponse(new TextEncoder().encode(policy), {
+        status: 200,
+        headers: { "content-type": "application/json" },
+      }),
+  }),
+  ...settingOperations({
+    name: "PublicAccessBlock",
+    query: "publicAccessBlock",
+    field: "blocked",
+    right: "admin",
+    absent: "NoSuchPublicAccessBlockConfiguration",
+    async read(request, ports) {
+      const root = await documentNamed(request, { ports, name: "PublicAccessBlockConfiguration" });
+      return Object.fromEntries(
+        blocks.map((one) => [one, /^true$/i.test(textOf(root, one) ?? "")]),
+      );
+    },
+    show: (blocked) =>
+      xmlAnswer(
+        "PublicAccessBlockConfiguration",
+        blocks.map((one) => text(one, blocked[one])).join(""),
+      ),
+  }),
+  {
+    name: "GetBucketPolicyStatus",
+    method: "GET",
+    on: "bucket",
+    when: ["policyStatus"],
+    right: "read",
+    run: showStatus,
+  },
+  { name: "GetBucketAcl", on: "bucket", ...getAcl },
+  { name: "GetObjectAcl", on: "object", ...getAcl, query: ["versionId"] },
+  { name: "PutBucketAcl", on: "bucket", ...putAcl, run: putBucketAcl },
+  { name: "PutObjectAcl", on: "object", ...putAcl, query: ["versionId"], run: putObjectAcl },
+];
+
+async function policyIn(request: S3Request, ports: S3Ports): Promise<string> {
+  const policy = await smallBody(request, ports);
+  try {
+    readPolicy(policy, request);
+  } catch (error) {
+    throw hasCode(error, "bad_setting") ? new S3Error("MalformedPolicy", error.message) : error;
+  }
+  return policy;
+}
+
+async function showStatus({ bucket, settings }: S3Request, ports: S3Ports): Promise<Response> {
+  await requireBucket(bucket, ports);
+  return xmlAnswer("PolicyStatus", text("IsPublic", grantsOf(settings, bucket).length > 0));
+}
+
+async function showAcl(request: S3Request, ports: S3Ports): Promise<Response> {
+  const { bucket, key, settings } = request;
+  await (key === "" ? requireBucket(bucket, ports) : openObject(request, ports));
+  const acl = key === "" ? settings.acl : undefined;
+  const open = { "public-read": ["READ"], "public-read-write": ["READ", "WRITE"] };
+  const everybody = text("URI", "http://acs.amazonaws.com/groups/global/AllUsers");
+  const owner = text("ID", "skyring") + text("DisplayName", "skyring");
+  const grants = [
+    ...(acl === undefined ? [] : open[acl]).map((permission) =>
+      grantXml(permission, { type: "Group", who: everybody })
+    ),
+    grantXml("FULL_CONTROL", { type: "CanonicalUser", who: owner }),
+  ];
+  return xmlAnswer("AccessControlPolicy", ownerXml + element("AccessControlList", ...grants));
+}
+
+function grantXml(
+  permission: string,
+  { type, who }: { readonly type: string; readonly who: string },
+): string {
+  const space = 'xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"';
+  const grantee = `<Grantee ${space} xsi:type="${type}">${who}</Grantee>`;
+  return element("Grant", grantee, text("Permission", permission));
+}
+
+async function putBucketAcl(request: S3Request, ports: S3Ports): Promise<Response> {
+  const acl = await aclIn(request, ports);
+  await editBucket(request, {
+    ports,
+    edit(settings) {
+      if (settings.acl !== acl && request.rights.isAdmin !== true) throw denied("admin");
+      return { acl };
+    },
+  });
+  return emptyAnswer(200);
+}
+
+/** Objects have no ACL. One that leaves everything to the owner changes nothing. */
+async function putObjectAcl(request: S3Request, ports: S3Ports): Promise<Response> {
+  if (await aclIn(request, ports) !== undefined) {
+    const advice = "Cannot open one object to others: give its bucket a policy";
+    throw new S3Error("AccessControlListNotSupported", advice);
+  }
+  await openObject(request, ports);
+  return emptyAnswer(200);
+}
+
+async function aclIn(request: S3Request, ports: S3Ports): Promise<BucketSettings["acl"]> {
+  const document = request.body === null ? "" : await smallBody(request, ports);
+  if (!/AllUsers|AuthenticatedUsers/.test(document)) return aclAskedBy(request);
+  const advice = "Cannot use grants to groups: set a policy, or send x-amz-acl";
+  throw new S3Error("AccessControlListNotSupported", advice);
+}

@@ -1,0 +1,71 @@
+// AWS Signature Version 2, in presigned URLs and forms. boto3 signs both so by default.
+// Source: Amazon S3 User Guide, "Signing and authenticating REST requests (signature version 2)"
+
+import { Buffer } from "node:buffer";
+import { createHmac } from "node:crypto";
+import { isSame } from "../http/token_seal.ts";
+import { S3Error } from "./s3_error.ts";
+import { headerOf, queryOf, type WireRequest } from "./signature.ts";
+
+/**
+ * The names of a query that version 2 leaves out of the resource. All others are signed, so that
+ * nobody can make another operation of a URL by adding a name.
+ */
+// deno-fmt-ignore
+const unsigned: ReadonlySet<string> = new Set([
+  "AWSAccessKeyId", "Expires", "Signature", "content-md5", "content-type", "continuation-token",
+  "delimiter", "encoding-type", "fetch-owner", "key-marker", "list-type", "marker", "max-keys",
+  "max-parts", "max-uploads", "part-number-marker", "prefix", "start-after", "upload-id-marker",
+  "version-id-marker",
+]);
+
+/** Checks a presigned URL. `now` in ms. @throws {S3Error} AccessDenied, SignatureDoesNotMatch */
+export function checkOldUrl(
+  request: WireRequest,
+  { secrets, hostedBucket, now }: {
+    readonly secrets: readonly string[];
+    readonly hostedBucket: string | undefined;
+    readonly now: number;
+  },
+): void {
+  const pairs = queryOf(request.target);
+  const query = new Map(pairs);
+  const expires = query.get("Expires") ?? "";
+  if (!/^\d{1,12}$/.test(expires) || now > Number(expires) * 1_000) {
+    throw new S3Error("AccessDenied", "Cannot use this URL: it has expired");
+  }
+  const valueOf = (name: string) =>
+    headerOf(request, name) ??
+      pairs.filter(([one]) => one.toLowerCase() === name).map(([, one]) => latin(one)).join(",");
+  const names = [...request.headers, ...pairs].map(([name]) => name.toLowerCase());
+  const headers = [...new Set(names)].filter((name) => name.startsWith("x-amz-")).sort()
+    .map((name) => `${name}:${valueOf(name)}`);
+  const parts = pairs.filter(([name]) => !unsigned.has(name) && !/^x-/i.test(name))
+    .sort(([one], [other]) => one < other ? -1 : 1)
+    .map(([name, value]) => latin(value === "" ? name : `${name}=${value}`));
+  const sent = (request.target.split("?", 1)[0] ?? "").replace(/^https?:\/\/[^/]*/i, "");
+  const path = hostedBucket === undefined ? sent : `/${hostedBucket}${sent}`;
+  const head = [request.method, valueOf("content-md5"), valueOf("content-type"), expires];
+  const texts = (/^\/[^/]+$/.test(path) ? [path, `${path}/`] : [path]).map((form) =>
+    [...head, ...headers, parts.length === 0 ? form : `${form}?${parts.join("&")}`].join("\n")
+  );
+  const signature = query.get("Signature") ?? "";
+  if (texts.some((text) => hasOldSignature(text, { signature, secrets }))) return;
+  throw new S3Error("SignatureDoesNotMatch", "The signature is not the one that this URL has", {
+    StringToSign: texts[0] ?? "",
+  });
+}
+
+/** Whether one of the secrets has signed a text, which is Latin-1 as headers are. */
+export function hasOldSignature(
+  text: string,
+  { signature, secrets }: { readonly signature: string; readonly secrets: readonly string[] },
+): boolean {
+  return secrets.some((secret) =>
+    isSame(signature, createHmac("sha1", secret).update(text, "latin1").digest("base64"))
+  );
+}
+
+function latin(text: string): string {
+  return Buffer.from(text).toString("latin1");
+}

@@ -1,0 +1,36 @@
+// Who has signed a request: the key is looked up, and the signature is checked with its secret.
+
+import { type KeyPorts, type LiveKey, liveKey } from "../../engine/buckets/made_keys.ts";
+import type { RawRequest } from "../http/raw_request.ts";
+import { S3Error } from "./s3_error.ts";
+import type { Place } from "./s3_place.ts";
+import type { Signer } from "./s3_request.ts";
+import { checkSignature, checkTime, headerOf, queryOf, readClaim } from "./signature.ts";
+import { checkOldUrl } from "./signature_v2.ts";
+
+/** The verified signer of a request. @throws {S3Error} when the signature is not right */
+export async function signerOf(
+  request: RawRequest,
+  { place, ports }: { readonly place: Place; readonly ports: KeyPorts },
+): Promise<Signer> {
+  const oldId = new Map(queryOf(request.target)).get("AWSAccessKeyId");
+  if (oldId !== undefined && headerOf(request, "authorization") === undefined) {
+    const { rights, secrets } = await requireKey(ports, oldId);
+    const hostedBucket = place.hosted === undefined ? undefined : place.bucket;
+    checkOldUrl(request, { secrets, hostedBucket, now: ports.now() });
+    return { rights };
+  }
+  const claim = readClaim(request);
+  const { rights, secrets } = await requireKey(ports, claim.id);
+  checkTime(claim, ports.now());
+  return { rights, claim, seal: checkSignature(request, { claim, secrets }) };
+}
+
+/** The key with an id. @throws {S3Error} InvalidAccessKeyId */
+export async function requireKey(ports: KeyPorts, id: string): Promise<LiveKey> {
+  const key = await liveKey(ports, id);
+  if (key !== undefined) return key;
+  throw new S3Error("InvalidAccessKeyId", "This access key is unknown, expired or revoked", {
+    AWSAccessKeyId: id,
+  });
+}

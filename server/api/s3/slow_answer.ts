@@ -1,0 +1,38 @@
+// Answers that take long, such as the copy of a large part. Clients and proxies close a connection
+// that stays silent. So, as in S3, the status 200 and white space go ahead, and the document
+// follows. It may then be an error: clients know that of these operations.
+
+import { streamOf } from "../http/responses.ts";
+import { asS3Error, errorAnswer } from "./s3_answers.ts";
+
+const silenceMsMax = 10_000;
+const declaration = /^<\?xml[^>]*>\n/;
+
+/** The answer itself if it comes soon, else one that has it as its end. */
+export async function keptAlive(
+  answer: Promise<Response>,
+  { silenceMs = silenceMsMax }: { readonly silenceMs?: number } = {},
+): Promise<Response> {
+  const early = await soon(answer, silenceMs);
+  if (early !== undefined) return early;
+  const late = answer.catch((error) =>
+    errorAnswer(asS3Error(error), { resource: "", requestId: "" })
+  );
+  async function* bytes(): AsyncGenerator<Uint8Array, void, void> {
+    const encoder = new TextEncoder();
+    yield encoder.encode('<?xml version="1.0" encoding="UTF-8"?>\n');
+    while (await soon(late, silenceMs) === undefined) yield encoder.encode(" ");
+    yield encoder.encode((await (await late).text()).replace(declaration, ""));
+  }
+  return new Response(streamOf(bytes()), { headers: { "content-type": "application/xml" } });
+}
+
+async function soon(answer: Promise<Response>, ms: number): Promise<Response | undefined> {
+  const over = Promise.withResolvers<undefined>();
+  const timer = setTimeout(() => over.resolve(undefined), ms);
+  try {
+    return await Promise.race([answer, over.promise]);
+  } finally {
+    clearTimeout(timer);
+  }
+}

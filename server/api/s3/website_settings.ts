@@ -1,0 +1,35 @@
+// The website setting of a bucket as XML.
+
+import { element, text, textOf } from "../http/xml.ts";
+import type { Operation } from "./operation.ts";
+import { childrenNamed, documentNamed } from "./request_body.ts";
+import { xmlAnswer } from "./s3_answers.ts";
+import { missing, S3Error } from "./s3_error.ts";
+import { checkedKey } from "./s3_request.ts";
+import { settingOperations } from "./setting_operations.ts";
+
+/** The operations on the website setting. */
+export const websiteOperations: readonly Operation[] = settingOperations({
+  name: "BucketWebsite",
+  query: "website",
+  field: "website",
+  right: "admin",
+  absent: "NoSuchWebsiteConfiguration",
+  async read(request, ports) {
+    const root = await documentNamed(request, { ports, name: "WebsiteConfiguration" });
+    const other = root.children.find(({ name }) => !/^(Index|Error)Document$/.test(name));
+    if (other !== undefined) throw missing(`${other.name} of a website`);
+    const [index = ""] = childrenNamed(root, "IndexDocument").map((one) => textOf(one, "Suffix"));
+    const [error] = childrenNamed(root, "ErrorDocument").map((one) => textOf(one, "Key"));
+    if (index === "" || index.includes("/")) {
+      throw new S3Error("InvalidArgument", "Cannot set the website: its index needs a plain name");
+    }
+    return { index: checkedKey(index), error: error ? checkedKey(error) : undefined };
+  },
+  show: ({ index, error }) =>
+    xmlAnswer(
+      "WebsiteConfiguration",
+      element("IndexDocument", text("Suffix", index)) +
+        (error === undefined ? "" : element("ErrorDocument", text("Key", error))),
+    ),
+});

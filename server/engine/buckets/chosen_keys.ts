@@ -1,0 +1,81 @@
+// Access keys whose id and secret the operator chose, so that programs keep theirs. The secret is
+// stored sealed with the pool's key, in a record that no route serves.
+
+import { Buffer } from "node:buffer";
+import { createHmac } from "node:crypto";
+import { xchacha20poly1305 } from "@noble/ciphers/chacha.js";
+import { managedNonce } from "@noble/ciphers/utils.js";
+import * as v from "valibot";
+import { ownFolders } from "../../../shared/names/own_names.ts";
+import type { OwnRecords } from "../own/own_records.ts";
+import type { AccessKey } from "./access_keys.ts";
+
+const shape = v.object({
+  buckets: v.optional(v.array(v.string())),
+  mayWrite: v.boolean(),
+  isAdmin: v.boolean(),
+  expiresAt: v.optional(v.number()),
+  /** One for each of the pool's keys: during a change of the group's secret, nodes differ. */
+  sealed: v.array(v.string()),
+});
+
+/** The kind of these records. The id of one is that of its key. */
+export const chosenKeys = { folder: `${ownFolders.secret}keys/`, shape, isUrgent: true } as const;
+
+/** The secret of a key, sealed with each of the pool's keys. */
+export function sealSecret({ id, secret }: AccessKey, poolKeys: readonly Uint8Array[]): string[] {
+  return poolKeys.map((poolKey) => {
+    const sealed = Buffer.from(cipherOf(id, poolKey).encrypt(Buffer.from(secret)));
+    return `${markOf(poolKey)}.${sealed.toString("base64url")}`;
+  });
+}
+
+/** The secret of a stored key; undefined if it was sealed with a key that this node lacks. */
+export function openSecret(
+  { id, sealed }: { readonly id: string; readonly sealed: readonly string[] },
+  poolKeys: readonly Uint8Array[],
+): string | undefined {
+  for (const poolKey of poolKeys) {
+    const [, text] = sealed.find((one) => one.startsWith(`${markOf(poolKey)}.`))?.split(".") ?? [];
+    if (text === undefined) continue;
+    return Buffer.from(cipherOf(id, poolKey).decrypt(Buffer.from(text, "base64url"))).toString();
+  }
+  return undefined;
+}
+
+/** Whether a secret is sealed with exactly these keys. */
+export function isSealedWith(sealed: readonly string[], poolKeys: readonly Uint8Array[]): boolean {
+  return sealed.map((one) => one.split(".")[0]).join() === poolKeys.map(markOf).join();
+}
+
+/** Seals all secrets with the pool's present keys, so that they outlive a change of its secret. */
+export async function resealSecrets(
+  own: OwnRecords,
+  poolKeys: readonly Uint8Array[],
+): Promise<void> {
+  for await (const { id, value } of own.all(chosenKeys)) {
+    if (isSealedWith(value.sealed, poolKeys)) continue;
+    if (openSecret({ id, ...value }, poolKeys) === undefined) continue;
+    await own.changeIfThere(chosenKeys, {
+      id,
+      edit(key) {
+        const secret = openSecret({ id, ...key }, poolKeys);
+        return secret === undefined
+          ? key
+          : { ...key, sealed: sealSecret({ id, secret }, poolKeys) };
+      },
+    });
+  }
+}
+
+function derived(poolKey: Uint8Array, purpose: string): Buffer {
+  return createHmac("sha256", poolKey).update(`skyring chosen key\n${purpose}`).digest();
+}
+
+function markOf(poolKey: Uint8Array): string {
+  return derived(poolKey, "mark").toString("hex", 0, 8);
+}
+
+function cipherOf(id: string, poolKey: Uint8Array) {
+  return managedNonce(xchacha20poly1305)(derived(poolKey, `secret of ${id}`));
+}

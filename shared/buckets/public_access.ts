@@ -1,0 +1,51 @@
+// What the settings of a bucket open to everybody. Without a setting, nothing is open.
+
+import { SkyringError } from "../base/errors.ts";
+import type { BucketSettings } from "./bucket_settings.ts";
+import { type Grant, readPolicy } from "./policy.ts";
+
+/** The first segments of a node's own paths. A request without a signature goes there. */
+// deno-fmt-ignore
+export const ownSegments: ReadonlySet<string> = new Set([
+  "api", "dav", "favicon.ico", "health", "ipfs", "ipns", "login", "logout", "metrics", "ready",
+  "routing", "s", "static", "ui",
+]);
+
+/** Everything that strangers may do in a bucket. A policy that cannot be read opens nothing. */
+export function grantsOf({ policy, acl, blocked }: BucketSettings, bucket: string): Grant[] {
+  const grants: Grant[] = [];
+  if (acl !== undefined && blocked?.IgnorePublicAcls !== true) {
+    const writes = acl === "public-read-write"
+      ? ["PutObject", "DeleteObject", "AbortMultipartUpload"] as const
+      : [];
+    const resources = [bucket, `${bucket}/*`];
+    grants.push({ actions: ["ListBucket", ...writes], resources, prefixes: [] });
+  }
+  if (policy === undefined || blocked?.RestrictPublicBuckets === true) return grants;
+  try {
+    return [...grants, ...readPolicy(policy, { bucket })];
+  } catch (error) {
+    // A later release may have stored a statement that this one does not know.
+    if (error instanceof SkyringError) return grants;
+    throw error;
+  }
+}
+
+/**
+ * Checks a change that may open a bucket.
+ * @throws {SkyringError} bad_setting; forbidden when the bucket blocks public access
+ */
+export function checkOpening(
+  { policy, acl }: BucketSettings,
+  { bucket, settings: { blocked } }: { readonly bucket: string; readonly settings: BucketSettings },
+): void {
+  if (policy === undefined && acl === undefined) return;
+  if (ownSegments.has(bucket)) {
+    const text = `Cannot make ${bucket} public: /${bucket} is a path of Skyring itself`;
+    throw new SkyringError("bad_setting", text);
+  }
+  if (policy !== undefined) readPolicy(policy, { bucket });
+  if ((policy && blocked?.BlockPublicPolicy) || (acl && blocked?.BlockPublicAcls)) {
+    throw new SkyringError("forbidden", `Cannot make ${bucket} public: it blocks public access`);
+  }
+}
