@@ -11,34 +11,14 @@ import {
 } from "@aws-sdk/client-s3";
 import { getSignedUrl } from "@aws-sdk/s3-request-presigner";
 import { WebSocket } from "ws";
-import { fetchWithToken, testToken, tokenHeader } from "../http/token_fetch.ts";
+import { fetchWithToken, tokenHeader } from "../http/token_fetch.ts";
 import { bytesOf, digestOfBody, digestOfSeed } from "./content.ts";
-import { freePort } from "./free_port.ts";
+import { withEdge } from "./edge_child.ts";
 import { checkout } from "./node_child.ts";
 import { NodePool } from "./node_pool.ts";
 import { until } from "./until.ts";
 
 const size = 3_000_000;
-
-async function withEdge(pool: NodePool, use: (url: string) => Promise<void>): Promise<void> {
-  const port = freePort();
-  const child = new Deno.Command(Deno.execPath(), {
-    args: ["task", "--quiet", "edge", `--port=${port}`],
-    cwd: checkout,
-    env: { SKYRING_JOIN: pool.nodes.map(({ url }) => url).join(","), SKYRING_TOKEN: testToken },
-    stdin: "null",
-    stdout: "null",
-    stderr: "inherit",
-  }).spawn();
-  try {
-    const url = `http://127.0.0.1:${port}`;
-    await until("the edge node", async () => (await fetch(`${url}/health`)).ok);
-    await use(url);
-  } finally {
-    child.kill("SIGTERM");
-    await child.status;
-  }
-}
 
 /** What the edge node has taken from the pool by WebSocket. */
 async function takenBytes(pool: NodePool): Promise<number> {

@@ -13,6 +13,7 @@ const pages = [
   { page: "files", href: "/ui/files", name: "Files", group: "Files" },
   { page: "sets", href: "/ui/sets", name: "Sets", group: "Files" },
   { page: "keys", href: "/ui/keys", name: "Keys", group: "Files" },
+  { page: "buckets", href: "/ui/buckets", name: "Buckets", group: "Files" },
   { page: "access", href: "/ui/access", name: "S3", group: "Files" },
   { page: "nodes", href: "/ui/nodes", name: "Nodes", group: "Nodes" },
   { page: "ring", href: "/ui/ring", name: "Ring", group: "Nodes" },

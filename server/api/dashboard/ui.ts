@@ -14,6 +14,7 @@ import { routeActions } from "./ui_actions.ts";
 import { uiResponse } from "./ui_answer.ts";
 import { routeCluster } from "./ui_cluster.ts";
 import { routeDocs } from "./ui_docs.ts";
+import { routeBucketPages } from "./ui_buckets.ts";
 import { routeUiEvents } from "./ui_events.ts";
 import { createFileViews } from "./ui_files.ts";
 import { routeKeyPages } from "./ui_keys.ts";
@@ -50,6 +51,7 @@ export function routeUi(
   routeSetPages(pages, ui);
   routeKeyPages(pages, ui);
   routeAccessPage(pages, ui);
+  routeBucketPages(pages, ui);
   routeActions(pages, ui);
   routePicked(pages, ui);
   routeTrashPages(pages, ui);

@@ -3,9 +3,8 @@
 import type { BucketSettings } from "../../../shared/buckets/bucket_settings.ts";
 import { isNewBucketName, newBucketRule } from "../../../shared/names/bucket_name.ts";
 import { reaches } from "../../engine/buckets/access_keys.ts";
-import { allBuckets, hasBucket, removeBucket } from "../../engine/buckets/buckets.ts";
-import { changeSettings } from "../../engine/buckets/settings.ts";
-import { keepFolder } from "../../engine/files/folder_marks.ts";
+import { allBuckets, hasBucket, makeBucket, removeBucket } from "../../engine/buckets/buckets.ts";
+import type { SettingsEdit } from "../../engine/buckets/settings.ts";
 import { smallBody } from "./request_body.ts";
 import { headerOf } from "./signature.ts";
 import type { Operation } from "./operation.ts";
@@ -96,14 +95,8 @@ async function createBucket(request: S3Request, ports: S3Ports): Promise<Respons
     const { signal } = request;
     const locks = isLocked &&
       await ports.pool.kept.editFor({ bucket, signal, versioning: "Enabled", lock: {} });
-    // The settings come first, so that the bucket is never there without its lock.
-    if (acl !== undefined || locks) {
-      await changeSettings(ports, {
-        bucket,
-        edit: (settings) => ({ acl, ...(locks && locks(settings)) }),
-      });
-    }
-    await keepFolder(bucket, ports.pool);
+    const edit: SettingsEdit = (settings) => ({ acl, ...(locks && locks(settings)) });
+    await makeBucket(ports, { bucket, edit: acl !== undefined || locks ? edit : undefined });
   } else if (isLocked && request.settings.lock === undefined) {
     throw new S3Error("BucketAlreadyOwnedByYou", "This bucket exists, and has no object lock");
   }

@@ -72,7 +72,7 @@ export async function listObjectsV2(request: S3Request, ports: S3Ports): Promise
   const inner = [
     ...headXml(request, page),
     text("KeyCount", page.items.length),
-    text("ContinuationToken", token),
+    text("ContinuationToken", query.get("continuation-token")),
     text("NextContinuationToken", next && Buffer.from(next).toString("base64url")),
     text("StartAfter", start && encoded(start)),
     ...entriesXml(request, page, (info) => contentsXml(request, { info, page, owner })),

@@ -55,10 +55,16 @@ function operationFor(request: UncheckedRequest, signer: Signer | undefined): Op
   }
 }
 
-/** Pages add names such as `?v=2` to the address of a picture, for the sake of caches. */
+/**
+ * Pages add names such as `?v=2` to the address of a picture, for the sake of caches. A form
+ * that redirects to its bucket adds what it has stored.
+ */
 function withoutOwnNames(request: UncheckedRequest): UncheckedRequest {
-  if (request.key === "" || !["GET", "HEAD"].includes(request.method)) return request;
-  const isMeant = (name: string) => readNames.has(name) || name.startsWith("response-");
+  if (!["GET", "HEAD"].includes(request.method)) return request;
+  const isMeant = (name: string) =>
+    request.key === ""
+      ? !["bucket", "key", "etag"].includes(name)
+      : readNames.has(name) || name.startsWith("response-");
   return { ...request, query: new Map([...request.query].filter(([name]) => isMeant(name))) };
 }
 

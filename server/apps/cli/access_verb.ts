@@ -1,26 +1,43 @@
 // `access`: makes, lists and revokes keys for programs that speak S3, and prints what to paste.
 
+import { resolve } from "node:path";
 import * as v from "valibot";
+import { hasCode } from "../../../shared/base/errors.ts";
 import { durationAdvice, parseDuration } from "../../../shared/base/units.ts";
 import { readShape } from "../../../web/client/answer_shape.ts";
 import { linesToPaste } from "../../../web/pages/access_lines.ts";
 import { accessKeyAnswer, accessKeyListAnswer } from "../../../shared/api/access_answers.ts";
 import { fieldsOf } from "../../../shared/api/fields.ts";
+import { readTextFile } from "../../platform/disk/text_file.ts";
 import { misuse } from "./cli_failure.ts";
-import type { Command, Verb } from "./command.ts";
+import { type Command, operandsMax, type Verb } from "./command.ts";
 import { timeText } from "./terminal.ts";
 
 const keyList = v.array(
-  fieldsOf(accessKeyListAnswer.entries.items.item, ["id", "bucket", "rights", "expires"]),
+  fieldsOf(accessKeyListAnswer.entries.items.item, ["id", "bucket", "rights", "admin", "expires"]),
 );
 
 /** The verb `access`. */
 export const accessVerb: Verb = {
-  usage: "access [--read] [--expires TIME] [BUCKET] | access --list | access --revoke ID",
+  usage: "access [--read | --write | --admin] [--expires TIME] [--id ID --secret-file FILE] " +
+    "[BUCKET...] | access --list | access --revoke ID",
   help: "makes a key for S3 programs (restic, rclone, aws), with lines to paste",
-  examples: ["access backups", "access --read --expires 30d photos"],
-  operands: [0, 1],
-  flags: { read: "switch", expires: "value", list: "switch", revoke: "value" },
+  examples: [
+    "access backups",
+    "access --read --expires 30d photos",
+    "access --id app --secret-file app.secret media uploads",
+  ],
+  operands: [0, operandsMax],
+  flags: {
+    "read": "switch",
+    "write": "switch",
+    "admin": "switch",
+    "id": "value",
+    "secret-file": "value",
+    expires: "value",
+    list: "switch",
+    revoke: "value",
+  },
   run: access,
 };
 
@@ -33,23 +50,51 @@ async function access(command: Command): Promise<void> {
     return terminal.report(`revoked ${revoked}`, { revoked });
   }
   if (flags.has("list")) return await list(command);
-  const [bucket = null] = operands;
-  const rights = flags.has("read") ? "read" : "write";
-  const wish = { bucket, rights, expires: expiryOf(flags.get("expires")) };
-  const made = await client.json("POST", "/api/access", { json: wish });
+  const [bucket = null, ...others] = operands;
+  const [asked, second] = ["read", "write", "admin"].filter((right) => flags.has(right));
+  if (second !== undefined) throw misuse(`Cannot use --${asked} together with --${second}`);
+  const wish = {
+    bucket,
+    ...(others.length > 0 && { buckets: others }),
+    ...chosenKey(command),
+    expires: expiryOf(flags.get("expires")),
+  };
+  const make = (rights: string) =>
+    client.json("POST", "/api/access", { json: { ...wish, rights } });
+  const made = asked !== undefined || bucket !== null
+    ? await make(asked ?? "write")
+    : await make("admin").catch((error) => {
+      // A node of the release before knows no admin keys.
+      if (hasCode(error, "bad_setting", "bad_request")) return make("write");
+      throw error;
+    });
   const key = {
     endpoint: client.url,
     ...readShape(fieldsOf(accessKeyAnswer, ["id", "secret"]), made),
   };
+  if (flags.has("id")) {
+    return terminal.report(`stored the key ${key.id}`, { ...key, secret: undefined });
+  }
   terminal.table(Object.entries(key), key);
   for (const line of ["", ...linesToPaste({ ...key, bucket })]) terminal.say(line);
 }
 
+function chosenKey({ args: { flags }, userFolder }: Command): { id?: string; secret?: string } {
+  const [id, file] = [flags.get("id"), flags.get("secret-file")];
+  if (id === undefined && file === undefined) return {};
+  if (id === undefined || file === undefined) {
+    throw misuse("Cannot store a key without both --id and --secret-file");
+  }
+  const secret = readTextFile(resolve(userFolder, file));
+  if (secret === undefined) throw misuse(`Cannot use --secret-file ${file}: no such file`);
+  return { id, secret: secret.trim() };
+}
+
 async function list({ client, terminal }: Command): Promise<void> {
   const keys = readShape(keyList, await client.items("/api/access"));
-  const rows = keys.map(({ id, bucket, rights, expires }) => [
+  const rows = keys.map(({ id, bucket, rights, admin, expires }) => [
     id,
-    rights,
+    admin ? "admin" : rights,
     bucket ?? "all buckets",
     expires === null ? "for ever" : `until ${timeText(expires).slice(0, 10)}`,
   ]);

@@ -2,6 +2,7 @@
 
 import type { Verb } from "./command.ts";
 import { accessVerb } from "./access_verb.ts";
+import { bucketVerb } from "./bucket_verb.ts";
 import { backupVerb } from "./backup_verb.ts";
 import { rescueVerb } from "./rescue_verb.ts";
 import { exportVerb, importVerb } from "./car_verbs.ts";
@@ -63,6 +64,7 @@ export const verbs: Readonly<Record<string, Verb>> = byName([
   rescueVerb,
   shareVerb,
   accessVerb,
+  bucketVerb,
   workersVerb,
   clusterVerb,
   loginVerb,

@@ -29,6 +29,7 @@ import { routeMoves } from "../../api/rest/moves.ts";
 import { routeTrash } from "../../api/rest/trash.ts";
 import { routeBackup } from "../../api/rest/backup.ts";
 import { routeOwnRecords } from "../../api/rest/own_records.ts";
+import { routeBuckets } from "../../api/rest/buckets.ts";
 import { routeAccess } from "../../api/rest/access.ts";
 import { routeUi } from "../../api/dashboard/ui.ts";
 import { answerAtFront } from "../../api/dashboard/front.ts";
@@ -54,6 +55,7 @@ export function createApp(given: Services): App {
   routeSharePage(app, services);
   routeShares(app, services);
   routeAccess(app, services);
+  routeBuckets(app, services);
   routeOwnRecords(app, services);
   routeBackup(app, services);
   routeTabs(app, services);

@@ -22,6 +22,7 @@ import { lossesOf } from "../../engine/replication/losses.ts";
 import { createNodeActions, type NodeActions } from "../../engine/admin/node_actions.ts";
 import { fetchBlock } from "../../engine/blocks/pull.ts";
 import { poolSpaceOf } from "../../../shared/names/version_ages.ts";
+import { startBucketWork } from "../../engine/buckets/bucket_work.ts";
 import { startVersionLimit } from "../../engine/files/version_limit.ts";
 import type { EventHub } from "../../api/rest/event_hub.ts";
 import type { CommonParts } from "./engine_parts.ts";
@@ -130,6 +131,7 @@ export function makeControl(options: NodeControlOptions): NodeControl {
       clock.start();
       jobs.resume();
       limitVersions(options, actions);
+      workOnBuckets(options);
       startGrowth(ports.resize, options.workers);
     },
     stop: () => jobs.stop(),
@@ -165,20 +167,36 @@ function lookNow({ engines, network, workers }: NodeControlOptions): NodeLook {
   };
 }
 
-/** The first living member keeps earlier versions within their space. */
+/** The first living member does the work that a pool needs only once. */
+function isOnDuty({ network: { self, netmap, consensus } }: NodeControlOptions): boolean {
+  const { member, readOnly, roster } = consensus.status();
+  return member && !readOnly && roster?.members.find(({ id }) => netmap.isUsable(id))?.id === self;
+}
+
+function workOnBuckets(options: NodeControlOptions): void {
+  const { config, engines: { pool, own, catalog, sync }, workers, network } = options;
+  startBucketWork({
+    pool,
+    own,
+    catalog,
+    workers,
+    now: Date.now,
+    poolKeys: () => network.accessKeys(),
+    wanted: config.buckets,
+    isWritable: () => network.consensus.status().member && sync.synced,
+    isOnDuty: () => isOnDuty(options) && sync.synced,
+  });
+}
+
 function limitVersions(options: NodeControlOptions, actions: NodeActions): void {
-  const { config, engines, workers, nodes, network: { self, netmap, consensus } } = options;
+  const { config, engines, workers, nodes } = options;
   startVersionLimit({
     catalog: engines.catalog,
     pool: engines.own.files,
     workers,
     clock: systemClock,
     share: config.versionsShare,
-    isOnDuty: () => {
-      const { member, readOnly, roster } = consensus.status();
-      return member && !readOnly &&
-        roster?.members.find(({ id }) => netmap.isUsable(id))?.id === self;
-    },
+    isOnDuty: () => isOnDuty(options),
     space: () => poolSpaceOf(nodes().filter(({ state }) => state === "alive"), config.replicas),
     collect: async (signal) => {
       let job = await actions.collect();

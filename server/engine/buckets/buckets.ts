@@ -4,9 +4,11 @@
 
 import { SkyringError, undefinedIf } from "../../../shared/base/errors.ts";
 import { bucketRecords } from "../../../shared/buckets/bucket_settings.ts";
-import { isBucketName } from "../../../shared/names/bucket_name.ts";
+import { isBucketName, isNewBucketName, newBucketRule } from "../../../shared/names/bucket_name.ts";
+import { keepFolder } from "../files/folder_marks.ts";
 import { entryPages, type FileInfo, openIfThere, type Pool, requireWhole } from "../files/pool.ts";
 import type { OwnRecords } from "../own/own_records.ts";
+import { changeSettings, type SettingsEdit } from "./settings.ts";
 import { dropUploadsTo } from "./uploads.ts";
 
 /** Where buckets are kept. */
@@ -45,6 +47,19 @@ export async function hasBucket(
   if (isBucketName(bucket) && await own.peek(bucketRecords, bucket) !== undefined) return true;
   // Another node may have created it just now.
   return await firstIn(pool, { bucket, fresh: true }) !== undefined;
+}
+
+/** Creates a bucket, with settings if `edit` is given. @throws {SkyringError} bad_name */
+export async function makeBucket(
+  ports: BucketPorts & { readonly now: () => number },
+  { bucket, edit }: { readonly bucket: string; readonly edit: SettingsEdit | undefined },
+): Promise<void> {
+  if (!isNewBucketName(bucket)) {
+    throw new SkyringError("bad_name", `Cannot create bucket ${bucket}: expected ${newBucketRule}`);
+  }
+  // The settings come first, so that the bucket is never there without its lock.
+  if (edit !== undefined) await changeSettings(ports, { bucket, edit });
+  await keepFolder(bucket, ports.pool);
 }
 
 /** Deletes an empty bucket with its settings and uploads. @returns false when it is not empty */

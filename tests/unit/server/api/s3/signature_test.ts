@@ -121,21 +121,20 @@ Deno.test("checkedBody() takes signed chunks in pieces of any size, and refuses 
   await assert.rejects(taken(framed.slice(0, 100), 64), { code: "IncompleteBody" });
 });
 
-Deno.test("checkedBody() makes the MD5 of a large body only for a client that sent one", async () => {
-  const md5Of = async (md5BytesMax: number, ...sent: WireRequest["headers"]) => {
+Deno.test("checkedBody() makes the MD5 of a body, and checks the one that a client sent", async () => {
+  const md5Of = async (...sent: WireRequest["headers"]) => {
     const body = ReadableStream.from([new TextEncoder().encode("hello world")]);
     const headers = [["content-length", "11"], ...sent] as const;
     const claim = { ...readClaim(put), payload: "UNSIGNED-PAYLOAD" };
-    const options = { claim, seal: check(put), held: { bytes: 0 }, md5BytesMax };
+    const options = { claim, seal: check(put), held: { bytes: 0 } };
     const checked = checkedBody({ ...put, headers, body }, options);
     for await (const _ of checked.bytes) continue;
     return checked.md5();
   };
-  assert.equal(await md5Of(11), "5eb63bbbe01eeed093cb22bb8f5acdc3");
-  assert.equal(await md5Of(10), undefined);
+  assert.equal(await md5Of(), "5eb63bbbe01eeed093cb22bb8f5acdc3");
   const right = ["content-md5", "XrY7u+Ae7tCTyyK7j1rNww=="] as const;
-  assert.equal(await md5Of(10, right), "5eb63bbbe01eeed093cb22bb8f5acdc3");
-  await assert.rejects(md5Of(10, ["content-md5", "1B2M2Y8AsgTpgAmY7PhCfg=="]), {
+  assert.equal(await md5Of(right), "5eb63bbbe01eeed093cb22bb8f5acdc3");
+  await assert.rejects(md5Of(["content-md5", "1B2M2Y8AsgTpgAmY7PhCfg=="]), {
     code: "BadDigest",
   });
 });

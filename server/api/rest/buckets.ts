@@ -1,0 +1,58 @@
+// /api/buckets: lists, creates and deletes buckets, and changes their settings.
+
+import {
+  bucketAnswer,
+  bucketChangeShape,
+  bucketListAnswer,
+} from "../../../shared/api/bucket_answers.ts";
+import { SkyringError } from "../../../shared/base/errors.ts";
+import { bucketView, bucketViews, changeBucket } from "../../engine/buckets/bucket_changes.ts";
+import { removeBucket } from "../../engine/buckets/buckets.ts";
+import { readJson } from "../http/requests.ts";
+import { jsonResponse } from "../http/responses.ts";
+import { type App, route } from "./routes.ts";
+import type { Services } from "./services.ts";
+
+/** The longest policy fits, also with escapes. */
+const changeBytesMax = 64 * 1024;
+
+/** Adds the routes. */
+export function routeBuckets(app: App, services: Services): void {
+  const change = async (raw: Request, bucket: string) => {
+    const asked = await readJson(raw, bucketChangeShape, changeBytesMax);
+    const creates = raw.method === "PUT";
+    await changeBucket(services, { bucket, change: asked, creates, signal: raw.signal });
+    return jsonResponse(await bucketView(services, bucket));
+  };
+  route(app, "GET /api/buckets", {
+    summary: "Buckets with their settings",
+    gives: bucketListAnswer,
+    handle: async () => jsonResponse({ items: await bucketViews(services), next: null }),
+  });
+  route(app, "GET /api/buckets/:bucket", {
+    summary: "A bucket with its settings and its size",
+    gives: bucketAnswer,
+    handle: async ({ req }) => jsonResponse(await bucketView(services, req.param("bucket"))),
+  });
+  route(app, "PUT /api/buckets/:bucket", {
+    summary: "Creates a bucket if it is missing, and changes the settings that are given",
+    body: bucketChangeShape,
+    gives: bucketAnswer,
+    handle: ({ req }) => change(req.raw, req.param("bucket")),
+  });
+  route(app, "PATCH /api/buckets/:bucket", {
+    summary: "Changes settings of a bucket; null removes one",
+    body: bucketChangeShape,
+    gives: bucketAnswer,
+    handle: ({ req }) => change(req.raw, req.param("bucket")),
+  });
+  route(app, "DELETE /api/buckets/:bucket", {
+    summary: "Deletes an empty bucket with its settings",
+    statuses: [204],
+    handle: async ({ req }) => {
+      const { name } = await bucketView(services, req.param("bucket"));
+      if (await removeBucket(services, name)) return new Response(null, { status: 204 });
+      throw new SkyringError("conflict", `Cannot delete bucket ${name}: it has files or versions`);
+    },
+  });
+}

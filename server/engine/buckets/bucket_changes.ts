@@ -1,0 +1,123 @@
+// The settings of a bucket as the command line and the dashboard show and change them. They have
+// one lifecycle rule of their own, for the whole bucket, and leave the rules of S3 clients alone.
+
+import type { BucketChange, BucketView } from "../../../shared/api/bucket_answers.ts";
+import { SkyringError } from "../../../shared/base/errors.ts";
+import type { BucketSettings } from "../../../shared/buckets/bucket_settings.ts";
+import type { LifecycleRule } from "../../../shared/buckets/lifecycle.ts";
+import { levelOf, policyOf } from "../../../shared/buckets/policy.ts";
+import { grantsOf } from "../../../shared/buckets/public_access.ts";
+import { allBuckets, type BucketPorts, hasBucket, makeBucket } from "./buckets.ts";
+import { changeSettings, knownSettings, type SettingsEdit } from "./settings.ts";
+
+type Ports = BucketPorts & { readonly now: () => number };
+
+const ownRule = "skyring-expire";
+
+/** All buckets with their settings. @throws {SkyringError} no_quorum */
+export async function bucketViews(
+  ports: BucketPorts,
+): Promise<(BucketView & { readonly createdAt: number })[]> {
+  return await Promise.all((await allBuckets(ports)).map(async ({ name, createdAt }) => ({
+    ...viewOf(name, await knownSettings(ports.own, name)),
+    createdAt,
+  })));
+}
+
+/** One bucket with its settings and its bytes. @throws {SkyringError} not_found */
+export async function bucketView(
+  ports: BucketPorts,
+  bucket: string,
+): Promise<BucketView & { readonly used: number }> {
+  if (!await hasBucket(ports, { bucket })) throw absent(bucket);
+  const used = await ports.pool.kept.usedBy(bucket);
+  return { ...viewOf(bucket, await knownSettings(ports.own, bucket)), used };
+}
+
+/**
+ * Changes the settings of a bucket, all or none. With `creates`, a missing bucket is made.
+ * @throws {SkyringError} not_found, bad_name, bad_setting, conflict, forbidden
+ */
+export async function changeBucket(
+  ports: Ports,
+  { bucket, change, creates, signal }: {
+    readonly bucket: string;
+    readonly change: BucketChange;
+    readonly creates: boolean;
+    readonly signal: AbortSignal;
+  },
+): Promise<void> {
+  const exists = await hasBucket(ports, { bucket, isSure: true });
+  if (!exists && !creates) throw absent(bucket);
+  if (change.public !== undefined && change.policy !== undefined) {
+    throw new SkyringError("bad_setting", "Cannot set both public and policy: each is the policy");
+  }
+  const { lock, versioning = lock && "Enabled" } = change;
+  const keeping = versioning &&
+    await ports.pool.kept.editFor({ bucket, signal, versioning, ...(lock && { lock }) });
+  const edit: SettingsEdit | undefined = Object.keys(change).length === 0
+    ? undefined
+    : (settings) => ({ ...changedBy(change, { bucket, settings }), ...keeping?.(settings) });
+  if (!exists) await makeBucket(ports, { bucket, edit });
+  else if (edit !== undefined) await changeSettings(ports, { bucket, edit });
+}
+
+function changedBy(
+  change: BucketChange,
+  { bucket, settings }: { readonly bucket: string; readonly settings: BucketSettings },
+): BucketSettings {
+  const { quota, trashDays, website, expireDays, expireVersionDays } = change;
+  return {
+    ...(change.public && { policy: policyOf(change.public, bucket), acl: undefined }),
+    ...(change.policy !== undefined && { policy: change.policy }),
+    ...(quota !== undefined && { quota: quota ?? undefined }),
+    ...(trashDays !== undefined && { trashDays: trashDays ?? undefined }),
+    ...(website !== undefined && { website: website ?? undefined }),
+    ...((expireDays !== undefined || expireVersionDays !== undefined) &&
+      { lifecycle: rulesAfter(change, settings.lifecycle ?? []) }),
+  };
+}
+
+function rulesAfter(
+  change: BucketChange,
+  rules: readonly LifecycleRule[],
+): LifecycleRule[] | undefined {
+  const before = rules.find(isOwnRule);
+  const { expireDays = before?.days, expireVersionDays = before?.noncurrentDays } = change;
+  const [days, noncurrentDays] = [expireDays ?? undefined, expireVersionDays ?? undefined];
+  const after = rules.filter(({ id }) => id !== ownRule);
+  if ((days ?? noncurrentDays) !== undefined) {
+    const dropsLoneMarkers = days === undefined || undefined;
+    after.push({ id: ownRule, isEnabled: true, days, noncurrentDays, dropsLoneMarkers });
+  }
+  return after.length === 0 ? undefined : after;
+}
+
+function isOwnRule({ id, isEnabled }: LifecycleRule): boolean {
+  return id === ownRule && isEnabled;
+}
+
+function viewOf(name: string, settings: BucketSettings): BucketView {
+  const { lifecycle = [] } = settings;
+  const rule = lifecycle.find(isOwnRule);
+  return {
+    name,
+    public: levelOf(grantsOf(settings, name), name),
+    policy: settings.policy ?? null,
+    versioning: settings.versioning ?? null,
+    lock: settings.lock ?? null,
+    quota: settings.quota ?? null,
+    expireDays: rule?.days ?? null,
+    expireVersionDays: rule?.noncurrentDays ?? null,
+    otherRules: lifecycle.filter((one) => one !== rule).length,
+    trashDays: settings.trashDays ?? null,
+    corsRules: settings.cors?.length ?? 0,
+    website: settings.website ?? null,
+  };
+}
+
+function absent(bucket: string): SkyringError {
+  return new SkyringError("not_found", `Cannot find bucket ${bucket}: no such name`, {
+    data: { bucket },
+  });
+}

@@ -1,0 +1,77 @@
+// The loops of buckets. Each node creates the buckets that its settings name. One member applies
+// the lifecycle rules, and keeps the secrets of chosen keys sealed with the pool's present keys.
+
+import { bucketRecords } from "../../../shared/buckets/bucket_settings.ts";
+import { policyOf, publicLevels } from "../../../shared/buckets/policy.ts";
+import { formatCount } from "../../../shared/base/units.ts";
+import type { StepReport, Workers } from "../../platform/work/workers.ts";
+import { hasBucket, makeBucket } from "./buckets.ts";
+import { resealSecrets } from "./chosen_keys.ts";
+import { expireIn, type ExpiryPorts } from "./expiry.ts";
+
+export interface BucketWorkOptions extends ExpiryPorts {
+  readonly workers: Pick<Workers, "start">;
+  readonly poolKeys: () => readonly Uint8Array[];
+  readonly isWritable: () => boolean;
+  /** Whether this node does the work of the pool, and not another member. */
+  readonly isOnDuty: () => boolean;
+  /** Buckets to create, each as NAME or NAME:LEVEL. */
+  readonly wanted: readonly string[];
+}
+
+/** New rules are applied so soon. */
+const lookMs = 10_000;
+const walkMs = 3_600_000;
+/** Programs that start with the node expect their buckets when it is ready. */
+const createMs = 200;
+
+/** Starts the loops. */
+export function startBucketWork(options: BucketWorkOptions): void {
+  options.workers.start({ name: "expiry", everyMs: lookMs, step: createExpiry(options) });
+  if (options.wanted.length === 0) return;
+  options.workers.start({ name: "buckets", everyMs: createMs, step: createWanted(options) });
+}
+
+function createExpiry(options: BucketWorkOptions): (signal: AbortSignal) => Promise<StepReport> {
+  const { own, now } = options;
+  const walked = new Map<string, { readonly rules: string; readonly at: number }>();
+  let ended = 0;
+  return async (signal) => {
+    if (!options.isOnDuty()) return { more: false, progress: "another member does this" };
+    await resealSecrets(own, options.poolKeys());
+    const failures: unknown[] = [];
+    for await (const { id: bucket, value: { lifecycle, trashDays } } of own.all(bucketRecords)) {
+      if (lifecycle === undefined && trashDays === undefined) continue;
+      const rules = JSON.stringify([lifecycle, trashDays]);
+      const last = walked.get(bucket);
+      if (last?.rules === rules && Math.abs(now() - last.at) < walkMs) continue;
+      try {
+        ended += await expireIn(options, { bucket, signal });
+        walked.set(bucket, { rules, at: now() });
+      } catch (error) {
+        failures.push(error); // One bucket must not hold up the others.
+      }
+    }
+    if (failures.length > 0) throw failures[0];
+    return { more: false, progress: `${formatCount(ended, "file")} expired since the start` };
+  };
+}
+
+function createWanted(options: BucketWorkOptions): () => Promise<StepReport> {
+  const left = new Set(options.wanted);
+  return async () => {
+    for (const wanted of left) {
+      if (!options.isWritable()) return { more: false, progress: "waits until the pool can write" };
+      const [bucket = "", asked] = wanted.split(":");
+      const policy = policyOf(publicLevels.find((one) => one === asked) ?? "none", bucket);
+      if (!await hasBucket(options, { bucket, isSure: true })) {
+        await makeBucket(options, {
+          bucket,
+          edit: policy === undefined ? undefined : () => ({ policy }),
+        });
+      }
+      left.delete(wanted);
+    }
+    return { more: false, progress: "all buckets of --buckets exist" };
+  };
+}

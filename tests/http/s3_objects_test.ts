@@ -1,0 +1,267 @@
+// What ordinary clients of S3 meet: chosen keys, presigned URLs, checksums, tags and expiry.
+
+import * as sdk from "@aws-sdk/client-s3";
+import { getSignedUrl } from "@aws-sdk/s3-request-presigner";
+import assert from "node:assert/strict";
+import { Buffer } from "node:buffer";
+import { createHmac } from "node:crypto";
+import { createSum, joinedCrc } from "../../server/api/s3/checksums.ts";
+import { xmlAnswer } from "../../server/api/s3/s3_answers.ts";
+import { keptAlive } from "../../server/api/s3/slow_answer.ts";
+import { resealSecrets } from "../../server/engine/buckets/chosen_keys.ts";
+import { expireIn } from "../../server/engine/buckets/expiry.ts";
+import { dayMs } from "../../shared/buckets/lifecycle.ts";
+import { codeOf, rootKey, withS3Server } from "./s3_server.ts";
+
+const Bucket = "media";
+
+Deno.test("a chosen key has its buckets, outlives a new group secret, and is never shown", () =>
+  withS3Server(async ({ api, ask, clientOf, state, ports }) => {
+    for (const name of ["media", "other"]) await api(`PUT /api/buckets/${name}`, {});
+    const key = { id: "app", secret: "an old secret" };
+    assert.equal(
+      (await api("POST /api/access", { ...key, buckets: ["media", "more"] })).status,
+      201,
+    );
+    assert.equal(
+      (await api("POST /api/access", { ...key, id: "rw-0-abcdefgh" })).json.code,
+      "bad_setting",
+    );
+    const lists = (Bucket: string) =>
+      codeOf(clientOf(key).send(new sdk.ListObjectsV2Command({ Bucket })));
+    assert.deepEqual([await lists("media"), await lists("other")], ["none", "AccessDenied"]);
+    for (const path of ["/api/access", "/api/records", "/api/files?prefix=.skyring/"]) {
+      assert.doesNotMatch(await (await ask(path)).text(), /old secret/);
+    }
+    const admin = (await api("POST /api/access", { rights: "admin" })).json;
+    const first = (await api("GET /api/access?limit=1")).json;
+    const second = (await api(`GET /api/access?limit=1&cursor=${first.next}`)).json;
+    assert.deepEqual([first.items[0].id, first.items[0].admin], [admin.id, true]);
+    assert.deepEqual([second.items[0].id, second.items[0].bucket, second.next], [
+      "app",
+      "media,more",
+      null,
+    ]);
+    state.poolKeys.unshift(new Uint8Array(32).fill(2));
+    await resealSecrets(ports.own, state.poolKeys);
+    state.poolKeys.pop();
+    assert.equal(await lists("media"), "none");
+    await api("DELETE /api/access/app");
+    assert.equal(await lists("media"), "InvalidAccessKeyId");
+  }));
+
+Deno.test("presigned URLs keep metadata, and cannot be made into another request", () =>
+  withS3Server(async ({ s3, raw, endpoint }) => {
+    await s3.send(new sdk.CreateBucketCommand({ Bucket }));
+    const put = new sdk.PutObjectCommand({
+      Bucket,
+      Key: "a",
+      Metadata: { by: "me" },
+      Tagging: "k=v",
+    });
+    const url = (await getSignedUrl(s3, put)).slice(endpoint.length);
+    assert.equal((await raw(url, { method: "PUT", body: "one" })).status, 200);
+    const head = await s3.send(new sdk.HeadObjectCommand({ Bucket, Key: "a" }));
+    assert.deepEqual([head.Metadata, head.TagCount], [{ by: "me" }, 1]);
+
+    const Expires = String(Math.floor(Date.now() / 1_000) + 600);
+    const old = (text: string) => {
+      const Signature = createHmac("sha1", rootKey.secret).update(text).digest("base64");
+      return new URLSearchParams({ AWSAccessKeyId: rootKey.id, Expires, Signature });
+    };
+    const get = old(`GET\n\n\n${Expires}\n/media/a`);
+    assert.equal((await raw(`/media/a?${get}`)).text, "one");
+    assert.equal((await raw(`/a?${get}`, { headers: { host: "media.s3.test" } })).text, "one");
+    for (const more of ["&retention", "&x-amz-meta-a=b", "&versionId=null"]) {
+      assert.match((await raw(`/media/a?${get}${more}`)).text, /SignatureDoesNotMatch/, more);
+    }
+    // The last byte of this value is a space in Latin-1.
+    const headers = { "x-amz-meta-city": Buffer.from("città").toString("latin1") };
+    const signed = old(`PUT\n\n\n${Expires}\nx-amz-meta-city:città\n/media/a`);
+    const stored = await fetch(`${endpoint}/media/a?${signed}`, {
+      method: "PUT",
+      headers,
+      body: new Uint8Array(1),
+    });
+    assert.equal(stored.status, 200, await stored.text());
+    const read = await fetch(`${endpoint}/media/a?${get}`);
+    await read.body?.cancel();
+    assert.equal(read.headers.get("x-amz-meta-city"), headers["x-amz-meta-city"]);
+
+    // The bucket is in a host name that the node does not know.
+    const stray = await raw(`/cat.jpg?${old(`PUT\n\n\n${Expires}\n/cat.jpg`)}`, {
+      method: "PUT",
+      body: "cat",
+    });
+    assert.match(stray.text, /--s3-domain/);
+    const append = new sdk.PutObjectCommand({ Bucket, Key: "a", Body: "x", WriteOffsetBytes: 1 });
+    assert.equal(await codeOf(s3.send(append)), "NotImplemented");
+  }));
+
+Deno.test("an object keeps its checksum and its parts", () =>
+  withS3Server(async ({ s3 }) => {
+    await s3.send(new sdk.CreateBucketCommand({ Bucket }));
+    const object = { Bucket, Key: "big" };
+    const ChecksumAlgorithm = "CRC32";
+    const { UploadId } = await s3.send(
+      new sdk.CreateMultipartUploadCommand({
+        ...object,
+        ChecksumAlgorithm,
+        ChecksumType: "FULL_OBJECT",
+      }),
+    );
+    const Parts = [];
+    for (const [at, Body] of [Buffer.alloc(5 * 2 ** 20, 1), Buffer.from("end")].entries()) {
+      const part = { ...object, UploadId, PartNumber: at + 1, Body };
+      Parts.push({
+        PartNumber: at + 1,
+        ETag: (await s3.send(new sdk.UploadPartCommand(part))).ETag,
+      });
+    }
+    const end = { ...object, UploadId, MultipartUpload: { Parts } };
+    const wrong = new sdk.CompleteMultipartUploadCommand({ ...end, ChecksumCRC32: "AAAAAQ==" });
+    assert.equal(await codeOf(s3.send(wrong)), "BadDigest");
+    const { ChecksumCRC32 } = await s3.send(new sdk.CompleteMultipartUploadCommand(end));
+    // The SDK checks each of these bodies against the checksum of its answer.
+    const whole = await s3.send(new sdk.GetObjectCommand({ ...object, ChecksumMode: "ENABLED" }));
+    assert.equal((await whole.Body?.transformToByteArray())?.length, 5 * 2 ** 20 + 3);
+    assert.ok(ChecksumCRC32 !== undefined && whole.ChecksumCRC32 === ChecksumCRC32);
+    const last = await s3.send(new sdk.GetObjectCommand({ ...object, PartNumber: 2 }));
+    assert.deepEqual([await last.Body?.transformToString(), last.PartsCount], ["end", 2]);
+    const { ObjectParts, Checksum } = await s3.send(
+      new sdk.GetObjectAttributesCommand({
+        ...object,
+        ObjectAttributes: ["ObjectParts", "Checksum"],
+      }),
+    );
+    assert.deepEqual(ObjectParts?.Parts?.map(({ Size }) => Size), [5 * 2 ** 20, 3]);
+    assert.equal(Checksum?.ChecksumCRC32, ChecksumCRC32);
+  }));
+
+Deno.test("joinedCrc() gives the CRC of the pieces in a row", () => {
+  const pieces = ["", "a", "bcdefghijklmnopqrs", "t".repeat(1_001), ""].map((text) =>
+    Buffer.from(text)
+  );
+  for (const name of ["crc32", "crc32c", "crc64nvme"] as const) {
+    const of = (bytes: Uint8Array) => {
+      const sum = createSum(name);
+      sum.update(bytes);
+      return { digest: sum.digest(), size: bytes.length };
+    };
+    assert.deepEqual(joinedCrc(name, pieces.map(of)), of(Buffer.concat(pieces)).digest, name);
+  }
+});
+
+Deno.test("keptAlive() sends white space until a slow answer is there", async () => {
+  const slow = Promise.withResolvers<Response>();
+  const { body } = await keptAlive(slow.promise, { silenceMs: 1 });
+  let text = "";
+  for await (const piece of body ?? []) {
+    text += Buffer.from(piece).toString();
+    if (text.endsWith("  ")) slow.resolve(xmlAnswer("Done", ""));
+  }
+  assert.match(text, /^<\?xml[^>]+>\n {2,}<Done [^>]+><\/Done>$/);
+});
+
+Deno.test("lifecycle rules end what fits them, when it is due, and nothing that is locked", () =>
+  withS3Server(async ({ s3, api, ask, ports }) => {
+    await api("PUT /api/buckets/media", {});
+    const put = (Key: string, more = {}) =>
+      s3.send(new sdk.PutObjectCommand({ Bucket, Key, Body: "x", ...more }));
+    const after = (days: number) =>
+      expireIn({ ...ports, now: () => Date.now() + days * dayMs }, {
+        bucket: Bucket,
+        signal: new AbortController().signal,
+      });
+    const left = async () => {
+      const { Versions = [], DeleteMarkers = [] } = await s3.send(
+        new sdk.ListObjectVersionsCommand({ Bucket }),
+      );
+      return [...Versions.map(({ Key }) => Key), ...DeleteMarkers.map(({ Key }) => `no ${Key}`)];
+    };
+    const set = (Rules: sdk.LifecycleRule[]) =>
+      s3.send(
+        new sdk.PutBucketLifecycleConfigurationCommand({
+          Bucket,
+          LifecycleConfiguration: { Rules },
+        }),
+      );
+    const Filter = { And: { Prefix: "tmp/", Tags: [{ Key: "kind", Value: "log" }] } };
+    const Rules: sdk.LifecycleRule[] = [
+      { ID: "logs", Status: "Enabled", Filter, Expiration: { Days: 2 } },
+      { ID: "off", Status: "Disabled", Filter: {}, Expiration: { Days: 1 } },
+      {
+        ID: "parts",
+        Status: "Enabled",
+        Filter: {},
+        AbortIncompleteMultipartUpload: { DaysAfterInitiation: 2 },
+      },
+    ];
+    const moving = {
+      ...Rules[0],
+      Transitions: [{ Days: 1, StorageClass: "GLACIER" }],
+    } as sdk.LifecycleRule;
+    assert.equal(await codeOf(set([moving])), "NotImplemented");
+    await set(Rules);
+    assert.deepEqual(
+      (await s3.send(new sdk.GetBucketLifecycleConfigurationCommand({ Bucket }))).Rules,
+      Rules,
+    );
+    assert.match(
+      (await put("tmp/a", { Tagging: "kind=log" })).Expiration ?? "",
+      /00:00:00 GMT", rule-id="logs"/,
+    );
+    await Promise.all([put("tmp/b"), put("c", { Tagging: "kind=log" })]);
+    await s3.send(new sdk.CreateMultipartUploadCommand({ Bucket, Key: "d" }));
+    const uploads = async () =>
+      (await s3.send(new sdk.ListMultipartUploadsCommand({ Bucket }))).Uploads?.length ?? 0;
+    assert.deepEqual([await after(1.9), await uploads(), await after(3), await uploads()], [
+      0,
+      1,
+      1,
+      0,
+    ]);
+    assert.deepEqual(await left(), ["c", "tmp/b"]);
+    const trash = async () => (await api("GET /api/trash")).json.items.length;
+    assert.equal(await trash(), 1);
+    await api("PATCH /api/buckets/media", { trashDays: 1 });
+    assert.deepEqual([await after(0), await trash(), await after(1), await trash()], [0, 1, 0, 0]);
+
+    await api("PATCH /api/buckets/media", { lock: {}, expireDays: 5, expireVersionDays: 1 });
+    await (await ask("/api/files/media/e", { method: "PUT", body: "by the API" })).text();
+    await put("held", { ObjectLockLegalHoldStatus: "ON" });
+    await after(6);
+    assert.equal((await left()).length, 8, "each file is below a marker");
+    await after(6);
+    assert.deepEqual(await left(), ["held", "no held"]);
+  }));
+
+Deno.test("the page of a bucket shows and changes its settings", () =>
+  withS3Server(async ({ ask, api }) => {
+    const post = async (path: string, fields: Record<string, string>) => {
+      const answer = await ask(path, {
+        method: "POST",
+        body: new URLSearchParams({ name: Bucket, ...fields }),
+      });
+      await answer.text();
+      return answer.status;
+    };
+    assert.equal(await post("/ui/buckets/create", {}), 303);
+    assert.equal(
+      await post("/ui/buckets", { public: "list", quota: "2GiB", expireDays: "7", trashDays: "" }),
+      303,
+    );
+    assert.equal(await post("/ui/buckets", { public: "none", quota: "much" }), 422);
+    const { json } = await api("GET /api/buckets/media");
+    assert.deepEqual([json.public, json.quota, json.expireDays, json.trashDays], [
+      "list",
+      2 ** 31,
+      7,
+      null,
+    ]);
+    assert.match(
+      await (await ask("/ui/buckets")).text(),
+      /anyone can read and list.*files expire after 7 days/s,
+    );
+    assert.match(await (await ask("/ui/buckets?name=media")).text(), /name="quota" value="2GiB"/);
+  }));

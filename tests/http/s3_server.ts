@@ -1,0 +1,116 @@
+// The real pool behind a real listener, in this process, for Amazon's SDK and for strangers.
+
+import { S3Client, S3ServiceException } from "@aws-sdk/client-s3";
+import { Buffer } from "node:buffer";
+import { request } from "node:http";
+import { createHttpServer } from "../../server/api/http/server.ts";
+import { createS3Face } from "../../server/api/s3/s3_face.ts";
+import type { AccessKey } from "../../server/engine/buckets/access_keys.ts";
+import type { ExpiryPorts } from "../../server/engine/buckets/expiry.ts";
+import { createPool } from "../../server/engine/files/pool_service.ts";
+import { OwnRecords } from "../../server/engine/own/own_records.ts";
+import { withPoolPorts } from "../unit/server/engine/files/real_pool.ts";
+import { createFixture, type Fixture } from "./app_fixture.ts";
+import { logInto } from "./test_logs.ts";
+
+/** The key of the node's settings. */
+export const rootKey: AccessKey = { id: "root", secret: "root secret" };
+
+interface Sent {
+  readonly method?: string;
+  readonly headers?: Readonly<Record<string, string>>;
+  readonly body?: string;
+}
+
+export interface S3Server extends Pick<Fixture, "ask"> {
+  readonly endpoint: string;
+  readonly ports: ExpiryPorts;
+  /** A client with the root key. */
+  readonly s3: S3Client;
+  clientOf(key: AccessKey): S3Client;
+  /** Asks the API with the admin token. */
+  // deno-lint-ignore no-explicit-any
+  api(request: string, body?: object): Promise<{ status: number; json: any }>;
+  /** Sends a request as it is, with any Host. */
+  raw(target: string, sent?: Sent): Promise<{ status: number; headers: Headers; text: string }>;
+  readonly state: { isInStep: boolean; poolKeys: Uint8Array[] };
+}
+
+/** Runs a test on an empty pool. Its domains are `s3.test` and `site.test`. */
+export function withS3Server(use: (server: S3Server) => Promise<void>): Promise<void> {
+  return withPoolPorts(Date.now, async (files) => {
+    const state = { isInStep: true, poolKeys: [new Uint8Array(32).fill(1)] };
+    const own = new OwnRecords(createPool({ ...files, isOwn: true }));
+    const ports = { pool: createPool(files), own, now: Date.now };
+    const poolKeys = () => state.poolKeys;
+    const { app, ask } = createFixture({}, { ...ports, rootKey, accessKeys: poolKeys });
+    const domains = { s3Domains: ["s3.test"], siteDomains: ["site.test"] };
+    const hosts = { ...domains, loopback: true, allowHosts: [], token: "t" };
+    const node = {
+      hosts,
+      rootKey,
+      poolKeys,
+      hasMajority: () => true,
+      isInStep: () => state.isInStep,
+    };
+    const http = createHttpServer(async (asked, connection) => await app.fetch(asked, connection), {
+      host: "127.0.0.1",
+      port: 0,
+      log: logInto([]),
+      s3: { domains, answer: createS3Face({ ...ports, ...node }) },
+    });
+    const port = await http.start();
+    const endpoint = `http://127.0.0.1:${port}`;
+    const clients: S3Client[] = [];
+    const clientOf = ({ id: accessKeyId, secret: secretAccessKey }: AccessKey) => {
+      const credentials = { accessKeyId, secretAccessKey };
+      const client = new S3Client({
+        endpoint,
+        forcePathStyle: true,
+        region: "here",
+        credentials,
+        maxAttempts: 1,
+      });
+      clients.push(client);
+      return client;
+    };
+    const api: S3Server["api"] = async (line, body) => {
+      const [method = "", path = ""] = line.split(" ");
+      const headers = { "content-type": "application/json" };
+      const answer = await ask(path, { method, headers, body: body ? JSON.stringify(body) : null });
+      return { status: answer.status, json: JSON.parse(await answer.text() || "null") };
+    };
+    const raw: S3Server["raw"] = (path, sent) => send(endpoint + path, sent);
+    try {
+      const all = { ...ports, catalog: files.catalog };
+      await use({ endpoint, ports: all, s3: clientOf(rootKey), clientOf, api, ask, raw, state });
+    } finally {
+      for (const client of clients) client.destroy();
+      await http.stop();
+    }
+  });
+}
+
+/** Sends a request with any Host. */
+export function send(url: string, { body, ...sent }: Sent = {}): ReturnType<S3Server["raw"]> {
+  return new Promise((resolve, reject) => {
+    const length = body === undefined ? {} : { "content-length": String(Buffer.byteLength(body)) };
+    const options = { ...sent, headers: { ...length, ...sent.headers }, agent: false };
+    request(url, options, async (answer) => {
+      const text = Buffer.concat(await Array.fromAsync(answer)).toString();
+      const headers = new Headers(answer.headers as Record<string, string>);
+      resolve({ status: answer.statusCode ?? 0, headers, text });
+    }).on("error", reject).end(body);
+  });
+}
+
+/** The code of the error that the SDK throws; "none" after a success. */
+export async function codeOf(asked: Promise<unknown>): Promise<string> {
+  try {
+    await asked;
+    return "none";
+  } catch (error) {
+    if (error instanceof S3ServiceException) return error.name;
+    throw error;
+  }
+}

@@ -1,0 +1,44 @@
+// The settings of a bucket in words, for the dashboard and the command line.
+
+import type { BucketView } from "../../shared/api/bucket_answers.ts";
+import { formatCount, formatSize } from "../../shared/base/units.ts";
+
+/** What each level of public access allows. */
+export const publicWords: Readonly<Record<BucketView["public"], string>> = {
+  none: "private",
+  download: "anyone can read",
+  list: "anyone can read and list",
+  upload: "anyone can upload",
+  public: "anyone can read, list, upload and delete",
+  custom: "partly public",
+};
+
+/** The settings that a bucket has, each with its label. The first is always who has access. */
+export function settingRows(
+  bucket: BucketView,
+): readonly (readonly [label: string, value: string])[] {
+  const { versioning, lock, quota, expireDays, expireVersionDays, trashDays, website } = bucket;
+  const days = (count: number) => formatCount(count, "day");
+  const { mode, days: lockDays = 0, years = 0 } = lock?.retention ?? {};
+  const rows: [string, string | null | false][] = [
+    ["access", publicWords[bucket.public]],
+    ["versioning", versioning && (versioning === "Enabled" ? "on" : "suspended")],
+    ["lock", lock && (mode ? `${mode.toLowerCase()} for ${days(lockDays + 365 * years)}` : "on")],
+    ["quota", quota !== null && formatSize(quota)],
+    ["files expire", expireDays !== null && `after ${days(expireDays)}`],
+    ["old versions expire", expireVersionDays !== null && `after ${days(expireVersionDays)}`],
+    ["lifecycle", bucket.otherRules > 0 && formatCount(bucket.otherRules, "rule")],
+    ["trash", trashDays !== null && days(trashDays)],
+    ["CORS", bucket.corsRules > 0 && formatCount(bucket.corsRules, "rule")],
+    [
+      "website",
+      website && website.index + (bucket.public === "none" ? " (not served: private)" : ""),
+    ],
+  ];
+  return rows.flatMap(([label, value]) => value ? [[label, value] as const] : []);
+}
+
+/** The settings of a bucket but for its access, in one line. */
+export function settingsLine(bucket: BucketView): string {
+  return settingRows(bucket).slice(1).map((row) => row.join(" ")).join(", ");
+}
