@@ -35,6 +35,7 @@ const node = {
   tokens: count,
   share,
   roundTripMs: v.nullable(v.number()),
+  via: v.exactOptional(text),
   lastSeenAt: time,
   features: v.exactOptional(texts),
   refused: v.exactOptional(
@@ -92,6 +93,7 @@ export const peerListAnswer = answer(
     role: text,
     address: text,
     protocol: text,
+    via: v.exactOptional(text),
     since: time,
     direction: v.picklist(["inbound", "outbound"]),
     bytesIn: bytes,

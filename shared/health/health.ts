@@ -8,6 +8,7 @@
 import { isEpochAccepted, isPoolAccepted } from "./acceptance.ts";
 import { copyProblems, designProblems, wellSummary } from "./copy_problems.ts";
 import type { PoolFacts } from "./facts.ts";
+import { singleRelays } from "./link_problems.ts";
 import { memberProblems } from "./member_problems.ts";
 import { nodeProblems, ownProblems, unreadyProblems } from "./node_problems.ts";
 import { type HealthReport, type Problem, problem, problemCodes } from "./problem.ts";
@@ -19,7 +20,7 @@ export function healthOf(facts: PoolFacts): HealthReport {
   const pool = surveyOf(facts);
   const room = roomOf(facts);
   const isKnown = facts.settled && facts.roster !== undefined;
-  const design = isKnown ? designProblems(pool) : [];
+  const design = isKnown ? [...designProblems(pool), ...singleRelays(pool)] : [];
   const accepted = isPoolAccepted(facts) ? design : [];
   const found = !isKnown ? [starting(facts)] : [
     ...memberProblems(pool),

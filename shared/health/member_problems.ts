@@ -5,6 +5,7 @@ import { idEnding } from "../base/ids.ts";
 import { capital, listed, percent, sinceText } from "../base/words.ts";
 import { isEpochAccepted } from "./acceptance.ts";
 import type { MemberFacts } from "./facts.ts";
+import { brokenLinks } from "./link_problems.ts";
 import { type NamedNode, type Problem, problem } from "./problem.ts";
 import { forgetCommand, mayForget, namesOf, type Survey, verbFor } from "./survey.ts";
 
@@ -39,7 +40,8 @@ function noQuorum(pool: Survey): Problem {
     action: isRefused
       ? "Upgrade the nodes with the older version. Keep all data."
       : `Start ${verbFor(nodes, ["it", "them"])} again, or repair the network of ` +
-        `${pool.self.name}.${otherwise}`,
+        `${pool.self.name}. If they have new addresses, start ${pool.self.name} once with ` +
+        `\`--join\` and one of those.${otherwise}`,
   });
 }
 
@@ -138,24 +140,5 @@ function expelled(pool: Survey): Problem[] {
         : `Start ${node.name} again, or add another node. To go on without it, run ` +
           "`skyring health --accept`.",
     })
-  );
-}
-
-function brokenLinks({ present }: Survey): Problem[] {
-  const alive = present.filter(({ state }) => state === "alive");
-  const misses = (one: MemberFacts, other: MemberFacts) =>
-    one.report?.unreached?.includes(idEnding(other.id)) === true;
-  const tellers = alive.filter(({ report }) => report?.unreached !== undefined);
-  return tellers.flatMap((one) =>
-    alive.filter((other) => misses(one, other) && (one.name < other.name || !misses(other, one)))
-      .map((other) => {
-        const nodes = one.name < other.name ? [one, other] : [other, one];
-        return problem("link_broken", {
-          nodes,
-          message: `${namesOf(nodes)} cannot reach each other, so requests through them may fail.`,
-          action: "Check the network and the firewalls between the two machines. Until then, " +
-            "use another node.",
-        });
-      })
   );
 }

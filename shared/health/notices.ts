@@ -147,6 +147,7 @@ const poolCodes: ReadonlySet<string> = new Set([
   "few_copies",
   "single_zone",
   "zone_needed",
+  "single_relay",
 ]);
 
 function keyOf({ code, nodes }: Problem): string {

@@ -43,6 +43,7 @@ export const problemKinds = {
   few_copies: { severity: "warning", title: "Few copies" },
   single_zone: { severity: "warning", title: "Copies in one place" },
   zone_needed: { severity: "warning", title: "Depends on one machine" },
+  single_relay: { severity: "warning", title: "One relay" },
   starting: { severity: "info", title: "Starting" },
   node_leaving: { severity: "info", title: "Handing over" },
   handover: { severity: "info", title: "Moving names" },
@@ -115,7 +116,7 @@ export function problem(
 
 /** Whether the problem is how the pool was built, and not something that broke. */
 export function isByDesign(code: string): boolean {
-  return code === "few_copies" || code === "single_zone" || code === "zone_needed";
+  return ["few_copies", "single_zone", "zone_needed", "single_relay"].includes(code);
 }
 
 /** Whether the owner can accept this problem, and keep the pool as it is. */

@@ -10,7 +10,7 @@ import type { Member } from "../ring/roster.ts";
 
 /** What others know of a member, and what it says of itself. */
 export interface MemberFacts
-  extends Pick<NodeSnapshot, "state" | "tokens" | "share" | "roundTripMs" | "lastSeenAt"> {
+  extends Pick<NodeSnapshot, "state" | "tokens" | "share" | "roundTripMs" | "lastSeenAt" | "via"> {
   readonly member: Member;
   readonly profile: Profile | undefined;
   /** Its name from before this start, for as long as it has sent no profile. */

@@ -62,6 +62,10 @@ export const nodeReportShape = v.object({
   )),
   /** Members that answer others, and not this one. */
   unreached: fact(nodes),
+  /** Present while it needs a relay: the members that it reaches so, and those without one. */
+  links: fact(v.object({ relayed: nodes, direct: nodes })),
+  /** Present with --no-relay. */
+  noRelay: fact(v.literal(true)),
   /** Former members without which the registers of this node's waiting slots cannot be read. */
   awaited: fact(v.pipe(
     v.array(v.object({ node, name: v.pipe(v.string(), v.maxLength(128)) })),

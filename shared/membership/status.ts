@@ -45,6 +45,8 @@ export interface NodeSnapshot extends NodeFacts {
   /** Share of all owned slots, copies counted, 0 to 1. */
   readonly share: number;
   readonly roundTripMs: number | null;
+  /** The id of the member that relays between this node and it, if one must. */
+  readonly via?: string;
   /** Time of its last message; 0 if there was none since this node started. */
   readonly lastSeenAt: number;
   /** Set while it runs, but cannot work with this node's program. Its state is `left`. */

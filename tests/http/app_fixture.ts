@@ -163,6 +163,7 @@ export function createFixture(
     }),
     walk: () => Promise.resolve(null),
     holders: (cids) => Promise.resolve(cids.map((cid) => pool.blockMap.has(cid) ? [node.id] : [])),
+    relayedBytes: () => 0,
     peers: () => [{
       id: asNodeId("12D3KooWB"),
       role: "member",

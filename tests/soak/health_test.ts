@@ -135,7 +135,7 @@ Deno.test({
       wrapper: space.wrapper(index),
     });
     try {
-      const flags = ["--secret=health-secret-0123456789"];
+      const flags = ["--secret=health-secret-0123456789", "--no-relay"];
       await withGreenPool({ nodes: 4, flags, place }, async (pool, files) => {
         await space.cut([2], [3]);
         const summary = /^n2 and n3 cannot reach each other/;

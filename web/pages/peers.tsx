@@ -75,6 +75,7 @@ export function PeersPart({ view }: { readonly view: PeersView }) {
 
 function Row({ peer, pool }: { readonly peer: PeerRow; readonly pool: PoolView }) {
   const name = pool.nodes.find((node) => node.id === peer.id)?.name;
+  const relay = pool.nodes.find((node) => node.id === peer.via)?.name;
   const rates = pool.traffic.peers.get(peer.id);
   return (
     <tr>
@@ -85,7 +86,9 @@ function Row({ peer, pool }: { readonly peer: PeerRow; readonly pool: PoolView }
       </td>
       <td class="soft wayof">
         {peer.direction === "inbound" ? "it connected over" : "this node connected over"}{" "}
-        <code title={peer.address}>{wayOf(peer.address)}</code>
+        {relay === undefined
+          ? <code title={peer.address}>{wayOf(peer.address)}</code>
+          : `the relay ${relay}`}
       </td>
       <td class="num">{roundTrip(peer.roundTripMs ?? null)}</td>
       <td class="num">

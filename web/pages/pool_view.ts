@@ -137,6 +137,8 @@ export interface PeerRow {
   readonly id: string;
   readonly role: string;
   readonly address: string;
+  /** The member that relays it. */
+  readonly via?: string;
   readonly direction: "inbound" | "outbound";
   readonly since: number;
   readonly bytesIn: number;

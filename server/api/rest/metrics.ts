@@ -100,7 +100,7 @@ function infoFamily({ nodes }: Services): MetricFamily {
 }
 
 /** Connections by role. Tabs are also counted, since one tab may have two connections. */
-function connectionFamilies({ peers, tabs }: Services): readonly MetricFamily[] {
+function connectionFamilies({ peers, tabs, relayedBytes }: Services): readonly MetricFamily[] {
   const open = peers();
   const samples = (["member", "tab", "stranger"] as const).map((role) => ({
     labels: { role },
@@ -110,6 +110,12 @@ function connectionFamilies({ peers, tabs }: Services): readonly MetricFamily[] 
   const here = new Set(open.filter(({ role }) => role === "tab").map(({ id }) => id)).size;
   return [
     { name: "skyring_connections", help, type: "gauge", samples },
+    {
+      name: "skyring_relayed_bytes_total",
+      help: "Bytes that this node has passed on between other members",
+      type: "counter",
+      samples: [{ labels: {}, value: relayedBytes() }],
+    },
     gauge("skyring_tabs", "Tabs connected to this node", here),
     gauge("skyring_tabs_max", "Tabs that this node lets in at once", tabs.max),
   ];

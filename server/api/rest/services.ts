@@ -131,6 +131,8 @@ export interface Services {
   /** Walks the Chord ring over the network; null before this node has joined it. */
   readonly walk: () => Promise<Walk | null>;
   readonly peers: () => readonly PeerInfo[];
+  /** Bytes that this node has passed on between other members. */
+  readonly relayedBytes: () => number;
   /** What pages that seed need. */
   readonly tabs: TabService;
   readonly workers: WorkerControl;

@@ -42,6 +42,7 @@ const startMsMax = 5_000;
 const subjects: Readonly<Record<string, readonly string[]>> = {
   writing: ["no_quorum", "node_read_only", "handover", "zone_needed"],
   names: ["names_blocked", "handover_stuck", "link_broken"],
+  network: ["single_relay"],
   members: ["node_down", "node_stopped", "node_expelled", "node_leaving", "version_refused"],
   copies: ["blocks_unavailable", "copies_missing", "few_copies", "single_zone", "counting"],
   space: ["pool_full", "disk_full", "node_full", "space_low", "metadata_full", "metadata_low"],
@@ -50,7 +51,7 @@ const subjects: Readonly<Record<string, readonly string[]>> = {
   versions: ["version_differs"],
 } satisfies Record<string, readonly ProblemCode[]>;
 
-const member = fieldsOf(nodeAnswer, ["id", "name", "state", "version", "http", "addresses"]);
+const member = fieldsOf(nodeAnswer, ["id", "name", "state", "version", "http", "addresses", "via"]);
 type Member = v.InferOutput<typeof member>;
 
 /** The verb `doctor`. */
@@ -97,7 +98,9 @@ async function aboutNode(command: Command): Promise<Examined> {
     ...findingsOf(report, items.length),
     ...findingOfVersions(report, items),
     clock,
-    ...await Promise.all(items.filter(({ state }) => state === "alive").map(reach)),
+    ...await Promise.all(
+      items.filter(({ state }) => state === "alive").map((one) => reach(one, items)),
+    ),
   ];
   return { findings, health: report };
 }
@@ -155,8 +158,11 @@ export function judgeClock(
 }
 
 /** Whether this machine reaches the two ports of a member. */
-async function reach(member: Member): Promise<Finding> {
+async function reach(member: Member, members: readonly Member[]): Promise<Finding> {
   const what = `reach ${member.name}`;
+  // Its address is one of another network. Here it may even be that of this machine.
+  const relay = members.find(({ id }) => id === member.via);
+  if (relay !== undefined) return { what, state: "good", found: `through ${relay.name}` };
   const { http } = member;
   const tcp = peerPortOf(member);
   if (!http) {

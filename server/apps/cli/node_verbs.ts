@@ -28,6 +28,7 @@ const nodeSchema = fieldsOf(nodeAnswer, [
   "used",
   "share",
   "roundTripMs",
+  "via",
   "version",
   "refused",
 ]);
@@ -102,7 +103,9 @@ async function nodes(command: Command): Promise<void> {
     "id ends",
     "version",
   ]];
-  for (const node of items.map((item) => readShape(nodeSchema, item))) {
+  const members = items.map((item) => readShape(nodeSchema, item));
+  for (const node of members) {
+    const relay = members.find(({ id }) => id === node.via);
     const isGone = node.state === "dead" || node.state === "left";
     rows.push([
       node.name,
@@ -113,7 +116,7 @@ async function nodes(command: Command): Promise<void> {
       formatSize(node.capacity),
       `${(node.share * 100).toFixed(1)} %`,
       node.roundTripMs === null ? "-" : formatDuration(node.roundTripMs),
-      node.http ?? "-",
+      relay === undefined ? node.http ?? "-" : `through ${relay.name}`,
       idEnding(node.id),
       node.version || "-",
     ]);

@@ -244,10 +244,13 @@ function checkTogether(config: Config): void {
   if ((config.tlsCert === undefined) !== (config.tlsKey === undefined)) {
     throw badUse("Cannot serve HTTPS: tls-cert and tls-key must be given together", "tls-cert");
   }
-  const ports = [config.port, config.p2pPort, config.linePort]
+  const ports = [config.port, config.p2pPort, config.blockPort, config.linePort]
     .filter((port) => port !== undefined && port !== 0);
   if (new Set(ports).size !== ports.length) {
-    throw badUse("Cannot listen: port, p2p-port and line-port must differ", String(ports));
+    throw badUse(
+      "Cannot listen: port, p2p-port, block-port and line-port must differ",
+      String(ports),
+    );
   }
   if (config.edge) {
     throw badUse("Cannot run as edge node: use `deno task edge` for that", "edge");

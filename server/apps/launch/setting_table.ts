@@ -266,6 +266,7 @@ export const settingTable = {
   host: host("host", "address to listen on (default 127.0.0.1: this machine alone)"),
   port: port("port", "HTTP and libp2p over WebSockets (default 8080 or the next free one)"),
   p2pPort: port("p2p-port", "libp2p over TCP (default 10090 or the next free one)"),
+  blockPort: port("block-port", "blocks between nodes, over TLS (default: the system chooses)"),
   linePort: port("line-port", "line protocol (default off)"),
   lineHost: host("line-host", "address for the line protocol (default 127.0.0.1)"),
   lineAuth: toggle("line-auth", "the line protocol also needs AUTH on loopback"),
@@ -358,6 +359,7 @@ export const settingTable = {
   siteDomains: domains("site-domain", "domain below which buckets are served as websites"),
   control: oneOf("control", ["any", "self"], "who may stop, resize or remove this node"),
   noMdns: toggle("no-mdns", "do not look for nodes on the local network"),
+  noRelay: toggle("no-relay", "do not pass on traffic between members, as on a metered line"),
   renew: toggle(
     "renew",
     "if the database is damaged or lost, rebuild it from what is readable or from the others",

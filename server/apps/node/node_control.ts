@@ -1,6 +1,8 @@
 // Connects the parts that run operators' orders: jobs, the control channel, leave, resize, forget,
 // collect, and the check of the clock. They are made with the engines and started after them.
 
+import { isOnlyRelay } from "../../../shared/health/link_problems.ts";
+import type { PoolHealth } from "../../engine/health/pool_health.ts";
 import { SkyringError } from "../../../shared/base/errors.ts";
 import type { Cid, NodeId } from "../../../shared/base/ids.ts";
 import { httpIdleTimeoutMs } from "../../../shared/base/limits.ts";
@@ -30,6 +32,7 @@ import { possibleCapacity } from "./node_disk.ts";
 import type { NodeEngines } from "./node_engines.ts";
 
 export interface NodeControlOptions extends CommonParts {
+  readonly health: PoolHealth;
   readonly engines: NodeEngines;
   readonly events: EventHub;
   readonly nodes: () => readonly NodeSnapshot[];
@@ -59,12 +62,11 @@ const jobPollMs = 1_000;
 /** The control of a node, not started. @throws {SkyringError} corrupt */
 export function makeControl(options: NodeControlOptions): NodeControl {
   const { seat, network: { self, host, consensus }, engines, log, events } = options;
-  const now = Date.now;
   const jobs = new Jobs({
     database: options.disk.database,
     node: self,
     name: seat.name,
-    now,
+    now: Date.now,
     onChange: (job) => changed(job),
     onFailed: ({ id, what }, error) => log.warn("job_failed", { id, what, error }),
   });
@@ -76,7 +78,7 @@ export function makeControl(options: NodeControlOptions): NodeControl {
     channel,
     name: seat.name,
     open: options.config.control === "any",
-    now,
+    now: Date.now,
     look,
     obey: (order) => local.obey(order),
     jobs: () => jobs.list(),
@@ -89,6 +91,7 @@ export function makeControl(options: NodeControlOptions): NodeControl {
     name: seat.name,
     leave: ports.leave,
     resize: ports.resize,
+    isOnlyRelay: () => isOnlyRelay(options.health.report(), self),
     stop: () => void setTimeout(options.end, answerFirstMs),
   });
   jobs.register("collect", (run) =>

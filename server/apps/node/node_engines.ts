@@ -1,5 +1,6 @@
 // Makes the engines of a node over its disk and network, and the pool that the API uses.
 
+import { dialAddressesOf } from "../../platform/net/http_address.ts";
 import type { Cid } from "../../../shared/base/ids.ts";
 import type { BlockStore } from "../../../shared/blocks/block_store.ts";
 import { contentKinds } from "../../../shared/replication/contents.ts";
@@ -150,7 +151,7 @@ function makeMesh(options: EngineParts): Mesh {
     log,
     join: seat.join,
     members: () => (netmap.roster()?.members ?? []).map(({ id }) => id).filter((id) => id !== self),
-    addressesOf: (id) => netmap.profileOf(id)?.addresses ?? [],
+    addressesOf: (id) => dialAddressesOf(netmap.profileOf(id) ?? { http: null, addresses: [] }),
     toMeet: () => consensus.status().toMeet,
     find: (id, signal) => host.providers.findPeer(id, signal),
   });

@@ -78,6 +78,7 @@ export function makeApp(options: NodeFacesOptions): App {
     walk: () => engines.chord.walk(),
     fingers: (node) => engines.chord.fingersOf(asNodeId(node)),
     peers: () => network.host.peers(),
+    relayedBytes: () => network.host.relayedBytes(),
     tabs: makeTabService(network.host, {
       store: engines.store,
       exchange: engines.exchange,

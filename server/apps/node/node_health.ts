@@ -1,5 +1,8 @@
 // Connects the health report and --notify with the parts of a node that know the facts.
 
+import { idEnding } from "../../../shared/base/ids.ts";
+import { type NodeReport, reportedNodesMax } from "../../../shared/membership/node_report.ts";
+import type { PeerInfo } from "../../platform/net/network.ts";
 import { Notifier } from "../../engine/health/notifier.ts";
 import { HealthWatch, type PoolHealth } from "../../engine/health/pool_health.ts";
 import { postNotice } from "../../engine/health/webhook.ts";
@@ -33,7 +36,7 @@ export function makeHealth(parts: HealthParts): NodeHealth {
     replicas: config.replicas,
     file: network.healthFile,
     history: () => network.consensus.history(),
-    isCut: network.reach.isCut,
+    isCut: (id) => network.reach.isCut(id) || !network.host.streams.reachable(id),
     onNotSaved: (error) => log.warn("health_not_saved", { error }),
     own: () => ({
       settled: settled ||= copiesKnown({ ...view, now: Date.now }),
@@ -45,6 +48,10 @@ export function makeHealth(parts: HealthParts): NodeHealth {
   });
   const notifier = makeNotifier(parts, watch);
   report.add(() => watch.ownReport());
+  report.add(() => ({
+    links: linksOf(network.host.peers()),
+    noRelay: config.noRelay || undefined,
+  }));
   report.add(() => ({ metadataMax: Math.floor(engines.store.use().metadataBytesMax) }));
   if (notifier !== undefined) report.add(() => notifier.ownReport());
   return {
@@ -55,6 +62,17 @@ export function makeHealth(parts: HealthParts): NodeHealth {
       notifier?.start();
     },
   };
+}
+
+/** How this node reaches the members, if it needs a relay for any. */
+function linksOf(peers: readonly PeerInfo[]): NodeReport["links"] {
+  const members = peers.filter(({ role }) => role === "member");
+  if (members.every(({ via }) => via === undefined)) return undefined;
+  const direct = new Set(members.filter(({ via }) => via === undefined).map(({ id }) => id));
+  const relayed = new Set(members.map(({ id }) => id).filter((id) => !direct.has(id)));
+  const some = (ids: ReadonlySet<string>) =>
+    [...ids].sort().slice(0, reportedNodesMax).map((id) => idEnding(id));
+  return relayed.size === 0 ? undefined : { relayed: some(relayed), direct: some(direct) };
 }
 
 function makeNotifier(

@@ -6,7 +6,7 @@ import type { NodeId } from "../../../shared/base/ids.ts";
 import { version } from "../../../shared/base/version.ts";
 import type { Prng } from "../../../shared/base/prng.ts";
 import { needing, ownSpeech, type Speaks } from "../../../shared/peer/speech.ts";
-import type { Config } from "../launch/config.ts";
+import { type Config, publicUrlOf } from "../launch/config.ts";
 import { tlsOf } from "../launch/process_config.ts";
 import { createStartMarks } from "../../engine/consensus/start_marks.ts";
 import {
@@ -30,6 +30,7 @@ import type { S3Handler } from "../../api/http/raw_request.ts";
 import { asS3Error, errorAnswer } from "../../api/s3/s3_answers.ts";
 import { createHttpServer, type HttpServer } from "../../api/http/server.ts";
 import type { Log } from "../../platform/work/log.ts";
+import { urlAddress } from "../../platform/net/address.ts";
 import { accessKeysOf, deriveGroupKeys, shareKeyOf } from "../../platform/net/group_keys.ts";
 import { createHost, type Host } from "../../platform/net/host.ts";
 import { swimChannelLimits, SwimDriver } from "../../engine/membership/swim_driver.ts";
@@ -221,7 +222,11 @@ async function makeHost(
     marks: createStartMarks(database, (error) => log.warn("start_mark_failed", { error })),
     speech: () => needing(speaks ?? ownSpeech, markedFeatures(database)),
     listen: [listenAddress(config.host, seat.p2pPort)],
-    announce: config.advertise.filter((address) => address.startsWith("/")),
+    // Members dial the first URL because it is in the profile.
+    announce: config.advertise.filter((address) => address !== publicUrlOf(config))
+      .map((address) => address.startsWith("/") ? address : urlAddress(address) ?? address),
+    blockPort: config.blockPort,
+    noRelay: config.noRelay,
     upgrade: {
       server: http.node,
       allows: (headers) =>

@@ -79,6 +79,10 @@ export async function takeSeat(config: Config, now: () => number): Promise<Seat>
     };
     await lock.publish(info);
     const port = choosePort("port", config.port, { host: config.host, from: defaultPort + index });
+    // It opens only with the first block, so this is the moment to say that it is taken.
+    if (config.blockPort) {
+      choosePort("block-port", config.blockPort, { host: config.host, from: 0 });
+    }
     return {
       name,
       lock,

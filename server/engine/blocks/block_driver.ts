@@ -33,6 +33,7 @@ import { Semaphore } from "../../platform/work/semaphore.ts";
 import { createPeerLinks, type PeerLinks } from "../../platform/net/peer_links.ts";
 import type { BufferPool } from "./buffer_pool.ts";
 import { startNodeHash } from "./block_hash.ts";
+import { LineQueue, type QueuedBlock } from "./line_queue.ts";
 import type { StreamPort } from "../../platform/net/stream_port.ts";
 import { within } from "../../platform/work/until_aborted.ts";
 
@@ -73,6 +74,8 @@ export class BlockDriver implements BlockExchange, TabExchange {
   readonly #options: BlockDriverOptions;
   readonly #links: PeerLinks<BlockAsker>;
   readonly #ratings = new Map<NodeId, PeerRating>();
+  /** By the peer at their other end, which may be a relay to several. */
+  readonly #lines = new Map<NodeId, { readonly up: LineQueue; readonly down: LineQueue }>();
   readonly #servers = new Set<Link>();
   /** Connected tabs, and how fast each may ask over all its streams. */
   readonly #tabs = new Map<NodeId, AskPace>();
@@ -102,6 +105,7 @@ export class BlockDriver implements BlockExchange, TabExchange {
     options.streams.onPeer((event) => {
       if (event.kind === "gone") {
         this.#ratings.delete(event.id);
+        this.#lines.delete(event.id);
         this.#tabs.delete(event.id);
       } else if (event.kind === "admitted" && event.role === "tab") {
         const pace = { perSecond: tabAsksPerSecond, burst: tabAsksBurst, now: performance.now() };
@@ -131,9 +135,8 @@ export class BlockDriver implements BlockExchange, TabExchange {
     const askedMs = performance.now();
     let firstByteMs: number | undefined;
     const onFirstByte = () => firstByteMs ??= performance.now();
-    const answer = await withLink(
-      this.#links,
-      { peer, timeoutMs: ask.timeoutMs },
+    const answer = await this.#move(
+      { peer, timeoutMs: ask.timeoutMs, signal: ask.signal },
       (link, timeoutMs) => link.want(cid, { timeoutMs, signal: ask.signal, onFirstByte }),
     );
     const endMs = performance.now();
@@ -151,9 +154,8 @@ export class BlockDriver implements BlockExchange, TabExchange {
     block: Parameters<BlockExchange["put"]>[1],
     ask: ExchangeOptions,
   ): Promise<OfferOutcome> {
-    const answer = await withLink(
-      this.#links,
-      { peer, timeoutMs: ask.timeoutMs },
+    const answer = await this.#move(
+      { peer, timeoutMs: ask.timeoutMs, signal: ask.signal, bytes: block.bytes.length },
       (link, timeoutMs) => link.put(block, { timeoutMs, signal: ask.signal }),
     );
     return offerOutcome(answer);
@@ -194,6 +196,22 @@ export class BlockDriver implements BlockExchange, TabExchange {
   stop(): void {
     this.#links.stop();
     for (const link of [...this.#servers]) link.close("stopping");
+  }
+
+  /** Sends or fetches a block, within the window of the line to a member on another machine. */
+  #move(
+    block: QueuedBlock,
+    use: (link: BlockAsker, timeoutMs: number) => Promise<Answer>,
+  ): Promise<Answer> {
+    const { peer } = block;
+    const move = (timeoutMs: number) => withLink(this.#links, { peer, timeoutMs }, use);
+    const hop = this.#tabs.has(peer) ? undefined : this.#options.streams.firstHop?.(peer);
+    if (hop === undefined) return move(block.timeoutMs);
+    const line = this.#lines.get(hop) ?? { up: new LineQueue(), down: new LineQueue() };
+    this.#lines.set(hop, line);
+    // The link opens first, so that its handshake does not count as a slow line.
+    const queue = block.bytes === undefined ? line.down : line.up;
+    return withLink(this.#links, block, (_, timeoutMs) => queue.run({ ...block, timeoutMs }, move));
   }
 
   #serve(stream: ByteStream, caller: Caller): void {

@@ -28,12 +28,17 @@ export interface MeshOptions {
 
 const everyMs = 2_000;
 const dialTimeoutMs = 5_000;
+/** Steps without a connection before the log gives advice. Other machines may still start. */
+const aloneSteps = 5;
+const aloneAdvice = "No other node of the pool answers. If they run and have new addresses, " +
+  "start this node once with --join and the address of one of them.";
 
 /** The loop that keeps the connections. */
 export class Mesh {
   readonly #options: MeshOptions;
   readonly #known: Map<NodeId, readonly string[]>;
   readonly #kept = new Map<NodeId, string>();
+  #stepsAlone = 0;
   #wake: () => void = () => undefined;
 
   constructor(options: MeshOptions) {
@@ -69,6 +74,10 @@ export class Mesh {
       this.#options.network.forget(id);
     }
     const connected = this.#options.network.connected();
+    this.#stepsAlone = connected.length === 0 && members.length > 0 ? this.#stepsAlone + 1 : 0;
+    if (this.#stepsAlone === aloneSteps) {
+      this.#options.log.warn("mesh.alone", { advice: aloneAdvice });
+    }
     if (connected.length === 0) await this.#joinSome(signal);
     const strangers = this.#options.toMeet().filter((id) => !connected.includes(id));
     await Promise.all(strangers.map((id) => this.#meet(id, signal)));

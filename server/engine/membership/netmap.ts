@@ -83,7 +83,7 @@ export interface NetmapOptions {
   /** Whether a member does not answer this node, whatever others hear. */
   readonly isCut?: (id: NodeId) => boolean;
   /** The addresses at which members are connected now; a member's HTTP port may be there, too. */
-  readonly peers?: () => readonly Pick<PeerInfo, "id" | "address">[];
+  readonly peers?: () => readonly Pick<PeerInfo, "id" | "address" | "via">[];
   /** Milliseconds since the epoch, for people. */
   readonly wallNow: () => number;
   /** Milliseconds that never go back, for durations. */
@@ -215,7 +215,7 @@ function rowsOf(
     readonly keptName?: NetmapOptions["keptName"];
     readonly clashWith?: NetmapOptions["clashWith"];
     readonly placed: Placement;
-    readonly peers: readonly Pick<PeerInfo, "id" | "address">[];
+    readonly peers: readonly Pick<PeerInfo, "id" | "address" | "via">[];
     readonly wallNow: number;
     readonly shown: (id: NodeId, state: Liveness) => Liveness;
   },
@@ -229,10 +229,12 @@ function rowsOf(
     const state = own ? "alive" : shown(member.id, seen?.state ?? "alive");
     const lastWord = state === "alive" ? undefined : goodbyes.lastWord(member.id);
     const profile = own ? liveness.ownProfile() : seen?.facts ?? lastWord;
-    const reached = hostsOf(
-      peers.filter(({ id }) => id === member.id).map(({ address }) => address),
-    );
+    const open = peers.filter(({ id }) => id === member.id);
+    const direct = open.filter(({ via }) => via === undefined);
+    const reached = hostsOf(direct.map(({ address }) => address));
+    const via = direct.length === 0 ? open[0]?.via : undefined;
     return netmapRow({
+      ...(via === undefined ? {} : { via }),
       member,
       keptName: view.keptName?.(member.id),
       clash: state === "left" ? view.clashWith?.(member.id) : undefined,

@@ -7,6 +7,7 @@ import { isGlobalUnicastIp, isPrivateIp } from "@libp2p/utils";
 import { multiaddr } from "@multiformats/multiaddr";
 import type { Component, Multiaddr } from "@multiformats/multiaddr";
 import { SkyringError } from "../../../shared/base/errors.ts";
+import { asNodeId, type NodeId } from "../../../shared/base/ids.ts";
 
 const hosts = new Set(["ip4", "ip6", "dns", "dns4", "dns6"]);
 /** Reserved ranges that the library counts as global: documentation, benchmarks, translation. */
@@ -87,7 +88,8 @@ export function parseDialTarget(text: string): Multiaddr {
   return address;
 }
 
-function urlAddress(text: string): string | undefined {
+/** The WebSocket multiaddr of a node's URL. */
+export function urlAddress(text: string): string | undefined {
   if (!URL.canParse(text)) return undefined;
   const url = new URL(text);
   const secure = url.protocol === "https:";
@@ -112,7 +114,7 @@ export function socketMultiaddr(ip: string, port: number): Multiaddr | undefined
 /** Whether an address is always this machine: 127.0.0.0/8, ::1, and the name localhost. */
 export function isLoopbackAddress(address: Multiaddr): boolean {
   const host = address.getComponents()[0];
-  if (host?.value === undefined) return false;
+  if (host?.value === undefined || relayOf(address) !== undefined) return false;
   const value = host.value.toLowerCase();
   if (host.name === "ip4") return value.startsWith("127.");
   if (host.name === "ip6") return value === "::1" || value.startsWith("::ffff:127.");
@@ -134,7 +136,7 @@ export function isStrangersAddress(address: Multiaddr): boolean {
   return parts.host.name === "ip6" && isGlobalUnicastIp(value);
 }
 
-/** Sorts addresses for dialling: TCP before WebSockets, loopback before the rest. */
+/** Sorts addresses for dialling: TCP before WebSockets, loopback before the rest, relays last. */
 export function dialOrder(left: Multiaddr, right: Multiaddr): -1 | 0 | 1 {
   const difference = dialCost(left) - dialCost(right);
   return difference === 0 ? 0 : difference < 0 ? -1 : 1;
@@ -146,7 +148,15 @@ export function isPlainTcp(address: Multiaddr): boolean {
 }
 
 function dialCost(address: Multiaddr): number {
+  if (relayOf(address) !== undefined) return 4;
   return (isPlainTcp(address) ? 0 : 2) + (isLoopbackAddress(address) ? 0 : 1);
+}
+
+/** The member through which a relayed connection goes; undefined for a direct one. */
+export function relayOf(address: Multiaddr): NodeId | undefined {
+  const parts = address.getComponents();
+  const at = parts.findIndex(({ name }) => name === "p2p-circuit");
+  return at < 0 ? undefined : asNodeId(parts[at - 1]?.value ?? "");
 }
 
 /** The peer id at the end of an address, if there is one. */

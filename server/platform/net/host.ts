@@ -14,8 +14,8 @@ import {
   addressPeerId,
   dialableAddress,
   isLoopbackAddress,
-  isPlainTcp,
   parseDialTarget,
+  relayOf,
 } from "./address.ts";
 import { Admission, type AdmissionOptions } from "./admission.ts";
 import { createChannel, type OwnedChannel } from "./channel.ts";
@@ -33,11 +33,13 @@ import {
   type Libp2pOptions,
   type SkyringLibp2p,
 } from "./libp2p_node.ts";
+import { dialMember, isWellConnected, type MemberDialPorts } from "./member_dial.ts";
 import type { ChannelLimits, Network, PeerEvent, PeerInfo } from "./network.ts";
 import { ownAddresses } from "./own_addresses.ts";
 import { PeerStreams } from "./peer_streams.ts";
 import { createPeerTurns } from "./peer_turns.ts";
 import { createProviders, type Providers } from "./providers.ts";
+import { Relay, type RelayOptions } from "./relay.ts";
 import { createStartProofs, type StartProofs } from "./start_proofs.ts";
 import type { SelfSighting } from "./self_watch.ts";
 import { createQuestionDoor } from "./stranger_questions.ts";
@@ -48,12 +50,15 @@ import type { UpgradePort } from "./upgrade_listener.ts";
 export interface HostOptions
   extends
     Pick<Libp2pOptions, "privateKey" | "bootId" | "listen" | "announce" | "profile">,
+    Omit<RelayOptions, "admission">,
     Pick<AdmissionOptions, "group" | "public" | "ticket" | "speech" | "marks"> {
   /** Newest first. If empty, only this machine can connect. */
   readonly secrets: readonly string[];
   /** The HTTP server that accepts WebSocket peers on `/`. */
   readonly upgrade?: UpgradePort;
   readonly mdns: boolean;
+  /** The port for TLS streams; by default the system chooses it. */
+  readonly blockPort?: number | undefined;
   /** The number of this start. */
   readonly starts?: number;
   readonly now?: () => number;
@@ -84,6 +89,7 @@ export class Host implements Network {
   readonly #keys: GroupKeys;
   readonly #admission: Admission;
   readonly #streams: PeerStreams;
+  readonly #relay: Relay;
   readonly #keeper: ReturnType<typeof createKeepPeers>;
   readonly #channels = new Map<string, OwnedChannel>();
   readonly #turns = createPeerTurns(() => performance.now());
@@ -120,10 +126,20 @@ export class Host implements Network {
       onEvent: (event) => this.#announce(event),
     });
     this.#streams = new PeerStreams({ ...options, admission: this.#admission });
+    this.#relay = new Relay({ ...options, admission: this.#admission });
+    const dialling: MemberDialPorts = {
+      isLoopback,
+      connectionsOf: (id) => this.#admission.connectionsOf(id),
+      // Without a secret only this machine is admitted, and a relayed peer may be anywhere.
+      relays: () => keys.proofs.length === 0 ? [] : this.#relay.candidates(),
+      dial: (addresses, how) => this.#connect(addresses, how),
+      dialBeside: (address, signal) =>
+        this.#connect([address], { label: `${address}`, signal, beside: { address, signal } }),
+    };
     this.#keeper = createKeepPeers({
       self: this.self,
-      dial: (id, addresses, signal) => this.#dialPeer(id, addresses, signal),
-      isConnected: (id, addresses) => this.#isWellConnected(id, addresses),
+      dial: (id, addresses, signal) => dialMember(dialling, { id, addresses, signal }),
+      isConnected: (id, addresses) => isWellConnected(dialling, { id, addresses }),
       admission: this.#admission,
       find: async (id, signal) => {
         const found = await this.providers.findPeer(id, signal);
@@ -179,21 +195,28 @@ export class Host implements Network {
       mayAccept: this.#policy.allows,
       bootId: this.#options.bootId,
       handshakes,
+      relay: this.#relay,
       onSelf: (sighting) => this.#onSelf(sighting),
     });
     await this.#admission.attach(node);
     await this.#streams.attach(node);
     forgetStrangers(node, this.#members);
     node.addEventListener("connection:open", ({ detail }) => {
-      void this.#admission.settled(detail).then(() => handshakes.settled(detail));
+      void this.#admission.settled(detail).then(() => {
+        handshakes.settled(detail);
+        this.#relay.update(detail);
+      });
     });
+    node.addEventListener("connection:close", ({ detail }) => this.#relay.update(detail));
     await node.start();
+    node.services.inner.confirmAddresses();
     this.#node = node;
     this.gossip.attach(node);
     return node.getMultiaddrs().map((address) => address.toString());
   }
 
   addresses(): readonly string[] {
+    this.#node?.services.inner.confirmAddresses(); // the machine may have got another one
     const own = this.#node?.getMultiaddrs().map((address) => address.toString()) ?? [];
     return ownAddresses(own, { announced: this.#options.announce, listen: this.#options.listen });
   }
@@ -234,8 +257,10 @@ export class Host implements Network {
       const standing = this.#admission.standing(connection);
       if (standing.kind !== "admitted" && standing.kind !== "stranger") return [];
       const id = asNodeId(connection.remotePeer.toString());
+      const via = relayOf(connection.remoteAddr);
       return [{
         id,
+        ...(via === undefined ? {} : { via }),
         role: standing.kind === "admitted" ? standing.role : "stranger",
         address: connection.remoteAddr.toString(),
         direction: connection.direction,
@@ -271,6 +296,11 @@ export class Host implements Network {
     this.#admission.dismissUnfit();
   }
 
+  /** Bytes that this node has passed on between other members since its start. */
+  relayedBytes(): number {
+    return this.#relay.bytes;
+  }
+
   /** Connections refused since the start, by reason. */
   refusals(): ReadonlyMap<RefusalReason, number> {
     return this.#admission.refusals();
@@ -283,6 +313,7 @@ export class Host implements Network {
     await this.#node?.stop();
     await this.#streams.stop();
     this.#admission.stop();
+    this.#relay.stop();
   }
 
   #announce(event: PeerEvent): void {
@@ -321,31 +352,6 @@ export class Host implements Network {
     for (const listener of this.#discoveries) listener({ id, addresses });
   }
 
-  async #dialPeer(id: NodeId, addresses: readonly string[], signal: AbortSignal): Promise<void> {
-    const usable = addresses.flatMap((text) => {
-      const address = dialableAddress(text);
-      if (address === undefined) return [];
-      const named = addressPeerId(address);
-      if (named !== undefined && named !== id) return [];
-      return [named === undefined ? address.encapsulate(`/p2p/${id}`) : address];
-    });
-    const reached = this.#admission.connectionsOf(id).length > 0;
-    const better = reached ? usable.filter(isPlainTcp) : usable;
-    if (better.length === 0) throw unreachable(id, "no allowed address");
-    await this.#connect(better, { label: id, signal, force: reached });
-  }
-
-  /** A node that joined by a URL uses WebSockets. TCP is faster, so it is dialled too. */
-  #isWellConnected(id: NodeId, addresses: readonly string[]): boolean {
-    const open = this.#admission.connectionsOf(id);
-    if (open.length === 0) return false;
-    if (open.some(({ remoteAddr }) => isPlainTcp(remoteAddr))) return true;
-    return !addresses.some((text) => {
-      const address = dialableAddress(text);
-      return address !== undefined && isPlainTcp(address);
-    });
-  }
-
   /** Dials, then waits until the peer is admitted. @throws unreachable, not_admitted */
   async #connect(
     addresses: Multiaddr[],
@@ -354,6 +360,8 @@ export class Host implements Network {
       readonly signal: AbortSignal | undefined;
       /** Dials even if a connection is open. */
       readonly force?: boolean;
+      /** Dials this address at once, even while another dial of the peer runs. */
+      readonly beside?: { readonly address: Multiaddr; readonly signal: AbortSignal };
     },
   ): Promise<NodeId> {
     const node = this.#node;
@@ -361,7 +369,10 @@ export class Host implements Network {
     const refused = addresses.find((address) => !this.#policy.allows(address));
     if (refused !== undefined) throw notAdmitted(options.label, "not_loopback");
     const how = { ...signalOption(options.signal), force: options.force ?? false };
-    const connection = await this.#policy.naming(addresses, () => node.dial(addresses, how))
+    const { beside } = options;
+    const dial = () =>
+      beside ? node.services.inner.dial(beside.address, beside.signal) : node.dial(addresses, how);
+    const connection = await this.#policy.naming(addresses, dial)
       .catch((error) => {
         throw unreachable(options.label, messageOf(error), error);
       });

@@ -2,6 +2,7 @@
 // node's multiaddrs list it for each address of its machine. An address that an operator chose
 // (--advertise) is not among them, and is never replaced.
 
+import { urlAddress } from "./address.ts";
 import { isLoopback } from "./loopback.ts";
 
 /** A node's HTTP base URL and its multiaddrs. */
@@ -43,6 +44,15 @@ export function httpFrom(machine: readonly string[], place: HttpPlace): string {
   const isHere = URL.canParse(place.http) &&
     hostsOf(machine).includes(new URL(place.http).hostname.replace(/^\[|\]$/g, ""));
   return isHere ? httpAt(place, ["127.0.0.1", "::1"]) : place.http;
+}
+
+/** Where peers dial a node: at the URL that its operator chose, then at its multiaddrs. */
+export function dialAddressesOf(
+  { http, addresses }: { readonly http: string | null; readonly addresses: readonly string[] },
+): readonly string[] {
+  const chosen = http === null ? undefined : urlAddress(http);
+  if (chosen === undefined || hostsOf([chosen]).some(isLoopback)) return addresses;
+  return addresses.some((own) => own.startsWith(chosen)) ? addresses : [chosen, ...addresses];
 }
 
 /** Whether a `Host` header names the node's HTTP port. @throws never */

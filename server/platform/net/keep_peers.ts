@@ -93,6 +93,11 @@ export function createKeepPeers(options: {
     await options.dial(id, found, stopping.signal).catch(() => undefined); // as above
   }
 
+  /** A new member may relay to those that have not been reached for long. */
+  function hurry(): void {
+    for (const [id, { failures }] of kept) if (failures > findEvery) schedule(id, backOff(2));
+  }
+
   return {
     keep(id, addresses) {
       if (id === options.self) return;
@@ -116,6 +121,7 @@ export function createKeepPeers(options: {
         addresses.some((address) => address.split("/")[2] === ip)
       ),
     onEvent(event) {
+      if (event.kind === "admitted" && event.role === "member") return hurry();
       if (event.kind !== "gone") return;
       const peer = kept.get(event.id);
       if (peer === undefined) return;

@@ -4,7 +4,7 @@
 
 import { gossipsub } from "@libp2p/gossipsub";
 import { identify } from "@libp2p/identify";
-import type { PeerDiscovery, PrivateKey, StreamMuxerFactory } from "@libp2p/interface";
+import type { Connection, PeerDiscovery, PrivateKey, StreamMuxerFactory } from "@libp2p/interface";
 import { kadDHT, passthroughMapper } from "@libp2p/kad-dht";
 import { noise } from "@libp2p/noise";
 import { ping } from "@libp2p/ping";
@@ -37,6 +37,7 @@ import { lanDiscovery } from "./lan_discovery.ts";
 import { loopbackDiscovery } from "./loopback_discovery.ts";
 import { patchedEncrypter } from "./patched_encrypter.ts";
 import { createProviderRecords } from "./provider_records.ts";
+import type { Relay } from "./relay.ts";
 import { type SelfSighting, watchedEncrypter } from "./self_watch.ts";
 import type { UpgradePort } from "./upgrade_listener.ts";
 import { websocketTransport } from "./websocket_transport.ts";
@@ -68,6 +69,7 @@ export interface Libp2pOptions {
   /** Eight random bytes as hex; they identify this start. */
   readonly bootId: string;
   readonly handshakes: HandshakePlaces;
+  readonly relay: Pick<Relay, "service" | "transport">;
   readonly holds: (cid: Cid) => boolean;
   readonly isMember: (peer: string) => boolean;
   readonly onSelf: (sighting: SelfSighting) => void;
@@ -93,6 +95,7 @@ export async function createNode(options: Libp2pOptions) {
     transports: [
       (components) => handshakes.guard(tcpTransport(components)),
       (components) => handshakes.guard(websocketTransport(options.upgrade)(components)),
+      options.relay.transport,
     ],
     connectionEncrypters: [(components) =>
       watchedEncrypter(patchedEncrypter(noise()(components)), {
@@ -127,6 +130,8 @@ export async function createNode(options: Libp2pOptions) {
     services: {
       identify: identify({ maxInboundStreams: 2, maxOutboundStreams: 2 }),
       ping: ping({ maxInboundStreams: 4, maxOutboundStreams: 4 }),
+      relay: options.relay.service,
+      inner: innerParts,
       gossip: (components: GossipComponents) =>
         gossipService(gatedComponents(components, options.gossipGate)),
       dht: (components: DhtComponents) =>
@@ -135,6 +140,24 @@ export async function createNode(options: Libp2pOptions) {
         })),
     },
   });
+}
+
+/** What libp2p offers only to its services. */
+function innerParts(components: Parameters<Relay["transport"]>[0]) {
+  return {
+    /** Dials at once, beside the queue of dials and its gater. */
+    dial: (address: Multiaddr, signal: AbortSignal): Promise<Connection> =>
+      components.transportManager.dial(address, { signal }),
+    /** libp2p hides its public addresses until AutoNAT confirms them, which does not run here. */
+    confirmAddresses(): void {
+      const { addressManager } = components;
+      for (const { multiaddr, type, verified } of addressManager.getAddressesWithMetadata()) {
+        if (type === "transport" && !verified) {
+          addressManager.confirmObservedAddr(multiaddr, { type });
+        }
+      }
+    },
+  };
 }
 
 /** The node with its services. */

@@ -50,6 +50,8 @@ export interface PeerInfo {
   readonly id: NodeId;
   readonly role: PeerRole | "stranger";
   readonly address: string;
+  /** The member that relays it; absent for a direct connection. */
+  readonly via?: NodeId;
   readonly direction: "inbound" | "outbound";
   readonly since: number;
   readonly bytesIn: number;

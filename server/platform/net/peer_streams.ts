@@ -6,7 +6,7 @@ import { StreamMessageEvent } from "@libp2p/interface";
 import { multiaddr } from "@multiformats/multiaddr";
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { asNodeId, type NodeId } from "../../../shared/base/ids.ts";
-import { hostOf } from "./address.ts";
+import { hostOf, isLoopbackAddress, relayOf } from "./address.ts";
 import type { Admission, ConnectionStanding } from "./admission.ts";
 import type { PeerEvent } from "./network.ts";
 import type { Caller } from "../../../shared/peer/caller.ts";
@@ -34,15 +34,25 @@ export class PeerStreams implements StreamPort {
     readonly public: boolean;
     /** Where this node listens for libp2p. For TLS it takes another port of the first host. */
     readonly listen: readonly string[];
+    /** That port; by default the system chooses it. */
+    readonly blockPort?: number | undefined;
   }) {
     this.#admission = options.admission;
     this.#public = options.public;
     const [address] = options.listen;
-    this.#tls = address === undefined ? undefined : new TlsStreams(hostOf(multiaddr(address)));
+    this.#tls = address === undefined
+      ? undefined
+      : new TlsStreams({ hostname: hostOf(multiaddr(address)), port: options.blockPort ?? 0 });
   }
 
   reachable(peer: NodeId): boolean {
     return this.#connectionTo(peer) !== undefined;
+  }
+
+  firstHop(peer: NodeId): NodeId | undefined {
+    const address = this.#connectionTo(peer)?.remoteAddr;
+    if (address === undefined || isLoopbackAddress(address)) return undefined;
+    return relayOf(address) ?? peer;
   }
 
   route(peer: NodeId, protocol: string): object | undefined {
@@ -118,6 +128,7 @@ export class PeerStreams implements StreamPort {
   }
 
   #usesTls(connection: Connection, protocol: string): boolean {
+    if (relayOf(connection.remoteAddr) !== undefined) return false;
     const entry = this.#accepted.find((each) => each.protocol === protocol);
     return this.#tls !== undefined && entry?.options.overTls === true && this.#isMember(connection);
   }
@@ -187,7 +198,7 @@ const tlsProtocol = (protocol: string) => `${protocol}/tls`;
  * Counts the bytes of a stream by replacing its methods. A `message` listener would take bytes away
  * from the stream's owner, who may listen later.
  */
-function countStream(
+export function countStream(
   stream: ByteStream,
   count: { bytesIn: number; bytesOut: number },
 ): ByteStream {

@@ -19,6 +19,8 @@ export interface AcceptOptions {
 export interface StreamPort {
   /** Whether an admitted connection to the peer is open; if asked for, a stranger's counts too. */
   reachable(peer: NodeId): boolean;
+  /** Where bytes for a peer go first: to its relay, or to itself. Undefined on this machine. */
+  firstHop?(peer: NodeId): NodeId | undefined;
   /** Identifies the present route of streams. It changes when there may be a better one. */
   route?(peer: NodeId, protocol: string): object | undefined;
   /**

@@ -1,5 +1,5 @@
 // Accepts TLS connections from peers that were told to come. Each gets a token for one connection,
-// and sends it first. All other connections are closed. The port is chosen by the system.
+// and sends it first. All other connections are closed.
 
 import { toString } from "uint8arrays/to-string";
 import { handshakesMax } from "../../../shared/base/connection_limits.ts";
@@ -18,6 +18,12 @@ export interface Invitation {
   readonly token: Uint8Array;
 }
 
+/** Where the listener is. With port 0 the system chooses one. */
+export interface DoorPlace {
+  readonly hostname: string;
+  readonly port: number;
+}
+
 interface Open {
   readonly listener: Deno.TlsListener;
   readonly cert: string;
@@ -25,14 +31,14 @@ interface Open {
 
 /** The listener of one node. It opens with the first invitation. */
 export class TlsDoor {
-  readonly #hostname: string;
+  readonly #place: DoorPlace;
   /** Takes the connection that brings this token. */
   readonly #expected = new Map<string, (connection: Deno.Conn) => void>();
   #open: Promise<Open> | undefined;
   #greeting = 0;
 
-  constructor(hostname: string) {
-    this.#hostname = hostname;
+  constructor(place: DoorPlace) {
+    this.#place = place;
   }
 
   /**
@@ -42,7 +48,10 @@ export class TlsDoor {
   async invite(
     signal: AbortSignal,
   ): Promise<{ readonly invitation: Invitation; readonly arrived: Promise<Deno.Conn> }> {
-    const { listener, cert } = await (this.#open ??= this.#listen());
+    const { listener, cert } = await (this.#open ??= this.#listen().catch((error) => {
+      this.#open = undefined; // a port that is taken may become free
+      throw error;
+    }));
     const token = crypto.getRandomValues(new Uint8Array(tokenBytes));
     const key = toString(token, "hex");
     const { promise: arrived, resolve, reject } = Promise.withResolvers<Deno.Conn>();
@@ -58,13 +67,13 @@ export class TlsDoor {
   }
 
   async close(): Promise<void> {
-    const open = await this.#open;
+    const open = await this.#open?.catch(() => undefined); // then nothing listens
     open?.listener[Symbol.dispose]();
   }
 
   async #listen(): Promise<Open> {
     const certificate = await makeCertificate();
-    const listener = Deno.listenTls({ hostname: this.#hostname, port: 0, ...certificate });
+    const listener = Deno.listenTls({ ...this.#place, ...certificate });
     void this.#accept(listener);
     return { listener, cert: certificate.cert };
   }

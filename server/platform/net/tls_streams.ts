@@ -19,7 +19,7 @@ import { KiB } from "../../../shared/base/limits.ts";
 import { createMailbox, type Mailbox } from "../../../shared/peer/mailbox.ts";
 import { hostOf, isPlainTcp } from "./address.ts";
 import { certificateName } from "./certificate.ts";
-import { type Invitation, TlsDoor, tokenBytes } from "./tls_door.ts";
+import { type DoorPlace, type Invitation, TlsDoor, tokenBytes } from "./tls_door.ts";
 import { TlsStream } from "./tls_stream.ts";
 
 const messageBytesMax = 4 * KiB;
@@ -46,9 +46,9 @@ export class TlsStreams {
   readonly #now: () => number;
   readonly #failures = new WeakMap<Connection, Map<string, Failure>>();
 
-  /** @param hostname where this node listens @param now milliseconds from any start */
-  constructor(hostname: string, now = () => performance.now()) {
-    this.#door = new TlsDoor(hostname);
+  /** @param place where this node listens @param now milliseconds from any start */
+  constructor(place: DoorPlace, now = () => performance.now()) {
+    this.#door = new TlsDoor(place);
     this.#now = now;
   }
 

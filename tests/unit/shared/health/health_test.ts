@@ -26,6 +26,19 @@ const wants = { blocks: { held: 0, wanted: 10, surplus: 0 } };
 const expelledDesk = { expelled: [{ ...named("desk"), epoch: 7 }] };
 const codesOf = (facts: PoolFacts) => healthOf(facts).problems.map(({ code }) => code).join(" ");
 
+/** Attic and desk reach each other through home. They also reach the nodes with these reports. */
+function homes(more: Readonly<Record<string, NodeReport | undefined>>): PoolFacts {
+  const others = Object.entries({ home: {}, ...more });
+  const direct = others.map(([name]) => idEnding(named(name).id));
+  const through = (name: string) => ({
+    report: { links: { relayed: [idEnding(named(name).id)], direct } },
+  });
+  const of = Object.fromEntries(others.map(([name, report]) => [name, { report }]));
+  return poolOf([three, ...Object.keys(more)].join(" "), {
+    of: { ...of, attic: through("desk"), desk: through("attic") },
+  });
+}
+
 /** The facts, all codes in their order, and the first message. */
 const table: readonly (readonly [PoolFacts, string, string])[] = [
   [poolOf(three), "", "Every block has 3 copies. Any one node can be off."],
@@ -103,6 +116,10 @@ const table: readonly (readonly [PoolFacts, string, string])[] = [
     "link_broken",
     "attic and desk cannot reach each other",
   ],
+  [homes({}), "single_relay", "home is the only way between attic and desk."],
+  [homes({ cellar: {} }), "", "Every block has 3 copies."],
+  [homes({ cellar: { noRelay: true } }), "single_relay", "home is the only way"],
+  [homes({ cellar: undefined }), "single_relay", "home is the only way"],
   [reports({ diskFull: true }), "disk_full space_low", "The disk of desk is full"],
   [
     reports({ diskFull: true, stoppedWorkers: ["catalog sync"] }),

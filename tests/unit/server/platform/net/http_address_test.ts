@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import {
+  dialAddressesOf,
   httpAt,
   httpForOthers,
   httpFrom,
@@ -40,4 +41,14 @@ Deno.test("isHttpHost() takes each interface of the node with its HTTP port", ()
   assert.ok(hosts.every((host) => isHttpHost({ http, addresses }, host)));
   const others = ["192.168.1.2:80", "192.168.1.3:8080", "evil.example:8080", ""];
   assert.ok(!others.some((host) => isHttpHost({ http, addresses }, host)));
+});
+
+Deno.test("dialAddressesOf() puts an advertised URL before the node's own addresses", () => {
+  const own = ["/ip4/172.17.0.2/tcp/10090/p2p/id", "/ip4/172.17.0.2/tcp/8080/ws/p2p/id"];
+  const added = (http: string | null) => dialAddressesOf({ http, addresses: own }).slice(0, -2);
+  assert.deepEqual(added("http://192.168.1.10:8081"), ["/ip4/192.168.1.10/tcp/8081/ws"]);
+  assert.deepEqual(added("https://files.example.org"), ["/dns/files.example.org/tcp/443/tls/ws"]);
+  for (const http of ["http://172.17.0.2:8080", "http://127.0.0.1:8080", null]) {
+    assert.deepEqual(added(http), []);
+  }
 });

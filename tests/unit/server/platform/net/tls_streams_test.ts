@@ -30,7 +30,7 @@ async function withPeers(
 ): Promise<void> {
   const asker = await makeRawPeer();
   const answerer = await makeRawPeer(undefined, [`/ip4/${loopback}/tcp/0`]);
-  const tls = new TlsStreams(loopback, now);
+  const tls = new TlsStreams({ hostname: loopback, port: 0 }, now);
   try {
     await answerer.handle(protocol, answer);
     const [address] = answerer.getMultiaddrs();
@@ -44,7 +44,7 @@ async function withPeers(
 async function withStream(
   run: (ends: { one: TlsStream; other: TlsStream; connection: Connection }) => Promise<void>,
 ): Promise<void> {
-  const answering = new TlsStreams(loopback);
+  const answering = new TlsStreams({ hostname: loopback, port: 0 });
   const { promise, resolve } = Promise.withResolvers<TlsStream>();
   try {
     await withPeers(
@@ -131,7 +131,7 @@ Deno.test("a TLS stream without any bytes ends by itself", async () => {
 });
 
 Deno.test("TlsStreams.open() leaves a peer to libp2p that cannot be reached or is false", async () => {
-  const door = new TlsDoor(loopback);
+  const door = new TlsDoor({ hostname: loopback, port: 0 });
   const { invitation } = await door.invite(new AbortController().signal);
   const stranger = await makeCertificate();
   const unused = Deno.listen({ hostname: loopback, port: 0 });
@@ -167,7 +167,7 @@ Deno.test("TlsStreams.open() leaves a peer to libp2p that cannot be reached or i
 });
 
 Deno.test("TlsStreams.open() tries again after a wait that grows", async () => {
-  const answering = new TlsStreams(loopback);
+  const answering = new TlsStreams({ hostname: loopback, port: 0 });
   let [now, asked] = [0, 0];
   const open = (connection: Connection, tls: TlsStreams) =>
     tls.open(connection, { protocol, signal: AbortSignal.timeout(10_000) });
@@ -196,7 +196,7 @@ Deno.test("TlsStreams.open() tries again after a wait that grows", async () => {
 });
 
 Deno.test("a peer that offers TLS for one protocol alone gets it for that one", async () => {
-  const answering = new TlsStreams(loopback);
+  const answering = new TlsStreams({ hostname: loopback, port: 0 });
   const answer: Answer = async (talk, connection) => {
     await answering.meet(talk, connection);
   };
@@ -211,7 +211,7 @@ Deno.test("a peer that offers TLS for one protocol alone gets it for that one", 
 });
 
 Deno.test("TlsDoor closes connections without a token and keeps the invited one", async () => {
-  const door = new TlsDoor(loopback);
+  const door = new TlsDoor({ hostname: loopback, port: 0 });
   const over = new AbortController();
   const { invitation, arrived } = await door.invite(over.signal);
   const { port, cert, token } = invitation;

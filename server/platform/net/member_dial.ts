@@ -1,0 +1,138 @@
+// Dials a member in all ways that may reach it, the best first: its addresses, then its WebSocket
+// addresses alone, then through other members.
+//
+// libp2p tries addresses one after the other, TCP first, and waits some seconds at each that
+// swallows packets, as the private addresses of another network do. So a later way does not wait
+// until the one before has failed. The first admitted connection ends all other attempts.
+
+import type { Connection } from "@libp2p/interface";
+import type { Multiaddr } from "@multiformats/multiaddr";
+import type { NodeId } from "../../../shared/base/ids.ts";
+import { waitFor } from "../../../shared/peer/wait.ts";
+import { addressPeerId, dialableAddress, isPlainTcp, relayOf } from "./address.ts";
+import { unreachable } from "./dial_refusal.ts";
+import { addressThrough } from "./relay.ts";
+
+/** How long a way is tried alone. */
+const headStartMs = 1_500;
+/** A relay may come back while the direct dial still waits. */
+const relaysAgainMs = 4_000;
+const attemptMsMax = 10_000;
+const socketsMax = 3;
+
+export interface MemberDialPorts {
+  /** The admitted connections of a peer, the best first. */
+  readonly connectionsOf: (id: NodeId) => readonly Connection[];
+  /** Direct connections to members that may relay, the best first. */
+  readonly relays: () => readonly Connection[];
+  readonly isLoopback: (address: Multiaddr) => boolean;
+  /** Dials through libp2p's queue, which runs one dial for each peer. Resolves after admission. */
+  readonly dial: (
+    addresses: Multiaddr[],
+    how: { readonly label: string; readonly signal: AbortSignal; readonly force: boolean },
+  ) => Promise<unknown>;
+  /** The same for one address, beside that queue. */
+  readonly dialBeside: (address: Multiaddr, signal: AbortSignal) => Promise<unknown>;
+}
+
+/** A member, and the addresses that it has told. */
+export interface DialledMember {
+  readonly id: NodeId;
+  readonly addresses: readonly string[];
+}
+
+/** Whether the present connection is as good as any that these addresses could give. */
+export function isWellConnected(ports: MemberDialPorts, member: DialledMember): boolean {
+  const [best] = ports.connectionsOf(member.id);
+  return best !== undefined && betterThan(best, usableOf(member)).length === 0;
+}
+
+/** Opens a first or a better connection. @throws {SkyringError} unreachable, not_admitted */
+export async function dialMember(
+  ports: MemberDialPorts,
+  { signal: given, ...member }: DialledMember & { readonly signal: AbortSignal },
+): Promise<void> {
+  const { id } = member;
+  const [best] = ports.connectionsOf(id);
+  const addresses = best === undefined ? usableOf(member) : betterThan(best, usableOf(member));
+  if (addresses.length === 0) throw unreachable(id, "no allowed address");
+  const over = new AbortController();
+  const signal = AbortSignal.any([given, over.signal]);
+  const direct = ports.dial(addresses, { label: id, signal, force: best !== undefined });
+  const failed = new AbortController();
+  direct.catch(() => failed.abort());
+  const others = dialOtherwise(ports, { id, addresses, signal, failed: failed.signal });
+  try {
+    await Promise.any([direct, others]);
+  } catch {
+    await direct; // its error says most
+  } finally {
+    over.abort();
+    await Promise.allSettled([direct, others]);
+  }
+}
+
+interface Attempt {
+  readonly id: NodeId;
+  readonly addresses: readonly Multiaddr[];
+  readonly signal: AbortSignal;
+  /** Aborts when the dial of all addresses has failed. */
+  readonly failed: AbortSignal;
+}
+
+async function dialOtherwise(ports: MemberDialPorts, attempt: Attempt): Promise<void> {
+  const { addresses, signal, failed } = attempt;
+  const pause = async (ms: number) => {
+    await waitFor(ms, AbortSignal.any([signal, failed]));
+    signal.throwIfAborted();
+  };
+  await pause(headStartMs);
+  const sockets = failed.aborted
+    ? []
+    : addresses.filter((address) => !isPlainTcp(address) && !ports.isLoopback(address));
+  const relayed = async () => {
+    await pause(sockets.length === 0 ? 0 : headStartMs);
+    while (!await dialThroughRelays(ports, attempt)) {
+      if (failed.aborted) throw unreachable(attempt.id, "no member relays to it");
+      await pause(relaysAgainMs);
+    }
+  };
+  await Promise.any([
+    ...sockets.slice(0, socketsMax).map((address) => ports.dialBeside(address, within(signal))),
+    relayed(),
+  ]);
+}
+
+/** @returns whether it has opened a connection */
+async function dialThroughRelays(ports: MemberDialPorts, attempt: Attempt): Promise<boolean> {
+  const { id, addresses, signal } = attempt;
+  const isHere = addresses.every(ports.isLoopback);
+  for (const relay of ports.relays()) {
+    if (signal.aborted || ports.connectionsOf(id).length > 0) return false;
+    // Another node of this machine reaches nothing on it that this one does not.
+    if (isHere && ports.isLoopback(relay.remoteAddr)) continue;
+    const opening = ports.dialBeside(addressThrough(relay, id), within(signal));
+    if (await opening.then(() => true, () => false)) return true;
+  }
+  return false;
+}
+
+function within(signal: AbortSignal): AbortSignal {
+  return AbortSignal.any([signal, AbortSignal.timeout(attemptMsMax)]);
+}
+
+/** TCP is faster than WebSockets, and both are faster than a relay. */
+function betterThan({ remoteAddr }: Connection, addresses: Multiaddr[]): Multiaddr[] {
+  if (relayOf(remoteAddr) !== undefined) return addresses;
+  return isPlainTcp(remoteAddr) ? [] : addresses.filter(isPlainTcp);
+}
+
+function usableOf({ id, addresses }: DialledMember): Multiaddr[] {
+  return addresses.flatMap((text) => {
+    const address = dialableAddress(text);
+    if (address === undefined) return [];
+    const named = addressPeerId(address);
+    if (named !== undefined && named !== id) return [];
+    return [named === undefined ? address.encapsulate(`/p2p/${id}`) : address];
+  });
+}

@@ -1,0 +1,99 @@
+import assert from "node:assert/strict";
+import { generateKeyPair } from "@libp2p/crypto/keys";
+import { peerIdFromPrivateKey } from "@libp2p/peer-id";
+import { multiaddr } from "@multiformats/multiaddr";
+import { isLoopbackAddress, relayOf } from "../../../../../server/platform/net/address.ts";
+import type { Host } from "../../../../../server/platform/net/host.ts";
+import type { ChannelLimits } from "../../../../../server/platform/net/network.ts";
+import { addressOf, type TestHostOptions, until, withHosts } from "./test_hosts.ts";
+
+type Make = Parameters<Parameters<typeof withHosts>[0]>[0];
+
+const limits: ChannelLimits = {
+  messageBytesMax: 512 * 1024,
+  concurrencyMax: 4,
+  queueMax: 64,
+  roles: ["member"],
+};
+/** Nothing listens there. */
+const closed = ["/ip4/127.0.0.1/tcp/1"];
+
+/** A started member that answers with what it is sent, and takes all peers for other machines. */
+async function member(make: Make, options: TestHostOptions = {}) {
+  // A public node dials no private address that only the DHT has told it.
+  const apart = { public: true, profile: "normal", isLoopback: () => false } as const;
+  const { host } = await make({ secrets: ["s"], ...apart, ...options });
+  const echo = host.channel("echo", limits);
+  echo.handle((_, message) => message);
+  await host.start();
+  return { host, echo };
+}
+
+function waysOf(from: Host, to: Host): readonly string[] {
+  return from.peers().filter(({ id }) => id === to.self).map(({ via }) => via ?? "direct");
+}
+
+Deno.test("members that cannot dial each other meet through one that relays, then directly", () =>
+  withHosts(async (make) => {
+    const [metered, relay] = [await member(make, { noRelay: true }), await member(make)];
+    const [a, b] = [await member(make, { relayRetireMs: 50 }), await member(make)];
+    for (const { host } of [a, b]) {
+      await host.dial(addressOf(metered.host));
+      await host.dial(addressOf(relay.host));
+    }
+    a.host.keep(b.host.self, closed);
+    await until(() => waysOf(b.host, a.host).length > 0, { what: "a relayed connection" });
+    assert.deepEqual(waysOf(b.host, a.host), [relay.host.self]);
+    // More than the library lets through by default.
+    const large = new Uint8Array(300_000).fill(7);
+    assert.deepEqual(await b.echo.request(a.host.self, large, { timeoutMs: 60_000 }), large);
+    assert.ok(relay.host.relayedBytes() > 2 * large.length);
+    assert.equal(metered.host.relayedBytes(), 0);
+    assert.ok([a, b].every(({ host }) => !host.addresses().join().includes("circuit")));
+
+    a.host.keep(b.host.self, b.host.addresses());
+    await until(() => waysOf(a.host, b.host).join() === "direct", { what: "only a direct one" });
+    assert.deepEqual(await a.echo.request(b.host.self, large, { timeoutMs: 60_000 }), large);
+  }));
+
+Deno.test("a member takes the second relay when the first one stops", () =>
+  withHosts(async (make) => {
+    const relays = [await member(make), await member(make)];
+    const [a, b] = [await member(make), await member(make)];
+    for (const { host } of [a, b]) {
+      for (const relay of relays) await host.dial(addressOf(relay.host));
+    }
+    a.host.keep(b.host.self, closed);
+    await until(() => waysOf(a.host, b.host).length > 0, { what: "a relayed connection" });
+    const isUsed = ({ host }: { host: Host }) => waysOf(a.host, b.host).includes(host.self);
+    const spare = relays.find((relay) => !isUsed(relay));
+    await relays.find(isUsed)?.host.stop();
+    await until(() => waysOf(a.host, b.host).join() === spare?.host.self, { what: "the other" });
+  }));
+
+Deno.test("a relay carries nothing to or from a tab, nor over a relayed connection", () =>
+  withHosts(async (make) => {
+    const [relay, a, b] = [await member(make), await member(make), await member(make)];
+    const privateKey = await generateKeyPair("Ed25519");
+    const ticket = relay.host.issueTicket(peerIdFromPrivateKey(privateKey).toString());
+    const tab = await member(make, { privateKey, ticket });
+    const far = await member(make);
+    for (const { host } of [a, b, tab]) await host.dial(addressOf(relay.host));
+    await far.host.dial(addressOf(b.host));
+    a.host.keep(b.host.self, closed);
+    await until(() => waysOf(a.host, b.host).length > 0, { what: "a relayed connection" });
+    a.host.keep(tab.host.self, closed);
+    tab.host.keep(a.host.self, closed);
+    far.host.keep(a.host.self, closed);
+    // The relay counts the bytes of requests that it refuses, too.
+    await until(() => b.host.relayedBytes() > 0, { what: "a request to the second relay" });
+    const refusedOnce = b.host.relayedBytes();
+    await until(() => b.host.relayedBytes() > 3 * refusedOnce, { what: "further requests" });
+    assert.deepEqual([waysOf(a.host, tab.host), waysOf(a.host, far.host)], [[], []]);
+  }));
+
+Deno.test("a relayed address is never loopback", async () => {
+  const id = peerIdFromPrivateKey(await generateKeyPair("Ed25519")).toString();
+  const address = multiaddr(`/ip4/127.0.0.1/tcp/1/p2p/${id}/p2p-circuit/p2p/${id}`);
+  assert.deepEqual([isLoopbackAddress(address), relayOf(address)], [false, id]);
+});
