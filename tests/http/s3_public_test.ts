@@ -7,6 +7,8 @@ import { createHmac } from "node:crypto";
 import { operationOf } from "../../server/api/s3/operations.ts";
 import { S3Error } from "../../server/api/s3/s3_error.ts";
 import { pathOf } from "../../server/api/s3/s3_request.ts";
+import { ownSegments } from "../../shared/buckets/public_access.ts";
+import { createFixture } from "./app_fixture.ts";
 import { codeOf, rootKey, type S3Server, withS3Server } from "./s3_server.ts";
 
 const Bucket = "media";
@@ -124,6 +126,11 @@ Deno.test("every operation of the SDK runs as itself or is refused, and needs a 
       "ListParts", "PutObject", "PutObjectTagging", "UploadPart", "UploadPartCopy",
     ]);
   });
+});
+
+Deno.test("no route of a node can be taken for a bucket", () => {
+  const firsts = new Set(createFixture().app.routes.map(({ path }) => path.split("/")[1] ?? ""));
+  assert.deepEqual([...firsts].filter((first) => first !== "" && !ownSegments.has(first)), []);
 });
 
 Deno.test("a policy opens what it names, and nothing beside it", () =>

@@ -1,5 +1,5 @@
-// The settings of buckets through the gateway and an edge node of three nodes, of which the one that
-// applies lifecycle rules is killed.
+// The settings of buckets through the gateway and an edge node of three nodes, of which one is
+// killed.
 
 import * as sdk from "@aws-sdk/client-s3";
 import assert from "node:assert/strict";
@@ -50,7 +50,7 @@ async function useBuckets(endpoint: string, Key: string): Promise<void> {
   s3.destroy();
 }
 
-Deno.test("the settings of buckets hold through a gateway and an edge node while a node is killed", () =>
+Deno.test("settings of buckets hold through gateway and edge while a node is killed", () =>
   NodePool.with(
     { nodes: 3, flags },
     (pool) =>

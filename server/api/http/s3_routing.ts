@@ -2,7 +2,7 @@
 //
 //   signed                                    always
 //   a host below --s3-domain or --site-domain always, so such a host never reaches the dashboard
-//   all others                                if the path begins with a bucket's name, and is not ours
+//   all others                                if the path begins with the name of a bucket
 
 import type { IncomingMessage } from "node:http";
 import { ownSegments } from "../../../shared/buckets/public_access.ts";

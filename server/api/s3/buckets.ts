@@ -80,7 +80,7 @@ async function listBuckets(request: S3Request, ports: S3Ports): Promise<Response
   return xmlAnswer("ListAllMyBucketsResult", inner);
 }
 
-/** PUT /B. Clients call it before uploads, so a bucket that exists is no error, and stays as it is. */
+/** PUT /B. Clients call it before uploads, so an existing bucket is no error, and stays. */
 async function createBucket(request: S3Request, ports: S3Ports): Promise<Response> {
   const { bucket } = request;
   await checkConfiguration(request, ports);

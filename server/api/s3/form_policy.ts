@@ -1,4 +1,4 @@
-// The policy of an upload by a form: who signed it, until when it holds, and which fields it allows.
+// The policy of an upload by a form: who signed it, when it ends, and which fields it allows.
 // Source: Amazon S3 API Reference, "Browser-Based Uploads Using POST"
 
 import { Buffer } from "node:buffer";
@@ -77,7 +77,7 @@ export async function formSigner(fields: FormFields, ports: KeyPorts): Promise<A
   throw new S3Error("SignatureDoesNotMatch", "The signature is not the one of this form's policy");
 }
 
-/** Checks the fields by the policy. `now` in ms. @throws {S3Error} AccessDenied, InvalidPolicyDocument */
+/** Checks the fields by the policy. `now` in ms. @throws {S3Error} */
 export function checkFields(fields: FormFields, now: number): SizeRange {
   const read = v.safeParse(
     policyShape,

@@ -3,7 +3,6 @@
 // S3 adds later would run as a plain PUT or DELETE, and destroy the object.
 
 import type { PolicyAction } from "../../../shared/buckets/policy.ts";
-import { lockHeaderNames } from "./object_versions.ts";
 import type { S3Ports, S3Request } from "./s3_request.ts";
 
 export interface Operation {
@@ -32,7 +31,9 @@ export const newObjectHeaders: readonly string[] = [
   "x-amz-acl",
   "x-amz-storage-class",
   "x-amz-tagging",
-  ...lockHeaderNames,
+  "x-amz-object-lock-mode",
+  "x-amz-object-lock-retain-until-date",
+  "x-amz-object-lock-legal-hold",
 ];
 
 /** The conditions on the source of a copy. */

@@ -50,7 +50,7 @@ const commonHeaders = [
   "x-amz-api-version",
 ];
 
-/** S3 ignores the names with `x-`, which clients add for their logs. The others are of version 2. */
+/** S3 ignores the names with `x-`, which clients add for logs. The rest is of version 2. */
 const commonQuery = /^(x-|AWSAccessKeyId$|Signature$|Expires$|content-(type|md5)$)/i;
 
 type Asked = Pick<S3Request, "method" | "bucket" | "key" | "query" | "headers">;

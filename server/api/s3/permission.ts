@@ -20,13 +20,13 @@ const noRights: AccessRights = { buckets: [], mayWrite: false, expiresAt: undefi
 /** With these, a stranger could see what was deleted, or store what nobody can delete. */
 const guardedHeader = /^x-amz-(object-lock|bypass)/;
 
-/** Names of a query that mean something in a read of an object. */
-const readNames: ReadonlySet<string> = new Set([
+/** Names of a query that ask for something else than an object's bytes. */
+const otherReads: ReadonlySet<string> = new Set([
   "annotation",
   "torrent",
-  ...operations.filter(({ on }) => on === "object")
-    .flatMap(({ when = [], query = [] }) => [...when, ...query]),
+  ...operations.filter(({ on }) => on === "object").flatMap(({ when = [] }) => when),
 ]);
+const readName = /^(versionId|partNumber|response-.*)$/;
 
 /** Runs the operation of a request. @throws {S3Error} AccessDenied, and as the operation */
 export async function runIfAllowed(
@@ -61,10 +61,11 @@ function operationFor(request: UncheckedRequest, signer: Signer | undefined): Op
  */
 function withoutOwnNames(request: UncheckedRequest): UncheckedRequest {
   if (!["GET", "HEAD"].includes(request.method)) return request;
+  const isOther = [...request.query.keys()].some((name) =>
+    name !== "partNumber" && otherReads.has(name)
+  );
   const isMeant = (name: string) =>
-    request.key === ""
-      ? !["bucket", "key", "etag"].includes(name)
-      : readNames.has(name) || name.startsWith("response-");
+    request.key === "" ? !["bucket", "key", "etag"].includes(name) : isOther || readName.test(name);
   return { ...request, query: new Map([...request.query].filter(([name]) => isMeant(name))) };
 }
 

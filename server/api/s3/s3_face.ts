@@ -31,7 +31,7 @@ import { answerSite } from "./website.ts";
 
 export interface S3FaceOptions extends KeyPorts, Omit<S3Ports, "held"> {
   readonly hosts: S3Hosts;
-  /** Whether this node has compared its catalog with the others. Before, it may have old policies. */
+  /** Whether this node has compared its catalog with the others. Else policies may be old. */
   readonly isInStep: () => boolean;
 }
 

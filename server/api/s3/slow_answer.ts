@@ -15,9 +15,13 @@ export async function keptAlive(
 ): Promise<Response> {
   const early = await soon(answer, silenceMs);
   if (early !== undefined) return early;
-  const late = answer.catch((error) =>
-    errorAnswer(asS3Error(error), { resource: "", requestId: "" })
-  );
+  const late = answer.catch((thrown) => {
+    const error = asS3Error(thrown);
+    // A body that fails is logged.
+    if (error.code === "InternalError") throw thrown;
+    return errorAnswer(error, { resource: "", requestId: "" });
+  });
+  late.catch(() => undefined); // The client may have left, and then nobody reads the body.
   async function* bytes(): AsyncGenerator<Uint8Array, void, void> {
     const encoder = new TextEncoder();
     yield encoder.encode('<?xml version="1.0" encoding="UTF-8"?>\n');

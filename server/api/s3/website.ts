@@ -1,5 +1,5 @@
 // A bucket as a website, on a host of --site-domain. Only there do pages run their scripts: such a
-// host is never the dashboard's. Each page is read as a stranger's GetObject, so the policy decides.
+// host is never the dashboard's. A page is read as a stranger's GetObject, so the policy decides.
 
 import { runIfAllowed } from "./permission.ts";
 import { emptyAnswer } from "./s3_answers.ts";

@@ -1,4 +1,4 @@
-// Makes, finds, lists and revokes access keys. A key is one of three kinds, looked up in this order:
+// Makes, finds, lists and revokes access keys. There are three kinds, looked up in this order:
 //
 //   made     works by its id alone (access_keys.ts), unless a record says that it is revoked; its
 //            own record lists it, and says whether it is an admin's
@@ -101,7 +101,7 @@ function checkRights({ buckets, expiresAt }: AccessRights, now: number): void {
   }
 }
 
-/** The made and the chosen keys that work now, each in order of their ids. @throws as Pool.entries() */
+/** The made keys that work now, then the chosen ones. @throws as Pool.entries() */
 export async function listKeys(
   ports: KeyPorts,
   { after, limit }: { readonly after: string | undefined; readonly limit: number },

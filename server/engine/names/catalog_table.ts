@@ -108,16 +108,18 @@ export function readNames(database: Database, kind: RecordKind, page: NamePage):
 export function readWithVersions(
   database: Database,
   kind: RecordKind,
-  { prefix, after = "", limit }: NamePage,
+  { prefix, after = "", limit, hidden = "" }: NamePage,
 ): CatalogEntry[] {
   const rows = database.read<Row>(
     `SELECT ${columns} FROM catalog WHERE kind = ?1 AND name >= max(?2, ?4) AND name < ?3
-       AND name <> ?4 AND (deleted = 0 OR ${hasVersions}) ORDER BY name LIMIT ?5`,
+       AND name <> ?4 AND (deleted = 0 OR ${hasVersions}) AND NOT (name >= ?6 AND name < ?7)
+       ORDER BY name LIMIT ?5`,
     kind,
     prefix,
     beyondPrefix(prefix),
     after,
     limit,
+    ...rangeOf(hidden),
   );
   return rows.map(entryOf);
 }
