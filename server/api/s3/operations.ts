@@ -75,8 +75,8 @@ export function operationOf(request: Asked): Operation {
   return found;
 }
 
-function has(patterns: readonly string[] = [], name: string): boolean {
-  return patterns.some((one) =>
+function has(patterns: readonly string[] | undefined, name: string): boolean {
+  return (patterns ?? []).some((one) =>
     one.endsWith("*") ? name.startsWith(one.slice(0, -1)) : one === name
   );
 }
