@@ -40,7 +40,7 @@ export interface Value {
 /** What a change writes; the register adds the rest. */
 export type Written = Pick<Value, "stamp" | "deleted" | "body" | "content">;
 
-/** Bytes 1 to 3 of a body that lists kept versions: the first field of its CBOR map, `"!": true`. */
+/** Bytes 1 to 3 of a body with kept versions: the first field of its CBOR map, `"!": true`. */
 export const versionsFlag: readonly number[] = [0x61, 0x21, 0xf5];
 
 /** Whether a body has versions that stay until somebody deletes them (names/kept_list.ts). */
@@ -48,7 +48,7 @@ export function hasVersions(body: Uint8Array): boolean {
   return versionsFlag.every((byte, at) => body[at + 1] === byte);
 }
 
-/** Whether a value is a tombstone that may be dropped with age. One with versions never is (T3). */
+/** Whether a value is a tombstone that is dropped with age. Those with versions stay (T3). */
 export function expires({ deleted, body }: Pick<Value, "deleted" | "body">): boolean {
   return deleted && !hasVersions(body);
 }

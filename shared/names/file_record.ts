@@ -61,7 +61,7 @@ export interface FileRecord extends FileContent, FileLabels, VersionLock {
   readonly writer: string;
   /** SHA-256 of the whole content as hex, if the push knew it (RFC 9530 Repr-Digest). */
   readonly sha256?: string;
-  /** When the pool got this version, in ms since the epoch. Without it, the record's stamp tells. */
+  /** When the pool got this version, in ms since the epoch. By default, the record's stamp. */
   readonly writtenAt?: number | undefined;
 }
 

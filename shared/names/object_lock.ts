@@ -36,7 +36,9 @@ export function isLocked({ retention, legalHold }: VersionLock, now: number): bo
 export function assertLocksKept(change: RecordChange): void {
   const { name, before, after, now, open = () => refusePage(name) } = change;
   if (before === undefined || !hasVersions(before.body)) return;
-  const [old, next] = [historyOf(before), historyOf({ ...after, stamp: before.stamp })];
+  const old = historyOf(before);
+  // A restored record may claim a lock without the flag, and the next change would not see it.
+  const next = hasVersions(after.body) ? historyOf({ ...after, stamp: before.stamp }) : [];
   const lockedIn = (item: KeptItem): readonly KeptFile[] => {
     if (item.kind !== "page") return item.kind === "file" && isLocked(item, now) ? [item] : [];
     const isFree = item.holds === 0 && item.lockedUntil <= now;

@@ -23,6 +23,8 @@ export type Need =
   | "systemd-analyze"
   | "ps"
   | "litmus"
+  | "mc"
+  | "minio"
   | "rclone"
   | "restic"
   | "s3cmd"
@@ -56,6 +58,8 @@ const remedies: Readonly<Record<Need, string>> = {
   ps: "the Debian package procps",
   git: "the Debian package git",
   litmus: "the Debian package litmus",
+  mc: "the package minio-client of conda-forge",
+  minio: "the package minio-server of conda-forge",
   rclone: "the Debian package rclone",
   restic: "the Debian package restic",
   s3cmd: "the Debian package s3cmd",

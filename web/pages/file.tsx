@@ -9,6 +9,7 @@ import { bytesHref, downloadHref, Folders } from "./file_list.tsx";
 import { Ago, Command, MaybeOld, MediaPreview, Picture, Refusal, Section } from "./picture.tsx";
 import { BlockList, Pieces } from "./pieces_part.tsx";
 import type { FileView } from "./file_view.ts";
+import { KeptVersions } from "./kept_versions.tsx";
 import { ShareBox } from "./share_box.tsx";
 import { Versions } from "./versions.tsx";
 import { cliCommand, counted, exactTime, listed, whole } from "./words.ts";
@@ -40,6 +41,7 @@ export function FilePage({ view, frame }: PageProps<FileView>) {
           )}
         </div>
       </div>
+      <KeptVersions name={file.name} kept={view.kept} now={view.now} />
       <Versions name={file.name} versions={view.versions} now={view.now} />
       {file.blocks > 1 && <DagPart view={view} />}
       <BlockList view={view} />

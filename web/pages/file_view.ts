@@ -1,6 +1,7 @@
 // The data for the page of one file. Types only.
 
 import type { FileRow, PieceRow, VersionRow } from "./pool_view.ts";
+import type { KeptRow } from "../../shared/api/version_answers.ts";
 
 /** A link to one version of a file. `expires` in ms since the epoch. */
 export interface ShareLink {
@@ -39,6 +40,8 @@ export interface FileView {
   readonly refusal: string | null;
   /** Earlier versions, the last replaced one first. */
   readonly versions: readonly VersionRow[];
+  /** The versions that its bucket keeps, the present one first. */
+  readonly kept: readonly KeptRow[];
   /** Leaves under one inner block. */
   readonly links: number;
 }

@@ -16,6 +16,8 @@ import type { Services } from "../rest/services.ts";
 import { createSharedAnswers } from "./shared_answers.ts";
 import { canSeed, decryptAddress } from "./tab_bundle.ts";
 import type { Views } from "./ui_views.ts";
+import { keptRowsMax } from "../../../web/pages/kept_versions.tsx";
+import { rowOf } from "../rest/kept_versions.ts";
 
 /** Blocks in one part of the map: 512 MiB in leaves of 256 KiB. */
 const windowBlocks = 2_000;
@@ -106,6 +108,8 @@ export function createFileViews(services: Services, views: Views): FileViews {
       const file = await pool.stat(name);
       const start = Math.min(from, Math.max(0, file.blocks - 1));
       const rows = await windowOf(file, start);
+      const { items } = await pool.kept.list({ prefix: name, isExact: true, limit: keptRowsMax });
+      const kept = items.flatMap((item) => item.kind === "version" ? rowOf(item.version) : []);
       return {
         now: services.now(),
         file,
@@ -119,7 +123,9 @@ export function createFileViews(services: Services, views: Views): FileViews {
         share: share ?? null,
         decryptScript: canSeed() ? decryptAddress() : null,
         refusal: refusal ?? null,
-        versions: (await pool.versions(name)).items,
+        versions: (await pool.versions(name)).items
+          .filter(({ cid }) => !kept.some((row) => row.cid === cid)),
+        kept,
         links: linksMaxOf(file.chunkBytes),
       };
     },

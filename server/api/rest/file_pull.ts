@@ -43,7 +43,7 @@ export async function pullFile(
   const version = query.get("version");
   const { signal } = request;
   const file = version === null
-    ? await pool.open(name)
+    ? await pool.open(name, { versionId: query.get("version-id") ?? undefined })
     : await openVersion(name, { pool, cid: parseCid(version), signal });
   const download = query.has("download");
   return await sendFile(file, {

@@ -74,6 +74,7 @@ export function routeFiles(app: App, services: Services): void {
     query: {
       view: v.picklist(["info", "blocks", "versions"]),
       version: text,
+      "version-id": text,
       download: text,
       ...pageQuery,
     },

@@ -1,7 +1,7 @@
 // The operations on the versions of a bucket.
 
 import { changeSettings, knownSettings } from "../../engine/buckets/settings.ts";
-import type { VersioningChange } from "../../engine/files/kept_versions.ts";
+import type { VersioningChange } from "../../engine/files/pool.ts";
 import { text, textOf } from "../http/xml.ts";
 import { requireBucket } from "./buckets.ts";
 import { listVersions } from "./lists.ts";

@@ -11,6 +11,7 @@ import { fieldsOf } from "../../../shared/api/fields.ts";
 import { readTextFile } from "../../platform/disk/text_file.ts";
 import { misuse } from "./cli_failure.ts";
 import { type Command, operandsMax, type Verb } from "./command.ts";
+import { importKeys } from "./import_keys.ts";
 import { timeText } from "./terminal.ts";
 
 const keyList = v.array(
@@ -20,7 +21,7 @@ const keyList = v.array(
 /** The verb `access`. */
 export const accessVerb: Verb = {
   usage: "access [--read | --write | --admin] [--expires TIME] [--id ID --secret-file FILE] " +
-    "[BUCKET...] | access --list | access --revoke ID",
+    "[BUCKET...] | access --list | access --revoke ID | access --import FILE.zip [--root NAME]",
   help: "makes a key for S3 programs (restic, rclone, aws), with lines to paste",
   examples: [
     "access backups",
@@ -37,6 +38,12 @@ export const accessVerb: Verb = {
     expires: "value",
     list: "switch",
     revoke: "value",
+    import: "value",
+    root: "value",
+  },
+  flagHelp: {
+    "--import FILE.zip": "takes over the keys in the file of `mc admin cluster iam export`",
+    "--root NAME": "MinIO's root user, whose service accounts then come along",
   },
   run: access,
 };
@@ -49,6 +56,8 @@ async function access(command: Command): Promise<void> {
     await client.json("DELETE", `/api/access/${encodeURIComponent(revoked)}`);
     return terminal.report(`revoked ${revoked}`, { revoked });
   }
+  const exported = flags.get("import");
+  if (exported !== undefined) return await importKeys(command, exported);
   if (flags.has("list")) return await list(command);
   const [bucket = null, ...others] = operands;
   const [asked, second] = ["read", "write", "admin"].filter((right) => flags.has(right));

@@ -16,6 +16,7 @@ import { cidOfDigest, codecOf } from "../../../shared/blocks/cid.ts";
 import { encodeFolder, type FolderBlock } from "../../../shared/blocks/folder_blocks.ts";
 import { encodeSymlinkNode, readFolderNode } from "../../../shared/blocks/folder_node.ts";
 import type { KnownFile } from "../../../web/client/file_info.ts";
+import { importStore, isStoreUrl } from "./import_s3.ts";
 
 /** The verb `export`. */
 export const exportVerb: Verb = {
@@ -73,12 +74,25 @@ async function fileOrFolder(client: Command["client"], name: string) {
 
 /** The verb `import`. */
 export const importVerb: Verb = {
-  usage: "import [--force] FILE.car [NAME]",
-  help: "stores the file or folder in a CAR; its CIDs stay the same",
-  examples: ["import site.car", "import site.car www"],
+  usage: "import [--force] FILE.car [NAME] | import --id ID http://HOST:PORT[/BUCKET]",
+  help: "stores the files of a CAR with their CIDs, or the buckets of another S3 store",
+  examples: ["import site.car", "import site.car www", "import --id admin http://minio:9000"],
   operands: [1, 2],
-  flags: { force: "switch" },
-  run: importCar,
+  flags: {
+    force: "switch",
+    latest: "switch",
+    id: "value",
+    "secret-file": "value",
+    region: "value",
+  },
+  flagHelp: {
+    "--id ID": "a key of the other store that may read everything",
+    "--secret-file FILE": "has its secret; without it, the secret is asked for",
+    "--region NAME": "the region of the other store (default us-east-1)",
+    "--latest": "of a bucket with versioning, only the present version of each object",
+  },
+  run: (command) =>
+    isStoreUrl(command.args.operands[0] ?? "") ? importStore(command) : importCar(command),
 };
 
 /** Runs `import FILE [NAME]`: the files of a folder get names below NAME. @throws {CliFailure} */

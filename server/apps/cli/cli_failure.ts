@@ -60,7 +60,7 @@ export function failureOf(error: unknown): CliFailure {
   const facts = factsOf(data);
   const whole = [
     facts.length > 0 ? `${message} (${facts.join(", ")})` : message,
-    ...adviceOf(status),
+    ...("quota" in data ? [] : adviceOf(status)),
   ].join("; ");
   return new CliFailure(exitCodeOf(status), whole, { problem: { ...data, code }, cause: error });
 }

@@ -8,6 +8,7 @@ import type { SkyringClient } from "../../../web/client/skyring_client.ts";
 import type { TrashOptions } from "../../../web/client/trash.ts";
 import { CliFailure, type ExitCode, exitCodes, misuse } from "./cli_failure.ts";
 import type { Command, Verb } from "./command.ts";
+import { changeKept, keptOf, keptRows, restoreKept } from "./kept_versions.ts";
 import { startProgress } from "./progress.ts";
 import { agrees } from "./question.ts";
 import { readTime } from "./read_time.ts";
@@ -16,16 +17,34 @@ import { timeText } from "./terminal.ts";
 
 /** The verb `versions`. */
 export const versionsVerb: Verb = {
-  usage: "versions NAME",
-  help: "lists earlier versions of a file",
+  usage: "versions NAME [--id ID --delete [--bypass] | --id ID --hold on|off]",
+  help: "lists earlier versions of a file, or changes one that its bucket keeps",
   examples: ["versions notes.txt"],
   operands: [1, 1],
+  flags: { id: "value", delete: "switch", bypass: "switch", hold: "value" },
+  flagHelp: {
+    "--delete": "removes the version or delete marker with this id",
+    "--bypass": "also if it is locked in governance mode",
+    "--hold on|off": "begins or ends a legal hold",
+  },
   run: versions,
 };
 
-async function versions({ args, client, terminal }: Command): Promise<void> {
+async function versions(command: Command): Promise<void> {
+  const { args, client, terminal } = command;
   const name = checkedName(args.operands[0] ?? "");
-  const found = await client.files.versions(name);
+  const isChange = ["id", "delete", "bypass", "hold"].some((flag) => args.flags.has(flag));
+  if (isChange) return await changeKept(command, name);
+  const kept = await keptOf(client, name);
+  const found = await client.files.versions(name).catch((error) => {
+    if (kept.length === 0 || !hasCode(error, "not_found")) throw error;
+    return { cid: null, writtenAt: null, items: [] };
+  });
+  if (kept.length > 0) {
+    const others = found.items.filter(({ cid }) => !kept.some((one) => one.cid === cid))
+      .map((one) => [timeText(one.writtenAt), formatSize(one.size), "in the trash", ""]);
+    return terminal.table([...keptRows(kept), ...others], { ...found, kept });
+  }
   const { cid, writtenAt, items } = found;
   const rows = [["stored", "until", "size", "cid"]];
   if (cid !== null) {
@@ -45,16 +64,20 @@ async function versions({ args, client, terminal }: Command): Promise<void> {
 
 /** The verb `restore`. */
 export const restoreVerb: Verb = {
-  usage: "restore NAME[@TIME]",
+  usage: "restore NAME[@TIME] | restore NAME --id ID",
   help: "brings back a deleted file or its last version; @2h or @2026-12-31 an older one",
   examples: ["restore notes.txt", "restore notes.txt@2h"],
   operands: [1, 1],
+  flags: { id: "value" },
+  flagHelp: { "--id ID": "a version that its bucket keeps, as `versions` lists it" },
   run: restore,
 };
 
 /** Runs `restore NAME[@TIME]`, also for a deleted folder. @throws {CliFailure} */
 async function restore(command: Command): Promise<ExitCode | void> {
   const { client, terminal, args: { operands: [operand = ""] } } = command;
+  const kept = await keptAsked(command, operand);
+  if (kept !== undefined) return await restoreKept(command, kept);
   // `photos/` is also the name of the folder's mark, which alone would be an empty folder.
   const isFolder = /[^/]\/$/.test(operand) && await hasDeleted(client, folderOf(operand));
   const asked = isFolder ? undefined : await versionAsked(client, operand).catch(async (error) => {
@@ -152,6 +175,27 @@ async function emptyBelow(command: Command, folder: string): Promise<void> {
   await client.json("POST", "/api/collect");
   const what = `${formatCount(done.files, "file")}, ${formatSize(done.bytes)}`;
   terminal.report(`deleted ${what} for good`, done);
+}
+
+/** The kept version that the arguments mean; undefined if the name has no such one. */
+async function keptAsked(
+  { client, args: { flags } }: Command,
+  operand: string,
+): Promise<{ readonly name: string; readonly id: string } | undefined> {
+  const id = flags.get("id");
+  if (id !== undefined) return { name: checkedName(operand), id };
+  if (operand.endsWith("/")) return undefined;
+  const [, bare = "", text = ""] = /^(.+)@(.*)$/s.exec(operand) ?? [];
+  const at = timeOf(text, Date.now());
+  for (const [name, until] of [[operand, Infinity], [bare, at]] as const) {
+    if (until === undefined || !checkOldName(name).ok) continue;
+    const all = await keptOf(client, name);
+    const then = until === Infinity
+      ? all.find(({ isLatest, cid }) => !isLatest && cid !== null)
+      : all.find(({ writtenAt }) => writtenAt <= until);
+    if (then !== undefined && !then.isLatest && then.cid !== null) return { name, id: then.id };
+  }
+  return undefined;
 }
 
 /** The version that `NAME` or `NAME@TIME` means. A name may itself contain an @. */

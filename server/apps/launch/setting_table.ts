@@ -310,6 +310,14 @@ export const settingTable = {
       fallback: 30 * 86_400_000,
     },
   ),
+  lockMsMax: duration("lock-max", "longest retention of object lock (default 3653d, ten years)", {
+    minMs: 0,
+    fallback: 3_653 * 86_400_000,
+  }),
+  allowDespiteLock: toggle(
+    "allow-despite-lock",
+    "make invites and take forced orders although a bucket has object lock",
+  ),
   versionsShare: setting<number>("versions-share", "PERCENT", {
     allowed: "0 to 100, in percent",
     help: "space of the pool that replaced and deleted files may take (default 50)",

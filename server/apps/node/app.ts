@@ -26,6 +26,8 @@ import { routeSets } from "../../api/rest/sets.ts";
 import type { Services } from "../../api/rest/services.ts";
 import { routeTabs } from "../../api/rest/tab_api.ts";
 import { routeMoves } from "../../api/rest/moves.ts";
+import { routeImports } from "../../api/rest/imports.ts";
+import { routeKeptVersions } from "../../api/rest/kept_versions.ts";
 import { routeTrash } from "../../api/rest/trash.ts";
 import { routeBackup } from "../../api/rest/backup.ts";
 import { routeOwnRecords } from "../../api/rest/own_records.ts";
@@ -47,6 +49,8 @@ export function createApp(given: Services): App {
   routeFiles(app, services);
   routeMoves(app, services);
   routeTrash(app, services);
+  routeKeptVersions(app, services);
+  routeImports(app, services);
   routeDav(app, services);
   routeSets(app, services);
   routeKeys(app, services);

@@ -72,7 +72,7 @@ export async function makeEngines(options: EngineParts): Promise<NodeEngines> {
       assertRoom(contentLength ?? 0, { use: options.disk.blocks.use(), netmap: network.netmap }),
   };
   const useFeature = (name: string, signal: AbortSignal) => network.features.use(name, signal);
-  const lockMsMax = 3_653 * 86_400_000;
+  const { lockMsMax } = config;
   const files = {
     ...service,
     buckets: createBucketRules({ catalog: named.catalog, own: () => own, useFeature, lockMsMax }),

@@ -5,6 +5,7 @@ import { asNodeId } from "../../../shared/base/ids.ts";
 import { encodeInvite, inviteAddressesMax } from "../../../shared/peer/invite.ts";
 import { publicUrlOf } from "../launch/config.ts";
 import { createApp } from "./app.ts";
+import { guardedOrders } from "./guarded_orders.ts";
 import type { EventHub } from "../../api/rest/event_hub.ts";
 import type { S3Handler } from "../../api/http/raw_request.ts";
 import { hearsCouncil } from "../../engine/membership/opinions.ts";
@@ -110,7 +111,9 @@ export function makeApp(options: NodeFacesOptions): App {
     providers: (cid, signal) =>
       Array.fromAsync(network.host.providers.findProviders(cid, { signal, limit: providersMax })),
   };
-  return createApp(services);
+  return createApp(
+    config.allowDespiteLock ? services : { ...services, ...guardedOrders(services) },
+  );
 }
 
 /** What answers S3 clients. */

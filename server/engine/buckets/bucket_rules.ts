@@ -13,7 +13,7 @@ import { sameBallot } from "../../../shared/consensus/ballot.ts";
 import type { Ballot } from "../../../shared/consensus/value.ts";
 import { bucketOf } from "../../../shared/names/bucket_name.ts";
 import { fileKey } from "../../../shared/names/file_record.ts";
-import type { BucketRules } from "../files/kept_versions.ts";
+import type { BucketRules } from "../files/new_versions.ts";
 import type { Catalog } from "../names/catalog.ts";
 import type { OwnRecords } from "../own/own_records.ts";
 import { BucketUsage, countedIn } from "./bucket_usage.ts";

@@ -16,8 +16,7 @@ import { conditionFailed, holdsFor, notFound } from "./file_info.ts";
 import { type FileRecordsPorts, readRecord } from "./file_records.ts";
 import { isImplied, keepFolder } from "./folder_marks.ts";
 import type { Histories, HistoryEdit } from "./history_changes.ts";
-import type { BucketRules } from "./kept_versions.ts";
-import { newVersionId } from "./new_versions.ts";
+import { type BucketRules, newVersionId } from "./new_versions.ts";
 import type { PastFilesPorts } from "./past_files.ts";
 import type { Pool, RemoveOptions } from "./pool.ts";
 

@@ -12,8 +12,24 @@ import { bucketOf } from "../../../shared/names/bucket_name.ts";
 import { nullVersion } from "../../../shared/names/file_history.ts";
 import { decodeFileRecord, fileKey, type VersionLock } from "../../../shared/names/file_record.ts";
 import type { Catalog } from "../names/catalog.ts";
-import type { BucketRules, QuotaRoom } from "./kept_versions.ts";
-import type { ChangeCaller, ImportedVersion, LinkOptions } from "./pool.ts";
+import type { ChangeCaller, ImportedVersion, KeptVersions, LinkOptions } from "./pool.ts";
+
+/** What the settings of buckets ask of the pool. Methods throw as those of Pool. */
+export interface BucketRules extends Pick<KeptVersions, "usedBy" | "editFor"> {
+  /** The settings for a change of this name; none for names outside of buckets. */
+  settingsFor(name: string, signal: AbortSignal | undefined): Promise<VersioningSettings>;
+  /** The quota that a name counts for, and the bytes that are left of it. */
+  roomFor(name: string): Promise<QuotaRoom | undefined>;
+  /** The longest retention, in ms. */
+  readonly lockMsMax: number;
+}
+
+/** Sizes in bytes. `left` may be negative. */
+export interface QuotaRoom {
+  readonly bucket: string;
+  readonly quota: number;
+  readonly left: number;
+}
 
 interface NewVersionPorts {
   readonly buckets: BucketRules;

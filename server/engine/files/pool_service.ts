@@ -42,8 +42,14 @@ import type { RecordEdit, Records } from "../names/records.ts";
 import { changeOf } from "../names/request_mark.ts";
 import { assertMayHold, writeFile } from "./file_writes.ts";
 import { Histories } from "./history_changes.ts";
-import type { BucketRules, QuotaRoom } from "./kept_versions.ts";
-import { assertFits, assertLockAllowed, roomOf, within } from "./new_versions.ts";
+import {
+  assertFits,
+  assertLockAllowed,
+  type BucketRules,
+  type QuotaRoom,
+  roomOf,
+  within,
+} from "./new_versions.ts";
 import { createVersionChanges, requireVersion } from "./version_changes.ts";
 import { createVersionLists } from "./version_lists.ts";
 

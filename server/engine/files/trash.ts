@@ -3,8 +3,9 @@
 
 import { hasCode, SkyringError } from "../../../shared/base/errors.ts";
 import { formatSize } from "../../../shared/base/units.ts";
+import { labelsOfContent } from "../../../shared/names/file_versions.ts";
 import { forEachConcurrent } from "../../platform/work/semaphore.ts";
-import type { DeletedFile, Pool, TrashCursor } from "./pool.ts";
+import type { ChangeCaller, DeletedFile, FileInfo, Pool, TrashCursor } from "./pool.ts";
 
 interface TrashOrder {
   readonly prefix: string;
@@ -34,6 +35,20 @@ export function restoreFiles(
     const condition = { kind: "absent" } as const;
     await pool.link(cid, { name, replicas, chunkBytes, condition, signal: order.signal });
   });
+}
+
+/** Makes a copy of a kept version the present one. @throws {SkyringError} as Pool.link() */
+export async function restoreVersion(
+  pool: Pick<Pool, "open" | "link">,
+  { name, versionId, request, signal }: ChangeCaller & {
+    readonly name: string;
+    readonly versionId: string;
+  },
+): Promise<FileInfo> {
+  const { info: old } = await pool.open(name, { versionId });
+  const { cid, mtime, mode, replicas: { wanted: replicas } } = old;
+  const labels = () => labelsOfContent(old);
+  return (await pool.link(cid, { name, replicas, mtime, mode, labels, request, signal })).info;
 }
 
 /** Gives up deleted files. Their blocks become unused. @throws {SkyringError} as Pool.giveUp() */

@@ -19,8 +19,8 @@ import type { KeptFile, OpenPage, Version } from "../../../shared/names/kept_lis
 import { changeOf } from "../names/request_mark.ts";
 import { conditionFailed, knownOf, notFound } from "./file_info.ts";
 import type { Histories, HistoryEdit } from "./history_changes.ts";
-import type { BucketRules, KeptVersions, VersionInfo } from "./kept_versions.ts";
-import { assertLockAllowed } from "./new_versions.ts";
+import { assertLockAllowed, type BucketRules } from "./new_versions.ts";
+import type { KeptVersions, VersionInfo } from "./pool.ts";
 
 interface VersionPorts {
   readonly buckets: BucketRules;

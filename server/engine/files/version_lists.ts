@@ -7,8 +7,14 @@ import { isOwnName } from "../../../shared/names/own_names.ts";
 import type { Catalog } from "../names/catalog.ts";
 import { freshPage, type FreshPagePorts } from "../names/fresh_page.ts";
 import type { Histories } from "./history_changes.ts";
-import type { KeptVersions, VersionInfo, VersionList, VersionQuery } from "./kept_versions.ts";
-import { type ChangePorts, requireWhole } from "./pool.ts";
+import {
+  type ChangePorts,
+  type KeptVersions,
+  requireWhole,
+  type VersionInfo,
+  type VersionList,
+  type VersionQuery,
+} from "./pool.ts";
 import { versionInfoOf } from "./version_changes.ts";
 
 interface ListPorts extends FreshPagePorts, Pick<ChangePorts, "assertReadable"> {

@@ -177,7 +177,8 @@ export class Records {
    * which the node slept counts, since others may have made the same change meanwhile. For the same
    * reason, an operation that a pause ended is not repeated.
    * @throws {SkyringError} no_quorum (nothing was written), outcome_unknown, busy, clock_off,
-   * too_large, forbidden (a version is locked); the signal's reason or the error of `edit`: nothing was written
+   * too_large, forbidden (a version is locked); the signal's reason or the error of `edit`:
+   * nothing was written
    */
   async change(
     key: RecordKey,

@@ -6,6 +6,9 @@ import { asNodeId, type Cid } from "../../../../shared/base/ids.ts";
 import { nameBytesMax } from "../../../../shared/base/limits.ts";
 import { cidOfDigest } from "../../../../shared/blocks/cid.ts";
 import type { Value } from "../../../../shared/consensus/value.ts";
+import { historyOf, recordOfHistory } from "../../../../shared/names/file_edit.ts";
+import type { KeptItem } from "../../../../shared/names/kept_list.ts";
+import { assertLocksKept } from "../../../../shared/names/object_lock.ts";
 import { offerOfFile, secondName } from "../../../../shared/names/file_offer.ts";
 import {
   decodeFileRecord,
@@ -76,4 +79,37 @@ Deno.test("secondName() keeps the ending and the limit of names", () => {
   const long = secondName(`${"é".repeat(nameBytesMax / 2 - 2)}.jpg`, value, 1);
   assert.match(long, /é \(from kitchen-pc\)\.jpg$/);
   assert.ok(new TextEncoder().encode(long).length <= nameBytesMax);
+});
+
+/** A record of versions whose ids are their texts. `-x` is a marker, and `x!` is locked. */
+function historyValue(texts: string, at: number): Value {
+  const history = texts.split(" ").map((text): KeptItem => {
+    const versionId = text.replace("!", "");
+    if (text.startsWith("-")) return { kind: "marker", versionId, writtenAt: at };
+    const retention = text.endsWith("!") ? { mode: "COMPLIANCE", until: 99 } as const : undefined;
+    return { ...versionOf(cidOf(versionId), at), kind: "file", writer: "a", versionId, retention };
+  });
+  const written = recordOfHistory(history, { versions: [] });
+  return { version, n: 1, stamp: [at, 0], recent: [version], ...written };
+}
+
+Deno.test("when pools meet, no kept version and no lock of either is lost", () => {
+  const idsOf = (value: Value) =>
+    historyOf(value).flatMap((item) => item.kind === "page" ? [] : item.versionId ?? []).sort();
+  const sides = ["b a!", "-x a", "-y c! a", "b", "-z"].map((texts, at) =>
+    historyValue(texts, at + 1)
+  );
+  for (const present of [...sides, valueOf("plain", { at: 9, deleted: true })]) {
+    for (const offered of sides) {
+      const { change, isOther } = offerOfFile(offered);
+      assert.ok(change.kind === "edit");
+      const after = { ...present, ...change.edit(present) };
+      assert.ok(!isOther() || offered.deleted, "none of these needs a second name");
+      assert.deepEqual(idsOf(after), [...new Set([...idsOf(present), ...idsOf(offered)])].sort());
+      for (const before of [present, offered]) {
+        assertLocksKept({ name: "a", before, after, now: 0 });
+      }
+      assert.equal(change.edit(after), undefined, "a second member's offer changes nothing");
+    }
+  }
 });

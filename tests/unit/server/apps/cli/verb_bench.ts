@@ -5,7 +5,8 @@ import { parseCliArguments } from "../../../../../server/apps/cli/cli_arguments.
 import { tableLines } from "../../../../../server/apps/cli/terminal.ts";
 import { verbs } from "../../../../../server/apps/cli/verb_table.ts";
 import { SkyringClient } from "../../../../../web/client/skyring_client.ts";
-import { createHttpServer } from "../../../../../server/api/http/server.ts";
+import { createHttpServer, type HttpServerOptions } from "../../../../../server/api/http/server.ts";
+import type { Services } from "../../../../../server/api/rest/services.ts";
 import { freePort } from "../../../../e2e/free_port.ts";
 import { createFixture } from "../../../../http/app_fixture.ts";
 import type { MemoryPool } from "../../../../http/memory_pool.ts";
@@ -15,6 +16,7 @@ import { unreadLog } from "../../../../http/test_logs.ts";
 export interface VerbBench {
   /** The user's folder. */
   readonly folder: string;
+  readonly url: string;
   readonly pool: MemoryPool;
   /** What a person answers to the next questions. Without an answer there is no terminal. */
   readonly answers: string[];
@@ -35,13 +37,14 @@ export type Forge = (request: Request) => Promise<Response | undefined> | Respon
 export async function withVerbs(
   use: (bench: VerbBench) => Promise<void>,
   forge: Forge = () => undefined,
+  { services, s3 }: { readonly services?: Partial<Services> } & Pick<HttpServerOptions, "s3"> = {},
 ): Promise<void> {
   const folder = await Deno.makeTempDir({ prefix: "skyring-verb-" });
   const port = freePort();
-  const { app, pool } = createFixture({ port });
+  const { app, pool } = createFixture({ port }, services);
   const server = createHttpServer(
     async (request, connection) => await forge(request) ?? await app.fetch(request, connection),
-    { host: "127.0.0.1", port, log: unreadLog },
+    { host: "127.0.0.1", port, log: unreadLog, s3 },
   );
   await server.start();
   const ending = new AbortController();
@@ -52,6 +55,7 @@ export async function withVerbs(
   try {
     await use({
       folder,
+      url: client.url,
       pool,
       answers,
       warnings,

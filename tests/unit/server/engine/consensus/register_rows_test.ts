@@ -10,6 +10,7 @@ import type {
 } from "../../../../../shared/consensus/consensus_port.ts";
 import type { Ballot, Value } from "../../../../../shared/consensus/value.ts";
 import { foundingRoster } from "../../../../../shared/consensus/roster_change.ts";
+import { recordOfHistory } from "../../../../../shared/names/file_edit.ts";
 import type { Roster } from "../../../../../shared/ring/roster.ts";
 import { encodeValue } from "../../../../../shared/consensus/value_codec.ts";
 import { encodeRoster } from "../../../../../shared/consensus/roster_codec.ts";
@@ -255,6 +256,7 @@ Deno.test("registerStatements() drops a run of slots in one go, and no other", a
 Deno.test("tombstones() lists deleted keys older than asked, and no live ones", async () => {
   await withDatabase(async (database) => {
     const { rows } = createRegisterTable(database);
+    const { body } = recordOfHistory([{ kind: "marker", writtenAt: 1 }], { versions: [] });
     const tomb = (key: string, round: number) => ({
       ...row(key, round),
       value: value(round, true),
@@ -264,6 +266,7 @@ Deno.test("tombstones() lists deleted keys older than asked, and no live ones", 
       { kind: "row", slot, row: row("live", 1) },
       { kind: "row", slot, row: tomb("old", 1) },
       { kind: "row", slot, row: tomb("young", 9) },
+      { kind: "row", slot, row: { ...row("versions", 1), value: { ...value(1, true), body } } },
     );
     assert.deepEqual(rows.tombstones({ beforeMs: 5_000, limit: 9 }), [{ slot, key: "old" }]);
   });

@@ -200,6 +200,21 @@ Deno.test("Collector keeps replaced and deleted files until their time is over",
     assert.equal(await collect(20), 0);
   }));
 
+Deno.test("Collector keeps a version below a delete marker for ever", () =>
+  inVirtualTime(async (clock) => {
+    const upkeep = createUpkeepPool(clock);
+    const node = upkeep.at(0);
+    await upkeep.push("a", testBytes(2 * MiB));
+    const held = node.store.use().blocks;
+    upkeep.mark("a");
+    for (const days of [1, 400]) {
+      upkeep.jump(days * 24 * hour);
+      await upkeep.runAll("references", "repair");
+      await whileRunning(upkeep, node.service.collect());
+      assert.ok(held > 0 && node.store.use().blocks >= held);
+    }
+  }));
+
 Deno.test("Collector waits the keep time after a block was last referenced", () =>
   inVirtualTime(async (clock) => {
     const upkeep = createUpkeepPool(clock);

@@ -44,7 +44,7 @@ Deno.test("lossesOf() names files that nobody else holds, and slots without a ma
     const ports: LossesPorts = {
       ...pool.ports(0),
       catalog: {
-        names: (kind: string) => kind === "file" ? entries : [],
+        withVersions: (kind: string) => kind === "file" ? entries : [],
       } as unknown as LossesPorts["catalog"],
       alive: () => [0, 1].map((at) => pool.node(at).id),
       nameOf: (id) => id,

@@ -201,6 +201,24 @@ Deno.test("Trim drops surplus after the owners vouched, and never below what own
     }
   }));
 
+Deno.test("Repair and trim keep a version below a delete marker at its three owners", () =>
+  inVirtualTime(async (clock) => {
+    const upkeep = createUpkeepPool(clock);
+    await upkeep.push("a", testBytes(2 * MiB));
+    const all = [...leaves(upkeep).keys()];
+    upkeep.mark("a");
+    upkeep.setMembers([0, 1, 2]);
+    await upkeep.runAll("references", "repair");
+    assert.ok(all.every((cid) => [0, 1, 2].every((at) => upkeep.at(at).store.has(cid))));
+    upkeep.setMembers([0, 1, 2, 3, 4]);
+    await upkeep.runAll("references", "repair");
+    for (let round = 0; round < 6; round++) {
+      upkeep.jump(61_000);
+      await upkeep.runAll("trim");
+    }
+    assert.deepEqual(all.map((cid) => leaves(upkeep).get(cid)), all.map(() => 3));
+  }));
+
 Deno.test("Trim keeps a copy while an owner lacks its own", () =>
   inVirtualTime(async (clock) => {
     const upkeep = createUpkeepPool(clock);

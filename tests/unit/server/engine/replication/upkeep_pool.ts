@@ -8,9 +8,10 @@ import {
   fileKey,
 } from "../../../../../shared/names/file_record.ts";
 import { asLineage, type Cid, type NodeId } from "../../../../../shared/base/ids.ts";
+import { historyOf, recordOfHistory } from "../../../../../shared/names/file_edit.ts";
 import { versionsAfter } from "../../../../../shared/names/file_versions.ts";
 import type { VerifiableStore } from "../../../../../shared/blocks/block_store.ts";
-import type { RecordKey } from "../../../../../shared/consensus/value.ts";
+import { expires, type RecordKey } from "../../../../../shared/consensus/value.ts";
 import type { CatalogEntry } from "../../../../../shared/names/catalog_entry.ts";
 import { placement } from "../../../../../shared/ring/placement.ts";
 import type { Roster } from "../../../../../shared/ring/roster.ts";
@@ -55,6 +56,8 @@ export interface UpkeepPool {
   /** Pushes through a node and enters the file into the catalog of all. */
   push(name: string, bytes: Uint8Array, options?: { readonly replicas?: number }): Promise<void>;
   remove(name: string, options?: { readonly toTrash: boolean }): void;
+  /** Deletes a file as a bucket with versioning does. */
+  mark(name: string): void;
   /** Enters any record into the catalog of all; without a body, its tombstone. */
   enter(key: RecordKey, body?: Uint8Array): void;
   /** The catalog lacks a file, as one that was emptied does. @returns what brings it back */
@@ -99,8 +102,8 @@ export function createUpkeepPool(
     page: ({ after, limit }: { after: RecordKey | null; limit: number }) =>
       [...entries.values()].filter(({ key }) => after === null || key.name > after.name)
         .sort((one, other) => one.key.name < other.key.name ? -1 : 1).slice(0, limit),
-    names: (kind: string) =>
-      [...entries.values()].filter(({ key, value }) => key.kind === kind && !value.deleted),
+    withVersions: (kind: string) =>
+      [...entries.values()].filter(({ key, value }) => key.kind === kind && !expires(value)),
     count: () => entries.size,
     getAny: ({ name }: { name: string }) => entries.get(name),
     onChange: (listener: Parameters<Catalog["onChange"]>[0]) => listeners.push(listener),
@@ -163,6 +166,12 @@ export function createUpkeepPool(
       const file = decodeFileRecord(entries.get(name)?.value.body ?? new Uint8Array(0));
       const body = toTrash && file !== undefined && encodeFileRecord(file, past(name));
       enter({ key: fileKey(name), value: valueOf(body || new Uint8Array(0), true) });
+    },
+    mark: (name) => {
+      const marker = { kind: "marker", versionId: "m", writtenAt: clock.now() } as const;
+      const history = [marker, ...historyOf(entries.get(name)?.value)];
+      const { body } = recordOfHistory(history, { versions: [] });
+      enter({ key: fileKey(name), value: valueOf(body, true) });
     },
     forget: (name) => {
       const entry = entries.get(name);

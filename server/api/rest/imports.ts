@@ -1,0 +1,49 @@
+// PUT /api/imports: stores a version from another S3 store with its date, ETag and id. No key of S3
+// can set those. The command line reads the other store, so nodes call no foreign host.
+
+import { Buffer } from "node:buffer";
+import * as v from "valibot";
+import { importedHeader, importedShape } from "../../../shared/api/version_answers.ts";
+import { SkyringError } from "../../../shared/base/errors.ts";
+import { allowed, checkOldName } from "../../../shared/base/name.ts";
+import { folderMode } from "../../engine/files/folder_marks.ts";
+import { chunksOf } from "../http/plain_request.ts";
+import { callerOf, contentLength } from "../http/requests.ts";
+import { type App, bytesType, route } from "./routes.ts";
+import type { Services } from "./services.ts";
+
+/** Adds the route. */
+export function routeImports(app: App, { pool }: Services): void {
+  route(app, "PUT /api/imports", {
+    summary: "Stores a version of another S3 store, which the header Skyring-Imported describes",
+    takes: bytesType,
+    statuses: [204],
+    handle: async ({ req: { raw } }) => {
+      const { versionId, writtenAt, isMarker, etag, headers, retention, legalHold, ...given } =
+        importedIn(raw);
+      const name = allowed(checkOldName(given.name));
+      const order = { ...callerOf(raw), imported: { versionId, writtenAt } };
+      if (isMarker) await pool.remove(name, { ...order, marksAbsent: true });
+      else {
+        await pool.push(chunksOf(raw), {
+          name,
+          ...order,
+          contentLength: contentLength(raw.headers),
+          mtime: writtenAt,
+          mode: name.endsWith("/") ? folderMode : undefined,
+          labels: () => ({ etag, headers }),
+          lock: (retention ?? legalHold) === undefined ? undefined : { retention, legalHold },
+        });
+      }
+      return new Response(null, { status: 204 });
+    },
+  });
+}
+
+function importedIn({ headers }: Request): v.InferOutput<typeof importedShape> {
+  const json = Buffer.from(headers.get(importedHeader) ?? "", "base64url").toString();
+  const read = v.safeParse(v.pipe(v.string(), v.parseJson(), importedShape), json);
+  if (read.success) return read.output;
+  const field = v.getDotPath(read.issues[0]) ?? "its JSON";
+  throw new SkyringError("bad_request", `Cannot read ${importedHeader}: ${field} is not valid`);
+}

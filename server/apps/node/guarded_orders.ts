@@ -1,0 +1,25 @@
+// The orders that object lock takes away from the admin token (engine/buckets/lock_guard.ts).
+
+import type { Services } from "../../api/rest/services.ts";
+import type { OrderOptions } from "../../engine/admin/node_actions.ts";
+import { assertNoLock } from "../../engine/buckets/lock_guard.ts";
+
+type Orders = Pick<Services, "invite" | "nodeActions">;
+
+/** The same orders, but invites and force are refused while a bucket has object lock. */
+export function guardedOrders({ own, invite, nodeActions }: Services): Orders {
+  const checked = async (verb: string, options: OrderOptions): Promise<OrderOptions> => {
+    if (options.force && !options.dryRun) await assertNoLock(own, `${verb} by force`);
+    return options;
+  };
+  return {
+    invite: () => assertNoLock(own, "make an invite").then(invite),
+    nodeActions: {
+      ...nodeActions,
+      leave: async (node, options) => nodeActions.leave(node, await checked("leave", options)),
+      forget: async (node, options) => nodeActions.forget(node, await checked("forget", options)),
+      resize: async (node, bytes, options) =>
+        nodeActions.resize(node, bytes, await checked("resize", options)),
+    },
+  };
+}

@@ -1,0 +1,93 @@
+// Kept versions in real nodes that keep no trash and collect unused blocks at once: none loses a
+// block through the collector, the loss of a node, a backup and its restore, or a rescue.
+
+import assert from "node:assert/strict";
+import { join } from "node:path";
+import {
+  CreateBucketCommand,
+  DeleteObjectCommand,
+  GetObjectCommand,
+  PutObjectCommand,
+} from "@aws-sdk/client-s3";
+import { send, skyring } from "../e2e/disaster_steps.ts";
+import type { NodeChild } from "../e2e/node_child.ts";
+import { NodePool } from "../e2e/node_pool.ts";
+import { sdkClient } from "../e2e/s3_sdk.ts";
+import { until } from "../e2e/until.ts";
+
+const flags = ["--keep=0s", "--keep-versions=0s"];
+const place = { Bucket: "safe", Key: "a" };
+const texts = [
+  "",
+  "large ".repeat(100_000),
+  ...Array.from({ length: 24 }, (_, at) => `text ${at}`),
+];
+
+async function clientOf(node: NodeChild) {
+  const init = { body: '{"rights":"admin"}', headers: { "content-type": "application/json" } };
+  const key = JSON.parse(await send(node, "POST /api/access", init));
+  return sdkClient({ ...key, endpoint: node.url });
+}
+
+async function assertKept(node: NodeChild, ids: readonly string[]): Promise<void> {
+  for (const [at, id] of ids.entries()) {
+    const text = await (await node.request(`/api/files/safe/a?version-id=${id}`)).text();
+    assert.ok(text === texts[at], `version ${at} at ${node.name}: ${text.slice(0, 200)}`);
+  }
+  const refused = await node.request(`/api/versions?name=safe/a&id=${ids[1]}&bypass=1`, {
+    method: "DELETE",
+  });
+  assert.match(await refused.text(), /locked until/);
+}
+
+async function run(node: NodeChild, ...words: string[]): Promise<string> {
+  const { code, text } = await skyring(node, ...words);
+  assert.equal(code, 0, text);
+  return text;
+}
+
+Deno.test("no kept version loses a block", () =>
+  NodePool.with({ nodes: 3, flags }, async (pool) => {
+    const [first, second] = [pool.node(0), pool.node(1)];
+    const s3 = await clientOf(first);
+    await s3.send(new CreateBucketCommand({ ...place, ObjectLockEnabledForBucket: true }));
+    const lock = {
+      ObjectLockMode: "COMPLIANCE",
+      ObjectLockRetainUntilDate: new Date(Date.now() + 3_600_000),
+    } as const;
+    const ids: string[] = [];
+    for (const Body of texts) {
+      ids.push((await s3.send(new PutObjectCommand({ ...place, Body, ...lock }))).VersionId ?? "");
+    }
+    await s3.send(new DeleteObjectCommand(place));
+    await assert.rejects(s3.send(new GetObjectCommand(place)), { name: "NoSuchKey" });
+    s3.destroy();
+    assert.match((await skyring(second, "invite")).text, /bucket safe has object lock/);
+
+    // Once the collector has taken this one, it has judged the versions, too.
+    const { cid } = JSON.parse(await send(first, "PUT /api/files/spare", { body: "spare" }));
+    await send(first, "DELETE /api/files/spare?moved=1");
+    await until("the collector", async () => {
+      await (await first.request("/api/collect", { method: "POST" })).text();
+      return (await first.json(`/api/ring/lookup?key=${cid}`)).content.holders.length === 0;
+    }, { everyMs: 5_000, withinMs: 900_000 });
+    await assertKept(second, ids);
+
+    await run(second, "backup", "copy");
+    await first.kill();
+    await assertKept(second, ids);
+    await run(second, "rescue", "--versions", first.data, "--to", "saved");
+    const folder = join(pool.folder, "saved/.skyring/versions/safe/a");
+    const saved = [...Deno.readDirSync(folder)].map(({ name }) =>
+      Deno.readTextFileSync(join(folder, name))
+    );
+    assert.ok(saved.length === texts.length && texts.every((text) => saved.includes(text)));
+
+    await Promise.all(pool.nodes.map((node) => node.end()));
+    await NodePool.with({ nodes: 1, flags }, async (next) => {
+      await run(next.node(0), "backup", "--restore", join(pool.folder, "copy"));
+      await assertKept(next.node(0), ids);
+      await run(next.node(0), "restore", "safe/a");
+      assert.match(await run(next.node(0), "versions", "safe/a"), /deleted[^]*compliance until/);
+    });
+  }));

@@ -1,0 +1,122 @@
+// Moves in from a real MinIO, as docs/coming-from.md says, and uses the old keys and URLs.
+
+import assert from "node:assert/strict";
+import { Buffer } from "node:buffer";
+import { join } from "node:path";
+import { gzipSync } from "node:zlib";
+import {
+  GetObjectCommand,
+  GetObjectTaggingCommand,
+  ListObjectVersionsCommand,
+  PutObjectCommand,
+  type S3Client,
+} from "@aws-sdk/client-s3";
+import { skyring } from "../e2e/disaster_steps.ts";
+import { freePort } from "../e2e/free_port.ts";
+import { NodePool } from "../e2e/node_pool.ts";
+import { sdkClient } from "../e2e/s3_sdk.ts";
+import { until } from "../e2e/until.ts";
+import { needing } from "../gate/needs.ts";
+
+const root = { id: "old-root", secret: "old-root-secret" };
+const app = { id: "old-app", secret: "old-app-secret" };
+
+/** All that clients can learn of the versions in a bucket. */
+async function contentsOf(s3: S3Client, Bucket: string): Promise<unknown> {
+  const { Versions = [], DeleteMarkers = [] } = await s3.send(
+    new ListObjectVersionsCommand({ Bucket }),
+  );
+  const found: unknown[] = DeleteMarkers.map((
+    one,
+  ) => [one.Key, one.VersionId, one.IsLatest, one.LastModified]);
+  for (const { Key, VersionId, IsLatest, LastModified, ETag } of Versions) {
+    const got = await s3.send(new GetObjectCommand({ Bucket, Key, VersionId }));
+    const { TagSet } = await s3.send(new GetObjectTaggingCommand({ Bucket, Key, VersionId }));
+    const bytes = Buffer.from(await got.Body?.transformToByteArray() ?? []).toString("base64");
+    found.push([Key, VersionId, IsLatest, LastModified, ETag, TagSet, bytes, got.ContentType]);
+    found.push([
+      got.Metadata,
+      got.ContentEncoding,
+      got.ObjectLockMode,
+      got.ObjectLockRetainUntilDate,
+    ]);
+  }
+  return found;
+}
+
+Deno.test({
+  ...needing(["minio", "mc"], "buckets move in from MinIO with versions, tags, locks and keys"),
+  fn: () =>
+    NodePool.with({ nodes: 1 }, async (pool) => {
+      const [node, port, { folder }] = [pool.node(0), freePort(), pool];
+      const endpoint = `http://127.0.0.1:${port}`;
+      const env = {
+        HOME: folder,
+        MINIO_ROOT_USER: root.id,
+        MINIO_ROOT_PASSWORD: root.secret,
+        MINIO_UPDATE: "off",
+        MINIO_BROWSER: "off",
+        MC_UPDATE: "off",
+        MC_HOST_old: `http://${root.id}:${root.secret}@127.0.0.1:${port}`,
+        MC_HOST_new: node.url.replace("//", `//${app.id}:${app.secret}@`),
+      };
+      const mc = async (line: string) => {
+        const done = await new Deno.Command("mc", { args: line.split(" "), env, cwd: folder })
+          .output();
+        assert.ok(done.success, `${line}: ${Buffer.from(done.stderr)}`);
+        return Buffer.from(done.stdout).toString();
+      };
+      const args = ["server", "--quiet", `--address=127.0.0.1:${port}`, join(folder, "minio")];
+      await using _minio = new Deno.Command("minio", { args, env, stdout: "null" }).spawn();
+      await until("MinIO", async () => {
+        const answer = await fetch(`${endpoint}/minio/health/cluster`);
+        await answer.arrayBuffer();
+        return answer.ok;
+      });
+      const old = sdkClient({ endpoint, ...root });
+      const put = (Bucket: string, Key: string, more: object) =>
+        old.send(new PutObjectCommand({ Bucket, Key, Body: `${Key} ${Math.random()}`, ...more }));
+      await mc("mb old/media old/plain");
+      await mc("mb --with-lock old/safe");
+      await put("media", "cat.txt", {});
+      await mc("version enable old/media");
+      await mc("anonymous set download old/media");
+      await mc("ilm rule add --expire-days 400 old/plain");
+      await mc("retention set --default governance 2d old/safe");
+      await put("media", "cat.txt", { Tagging: "kind=cat%20food", Metadata: { by: "ann" } });
+      await put("media", "cat.txt", { Body: "purr", ContentType: "text/x-cat" });
+      await put("media", "ä b+c (1).gz", { Body: gzipSync("packed"), ContentEncoding: "gzip" });
+      await put("media", "gone", {});
+      await mc("rm old/media/gone");
+      await put("plain", "empty", { Body: "" });
+      await put("safe", "books", {});
+      await mc(`admin user add old ${app.id} ${app.secret}`);
+      await mc(`admin policy attach old readwrite --user ${app.id}`);
+      await mc(
+        `admin user svcacct add old ${app.id} --access-key old-job --secret-key old-job-secret`,
+      );
+      await mc("admin cluster iam export old");
+      await Deno.writeTextFile(join(folder, "secret"), `${root.secret}\n`);
+
+      const run = async (...words: string[]) => {
+        const { code, text } = await skyring(node, ...words);
+        assert.equal(code, 0, text);
+        return text;
+      };
+      const line = ["import", "--id", root.id, "--secret-file", "secret", endpoint];
+      assert.match(await run(...line), /media: imported 6 versions/);
+      await put("plain", "late", {});
+      assert.match(await run(...line), /media: imported 0 versions[^]*plain: imported 1 version/);
+      assert.match(await run("access", "--import", "old-iam-info.zip"), /old-job +write/);
+
+      const moved = sdkClient({ endpoint: node.url, ...app });
+      for (const bucket of ["media", "plain", "safe"]) {
+        assert.deepEqual(await contentsOf(moved, bucket), await contentsOf(old, bucket));
+      }
+      assert.equal(await (await fetch(`${node.url}/media/cat.txt`)).text(), "purr");
+      assert.match(await mc("version info new/media"), /enabled/);
+      assert.match(await mc("retention info new/safe/books"), /GOVERNANCE/);
+      assert.match(await mc("ilm rule ls new/plain"), /400/);
+      for (const client of [old, moved]) client.destroy();
+    }),
+});
