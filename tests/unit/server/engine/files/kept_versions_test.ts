@@ -9,7 +9,7 @@ import { contentsOf } from "../../../../../shared/replication/contents.ts";
 import { blocksOf } from "../../../../../server/engine/blocks/dag_blocks.ts";
 import { bucketRecords } from "../../../../../shared/buckets/bucket_settings.ts";
 import { moveAll, removeAll } from "../../../../../server/engine/files/moves.ts";
-import type { Pool, PushOptions } from "../../../../../server/engine/files/pool.ts";
+import type { Pool, PushOptions, VersionCursor } from "../../../../../server/engine/files/pool.ts";
 import { createPool, type PoolPorts } from "../../../../../server/engine/files/pool_service.ts";
 import { emptyTrash } from "../../../../../server/engine/files/trash.ts";
 import { versionPages } from "../../../../../server/engine/files/version_lists.ts";
@@ -110,7 +110,8 @@ Deno.test("older versions lie in pages that keep all their blocks, and can be ch
     assert.deepEqual(needed.filter((cid) => !walked.has(cid)), []);
 
     const listed: string[] = [];
-    for (let after; after !== null;) {
+    let after: VersionCursor | null | undefined;
+    while (after !== null) {
       const page = await pool.kept.list({ prefix: "box/a", limit: 7, after });
       listed.push(
         ...page.items.map((item) => item.kind === "version" ? item.version.versionId : ""),
