@@ -8,10 +8,15 @@ import { misuse } from "./cli_failure.ts";
  * @throws {CliFailure}
  */
 export function readTime(text: string, now: number): number {
-  const ago = parseDuration(text);
-  const at = ago === undefined ? endOf(text) : now - ago;
+  const at = timeOf(text, now);
   if (at !== undefined) return at;
   throw misuse(`Cannot read the time ${text}: write 2026-12-31, 2026-12-31T18:30 or 2h`);
+}
+
+/** The same for a text that may be something else, such as the end of a name. */
+export function timeOf(text: string, now: number): number | undefined {
+  const ago = parseDuration(text);
+  return ago === undefined ? endOf(text) : now - ago;
 }
 
 /** Without a Z it is the time of this machine. */

@@ -2,6 +2,7 @@
 // replaces becomes an earlier version itself.
 
 import { hasCode, SkyringError } from "../../../shared/base/errors.ts";
+import { checkOldName } from "../../../shared/base/name.ts";
 import { formatCount, formatSize } from "../../../shared/base/units.ts";
 import type { PastVersion, PastVersions } from "../../../web/client/past_files.ts";
 import type { SkyringClient } from "../../../web/client/skyring_client.ts";
@@ -11,7 +12,7 @@ import type { Command, Verb } from "./command.ts";
 import { changeKept, keptOf, keptRows, restoreKept } from "./kept_versions.ts";
 import { startProgress } from "./progress.ts";
 import { agrees } from "./question.ts";
-import { readTime } from "./read_time.ts";
+import { readTime, timeOf } from "./read_time.ts";
 import { checkedName } from "./remote_file.ts";
 import { timeText } from "./terminal.ts";
 

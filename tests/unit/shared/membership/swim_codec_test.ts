@@ -145,6 +145,8 @@ Deno.test("encodeProfile() keeps every fault of a node that has all faults at on
     handoverStuck: { since: time },
     refused: others.map((node) => ({ node, version: "v".repeat(reportedVersionMax) })),
     unreached: others,
+    links: { relayed: others, direct: others },
+    noRelay: true,
     awaited: others.map((node) => ({ node, name: "n".repeat(64) })),
     awaitedEpoch: 1_000,
     stoppedWorkers: others,

@@ -106,7 +106,7 @@ Deno.test("moveAll() keeps a file that is moved back before its old name is dele
       let back: Promise<unknown> | undefined;
       const remove: Pool["remove"] = async (name, options) => {
         await (back ??= moveAll(pool, { ...order, pairs: [{ from: to, to: from }] }));
-        await pool.remove(name, options);
+        return await pool.remove(name, options);
       };
       await moveAll({ ...pool, remove }, { ...order, pairs: [{ from, to }] });
       assert.deepEqual((await all()).filter((line) => line.includes("1")), ["a/1=only copy"]);

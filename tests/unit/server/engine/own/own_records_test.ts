@@ -21,6 +21,7 @@ Deno.test("neither the cursors of a backup nor the list of damaged files name a 
       ...ports,
       records: { ...ports.records, decided: unused },
       offers: { operate: unused },
+      useFeature: unused,
     });
     const names: string[] = [];
     let after: RecordKey | null = null;
