@@ -64,6 +64,11 @@ export class LevelCount {
 // "10.jpg" comes after "9.jpg", and capitals do not matter.
 const byName = new Intl.Collator("en", { numeric: true });
 
+/** The order of names that people expect. */
+export function compareNames(one: string, other: string): number {
+  return byName.compare(one, other);
+}
+
 /** Sorting 5,000 names takes 20 ms, and open pages ask every few seconds. */
 const sorted = new WeakMap<FolderLevel, Map<LevelOrder, FolderLevel>>();
 
@@ -76,12 +81,12 @@ export function sortLevel(level: FolderLevel, order: LevelOrder): FolderLevel {
     folders: level.folders.toSorted((one, other) =>
       (order === "size" ? other.bytes - one.bytes : 0) ||
       (order === "changed" ? other.changedAt - one.changedAt : 0) ||
-      byName.compare(one.prefix, other.prefix)
+      compareNames(one.prefix, other.prefix)
     ),
     files: level.files.toSorted((one, other) =>
       (order === "size" ? other.size - one.size : 0) ||
       (order === "changed" ? other.changedAt - one.changedAt : 0) ||
-      byName.compare(one.name, other.name)
+      compareNames(one.name, other.name)
     ),
   };
   known.set(order, made);
