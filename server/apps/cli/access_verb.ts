@@ -20,6 +20,7 @@ const keyList = v.array(
 
 /** The verb `access`. */
 export const accessVerb: Verb = {
+  group: "Sharing and access",
   usage: "access [--read | --write | --admin] [--expires TIME] [--id ID --secret-file FILE] " +
     "[BUCKET...] | access --list | access --revoke ID | access --import FILE.zip [--root NAME]",
   help: "makes a key for S3 programs (restic, rclone, aws), with lines to paste",

@@ -29,6 +29,7 @@ import { type Progress, startProgress } from "./progress.ts";
 
 /** The verb `backup`. */
 export const backupVerb: Verb = {
+  group: "Backup",
   usage: "backup [--check] FOLDER | backup --restore [--at TIME] FOLDER",
   help: "copies the whole pool to a folder, later only what has changed; or fills a pool from it",
   examples: ["backup /mnt/usb/pool", "backup --restore /mnt/usb/pool"],

@@ -46,6 +46,7 @@ const changes: Readonly<Record<string, (text: string, command: Command) => Bucke
 
 /** The verb `bucket`. */
 export const bucketVerb: Verb = {
+  group: "Sharing and access",
   usage: "bucket [NAME] [--create | --delete] [--public LEVEL | --policy FILE] [--expire DAYS] " +
     "[--expire-versions DAYS] [--trash DAYS] [--versioning on|off] [--lock MODE:DAYS] " +
     "[--quota SIZE] [--website INDEX,ERROR]",

@@ -20,6 +20,7 @@ import { importStore, isStoreUrl } from "./import_s3.ts";
 
 /** The verb `export`. */
 export const exportVerb: Verb = {
+  group: "Data for programs",
   usage: "export NAME [FILE]",
   help: "writes a file or folder as a CAR, which IPFS programs read",
   examples: ["export photo.jpg", "export photos/ - | ipfs dag import"],
@@ -74,6 +75,7 @@ async function fileOrFolder(client: Command["client"], name: string) {
 
 /** The verb `import`. */
 export const importVerb: Verb = {
+  group: "Data for programs",
   usage: "import [--force] FILE.car [NAME] | import --id ID http://HOST:PORT[/BUCKET]",
   help: "stores the files of a CAR with their CIDs, or the buckets of another S3 store",
   examples: ["import site.car", "import site.car www", "import --id admin http://minio:9000"],

@@ -16,6 +16,7 @@ const changes = ["start", "stop", "kill", "pause", "resume", "remove"];
 
 /** The verb `cluster`. */
 export const clusterVerb: Verb = {
+  group: "Nodes",
   usage: "cluster [list | add | start|stop|kill|pause|resume|remove NAME]",
   help: "shows or changes the processes of deno task cluster",
   examples: ["cluster list", "cluster pause node-2"],

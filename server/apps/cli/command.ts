@@ -31,8 +31,20 @@ export function linkIn(answer: unknown, { url: asked }: Pick<SkyringClient, "url
   return address !== undefined && isLoopback(new URL(asked).hostname) ? address : asked + url;
 }
 
+/** The headings of `--help`, in its order. */
+export const verbGroups = [
+  "Files",
+  "Sharing and access",
+  "Pool",
+  "Nodes",
+  "Backup",
+  "Data for programs",
+  "This computer",
+] as const;
+
 /** A verb of the command line. Its name is the first word of its usage. */
 export interface Verb extends VerbUsage {
+  readonly group: typeof verbGroups[number];
   /** It does not use `client`, so a damaged login or a wrong SKYRING_NODE does not stop it. */
   readonly choosesNodes?: true;
   /** @returns the exit code, if it is not that of success @throws {CliFailure} */

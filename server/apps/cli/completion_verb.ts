@@ -18,6 +18,7 @@ type Verbs = Readonly<Record<string, VerbUsage>>;
 /** The verb `completion`, which completes the verbs that `all` gives. */
 export function completionVerb(all: () => Verbs): Verb {
   return {
+    group: "This computer",
     usage: "completion bash|zsh|fish",
     help: "prints a script that completes verbs and flags in a shell",
     examples: ["completion bash > skyring.bash"],

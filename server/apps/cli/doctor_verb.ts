@@ -56,6 +56,7 @@ type Member = v.InferOutput<typeof member>;
 
 /** The verb `doctor`. */
 export const doctorVerb: Verb = {
+  group: "This computer",
   usage: "doctor",
   help: "checks this machine and the pool, and says what to do",
   examples: ["doctor"],

@@ -28,6 +28,7 @@ const askedFrom = 100;
 
 /** The verb `ls`. */
 export const lsVerb: Verb = {
+  group: "Files",
   usage: "ls [--words WORDS] [PREFIX]",
   help: "lists files; --words finds names that contain all the words",
   examples: ["ls Pictures/", 'ls --words "summer lake"'],
@@ -72,6 +73,7 @@ function tellDoubts(terminal: Terminal, { stale, copiesUnknown }: Doubts): void 
 
 /** The verb `stat`. */
 export const statVerb: Verb = {
+  group: "Files",
   usage: "stat NAME",
   help: "shows one file",
   examples: ["stat photo.jpg"],
@@ -106,6 +108,7 @@ function sizeInFull(bytes: number): string {
 
 /** The verb `rm`. */
 export const rmVerb: Verb = {
+  group: "Files",
   usage: "rm [-r] [--force] NAME...",
   help: "moves files to the trash; -r whole folders",
   examples: ["rm photo.jpg", "rm -r Pictures"],
@@ -161,6 +164,7 @@ async function rm(command: Command): Promise<void> {
 
 /** The verb `mv`. */
 export const mvVerb: Verb = {
+  group: "Files",
   usage: "mv [--force] OLD NEW",
   help: "renames a file or a folder without moving its bytes",
   flagHelp: { "--force": "replaces a file that has the new name, and merges two folders" },
@@ -228,6 +232,7 @@ function dateText(file: FileInfo): string {
 
 /** The verb `cp`. */
 export const cpVerb: Verb = {
+  group: "Files",
   usage: "cp [--force] OLD NEW",
   help: "gives a file a second name without moving its bytes",
   examples: ["cp photo.jpg Pictures/copy.jpg"],
@@ -248,6 +253,7 @@ async function cp(command: Command): Promise<void> {
 
 /** The verb `link`. */
 export const linkVerb: Verb = {
+  group: "Data for programs",
   usage: "link [--force] CID NAME",
   help: "gives stored content a name",
   examples: ["link bafkrei... restored.txt"],
@@ -280,6 +286,7 @@ async function name(
 
 /** The verb `copies`. */
 export const copiesVerb: Verb = {
+  group: "Files",
   usage: "copies NAME COUNT",
   help: "changes how many copies a file has",
   examples: ["copies photo.jpg 5"],

@@ -24,6 +24,7 @@ const countMsMax = 10_000;
 
 /** The verb `heal`. */
 export const healVerb: Verb = {
+  group: "Pool",
   usage: "heal [--read]",
   help: "makes missing copies now",
   examples: ["heal", "heal --read"],

@@ -24,6 +24,7 @@ const askEveryMs = 300;
 
 /** The verb `health`. */
 export const healthVerb: Verb = {
+  group: "Pool",
   usage: "health [--accept | --unaccept]",
   help: "lists the problems of the pool, and says what to do",
   examples: ["health", "health --json", "health --accept"],

@@ -40,6 +40,7 @@ const notEnough: ReadonlySet<string> = new Set(["conflict", "full", "no_quorum",
 
 /** The verb `jobs`. */
 export const jobsVerb: Verb = {
+  group: "Pool",
   usage: "jobs [--cancel] [ID]",
   help: "lists jobs, shows one, or cancels it",
   examples: ["jobs"],
@@ -66,6 +67,7 @@ async function jobs(command: Command): Promise<void> {
 
 /** The verb `collect`. */
 export const collectVerb: Verb = {
+  group: "Pool",
   usage: "collect [--force]",
   help: "deletes unused blocks now",
   examples: ["collect"],
@@ -142,6 +144,7 @@ const placeSchema = fieldsOf(lookupAnswer, ["kind", "path", "slot", "owners", "c
 
 /** The verb `lookup`. */
 export const lookupVerb: Verb = {
+  group: "Pool",
   usage: "lookup KEY",
   help: "looks up a name or CID on the ring: slot, owners, the way there, and who has it",
   examples: ["lookup photo.jpg"],
@@ -177,6 +180,7 @@ async function nodeNames({ client }: Command): Promise<Map<string, string>> {
 
 /** The verb `share`. */
 export const shareVerb: Verb = {
+  group: "Sharing and access",
   usage: "share [--for TIME] NAME...",
   help: "prints a link to files or folders (FOLDER/) that needs no token (default 1d)",
   examples: ["share --for 7d photo.jpg", "share a.txt b.txt photos/"],

@@ -9,6 +9,7 @@ import type { Command, Verb } from "./command.ts";
 
 /** The verb `kv`. */
 export const kvVerb: Verb = {
+  group: "Data for programs",
   usage: "kv ls [PREFIX] | get KEY [FILE] | set KEY VALUE | rm KEY",
   help: "keys with small values; the value - is standard input",
   examples: ["kv set lamp on", "kv get lamp"],

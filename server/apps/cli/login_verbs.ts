@@ -21,6 +21,7 @@ const statusShape = fieldsOf(statusAnswer, ["roster"]);
 
 /** The verb `login`. */
 export const loginVerb: Verb = {
+  group: "This computer",
   usage: "login [URL...]",
   help: "stores addresses of a pool and its token for all verbs; without a URL, shows them",
   examples: ["login attic:8080 desk:8080", "login https://pool.example --token-stdin"],
@@ -35,6 +36,7 @@ export const loginVerb: Verb = {
 
 /** The verb `logout`. */
 export const logoutVerb: Verb = {
+  group: "This computer",
   usage: "logout",
   help: "deletes the addresses and the token that login has stored",
   examples: ["logout"],

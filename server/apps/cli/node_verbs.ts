@@ -50,6 +50,7 @@ const ringSchema = fieldsOf(ringAnswer, ["nodes"]);
 
 /** The verb `status`. */
 export const statusVerb: Verb = {
+  group: "Pool",
   usage: "status",
   help: "shows this node, and the health of the pool",
   examples: ["status", "status --json"],
@@ -82,6 +83,7 @@ async function status(command: Command): Promise<void> {
 
 /** The verb `nodes`. */
 export const nodesVerb: Verb = {
+  group: "Nodes",
   usage: "nodes",
   help: "lists the nodes",
   examples: ["nodes"],
@@ -153,6 +155,7 @@ async function walk({ client, terminal }: Command): Promise<ExitCode | void> {
 
 /** The verb `ring`. */
 export const ringVerb: Verb = {
+  group: "Pool",
   usage: "ring [--walk]",
   help: "shows the ring; --walk goes from node to node and says where it breaks",
   examples: ["ring", "ring --walk"],
@@ -178,6 +181,7 @@ async function ring(command: Command): Promise<ExitCode | void> {
 
 /** The verb `dashboard`. */
 export const dashboardVerb: Verb = {
+  group: "Pool",
   usage: "dashboard",
   help: "prints an address that logs a browser in once",
   examples: ["dashboard"],
@@ -194,6 +198,7 @@ async function dashboard({ client, terminal }: Command): Promise<void> {
 
 /** The verb `invite`. */
 export const inviteVerb: Verb = {
+  group: "Nodes",
   usage: "invite",
   help: "prints an invite token for another node",
   examples: ["invite"],
@@ -214,6 +219,7 @@ async function invite(command: Command): Promise<void> {
 
 /** The verb `workers`. */
 export const workersVerb: Verb = {
+  group: "Pool",
   usage: "workers [pause NAME | resume NAME]",
   help: "lists the background loops of the node, or pauses one",
   examples: ["workers", "workers pause scrub"],

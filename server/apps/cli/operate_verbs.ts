@@ -33,6 +33,7 @@ const orderFlags = { "dry-run": "switch", "force": "switch", "detach": "switch" 
 
 /** The verb `leave`. */
 export const leaveVerb: Verb = {
+  group: "Nodes",
   usage: "leave [--dry-run] [--force] [--detach] NODE",
   help: "copies a node's blocks to others, then ends it for good",
   examples: ["leave --dry-run node-3", "leave node-3"],
@@ -47,6 +48,7 @@ function leave(command: Command): Promise<void> {
 
 /** The verb `stop`. */
 export const stopVerb: Verb = {
+  group: "Nodes",
   usage: "stop [--dry-run] NODE",
   help: "stops a node; it stays a member",
   examples: ["stop node-3"],
@@ -61,6 +63,7 @@ function stop(command: Command): Promise<void> {
 
 /** The verb `resize`. */
 export const resizeVerb: Verb = {
+  group: "Nodes",
   usage: "resize [--dry-run] [--force] [--detach] NODE SIZE",
   help: "changes how much space a node offers",
   examples: ["resize node-3 50GiB"],
@@ -80,6 +83,7 @@ function resize(command: Command): Promise<void> {
 
 /** The verb `forget`. */
 export const forgetVerb: Verb = {
+  group: "Nodes",
   usage: "forget [--dry-run] [--force] NODE",
   help: "removes a dead node from the members, and says what may be lost",
   examples: ["forget --dry-run node-3"],

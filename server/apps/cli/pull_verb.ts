@@ -26,6 +26,7 @@ import { decryptionOf } from "./secrets.ts";
 
 /** The verb `pull`. */
 export const pullVerb: Verb = {
+  group: "Files",
   usage: "pull [-r] [--decrypt | --identity KEYS] NAME [FILE]",
   help: "gets a file, or with -r a folder; --force or --skip-existing if others are here",
   examples: ["pull photo.jpg", "pull -r Pictures back", "pull letters/monday.txt -"],

@@ -29,6 +29,7 @@ import { encryptionOf } from "./secrets.ts";
 
 /** The verb `push`. */
 export const pushVerb: Verb = {
+  group: "Files",
   usage: "push [-r] [--encrypt [--to KEYS]] FILE... | push FILE NAME",
   help: "stores files; -r folders as DIR/...; --force or --skip-existing if the pool has others",
   examples: ["push photo.jpg", "push -r Pictures", "push notes.txt letters/monday.txt"],

@@ -23,6 +23,7 @@ import { timeText } from "./terminal.ts";
 
 /** The verb `rescue`. */
 export const rescueVerb: Verb = {
+  group: "Backup",
   usage: "rescue DATA... --to DIR | rescue --list DATA...",
   help: "copies the files out of data folders or a backup, without a pool",
   examples: ["rescue /mnt/old/node --to saved", "rescue --list copy-of-a copy-of-b"],

@@ -12,6 +12,7 @@ const usage = "set ls [PREFIX] | put ID FILE... | get [--root ROOT] ID INDEX [FI
 
 /** The verb `set`. */
 export const setVerb: Verb = {
+  group: "Data for programs",
   usage: "set ls | put ID FILE... | get ID INDEX [FILE] | rm ID",
   help: "file sets: members with proofs; get --root checks against a root that you know",
   examples: ["set put trip a.jpg b.jpg", "set get trip 1 back.jpg"],

@@ -30,6 +30,7 @@ const retryMs = 5_000;
 
 /** The verb `sync`. */
 export const syncVerb: Verb = {
+  group: "Files",
   usage: "sync [--once] [--exclude PATTERN] DIR [FOLDER]",
   help: "keeps a folder and the pool the same, both ways, until Ctrl-C",
   examples: [

@@ -18,6 +18,7 @@ import { timeText } from "./terminal.ts";
 
 /** The verb `versions`. */
 export const versionsVerb: Verb = {
+  group: "Files",
   usage: "versions NAME [--id ID --delete [--bypass] | --id ID --hold on|off]",
   help: "lists earlier versions of a file, or changes one that its bucket keeps",
   examples: ["versions notes.txt"],
@@ -65,6 +66,7 @@ async function versions(command: Command): Promise<void> {
 
 /** The verb `restore`. */
 export const restoreVerb: Verb = {
+  group: "Files",
   usage: "restore NAME[@TIME] | restore NAME --id ID",
   help: "brings back a deleted file or its last version; @2h or @2026-12-31 an older one",
   examples: ["restore notes.txt", "restore notes.txt@2h"],
@@ -95,6 +97,7 @@ async function restore(command: Command): Promise<ExitCode | void> {
 
 /** The verb `trash`. */
 export const trashVerb: Verb = {
+  group: "Files",
   usage: "trash [--restore | --empty [--force]] [FOLDER]",
   help: "lists deleted files, restores them, or deletes them for good",
   examples: ["trash", "trash --restore Pictures"],
