@@ -31,3 +31,11 @@ export const savedRecordListAnswer = answer(
     next: v.nullable(text),
   }),
 );
+
+/** The end of a change of the admin token. */
+export const tokenChangeAnswer = answer(
+  "TokenChange",
+  v.object({
+    unconfirmed: v.pipe(v.array(text), v.description("Nodes that still have their earlier token")),
+  }),
+);

@@ -4,7 +4,7 @@ import type { NodeSnapshot, StatusSnapshot } from "../../shared/membership/statu
 import { createApp } from "../../server/apps/node/app.ts";
 import { createEventHub } from "../../server/api/rest/event_hub.ts";
 import { LoginCodes } from "../../server/api/http/login_codes.ts";
-import { TokenProver } from "../../server/api/http/token_proof.ts";
+import { createProver } from "../../server/api/http/token_proof.ts";
 import type { App } from "../../server/api/rest/routes.ts";
 import type { HttpConfig } from "../../server/api/http/auth.ts";
 import type { Services, TabService } from "../../server/api/rest/services.ts";
@@ -24,7 +24,7 @@ import { fixtureHealth } from "./fixture_health.ts";
 
 export const fixturePort = 7_000;
 /** Shared by all tests, because its key is slow to compute. */
-export const fixtureProver = new TokenProver(testToken);
+export const fixtureProve = createProver(() => [testToken]);
 export const now = 1_700_000_000_000;
 
 export const node: NodeSnapshot = {
@@ -138,7 +138,10 @@ export function createFixture(
     requests: () => end.counts(),
     now: () => now,
     codes: new LoginCodes(() => now),
-    prover: config.token === undefined ? fixtureProver : new TokenProver(config.token),
+    prove: config.token === undefined
+      ? fixtureProve
+      : createProver(() => [config.token ?? "", ...config.otherTokens ?? []]),
+    changeToken: () => Promise.resolve([]),
     isOwnHost: (host) => host === `127.0.0.1:${config.port ?? fixturePort}`,
     events: createEventHub({ boot: "b1", now: () => now }),
     history: new PoolHistory(),

@@ -20,6 +20,7 @@ const requests: readonly (readonly [operation: string, path: string, json?: unkn
   ["PATCH /api/buckets/{bucket}", "/api/buckets/media", { expireDays: 3 }],
   ["GET /api/buckets/{bucket}", "/api/buckets/media"],
   ["GET /api/buckets", "/api/buckets"],
+  ["PUT /api/token", "/api/token", { token: "a-new-token-of-the-pool" }],
   ["GET /api/records", "/api/records"],
   ["GET /api/backup/records", "/api/backup/records"],
   ["POST /api/backup/records", "/api/backup/records", { items: [] }],

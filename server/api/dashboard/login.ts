@@ -6,7 +6,7 @@ import { hasCode, SkyringError } from "../../../shared/base/errors.ts";
 import { LoginPage, type LoginRefusal } from "../../../web/pages/login.tsx";
 import { loginAnswer } from "../../../shared/api/node_answers.ts";
 import type { Shaped } from "../../../shared/api/fields.ts";
-import { isSecure, placeOf } from "../http/auth.ts";
+import { adminTokens, isSecure, placeOf } from "../http/auth.ts";
 import type { LoginCodes } from "../http/login_codes.ts";
 import { readSmall } from "../http/requests.ts";
 import { type JsonResponse, jsonResponse, textResponse } from "../http/responses.ts";
@@ -98,12 +98,12 @@ export function wantsLogin(error: unknown, request: Request): boolean {
 export function loginPage(
   status: number,
   request: Request,
-  { config: { token }, now }: Pick<LoginDesk, "config" | "now">,
+  { config, now }: Pick<LoginDesk, "config" | "now">,
 ): Response {
   const { pathname, search } = new URL(request.url);
   const refused = refusalOf(request);
   const isKnown = request.method === "GET" && refused === null && status === 401 &&
-    hasSession(request.headers, { token, now: now() });
+    adminTokens(config).some((token) => hasSession(request.headers, { token, now: now() }));
   // Two slashes would lead to another host.
   const onward = isKnown ? pathname.replace(/^\/+/, "/") + search : null;
   const next = request.method === "GET" && status === 401 ? ownPath(pathname + search) : "/";
@@ -139,14 +139,16 @@ async function logInByForm(request: Request, desk: LoginDesk): Promise<Response>
 
 /** 303 to where the visitor wanted to go, with the session cookie. */
 function logIn(given: string, headers: Headers, desk: LoginDesk, next = "/"): Response {
-  const { config: { token, port }, config, codes } = desk;
+  const { config: { port }, config, codes } = desk;
   const now = desk.now();
-  if (isSame(given, token) || codes.take(given)) {
+  const tokens = adminTokens(config);
+  const token = tokens.find((one) => isSame(given, one)) ?? (codes.take(given) && config.token);
+  if (token !== false) {
     const secure = isSecure(headers, config);
     return goTo(next, [sessionCookie(token, { port, secure, now })]);
   }
   // The user opened a used address again, and is logged in already.
-  if (hasSession(headers, { token, now })) return goTo(next, []);
+  if (tokens.some((token) => hasSession(headers, { token, now }))) return goTo(next, []);
   throw new SkyringError(
     "unauthorized",
     "Cannot log in: the token is wrong, or the code was used before",

@@ -105,7 +105,7 @@ function workerPolicy(
   request: Request,
   { services, reach }: { readonly services: Services; readonly reach: readonly string[] },
 ): string {
-  const word = readWord(request.headers, services.config.token);
+  const word = readWord(request.headers, services.config);
   const secure = isSecure(request.headers, services.config);
   const host = word === undefined ? new URL(request.url).host : new URL(word.origin).host;
   const encrypted = word === undefined ? secure : word.origin.startsWith("https:");

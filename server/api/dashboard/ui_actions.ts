@@ -132,7 +132,7 @@ export function linkMs(fields: URLSearchParams): number {
 
 /** The address of a path for others. If the visitor's own host is local, the node's may not be. */
 export function linkTo(path: string, request: Request, { services }: Ui) {
-  const word = readWord(request.headers, services.config.token);
+  const word = readWord(request.headers, services.config);
   const seen = word?.origin ?? request.url;
   const own = services.status().http;
   const origins = own === null ? [seen] : [seen, own];

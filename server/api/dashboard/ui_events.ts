@@ -16,7 +16,7 @@ export function routeUiEvents(app: App, services: Services): void {
   app.get("/ui/events", (context) => {
     // Behind a gateway, all visitors have the gateway's address, so its header names the real one.
     // Tests call the app without a socket.
-    const visitor = readWord(context.req.raw.headers, services.config.token)?.client;
+    const visitor = readWord(context.req.raw.headers, services.config)?.client;
     const address = visitor ?? context.env?.remoteAddress ?? "";
     const streams = open.get(address) ?? 0;
     if (streams >= pageStreamsMax) {

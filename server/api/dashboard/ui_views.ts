@@ -66,7 +66,7 @@ export function createViews(services: Services): Views {
     ringAt: (minutesAgo) =>
       rings.get((Math.floor(services.now() / minuteMs) - minutesAgo) * minuteMs),
     pool(request) {
-      const word = request && readWord(request.headers, services.config.token);
+      const word = request && readWord(request.headers, services.config);
       const peers = services.peers();
       const seen = look(word?.cluster ?? null);
       let health: PoolView["health"] | undefined;

@@ -23,6 +23,8 @@ export interface HttpConfig {
   readonly loopback: boolean;
   /** The admin token. */
   readonly token: string;
+  /** Further admin tokens: that of the pool, at a node that has its own. */
+  readonly otherTokens?: readonly string[];
   /** Another token, which may only read, such as that of a monitoring program. */
   readonly readToken?: string | undefined;
   /** Other host names that HTTP accepts, lower case, without port. */
@@ -51,7 +53,7 @@ export function checkAccess(question: AccessQuestion, config: HttpConfig): "open
   checkHost(question, config);
   if (changes(question.method)) checkOrigin(question);
   if (isOpen(question, config)) return "open";
-  if (hasToken(question, config.token)) return "token";
+  if (adminTokens(config).some((token) => hasToken(question, token))) return "token";
   if (hasReadToken(question, config.readToken)) {
     if (!changes(question.method)) return "open";
     // After a 401, file managers would ask for the password again and again.
@@ -61,6 +63,11 @@ export function checkAccess(question: AccessQuestion, config: HttpConfig): "open
   throw new SkyringError("unauthorized", detail, {
     data: isDrive(question) ? { scheme: "Basic" } : {},
   });
+}
+
+/** All tokens that may do everything. They can change while a node runs. */
+export function adminTokens(config: Pick<HttpConfig, "token" | "otherTokens">): readonly string[] {
+  return [config.token, ...config.otherTokens ?? []];
 }
 
 /** A path, and its whole address if people use another one than this machine's. @throws never */

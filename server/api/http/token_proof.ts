@@ -14,6 +14,8 @@ import { isSame } from "./token_seal.ts";
 export const challengeHeader = "skyring-challenge";
 /** Header of the answer. */
 export const proofHeader = "skyring-proof";
+/** Header with the proofs for a node's further tokens. Version 0.1.0 reads only the first header. */
+export const otherProofsHeader = "skyring-other-proofs";
 
 const challengePattern = /^[0-9a-f]{32}$/;
 
@@ -39,10 +41,26 @@ export class TokenProver {
     return createHmac("sha256", key).update(`${text}\n${host.toLowerCase()}`).digest("hex");
   }
 
-  /** Whether an answer's proof is good. @throws never */
-  async isProven(challenge: Challenge, given: string): Promise<boolean> {
-    return isSame(given, await this.prove(challenge) ?? "");
+  /** Whether one of an answer's proofs is good. */
+  async isProven(challenge: Challenge, ...given: readonly string[]): Promise<boolean> {
+    const wanted = given.length === 0 ? undefined : await this.prove(challenge);
+    return wanted !== undefined && given.some((proof) => isSame(proof, wanted));
   }
+}
+
+/** Proves all tokens of a node, which may change. It keeps their keys, which are slow to make. */
+export function createProver(
+  tokens: () => readonly string[],
+): (challenge: Challenge) => Promise<Record<string, string>> {
+  let provers = new Map<string, TokenProver>();
+  return async (challenge) => {
+    provers = new Map(tokens().map((one) => [one, provers.get(one) ?? new TokenProver(one)]));
+    const [own, ...others] = await Promise.all(
+      [...provers.values()].map((prover) => prover.prove(challenge)),
+    );
+    if (own === undefined) return {};
+    return { [proofHeader]: own, ...others.length > 0 && { [otherProofsHeader]: others.join() } };
+  };
 }
 
 /** Random text for one question. @throws never */

@@ -22,6 +22,7 @@ export interface LineServiceOptions {
   /** Answers a request as a node does over HTTP. */
   readonly fetch: (request: Request) => Promise<Response> | Response;
   readonly token: string;
+  readonly otherTokens?: readonly string[];
   /** Probes every node again, without waiting for the answers. */
   readonly discover: () => Promise<void> | void;
 }
@@ -75,11 +76,12 @@ type Sent = RequestInit & { readonly duplex?: "half" };
 export type LineService = ReturnType<typeof createLineService>;
 
 /** The service of one line listener. Its methods throw SkyringError. @throws never */
-export function createLineService({ fetch, token, discover }: LineServiceOptions) {
+export function createLineService(options: LineServiceOptions) {
+  const { fetch, discover } = options;
   const ask = async (path: string, init: Sent = {}) => {
     const request = new Request(`http://localhost${path}`, init);
     // The line protocol has already checked the token, or this client needs none.
-    request.headers.set("authorization", `Bearer ${token}`);
+    request.headers.set("authorization", `Bearer ${options.token}`);
     const answer = await fetch(request);
     if (answer.ok) return answer;
     const problem = v.safeParse(problemSchema, await jsonOf(answer));

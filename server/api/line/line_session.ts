@@ -8,6 +8,7 @@
 import { hasCode, messageOf, SkyringError } from "../../../shared/base/errors.ts";
 import { lineAuthMs, lineIdleMs } from "../../../shared/base/limits.ts";
 import { type LineCommand, LineReader, parseLine } from "./line_command.ts";
+import { adminTokens } from "../http/auth.ts";
 import { isSame } from "../http/token_seal.ts";
 import type { LineService } from "./line_service.ts";
 import type { LineSocket } from "./line_socket.ts";
@@ -24,8 +25,9 @@ import {
 
 export interface SessionOptions {
   readonly service: LineService;
-  /** The token that AUTH must show. */
+  /** The token that AUTH must show, or one of the others. */
   readonly token: string;
+  readonly otherTokens?: readonly string[];
   /** Whether commands need no AUTH before them. */
   readonly open: boolean;
   /** Called when the client has shown the token. */
@@ -143,7 +145,9 @@ async function answerOf(
 }
 
 async function authenticate(session: Session, token: string): Promise<After> {
-  if (!isSame(token, session.token)) return await refuse(session, "wrong token", "end");
+  if (!adminTokens(session).some((one) => isSame(token, one))) {
+    return await refuse(session, "wrong token", "end");
+  }
   session.admitted = true;
   session.onAdmitted();
   await session.socket.write("OK\n");

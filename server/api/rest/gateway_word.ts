@@ -7,7 +7,7 @@ import { Buffer } from "node:buffer";
 import * as v from "valibot";
 import { isLoopback, isProxied } from "../../platform/net/loopback.ts";
 import { isSame, sealOf } from "../http/token_seal.ts";
-import { type HttpConfig, originOf } from "../http/auth.ts";
+import { adminTokens, type HttpConfig, originOf } from "../http/auth.ts";
 import { urlOf } from "../http/plain_request.ts";
 
 /** Name of the header. */
@@ -40,17 +40,21 @@ export function sealWord(said: GatewayWord, token: string): string {
   return `${text}.${sealOf(text, { purpose: "gateway", token })}`;
 }
 
-/** The header's content; undefined when it is missing or not sealed with `token`. @throws never */
-export function readWord(headers: Headers, token: string): GatewayWord | undefined {
+/** The header's content; undefined when it is missing or not sealed with an admin token. */
+export function readWord(
+  headers: Headers,
+  config: Pick<HttpConfig, "token" | "otherTokens">,
+): GatewayWord | undefined {
   const [text = "", seal = ""] = (headers.get(gatewayHeader) ?? "").split(".");
-  if (text === "" || !isSame(seal, sealOf(text, { purpose: "gateway", token }))) return undefined;
+  const isSealed = (token: string) => isSame(seal, sealOf(text, { purpose: "gateway", token }));
+  if (text === "" || !adminTokens(config).some(isSealed)) return undefined;
   const parsed = v.safeParse(word, jsonOf(Buffer.from(text, "base64url").toString()));
   return parsed.success ? parsed.output : undefined;
 }
 
 /** The origin at which the visitor reached the pool, here or at a gateway. */
 export function visitedOrigin(request: Request, config: HttpConfig): string {
-  return readWord(request.headers, config.token)?.origin ?? ownOrigin(request, config);
+  return readWord(request.headers, config)?.origin ?? ownOrigin(request, config);
 }
 
 /** The origin at which the visitor reached this process, directly or through a proxy. */

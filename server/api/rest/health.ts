@@ -9,7 +9,7 @@ import { inOtherForm, jsonResponse } from "../http/responses.ts";
 import type { Services } from "./services.ts";
 import { isLoopback, isProxied } from "../../platform/net/loopback.ts";
 import { problemResponse } from "../http/problems.ts";
-import { challengeHeader, proofHeader } from "../http/token_proof.ts";
+import { challengeHeader } from "../http/token_proof.ts";
 import { healthAnswer } from "../../../shared/api/health_answers.ts";
 
 /** Adds the routes. */
@@ -59,13 +59,12 @@ export function routeHealth(app: App, services: Services): void {
 /** Only this machine gets a proof for a loopback name, which means another machine elsewhere. */
 async function proofOf(
   { headers, url }: Request,
-  { prover, isOwnHost, client }: Services & { readonly client: string },
+  { prove, isOwnHost, client }: Services & { readonly client: string },
 ): Promise<Record<string, string>> {
   const text = headers.get(challengeHeader);
   const host = headers.get("host") ?? new URL(url).host;
   if (text === null || !isOwnHost(host)) return {};
   const isNear = isLoopback(client) && !isProxied(headers.keys());
   if (isLoopback(new URL(`http://${host}`).hostname) && !isNear) return {};
-  const proof = await prover.prove({ text, host });
-  return proof === undefined ? {} : { [proofHeader]: proof };
+  return await prove({ text, host });
 }

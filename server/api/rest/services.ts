@@ -25,7 +25,7 @@ import type { EventHub } from "./event_hub.ts";
 import type { HttpConfig } from "../http/auth.ts";
 import type { LoginCodes } from "../http/login_codes.ts";
 import type { MetricFamily } from "./metrics_text.ts";
-import type { TokenProver } from "../http/token_proof.ts";
+import type { Challenge } from "../http/token_proof.ts";
 import type { AnswerCount } from "../http/request_end.ts";
 import type { PoolHealth } from "../../engine/health/pool_health.ts";
 
@@ -116,7 +116,10 @@ export interface Services {
   readonly log: Log;
   readonly now: () => number;
   readonly codes: LoginCodes;
-  readonly prover: TokenProver;
+  /** The headers that prove this node's tokens to a gateway. */
+  readonly prove: (challenge: Challenge) => Promise<Record<string, string>>;
+  /** Makes this the pool's only admin token. @returns names of members that have not confirmed */
+  readonly changeToken: (token: string) => Promise<readonly string[]>;
   /** Whether clients reach this node, and no other one, at a host (`name:port`). */
   readonly isOwnHost: (host: string) => boolean;
   readonly events: EventHub;

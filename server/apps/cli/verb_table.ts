@@ -28,6 +28,7 @@ import { pullVerb } from "./pull_verb.ts";
 import { pushVerb } from "./push_verb.ts";
 import { setVerb } from "./set_verb.ts";
 import { syncVerb } from "./sync_verb.ts";
+import { tokenVerb } from "./token_verb.ts";
 import { restoreVerb, trashVerb, versionsVerb } from "./version_verbs.ts";
 
 /** All verbs by their name, in the order of the help text. */
@@ -69,6 +70,7 @@ export const verbs: Readonly<Record<string, Verb>> = byName([
   clusterVerb,
   loginVerb,
   logoutVerb,
+  tokenVerb,
   dashboardVerb,
   inviteVerb,
   healthVerb,

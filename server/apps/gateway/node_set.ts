@@ -24,6 +24,7 @@ import {
   type Challenge,
   challengeHeader,
   newChallenge,
+  otherProofsHeader,
   proofHeader,
   TokenProver,
 } from "../../api/http/token_proof.ts";
@@ -274,7 +275,8 @@ export class NodeSet {
     answer: { readonly challenge: Challenge; readonly headers: Headers },
   ): Promise<boolean> {
     const proof = answer.headers.get(proofHeader);
-    const isProven = proof !== null && await this.#prover.isProven(answer.challenge, proof);
+    const proofs = [proof ?? [], answer.headers.get(otherProofsHeader)?.split(",") ?? []].flat();
+    const isProven = await this.#prover.isProven(answer.challenge, ...proofs);
     const isNode = answer.headers.has("skyring-version");
     if (isProven) entry.trusted = false;
     if (isProven || (isNode && proof === null && entry.trusted)) return true;

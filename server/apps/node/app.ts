@@ -33,6 +33,7 @@ import { routeBackup } from "../../api/rest/backup.ts";
 import { routeOwnRecords } from "../../api/rest/own_records.ts";
 import { routeBuckets } from "../../api/rest/buckets.ts";
 import { routeAccess } from "../../api/rest/access.ts";
+import { routeToken } from "../../api/rest/token.ts";
 import { routeUi } from "../../api/dashboard/ui.ts";
 import { answerAtFront } from "../../api/dashboard/front.ts";
 
@@ -60,6 +61,7 @@ export function createApp(given: Services): App {
   routeShares(app, services);
   routeAccess(app, services);
   routeBuckets(app, services);
+  routeToken(app, services);
   routeOwnRecords(app, services);
   routeBackup(app, services);
   routeTabs(app, services);

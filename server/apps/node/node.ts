@@ -32,6 +32,7 @@ import { lineAddress } from "../../api/line/line_address.ts";
 import { within } from "../../platform/work/until_aborted.ts";
 import { localUrl } from "../../platform/net/http_address.ts";
 import { type NodeDisk, openNodeDisk } from "./node_disk.ts";
+import type { CommonParts } from "./engine_parts.ts";
 import { makeEngines } from "./node_engines.ts";
 import { makeControl } from "./node_control.ts";
 import { createTimings } from "./node_timings.ts";
@@ -40,6 +41,7 @@ import { makeNetwork, type NodeNetworkOptions } from "./node_network.ts";
 import { makeHealth } from "./node_health.ts";
 import { assertWritable, copied, faultOf, giveUp } from "./node_refusals.ts";
 import type { RunningNode } from "./node_process.ts";
+import { makeTokens } from "./node_tokens.ts";
 import { createNodeView } from "./node_view.ts";
 
 type NodeOptions = Pick<NodeNetworkOptions, "config" | "seat" | "log" | "speaks">;
@@ -193,16 +195,23 @@ async function makeParts(
     http: () => reach.http,
     line: () => reach.line,
   });
-  const events = createEventHub({ boot: disk.identity.bootId, now: Date.now });
-  const codes = new LoginCodes(() => performance.now());
-  const history = new PoolHistory();
   const health = makeHealth({ ...shared, engines, view });
-  const faces = { ...shared, engines, view, health, events, codes, history };
+  const faces = { ...shared, engines, view, health, ...await makeVisitorParts(shared) };
   const offered = () => engines.offers.done();
   const control = makeControl({ ...faces, nodes: view.nodes, offered, end: given.end });
   const app = makeApp({ ...faces, control, http: () => reach.http });
   network.serve(app, makeS3Face(faces));
   return { ...faces, app, control, reach, sweeping, restored, fail, again: given.again };
+}
+
+/** What only the faces of a node use. */
+async function makeVisitorParts(shared: CommonParts) {
+  return {
+    events: createEventHub({ boot: shared.disk.identity.bootId, now: Date.now }),
+    codes: new LoginCodes(() => performance.now()),
+    history: new PoolHistory(),
+    ...await makeTokens(shared),
+  };
 }
 
 /** Starts everything. Each part adds its stop function to `stopping`. */
@@ -278,6 +287,7 @@ async function startLoops(parts: NodeParts): Promise<void> {
   const { database } = parts.disk;
   const { catalog, offers, records } = engines;
   engines.mesh.start();
+  parts.tokenTalk.start(workers);
   engines.chord.start();
   await engines.sync.start();
   engines.repair.start();

@@ -14,7 +14,7 @@ import { createS3Face } from "../../api/s3/s3_face.ts";
 import type { LoginCodes } from "../../api/http/login_codes.ts";
 import type { App } from "../../api/rest/routes.ts";
 import type { Services } from "../../api/rest/services.ts";
-import { TokenProver } from "../../api/http/token_proof.ts";
+import { createProver } from "../../api/http/token_proof.ts";
 import { createLineServer, type LineServer } from "../../api/line/line_server.ts";
 import type { CommonParts } from "./engine_parts.ts";
 import type { NodeControl } from "./node_control.ts";
@@ -23,12 +23,13 @@ import { pointersOf, ringFamily } from "./node_ring.ts";
 import { makeTabService } from "./node_tabs.ts";
 import { timingFamilies } from "./node_timings.ts";
 import { version } from "../../../shared/base/version.ts";
+import type { NodeTokens } from "./node_tokens.ts";
 import type { NodeView } from "./node_view.ts";
 import { isHttpHost } from "../../platform/net/http_address.ts";
 import { isLoopback } from "../../platform/net/loopback.ts";
 import type { NodeHealth } from "./node_health.ts";
 
-export interface NodeFacesOptions extends CommonParts {
+export interface NodeFacesOptions extends CommonParts, NodeTokens {
   readonly engines: NodeEngines;
   readonly control: NodeControl;
   readonly view: NodeView;
@@ -43,7 +44,7 @@ const providersMax = 20;
 
 /** The HTTP app of a node. */
 export function makeApp(options: NodeFacesOptions): App {
-  const { config, seat, log, disk, network, engines, workers, view, events } = options;
+  const { seat, log, disk, network, engines, workers, view, events } = options;
   const services: Services = {
     pool: engines.pool,
     own: engines.own,
@@ -54,23 +55,15 @@ export function makeApp(options: NodeFacesOptions): App {
     codes: options.codes,
     history: options.history,
     now: Date.now,
-    prover: new TokenProver(seat.token),
+    prove: createProver(() => [options.tokens.own, ...options.tokens.others]),
+    changeToken: async (token) =>
+      (await options.tokenTalk.change(token)).map((id) => network.netmap.nameOf(id)),
     isOwnHost: (host) => {
       const addresses = network.host.addresses();
       return isOwnHost(host, { port: seat.port, http: options.http(), addresses });
     },
     log,
-    config: {
-      version,
-      port: seat.port,
-      loopback: isLoopback(config.host),
-      token: seat.token,
-      readToken: config.readToken,
-      allowHosts: config.allowHosts.map((name) => name.toLowerCase()),
-      tls: config.tlsCert !== undefined,
-      isPublic: config.public,
-      publicUrl: publicUrlOf(config),
-    },
+    config: httpConfigOf(options),
     requests: () => network.http.end.counts(),
     status: () => view.status(),
     nodes: () => view.nodes(),
@@ -116,6 +109,25 @@ export function makeApp(options: NodeFacesOptions): App {
   );
 }
 
+function httpConfigOf({ config, seat, tokens }: NodeFacesOptions): Services["config"] {
+  return {
+    version,
+    port: seat.port,
+    loopback: isLoopback(config.host),
+    get token() {
+      return tokens.own;
+    },
+    get otherTokens() {
+      return tokens.others;
+    },
+    readToken: config.readToken,
+    allowHosts: config.allowHosts.map((name) => name.toLowerCase()),
+    tls: config.tlsCert !== undefined,
+    isPublic: config.public,
+    publicUrl: publicUrlOf(config),
+  };
+}
+
 /** What answers S3 clients. */
 export function makeS3Face(
   { config, seat, engines, network }: Pick<
@@ -144,9 +156,9 @@ export function makeS3Face(
 /** The line protocol of a node, over its HTTP app; undefined when no port is set. */
 export function makeLine(
   app: App,
-  { config, seat, log, network, disk }: Pick<
+  { config, seat, log, network, disk, tokens }: Pick<
     NodeFacesOptions,
-    "config" | "seat" | "log" | "network" | "disk"
+    "config" | "seat" | "log" | "network" | "disk" | "tokens"
   >,
 ): LineServer | undefined {
   if (seat.linePort === undefined) return undefined;
@@ -157,7 +169,12 @@ export function makeLine(
     onWritten: disk.buffers.giveBack,
     host: config.lineHost,
     port: seat.linePort,
-    token: seat.token,
+    get token() {
+      return tokens.own;
+    },
+    get otherTokens() {
+      return tokens.others;
+    },
     open: isLoopback(config.lineHost) && !config.lineAuth,
     log,
   });

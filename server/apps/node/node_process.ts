@@ -196,6 +196,8 @@ function welcome(node: RunningNode, seat: Seat, config: Config): string {
   ];
   if (seat.tokenMade && seat.token !== undefined) {
     rows.push(["token", `${seat.token}  (shown once; kept in ${join(seat.lock.folder, "token")})`]);
+  } else if (seat.awaitsToken) {
+    rows.push(["token", `that of the pool; kept in ${join(seat.lock.folder, "token")}`]);
   }
   rows.push(
     isLoopback(config.host)

@@ -52,6 +52,8 @@ export interface Seat {
   readonly token: string;
   /** True when this start made the token and others can reach the node. It is printed once. */
   readonly tokenMade: boolean;
+  /** This start made the token, and the node is to join a pool, whose token then replaces it. */
+  readonly awaitsToken: boolean;
   /** The content of node.json. It is written again when the addresses are known. */
   readonly info: FolderInfo;
 }
@@ -207,7 +209,7 @@ function startedEarlier(other: FolderInfo, own: FolderInfo): boolean {
 async function takeSecrets(
   config: Config,
   folder: string,
-): Promise<Pick<Seat, "secrets" | "token" | "tokenMade">> {
+): Promise<Pick<Seat, "secrets" | "token" | "tokenMade" | "awaitsToken">> {
   const others = [...config.join, ...config.advertise];
   const beyond = !isLoopback(config.host) || others.some((address) => !joinsLoopback(address));
   const find = async (name: SecretName, given: string | undefined) => {
@@ -221,10 +223,12 @@ async function takeSecrets(
   const { text, made } = await ensureSecret(folder, "token");
   const isShown = !isLoopback(config.host) ||
     (config.linePort !== undefined && !isLoopback(config.lineHost));
+  const awaitsToken = made && config.join.length > 0 && config.control === "any";
   return {
+    awaitsToken,
     secrets: config.secrets ?? (secret === undefined ? undefined : [secret]),
     token: text,
-    tokenMade: made && isShown,
+    tokenMade: made && isShown && !awaitsToken,
   };
 }
 

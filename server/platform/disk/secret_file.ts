@@ -11,6 +11,14 @@ import { blocksFolder } from "./disk_space.ts";
 /** Which of the two files. */
 export type SecretName = "secret" | "token";
 
+/** The file with the token of the node's pool, which may differ from its own. */
+export const poolTokenFile = "pool-token.json";
+
+/** A new secret or token. */
+export function randomSecret(): string {
+  return toString(crypto.getRandomValues(new Uint8Array(32)), "base64url");
+}
+
 /** The stored text; undefined when there is none. @throws {SkyringError} disk_failed */
 export async function readSecret(folder: string, name: SecretName): Promise<string | undefined> {
   const bytes = await readIfThere(join(folder, name));
@@ -31,7 +39,7 @@ export async function ensureSecret(
 ): Promise<{ readonly text: string; readonly made: boolean }> {
   const stored = await readSecret(folder, name);
   if (stored !== undefined) return { text: stored, made: false };
-  const text = toString(crypto.getRandomValues(new Uint8Array(32)), "base64url");
+  const text = randomSecret();
   await writeSecret(folder, name, text);
   return { text, made: true };
 }

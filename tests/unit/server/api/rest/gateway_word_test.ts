@@ -17,19 +17,27 @@ const said = {
 
 Deno.test("readWord() takes only words sealed with the node's own token", () => {
   const headers = new Headers({ [gatewayHeader]: sealWord(said, testToken) });
-  assert.deepEqual(readWord(headers, testToken), said);
-  assert.equal(readWord(headers, "another"), undefined);
-  assert.equal(readWord(new Headers(), testToken), undefined);
+  assert.deepEqual(readWord(headers, { token: testToken }), said);
+  assert.equal(readWord(headers, { token: "another" }), undefined);
+  assert.equal(readWord(new Headers(), { token: testToken }), undefined);
 });
 
 Deno.test("readWord() refuses what no gateway says", () => {
   for (const origin of ["javascript:alert(1)", "https://a/b", "https://u@a", "ftp://a", ""]) {
     const sealed = sealWord({ ...said, origin }, testToken);
-    assert.equal(readWord(new Headers({ [gatewayHeader]: sealed }), testToken), undefined, origin);
+    assert.equal(
+      readWord(new Headers({ [gatewayHeader]: sealed }), { token: testToken }),
+      undefined,
+      origin,
+    );
   }
   for (const text of ["x", "e30", "!!", "bnVsbA"]) {
     const sealed = `${text}.${sealOf(text, { purpose: "gateway", token: testToken })}`;
-    assert.equal(readWord(new Headers({ [gatewayHeader]: sealed }), testToken), undefined, text);
+    assert.equal(
+      readWord(new Headers({ [gatewayHeader]: sealed }), { token: testToken }),
+      undefined,
+      text,
+    );
   }
 });
 

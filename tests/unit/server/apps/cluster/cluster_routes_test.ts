@@ -117,7 +117,9 @@ Deno.test("clusterRoutes() carries out forms, and shows a refused order's page a
     for (const page of ["nodes", "nodes/node-1", "part/nodes/node-1", "node?order=leave"]) {
       await (await fetch(`${base}/ui/${page}`, { headers: forged })).body?.cancel();
     }
-    const told = (nodes[0]?.asked ?? []).map(({ headers }) => readWord(headers, testToken));
+    const told = (nodes[0]?.asked ?? []).map(({ headers }) =>
+      readWord(headers, { token: testToken })
+    );
     assert.deepEqual(told, [
       { ...word, origin: base, cluster: { ...word.cluster, refusal: "Cannot find node." } },
       ...Array(4).fill({ ...word, origin: base }),

@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import { createServer, request as ask } from "node:http";
 import { type KnownNode, NodeSet } from "../../../../../server/apps/gateway/node_set.ts";
 import { until } from "../../../../e2e/until.ts";
-import { newChallenge, TokenProver } from "../../../../../server/api/http/token_proof.ts";
-import { fixtureProver } from "../../../../http/app_fixture.ts";
+import { createProver, newChallenge } from "../../../../../server/api/http/token_proof.ts";
+import { fixtureProve } from "../../../../http/app_fixture.ts";
 import { testToken } from "../../../../http/token_fetch.ts";
 import { unreadLog } from "../../../../http/test_logs.ts";
 import { type FakeNode, type FakeOptions, startFake } from "./fake_node.ts";
@@ -14,7 +14,7 @@ async function withNodes(
   more: { readonly trustGiven?: boolean } = {},
 ): Promise<void> {
   // The first proof takes longer than the short timeouts here.
-  await fixtureProver.prove({ text: newChallenge(), host: "" });
+  await fixtureProve({ text: newChallenge(), host: "" });
   const nodes = await Promise.all(fakes.map(startFake));
   const set = new NodeSet({
     self: "127.0.0.1:8000",
@@ -182,7 +182,7 @@ Deno.test("NodeSet shows the token to no address that a member made up", async (
 });
 
 Deno.test("NodeSet uses no node with another token, and trusts names that the user gave", async () => {
-  const alien: FakeOptions = { services: { prover: new TokenProver("another one") } };
+  const alien: FakeOptions = { services: { prove: createProver(() => ["another one"]) } };
   await withNodes(
     [alien],
     (set) => Promise.resolve(assert.equal(chosen(set), undefined)),

@@ -1,0 +1,29 @@
+// /api/token: changes the admin token of all nodes. No route gives a token away.
+
+import * as v from "valibot";
+import { tokenChangeAnswer } from "../../../shared/api/access_answers.ts";
+import { readJson } from "../http/requests.ts";
+import { jsonResponse } from "../http/responses.ts";
+import { SkyringError } from "../../../shared/base/errors.ts";
+import { type App, route } from "./routes.ts";
+import type { Services } from "./services.ts";
+
+const tokenBody = v.strictObject({ token: v.string() });
+
+/** Adds the route. */
+export function routeToken(app: App, { changeToken, config }: Services): void {
+  route(app, "PUT /api/token", {
+    summary: "Gives all nodes a new admin token, and ends the earlier ones",
+    body: tokenBody,
+    gives: tokenChangeAnswer,
+    handle: async ({ req: { raw } }) => {
+      const { token } = await readJson(raw, tokenBody);
+      if (!/^[!-+\--~]{16,256}$/.test(token) || token === config.readToken) {
+        const text = "Cannot use the token: allowed are 16 to 256 characters without commas or " +
+          "spaces, other than the read token";
+        throw new SkyringError("bad_request", text);
+      }
+      return jsonResponse({ unconfirmed: [...await changeToken(token)] });
+    },
+  });
+}

@@ -1,0 +1,54 @@
+// `token`: gives all nodes of the pool a new admin token.
+
+import { tokenChangeAnswer } from "../../../shared/api/access_answers.ts";
+import { fieldsOf } from "../../../shared/api/fields.ts";
+import { hasCode } from "../../../shared/base/errors.ts";
+import { listed } from "../../../shared/base/words.ts";
+import { readShape } from "../../../web/client/answer_shape.ts";
+import { randomSecret } from "../../platform/disk/secret_file.ts";
+import { homeFolder } from "../launch/program.ts";
+import { CliFailure, exitCodes, misuse } from "./cli_failure.ts";
+import type { Command, Verb } from "./command.ts";
+import { readLogin, writeLogin } from "./login_file.ts";
+import { checkedToken } from "./node_choice.ts";
+
+/** The verb `token`. */
+export const tokenVerb: Verb = {
+  usage: "token --new | token --stdin",
+  help: "gives all nodes a new admin token, and ends the earlier ones",
+  examples: ["token --new"],
+  operands: [0, 0],
+  flags: { new: "switch", stdin: "switch" },
+  flagHelp: {
+    "--new": "makes a random token, and prints it",
+    "--stdin": "reads the new token from standard input",
+  },
+  run: changeToken,
+};
+
+async function changeToken({ client, terminal, args: { flags } }: Command): Promise<void> {
+  if (flags.has("new") === flags.has("stdin")) {
+    throw misuse("Cannot change the token: give --new for a random one, or --stdin for your own");
+  }
+  const token = flags.has("new")
+    ? randomSecret()
+    : checkedToken(await new Response(Deno.stdin.readable).text());
+  const answer = await client.json("PUT", "/api/token", { json: { token } }).catch((error) => {
+    if (!hasCode(error, "not_found")) throw error;
+    throw new CliFailure(exitCodes.failed, `Cannot change the token: upgrade ${client.url} first`);
+  });
+  const { unconfirmed } = readShape(fieldsOf(tokenChangeAnswer, ["unconfirmed"]), answer);
+  terminal.report(token, { token, unconfirmed });
+  const login = readLogin(homeFolder());
+  if (login?.urls.includes(client.url)) {
+    const tokens = Object.fromEntries(login.urls.map((url) => [url, token]));
+    await writeLogin(homeFolder(), { ...login, tokens });
+  }
+  if (flags.has("json") || flags.has("quiet")) return;
+  console.error("Give this token to your programs, and restart gateways and edge nodes with it.");
+  if (unconfirmed.length === 0) return;
+  console.error(
+    `The earlier token still works at ${listed(unconfirmed, "and")}. A node gets the new one ` +
+      "when it is back and upgraded, unless it has --control self.",
+  );
+}
