@@ -22,6 +22,8 @@ RUN deno install --quiet --global --allow-all --root /usr/local --name skyring \
   /usr/lib/skyring/skyring_main.js \
   && mkdir -p /data && chown 1993:1993 /data
 USER 1993:1993
+# A restart policy would undo `skyring stop` and `skyring leave` if the node ended.
+ENV SKYRING_STAY_DOWN=true
 ENV SKYRING_HOST=0.0.0.0 SKYRING_DATA=/data SKYRING_NODE=/data DENO_DIR=/tmp/deno \
   DENO_NO_UPDATE_CHECK=1
 VOLUME /data

@@ -5,7 +5,8 @@
 import { pathToFileURL } from "node:url";
 import process from "node:process";
 import { requireNewDeno } from "./apps/launch/deno_program.ts";
-import { rightsOfGateway, rightsOfNode, runDeno } from "./apps/launch/launch.ts";
+import { readSettings, rightsOfGateway, rightsOfNode, startDeno } from "./apps/launch/launch.ts";
+import { runNodes } from "./apps/launch/node_launch.ts";
 import { sayFailure } from "./apps/launch/plain_or_json.ts";
 import {
   askedPart,
@@ -16,6 +17,7 @@ import {
   programFile,
   userDataFolder,
 } from "./apps/launch/program.ts";
+import { bypassProxy } from "./apps/launch/proxy_bypass.ts";
 import { variableValue } from "./apps/launch/typed_values.ts";
 
 const isDeno = "Deno" in globalThis;
@@ -44,15 +46,23 @@ async function run(): Promise<number | void> {
   if (isOrder || !isProgramName(name)) {
     const client = partFile("server/apps/cli/main.ts");
     if (isDeno) return await load(client);
-    return await runDeno([...partArguments(client, ["--allow-all"]), ...words], false);
+    const all = [...partArguments(client, ["--allow-all"]), ...words];
+    return await startDeno(all, { isSupervised: false }).ended;
   }
   const file = programFile(name);
   const needsAllRights = name === "cluster" || name === "service";
+  // A gateway's requests go straight to its nodes, so its polls must, too.
+  bypassProxy(name === "gateway" ? "*" : undefined);
+  const isHelp = args.some((arg) => ["--help", "-h"].includes(arg));
+  const isNode = name === "node" && !isHelp;
+  if (isNode && (!isSingleFile || readSettings(args).config.disks.length > 1)) {
+    return await runNodes(args);
+  }
   // A single file has all rights of the user, whatever it runs.
   if (isSingleFile || isDeno && needsAllRights) return await load(file);
-  const isHelp = args.some((arg) => ["--help", "-h"].includes(arg));
   const rights = rightsOf[name](isHelp ? [] : args);
-  return await runDeno([...partArguments(file, rights), ...args], !needsAllRights);
+  const all = [...partArguments(file, rights), ...args];
+  return await startDeno(all, { isSupervised: !needsAllRights }).ended;
 }
 
 async function load(file: string): Promise<void> {

@@ -85,7 +85,10 @@ async function makeMachines(
     const container = await run("env", buildah("from", ...hosts, "skyring"));
     const { Docker: { config } } = JSON.parse(await run("env", buildah("inspect", container)));
     assert.equal(config.User, "1993:1993");
-    const given = Object.entries(environment).map(([name, value]) => `--env=${name}=${value}`);
+    assert.ok(config.Env.includes("SKYRING_STAY_DOWN=true"));
+    // No restart policy works here, and the test wants to see the nodes end.
+    const given = Object.entries({ ...environment, SKYRING_STAY_DOWN: "false" })
+      .map(([name, value]) => `--env=${name}=${value}`);
     const inside = (...args: string[]) => [
       ...space.wrapper(index).slice(1),
       ...buildah("run", ...chroot, ...given, container, "--", ...args),

@@ -1,13 +1,15 @@
 // The settings for nginx in docs/network.md, as they stand there: a real nginx in front of a real
-// node passes files of any size and WebSockets on, over TLS.
+// node passes files of any size and WebSockets on, over TLS. Its port is not 443, so every program
+// that names the port in `Host` shows whether the port gets through.
 
 import assert from "node:assert/strict";
-import { request } from "node:https";
+import { GetObjectCommand, PutObjectCommand, S3Client } from "@aws-sdk/client-s3";
+import { Agent, request } from "node:https";
 import { join } from "node:path";
 import { WebSocket } from "ws";
 import { needing } from "../gate/needs.ts";
 import { testTls } from "../http/test_certificate.ts";
-import { tokenHeader } from "../http/token_fetch.ts";
+import { testToken, tokenHeader } from "../http/token_fetch.ts";
 import { freePort } from "./free_port.ts";
 import { checkout } from "./node_child.ts";
 import { NodePool } from "./node_pool.ts";
@@ -33,15 +35,23 @@ interface Answer {
   readonly body: Uint8Array;
 }
 
-function ask(port: number, method: string, body?: Uint8Array): Promise<Answer> {
+function ask(
+  port: number,
+  method: string,
+  { body, path = "/api/files/large", headers }: {
+    body?: Uint8Array;
+    path?: string;
+    headers?: Record<string, string>;
+  } = {},
+): Promise<Answer> {
   return new Promise((resolve, reject) => {
     const asked = request({
       host: "127.0.0.1",
       port,
       method,
-      path: "/api/files/large",
+      path,
       rejectUnauthorized: false,
-      headers: { host: name, ...tokenHeader },
+      headers: { host: `${name}:${port}`, ...tokenHeader, ...headers },
     }, async (answer) => {
       const pieces: Uint8Array[] = [];
       for await (const piece of answer) pieces.push(piece);
@@ -72,6 +82,40 @@ async function speaksLibp2p(port: number): Promise<void> {
   await closed;
 }
 
+async function keepsOrigin(port: number): Promise<void> {
+  const origin = `https://${name}:${port}`;
+  const move = { path: "/dav/large", headers: { destination: `${origin}/dav/moved` } };
+  assert.equal((await ask(port, "MOVE", move)).status, 201);
+  const body = new TextEncoder().encode(`token=${testToken}`);
+  const login = { path: "/login", body, headers: { origin, "sec-fetch-site": "same-origin" } };
+  assert.equal((await ask(port, "POST", login)).status, 303);
+}
+
+async function speaksS3(port: number): Promise<void> {
+  const utf8 = (text: string) => new TextEncoder().encode(text);
+  const wish = { body: utf8("{}"), headers: { "content-type": "application/json" } };
+  const made = await ask(port, "POST", { path: "/api/access", ...wish });
+  const { id, secret } = JSON.parse(new TextDecoder().decode(made.body));
+  await ask(port, "PUT", { path: "/api/files/photos/first", body: utf8("makes the bucket") });
+  const s3 = new S3Client({
+    endpoint: `https://127.0.0.1:${port}`,
+    region: "any",
+    forcePathStyle: true,
+    credentials: { accessKeyId: id, secretAccessKey: secret },
+    requestHandler: { httpsAgent: new Agent({ rejectUnauthorized: false }) },
+  });
+  try {
+    const place = { Bucket: "photos", Key: "a b.jpg" };
+    const Metadata = { taken_at: "noon", "lens.mm": "35" };
+    await s3.send(new PutObjectCommand({ ...place, Body: "picture", Metadata }));
+    const got = await s3.send(new GetObjectCommand(place));
+    assert.equal(await got.Body?.transformToString(), "picture");
+    assert.deepEqual(got.Metadata, Metadata);
+  } finally {
+    s3.destroy();
+  }
+}
+
 Deno.test({
   ...needing(["nginx"], "nginx passes files and WebSockets on, as docs/network.md says"),
   fn: async () => {
@@ -97,11 +141,13 @@ Deno.test({
         });
         const bytes = crypto.getRandomValues(new Uint8Array(60_000));
         const large = new Uint8Array(3_000_000).map((_, index) => bytes[index % 60_000] ?? 0);
-        assert.equal((await ask(ports.proxy, "PUT", large)).status, 201);
+        assert.equal((await ask(ports.proxy, "PUT", { body: large })).status, 201);
         const { status, body } = await ask(ports.proxy, "GET");
         assert.equal(status, 200);
         assert.deepEqual(body, large);
         await speaksLibp2p(ports.proxy);
+        await keepsOrigin(ports.proxy);
+        await speaksS3(ports.proxy);
       } finally {
         nginx.kill("SIGTERM");
         await nginx.status;

@@ -138,10 +138,7 @@ export function createFixture(
     requests: () => end.counts(),
     now: () => now,
     codes: new LoginCodes(() => now),
-    prove: config.token === undefined
-      ? fixtureProve
-      : createProver(() => [config.token ?? "", ...config.otherTokens ?? []]),
-    changeToken: () => Promise.resolve([]),
+    ...tokenServices(config),
     isOwnHost: (host) => host === `127.0.0.1:${config.port ?? fixturePort}`,
     events: createEventHub({ boot: "b1", now: () => now }),
     history: new PoolHistory(),
@@ -217,4 +214,9 @@ export function createFixture(
     return askAsStranger(path, { ...init, headers });
   };
   return { app, pool, services: full, logged, ask, askAsStranger };
+}
+
+function tokenServices({ token }: Partial<HttpConfig>): Pick<Services, "prove" | "changeToken"> {
+  const prove = token === undefined ? fixtureProve : createProver(() => [token]);
+  return { prove, changeToken: () => Promise.resolve([]) };
 }

@@ -14,7 +14,7 @@ import { isSame } from "./token_seal.ts";
 export const challengeHeader = "skyring-challenge";
 /** Header of the answer. */
 export const proofHeader = "skyring-proof";
-/** Header with the proofs for a node's further tokens. Version 0.1.0 reads only the first header. */
+/** Header with the proofs for a node's further tokens. Version 0.1.0 does not read it. */
 export const otherProofsHeader = "skyring-other-proofs";
 
 const challengePattern = /^[0-9a-f]{32}$/;

@@ -17,7 +17,8 @@ import { createBlockPaths } from "../../engine/blocks/store/block_paths.ts";
 import { headerOf, recordHeaderBytes } from "../../engine/blocks/store/segment_format.ts";
 import type { FoundBlocks } from "../../engine/rescue/found_blocks.ts";
 import { blocksFolder } from "../../platform/disk/disk_space.ts";
-import { namesIn, syncFolder, writeAll, writeDurably } from "../../platform/disk/durable_file.ts";
+import { namesIn, writeAll, writeDurably } from "../../platform/disk/durable_file.ts";
+import { syncFile, syncFolder } from "../../platform/work/system.ts";
 import { type FolderLock, lockFolder } from "../../platform/disk/folder_lock.ts";
 import { Semaphore } from "../../platform/work/semaphore.ts";
 import { misuse } from "./cli_failure.ts";
@@ -121,7 +122,7 @@ export class BackupWriter {
     using file = this.#open.file;
     this.#open = undefined;
     await file.truncate(end);
-    await file.sync();
+    await syncFile(file);
     await Deno.remove(`${path}.open`);
     await syncFolder(join(path, ".."));
   }

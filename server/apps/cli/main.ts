@@ -16,6 +16,8 @@ import { answeringFirst, chooseNode } from "./node_choice.ts";
 import { verbs } from "./verb_table.ts";
 import { readPassphrase } from "./secrets.ts";
 import { createTerminal, ReaderGone } from "./terminal.ts";
+import { onStopSignals } from "../../platform/work/system.ts";
+import { bypassProxy } from "../launch/proxy_bypass.ts";
 
 /** How long a verb waits for a busy node. `push` waits longer. */
 const patienceMs = 5_000;
@@ -91,9 +93,8 @@ const overdue = new AbortController();
 interrupt.signal.addEventListener("abort", () => {
   setTimeout(() => overdue.abort(), endMsMax);
 });
-for (const name of ["SIGINT", "SIGTERM"] as const) {
-  Deno.addSignalListener(name, () => interrupt.abort());
-}
+onStopSignals(() => interrupt.abort());
+bypassProxy();
 let code: ExitCode;
 try {
   code = await orAborted(run(interrupt.signal), overdue.signal);

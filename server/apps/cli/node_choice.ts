@@ -1,10 +1,15 @@
 // Chooses the nodes for a command: --node, else SKYRING_NODE, else those of `skyring login`, else
-// the gateway or first node running under data/, else 127.0.0.1:8080. --node may also be the data
-// folder of a node on this machine. A token from that folder or the login goes only to its node.
+// the gateway or first node running on this machine, else 127.0.0.1:8080. --node may also be the
+// data folder of such a node. A token from that folder or the login goes only to its node.
 
 import { withoutSecrets } from "../../../shared/base/visible.ts";
 import { waitFor } from "../../../shared/peer/wait.ts";
-import { type FolderHolder, holderOf, holdersIn } from "../../platform/disk/folder_lock.ts";
+import {
+  type FolderHolder,
+  holderOf,
+  holdersElsewhere,
+  holdersIn,
+} from "../../platform/disk/folder_lock.ts";
 import { readSecret } from "../../platform/disk/secret_file.ts";
 import { isLoopback } from "../../platform/net/loopback.ts";
 import { gatewayFolder } from "../gateway/gateway_folder.ts";
@@ -53,6 +58,7 @@ export async function chooseNode(options: {
     ...named === undefined ? [] : [named],
     ...await holdersIn(gatewayFolder(dataRoot)),
     ...await holdersIn(dataRoot),
+    ...asked === undefined ? await holdersElsewhere(dataRoot) : [],
   ].filter(({ http }) => http !== null);
   const urls = originsOf(
     named?.http ?? asked ?? login?.urls.join() ?? running[0]?.http ?? fallback,

@@ -9,6 +9,7 @@ import { basename, dirname, join } from "node:path";
 import { CliFailure, exitCodes } from "./cli_failure.ts";
 import { infoAt } from "./local_entry.ts";
 import { partName } from "./local_name.ts";
+import { syncFile } from "../../platform/work/system.ts";
 
 /** How often another process may finish a part between its opening and its locking. */
 const opensMax = 5;
@@ -83,7 +84,7 @@ function partFile({ path, part, file, identity, claims, length }: Opened): PartF
       for (let at = 0; at < bytes.length;) at += await file.write(bytes.subarray(at));
     },
     finish: async (onPlace) => {
-      await file.sync();
+      await syncFile(file);
       await onPlace?.();
       // No wait between check and rename, so no other file of this command comes between.
       const there = identityAt(path);

@@ -8,6 +8,7 @@ import { chunkBytesDefault } from "../../../shared/base/limits.ts";
 import type { Mounts } from "../../../shared/sync/inner_disks.ts";
 import type { CommonFile } from "../../../shared/sync/sides.ts";
 import { infoAt, isAbsence, reasonOf } from "./local_entry.ts";
+import { syncFileNow } from "../../platform/work/system.ts";
 
 /** Which folder of which pool a state is about. */
 export interface Binding {
@@ -149,7 +150,7 @@ export function writeStateText(root: string, text: string): void {
   try {
     using file = Deno.openSync(`${path}.new`, { write: true, create: true, truncate: true });
     for (let at = 0; at < bytes.length;) at += file.writeSync(bytes.subarray(at));
-    file.syncSync();
+    syncFileNow(file);
   } catch (error) {
     if (infoAt(`${path}.new`) !== undefined) Deno.removeSync(`${path}.new`);
     throw error;

@@ -18,6 +18,8 @@ import { type GatewayChild, startGatewayChild } from "./gateway_child.ts";
 import { startProcessGuard } from "./process_guard.ts";
 import { formatCount, formatSize } from "../../../shared/base/units.ts";
 import { askLine, isYes } from "../../platform/work/question.ts";
+import { onStopSignals } from "../../platform/work/system.ts";
+import { bypassProxy } from "../launch/proxy_bypass.ts";
 
 const parentPollMs = 500;
 
@@ -37,9 +39,7 @@ async function shareSecrets(
 }
 
 function watchEnds(stop: AbortController): void {
-  for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) {
-    Deno.addSignalListener(signal, () => stop.abort());
-  }
+  onStopSignals(() => stop.abort());
   const parent = Deno.ppid;
   const timer = setInterval(() => {
     if (Deno.ppid !== parent) stop.abort();
@@ -65,6 +65,7 @@ export async function runClusterProcess(
   }
   const stop = new AbortController();
   watchEnds(stop);
+  bypassProxy();
   try {
     await runPlanned(planCluster(args, options.dataRoot), { ...options, signal: stop.signal });
     return 0;

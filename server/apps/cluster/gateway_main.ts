@@ -9,15 +9,13 @@ import { logUncaught } from "../../platform/work/uncaught.ts";
 import { clusterRoutes } from "./cluster_routes.ts";
 import { createLineStream } from "./line_stream.ts";
 import { createRemoteCluster, type FromGateway, type ToGateway } from "./order_line.ts";
+import { onStopSignals } from "../../platform/work/system.ts";
 
 const refusals: readonly ErrorCode[] = ["bad_setting", "locked", "conflict"];
 const readyPollMs = 100;
 const stopped = Promise.withResolvers<void>();
-for (const signal of ["SIGTERM", "SIGHUP"] as const) {
-  Deno.addSignalListener(signal, () => stopped.resolve());
-}
 // Ctrl-C reaches all processes of a terminal, but the cluster stops its gateway itself.
-Deno.addSignalListener("SIGINT", () => undefined);
+onStopSignals((signal) => void (signal !== "SIGINT" && stopped.resolve()));
 
 const encoder = new TextEncoder();
 const send = (message: FromGateway) => {

@@ -4,6 +4,7 @@
 
 import { waitFor } from "../../../shared/peer/wait.ts";
 import { createLineStream } from "./line_stream.ts";
+import { askToStop } from "../../platform/work/system.ts";
 
 const firstDelayMs = 1_000;
 const delayMsMax = 30_000;
@@ -51,6 +52,8 @@ export interface SupervisedNode {
   stop(): Promise<void>;
 }
 
+type Input = WritableStreamDefaultWriter<Uint8Array<ArrayBufferLike>>;
+
 /** After a refused start there is no second try, because it would be refused again. */
 const refusedCode = 2;
 
@@ -58,6 +61,7 @@ const refusedCode = 2;
 export function superviseNode(command: NodeCommand): SupervisedNode {
   const stopping = new AbortController();
   let child: Deno.ChildProcess | undefined;
+  let input: Input | undefined;
   let paused = false;
   let over = false;
   let starts = 0;
@@ -65,9 +69,10 @@ export function superviseNode(command: NodeCommand): SupervisedNode {
     for (let delayMs = firstDelayMs;;) {
       const startedAt = performance.now();
       child = spawn(command);
+      input = child.stdin.getWriter();
       starts += 1;
       command.onProcess();
-      const { code, signal } = await finish(child, command);
+      const { code, signal } = await finish(child, command, input);
       child = undefined;
       paused = false;
       command.onProcess();
@@ -113,8 +118,7 @@ export function superviseNode(command: NodeCommand): SupervisedNode {
     stop: async () => {
       stopping.abort();
       const asked = child;
-      // A paused process receives SIGTERM only after SIGCONT.
-      for (const signal of ["SIGTERM", "SIGCONT"] as const) if (asked) tell(asked, signal);
+      if (asked) endInOrder(asked, input);
       const timer = setTimeout(() => {
         command.say("did not stop in time and is killed");
         if (child) tell(child, "SIGKILL");
@@ -138,8 +142,8 @@ function spawn(command: NodeCommand): Deno.ChildProcess {
 async function finish(
   child: Deno.ChildProcess,
   command: NodeCommand,
+  input: Input,
 ): Promise<Deno.CommandStatus> {
-  const input = child.stdin.getWriter();
   const encoder = new TextEncoder();
   const send = (line: string) => {
     input.write(encoder.encode(`${line}\n`)).catch(() => undefined); // its exit status tells why
@@ -151,11 +155,23 @@ async function finish(
   });
   const status = await child.status;
   await Promise.all(reading);
-  await input.close().catch((error) => {
-    // The pipe may break when the process ends.
-    if (!(error instanceof Deno.errors.BrokenPipe)) throw error;
-  });
+  await closeInput(input);
   return status;
+}
+
+/** The pipe may break when the process ends, or be closed already. */
+function closeInput(input: Input | undefined): Promise<void> | undefined {
+  return input?.close().catch(() => undefined);
+}
+
+function endInOrder(child: Deno.ChildProcess, input: Input | undefined): void {
+  try {
+    askToStop({ pid: child.pid, closeInput: () => void closeInput(input) });
+  } catch {
+    return; // it has just ended
+  }
+  // A paused process receives SIGTERM only after SIGCONT.
+  tell(child, "SIGCONT");
 }
 
 function tell(child: Deno.ChildProcess, signal: Deno.Signal): boolean {

@@ -15,6 +15,9 @@ import { ownArguments } from "../launch/program.ts";
 import { variableValue } from "../launch/typed_values.ts";
 import { serveEdge } from "./edge.ts";
 import { joinAsEdge } from "./edge_blocks.ts";
+import { onStopSignals } from "../../platform/work/system.ts";
+import { bypassProxy } from "../launch/proxy_bypass.ts";
+import { supervisorGone } from "../launch/supervisor.ts";
 
 const defaultPort = 8_000;
 const help = `Usage: deno task edge --join URL,URL --token TOKEN [flags]
@@ -97,6 +100,9 @@ const args = ownArguments();
 if (args.some((arg) => arg === "--help" || arg === "-h")) {
   console.log(help);
 } else {
+  bypassProxy();
+  onStopSignals(() => Deno.exit(0));
+  void supervisorGone().then(() => Deno.exit(0));
   await run(args).catch((error) => {
     sayFailure(error, args);
     Deno.exit(hasCode(error, "bad_setting") ? 2 : 1);

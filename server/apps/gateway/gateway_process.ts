@@ -19,6 +19,8 @@ import { itemsOf, readOrigin } from "../launch/typed_values.ts";
 import { logUncaught } from "../../platform/work/uncaught.ts";
 import { gatewayFolder } from "./gateway_folder.ts";
 import { type Gateway, type GatewayOptions, startGateway } from "./gateway.ts";
+import { onStopSignals } from "../../platform/work/system.ts";
+import { supervisorGone } from "../launch/supervisor.ts";
 
 const defaultPort = 8_000;
 const linePortOffset = 100;
@@ -215,12 +217,11 @@ function readConfig(args: readonly string[]): Config {
 function signalled(): Promise<void> {
   return new Promise((resolve) => {
     let told = false;
-    for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) {
-      Deno.addSignalListener(signal, () => {
-        if (told && signal === "SIGTERM") Deno.exit(130);
-        told = true;
-        resolve();
-      });
-    }
+    onStopSignals((signal) => {
+      if (told && signal === "SIGTERM") Deno.exit(130);
+      told = true;
+      resolve();
+    });
+    void supervisorGone().then(resolve);
   });
 }

@@ -5,7 +5,7 @@
 // Relative paths start at the user's folder. The default skyring.json and data/ are in the home
 // folder of the program: see program.ts.
 
-import { join } from "node:path";
+import { join, resolve } from "node:path";
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { escaped, withoutSecrets } from "../../../shared/base/visible.ts";
 import { decodeInvite, isInvite } from "../../../shared/peer/invite.ts";
@@ -30,6 +30,8 @@ type Values = {
 export interface Config extends Omit<Values, "secretFile" | "tokenFile" | "group" | "capacity"> {
   readonly group: string;
   readonly capacity: number;
+  /** All folders of --data, each for a node of its own. `data` is the first. */
+  readonly disks: readonly string[];
   /** The S3 key of --access-key and --secret-key. */
   readonly rootKey: { readonly id: string; readonly secret: string } | undefined;
   /** Folder that holds the data folders of nodes started without `--data`. */
@@ -61,7 +63,9 @@ export function resolveConfig(sources: ConfigSources): Config {
   const flags = readFlags(sources.args);
   const environment = readEnvironment(sources.environment);
   const file = readSettingsFile({ ...environment, ...flags }, sources);
-  const given = override(override(file, environment), flags);
+  const { data, ...others } = override(override(file, environment), flags);
+  const given: GivenSettings = others;
+  const disks = readDisks(data, sources);
   if (!given.accessKey && !given.secretKey) Object.assign(given, readMinioKey(sources.environment));
   const values = Object.fromEntries(
     keys.map((key) => [key, readValue(key, given[key], sources)]),
@@ -70,6 +74,8 @@ export function resolveConfig(sources: ConfigSources): Config {
   const invited = acceptInvites(values.join, given.group && values.group);
   const config: Config = {
     ...rest,
+    data: disks[0],
+    disks,
     group: invited.group ?? values.group ?? "skyring",
     capacity: values.capacity ?? 0,
     join: invited.addresses,
@@ -117,7 +123,7 @@ function override(lower: GivenSettings, higher: GivenSettings): GivenSettings {
 export const settingFlags: Flags = Object.fromEntries(
   Object.values(settingTable).map(({ flag, takes }) => [
     flag,
-    takes === "switch" ? "toggle" : "value",
+    takes === "switch" ? "toggle" : flag === "data" ? "values" : "value",
   ]),
 );
 
@@ -198,6 +204,18 @@ function readValue<Key extends SettingKey>(
   const value = setting.read(text);
   if (value === undefined) throw badValue(setting, given, setting.doubt?.(text));
   return value as Values[Key];
+}
+
+/** The folders of --data, which come one a line. */
+function readDisks(given: Given | undefined, places: PathPlaces): string[] {
+  if (given === undefined) return [];
+  const disks = given.text.replace(/[\r\n]+$/, "").split("\n")
+    .flatMap((text) => readValue("data", { ...given, text }, places) ?? []);
+  const twice = disks.find((disk, index) =>
+    disks.findIndex((one) => resolve(one) === resolve(disk)) !== index
+  );
+  if (twice === undefined) return disks;
+  throw badUse(`Cannot use data folder ${twice}: it is given twice`, twice);
 }
 
 function fromFile<Key extends "secrets" | "token">(

@@ -3,6 +3,7 @@
 // npm package brings Deno with it.
 
 import { spawn } from "node:child_process";
+import { lstatSync, readdirSync } from "node:fs";
 import { constants } from "node:os";
 import { join } from "node:path";
 import process from "node:process";
@@ -11,30 +12,46 @@ import { type Config, resolveConfig, takeFlags } from "./config.ts";
 import { denoPath } from "./deno_program.ts";
 import { gatewayRights, nodeRights } from "./permissions.ts";
 import { homeFolder, pathPlaces, programFolder } from "./program.ts";
+import { askToStop, onStopSignals } from "../../platform/work/system.ts";
 
 /** A second signal within this time is the same Ctrl-C, which `deno task` has forwarded. */
 const echoMs = 700;
 /** Exit code of a shell for a program that Ctrl-C ended. */
 const interruptedCode = 130;
 
+/** A program that runs in Deno. */
+export interface DenoChild {
+  readonly pid: number | undefined;
+  /** Its exit code. It rejects when Deno cannot be started. */
+  readonly ended: Promise<number>;
+}
+
 /**
- * Runs Deno with these arguments until it ends, and passes signals on. A supervised program also
- * stops when this process is gone. @returns its exit code @throws when Deno cannot be started
+ * Starts Deno with these arguments, and passes signals on. A supervised program also stops when
+ * this process is gone.
  */
-export function runDeno(args: readonly string[], isSupervised: boolean): Promise<number> {
+export function startDeno(
+  args: readonly string[],
+  { isSupervised, environment = {} }: {
+    readonly isSupervised: boolean;
+    readonly environment?: Readonly<Record<string, string>>;
+  },
+): DenoChild {
   const child = spawn(denoPath(), [...args], {
     stdio: [isSupervised ? "pipe" : "inherit", "inherit", "inherit"],
-    env: { ...process.env, ...(isSupervised ? { SKYRING_SUPERVISED: "launcher" } : {}) },
+    env: { ...process.env, ...environment, ...isSupervised && { SKYRING_SUPERVISED: "launcher" } },
   });
+  const { pid } = child;
   let toldAt: number | undefined;
-  const tell = () => {
+  const unlisten = onStopSignals(() => {
     const isEcho = toldAt === undefined || performance.now() - toldAt < echoMs;
     toldAt ??= performance.now();
+    if (pid === undefined) return;
     // After child.kill(), Deno forgets the exit code of the child.
-    if (child.pid !== undefined) process.kill(child.pid, isEcho ? "SIGTERM" : "SIGKILL");
-  };
-  for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) process.on(signal, tell);
-  return new Promise((resolve, reject) => {
+    if (isEcho) askToStop({ pid, closeInput: () => child.stdin?.end() });
+    else process.kill(pid, "SIGKILL");
+  });
+  const ended = new Promise<number>((resolve, reject) => {
     child.on("error", reject);
     child.on("exit", (code, signal) => {
       // A service manager must not take a crash for an order to stop.
@@ -42,27 +59,56 @@ export function runDeno(args: readonly string[], isSupervised: boolean): Promise
       resolve(code ?? (toldAt === undefined ? crashCode : interruptedCode));
     });
   });
+  return { pid, ended: ended.finally(unlisten) };
 }
 
 /** Rights of a node with these arguments. @throws {SkyringError} bad_setting */
 export function rightsOfNode(args: readonly string[]): string[] {
   const { config, read } = readSettings(args);
-  const write = [config.dataRoot, ...(config.data === undefined ? [] : [config.data])];
-  return nodeRights({ read: [programFolder, ...read, ...write], write, chain: config.tlsCert });
+  const { dataRoot, data, name } = config;
+  // A link may put a node's folder, or its blocks, on another disk.
+  const folders = data !== undefined
+    ? [data]
+    : name !== undefined
+    ? [join(dataRoot, name)]
+    : pathsIn(dataRoot);
+  const links = folders.flatMap((folder) => [folder, join(folder, "blocks")]).filter(isLink);
+  const write = [dataRoot, ...(data === undefined ? [] : [data]), ...links];
+  return nodeRights({
+    read: [programFolder, ...read, ...write, ...pathsIn(dataRoot).filter(isLink)],
+    write,
+    chain: config.tlsCert,
+  });
 }
 
 /** Rights of a gateway with these arguments. @throws {SkyringError} bad_setting */
 export function rightsOfGateway(args: readonly string[]): string[] {
   const { config, read } = readSettings(takeFlags(args, { nodes: "value" }).rest);
   return gatewayRights({
-    read: [programFolder, ...read, config.dataRoot],
+    read: [programFolder, ...read, config.dataRoot, ...pathsIn(config.dataRoot).filter(isLink)],
     write: join(config.dataRoot, "gateway"),
     chain: config.tlsCert,
   });
 }
 
-/** The settings, and the files that belong to them. */
-function readSettings(
+function pathsIn(folder: string): string[] {
+  try {
+    return readdirSync(folder).map((name) => join(folder, name));
+  } catch {
+    return []; // the node makes a missing folder, and tells why it cannot use another one
+  }
+}
+
+function isLink(path: string): boolean {
+  try {
+    return lstatSync(path).isSymbolicLink();
+  } catch {
+    return false; // it is missing, or the node cannot use it either
+  }
+}
+
+/** The settings, and the files that belong to them. @throws {SkyringError} bad_setting */
+export function readSettings(
   args: readonly string[],
 ): { readonly config: Config; readonly read: readonly (string | undefined)[] } {
   const read: string[] = [];

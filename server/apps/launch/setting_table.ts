@@ -275,7 +275,7 @@ export const settingTable = {
     allowed: "host:port, URLs (http://...), multiaddrs (/ip4/...) or invite tokens (sky1...)",
     readItem: readJoined,
   }),
-  data: file("data", "data folder (default data/<name>; without a name data/node-1, node-2 ...)"),
+  data: file("data", "data folder, once for each disk (default data/<name> or data/node-1 ...)"),
   capacity: size("capacity", "space for blocks in use; the folder can be larger (default 10GiB)", {
     min: 2 ** 20,
     fallback: 10 * GiB,
@@ -375,6 +375,10 @@ export const settingTable = {
   newPool: toggle(
     "new-pool",
     "this folder's pool has ended: begin a new one, with the names that are still readable",
+  ),
+  stayDown: toggle(
+    "stay-down",
+    "after stop or leave, wait instead of ending: for containers with a restart policy",
   ),
   edge: toggle("edge", "see `deno task edge`: one HTTP port, memory only, no vote"),
   log: oneOf("log", ["text", "json"], "form of log lines"),

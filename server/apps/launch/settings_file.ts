@@ -29,7 +29,9 @@ export function settingsIn(text: string, path: string): Map<string, string | und
   for (const [name, value] of Object.entries(parsed)) {
     const fault = valueFault(value);
     if (fault !== undefined) throw refuse(`"${name}": ${fault}`);
-    found.set(flagOf(name), value === null ? undefined : variableValue(String(value)));
+    // A path may have a comma.
+    const joined = Array.isArray(value) && flagOf(name) === "data" ? value.join("\n") : value;
+    found.set(flagOf(name), value === null ? undefined : variableValue(String(joined)));
   }
   // JSON.parse() keeps the last of two equal keys without a word.
   const flags = [...json.matchAll(/"((?:[^"\\]|\\.)*)"(\s*:)?/g)]

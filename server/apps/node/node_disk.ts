@@ -184,7 +184,7 @@ async function begin(
 
 /** The most space that a node can offer on its disk, in bytes. @throws as statfs */
 export function possibleCapacity(blocks: Pick<BlockFiles, "use">, folder: string): number {
-  const room = Math.floor(freeBytes(folder) * (1 - diskReserveShare));
+  const room = Math.floor(freeBytes(blocksFolder(folder)) * (1 - diskReserveShare));
   return blocks.use().blockBytes + room;
 }
 

@@ -44,7 +44,7 @@ const providersMax = 20;
 
 /** The HTTP app of a node. */
 export function makeApp(options: NodeFacesOptions): App {
-  const { seat, log, disk, network, engines, workers, view, events } = options;
+  const { config, seat, log, disk, network, engines, workers, view, events } = options;
   const services: Services = {
     pool: engines.pool,
     own: engines.own,

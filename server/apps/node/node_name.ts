@@ -6,12 +6,13 @@ import { hostname } from "node:os";
 import { basename, dirname, join } from "node:path";
 import { readIfThere, writeDurably } from "../../platform/disk/durable_file.ts";
 import type { Config } from "../launch/config.ts";
+import { containerId } from "../launch/machine.ts";
+import { foldersIn } from "../../platform/disk/folder_lock.ts";
+import { diskNumberVariable } from "../launch/disk_plan.ts";
 
 const nameFile = "name";
 const lengthMax = 32;
 const fallback = "node";
-/** Docker calls a machine by the id of its container. */
-const containerId = /^[0-9a-f]{12}$/;
 /** Names for nodes in containers, which people can tell apart. */
 const animals = ("ant badger bat bear beaver bee bison boar buck camel cat cobra cod crab crane " +
   "crow deer dingo dog dove duck eagle eel elk emu falcon ferret finch fox frog gecko goat goose " +
@@ -61,11 +62,11 @@ async function firstName(folder: string, dataRoot: string): Promise<string> {
   }
   const taken = new Set<string | undefined>();
   if (dirname(folder) === dataRoot) {
-    for (const { name, isDirectory } of Deno.readDirSync(dataRoot)) {
-      if (isDirectory) taken.add(await storedName(join(dataRoot, name)));
-    }
+    for (const other of await foldersIn(dataRoot)) taken.add(await storedName(other));
   }
   const name = nameOfHost(hostname());
+  const number = Deno.env.get(diskNumberVariable) ?? "1";
+  if (number !== "1") return `${name}-${number}`;
   for (let count = 1;; count++) {
     const candidate = count === 1 ? name : `${name}-${count}`;
     if (!taken.has(candidate)) return candidate;

@@ -18,6 +18,9 @@ import { noteUsedFolder, requireUsedFolder } from "./used_folders.ts";
 import { isLoopback } from "../../platform/net/loopback.ts";
 import { logUncaught } from "../../platform/work/uncaught.ts";
 import { within } from "../../platform/work/until_aborted.ts";
+import { onStopSignals } from "../../platform/work/system.ts";
+import { isSupervised, supervisedVariable, supervisorGone } from "../launch/supervisor.ts";
+import { hasDeparted } from "../../engine/membership/departed.ts";
 
 /** A node that runs. */
 export interface RunningNode {
@@ -48,12 +51,6 @@ export type StartNode = (
   options: Pick<CommonParts, "config" | "seat" | "log">,
 ) => Promise<RunningNode>;
 
-/**
- * Set by whoever holds a pipe to this process's standard input: "1" by a cluster, and "launcher" by
- * the command that the user typed.
- */
-export const supervisedVariable = "SKYRING_SUPERVISED";
-
 const refusedCode = 2;
 /** Starts that fail each time until somebody changes something. */
 const refusals: readonly ErrorCode[] = ["bad_setting", "locked", "corrupt"];
@@ -71,6 +68,9 @@ export async function runNodeProcess(start: StartNode, args: readonly string[]):
   let config: Config;
   try {
     config = readProcessConfig(args);
+    if (config.disks.length > 1) {
+      throw new SkyringError("bad_setting", "Cannot use several data folders: use skyring node");
+    }
   } catch (error) {
     sayFailure(error, args);
     return refusedCode;
@@ -103,6 +103,7 @@ async function runSeated(start: StartNode, config: Config, log: Log): Promise<nu
   // A service may have no home folder that it can write to.
   const note = () => noteUsedFolder(config).catch((error) => log.debug("not_noted", { error }));
   try {
+    if (config.stayDown && await hasDeparted(seat.lock.folder)) return await stayDown(seat, log);
     // These orders were given for the folder as it was then, not for a start months later.
     const later = { ...config, renew: false, newPool: false };
     for (let settings = config;; settings = later) {
@@ -117,7 +118,8 @@ async function runSeated(start: StartNode, config: Config, log: Log): Promise<nu
       else console.log(welcome(node, seat, config));
       const code = await told;
       await note();
-      if (code !== "again") return code;
+      if (code === 0 && config.stayDown) return await stayDown(seat, log);
+      if (code !== "again") return code === "told" ? 0 : code;
       await stopInTime(node, log);
     }
   } finally {
@@ -125,8 +127,24 @@ async function runSeated(start: StartNode, config: Config, log: Log): Promise<nu
   }
 }
 
+/** Waits for a signal instead of ending, since a restart policy would undo `stop` and `leave`. */
+async function stayDown({ lock: { folder } }: Seat, log: Log): Promise<0> {
+  const told = Promise.withResolvers<void>();
+  const unlisten = onStopSignals(() => told.resolve());
+  const help = await hasDeparted(folder)
+    ? "this node has left its pool: remove its container and its volume"
+    : "this node was stopped: restart its container to start it again";
+  log.warn("staying_down", { help });
+  // Listeners for signals alone keep no process alive.
+  const timer = setInterval(() => {}, stopMsMax);
+  await Promise.race([told.promise, supervisorGone()]);
+  clearInterval(timer);
+  unlisten();
+  return 0;
+}
+
 /** Ends when the node does, or when a signal or the supervisor's end asks it to. */
-async function untilTold(node: RunningNode, log: Log): Promise<number | "again"> {
+async function untilTold(node: RunningNode, log: Log): Promise<number | "again" | "told"> {
   const supervised = isSupervised();
   const told = Promise.withResolvers<string>();
   let toldAt: number | undefined;
@@ -139,14 +157,9 @@ async function untilTold(node: RunningNode, log: Log): Promise<number | "again">
       Deno.exit(130);
     }
   };
-  const signals = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
-  const listeners = signals.map((signal) => {
-    // A supervisor's Ctrl-C reaches its children too: they wait for its word.
-    const listener = () => supervised && signal === "SIGINT" ? undefined : tell(signal);
-    Deno.addSignalListener(signal, listener);
-    return [signal, listener] as const;
-  });
-  if (supervised) void inputEnded().then(() => tell("supervisor_gone"));
+  // A supervisor's Ctrl-C reaches its children too: they wait for its word.
+  const unlisten = onStopSignals((signal) => supervised && signal === "SIGINT" || tell(signal));
+  void supervisorGone().then(() => tell("supervisor_gone"));
   const ended = await Promise.race([node.exited, told.promise]);
   const byItself = typeof ended === "number" || ended === "again";
   if (byItself) {
@@ -155,27 +168,13 @@ async function untilTold(node: RunningNode, log: Log): Promise<number | "again">
     log.info("node_stopping", { reason: ended });
     await stopInTime(node, log);
   }
-  for (const [signal, listener] of listeners) Deno.removeSignalListener(signal, listener);
-  return byItself ? ended : 0;
-}
-
-function isSupervised(): boolean {
-  return Deno.env.get(supervisedVariable) !== undefined;
+  unlisten();
+  return byItself ? ended : "told";
 }
 
 async function stopInTime(node: RunningNode, log: Log): Promise<void> {
   const stopped = await within(node.stop().then(() => true), stopMsMax);
   if (!stopped) log.error("stop_late", { afterMs: stopMsMax });
-}
-
-/** Resolves when standard input ends, which is when its other end's process does. */
-async function inputEnded(): Promise<void> {
-  const buffer = new Uint8Array(256);
-  try {
-    while (await Deno.stdin.read(buffer) !== null);
-  } catch {
-    // A broken pipe ends it as well.
-  }
 }
 
 /** The same for a log. It has no secret: the folder holds the token. */

@@ -7,10 +7,8 @@
 // the earlier one, so that they never found two groups.
 
 import { isLoopback } from "../../platform/net/loopback.ts";
-import { hostname } from "node:os";
 import { basename, dirname, join } from "node:path";
 import { SkyringError } from "../../../shared/base/errors.ts";
-import { sha256Text, toHex } from "../../../shared/base/hash.ts";
 import { waitFor } from "../../../shared/peer/wait.ts";
 import type { Config } from "../launch/config.ts";
 import { nameIn } from "./node_name.ts";
@@ -28,6 +26,8 @@ import {
   type SecretName,
   writeSecret,
 } from "../../platform/disk/secret_file.ts";
+import { machineZone } from "../launch/machine.ts";
+import { PortClaims } from "./port_claims.ts";
 
 const defaultPort = 8080;
 const defaultP2pPort = 10_090;
@@ -63,7 +63,10 @@ export interface Seat {
  * @throws {SkyringError} locked, bad_setting, disk_failed
  */
 export async function takeSeat(config: Config, now: () => number): Promise<Seat> {
-  const { index, lock } = await takeFolder(config);
+  const { index, lock: folderLock } = await takeFolder(config);
+  const claims = new PortClaims();
+  const release = () => claims.release().then(folderLock.release);
+  const lock = { ...folderLock, release };
   try {
     await makeRoomToStart(lock.folder);
     const name = await nameIn(lock.folder, config);
@@ -80,24 +83,33 @@ export async function takeSeat(config: Config, now: () => number): Promise<Seat>
       startedAt: now(),
     };
     await lock.publish(info);
-    const port = choosePort("port", config.port, { host: config.host, from: defaultPort + index });
+    const port = await choosePort("port", config.port, {
+      claims,
+      host: config.host,
+      from: defaultPort + index,
+    });
     // It opens only with the first block, so this is the moment to say that it is taken.
     if (config.blockPort) {
-      choosePort("block-port", config.blockPort, { host: config.host, from: 0 });
+      await choosePort("block-port", config.blockPort, { claims, host: config.host, from: 0 });
     }
     return {
       name,
       lock,
       port,
-      p2pPort: choosePort("p2p-port", config.p2pPort, {
+      p2pPort: await choosePort("p2p-port", config.p2pPort, {
+        claims,
         host: config.host,
         from: defaultP2pPort + index,
         taken: port,
       }),
       linePort: config.linePort === undefined
         ? undefined
-        : choosePort("line-port", config.linePort, { host: config.lineHost, from: 0 }),
-      zone: config.zone ?? toHex(sha256Text(hostname())).slice(0, 12),
+        : await choosePort("line-port", config.linePort, {
+          claims,
+          host: config.lineHost,
+          from: 0,
+        }),
+      zone: config.zone ?? machineZone(config.advertise),
       join: config.join.length > 0 ? config.join : await findNeighbours(config, info),
       // After the neighbours have started, because they have their tokens by then.
       ...await takeSecrets(config, lock.folder),
@@ -135,12 +147,18 @@ async function takeFolder(
 }
 
 /** The port from the settings, if it is free; else the first free one. */
-function choosePort(
+async function choosePort(
   setting: string,
   asked: number | undefined,
-  options: { readonly host: string; readonly from: number; readonly taken?: number },
-): number {
+  options: {
+    readonly claims: PortClaims;
+    readonly host: string;
+    readonly from: number;
+    readonly taken?: number;
+  },
+): Promise<number> {
   if (asked !== undefined) {
+    await options.claims.take(options.host, asked);
     const port = openPort(options.host, asked);
     if (port !== undefined) return port;
     throw new SkyringError(
@@ -153,7 +171,7 @@ function choosePort(
   for (let candidate = options.from; candidate <= last; candidate++) {
     if (candidate === options.taken) continue;
     const port = openPort(options.host, candidate);
-    if (port !== undefined) return port;
+    if (port !== undefined && await options.claims.take(options.host, port)) return port;
   }
   throw new SkyringError(
     "bad_setting",

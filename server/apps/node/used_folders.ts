@@ -17,6 +17,7 @@ import {
 } from "../../platform/disk/durable_file.ts";
 import { holdsDatabase } from "../../platform/disk/renewal.ts";
 import type { Config } from "../launch/config.ts";
+import { usedNotesFolder } from "../../platform/disk/folder_lock.ts";
 
 type Settings = Pick<Config, "data" | "dataRoot" | "join" | "newPool">;
 
@@ -72,7 +73,7 @@ export async function noteUsedFolder(config: Settings): Promise<void> {
 }
 
 function notePath({ dataRoot }: Settings, folder: string): string {
-  return join(dataRoot, ".used", toHex(sha256Text(folder)).slice(0, 16));
+  return join(usedNotesFolder(dataRoot), toHex(sha256Text(folder)).slice(0, 16));
 }
 
 /** Numbers of devices change at a boot, so only two of the same moment can be compared. */

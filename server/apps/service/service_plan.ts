@@ -85,7 +85,8 @@ function planNode(args: readonly string[], sources: PlanSources): Part {
   flags.set("data", folder);
   // The plain welcome has the invitation, which must not get into the system's log.
   if (!flags.has("log")) flags.set("log", "json");
-  const command = ["node", ...[...flags].map(([flag, text]) => `--${flag}=${text}`)];
+  const moreDisks = config.disks.slice(1).map((disk) => ["data", disk]);
+  const command = ["node", ...[...flags, ...moreDisks].map(([flag, text]) => `--${flag}=${text}`)];
   return { name: nodeServiceName, kind: "node", folder, command, secrets };
 }
 

@@ -6,11 +6,13 @@
 import { join } from "node:path";
 import { SkyringError } from "../../../shared/base/errors.ts";
 import {
+  namesIn,
   readIfThere,
   removeIfThere,
-  syncFolder,
+  statIfThere,
   writeDurably,
 } from "../../platform/disk/durable_file.ts";
+import { syncFolder } from "../../platform/work/system.ts";
 
 const markFile = "left";
 const emptied = [
@@ -23,6 +25,7 @@ const emptied = [
   "renewing",
   "collector.json",
 ];
+const blockPart = /^(?:segments|quarantine|staging|reserve|checked|\d{6,})$/;
 
 /** Marks the folder: its node `id` has left. Durable once resolved. @throws {SkyringError} */
 export async function markDeparted(folder: string, id: string): Promise<void> {
@@ -43,7 +46,9 @@ export async function emptyIfDeparted(folder: string): Promise<boolean> {
   if (!await hasDeparted(folder)) return false;
   try {
     for (const name of [...emptied, markFile]) {
-      await removeIfThere(join(folder, name), { recursive: true });
+      const path = join(folder, name);
+      if (name === "blocks" && await isElsewhere(path, folder)) await empty(path);
+      else await removeIfThere(path, { recursive: true });
       await syncFolder(folder);
     }
   } catch (cause) {
@@ -53,4 +58,19 @@ export async function emptyIfDeparted(folder: string): Promise<boolean> {
     });
   }
   return true;
+}
+
+/** Whether a folder is a link or a mount point, which its owner has arranged and wants to keep. */
+async function isElsewhere(path: string, parent: string): Promise<boolean> {
+  const found = await statIfThere(path);
+  if (found?.isDirectory !== true) return false;
+  return (await Deno.lstat(path)).isSymlink || found.dev !== (await Deno.stat(parent)).dev;
+}
+
+/** Removes what a node has put there. The rest of that disk is not its own. */
+async function empty(folder: string): Promise<void> {
+  for (const name of namesIn(folder).filter((one) => blockPart.test(one))) {
+    await removeIfThere(join(folder, name), { recursive: true });
+  }
+  await syncFolder(folder);
 }

@@ -14,13 +14,8 @@ import { crc32 } from "node:zlib";
 import * as v from "valibot";
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { recordJsonSchema } from "../../../shared/names/record_json.ts";
-import {
-  namesIn,
-  readAt,
-  removeIfThere,
-  syncFolder,
-  writeAll,
-} from "../../platform/disk/durable_file.ts";
+import { namesIn, readAt, removeIfThere, writeAll } from "../../platform/disk/durable_file.ts";
+import { syncFile, syncFolder } from "../../platform/work/system.ts";
 import { jsonOfRecord, recordOfJson, type SavedRecord } from "./saved_record.ts";
 
 const poolSchema = v.object({
@@ -146,7 +141,7 @@ async function writeLines(
     records += page.length;
   }
   await write([{ records }]);
-  await file.sync();
+  await syncFile(file);
   return records;
 }
 

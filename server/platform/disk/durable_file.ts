@@ -3,6 +3,7 @@
 
 import { dirname } from "node:path";
 import { messageOf, SkyringError } from "../../../shared/base/errors.ts";
+import { syncFile, syncFolder } from "../work/system.ts";
 
 /** Replaces a file safely; `mode` as in chmod. @throws {SkyringError} disk_failed */
 export async function writeDurably(
@@ -16,7 +17,7 @@ export async function writeDurably(
     const file = await Deno.open(temporary, { write: true, createNew: true, mode: options.mode });
     try {
       await writeAll(file, bytes);
-      await file.sync();
+      await syncFile(file);
     } finally {
       file.close();
     }
@@ -27,18 +28,6 @@ export async function writeDurably(
       cause,
       data: { path },
     });
-  }
-}
-
-/** Syncs the entries of a folder to disk. @throws system errors */
-export async function syncFolder(path: string): Promise<void> {
-  // Windows refuses to flush a folder that is open for reading.
-  if (Deno.build.os === "windows") return;
-  const folder = await Deno.open(path, { read: true });
-  try {
-    await folder.sync();
-  } finally {
-    folder.close();
   }
 }
 

@@ -4,7 +4,7 @@
 //
 // Only the lock counts. Without it, node.json is out of date.
 
-import { join } from "node:path";
+import { basename, join } from "node:path";
 import * as v from "valibot";
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { waitFor } from "../../../shared/peer/wait.ts";
@@ -125,23 +125,53 @@ export async function isHeld(folder: string): Promise<boolean> {
   }
 }
 
-/** The holders of all folders in `root`, by folder name. @throws {SkyringError} disk_failed */
-export async function holdersIn(root: string): Promise<FolderHolder[]> {
+/**
+ * The folders in `root` that may belong to nodes, by name, also those behind links. Others are
+ * left out, such as the `lost+found` of a disk, which only root may read.
+ * @throws {SkyringError} disk_failed
+ */
+export async function foldersIn(root: string): Promise<string[]> {
   const names: string[] = [];
   try {
-    for await (const entry of Deno.readDir(root)) if (entry.isDirectory) names.push(entry.name);
+    for await (const entry of Deno.readDir(root)) if (!entry.isFile) names.push(entry.name);
   } catch (error) {
     if (isAbsence(error)) return [];
     throw failed(root, error);
   }
   names.sort((a, b) => a.localeCompare(b, "en", { numeric: true }));
+  const folders = names.map((name) => join(root, name));
+  const isOpen = await Promise.all(
+    folders.map((folder) => Deno.stat(`${folder}/.`).then((it) => it.isDirectory, () => false)),
+  );
+  return folders.filter((folder, index) => isOpen[index] && basename(folder) !== "lost+found");
+}
+
+/** The holders of all folders in `root`, by folder name. @throws {SkyringError} disk_failed */
+export async function holdersIn(root: string): Promise<FolderHolder[]> {
   const holders: FolderHolder[] = [];
-  for (const name of names) {
-    const folder = join(root, name);
+  for (const folder of await foldersIn(root)) {
     const holder = await holderOf(folder);
     if (holder) holders.push({ ...holder, folder });
   }
   return holders;
+}
+
+/** Holds a note for each data folder outside of `root`. Its first line is the folder's path. */
+export function usedNotesFolder(root: string): string {
+  return join(root, ".used");
+}
+
+/** The holders of those folders, the first started first. Unreadable ones are left out. */
+export async function holdersElsewhere(root: string): Promise<FolderHolder[]> {
+  const notes = usedNotesFolder(root);
+  const entries = await Array.fromAsync(Deno.readDir(notes)).catch(() => []);
+  const found = await Promise.allSettled(entries.map(async ({ name }) => {
+    const [folder = ""] = (await Deno.readTextFile(join(notes, name))).split("\n");
+    const holder = await holderOf(folder);
+    return holder === undefined ? [] : [{ ...holder, folder }];
+  }));
+  return found.flatMap((one) => one.status === "fulfilled" ? one.value : [])
+    .sort((one, other) => one.startedAt - other.startedAt);
 }
 
 async function openLock(folder: string): Promise<Deno.FsFile> {

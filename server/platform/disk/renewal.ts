@@ -8,13 +8,8 @@
 import { join } from "node:path";
 import * as v from "valibot";
 import { SkyringError } from "../../../shared/base/errors.ts";
-import {
-  readIfThere,
-  removeIfThere,
-  statIfThere,
-  syncFolder,
-  writeDurably,
-} from "./durable_file.ts";
+import { readIfThere, removeIfThere, statIfThere, writeDurably } from "./durable_file.ts";
+import { syncFolder } from "../work/system.ts";
 
 /** The database of a data folder. */
 export const databaseFile = "skyring.db";

@@ -7,7 +7,8 @@
 import { quarantinedBlocksMax } from "../../../../shared/base/disk_limits.ts";
 import type { Cid } from "../../../../shared/base/ids.ts";
 import { isDiskFull } from "../../../platform/disk/disk_space.ts";
-import { removeIfThere, statIfThere, syncFolder } from "../../../platform/disk/durable_file.ts";
+import { removeIfThere, statIfThere } from "../../../platform/disk/durable_file.ts";
+import { syncFolder } from "../../../platform/work/system.ts";
 
 /** Paths of one block store. @throws never */
 export function createBlockPaths(root: string) {

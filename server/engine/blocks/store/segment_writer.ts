@@ -19,7 +19,7 @@ import type { BufferedIndex } from "./buffered_index.ts";
 import type { FileRange } from "../../../platform/disk/direct_reader.ts";
 import { DirectWriter } from "../../../platform/disk/direct_writer.ts";
 import { isDiskFull, isOutOfHandles } from "../../../platform/disk/disk_space.ts";
-import { syncFolder } from "../../../platform/disk/durable_file.ts";
+import { syncFolder } from "../../../platform/work/system.ts";
 import type { SyncTimes } from "../../../platform/disk/sync_times.ts";
 import { createDiskPace } from "./disk_pace.ts";
 import { headerOf, placeAt, recordHeaderBytes } from "./segment_format.ts";

@@ -225,8 +225,8 @@ Deno.test("resolveConfig() reads values as people type them", () => {
     }],
     ["join", "HTTP://A:1/?token=x,b:443", { join: ["http://a:1", "https://b"] }],
     ["allow-host", "https://files.example:8443/ nas", { allowHosts: ["files.example", "nas"] }],
-    ["data", "~/pool", { data: "/home/me/pool" }],
-    ["data", '"/my disk"\r', { data: "/my disk" }],
+    ["data", "~/pool", { data: "/home/me/pool", disks: ["/home/me/pool"] }],
+    ["data", '"/my disk"\r', { data: "/my disk", disks: ["/my disk"] }],
   ];
   for (const [flag, text, values] of cases) {
     const expected = { ...resolve([]), ...values };

@@ -89,7 +89,7 @@ test("members accept the eldest's token beside their own, and a new one stores i
   assert.equal(await pool.settled(), "a b+a a d x");
 });
 
-test("change() ends all earlier tokens, also in settings and at nodes that were off", async (pool) => {
+test("change() ends all earlier tokens, also in settings and at stopped nodes", async (pool) => {
   pool.names = "abcd";
   for (const name of "ac") await pool.start(name);
   const [talk, apart] = [await pool.start("b"), await pool.start("d", { isApart: true })];

@@ -1,0 +1,33 @@
+// The settings of each node, when one command has several disks. Each disk gets a node of its own,
+// so that a disk fails alone. All have one zone, so that copies still go to different machines.
+
+import { type Config, takeFlags } from "./config.ts";
+import { settingTable } from "./setting_table.ts";
+
+/** Tells a node which of the disks it has, from 1. A name that it chooses ends with that. */
+export const diskNumberVariable = "SKYRING_DISK_NUMBER";
+
+/** The arguments for the node of one disk. Each port that was set counts up with the disks. */
+export function argumentsOfDisk(
+  index: number,
+  { args, config }: { readonly args: readonly string[]; readonly config: Config },
+): string[] {
+  const flags = new Map(takeFlags(args, {}).flags);
+  flags.set("data", config.disks[index] ?? "");
+  if (config.name !== undefined && index > 0) flags.set("name", `${config.name}-${index + 1}`);
+  for (const [key, { flag, takes }] of Object.entries(settingTable)) {
+    const port: unknown = Reflect.get(config, key);
+    if (takes !== "PORT" || typeof port !== "number" || port === 0) continue;
+    flags.set(flag, String(port + index));
+  }
+  if (index > 0 && config.advertise.length > 0) {
+    flags.set("advertise", config.advertise.flatMap((one) => shifted(one, index)).join());
+  }
+  return [...flags].map(([flag, text]) => `--${flag}=${text}`);
+}
+
+/** An address without a port is that of a proxy, which leads to the first node alone. */
+function shifted(address: string, by: number): string[] {
+  const port = /(?<=\/tcp\/)\d+|(?<=^https?:.*:)\d+(?=\/?$)/;
+  return port.test(address) ? [address.replace(port, (text) => String(Number(text) + by))] : [];
+}

@@ -1,0 +1,62 @@
+// The default zone of this machine. Nodes of one machine must get the same zone, and
+// those of two machines different ones. Node.js loads this file, too.
+
+import { readFileSync } from "node:fs";
+import { isIP } from "node:net";
+import { hostname } from "node:os";
+import process from "node:process";
+import { sha256Text, toHex } from "../../../shared/base/hash.ts";
+
+/** What tells machines apart. The ids are undefined on systems that have none. */
+export interface MachineFacts {
+  readonly hostname: string;
+  /** Made at the first boot of a system. A container has none, or that of its image. */
+  readonly machineId: string | undefined;
+  /** The same in all containers of a machine, until it boots again. */
+  readonly bootId: string | undefined;
+}
+
+/** The launcher passes the zone on in this variable, since a node may not read those ids. */
+export const machineZoneVariable = "SKYRING_MACHINE_ZONE";
+
+/** Docker calls a machine by the id of its container. */
+export const containerId = /^[0-9a-f]{12}$/;
+/** Host names that systems come with, so that many machines have them. */
+const factoryNames = ("localhost raspberrypi dietpi ubuntu debian fedora archlinux alpine nixos " +
+  "truenas openmediavault diskstation nas pve odroid orangepi").split(" ");
+
+/**
+ * The zone of a node without --zone. It follows from the host name alone where that names one
+ * machine, as in the rosters of version 0.1.0.
+ */
+export function zoneOf(facts: MachineFacts, advertise: readonly string[]): string {
+  const { hostname: name, machineId, bootId } = facts;
+  const mark = containerId.test(name)
+    ? advertise.map(hostOf).find((host) => isIP(host) !== 0) ?? bootId ?? "container"
+    : factoryNames.includes(name.toLowerCase().replace(/\..*/, "")) && machineId !== undefined
+    ? `${name} ${machineId}`
+    : name;
+  return toHex(sha256Text(mark)).slice(0, 12);
+}
+
+/** The default zone of this process. */
+export function machineZone(advertise: readonly string[]): string {
+  return process.env[machineZoneVariable] ?? zoneOf({
+    hostname: hostname(),
+    machineId: idIn("/etc/machine-id"),
+    bootId: idIn("/proc/sys/kernel/random/boot_id"),
+  }, advertise);
+}
+
+function hostOf(address: string): string {
+  if (address.startsWith("/")) return address.split("/")[2] ?? "";
+  return URL.canParse(address) ? new URL(address).hostname.replace(/^\[|\]$/g, "") : "";
+}
+
+function idIn(path: string): string | undefined {
+  try {
+    return readFileSync(path, "utf8").trim() || undefined;
+  } catch {
+    return undefined; // only Linux has these files
+  }
+}

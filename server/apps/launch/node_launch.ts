@@ -1,0 +1,129 @@
+// Runs `skyring node`: one node, or one for each disk. Those start one after the other, so that a
+// new one can join one that runs. A disk that fails leaves the others running. Node.js runs this
+// file, too.
+
+import { existsSync } from "node:fs";
+import { join } from "node:path";
+import { waitFor } from "../../../shared/peer/wait.ts";
+import { readTextFile } from "../../platform/disk/text_file.ts";
+import { onStopSignals } from "../../platform/work/system.ts";
+import type { Config } from "./config.ts";
+import { argumentsOfDisk, diskNumberVariable } from "./disk_plan.ts";
+import { type DenoChild, readSettings, rightsOfNode, startDeno } from "./launch.ts";
+import { machineZone, machineZoneVariable } from "./machine.ts";
+import { namedLine } from "./plain_or_json.ts";
+import { partArguments, programFile } from "./program.ts";
+
+const refusedCode = 2;
+const lookMs = 100;
+/** A disk that hangs must not keep the others from starting. */
+const startMsMax = 30_000;
+const restartMs = 10_000;
+
+/** What a new node needs to join one that runs. */
+interface Sibling {
+  readonly addresses: readonly string[];
+  readonly secret: string | undefined;
+}
+
+interface Launch {
+  readonly args: readonly string[];
+  readonly config: Config;
+  readonly signal: AbortSignal;
+}
+
+/** Runs the nodes until all have ended. @returns the worst exit code @throws bad_setting */
+export async function runNodes(args: readonly string[]): Promise<number> {
+  const { config } = readSettings(args);
+  if (config.disks.length < 2) return await startNode(args, { config, more: {} }).ended;
+  const stopping = new AbortController();
+  onStopSignals(() => stopping.abort());
+  const launch = { args, config, signal: stopping.signal };
+  const isUsed = (disk: string) =>
+    existsSync(join(disk, "identity")) && !existsSync(join(disk, "left"));
+  // A new disk in the first place must not found a pool beside that of the others.
+  const disks = config.disks.toSorted((one, other) => Number(isUsed(other)) - Number(isUsed(one)));
+  const ends: Promise<number>[] = [];
+  let sibling: Sibling | undefined;
+  for (const disk of disks) {
+    if (stopping.signal.aborted) break;
+    if (ends.length > 0 && !sibling && !isUsed(disk) && config.join.length === 0) {
+      say(`${disk} is not started: no other disk's node runs that it could join`, config);
+      continue;
+    }
+    const start = () => startDisk(disk, { ...launch, sibling: isUsed(disk) ? undefined : sibling });
+    const child = start();
+    ends.push(keepRunning(child, { ...launch, disk, start }));
+    const started = await whenListening(child, disk);
+    sibling ??= started;
+  }
+  return Math.max(0, ...await Promise.all(ends));
+}
+
+function startNode(
+  args: readonly string[],
+  { config, more }: { readonly config: Config; readonly more: Record<string, string> },
+): DenoChild {
+  const environment = { ...more, [machineZoneVariable]: machineZone(config.advertise) };
+  const program = partArguments(programFile("node"), rightsOfNode(args));
+  return startDeno([...program, ...args], { isSupervised: true, environment });
+}
+
+function startDisk(disk: string, given: Launch & { readonly sibling?: Sibling | undefined }) {
+  const { config, sibling } = given;
+  const index = config.disks.indexOf(disk);
+  const more: Record<string, string> = { [diskNumberVariable]: String(index + 1) };
+  let args = argumentsOfDisk(index, given);
+  if (sibling !== undefined) {
+    // The sibling's addresses replace an invitation, so its group and secret are passed on.
+    const addresses = [...sibling.addresses, ...config.join].join();
+    args = args.filter((arg) => !/^--(?:join|group)=/.test(arg))
+      .concat(`--join=${addresses}`, `--group=${config.group}`);
+    const secret = config.secrets?.join() ?? sibling.secret;
+    if (secret !== undefined) more["SKYRING_SECRET"] = secret;
+  }
+  return startNode(args, { config, more });
+}
+
+/** Starts a node again after a crash: a service manager sees only the command, which goes on. */
+async function keepRunning(
+  first: DenoChild,
+  { disk, start, config, signal }: Launch & { readonly disk: string; start(): DenoChild },
+): Promise<number> {
+  for (let child = first;; child = start()) {
+    const code = await child.ended;
+    if (code === refusedCode) say(`the node of ${disk} cannot start`, config);
+    if (code === 0 || code === refusedCode || signal.aborted) return code;
+    say(`the node of ${disk} failed, and starts again in ${restartMs / 1_000} s`, config);
+    await waitFor(restartMs, signal);
+    if (signal.aborted) return code;
+  }
+}
+
+/** Waits until the node listens. undefined when it ends before, or takes too long. */
+async function whenListening(
+  { pid, ended }: DenoChild,
+  disk: string,
+): Promise<Sibling | undefined> {
+  const over = ended.then(() => true, () => true);
+  for (const deadline = performance.now() + startMsMax; performance.now() < deadline;) {
+    const sibling = siblingIn(disk, pid);
+    if (sibling !== undefined) return sibling;
+    if (await Promise.race([over, waitFor(lookMs)]) === true) break;
+  }
+  return undefined;
+}
+
+function siblingIn(disk: string, pid: number | undefined): Sibling | undefined {
+  try {
+    const info = JSON.parse(readTextFile(join(disk, "node.json")) ?? "{}");
+    if (info.pid !== pid || info.p2p.length === 0) return undefined;
+    return { addresses: info.p2p, secret: readTextFile(join(disk, "secret"))?.trim() };
+  } catch {
+    return undefined; // the node itself tells what is wrong with its folder
+  }
+}
+
+function say(line: string, { log }: Config): void {
+  console.error(log === "json" ? namedLine("disks", line, true) : `skyring: ${line}`);
+}

@@ -1,0 +1,96 @@
+// The command `skyring node` on a machine with several disks, a proxy setting and no terminal.
+
+import assert from "node:assert/strict";
+import { join } from "node:path";
+import { namesIn } from "../../server/platform/disk/durable_file.ts";
+import { freePort } from "../e2e/free_port.ts";
+import { checkout } from "../e2e/node_child.ts";
+import { until } from "../e2e/until.ts";
+
+/** A user whose `http_proxy` leads nowhere. */
+function userIn(home: string) {
+  const env = {
+    SKYRING_HOME: home,
+    SKYRING_CWD: home,
+    http_proxy: `http://127.0.0.1:${freePort()}`,
+  };
+  const command = (args: readonly string[]) =>
+    new Deno.Command(Deno.execPath(), {
+      args: ["run", "--quiet", "-A", join(checkout, "server/skyring_main.ts"), ...args],
+      env,
+      stdout: "piped",
+      stderr: "piped",
+    });
+  const children: { child: Deno.ChildProcess; ended: Promise<number> }[] = [];
+  let output = "";
+  const start = (...args: string[]) => {
+    const child = command(args).spawn();
+    const reading = [child.stdout, child.stderr].map(async (stream) => {
+      for await (const part of stream.pipeThrough(new TextDecoderStream())) output += part;
+    });
+    children.push({
+      child,
+      ended: Promise.all(reading).then(async () => (await child.status).code),
+    });
+    return child;
+  };
+  const run = async (...args: string[]) => {
+    const { success, stdout, stderr } = await command(args).output();
+    // until() takes this kind of error for "not yet".
+    if (!success) throw new TypeError(new TextDecoder().decode(stderr));
+    return new TextDecoder().decode(stdout);
+  };
+  const stopAll = () =>
+    Promise.all(children.splice(0).map(({ child, ended }) => (child.kill("SIGTERM"), ended)));
+  const seen = (text: string) => until(text, () => output.includes(text), { detail: () => output });
+  const members = (count: number) =>
+    until(`${count} members`, async () => {
+      const { items } = JSON.parse(await run("nodes", "--json"));
+      return items.filter(({ state }: { state: string }) => state === "alive").length === count;
+    }, { everyMs: 2_000, withinMs: 120_000, detail: () => output });
+  return { start, run, stopAll, seen, members };
+}
+
+Deno.test("one command runs a node for each disk, and a new first disk joins the others", async () => {
+  const home = await Deno.makeTempDir();
+  const { start, run, stopAll, seen, members } = userIn(home);
+  const flags = ["node", "--no-mdns", "--host=0.0.0.0", "--stay-down"];
+  try {
+    for (const name of ["a/lost+found", "large"]) {
+      await Deno.mkdir(join(home, name), { recursive: true });
+    }
+    await Deno.symlink(join(home, "large"), join(home, "a/blocks"));
+    const first = start(...flags, "--data=a", "--data=b");
+    await members(2);
+    first.kill("SIGHUP");
+    await Deno.writeFile(join(home, "file"), crypto.getRandomValues(new Uint8Array(60_000)));
+    await run("push", "file");
+    assert.notDeepEqual(namesIn(join(home, "large/segments")), []);
+    assert.deepEqual(await stopAll(), [0]);
+
+    start(...flags, "--data=c", "--data=a", "--data=b", "--data=file/broken", "--name=attic");
+    await members(3);
+    await seen("file/broken");
+    const { items } = JSON.parse(await run("nodes", "--json"));
+    const each = (field: string) => items.map((item: Record<string, string>) => item[field]).sort();
+    assert.deepEqual(each("name"), ["attic", "attic-2", "attic-3"]);
+    assert.equal(new Set(each("zone")).size, 1);
+    const port = freePort();
+    start(
+      "gateway",
+      `--port=${port}`,
+      `--line-port=${freePort()}`,
+      "--nodes=127.0.0.1:8080",
+      "--token-file=c/token",
+    );
+    await until(
+      "the gateway",
+      async () => /file/.test(await run("ls", `--node=127.0.0.1:${port}`)),
+    );
+    await run("stop", "attic");
+    await seen("staying_down");
+  } finally {
+    await stopAll();
+    await Deno.remove(home, { recursive: true });
+  }
+});
