@@ -15,6 +15,7 @@ import { checkedToken } from "./node_choice.ts";
 /** The verb `token`. */
 export const tokenVerb: Verb = {
   usage: "token --new | token --stdin",
+  group: "Sharing and access",
   help: "gives all nodes a new admin token, and ends the earlier ones",
   examples: ["token --new"],
   operands: [0, 0],
