@@ -23,6 +23,9 @@ export const tokensMax = 8_192;
 export const rosterMembersMax = 256;
 /** Earlier lineages that a forced one remembers: their members may come back after years. */
 export const forcesKept = 32;
+/** The group of nodes that were given none. */
+export const groupDefault = "skyring";
+
 /** Copies of a block. */
 export const replicasMax = 9;
 export const replicasDefault = 3;

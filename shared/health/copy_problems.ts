@@ -26,7 +26,7 @@ function unavailable(pool: Survey): Problem[] {
     message: none > 0
       ? `Some files cannot be read: no node that answers has ${counted(none, "block")} of them.`
       : `Some files may be unreadable: for ${percent(shareOf(uncovered))} of all blocks, every ` +
-        "node that should hold them is away.",
+        "node that should hold them is offline.",
     action: nodes.length > 0
       ? `Start ${namesOf(nodes)} again, with ${verbFor(nodes, ["its disk", "their disks"])}.`
       : "Run `skyring heal`. Store the files again that stay unreadable, or delete them.",
@@ -142,7 +142,7 @@ function neededZones({ members, layout, roster }: Survey): Problem[] {
     const advice = zones.size < 3
       ? "Start a node on a third machine."
       : zone === ruling
-      ? "Upgrade and start all nodes: the pool then spreads its council over the machines."
+      ? "Upgrade and start all nodes: the pool then spreads its voting nodes over the machines."
       : "Add space on the other machines, or offer less on this one (`skyring resize`).";
     return [problem("zone_needed", {
       nodes,

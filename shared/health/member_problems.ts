@@ -32,7 +32,7 @@ function noQuorum(pool: Survey): Problem {
   // From here, a dead machine and a broken network look the same. So the advice names no node.
   const otherwise = nodes.length > 0 && nodes.every(({ state }) => state === "left")
     ? ""
-    : " Only for a machine that is lost for good: `skyring forget --force NODE`.";
+    : " Only for a machine that will never return: `skyring forget --force NODE`.";
   const isRefused = nodes.some(({ refused }) => refused !== undefined);
   return problem("no_quorum", {
     nodes,
@@ -79,14 +79,14 @@ function away(pool: Survey, node: MemberFacts): Problem {
   if (state === "left") {
     return problem("node_stopped", {
       nodes: [node],
-      message: `${name} is switched off.`,
-      action: "Start it again. If it stays off for some days (--away), the pool expels it.",
+      message: `${name} is stopped.`,
+      action: "Start it again. If it stays off for some days (--away), the pool removes it.",
     });
   }
   const forget = mayForget(pool, node) ? [node] : [];
   const otherwise = forget.length === 0
     ? ""
-    : " If it stays silent (--grace), the pool expels it. If its disk is lost, run " +
+    : " If it stays offline (--grace), the pool removes it. If its disk is lost, run " +
       `${forgetCommand(pool, node)}.`;
   return problem("node_down", {
     nodes: [node],
@@ -128,12 +128,12 @@ function expelled(pool: Survey): Problem[] {
     !isEpochAccepted(pool, node.epoch) && !pool.refused.has(idEnding(node.id));
   const left = members.length < replicas
     ? `, so files have ${members.length} of ${replicas} copies`
-    : " for its silence";
+    : " because it was offline";
   return pool.expelled.filter(isOpen).map((node) =>
     problem("node_expelled", {
       nodes: [node],
       forget: mayForget(pool, node) ? [node] : [],
-      message: `${node.name} was expelled${left}.`,
+      message: `${node.name} was removed from the pool${left}.`,
       // Neither a new node nor an acceptance frees the names that wait for it.
       action: pool.undecided.waitsFor.some(({ id }) => id === node.id)
         ? `Start ${node.name} again. Some files cannot be saved without it.`

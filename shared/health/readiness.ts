@@ -27,9 +27,9 @@ export interface OwnFacts {
 /** Why clients may not try changes; undefined when they may. */
 export function writeRefusalOf(own: OwnFacts): Refusal | undefined {
   if (own.founds) return undefined;
-  if (!own.member) return { code: "starting", reason: "this node is not in the roster yet" };
+  if (!own.member) return { code: "starting", reason: "this node is not a member of the pool yet" };
   if (own.readOnly) {
-    return { code: "no_quorum", reason: "this node cannot reach a majority of the council" };
+    return { code: "no_quorum", reason: "this node cannot reach a majority of the voting nodes" };
   }
   if (own.paused) {
     const reason = "this node was paused and first compares its data with the others";
@@ -49,7 +49,9 @@ export function refusalOf(
   const refusal = writeRefusalOf(own);
   if (refusal !== undefined) return refusal;
   if (reading > 0) {
-    return { code: "handover", reason: `this node is reading the registers of ${reading} slots` };
+    return { code: "handover", reason: `this node is fetching the metadata of ${reading} slots` };
   }
-  return synced ? undefined : { code: "starting", reason: "this node is fetching the catalog" };
+  return synced
+    ? undefined
+    : { code: "starting", reason: "this node is fetching the list of files" };
 }

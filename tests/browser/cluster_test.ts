@@ -41,7 +41,7 @@ async function journey(
     // Right after its start nobody may know yet what it would take: the page says that instead.
     await until("what it would take", async () => {
       const plan = await page.locator(".plan").allInnerTexts();
-      if (/Copies to make again if it stays away/.test(plan.join())) return true;
+      if (/Copies to make again if it stays offline/.test(plan.join())) return true;
       assert.match(await page.locator("main").innerText(), /The plan is not known: /);
       told = await page.locator("main").innerText();
       await page.getByRole("link", { name: "Ask again" }).click();
@@ -60,7 +60,7 @@ async function journey(
     await page.goto(`${base}/ui/nodes`);
     await page.getByRole("link", { name: "Resume… node-3" }).click();
     await page.getByRole("button", { name: "Resume it" }).click();
-    await until("the card again", async () => !/Paused|Dead/.test(await card.innerText()));
+    await until("the card again", async () => !/Paused|Offline/.test(await card.innerText()));
 
     // A link made here leads here, not to the node that made it.
     await put(base, "shared.txt", new TextEncoder().encode("for others"));

@@ -118,7 +118,7 @@ export async function sheets(browser: Browser, base: string): Promise<void> {
     assert.equal(await (await fetch(url)).text(), "mine");
     await shoot(page, "journey-share");
     await page.getByRole("link", { name: "Delete…" }).click();
-    await page.getByRole("link", { name: "Keep as it is" }).last().click();
+    await page.getByRole("link", { name: "Cancel" }).last().click();
     assert.equal(await page.locator("dialog[open]").count(), 0);
     await page.getByRole("link", { name: "Delete…" }).click();
     await page.getByRole("button", { name: "Delete", exact: true }).click();

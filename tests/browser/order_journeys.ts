@@ -25,13 +25,13 @@ export async function orders(browser: Browser, base: string): Promise<void> {
     };
     await until("the new size", async () => await capacity() === 3 * 2 ** 30);
     await page.goto(`${base}/ui/nodes`);
-    await page.getByRole("link", { name: "Switch off… n1" }).click();
-    await page.getByRole("link", { name: "For good" }).click();
+    await page.getByRole("link", { name: "Stop… n1" }).click();
+    await page.getByRole("link", { name: "Leave the pool" }).click();
     await seen(page, "the preview", ".plan", /At risk until then/);
     assert.match(await page.locator(".order code").innerText(), /deno task cli leave n1/);
     assert.equal(await page.locator(".then .ring-mini").count(), 2);
     await shoot(page, "journey-leave");
-    await page.getByRole("link", { name: /Keep n1/ }).click();
+    await page.getByRole("link", { name: "Cancel" }).click();
     assert.equal(await page.locator(".card").count(), 3);
     await page.getByText("Heal…").click();
     await page.getByRole("button", { name: "Heal now" }).click();
@@ -44,11 +44,11 @@ export async function orders(browser: Browser, base: string): Promise<void> {
 export async function leave(browser: Browser, base: string): Promise<void> {
   await withPage(browser, {}, async ({ page, errors }) => {
     await page.goto(`${base}/ui/nodes`);
-    await page.getByRole("link", { name: "Switch off… n1" }).click();
-    await page.getByRole("link", { name: "For good" }).click();
+    await page.getByRole("link", { name: "Stop… n1" }).click();
+    await page.getByRole("link", { name: "Leave the pool" }).click();
     await seen(page, "the preview", ".plan", /2 nodes, 2 of 3 copies/);
     assert.deepEqual(await faults(page), []);
-    await page.getByRole("button", { name: "Hand over and switch off" }).click();
+    await page.getByRole("button", { name: "Leave the pool" }).click();
     await seen(page, "the job", ".jobs", /n1 leaves/);
     await seen(page, "its end", ".jobs", /n1 leaves[^]*done/);
     await page.goto(`${base}/ui/nodes`);
@@ -70,16 +70,16 @@ export async function leave(browser: Browser, base: string): Promise<void> {
 export async function stopAndForget(browser: Browser, base: string): Promise<void> {
   await withPage(browser, {}, async ({ page }) => {
     await page.goto(`${base}/ui/nodes`);
-    await page.getByRole("link", { name: "Switch off… n2" }).click();
+    await page.getByRole("link", { name: "Stop… n2" }).click();
     await seen(page, "the preview", ".plan", /Copies to make again/);
     await shoot(page, "journey-stop");
-    await page.getByRole("button", { name: "Switch off" }).click();
+    await page.getByRole("button", { name: "Stop it" }).click();
     await page.goto(base);
     await seen(page, "the pool waits for n2", ".health .sign", /Waiting for n2/);
     await shoot(page, "journey-node-away");
     await page.goto(`${base}/ui/nodes`);
     await page.getByRole("link", { name: "n2", exact: true }).click();
-    await seen(page, "the page of n2", "h1", /^n2 (does not answer|is switched off)\.$/);
+    await seen(page, "the page of n2", "h1", /^n2 (does not answer|is stopped)\.$/);
     assert.deepEqual(await faults(page), [], "the page of a silent node");
     await page.getByRole("link", { name: "Forget… n2" }).click();
     await seen(page, "what it would cost", "main .notice", /No block is lost/);

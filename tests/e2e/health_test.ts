@@ -34,7 +34,10 @@ async function throughFaults(pool: NodePool, posts: readonly string[]): Promise<
 
   await third.kill();
   const expelled = ["node_expelled", "few_copies"];
-  await agreed(second, { codes: expelled, summary: /^n2 was expelled, so files have 2 of 3/ });
+  await agreed(second, {
+    codes: expelled,
+    summary: /^n2 was removed from the pool, so files have 2 of 3/,
+  });
   assert.doesNotMatch(await (await first.request("/")).text(), /copies back/);
   assert.match((await cli(first, "nodes")).out, /^n2 +expelled /m);
   await until("the post", () => posts.includes("problem node_expelled"));

@@ -143,7 +143,7 @@ async function refusals(a: NodeChild, b: NodeChild): Promise<void> {
   assert.deepEqual([unknown.status, unknown.json.code], [404, "not_found"]);
   const alive = await asked("POST", `${b.name}/forget`);
   assert.deepEqual([alive.status, alive.json.code], [409, "conflict"]);
-  assert.match(alive.json.detail, /alive/);
+  assert.match(alive.json.detail, /it is online/);
   const own = await asked("POST", `${a.name}/forget`);
   assert.equal(own.status, 409);
   for (const bytes of [0, -5, 1.5]) {

@@ -52,7 +52,7 @@ export function clusterHref(order: ClusterOrder, name: string): string {
 
 /** What the link to that page says. @throws never */
 export function orderLabel(order: ClusterOrder): string {
-  return order === "stop" ? "Switch off…" : `${capital(order)}…`;
+  return order === "stop" ? "Stop…" : `${capital(order)}…`;
 }
 
 /** A link to that page. */
@@ -97,9 +97,15 @@ const toldWords: Readonly<Record<ClusterOrder, readonly [string, string]>> = {
   add: ["was added", "It joins within seconds."],
   start: ["was started", "It answers within seconds."],
   resume: ["was resumed", "It answers within seconds."],
-  pause: ["was paused", "The others notice within seconds. If it is away too long, they expel it."],
-  stop: ["was switched off", "It stays a member, and starts again only when you start it."],
-  kill: ["was killed", "If it stays away, the others expel it and make its copies again."],
+  pause: [
+    "was paused",
+    "The others notice within seconds. If it is offline for too long, they remove it from the pool.",
+  ],
+  stop: ["was stopped", "It stays a member, and starts again only when you start it."],
+  kill: [
+    "was killed",
+    "If it stays offline, the others remove it from the pool and make its copies again.",
+  ],
   remove: ["was removed", "Its data folder stays."],
 };
 
@@ -136,11 +142,11 @@ function stateWords({ state, port }: ClusterProcess): string {
     case "running":
       return `runs on port ${port} and has not joined yet`;
     case "paused":
-      return "is paused and was expelled; it joins again when you resume it";
+      return "is paused and was removed from the pool; it joins again when you resume it";
     case "waiting":
       return "ended, and starts again in a moment";
     case "ended":
-      return "is switched off; its data are kept";
+      return "is stopped; its data are kept";
     default:
       return state satisfies never;
   }
@@ -181,7 +187,7 @@ export function ClusterOrderPage(
         <input type="hidden" name="node" value={name} />
         <div class="sheet-foot">
           <Command text={cliCommand("cluster", order === "add" ? ["add"] : [order, name])} />
-          <a class="btn" href="/ui/nodes">Keep it as it is</a>
+          <a class="btn" href="/ui/nodes">Cancel</a>
           <button type="submit" class={`btn ${said.risky ? "btn-risk" : "btn-main"}`}>
             {said.deed}
           </button>
@@ -211,7 +217,7 @@ const words: Readonly<Record<ClusterOrder, (name: string) => Words>> = {
   }),
   resume: (name) => ({
     title: `Resume ${name}?`,
-    says: `${name} continues. If it was expelled, it joins again ` +
+    says: `${name} continues. If the pool has removed it, it joins again ` +
       "with its data.",
     deed: "Resume it",
     risky: false,
@@ -219,21 +225,21 @@ const words: Readonly<Record<ClusterOrder, (name: string) => Words>> = {
   pause: (name) => ({
     title: `Pause ${name}?`,
     says: `${name} stops working (SIGSTOP), but keeps its memory, ports and data. It answers ` +
-      "nobody. If it is paused for too long, it is expelled and its copies are made again.",
+      "nobody. If it is paused for too long, the pool removes it and makes its copies again.",
     deed: "Pause it",
     risky: true,
   }),
   stop: (name) => ({
-    title: `Switch ${name} off for now?`,
+    title: `Stop ${name}?`,
     says: `${name} stops at once, and the cluster does not start it again. It stays a ` +
       "member. The others make its copies again after some days (--away), or if you forget it.",
-    deed: "Switch off",
+    deed: "Stop it",
     risky: true,
   }),
   kill: (name) => ({
     title: `Kill ${name}?`,
     says: `${name} ends like in a power cut (SIGKILL), and stays down. Watch the ring: the ` +
-      "others miss it, expel it after the grace time and make its copies again. Then start " +
+      "others miss it, remove it after the grace time and make its copies again. Then start " +
       "it again.",
     deed: "Kill it",
     risky: true,

@@ -2,6 +2,7 @@
 
 import { raw } from "hono/html";
 import type { Child } from "hono/jsx";
+import { groupDefault } from "../../shared/base/limits.ts";
 import { type Sign, toneOf } from "../charts/glyph.ts";
 import { FindBox } from "./find.tsx";
 import { Glyph } from "./picture.tsx";
@@ -12,7 +13,7 @@ const pages = [
   { page: "overview", href: "/", name: "Overview", group: "Overview" },
   { page: "files", href: "/ui/files", name: "Files", group: "Files" },
   { page: "sets", href: "/ui/sets", name: "Sets", group: "Files" },
-  { page: "keys", href: "/ui/keys", name: "Keys", group: "Files" },
+  { page: "keys", href: "/ui/keys", name: "Key-value store", group: "Files" },
   { page: "buckets", href: "/ui/buckets", name: "Buckets", group: "Files" },
   { page: "access", href: "/ui/access", name: "S3", group: "Files" },
   { page: "nodes", href: "/ui/nodes", name: "Nodes", group: "Nodes" },
@@ -31,7 +32,6 @@ export interface FrameView {
   readonly version: string;
   readonly group: string;
   readonly node: { readonly name: string; readonly id: string; readonly sign: Sign };
-  readonly epoch: number;
   readonly theme: Theme;
   /** Whether the node has the scripts of the page "This tab". */
   readonly canSeed: boolean;
@@ -117,7 +117,8 @@ function Top({ view, page }: Pick<FrameProps, "view" | "page">) {
   return (
     <header class="top">
       <a class="brand" href="/">
-        {raw(logo)}Skyring <span class="quiet clip">{view.group}</span>
+        {raw(logo)}Skyring{" "}
+        {view.group !== groupDefault && <span class="quiet clip">{view.group}</span>}
       </a>
       <nav class="nav" aria-label="Pages">
         <ul>
@@ -182,7 +183,7 @@ function Foot({ view }: { readonly view: FrameView }) {
   return (
     <footer class="foot">
       <div>
-        <span>Skyring {view.version} · epoch {view.epoch}</span>
+        <span>Skyring {view.version}</span>
         <a href="/api/docs">API</a>
         <a href="/metrics">Metrics</a>
         <form class="links" method="post" action="/logout">

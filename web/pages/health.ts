@@ -92,7 +92,7 @@ function pausedHeadline(paused: readonly NodeSnapshot[], problems: readonly Prob
     sign: "paused",
     word: `Paused: ${names}`,
     sentence: `${names} ${paused.length === 1 ? "is" : "are"} paused.`,
-    because: "Resume it to continue. If a node is paused for too long, the pool expels it.",
+    because: "Resume it to continue. If a node is paused for too long, the pool removes it.",
     problem: undefined,
     others: problems.filter((one) => !isTold(one)),
   };

@@ -83,14 +83,14 @@ function awaySaid(
   const at = repaired?.at ?? until ?? from;
   const line = { subject, at };
   if (until === null) {
-    return { ...line, sign: "dead", words: `has been away for ${sinceText(now - from)}.` };
+    return { ...line, sign: "dead", words: `has been offline for ${sinceText(now - from)}.` };
   }
-  const away = `was away for ${sinceText(until - from)}`;
+  const away = `was offline for ${sinceText(until - from)}`;
   if (expelledAt === null) return { ...line, sign: "seeding", words: `${away}.` };
   const after = repaired === null ? "." : `; ${counted(repaired.blocks, "block")} got ` +
     `${repaired.blocks === 1 ? "its" : "their"} copies back in ` +
     `${sinceText(repaired.at - expelledAt)}.`;
-  return { ...line, sign: "dead", words: `${away} and was expelled${after}` };
+  return { ...line, sign: "dead", words: `${away} and was removed from the pool${after}` };
 }
 
 function filesSaid(incident: Extract<Incident, { kind: "files" }>): Said {

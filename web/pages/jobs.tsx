@@ -38,7 +38,7 @@ export function JobsPart({ view }: { readonly view: JobsView }) {
       <Head
         title={open === 0 ? "No job is running." : `${counted(open, "job")} running.`}
         says={jobs.length === 0
-          ? "Handing over, resizing and collecting run as jobs, and are shown here."
+          ? "Leaving the pool, resizing and deleting unused blocks run as jobs, and are shown here."
           : jobs.length === open
           ? "No other job has ended yet."
           : `${counted(jobs.length - open, "job")} ended, the newest first.`}
@@ -46,7 +46,7 @@ export function JobsPart({ view }: { readonly view: JobsView }) {
       {jobs.length === 0
         ? <Command text={cliCommand("jobs")} />
         : <ul class="jobs">{jobs.slice(0, 100).map((job) => <Job job={job} now={now} />)}</ul>}
-      <Section id="incidents" title="What has happened">
+      <Section id="incidents" title="Events">
         <IncidentList {...view} limit={100} />
       </Section>
     </>

@@ -13,7 +13,7 @@ export function KeyPage({ view, frame }: PageProps<KeyView>) {
   return (
     <Page view={frame} title={key} page="keys">
       <Head
-        above={<Crumbs href="/ui/keys" group="Keys" here={key} />}
+        above={<Crumbs href="/ui/keys" group="Key-value store" here={key} />}
         title={`${key} has ${formatSize(size)}.`}
         says={<>Its type is {type}. It was changed {changed}.</>}
       />

@@ -12,7 +12,7 @@ export function KeysPage({ view, frame }: PageProps<KeysView>) {
   const { items, cursor, next, prefix, now } = view;
   const some = next === null && cursor === null ? "" : " shown here";
   return (
-    <Page view={frame} title="Keys" page="keys">
+    <Page view={frame} title="Key-value store" page="keys">
       <Head
         title={`${items.length === 0 ? "No key" : counted(items.length, "key")}${some}.`}
         says={view.stale
@@ -39,7 +39,7 @@ export function KeysPage({ view, frame }: PageProps<KeysView>) {
       {items.length === 0 && prefix === "" && <Command text="deno task cli kv set lamp on" />}
       {items.length > 0 && (
         <Table
-          label="Keys"
+          label="Key-value store"
           look="table-stack table-keys"
           columns={["Key", ["Type", "hide-s"], ["Size", "num"], ["Changed", "num"]]}
         >
@@ -58,8 +58,8 @@ export function KeysPage({ view, frame }: PageProps<KeysView>) {
         </Table>
       )}
       <div class="tools block-s">
-        {cursor !== null && <a class="btn" href={hrefOf(prefix, null)}>First keys</a>}
-        {next !== null && <a class="btn" href={hrefOf(prefix, next)}>Next keys</a>}
+        {cursor !== null && <a class="btn" href={hrefOf(prefix, null)}>First page</a>}
+        {next !== null && <a class="btn" href={hrefOf(prefix, next)}>Next page</a>}
       </div>
     </Page>
   );

@@ -88,7 +88,7 @@ function ordersFor({ node, view }: NodeView): readonly [OrderLink[], OrderLink[]
     // A cluster has its own stop, which also tells the supervisor not to start the node again.
     const [stop] = takes(["stop"]);
     first.push(order("Resize…", "resize"));
-    first.push(stop ?? order("Switch off…", "stop"));
+    first.push(stop ?? order("Stop…", "stop"));
   }
   const hrefs = first.map(({ href }) => href);
   rest.push(...ofProcess.filter(({ href }) => !hrefs.includes(href)));
@@ -119,7 +119,7 @@ export function PhaseWords({ node, view }: NodeView) {
   const since = silent ? node.lastSeenAt : paused ? 0 : node.phase.since;
   const because = paused
     ? `its process is paused${
-      takesChanges(view.status) ? "; if it stays paused for too long, it is expelled" : ""
+      takesChanges(view.status) ? "; if it stays paused for too long, the pool removes it" : ""
     }`
     : isAwaited(node, view)
     ? "this node has just started and has not heard from it yet"
@@ -186,12 +186,12 @@ export function Moves({ node, view }: NodeView) {
       <div class="io">
         <Picture
           svg={spark([taken, given], {
-            label: `Lately: takes ${formatRate(now[0])}, gives ${formatRate(now[1])}`,
+            label: `Download ${formatRate(now[0])}, upload ${formatRate(now[1])}`,
           })}
         />
         <ul>
-          <li>takes {formatRate(now[0])}</li>
-          <li>gives {formatRate(now[1])}</li>
+          <li>download {formatRate(now[0])}</li>
+          <li>upload {formatRate(now[1])}</li>
         </ul>
       </div>
     );

@@ -85,7 +85,7 @@ export function NodePart({ node, view, look }: LookedAt) {
         </div>
         <About node={node} view={view} />
       </div>
-      <Section id="incidents" title="What has happened to it">
+      <Section id="incidents" title="Events">
         <IncidentList {...view} incidents={incidents} limit={12} />
       </Section>
       {look !== null && <Inside look={look} view={view} />}
@@ -146,7 +146,8 @@ export function NodeGone({ name }: { readonly name: string }) {
     <div class="empty">
       <h1>{name} is no longer in this pool.</h1>
       <p>
-        It has left, or it was expelled. The overview shows whether all blocks have their copies.
+        It has left, or the pool has removed it. The overview shows whether all blocks have their
+        copies.
       </p>
       <a class="btn" href="/ui/nodes">All nodes</a>
     </div>
@@ -157,9 +158,9 @@ function nodeSentence({ node, view }: NodeView): string {
   const { name, blocks: { held, wanted }, phase: { phase } } = node;
   if (isPaused(node, view)) return `${name} is paused.`;
   if (node.refused !== undefined) return `${name} runs a version that this node cannot work with.`;
-  if (node.state === "left") return `${name} is switched off.`;
+  if (node.state === "left") return `${name} is stopped.`;
   if (!answers(node, view)) {
-    return view.settled ? `${name} does not answer.` : `${name} has not been heard yet.`;
+    return view.settled ? `${name} does not answer.` : `${name} has not been seen yet.`;
   }
   if (phase === "leaving") return `${name} is handing over its copies.`;
   const doing = doingWords[phase];
@@ -213,7 +214,7 @@ function About({ node, view }: NodeView) {
         <dt>Zone</dt>
         <dd>{node.zone}</dd>
         <dt>Version</dt>
-        <dd>{node.version === "" ? "not told" : node.version}</dd>
+        <dd>{node.version === "" ? "unknown" : node.version}</dd>
         <dt>Ring</dt>
         <dd>
           {percent(node.share)} of all copies belong to it{" "}
@@ -228,10 +229,10 @@ function About({ node, view }: NodeView) {
                 : isKnown
                 ? (
                   <>
-                    last heard <Ago at={node.lastSeenAt} now={view.now} />
+                    last seen <Ago at={node.lastSeenAt} now={view.now} />
                   </>
                 )
-                : "never heard"}
+                : "never seen"}
             </dd>
           </>
         )}
@@ -248,7 +249,7 @@ function About({ node, view }: NodeView) {
           {isHere
             ? "this page comes from it"
             : dashboard === undefined
-            ? "not told"
+            ? "unknown"
             : <a href={dashboard}>{dashboard}</a>}
         </dd>
         <dt>Identity</dt>

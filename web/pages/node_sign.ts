@@ -56,24 +56,24 @@ export function signIn(node: NodeSnapshot, seen: Seen): Sign {
 /** The node's state in a word or two; silence comes first. @throws never */
 export function phaseWord(node: NodeSnapshot, seen: Seen): string {
   if (isPaused(node, seen)) return "Paused";
-  if (isAwaited(node, seen)) return "Not heard yet";
+  if (isAwaited(node, seen)) return "Not seen yet";
   if (node.state === "suspect") return "Not answering";
-  if (node.state === "dead") return "Dead";
+  if (node.state === "dead") return "Offline";
   if (node.refused !== undefined) return "Other version";
-  if (node.state === "left") return "Switched off";
+  if (node.state === "left") return "Stopped";
   return node.phase.phase.charAt(0).toUpperCase() + node.phase.phase.slice(1);
 }
 
 /** A few words under the node's name in the ring; none while it seeds. @throws never */
 export function ringNote(node: NodeSnapshot, at: Seen & Pick<PoolView, "now">): string {
   if (isPaused(node, at)) return `paused${silence(node, at)}`;
-  if (isAwaited(node, at)) return "not heard yet";
+  if (isAwaited(node, at)) return "not seen yet";
   if (node.state === "alive") {
     // One word, because there is no room for more beside a ring on a phone.
     return node.phase.phase === "seeding" ? "" : node.phase.phase.replace(/ .*/, "");
   }
-  if (node.state === "left") return node.refused === undefined ? "off" : "other version";
-  return `${node.state === "suspect" ? "silent" : node.state}${silence(node, at)}`;
+  if (node.state === "left") return node.refused === undefined ? "stopped" : "other version";
+  return `${node.state === "suspect" ? "silent" : "offline"}${silence(node, at)}`;
 }
 
 function silence({ state, lastSeenAt }: NodeSnapshot, { now }: Pick<PoolView, "now">): string {

@@ -112,7 +112,7 @@ function silentSentence(view: PoolView): string {
     const { name, state, lastSeenAt } = node;
     if (isPaused(node, view)) return `${name} (paused)`;
     if (node.refused !== undefined) return `${name} (runs another version)`;
-    if (state === "left") return `${name} (switched off)`;
+    if (state === "left") return `${name} (stopped)`;
     return lastSeenAt > 0 ? `${name} for ${sinceText(now - lastSeenAt)}` : name;
   });
   const more = silent.length > 4 ? ` and ${counted(silent.length - 4, "more node")}` : "";
@@ -134,7 +134,7 @@ function NodeRows({ view }: { readonly view: PoolView }) {
         "Phase",
         "Capacity",
         ["Full", "num"],
-        ["Held", "num hide-s"],
+        ["Stored", "num hide-s"],
         ["Wanted", "num hide-s"],
         ["Round trip", "num hide-s"],
         ["Actions", "hide-s sr"],
@@ -217,7 +217,7 @@ function Invite(
         {invite === null
           ? (
             <form method="post" action="/ui/invite" class="acts">
-              <button type="submit" class="btn btn-main">Make an invite</button>
+              <button type="submit" class="btn btn-main">Create an invite</button>
             </form>
           )
           : (

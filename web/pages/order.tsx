@@ -55,7 +55,7 @@ export interface OrderWords {
   readonly deed: string;
 }
 
-/** Switching off is for now or for good, and each way has a page with its own plan. */
+/** A node stops for now, or leaves for good, and each way has a page with its own plan. */
 export interface Ways {
   readonly now: string;
   readonly good: string;
@@ -93,9 +93,9 @@ export function OrderFrame(
         says={words.says}
       />
       {ways && (
-        <nav class="nav ways" aria-label="How long">
+        <nav class="nav ways" aria-label="Stop or leave">
           <ul>
-            {([["now", "For now"], ["good", "For good"]] as const).map(([way, label]) => (
+            {([["now", "Stop"], ["good", "Leave the pool"]] as const).map(([way, label]) => (
               <li>
                 <a href={ways[way]} aria-current={ways.is === way ? "page" : undefined}>{label}</a>
               </li>
@@ -141,16 +141,16 @@ export function OrderPage({ view, frame }: PageProps<OrderView>) {
 
 const words: Readonly<Record<OrderKind, (name: string) => OrderWords>> = {
   leave: (name) => ({
-    title: `Switch ${name} off for good?`,
+    title: `Let ${name} leave the pool?`,
     says: `${name} first copies all its blocks to other nodes, then leaves the pool. ` +
       "Meanwhile, every file can be read as before.",
-    deed: "Hand over and switch off",
+    deed: "Leave the pool",
   }),
   stop: (name) => ({
-    title: `Switch ${name} off for now?`,
+    title: `Stop ${name}?`,
     says: `${name} stops at once and stays a member. The others make its copies again after ` +
       "some days (--away), or if you forget it.",
-    deed: "Switch off",
+    deed: "Stop it",
   }),
   resize: (name) => ({
     title: `Resize ${name}?`,
@@ -220,11 +220,11 @@ export function Plan(
     <>
       {shape !== null && kind !== "stop" && <BeforeAfter view={view} shape={shape} />}
       <dl class="kv plan">
-        <dt>Holds now</dt>
+        <dt>Stores now</dt>
         <dd>
           {counted(plan.held, "block")}, {formatSize(plan.heldBytes)}
         </dd>
-        <dt>{kind === "stop" ? "Copies to make again if it stays away" : "What moves"}</dt>
+        <dt>{kind === "stop" ? "Copies to make again if it stays offline" : "What moves"}</dt>
         <dd>
           {stops ? counted(plan.below, "copy") : counted(plan.blocks, "block")}, {formatSize(moved)}
         </dd>
@@ -325,7 +325,7 @@ function Losses({ lost }: { readonly lost: NonNullable<OrderView["mayBeLost"]> }
       {lost.slotsUndecided > 0 && (
         <p>
           For some names, most of the nodes that decide them are gone. The files stay, but changes
-          that only the dead nodes knew are lost.
+          that only the lost nodes knew are lost.
         </p>
       )}
       {lost.waitsFor.length > 0 && (
@@ -378,7 +378,7 @@ function Deed({ view, words }: { readonly view: OrderView; readonly words: Order
       )}
       <div class="sheet-foot">
         <Command text={cliCommand(kind, args)} />
-        <a class="btn" href="/ui/nodes">Keep {node.name} as it is</a>
+        <a class="btn" href="/ui/nodes">Cancel</a>
         <button type="submit" class={`btn ${kind === "resize" ? "btn-main" : "btn-risk"}`}>
           {words.deed}
         </button>

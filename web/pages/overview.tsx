@@ -43,7 +43,7 @@ export function OverviewPage({ frame, ...shown }: Overview & { readonly frame: F
 function FirstSteps({ view }: Pick<Overview, "view">) {
   const { nodes, status, health: { room } } = view;
   return (
-    <Section id="first" title="Store a first file" look="stack">
+    <Section id="first" title="Upload a first file" look="stack">
       <Drop folder="" nodes={nodes.length} room={room.free} writable={takesChanges(status)} />
       <p>From a terminal, a whole folder:</p>
       <Command text={cliCommand("push", ["-r", "Pictures"])} />
@@ -103,7 +103,7 @@ export function OverviewPart({ view, headline, past }: Overview) {
         <ProblemList problems={headline.others} accepted={view.health.accepted} />
         {view.files === 0 && <FirstSteps view={view} />}
         <div class="cols cols-21">
-          <Section id="events" title="What has happened" look="">
+          <Section id="events" title="Events" look="">
             <IncidentList {...view} limit={12} />
           </Section>
           <ReadingTheRing />
@@ -295,7 +295,7 @@ function RepairFact({ view }: { readonly view: PoolView }) {
           : !takesChanges(view.status)
           ? "No copy can be made while the pool is read-only."
           : isWaiting
-          ? "Copies are missing. If their nodes stay away, the others make new ones."
+          ? "Copies are missing. If their nodes stay offline, the others make new ones."
           : isShort
           ? "The nodes look for missing copies."
           : "Every node that answers holds all its blocks."} This node: {now}.
@@ -329,13 +329,13 @@ function ReadingTheRing() {
             [{ sign: "seeding" }, "seeding"],
             [{ sign: "fetching" }, "fetching blocks"],
             [{ sign: "full" }, "full"],
-            [{ sign: "looking" }, "looking for peers, not heard yet"],
+            [{ sign: "looking" }, "looking for peers, not seen yet"],
             [{ sign: "joining" }, "joining"],
             [{ sign: "metadata" }, "fetching metadata"],
             [{ sign: "picking" }, "picking blocks"],
             [{ sign: "readonly" }, "read-only"],
             [{ sign: "leaving" }, "leaving"],
-            [{ sign: "stopped" }, "switched off"],
+            [{ sign: "stopped" }, "stopped"],
             [{ sign: "paused" }, "paused"],
             [{ sign: "suspect" }, "not answering"],
             [{ sign: "dead" }, "dead"],

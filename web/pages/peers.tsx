@@ -43,7 +43,7 @@ export function PeersPart({ view }: { readonly view: PeersView }) {
   const [tabs, strangers] = [are("tab"), are("stranger")];
   const others = [
     ...(tabs === 0 ? [] : [`${tabs} with tabs, which hold extra copies`]),
-    ...(strangers === 0 ? [] : [`${strangers} with strangers`]),
+    ...(strangers === 0 ? [] : [`${strangers} with peers outside the group`]),
   ];
   return (
     <>
@@ -58,8 +58,8 @@ export function PeersPart({ view }: { readonly view: PeersView }) {
           "Peer",
           "Connection",
           ["Round trip", "num"],
-          ["Takes from it", "num"],
-          ["Gives it", "num"],
+          ["Download", "num"],
+          ["Upload", "num"],
           ["Total", "num hide-s"],
           ["For", "num hide-s"],
         ]}
@@ -92,10 +92,10 @@ function Row({ peer, pool }: { readonly peer: PeerRow; readonly pool: PoolView }
       </td>
       <td class="num">{roundTrip(peer.roundTripMs ?? null)}</td>
       <td class="num">
-        <span class="only-s">takes</span> {formatRate(rates?.taken ?? 0)}
+        <span class="only-s">download</span> {formatRate(rates?.taken ?? 0)}
       </td>
       <td class="num">
-        <span class="only-s">gives</span> {formatRate(rates?.given ?? 0)}
+        <span class="only-s">upload</span> {formatRate(rates?.given ?? 0)}
       </td>
       <td class="num hide-s">
         {formatSize(peer.bytesIn)} in, {formatSize(peer.bytesOut)} out

@@ -142,7 +142,7 @@ function Windows({ view }: { readonly view: FileView }) {
     `/ui/file?${new URLSearchParams({ name: file.name, from: String(start) })}`;
   return (
     <nav class="tools block-s" aria-label="Blocks">
-      {from > 0 && <a class="btn" href={href(Math.max(0, from - windowBlocks))}>Blocks before</a>}
+      {from > 0 && <a class="btn" href={href(Math.max(0, from - windowBlocks))}>Previous blocks</a>}
       {from + windowBlocks < file.blocks && (
         <a class="btn" href={href(from + windowBlocks)}>Next blocks</a>
       )}

@@ -229,7 +229,7 @@ function Path({ path, nameOf }: {
     hop.answered ? formatDuration(hop.ms) : "no answer";
   return (
     <>
-      <dt>The way there</dt>
+      <dt>Route</dt>
       <dd>
         <ol class="hops">
           {path.map((hop, index) => (
@@ -261,7 +261,8 @@ function Fingers({ view: { selected, pool } }: { readonly view: RingPageView }) 
           </p>
         )}
       <p>
-        Nodes find fingers by asking each other. Slots, owners and the order come from the roster.
+        Nodes find fingers by asking each other. Slots, owners and the order come from the member
+        list.
       </p>
     </section>
   );
@@ -279,7 +280,7 @@ function Council({ pool }: { readonly pool: PoolView }) {
   return (
     <section class="fact">
       <h2>
-        Council <span>{council.length} of {pool.nodes.length}, decides by {majority}</span>
+        Voting nodes <span>{council.length} of {pool.nodes.length}, a majority is {majority}</span>
       </h2>
       <ul class="council">
         {members.map((node, index) => (
@@ -291,7 +292,7 @@ function Council({ pool }: { readonly pool: PoolView }) {
       </ul>
       <p>
         {answering} {answering === 1 ? "answers" : "answer"}, so the pool{" "}
-        {answering >= majority ? "takes changes." : "is read-only."}
+        {answering >= majority ? "accepts changes." : "is read-only."}
       </p>
     </section>
   );
@@ -304,7 +305,7 @@ function NodeTable({ view }: { readonly view: RingPageView }) {
     <Section
       id="order"
       title="Nodes in ring order"
-      small="by the roster; each one's successor is the next line"
+      small="by the member list; each one's successor is the next line"
       look=""
     >
       <Table

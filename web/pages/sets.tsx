@@ -37,7 +37,7 @@ export function SetsPart({ view }: { readonly view: SetsView }) {
         look="table-stack"
         columns={[
           "Set",
-          ["Members there", "hide-s"],
+          ["Uploaded", "hide-s"],
           ["Members", "num"],
           "Root",
           ["Changed", "num"],
@@ -46,8 +46,8 @@ export function SetsPart({ view }: { readonly view: SetsView }) {
         {items.map((set) => <Row set={set} now={view.now} />)}
       </Table>
       <div class="tools block-s">
-        {cursor !== null && <a class="btn" href={hrefOf(view, null)}>First sets</a>}
-        {next !== null && <a class="btn" href={hrefOf(view, next)}>Next sets</a>}
+        {cursor !== null && <a class="btn" href={hrefOf(view, null)}>First page</a>}
+        {next !== null && <a class="btn" href={hrefOf(view, next)}>Next page</a>}
       </div>
     </>
   );

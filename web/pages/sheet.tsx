@@ -34,7 +34,7 @@ export function Sheet(
         {children !== undefined && <div class="sheet-body">{children}</div>}
         <div class="sheet-foot">
           {command !== undefined && <Command text={command} />}
-          <a class="btn" href="#main" data-close>Keep as it is</a>
+          <a class="btn" href="#main" data-close>Cancel</a>
           <button type="submit" class={`btn ${risky ? "btn-risk" : "btn-main"}`}>{deed}</button>
         </div>
       </form>

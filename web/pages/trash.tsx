@@ -41,11 +41,11 @@ export function TrashPage({ view, frame }: PageProps<TrashView>) {
       <Sheet
         id="empty"
         action="/ui/trash/empty"
-        title={`Delete ${counted(total.files, "file")} for good?`}
+        title={`Delete ${counted(total.files, "file")} permanently?`}
         says={`This frees up to ${formatSize(total.bytes)} on each node that has a copy. ` +
           "Nobody can restore these files afterwards."}
         given={{ prefix }}
-        deed="Delete for good"
+        deed="Delete permanently"
         risky
         command={cliCommand("trash", ["--empty", ...given(prefix)])}
       />
@@ -88,7 +88,7 @@ export function TrashPart({ view }: { readonly view: TrashView }) {
           "Name",
           ["Size", "num"],
           ["Deleted", "num"],
-          ["Goes for good in", "num hide-s"],
+          ["Expires in", "num hide-s"],
           ["Action", "sr"],
         ]}
       >

@@ -26,7 +26,7 @@ export function Versions(
           "Stored",
           ["Replaced", "num"],
           ["Size", "num"],
-          ["Goes for good in", "num hide-s"],
+          ["Expires in", "num hide-s"],
           ["Action", "sr"],
         ]}
       >

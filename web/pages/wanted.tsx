@@ -98,7 +98,7 @@ export function WantedPart({ view }: { readonly view: WantedPageView }) {
           <Table
             label="Blocks wanted"
             look="table-stack"
-            columns={["Block", "Of", "Why here", "From whom"]}
+            columns={["Block", "File", "Reason", "Source"]}
           >
             {view.items.map((row) => <Row row={row} now={view.pool.now} />)}
           </Table>

@@ -238,7 +238,7 @@
     }
     const dead = Number(told["nodesDead"]);
     const lost = Number(told["blocksLost"]);
-    return `Done: ${told["nodesChecked"]} nodes checked${dead > 0 ? `, ${dead} dead` : ""}, ` +
+    return `Done: ${told["nodesChecked"]} nodes checked${dead > 0 ? `, ${dead} offline` : ""}, ` +
       `${told["blocksRestored"]} blocks restored, ${lost > 0 ? `${lost} lost` : "none lost"}.`;
   }
 

@@ -45,7 +45,7 @@ const documentShape = v.object({
 // deno-fmt-ignore
 const headings: readonly (readonly [part: string, heading: string])[] = [
   ["files", "Files"], ["trash", "Trash"], ["shares", "Share links"],
-  ["sets", "File sets"], ["kv", "Keys"], ["nodes", "Nodes"], ["jobs", "Jobs"],
+  ["sets", "File sets"], ["kv", "Key-value store"], ["nodes", "Nodes"], ["jobs", "Jobs"],
   ["ring", "Ring"], ["blocks", "Blocks"], ["", "Other"],
 ];
 

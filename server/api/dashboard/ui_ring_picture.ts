@@ -20,9 +20,9 @@ export function routeRingPicture(app: App, { views }: Ui): void {
           "Cannot draw the ring: the node has not joined a pool yet",
         );
       }
-      const { arcs, slotCount, epoch } = pool.ring;
-      const title = `The ring of ${pool.status.group} at epoch ${epoch}`;
-      const centre = [String(slotCount), "slots", `epoch ${epoch}`];
+      const { arcs, slotCount } = pool.ring;
+      const title = `The ring of ${pool.status.group}`;
+      const centre = [String(slotCount), "slots"];
       return textResponse(standalone(ring(arcs, { title, centre })), {
         type: "image/svg+xml",
         headers: {

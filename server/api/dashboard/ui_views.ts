@@ -102,7 +102,6 @@ function frameOf(services: Services, request: Request): FrameView {
       id: status.id,
       sign: signOf("alive", status.phase.phase),
     },
-    epoch: status.roster.epoch,
     theme: themeOf(request.headers.get("cookie") ?? ""),
     canSeed: canSeed(),
     here: request.method === "GET" ? url.pathname + url.search : "/",

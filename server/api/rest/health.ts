@@ -45,7 +45,7 @@ export function routeHealth(app: App, services: Services): void {
     return jsonResponse(health.report());
   };
   route(app, "PUT /api/health/accepted", {
-    summary: "Accepts the pool as it is: with few copies, in one zone, without expelled nodes",
+    summary: "Accepts the pool as it is: with few copies, in one zone, without removed nodes",
     gives: healthAnswer,
     handle: accepting(true),
   });

@@ -39,14 +39,14 @@ export function routeNodeActions(app: App, { nodeActions: actions }: Services): 
     handle: async ({ req }) => answerOf(await actions.leave(nodeOf(req.url), optionsOf(req.url))),
   });
   route(app, "POST /api/nodes/:id/stop", {
-    summary: "Ends the node, which stays in the roster",
+    summary: "Stops the node, which stays a member",
     query: orderQuery,
     gives: orderedAnswer,
     statuses: [200, 202],
     handle: async ({ req }) => answerOf(await actions.stop(nodeOf(req.url), optionsOf(req.url))),
   });
   route(app, "POST /api/nodes/:id/forget", {
-    summary: "Takes a dead node from the roster",
+    summary: "Removes an offline node from the members",
     query: orderQuery,
     gives: forgottenAnswer,
     handle: async ({ req }) =>

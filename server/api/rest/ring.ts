@@ -39,7 +39,7 @@ export function routeRing(app: App, services: Services): void {
     },
   });
   route(app, "GET /api/ring.dot", {
-    summary: "The ring by the roster as Graphviz; with walk=1, as the nodes know it",
+    summary: "The ring by the member list as Graphviz; with walk=1, as the nodes know it",
     query: { walk: isOn },
     answers: "text/vnd.graphviz",
     handle: async (context) => {

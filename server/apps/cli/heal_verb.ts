@@ -52,7 +52,7 @@ async function heal(command: Command): Promise<ExitCode> {
   const { blocksShort } = health;
   command.terminal.table([
     ...read === undefined ? unreadRows(report) : [["full check", read.job.note]],
-    ["nodes checked", `${report.nodesChecked}, ${report.nodesDead} dead`],
+    ["nodes checked", `${report.nodesChecked}, ${report.nodesDead} offline`],
     // The job has replaced what it found, so nothing is left to restore after it.
     ...read === undefined ? [["blocks restored", String(report.blocksRestored)]] : [],
     ...lostRows(report),
@@ -107,7 +107,7 @@ function unreadRows({ lastCheckAt }: Report): string[][] {
 function lostRows(report: Report): string[][] {
   const { blocksLost, nodesDead, filesLost, files = [], complete = true } = report;
   const atLeast = complete ? "" : "at least ";
-  const title = nodesDead > 0 ? "blocks on no running node" : "blocks lost for good";
+  const title = nodesDead > 0 ? "blocks on no running node" : "blocks lost permanently";
   const blocks = [title, `${atLeast}${blocksLost}`];
   if (blocksLost === 0 || filesLost === undefined) return [blocks];
   const more = filesLost - files.length;

@@ -30,7 +30,8 @@ export const healthVerb: Verb = {
   examples: ["health", "health --json", "health --accept"],
   flags: { accept: "switch", unaccept: "switch" },
   flagHelp: {
-    "--accept": "keeps the pool as it is: with few copies, in one zone, without an expelled node",
+    "--accept":
+      "keeps the pool as it is: with few copies, in one zone, without a node that was removed",
     "--unaccept": "takes that back",
   },
   run: health,

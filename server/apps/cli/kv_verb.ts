@@ -11,7 +11,7 @@ import type { Command, Verb } from "./command.ts";
 export const kvVerb: Verb = {
   group: "Data for programs",
   usage: "kv ls [PREFIX] | get KEY [FILE] | set KEY VALUE | rm KEY",
-  help: "keys with small values; the value - is standard input",
+  help: "uses the key-value store; the value - is standard input",
   examples: ["kv set lamp on", "kv get lamp"],
   operands: [1, 3],
   run: kv,

@@ -4,6 +4,8 @@
 import * as v from "valibot";
 import { formatDuration, formatSize } from "../../../shared/base/units.ts";
 import { idEnding } from "../../../shared/base/ids.ts";
+import { counted } from "../../../shared/base/words.ts";
+import { stateWord } from "../../../shared/membership/state_word.ts";
 import { readShape } from "../../../web/client/answer_shape.ts";
 import { ringAnswer, walkShape } from "../../../shared/api/ring_answers.ts";
 import {
@@ -71,9 +73,9 @@ async function status(command: Command): Promise<void> {
     ["blocks", `${node.blocks.held} held, ${node.blocks.wanted} wanted`],
     ["space", `${formatSize(node.used)} of ${formatSize(node.capacity)} used`],
     [
-      "roster",
-      `${node.roster.members} nodes, epoch ${node.roster.epoch}, ` +
-      `council of ${node.roster.council.length}${node.writable ? "" : "; read-only"}`,
+      "members",
+      `${counted(node.roster.members, "node")}, ${node.roster.council.length} voting` +
+      (node.writable ? "" : "; read-only"),
     ],
     ...(node.jobs ?? []).map(({ what, note }) => ["job", `${what}: ${note}`]),
     ...healthRows(health),
@@ -106,13 +108,15 @@ async function nodes(command: Command): Promise<void> {
     "version",
   ]];
   const members = items.map((item) => readShape(nodeSchema, item));
+  // Scripts search this table for the states of the API, so only a terminal gets the usual words.
+  const wordFor = (state: typeof members[number]["state"]) =>
+    terminal.outputIsTerminal || state === "left" ? stateWord(state) : state;
   for (const node of members) {
     const relay = members.find(({ id }) => id === node.via);
     const isGone = node.state === "dead" || node.state === "left";
     rows.push([
       node.name,
-      // A node in state "left" said goodbye, and is still a member.
-      node.refused ? "other-version" : node.state === "left" ? "stopped" : node.state,
+      node.refused ? "other-version" : wordFor(node.state),
       isGone ? "-" : node.phase.phase,
       formatSize(node.used),
       formatSize(node.capacity),
@@ -125,7 +129,8 @@ async function nodes(command: Command): Promise<void> {
   }
   const { expelled } = await readHealth(command);
   for (const { id, name } of expelled) {
-    rows.push([name, "expelled", "-", "-", "-", "-", "-", "-", idEnding(id), "-"]);
+    const state = terminal.outputIsTerminal ? "removed" : "expelled";
+    rows.push([name, state, "-", "-", "-", "-", "-", "-", idEnding(id), "-"]);
   }
   terminal.table(rows, { items, next: null, expelled });
 }

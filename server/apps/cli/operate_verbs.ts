@@ -27,7 +27,7 @@ const planSchema = fieldsOf(planShape, [
 
 type Plan = v.InferOutput<typeof planSchema>;
 
-const forgottenSchema = fieldsOf(forgottenAnswer, ["done", "epoch", "forced", "mayBeLost"]);
+const forgottenSchema = fieldsOf(forgottenAnswer, ["done", "forced", "mayBeLost"]);
 
 const orderFlags = { "dry-run": "switch", "force": "switch", "detach": "switch" } as const;
 
@@ -35,7 +35,7 @@ const orderFlags = { "dry-run": "switch", "force": "switch", "detach": "switch" 
 export const leaveVerb: Verb = {
   group: "Nodes",
   usage: "leave [--dry-run] [--force] [--detach] NODE",
-  help: "copies a node's blocks to others, then ends it for good",
+  help: "moves a node's blocks to others, then takes it out of the pool",
   examples: ["leave --dry-run node-3", "leave node-3"],
   operands: [1, 1],
   flags: orderFlags,
@@ -85,7 +85,7 @@ function resize(command: Command): Promise<void> {
 export const forgetVerb: Verb = {
   group: "Nodes",
   usage: "forget [--dry-run] [--force] NODE",
-  help: "removes a dead node from the members, and says what may be lost",
+  help: "removes an offline node that will not return",
   examples: ["forget --dry-run node-3"],
   operands: [1, 1],
   flags: { "dry-run": "switch", "force": "switch" },
@@ -101,9 +101,9 @@ async function forget(command: Command): Promise<void> {
     const advice = "; --force gives them up";
     throw new CliFailure(exitCodes.notEnough, `${message}${advice}`, { problem });
   });
-  const { done, forced, epoch, mayBeLost: lost } = readShape(forgottenSchema, answer);
+  const { done, forced, mayBeLost: lost } = readShape(forgottenSchema, answer);
   const node = command.args.operands[0] ?? "";
-  if (done) terminal.say(`${node} is forgotten${forced ? " by force" : ""}, epoch ${epoch}`);
+  if (done) terminal.say(`${node} is forgotten${forced ? " by force" : ""}`);
   else terminal.say(`${node} would be forgotten${forced ? ", by force only" : ""}`);
   const checked = `${lost.blocksChecked}${lost.complete ? "" : " and more"}`;
   terminal.table([

@@ -18,6 +18,8 @@ export interface Terminal {
   readonly quiet: boolean;
   /** Whether standard error is a terminal. Only a terminal shows bars. */
   readonly errorIsTerminal: boolean;
+  /** Whether standard output is a terminal, so that a person reads it and no script. */
+  readonly outputIsTerminal: boolean;
   readonly columns: number;
   /** A line for people, made safe for the terminal; left out with --json. */
   say(line: string): void;
@@ -54,6 +56,7 @@ export function createTerminal(options: { json: boolean; quiet: boolean }): Term
   return {
     ...options,
     errorIsTerminal,
+    outputIsTerminal: Deno.stdout.isTerminal(),
     columns: errorIsTerminal ? columnsOf() : columnsDefault,
     say,
     give,

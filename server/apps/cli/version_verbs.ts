@@ -99,7 +99,7 @@ async function restore(command: Command): Promise<ExitCode | void> {
 export const trashVerb: Verb = {
   group: "Files",
   usage: "trash [--restore | --empty [--force]] [FOLDER]",
-  help: "lists deleted files, restores them, or deletes them for good",
+  help: "lists deleted files, restores them, or deletes them permanently",
   examples: ["trash", "trash --restore Pictures"],
   operands: [0, 1],
   flags: { restore: "switch", empty: "switch", force: "switch" },
@@ -124,7 +124,7 @@ async function trash(command: Command): Promise<ExitCode | void> {
     timeText(file.keptUntil),
     file.name,
   ]);
-  if (rows.length > 0) rows.unshift(["size", "deleted", "goes for good", "name"]);
+  if (rows.length > 0) rows.unshift(["size", "deleted", "expires", "name"]);
   terminal.table(rows, { items: deleted });
   if (deleted.length === 0) terminal.remark("the trash is empty");
 }
@@ -170,7 +170,7 @@ async function emptyBelow(command: Command, folder: string): Promise<void> {
   if (count === 0 && folder !== "") {
     throw new CliFailure(exitCodes.notFound, `Cannot find deleted files below ${folder}`);
   }
-  const question = `Delete ${formatCount(count, "file")}, ${formatSize(bytes)}, for good?`;
+  const question = `Delete ${formatCount(count, "file")}, ${formatSize(bytes)}, permanently?`;
   const isAsked = count > 0 && !flags.has("force");
   if (isAsked && await agrees(command, question) === false) {
     throw new CliFailure(exitCodes.failed, "Nothing was deleted");
@@ -178,7 +178,7 @@ async function emptyBelow(command: Command, folder: string): Promise<void> {
   const done = await withCount(command, (options) => client.files.trash.empty(folder, options));
   await client.json("POST", "/api/collect");
   const what = `${formatCount(done.files, "file")}, ${formatSize(done.bytes)}`;
-  terminal.report(`deleted ${what} for good`, done);
+  terminal.report(`deleted ${what} permanently`, done);
 }
 
 /** The kept version that the arguments mean; undefined if the name has no such one. */

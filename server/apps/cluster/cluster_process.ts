@@ -143,7 +143,7 @@ async function confirmWipe({ nodes }: ClusterPlan, signal: AbortSignal): Promise
   const bytes = sizes.reduce((sum, size) => sum + size, 0);
   if (bytes === 0) return;
   const count = formatCount(sizes.filter((size) => size > 0).length, "node");
-  const question = `Delete all files of ${count}, ${formatSize(bytes)}, for good? [y/N] `;
+  const question = `Delete all files of ${count}, ${formatSize(bytes)}, permanently? [y/N] `;
   const answer = await askLine(question, signal);
   if (answer === undefined || isYes(answer)) return;
   throw new SkyringError("stopped", "Nothing was deleted; start the cluster without --wipe");

@@ -289,7 +289,8 @@ export const settingTable = {
   zone: label("zone", "failure domain (default: this machine)"),
   graceMs: setting<number | undefined>("grace", "TIME", {
     allowed: `${durationExamples}, at least 1s`,
-    help: "time until a dead node is replaced (default 30s on one machine, 10m between machines)",
+    help:
+      "time until an offline node is removed (default 30s on one machine, 10m between machines)",
     read: (text) => within(parseDuration(text), 1_000),
     doubt: durationDoubt,
     fallback: undefined,

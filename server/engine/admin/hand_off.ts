@@ -205,7 +205,7 @@ export function assertDecidable(
   if (!status.readOnly) return;
   throw new SkyringError(
     "read_only",
-    `Cannot ${doing}: a majority of the council cannot be reached`,
+    `Cannot ${doing}: a majority of the voting nodes cannot be reached`,
     { retriable: true },
   );
 }

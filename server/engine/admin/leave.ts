@@ -121,7 +121,7 @@ async function takeTurn(ports: LeavePorts, run: JobRun): Promise<void> {
     if (hasTurn(ports)) return;
     const leaving = membersOf(ports).find((member) => member.leaving);
     const note = leaving === undefined
-      ? "asks the council for its turn"
+      ? "asks the voting nodes for its turn"
       : `waits for ${nameOf(leaving.id)}: one node leaves at a time`;
     run.report({ state: "waiting", note });
     await clock.sleep(pollMs, run.signal);
@@ -140,7 +140,7 @@ export async function untilDecidable(
   { signal, report }: Pick<JobRun, "signal" | "report">,
 ): Promise<void> {
   while (consensus.status().readOnly) {
-    report({ state: "waiting", note: "a majority of the council cannot be reached" });
+    report({ state: "waiting", note: "a majority of the voting nodes cannot be reached" });
     await clock.sleep(pollMs, signal);
     signal.throwIfAborted();
   }
@@ -151,7 +151,7 @@ function withoutSelf({ consensus, ring }: LeavePorts): readonly Member[] {
   const status = consensus.status();
   const roster = status.roster;
   if (roster === undefined || !status.member) {
-    throw new SkyringError("not_ready", "Cannot leave: this node is in no roster");
+    throw new SkyringError("not_ready", "Cannot leave: this node is not a member of a pool");
   }
   assertDecidable(status, "leave");
   if (roster.members.length === 1) {
@@ -185,7 +185,7 @@ async function leaveRoster(
 ): Promise<void> {
   consensus.propose({ kind: "leave" });
   while (consensus.status().member) {
-    report({ state: "running", note: "asks the council for a roster without this node" });
+    report({ state: "running", note: "asks the voting nodes to remove this node" });
     await clock.sleep(pollMs, signal);
     signal.throwIfAborted();
   }
@@ -199,7 +199,7 @@ async function awaitSettled(
     const { mayExit, unsettled } = consensus.status();
     if (mayExit) return;
     const note = unsettled === 0
-      ? "waits until most of the council know that it has left"
+      ? "waits until most voting nodes know that it has left"
       : `${unsettled} slots of records are being taken over by others`;
     report({ note });
     await clock.sleep(pollMs, signal);

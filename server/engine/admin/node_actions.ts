@@ -11,6 +11,7 @@ import { formatCount } from "../../../shared/base/units.ts";
 import type { JobSnapshot } from "../../../shared/admin/job.ts";
 import type { Roster } from "../../../shared/ring/roster.ts";
 import { isNamed } from "../../../shared/membership/netmap.ts";
+import { stateWord } from "../../../shared/membership/state_word.ts";
 import type { NodeSnapshot } from "../../../shared/membership/status.ts";
 import type { ControlReply, NodeLook } from "../../../shared/admin/control_message.ts";
 import { toHex } from "../../../shared/base/hash.ts";
@@ -97,8 +98,9 @@ export function createNodeActions(options: NodeActionsOptions): NodeActions {
     if (to === self) return ordered(await obey(given));
     const row = options.nodes().find(({ id }) => id === to);
     if (row?.state === "dead" || row?.state === "left") {
-      const text =
-        `Cannot tell ${row.name} to ${given.kind}: it is ${row.state}; forget it instead`;
+      const text = `Cannot tell ${row.name} to ${given.kind}: it is ${
+        stateWord(row.state)
+      }; forget it instead`;
       throw new SkyringError("conflict", text, { data: { node: to } });
     }
     return ordered(await control.ask(to, given, { timeoutMs: orderMsMax }));
@@ -220,12 +222,18 @@ async function forget(
     throw new SkyringError("conflict", `Cannot forget ${name}: a node cannot forget itself`);
   }
   if (row !== undefined && row.state !== "dead" && row.state !== "left") {
-    const advice = row.state === "alive" ? "let it leave" : "wait until it is seen dead";
-    throw new SkyringError("conflict", `Cannot forget ${name}: it is ${row.state}; ${advice}`);
+    const advice = row.state === "alive" ? "let it leave" : "wait until it is shown as offline";
+    throw new SkyringError(
+      "conflict",
+      `Cannot forget ${name}: it is ${stateWord(row.state)}; ${advice}`,
+    );
   }
   const { roster, readOnly, member, settledEpoch } = consensus.status();
   if (roster === undefined || !member) {
-    throw new SkyringError("not_ready", `Cannot forget ${name}: this node is in no roster`);
+    throw new SkyringError(
+      "not_ready",
+      `Cannot forget ${name}: this node is not a member of a pool`,
+    );
   }
   // Earlier rosters decide what is lost: the next one no longer has the node.
   const rosters = consensus.history().filter(({ epoch }) => epoch >= settledEpoch)
@@ -248,10 +256,14 @@ async function forget(
   const deadline = clock.now() + forgetMsMax;
   while (!isForgotten(consensus.roster(), id)) {
     if (clock.now() > deadline) {
-      throw new SkyringError("no_quorum", `Cannot forget ${name}: the council did not decide`, {
-        data: { withinMs: forgetMsMax },
-        retriable: true,
-      });
+      throw new SkyringError(
+        "no_quorum",
+        `Cannot forget ${name}: the voting nodes did not decide`,
+        {
+          data: { withinMs: forgetMsMax },
+          retriable: true,
+        },
+      );
     }
     await clock.sleep(pollMs);
   }

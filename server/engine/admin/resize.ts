@@ -120,7 +120,7 @@ function withCapacity(ports: ResizePorts, bytes: number): readonly Member[] {
   }
   const status = consensus.status();
   if (status.roster === undefined || !status.member) {
-    throw new SkyringError("not_ready", "Cannot resize: this node is in no roster");
+    throw new SkyringError("not_ready", "Cannot resize: this node is not a member of a pool");
   }
   assertDecidable(status, "resize");
   return offering(ports, bytes);
@@ -140,7 +140,7 @@ async function untilInRoster(
   while (presentOf(ports) !== bytes) {
     report({
       state: "running",
-      note: `asks the council for a roster with ${formatSize(bytes)} here`,
+      note: `asks the voting nodes for a capacity of ${formatSize(bytes)}`,
     });
     await ports.clock.sleep(pollMs, signal);
     signal.throwIfAborted();

@@ -41,7 +41,7 @@ export function phaseOf(facts: PhaseFacts): { readonly phase: Phase; readonly be
   }
   const { answering, size } = facts.council;
   if (answering * 2 <= size) {
-    return { phase: "read-only", because: `${answering} of ${size} council members answer` };
+    return { phase: "read-only", because: `${answering} of ${size} voting nodes answer` };
   }
   if (facts.paused) {
     return { phase: "read-only", because: "it was paused, and compares with others first" };
@@ -82,7 +82,7 @@ function phaseOutside(facts: PhaseFacts): { readonly phase: Phase; readonly beca
   if (facts.peers === 0) {
     return { phase: "looking for peers", because: "no member of the group is connected" };
   }
-  const because = `it asked ${count(facts.peers, "member")} to add it to the roster`;
+  const because = `it asked ${count(facts.peers, "member")} to add it to the pool`;
   return { phase: "joining", because };
 }
 

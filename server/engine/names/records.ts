@@ -326,7 +326,7 @@ const reasons = {
 function undecidable(key: RecordKey, awaited: readonly string[]): SkyringError {
   if (awaited.length === 0) return refusal(key, "no_quorum");
   const nodes = awaited.join(" or ");
-  const why = `most of its owners are away. Start ${nodes} again, or forget those whose disks ` +
+  const why = `most of its owners are offline. Start ${nodes} again, or forget those whose disks ` +
     "are lost";
   return refusal(key, "no_quorum", why, { waitsFor: awaited });
 }

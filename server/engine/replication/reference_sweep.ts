@@ -186,7 +186,9 @@ export class ReferenceSweep implements WantedView {
 
   async #step(signal: AbortSignal): Promise<StepReport> {
     const { ready, clock, catalog } = this.#options;
-    if (!ready()) return { more: false, progress: "waiting for roster and catalog" };
+    if (!ready()) {
+      return { more: false, progress: "waiting for the member list and the list of files" };
+    }
     if (this.#partial && !catalog.rebuilding) this.#due = true;
     if (this.#due || (this.#walking.kind === "idle" && this.#isStale(clock.now()))) this.#begin();
     await this.#walkChanged(signal);

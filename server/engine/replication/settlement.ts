@@ -37,7 +37,7 @@ export async function settledBefore(
   const { others, activity, quietMs, clock } = ports;
   const askedAt = clock.now();
   const own = quietMs();
-  if (own === undefined) throw unsettled("this node has not checked all its registers yet");
+  if (own === undefined) throw unsettled("this node has not checked all its metadata yet");
   const ages = await Promise.all(others().map((peer) => ageOf(ports, peer, signal)));
   return askedAt - Math.max(own, activity.oldestPushMs(), ...ages) - collectGraceMs;
 }
@@ -50,7 +50,7 @@ async function ageOf(
   const reply = await talk.ask(peer, { kind: "pushes" }, signal);
   if (reply?.kind !== "pushing") throw unsettled(`${peer} does not answer`, { peer });
   if (reply.quietMs === null) {
-    throw unsettled(`${peer} has not checked all its registers yet`, { peer });
+    throw unsettled(`${peer} has not checked all its metadata yet`, { peer });
   }
   try {
     await compareWith(peer, signal);

@@ -122,7 +122,7 @@ async function savedOf(
   }
   const { value, stale } = await records.read(key);
   if (!stale) return value && { key, value };
-  const text = `Cannot read key ${key.name}: most of its deciders do not answer`;
+  const text = `Cannot read key ${key.name}: most of the nodes that store it are offline`;
   throw new SkyringError("no_quorum", text, { retriable: true });
 }
 
@@ -160,7 +160,10 @@ async function restore(
   if (outcome.kind === "failed" && "thrown" in outcome) throw outcome.thrown;
   if (outcome.kind === "failed") return "present";
   if (outcome.kind !== "ok" || outcome.value === undefined) {
-    throw new SkyringError("no_quorum", "Cannot restore it: most of its deciders do not answer");
+    throw new SkyringError(
+      "no_quorum",
+      "Cannot restore it: most of the nodes that store it are offline",
+    );
   }
   await ports.records.decided(key, outcome.value);
   return "restored";

@@ -40,12 +40,12 @@ Deno.test("copies are not known, not none, before this node has heard from the o
   assert.ok(!/ of \d<\/span>/.test(list), "no count of copies");
   assert.match(await (await fixture.ask("/")).text(), /node-1<\/span> has just started\./);
   const nodes = await (await fixture.ask("/ui/nodes")).text();
-  assert.match(nodes, /Not heard yet/);
-  assert.ok(!/<b>Dead<\/b>/.test(nodes));
+  assert.match(nodes, /Not seen yet/);
+  assert.ok(!/<b>Offline<\/b>/.test(nodes));
   const settled = createFixture();
   await put(settled);
   assert.ok(!(await (await settled.ask("/ui/files")).text()).includes("not known yet"));
-  assert.match(await (await settled.ask("/ui/nodes")).text(), /<b>Dead<\/b>/);
+  assert.match(await (await settled.ask("/ui/nodes")).text(), /<b>Offline<\/b>/);
 });
 
 Deno.test("the preview of a resize says what the node would own, by the real placement", async () => {
@@ -94,7 +94,7 @@ Deno.test("the page of a node has what the node itself tells, and works for a si
   const alive = await page("node-1");
   assert.match(alive, /node-1 still lacks 2 of 3 blocks\..*What it fetches next.*a\.txt/s);
   assert.match(alive, /connected with node-2.*running: 1 wanted/s);
-  assert.match(alive, /Resize….*Switch off…/s);
+  assert.match(alive, /Resize….*Stop…/s);
   const dead = await page("node-2");
   assert.match(dead, /node-2 does not answer\..*Forget…/s);
   assert.doesNotMatch(dead, /What it fetches next/);
@@ -120,7 +120,7 @@ Deno.test("a long list of nodes tells no time for those that were never heard", 
   }));
   const { ask } = createFixture({}, { nodes: () => [node, ...others] });
   const html = await (await ask("/ui/part/nodes")).text();
-  assert.match(html, /<td class="soft">Dead<\/td>/);
+  assert.match(html, /<td class="soft">Offline<\/td>/);
   assert.doesNotMatch(html, /\d days/);
 });
 

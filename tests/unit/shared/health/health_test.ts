@@ -45,7 +45,7 @@ const table: readonly (readonly [PoolFacts, string, string])[] = [
   [desk({ state: "suspect", lastSeenAt: now - 2_000 }), "", "Every block has 3 copies."],
   [desk({ state: "suspect", lastSeenAt: now - 6_000 }), "node_down", "desk has not answered"],
   [desk(dead, { count: short }), "node_down copies_missing", "desk has not answered for 18 s."],
-  [desk({ state: "left" }), "node_stopped", "desk is switched off."],
+  [desk({ state: "left" }), "node_stopped", "desk is stopped."],
   [
     desk({ state: "left", refused: { version: "0.1.0", mustUpgrade: "it" } }),
     "version_refused",
@@ -54,7 +54,7 @@ const table: readonly (readonly [PoolFacts, string, string])[] = [
   [
     poolOf("home attic", expelledDesk),
     "node_expelled few_copies",
-    "desk was expelled, so files have 2 of 3 copies.",
+    "desk was removed from the pool, so files have 2 of 3 copies.",
   ],
   [
     poolOf("home attic"),

@@ -79,7 +79,7 @@ Deno.test("pages through a cluster's gateway have its orders, others have none",
   assert.equal((await look("order=pause&node=node-1")).status, 404);
   const pause = await (await look("order=pause&node=node-1", { headers })).text();
   assert.match(pause, /Pause node-1\?/);
-  assert.match(pause, /Copies to make again if it stays away/);
+  assert.match(pause, /Copies to make again if it stays offline/);
   assert.match(pause, /deno task cli cluster pause node-1/);
   assert.match(pause, /action="\/ui\/cluster\/pause"/);
   assert.ok(pause.includes("Cannot &lt;b&gt;."));

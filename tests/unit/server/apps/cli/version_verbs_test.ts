@@ -63,7 +63,7 @@ Deno.test("trash restores a folder, and asks before anything goes for good", asy
     await assert.rejects(run("trash", "--empty"), /Nothing was deleted/);
     assert.match((await run("trash")).said, /1 B .* e$/);
     answers.push("y");
-    assert.match((await run("trash", "--empty")).complaints, /Delete 1 file, 1 B, for good\?/);
+    assert.match((await run("trash", "--empty")).complaints, /Delete 1 file, 1 B, permanently\?/);
     assert.match((await run("trash")).complaints, /the trash is empty/);
     assert.deepEqual([...pool.files.keys()].sort(), ["d/1", "d/2"]);
     // A private folder also has a mark, which is called d/ itself.

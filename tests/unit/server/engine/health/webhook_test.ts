@@ -23,7 +23,7 @@ Deno.test("postNotice() logs in, follows no redirect, and keeps the address secr
   try {
     await post(`http://me:p%40ss@${host}/hook`);
     assert.equal(got[0]?.headers.get("authorization"), `Basic ${btoa("me:p@ss")}`);
-    assert.equal(got[0]?.body["text"], "Skyring home: Node down\nbüro is away. Start it.");
+    assert.equal(got[0]?.body["text"], "Skyring home: Node offline\nbüro is away. Start it.");
     await assert.rejects(post(`http://${host}/SECRET`), isDiscreet);
     assert.equal(got.length, 2);
   } finally {

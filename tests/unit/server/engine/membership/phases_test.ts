@@ -41,7 +41,7 @@ Deno.test("phaseOf() gives each phase from its facts", () => {
       "it is in no pool: it looks for one, and founds one if there is none",
     ],
     [{ peers: 0 }, "looking for peers", "none of 4 other members is connected"],
-    [{ isMember: false, peers: 1 }, "joining", "it asked 1 member to add it to the roster"],
+    [{ isMember: false, peers: 1 }, "joining", "it asked 1 member to add it to the pool"],
     [{ catalog: { complete: false, records: 7 } }, "fetching metadata", "7 records so far"],
     [{ wantedKnown: false }, "picking blocks", "it computes which blocks it should hold"],
     [{ wanted: 3 }, "fetching blocks", "3 blocks wanted"],
@@ -51,7 +51,7 @@ Deno.test("phaseOf() gives each phase from its facts", () => {
       "leaving",
       "it was told to leave, and hands its blocks and records to others",
     ],
-    [{ council: { answering: 2, size: 5 } }, "read-only", "2 of 5 council members answer"],
+    [{ council: { answering: 2, size: 5 } }, "read-only", "2 of 5 voting nodes answer"],
     [{ paused: true }, "read-only", "it was paused, and compares with others first"],
   ];
   for (const [facts, phase, because] of cases) {
