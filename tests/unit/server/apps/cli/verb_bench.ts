@@ -73,6 +73,7 @@ export async function withVerbs(
           json: false,
           quiet: false,
           errorIsTerminal: false,
+          outputIsTerminal: false,
           columns: 80,
           say: (line: string) => void lines.push(line),
           give: () => undefined,
