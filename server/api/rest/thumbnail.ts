@@ -1,0 +1,42 @@
+// Answers with the thumbnail of a picture, for a file's address and for links.
+
+import { SkyringError } from "../../../shared/base/errors.ts";
+import { versionMarkOf } from "../../../shared/thumbnails/thumbnail_rules.ts";
+import type { OpenFile } from "../../engine/files/pool.ts";
+import type { Thumbnails } from "../../engine/thumbnails/thumbnails.ts";
+import { lasting } from "../http/caching.ts";
+import { etagOf, judgeRead } from "../http/conditions.ts";
+import { urlOf } from "../http/plain_request.ts";
+import { bytesResponse } from "../http/responses.ts";
+
+/**
+ * 200 or 304 for a file that the caller may read. Browsers keep the answer if `v` in its address is
+ * the mark of the file's version. @throws {SkyringError} not_found, busy, and as reading the file
+ */
+export async function thumbnailResponse(
+  file: OpenFile,
+  { request, thumbnails }: {
+    readonly request: Request;
+    readonly thumbnails: Pick<Thumbnails, "of">;
+  },
+): Promise<Response> {
+  const { cid } = file.info;
+  const tag = `${cid}.thumbnail`;
+  const isLasting = urlOf(request).searchParams.get("v") === versionMarkOf(cid);
+  const headers = {
+    ...(isLasting ? lasting({ open: false }) : { "cache-control": "private, no-cache" }),
+    etag: etagOf(tag),
+  };
+  if (judgeRead(request.headers, tag, undefined) === "not_modified") {
+    return new Response(null, { status: 304, headers });
+  }
+  const bytes = await thumbnails.of(file, request.signal);
+  if (bytes === undefined) {
+    throw new SkyringError(
+      "not_found",
+      "Cannot make a thumbnail: the file is damaged, too large, or no JPEG, PNG, GIF, WebP or BMP",
+    );
+  }
+  const type = bytes[0] === 0xff ? "image/jpeg" : "image/png";
+  return bytesResponse(bytes, { status: 200, headers: { ...headers, "content-type": type } });
+}
