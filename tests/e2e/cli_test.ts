@@ -206,7 +206,7 @@ Deno.test("cli pull keeps its part when the connection breaks, and never ends sh
     await cli("push", "f");
     const failed = await cli("pull", "f", "g");
     assert.equal(failed.code, 1);
-    assert.match(failed.err, /^skyring: Cannot pull f: .*(broke|bytes came)/m);
+    assert.match(failed.err, /^skyring: Cannot download f: .*(broke|bytes came)/m);
     await assert.rejects(Deno.stat(join(folder, "g")), Deno.errors.NotFound);
     broken = false;
     const done = JSON.parse((await cli("pull", "f", "g", "--json")).out);

@@ -21,8 +21,9 @@ Deno.test("the pages of commands and settings are what `deno task docs` makes", 
 });
 
 Deno.test("the help of a verb names each of its flags", () => {
-  const unnamed = Object.entries(verbs).flatMap(([name, { usage, help, flags, flagHelp }]) => {
-    const text = [usage, help, ...Object.keys(flagHelp ?? {})].join(" ");
+  const unnamed = Object.entries(verbs).flatMap(([name, verb]) => {
+    const { usage, help, details, flags, flagHelp } = verb;
+    const text = [usage, help, details, ...Object.keys(flagHelp ?? {})].join(" ");
     const named = flagsIn(text.replace(/-r\b/, "--recursive"));
     return Object.keys(flags ?? {}).filter((flag) => !named.includes(flag))
       .map((flag) => `${name} --${flag}`);

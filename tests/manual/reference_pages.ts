@@ -6,6 +6,7 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import { commonFlagHelp, type VerbUsage } from "../../server/apps/cli/cli_arguments.ts";
 import { exitCodes } from "../../server/apps/cli/cli_failure.ts";
+import { withoutAliases } from "../../server/apps/cli/cli_help.ts";
 import { verbs } from "../../server/apps/cli/verb_table.ts";
 import { type Setting, settingTable } from "../../server/apps/launch/setting_table.ts";
 import { type Page, root } from "./pages.ts";
@@ -29,7 +30,7 @@ export function makeReferencePages(): Promise<Page[]> {
 }
 
 async function commandsPage(): Promise<string> {
-  const all = Object.entries(verbs).toSorted(([left], [right]) => left < right ? -1 : 1);
+  const all = withoutAliases(verbs).toSorted(([left], [right]) => left < right ? -1 : 1);
   const [cluster, ...others] = await Promise.all(
     ["cluster", "gateway", "edge", "service"].map(helpOf),
   );
@@ -68,11 +69,13 @@ ${all.map(([name, verb]) => verbSection(name, verb)).join("\n\n")}
 }
 
 function verbSection(name: string, verb: VerbUsage): string {
-  const { usage, help, examples, flagHelp } = verb;
+  const { usage, help, details = "", aliases = [], examples, flagHelp } = verb;
   return [
     `### ${name}`,
     `\`skyring ${usage}\``,
-    `${sentence(help)}.`,
+    [`${sentence(help)}.`, marked(details), ...aliases.map((alias) => `Also: \`${alias}\`.`)].join(
+      " ",
+    ),
     flagHelp === undefined ? "" : table(["flag", "meaning"], flagRows(flagHelp)),
     block(examples.map((example) => `skyring ${example}`).join("\n")),
   ].join("\n\n");

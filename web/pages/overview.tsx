@@ -46,7 +46,7 @@ function FirstSteps({ view }: Pick<Overview, "view">) {
     <Section id="first" title="Upload a first file" look="stack">
       <Drop folder="" nodes={nodes.length} room={room.free} writable={takesChanges(status)} />
       <p>From a terminal, a whole folder:</p>
-      <Command text={cliCommand("push", ["-r", "Pictures"])} />
+      <Command text={cliCommand("upload", ["-r", "Pictures"])} />
       {nodes.length < 3 && (
         <>
           <p>With three nodes, each file has three copies. This starts one more:</p>

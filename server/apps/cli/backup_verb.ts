@@ -31,7 +31,8 @@ import { type Progress, startProgress } from "./progress.ts";
 export const backupVerb: Verb = {
   group: "Backup",
   usage: "backup [--check] FOLDER | backup --restore [--at TIME] FOLDER",
-  help: "copies the whole pool to a folder, later only what has changed; or fills a pool from it",
+  help: "copies the whole pool to a folder, or restores it from there",
+  details: "Later backups copy only what has changed.",
   examples: ["backup /mnt/usb/pool", "backup --restore /mnt/usb/pool"],
   operands: [1, 1],
   flags: { restore: "switch", check: "switch", at: "value" },

@@ -50,7 +50,8 @@ export const bucketVerb: Verb = {
   usage: "bucket [NAME] [--create | --delete] [--public LEVEL | --policy FILE] [--expire DAYS] " +
     "[--expire-versions DAYS] [--trash DAYS] [--versioning on|off] [--lock MODE:DAYS] " +
     "[--quota SIZE] [--website INDEX,ERROR]",
-  help: "lists buckets, or shows and changes the settings of one; the value none removes a setting",
+  help: "lists buckets, or shows and changes the settings of one",
+  details: "The value none removes a setting.",
   examples: [
     "bucket media --create --public download",
     "bucket logs --expire 30d --trash 1d",

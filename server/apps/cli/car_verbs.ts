@@ -77,7 +77,8 @@ async function fileOrFolder(client: Command["client"], name: string) {
 export const importVerb: Verb = {
   group: "Data for programs",
   usage: "import [--force] FILE.car [NAME] | import --id ID http://HOST:PORT[/BUCKET]",
-  help: "stores the files of a CAR with their CIDs, or the buckets of another S3 store",
+  help: "imports a CAR file, or the buckets of another S3 store",
+  details: "The files of a CAR keep their CIDs.",
   examples: ["import site.car", "import site.car www", "import --id admin http://minio:9000"],
   operands: [1, 2],
   flags: {

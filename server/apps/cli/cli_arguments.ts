@@ -8,7 +8,12 @@ import { misuse } from "./cli_failure.ts";
 /** A verb's usage, for help and checks. */
 export interface VerbUsage {
   readonly usage: string;
+  /** What it does. Up to 66 characters fit one line of `--help`. */
   readonly help: string;
+  /** More sentences, for the help of this verb alone. */
+  readonly details?: string;
+  /** Its names in earlier releases, which keep working. */
+  readonly aliases?: readonly string[];
   /** Command lines without the name of the program. */
   readonly examples: readonly string[];
   /** Least and most operands; none by default. */
@@ -72,41 +77,4 @@ export function parseCliArguments(
     throw misuse(`Cannot run ${verb}: usage is ${of.usage}`);
   }
   return { verb, operands, flags };
-}
-
-/** The help text of one verb. @throws never */
-export function verbHelp({ usage, help, examples, flagHelp }: VerbUsage): string {
-  return [
-    `Usage: deno task cli ${usage}`,
-    `  ${help}`,
-    ...flagHelp === undefined ? [] : ["", ...flagLines(flagHelp)],
-    "",
-    "Examples:",
-    ...examples.map((example) => `  deno task cli ${example}`),
-  ].join("\n");
-}
-
-function flagLines(help: Readonly<Record<string, string>>): string[] {
-  const width = Math.max(...Object.keys(help).map((flag) => flag.length));
-  return Object.entries(help).map(([flag, meaning]) => `  ${flag.padEnd(width)}  ${meaning}`);
-}
-
-/** The help text of all verbs. */
-export function helpText(verbs: Readonly<Record<string, VerbUsage>>): string {
-  const rows = Object.values(verbs);
-  const width = Math.max(...rows.map(({ usage }) => usage.length));
-  return [
-    "Usage: deno task cli VERB ...",
-    "",
-    ...rows.map(({ usage, help }) => `  ${usage.padEnd(width)}  ${help}`),
-    "",
-    "VERB --help shows examples. `deno task node --help` explains how to run a node; `cluster` and",
-    "`gateway` are programs, too. `skyring service --help` explains how to run a node from boot.",
-    "",
-    "Every verb takes:",
-    ...flagLines(commonFlagHelp),
-    "",
-    "Exit codes: 0 done, 1 failed, 2 usage, 3 not found, 4 not enough nodes, copies or space,",
-    "5 not allowed, 130 interrupted",
-  ].join("\n");
 }

@@ -5,6 +5,7 @@ import { settingFlags } from "../launch/config.ts";
 import type { Flags } from "../launch/flags.ts";
 import { commonFlags, type VerbUsage } from "./cli_arguments.ts";
 import { misuse } from "./cli_failure.ts";
+import { programHelp } from "./cli_help.ts";
 import type { Command, Verb } from "./command.ts";
 
 interface Word {
@@ -51,26 +52,22 @@ export function completionScript(shell: string, verbs: Verbs): string | undefine
 
 function wordsOf(verbs: Verbs): readonly Word[] {
   const programs = {
-    node: { help: "runs a node", flags: settingFlags },
-    cluster: {
-      help: "runs several nodes on this machine",
-      flags: { ...settingFlags, nodes: "value", "base-port": "value", wipe: "switch" },
-    },
-    gateway: { help: "runs one entry to the pool", flags: { ...settingFlags, nodes: "value" } },
-    edge: { help: "runs an entry that keeps files in memory", flags: settingFlags },
+    node: settingFlags,
+    cluster: { ...settingFlags, nodes: "value", "base-port": "value", wipe: "switch" },
+    gateway: { ...settingFlags, nodes: "value" },
+    edge: settingFlags,
     service: {
-      help: "runs a node or a sync from boot or login",
-      flags: {
-        ...settingFlags,
-        user: "switch",
-        system: "switch",
-        "run-as": "value",
-        print: "switch",
-      },
+      ...settingFlags,
+      user: "switch",
+      system: "switch",
+      "run-as": "value",
+      print: "switch",
     },
   } as const;
   const all: readonly (readonly [string, { help: string; flags: Flags }])[] = [
-    ...Object.entries(programs),
+    ...Object.entries(programHelp).map(([name, help]) =>
+      [name, { help, flags: programs[name as keyof typeof programHelp] }] as const
+    ),
     ...Object.entries(verbs)
       .filter(([name]) => !Object.hasOwn(programs, name))
       .map(([name, { help, flags }]) =>

@@ -110,7 +110,7 @@ function sizeInFull(bytes: number): string {
 export const rmVerb: Verb = {
   group: "Files",
   usage: "rm [-r] [--force] NAME...",
-  help: "moves files to the trash; -r whole folders",
+  help: "deletes files, or with -r folders; the trash keeps them",
   examples: ["rm photo.jpg", "rm -r Pictures"],
   operands: [1, operandsMax],
   flags: { recursive: "switch", force: "switch" },
@@ -166,7 +166,7 @@ async function rm(command: Command): Promise<void> {
 export const mvVerb: Verb = {
   group: "Files",
   usage: "mv [--force] OLD NEW",
-  help: "renames a file or a folder without moving its bytes",
+  help: "renames or moves a file or a folder",
   flagHelp: { "--force": "replaces a file that has the new name, and merges two folders" },
   examples: ["mv photo.jpg Pictures/lake.jpg", "mv photo.jpg Pictures/", "mv Letters Post"],
   operands: [2, 2],
@@ -234,7 +234,7 @@ function dateText(file: FileInfo): string {
 export const cpVerb: Verb = {
   group: "Files",
   usage: "cp [--force] OLD NEW",
-  help: "gives a file a second name without moving its bytes",
+  help: "duplicates a file, which needs no more space",
   examples: ["cp photo.jpg Pictures/copy.jpg"],
   operands: [2, 2],
   flags: { force: "switch" },

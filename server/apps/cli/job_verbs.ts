@@ -146,7 +146,8 @@ const placeSchema = fieldsOf(lookupAnswer, ["kind", "path", "slot", "owners", "c
 export const lookupVerb: Verb = {
   group: "Pool",
   usage: "lookup KEY",
-  help: "looks up a name or CID on the ring: slot, owners, the way there, and who has it",
+  help: "shows which nodes own and store a file or block",
+  details: "KEY is a file's name or a CID.",
   examples: ["lookup photo.jpg"],
   operands: [1, 1],
   run: lookup,

@@ -11,7 +11,8 @@ import type { Command, Verb } from "./command.ts";
 export const kvVerb: Verb = {
   group: "Data for programs",
   usage: "kv ls [PREFIX] | get KEY [FILE] | set KEY VALUE | rm KEY",
-  help: "uses the key-value store; the value - is standard input",
+  help: "reads and writes the key-value store",
+  details: "The value - stands for standard input.",
   examples: ["kv set lamp on", "kv get lamp"],
   operands: [1, 3],
   run: kv,

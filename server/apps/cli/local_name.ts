@@ -28,7 +28,7 @@ export function localPath(
   const segments = name.split("/");
   const refuse = (why: string): never => {
     const message =
-      `Cannot pull ${printable(name)} under its own name: ${why}; pull only this file, ` +
+      `Cannot download ${printable(name)} under its own name: ${why}; download only this file, ` +
       "and choose a local name";
     throw new CliFailure(exitCodes.failed, message);
   };

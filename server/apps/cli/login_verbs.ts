@@ -23,7 +23,8 @@ const statusShape = fieldsOf(statusAnswer, ["roster"]);
 export const loginVerb: Verb = {
   group: "This computer",
   usage: "login [URL...]",
-  help: "stores addresses of a pool and its token for all verbs; without a URL, shows them",
+  help: "remembers a pool and its token for all verbs",
+  details: "Without a URL, it shows what is stored.",
   examples: ["login attic:8080 desk:8080", "login https://pool.example --token-stdin"],
   operands: [0, addressesMax],
   flags: { "token-stdin": "switch" },

@@ -7,7 +7,8 @@ import { hasCode } from "../../../shared/base/errors.ts";
 import { version } from "../../../shared/base/version.ts";
 import { printable } from "../../../shared/base/visible.ts";
 import { SkyringClient } from "../../../web/client/skyring_client.ts";
-import { helpText, parseCliArguments, verbHelp } from "./cli_arguments.ts";
+import { parseCliArguments } from "./cli_arguments.ts";
+import { helpText, verbHelp } from "./cli_help.ts";
 import { type ExitCode, exitCodes, failureOf } from "./cli_failure.ts";
 import { homeFolder, pathPlaces, userFolder } from "../launch/program.ts";
 import { orAborted } from "../../platform/work/until_aborted.ts";
@@ -25,11 +26,13 @@ const patienceMs = 5_000;
 const endMsMax = 1_000;
 
 async function run(signal: AbortSignal): Promise<ExitCode> {
-  if (["--help", "-h", "help", undefined].includes(Deno.args[0])) {
-    console.log(helpText(verbs));
+  const [first, second = ""] = Deno.args;
+  if (["--help", "-h", "help", undefined].includes(first)) {
+    const asked = Object.hasOwn(verbs, second) ? verbs[second] : undefined;
+    console.log(asked === undefined ? helpText(verbs) : verbHelp(asked));
     return Deno.args.length === 0 ? exitCodes.usage : exitCodes.done;
   }
-  if (Deno.args[0] === "--version") {
+  if (first === "--version") {
     console.log(`skyring ${version}`);
     return exitCodes.done;
   }

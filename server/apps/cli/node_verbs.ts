@@ -162,7 +162,8 @@ async function walk({ client, terminal }: Command): Promise<ExitCode | void> {
 export const ringVerb: Verb = {
   group: "Pool",
   usage: "ring [--walk]",
-  help: "shows the ring; --walk goes from node to node and says where it breaks",
+  help: "shows which share of the ring each node owns",
+  details: "--walk goes from node to node, and says where the ring breaks.",
   examples: ["ring", "ring --walk"],
   flags: { walk: "switch" },
   run: ring,

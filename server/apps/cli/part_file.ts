@@ -120,7 +120,10 @@ async function openLocked(
     if (identityAt(part) === identity) return { file, identity };
     file.close();
   }
-  throw new CliFailure(exitCodes.failed, `Cannot pull to ${path}: another process is doing it now`);
+  throw new CliFailure(
+    exitCodes.failed,
+    `Cannot download to ${path}: another process is doing it now`,
+  );
 }
 
 function claim(
@@ -138,7 +141,7 @@ function refuseClaimed(
   if (!claims.has(identity)) return;
   throw new CliFailure(
     exitCodes.failed,
-    `Cannot pull to ${path}: this disk treats its name and that of another pulled file as one`,
+    `Cannot download to ${path}: this disk treats its name and that of another downloaded file as one`,
   );
 }
 

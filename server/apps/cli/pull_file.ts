@@ -72,10 +72,10 @@ export async function pullFile(command: Command, options: PullOptions): Promise<
     if (command.signal.aborted) {
       throw new CliFailure(
         exitCodes.interrupted,
-        "Interrupted; run the same pull again to continue",
+        "Interrupted; run the same command again to continue",
       );
     }
-    const message = `Cannot pull ${file.name} to ${path}: ${refusalOf(error)}`;
+    const message = `Cannot download ${file.name} to ${path}: ${refusalOf(error)}`;
     throw new CliFailure(exitCodes.failed, message, { cause: error });
   } finally {
     part?.close();
@@ -163,7 +163,7 @@ export async function* bodyOf(
     if (hasCode(cause, "cannot_decrypt")) throw cause;
     throw new CliFailure(
       exitCodes.failed,
-      `Cannot pull ${name}: the connection broke; run the same pull again to continue`,
+      `Cannot download ${name}: the connection broke; run the same command again to continue`,
       { cause },
     );
   }

@@ -65,7 +65,7 @@ export async function planPull(command: Command, all: readonly Target[]): Promis
   await forEachConcurrent(all, comparedAtOnce, (target) =>
     plan(target).catch((cause) => {
       if (isFailureOfPool(cause) || command.signal.aborted) throw cause;
-      const message = `Cannot pull ${target.name} to ${target.path}: ${reasonOf(cause)}`;
+      const message = `Cannot download ${target.name} to ${target.path}: ${reasonOf(cause)}`;
       failed.push({ name: target.name, error: new Error(message, { cause }) });
     }));
   const stay = others.size > 0 && !await mayReplace(command, [...others]);

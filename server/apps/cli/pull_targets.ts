@@ -47,7 +47,7 @@ export async function targetsOf(
       const path = inner === "" ? root : pathOf(checkedName(bare(inner)), system);
       if (kindOf(file) !== "folder") {
         if (folders.has(`${inner}/`) && infoAt(path)?.isFile !== true) {
-          throw new Error("the pool also has a folder with this name; pull this file alone");
+          throw new Error("the pool also has a folder with this name; download this file alone");
         }
         const key = ignoresCase ? foldCase(path) : path;
         const other = taken.get(key);

@@ -24,12 +24,13 @@ import { someOf } from "./question.ts";
 import { checkedName, filesBelow, olderVersion, statFile } from "./remote_file.ts";
 import { decryptionOf } from "./secrets.ts";
 
-/** The verb `pull`. */
+/** The verb `download`. */
 export const pullVerb: Verb = {
   group: "Files",
-  usage: "pull [-r] [--decrypt | --identity KEYS] NAME [FILE]",
-  help: "gets a file, or with -r a folder; --force or --skip-existing if others are here",
-  examples: ["pull photo.jpg", "pull -r Pictures back", "pull letters/monday.txt -"],
+  usage: "download [-r] [--decrypt | --identity KEYS] NAME [FILE]",
+  help: "saves a file, or with -r a folder, on this computer",
+  aliases: ["pull"],
+  examples: ["download photo.jpg", "download -r Pictures back", "download letters/monday.txt -"],
   operands: [1, 2],
   flags: {
     "recursive": "switch",
@@ -39,7 +40,11 @@ export const pullVerb: Verb = {
     "skip-existing": "switch",
     "exclude": "values",
   },
-  flagHelp: excludeHelp,
+  flagHelp: {
+    "--force": "replaces local files that differ, without asking",
+    "--skip-existing": "leaves local files that differ as they are",
+    ...excludeHelp,
+  },
   run: pull,
 };
 
@@ -76,7 +81,7 @@ async function pullSingle(command: Command): Promise<void> {
     progress.end();
     const resumed = pulled.resumed > 0 ? `, ${formatSize(pulled.resumed)} of it resumed` : "";
     const size = `${formatSize(pulled.size)}${resumed}`;
-    const verb = wanted === undefined ? "already here:" : "pulled";
+    const verb = wanted === undefined ? "already here:" : `${command.args.verb}ed`;
     terminal.report(`${verb} ${file.name}  ${size}  ${path}`, pulled);
   } finally {
     progress.end();
@@ -126,16 +131,16 @@ async function pullFolder(command: Command): Promise<void> {
   }
   const bytes = pulled.reduce((sum, { size }) => sum + size, 0);
   const others = same.length > 0 ? `; the other ${same.length} were there` : "";
-  const said = `pulled ${pulled.length} files, ${formatSize(bytes)}, to ${root}${others}`;
+  const said = `${args.verb}ed ${pulled.length} files, ${formatSize(bytes)}, to ${root}${others}`;
   const kept = plan.kept.map(({ name }) => name);
   terminal.report(said, { items: pulled, same: same.length, kept });
   const ignored = files.length - placed.targets.length - placed.refused.length;
   if (ignored > 0) terminal.remark(`left out by patterns: ${formatCount(ignored, "file")}`);
-  requireNoneFailed(command, { verb: "pull", failed, count: files.length - ignored });
+  requireNoneFailed(command, { verb: "download", failed, count: files.length - ignored });
   requireNoneKept(plan);
   if (doubted.size === 0) return;
   const message = `Cannot be sure that ${root} is up to date: too few nodes answer for ` +
-    `${someOf([...doubted])}; run the same pull again when they are back`;
+    `${someOf([...doubted])}; run the same command again when they are back`;
   throw new CliFailure(exitCodes.notEnough, message);
 }
 

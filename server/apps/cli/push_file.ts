@@ -184,7 +184,7 @@ export async function statLocal(path: string): Promise<Deno.FileInfo> {
 /** A failure to read a local file. */
 export function localFailure(path: string, cause: unknown): CliFailure {
   if (cause instanceof Deno.errors.NotFound) {
-    return new CliFailure(exitCodes.notFound, `Cannot push ${path}: no such file`, { cause });
+    return new CliFailure(exitCodes.notFound, `Cannot upload ${path}: no such file`, { cause });
   }
-  return new CliFailure(exitCodes.failed, `Cannot push ${path}: ${reasonOf(cause)}`, { cause });
+  return new CliFailure(exitCodes.failed, `Cannot upload ${path}: ${reasonOf(cause)}`, { cause });
 }

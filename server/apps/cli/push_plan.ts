@@ -108,7 +108,7 @@ async function mayReplace(
   if (answer !== undefined || !isGuess) return answer ?? true;
   throw new CliFailure(
     exitCodes.failed,
-    `Cannot push to ${name}: the pool has another file with this name, and here is none; ` +
+    `Cannot upload to ${name}: the pool has another file with this name, and here is none; ` +
       "--force replaces it",
   );
 }

@@ -27,12 +27,13 @@ import { someOf } from "./question.ts";
 import { checkedNewName } from "./remote_file.ts";
 import { encryptionOf } from "./secrets.ts";
 
-/** The verb `push`. */
+/** The verb `upload`. */
 export const pushVerb: Verb = {
   group: "Files",
-  usage: "push [-r] [--encrypt [--to KEYS]] FILE... | push FILE NAME",
-  help: "stores files; -r folders as DIR/...; --force or --skip-existing if the pool has others",
-  examples: ["push photo.jpg", "push -r Pictures", "push notes.txt letters/monday.txt"],
+  usage: "upload [-r] [--encrypt [--to KEYS]] FILE... | upload FILE NAME",
+  help: "stores files, or with -r folders, in the pool",
+  aliases: ["push"],
+  examples: ["upload photo.jpg", "upload -r Pictures", "upload notes.txt letters/monday.txt"],
   operands: [1, operandsMax],
   flags: {
     "recursive": "switch",
@@ -48,6 +49,8 @@ export const pushVerb: Verb = {
   },
   flagHelp: {
     "--as NAME": "stores the file or folder under this name",
+    "--force": "replaces files that differ, without asking",
+    "--skip-existing": "leaves files that differ as they are in the pool",
     "--replicas N": "keeps this many copies instead of the pool's default",
     "--no-overwrite": "fails if the name exists, also if another writer has just made it",
     "--chunk-size SIZE": "cuts files into blocks of 256KiB or 1MiB; this changes their CIDs",
@@ -98,7 +101,9 @@ async function push(command: Command): Promise<void> {
     }
   }
   if (grown.size > 0) {
-    terminal.warn(`changed during the push, and stored without the new end: ${someOf([...grown])}`);
+    terminal.warn(
+      `changed during the upload, and stored without the new end: ${someOf([...grown])}`,
+    );
   }
   if (!terminal.quiet) tellAll(command, { pushed, unsent, plan, isOne: sources.length === 1 });
   terminal.give(
@@ -107,7 +112,7 @@ async function push(command: Command): Promise<void> {
       : pushed[0] ?? { kept: plan.kept },
   );
   const count = tasks.length + refused.length;
-  requireNoneFailed(command, { verb: "push", failed: [...refused, ...failed], count });
+  requireNoneFailed(command, { verb: "upload", failed: [...refused, ...failed], count });
 }
 
 function sizeOf({ local }: Source): number {
@@ -115,7 +120,7 @@ function sizeOf({ local }: Source): number {
 }
 
 function tellAll(
-  { terminal, args: { flags } }: Command,
+  { terminal, args: { flags, verb } }: Command,
   { pushed, unsent, plan: { same, kept }, isOne }: {
     readonly pushed: readonly FileInfo[];
     readonly unsent: number;
@@ -126,7 +131,7 @@ function tellAll(
   if (!isOne) {
     const bytes = pushed.reduce((sum, { size }) => sum + size, 0);
     const others = same > 0 ? `; the pool has the other ${same}` : "";
-    terminal.say(`pushed ${pushed.length} files, ${formatSize(bytes)}${others}`);
+    terminal.say(`${verb}ed ${pushed.length} files, ${formatSize(bytes)}${others}`);
   }
   if (unsent > 0) {
     const what = isOne ? "this file" : formatCount(unsent, "file");
@@ -143,7 +148,7 @@ function tell(command: Command, progress: Progress, file: FileInfo): void {
   progress.end();
   const { least, wanted } = file.replicas;
   command.terminal.say(
-    `pushed ${file.name}  ${formatSize(file.size)}  ` +
+    `${command.args.verb}ed ${file.name}  ${formatSize(file.size)}  ` +
       `${least} of ${wanted} copies  ${file.cid}`,
   );
 }
@@ -172,7 +177,7 @@ async function collect(command: Command): Promise<Collected> {
   for (const operand of given === undefined ? operands : [first]) {
     if (operand === "-") {
       if (given === undefined) {
-        throw misuse("Cannot push standard input: add a name with --as NAME");
+        throw misuse("Cannot upload standard input: add a name with --as NAME");
       }
       sources.push({ name: checkedNewName(given), local: undefined });
       continue;
@@ -182,7 +187,7 @@ async function collect(command: Command): Promise<Collected> {
     const name = (given ?? basename(path)).replace(/\/+$/, "");
     if (info.isDirectory) {
       if (!flags.has("recursive")) {
-        throw misuse(`Cannot push ${operand}: it is a folder, use -r`);
+        throw misuse(`Cannot upload ${operand}: it is a folder, use -r`);
       }
       const found = collectFolder(command, { path, name });
       for (const source of found.sources) sources.push(source);
@@ -192,7 +197,7 @@ async function collect(command: Command): Promise<Collected> {
       const local = entryOf(path, { inner: "", info });
       sources.push({ name: checkedNewName(given ?? basename(path)), local });
     } else {
-      throw new CliFailure(exitCodes.failed, `Cannot push ${operand}: it is not a regular file`);
+      throw new CliFailure(exitCodes.failed, `Cannot upload ${operand}: it is not a regular file`);
     }
   }
   requireDistinct(sources);
@@ -239,7 +244,7 @@ function requireDistinct(sources: readonly Source[]): void {
       ? "; their names differ only in their Unicode form: rename one"
       : "";
     const both = printable(`${other} and ${path}: both would be stored as ${name}`);
-    throw misuse(`Cannot push ${both}${why}`);
+    throw misuse(`Cannot upload ${both}${why}`);
   }
 }
 

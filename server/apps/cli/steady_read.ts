@@ -29,7 +29,7 @@ export async function* readSteady(
   { onGrown, mayHaveGrown }: Growth,
 ): AsyncGenerator<Uint8Array> {
   using file = await Deno.open(path, { read: true });
-  const changed = () => new ChangedMeanwhile(`Cannot push ${path}: it changed while it was read`);
+  const changed = () => new ChangedMeanwhile(`Cannot upload ${path}: it changed while it was read`);
   const before = stampOf(await file.stat());
   // Some network disks give an open file another date than its name.
   const isAsFound = before.size === size && stampOf(await Deno.stat(path)).mtime === mtime;

@@ -31,7 +31,7 @@ import { syncVerb } from "./sync_verb.ts";
 import { tokenVerb } from "./token_verb.ts";
 import { restoreVerb, trashVerb, versionsVerb } from "./version_verbs.ts";
 
-/** All verbs by their name, in the order of the help text. */
+/** All verbs by their names and aliases, in the order of the help text. */
 export const verbs: Readonly<Record<string, Verb>> = byName([
   pushVerb,
   pullVerb,
@@ -79,5 +79,9 @@ export const verbs: Readonly<Record<string, Verb>> = byName([
 ]);
 
 function byName(list: readonly Verb[]): Record<string, Verb> {
-  return Object.fromEntries(list.map((verb) => [verb.usage.split(" ")[0], verb]));
+  return Object.fromEntries(
+    list.flatMap((verb) =>
+      [verb.usage.split(" ")[0], ...verb.aliases ?? []].map((name) => [name, verb])
+    ),
+  );
 }

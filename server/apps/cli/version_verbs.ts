@@ -20,7 +20,8 @@ import { timeText } from "./terminal.ts";
 export const versionsVerb: Verb = {
   group: "Files",
   usage: "versions NAME [--id ID --delete [--bypass] | --id ID --hold on|off]",
-  help: "lists earlier versions of a file, or changes one that its bucket keeps",
+  help: "lists earlier versions of a file",
+  details: "With --id, it changes a version that its bucket keeps.",
   examples: ["versions notes.txt"],
   operands: [1, 1],
   flags: { id: "value", delete: "switch", bypass: "switch", hold: "value" },
@@ -68,11 +69,14 @@ async function versions(command: Command): Promise<void> {
 export const restoreVerb: Verb = {
   group: "Files",
   usage: "restore NAME[@TIME] | restore NAME --id ID",
-  help: "brings back a deleted file or its last version; @2h or @2026-12-31 an older one",
+  help: "restores a deleted file or an earlier version",
   examples: ["restore notes.txt", "restore notes.txt@2h"],
   operands: [1, 1],
   flags: { id: "value" },
-  flagHelp: { "--id ID": "a version that its bucket keeps, as `versions` lists it" },
+  flagHelp: {
+    "@TIME": "the version of that time, such as @2h or @2026-12-31; else the last one",
+    "--id ID": "a version that its bucket keeps, as `versions` lists it",
+  },
   run: restore,
 };
 

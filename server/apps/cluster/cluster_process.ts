@@ -55,10 +55,10 @@ export async function runClusterProcess(
   args: readonly string[],
   options: { readonly entry: string; readonly dataRoot: string },
 ): Promise<number> {
-  if (args.includes("--help")) {
+  if (args.includes("--help") || args.includes("-h")) {
     console.log(
-      "Usage: deno task cluster [--nodes 5] [--base-port 7000] [--gateway-port 8000] " +
-        "[--wipe] [flags of node]\n\n" +
+      "Usage: deno task cluster [--nodes 5] [--base-port 7000] [--gateway-port 8000]\n" +
+        "                         [--wipe] [flags of node]\n\n" +
         settingsHelp(),
     );
     return 0;

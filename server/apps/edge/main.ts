@@ -22,12 +22,14 @@ import { supervisorGone } from "../launch/supervisor.ts";
 const defaultPort = 8_000;
 const help = `Usage: deno task edge --join URL,URL --token TOKEN [flags]
 
-  --join URL,URL    nodes of the pool (also SKYRING_JOIN; all flags have such a variable)
+  --join URL,URL    nodes of the pool
   --token TOKEN     their admin token
-  --capacity SIZE   memory for the files that are asked for most (default 256MiB)
+  --capacity SIZE   memory for the most requested files (default 256MiB)
   --port PORT       HTTP (default ${defaultPort})
-  --host, --allow-host, --public, --read-token, --s3-domain, --site-domain, --log,
-  --log-level: as of a node`;
+  --host, --allow-host, --public, --read-token, --s3-domain, --site-domain,
+  --log, --log-level: as of a node
+
+Each flag is also a variable, such as SKYRING_JOIN.`;
 
 async function run(args: readonly string[]): Promise<void> {
   const config = resolveConfig({

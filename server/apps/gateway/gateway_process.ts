@@ -31,8 +31,8 @@ const help = `Usage: deno task gateway [--port 8000] [--nodes URL,URL] [flags]
   --port PORT       HTTP (default ${defaultPort})
   --line-port PORT  line protocol (default the HTTP port + ${linePortOffset})
   --token, --token-file: the nodes' token (default that of a node under data/)
-  --host, --line-host, --line-auth, --allow-host, --advertise, --public, --secret, --tls-cert,
-  --tls-key, --log, --log-level, --config: as of a node`;
+  --host, --line-host, --line-auth, --allow-host, --advertise, --public,
+  --secret, --tls-cert, --tls-key, --log, --log-level, --config: as of a node`;
 
 /** Runs a gateway until it is told to stop. @returns the exit code; never throws */
 export async function runGatewayProcess(

@@ -10,6 +10,7 @@ import { SkyringError } from "../../../shared/base/errors.ts";
 import { escaped, withoutSecrets } from "../../../shared/base/visible.ts";
 import { decodeInvite, isInvite } from "../../../shared/peer/invite.ts";
 import { type Flags, hint, readArguments } from "./flags.ts";
+import { helpRows } from "./help_layout.ts";
 import { environmentName, type Setting, type SettingKey, settingTable } from "./setting_table.ts";
 import { settingsIn } from "./settings_file.ts";
 import {
@@ -304,6 +305,5 @@ export function settingsHelp(): string {
     const { flag, takes, help } = settingTable[key];
     return [takes === "switch" ? `--${flag}` : `--${flag} ${takes}`, help] as const;
   });
-  const width = Math.max(...rows.map(([usage]) => usage.length));
-  return rows.map(([usage, help]) => `  ${usage.padEnd(width)}  ${help}`).join("\n");
+  return helpRows(Object.fromEntries(rows));
 }

@@ -35,13 +35,15 @@ const help = `Usage: skyring service install [node] [FLAGS OF A NODE]
        skyring service install sync DIR [FOLDER] [FLAGS OF SYNC]
        skyring service status
        skyring service remove [NAME | sync DIR]
-  runs a node or a sync from boot or login, with systemd, launchd or the Windows task scheduler
+
+Runs a node or a sync from boot or login, with systemd, launchd or the Windows
+task scheduler.
 
   --user          a service of this user, from login (default)
   --system        a service of the system, from boot (default for root)
   --run-as USER   who runs a service of the system (default: who called sudo)
   --service NAME  another name, which begins with skyring, such as skyring-disk2
-  --print         install only prints the files that it would write, without secrets
+  --print         only prints the files of an install, without secrets
   --json          prints JSON, for scripts
 
 Examples:

@@ -1,5 +1,4 @@
 import assert from "node:assert/strict";
-import { verbHelp } from "../../../../../server/apps/cli/cli_arguments.ts";
 import { completionScript } from "../../../../../server/apps/cli/completion_verb.ts";
 import { needing } from "../../../../gate/needs.ts";
 import { verbs } from "../../../../../server/apps/cli/verb_table.ts";
@@ -46,17 +45,11 @@ Deno.test({
     assert.equal(await type("bash --norc -i", `source ${home}/bash`), done);
     const ask = (line: string) =>
       outputOf("fish", ["-c", `source ${home}/fish; complete -C '${line}'`], home);
-    assert.match(await ask("skyring pu"), /^pull\tgets .*\npush\tstores /);
+    assert.match(await ask("skyring pu"), /^pull\tsaves .*\npush\tstores /);
     assert.equal(await ask("skyring push --rep"), "--replicas");
   },
 });
 
 Deno.test("completionScript() knows no other shell", () => {
   assert.equal(completionScript("tcsh", verbs), undefined);
-});
-
-Deno.test("verbHelp() shows an example for every verb", () => {
-  for (const [name, verb] of Object.entries(verbs)) {
-    assert.ok(verbHelp(verb).includes(`Examples:\n  deno task cli ${name}`), name);
-  }
 });

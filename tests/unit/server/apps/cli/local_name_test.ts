@@ -6,7 +6,7 @@ Deno.test("localPath() lies below its root", () => {
   assert.equal(localPath("/home/u", "a\\..\\b", "linux"), "/home/u/a\\..\\b");
   assert.equal(localPath("C:\\u", "a/b c.txt", "windows"), "C:\\u\\a\\b c.txt");
   for (const name of ["..", "a/../../b", "/etc/passwd", "a//b", "", "a\u202eb"]) {
-    assert.throws(() => localPath("/home/u", name, "linux"), /Cannot pull/, name);
+    assert.throws(() => localPath("/home/u", name, "linux"), /Cannot download/, name);
   }
 });
 

@@ -68,7 +68,7 @@ Deno.test("pull -r says when the disk takes two names for one, and keeps the fir
     // On disks that ignore capitals, both folders are one.
     await Deno.mkdir(join(folder, "dir/A"), { recursive: true });
     await Deno.symlink("A", join(folder, "dir/a"));
-    await assert.rejects(run("pull", "-r", "dir"), /Cannot pull 1 of 3 files/);
+    await assert.rejects(run("pull", "-r", "dir"), /Cannot download 1 of 3 files/);
     const kept = await Deno.readTextFile(join(folder, "dir/A/f"));
     assert.ok(["one", "two"].includes(kept), kept);
     assert.equal(await Deno.readTextFile(join(folder, "dir/b")), "three");

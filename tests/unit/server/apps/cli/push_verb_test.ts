@@ -40,7 +40,7 @@ Deno.test("push -r and sync store the others when a name cannot be stored", asyn
     const script =
       `mkdir dir && cd dir && touch good "$(printf 'M\\374nchen')" "$(printf 'line\\r')"`;
     await new Deno.Command("sh", { args: ["-c", script], cwd: folder }).output();
-    await assert.rejects(run("push", "-r", "dir"), /Cannot push 2 of 3 files/);
+    await assert.rejects(run("push", "-r", "dir"), /Cannot upload 2 of 3 files/);
     assert.deepEqual([...pool.files.keys()], ["dir/good"]);
     warnings.length = 0;
     await assert.rejects(run("sync", "--once", "dir", "other"), /Cannot sync 2 of 3 files/);
