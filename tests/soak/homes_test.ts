@@ -32,6 +32,7 @@ Deno.test({
     ] as const;
     const nodes = [server, home, friend];
     await formPool(nodes, `http://${hosts[0].address}:8080`);
+    const serverId: string = (await server.json("/api/status")).id;
 
     await t.step("the server announces its public address", async () => {
       const { addresses, http } = await server.json("/api/status");
@@ -46,7 +47,11 @@ Deno.test({
       const doctor = await skyring("doctor --node 127.0.0.1:8080");
       assert.match(doctor.text, /server is the only way between friend and home/);
       assert.match(doctor.text, /reach friend +through server/);
-      assert.match((await skyring("leave --node 127.0.0.1:8080 server")).text, /the only way/);
+      for (const verb of ["leave", "stop"]) {
+        assert.match((await skyring(`${verb} --node 127.0.0.1:8080 server`)).text, /the only way/);
+        const page = await (await home.request(`/ui/node?order=${verb}&node=${serverId}`)).text();
+        assert.match(page, /server is the only way[^]*name="force"/);
+      }
     });
 
     await t.step("an upload fills the slow line, and keys are written meanwhile", async () => {

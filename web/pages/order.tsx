@@ -33,6 +33,8 @@ export interface OrderView {
     /** Other dead nodes that some names still need. */
     readonly waitsFor: readonly string[];
   } | null;
+  /** Whether other nodes would lose each other by this order. */
+  readonly cutsOthers?: boolean;
   /** The page that stops the node for now: a cluster has its own. */
   readonly stopHref: string;
   /** The new size as the user typed it. */
@@ -132,6 +134,14 @@ export function OrderPage({ view, frame }: PageProps<OrderView>) {
       {...(kind === "resize" ? { form: <SizeForm view={view} /> } : {})}
       advice={kind === "leave" || kind === "resize" ? "Add a node, or give one more space." : ""}
     >
+      {view.cutsOthers && refusal === null && (
+        <Notice sign="dead" tone="risk">
+          <p>
+            <b>{node.name} is the only way between other nodes.</b>{" "}
+            Without it they cannot reach each other, and saving may fail.
+          </p>
+        </Notice>
+      )}
       {view.plan !== null && <Plan view={view} plan={view.plan} />}
       {view.mayBeLost !== null && <Losses lost={view.mayBeLost} />}
       {(kind !== "resize" || view.plan !== null) && <Deed view={view} words={said} />}
@@ -370,7 +380,7 @@ function Deed({ view, words }: { readonly view: OrderView; readonly words: Order
     <form method="post" action={`/ui/node/${kind}`} class="deed">
       <input type="hidden" name="node" value={node.id} />
       <input type="hidden" name="size" value={size} />
-      {risky && kind !== "stop" && (
+      {(risky && kind !== "stop" || view.cutsOthers) && (
         <label class="check">
           <input type="checkbox" name="force" value="1" />
           <span>Continue anyway: I know the risk</span>

@@ -5,6 +5,7 @@ import { isRefusal, SkyringError } from "../../../shared/base/errors.ts";
 import { asNodeId } from "../../../shared/base/ids.ts";
 import { replicasDefault } from "../../../shared/base/limits.ts";
 import { parseSize, sizeAdvice } from "../../../shared/base/units.ts";
+import { isOnlyRelay } from "../../../shared/health/link_problems.ts";
 import { placement } from "../../../shared/ring/placement.ts";
 import type { NodeSnapshot } from "../../../shared/membership/status.ts";
 import { clusterHref } from "../../../web/pages/cluster.tsx";
@@ -106,6 +107,8 @@ async function preview(ui: Ui, asked: Asked): Promise<OrderView> {
     stopHref: process === undefined
       ? orderHref(node.id, "stop")
       : clusterHref("stop", process.name),
+    cutsOthers: (kind === "stop" || kind === "leave") &&
+      isOnlyRelay(ui.services.health.report(), node.id),
     after: null,
     plan: null,
     mayBeLost: null,

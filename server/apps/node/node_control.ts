@@ -91,7 +91,6 @@ export function makeControl(options: NodeControlOptions): NodeControl {
     name: seat.name,
     leave: ports.leave,
     resize: ports.resize,
-    isOnlyRelay: () => isOnlyRelay(options.health.report(), self),
     stop: () => void setTimeout(options.end, answerFirstMs),
   });
   jobs.register("collect", (run) =>
@@ -121,6 +120,7 @@ export function makeControl(options: NodeControlOptions): NodeControl {
     peers: () => reachable(options),
     losses: (rosters, gone) => lossesOf(lossPorts(options), { rosters, gone, signal: soon() }),
     nameOf: (id) => options.network.netmap.nameOf(id),
+    isOnlyRelay: (id) => isOnlyRelay(options.health.report(), id),
   });
   const clock = makeClock(options, control);
   reportFacts(options, clock);

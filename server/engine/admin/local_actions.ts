@@ -16,8 +16,6 @@ export interface LocalActionsOptions {
   readonly name: string;
   readonly leave: LeavePorts;
   readonly resize: ResizePorts;
-  /** Whether some members reach each other only through this node. */
-  readonly isOnlyRelay: () => boolean;
   /** Ends the node with code 0 after the answer was sent. */
   readonly stop: () => void;
 }
@@ -59,7 +57,6 @@ export function createLocalActions(options: LocalActionsOptions): LocalActions {
         const under = unfinished("leave");
         if (under !== undefined && !dryRun) return { kind: "job", job: under };
         if (!dryRun) assertFree("leave");
-        if (!dryRun && !force && options.isOnlyRelay()) throw onlyRelay(name);
         const plan = await planLeave(leave, { signal, withinMs: referencesWaitMs });
         if (dryRun) return { kind: "plan", plan };
         assertPlan(plan, { force });
@@ -102,9 +99,4 @@ export function createLocalActions(options: LocalActionsOptions): LocalActions {
       return job.mark === proposedMark ? "proposed" : "begun";
     },
   };
-}
-
-function onlyRelay(name: string): SkyringError {
-  const state = `${name} is the only way between other members, which would lose each other`;
-  return new SkyringError("conflict", `Cannot leave: ${state}`);
 }

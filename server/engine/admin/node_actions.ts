@@ -77,6 +77,8 @@ export interface NodeActionsOptions {
   readonly losses: (rosters: readonly Roster[], gone: ReadonlySet<NodeId>) => Promise<Losses>;
   /** The name of a present or former member. */
   readonly nameOf: (id: NodeId) => string;
+  /** Whether some members reach each other only through this one. */
+  readonly isOnlyRelay: (id: NodeId) => boolean;
   readonly clock: Clock;
 }
 
@@ -128,8 +130,9 @@ export function createNodeActions(options: NodeActionsOptions): NodeActions {
 
   return {
     leave: (node, { dryRun, force }) =>
-      order(resolve(options, node), { kind: "leave", dryRun, force }),
-    stop: (node, { dryRun }) => order(resolve(options, node), { kind: "stop", dryRun }),
+      order(resolveToEnd(options, node, { dryRun, force }), { kind: "leave", dryRun, force }),
+    stop: (node, given) =>
+      order(resolveToEnd(options, node, given), { kind: "stop", dryRun: given.dryRun }),
     resize: (node, bytes, { dryRun, force }) =>
       order(resolve(options, node), { kind: "resize", bytes, dryRun, force }),
     forget: (node, given) => forget(options, node, given),
@@ -198,6 +201,15 @@ function resolve(
     throw new SkyringError("conflict", text, { data: { ids } });
   }
   return asNodeId(only.id);
+}
+
+/** Finds a node that is to end. @throws as resolve(); conflict for the only relay of others */
+function resolveToEnd(options: NodeActionsOptions, node: string, given: OrderOptions): NodeId {
+  const id = resolve(options, node);
+  if (given.dryRun || given.force || !options.isOnlyRelay(id)) return id;
+  const state = "it is the only way between other nodes, and they would lose each other";
+  const text = `Cannot switch ${options.nameOf(id)} off: ${state}; --force does it anyway`;
+  throw new SkyringError("conflict", text, { data: { node: id } });
 }
 
 /** Also finds former members, because registers may still need them. @throws as resolve() */

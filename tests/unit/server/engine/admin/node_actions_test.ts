@@ -13,11 +13,13 @@ import { asNodeId } from "../../../../../shared/base/ids.ts";
 const ids = ["12D3KooWaaaaaaaaFirst1", "12D3KooWaaaaaaaaOther2", "12D3KooWaaaaaaaaThird3"];
 const names = ["node-1", "node-1", "node-3"];
 
-function actionsOf(asked: string[]) {
+function actionsOf(asked: string[], onlyRelay?: string) {
   const options = {
     self: asNodeId("12D3KooWaaaaaaaaMyself"),
     name: "own",
     nodes: () => ids.map((id, index) => ({ id, name: names[index], state: "alive" })),
+    nameOf: (id: string) => names[ids.indexOf(id)],
+    isOnlyRelay: (id: string) => id === onlyRelay,
     control: {
       ask: (to: string, _order: Order) => {
         asked.push(to);
@@ -35,6 +37,19 @@ Deno.test("stop() takes an id, the end of one, or a name that is one node's alon
   const given = { dryRun: false, force: false };
   for (const node of [ids[0] ?? "", "aaOther2", "Other2", "node-3"]) await stop(node, given);
   deepStrictEqual(asked, [ids[0], ids[1], ids[1], ids[2]]);
+});
+
+Deno.test("stop() and leave() of the only relay need force", async () => {
+  const asked: string[] = [];
+  const { stop, leave } = actionsOf(asked, ids[2]);
+  for (const order of [stop, leave]) {
+    const plain = async () => await order("node-3", { dryRun: false, force: false });
+    await rejects(plain, /node-3 off: it is the only way.*--force/);
+    deepStrictEqual(asked, []);
+    await order("node-3", { dryRun: true, force: false });
+    await order("node-3", { dryRun: false, force: true });
+    deepStrictEqual(asked.splice(0), [ids[2], ids[2]]);
+  }
 });
 
 Deno.test("stop() refuses a name of two nodes, and says the ends of their ids", async () => {

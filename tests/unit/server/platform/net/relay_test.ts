@@ -3,6 +3,7 @@ import { generateKeyPair } from "@libp2p/crypto/keys";
 import { peerIdFromPrivateKey } from "@libp2p/peer-id";
 import { multiaddr } from "@multiformats/multiaddr";
 import { isLoopbackAddress, relayOf } from "../../../../../server/platform/net/address.ts";
+import { MiB, streamWindowBytesMax } from "../../../../../shared/base/limits.ts";
 import type { Host } from "../../../../../server/platform/net/host.ts";
 import type { ChannelLimits } from "../../../../../server/platform/net/network.ts";
 import { addressOf, type TestHostOptions, until, withHosts } from "./test_hosts.ts";
@@ -25,6 +26,10 @@ async function member(make: Make, options: TestHostOptions = {}) {
   const { host } = await make({ secrets: ["s"], ...apart, ...options });
   const echo = host.channel("echo", limits);
   echo.handle((_, message) => message);
+  const streams = { roles: ["member"], strangers: false, streamsPerConnectionMax: 1 } as const;
+  host.streams.accept("/test/sink", streams, (stream) => {
+    stream.addEventListener("message", () => undefined);
+  });
   await host.start();
   return { host, echo };
 }
@@ -91,6 +96,64 @@ Deno.test("a relay carries nothing to or from a tab, nor over a relayed connecti
     await until(() => b.host.relayedBytes() > 3 * refusedOnce, { what: "further requests" });
     assert.deepEqual([waysOf(a.host, tab.host), waysOf(a.host, far.host)], [[], []]);
   }));
+
+Deno.test("a relay holds at most a stream's window for a member that reads nothing", () =>
+  withHosts(async (make) => {
+    const [relay, a, b] = [await member(make), await member(make), await member(make)];
+    await using line = lineTo(relay.host);
+    await a.host.dial(addressOf(relay.host));
+    await b.host.dial(line.address);
+    a.host.keep(b.host.self, closed);
+    await until(() => waysOf(a.host, b.host).length > 0, { what: "a relayed connection" });
+    const stream = await a.host.streams.open(
+      b.host.self,
+      "/test/sink",
+      AbortSignal.timeout(60_000),
+    );
+    // Bytes that flow let the stream's window grow.
+    stream.send(new Uint8Array(4 * MiB));
+    await until(() => stream.writeBufferLength === 0, { what: "the first bytes" });
+    await a.echo.request(b.host.self, new Uint8Array(1), { timeoutMs: 60_000 });
+    line.stall();
+    const before = relay.host.relayedBytes();
+    stream.send(new Uint8Array(streamWindowBytesMax + MiB));
+    // An answer of the relay comes after all that was sent to it before.
+    for (let last = -1; last !== relay.host.relayedBytes();) {
+      last = relay.host.relayedBytes();
+      await a.echo.request(relay.host.self, new Uint8Array(1), { timeoutMs: 60_000 });
+    }
+    const taken = relay.host.relayedBytes() - before;
+    assert.ok(taken > 0 && taken < streamWindowBytesMax + MiB / 8, `the relay took ${taken} bytes`);
+    assert.ok(stream.writeBufferLength >= MiB, "the rest waits at the sender");
+  }));
+
+/** A port that passes one connection on to a host, until its answers are stalled. */
+function lineTo(host: Host) {
+  const listener = Deno.listen({ hostname: "127.0.0.1", port: 0 });
+  const over = new AbortController();
+  let isStalled = false;
+  const passing = listener.accept().then(async (near) => {
+    const port = Number(addressOf(host).split("/")[4]);
+    const far = await Deno.connect({ hostname: "127.0.0.1", port });
+    over.signal.addEventListener("abort", () => [near, far].map((end) => end[Symbol.dispose]()));
+    const answers = async () => {
+      for await (const part of far.readable.values({ preventCancel: true })) {
+        if (isStalled) return;
+        for (let sent = 0; sent < part.length;) sent += await near.write(part.subarray(sent));
+      }
+    };
+    await Promise.allSettled([near.readable.pipeTo(far.writable), answers()]);
+  });
+  return {
+    address: `/ip4/127.0.0.1/tcp/${listener.addr.port}`,
+    stall: () => void (isStalled = true),
+    async [Symbol.asyncDispose]() {
+      listener.close();
+      over.abort();
+      await passing;
+    },
+  };
+}
 
 Deno.test("a relayed address is never loopback", async () => {
   const id = peerIdFromPrivateKey(await generateKeyPair("Ed25519")).toString();
