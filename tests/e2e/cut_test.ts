@@ -8,8 +8,9 @@ import assert from "node:assert/strict";
 import { fileKey } from "../../shared/names/file_record.ts";
 import { slotOfKey } from "../../shared/ring/slot.ts";
 import { needing } from "../gate/needs.ts";
+import { Lab } from "../lab/lab.ts";
+import type { Lan } from "../lab/lan.ts";
 import { get, put, store } from "./content.ts";
-import { NetworkSpace } from "./network_space.ts";
 import { filePath, type NodeChild } from "./node_child.ts";
 import { NodePool } from "./node_pool.ts";
 import { sdkClient } from "./s3_sdk.ts";
@@ -22,24 +23,14 @@ const names = Array.from({ length: 30 }, (_, index) => `cut/${index}`);
 Deno.test({
   ...needing(["ip"], "five nodes cut 3/2 go on with three, read with two, and heal without loss"),
   fn: async () => {
-    const space = await NetworkSpace.make(5);
-    try {
-      const secret = "cut-secret-0123456789";
-      await NodePool.with({
-        nodes: 5,
-        flags: [`--secret=${secret}`, "--grace=15s"],
-        place: (index) => ({
-          host: space.address(index),
-          wrapper: space.wrapper(index),
-        }),
-      }, (pool) => cutAndHeal(pool, space));
-    } finally {
-      await space.remove();
-    }
+    await using lab = new Lab();
+    const lan = await lab.lan(5);
+    const flags = ["--secret=cut-secret-0123456789", "--grace=15s"];
+    await NodePool.with({ nodes: 5, flags, place: lan.place }, (pool) => cutAndHeal(pool, lan));
   },
 });
 
-async function cutAndHeal(pool: NodePool, space: NetworkSpace): Promise<void> {
+async function cutAndHeal(pool: NodePool, lan: Lan): Promise<void> {
   const before = new Map(names.map((name) => [name, `before the cut ${name}`]));
   for (const [name, text] of before) await store(pool.node(0), name, text);
   await until("every catalog to know the names", async () => {
@@ -52,10 +43,10 @@ async function cutAndHeal(pool: NodePool, space: NetworkSpace): Promise<void> {
     body: "{}",
   });
   const key = await made.json();
-  await cutOne(pool, space);
+  await cutOne(pool, lan);
   const three = majority.map((index) => pool.node(index));
   const theirs = await decidedBy(three);
-  await space.cut(majority, minority);
+  await lan.cut(majority, minority);
   const two = minority.map((index) => pool.node(index));
   const early = await writeEarly(two);
   await readOnly(two);
@@ -76,7 +67,7 @@ async function cutAndHeal(pool: NodePool, space: NetworkSpace): Promise<void> {
   await goOn(three, { theirs, possible });
   await readOnly(two);
   const printed = three.map((node) => node.output().length);
-  await space.heal(majority, minority);
+  await lan.heal(majority, minority);
   await until("one pool of five", async () => {
     const statuses = await Promise.all(pool.nodes.map((node) => node.json("/api/status")));
     return statuses.every(({ roster }) => roster.members === 5);
@@ -99,8 +90,8 @@ async function cutAndHeal(pool: NodePool, space: NetworkSpace): Promise<void> {
 }
 
 /** Two nodes lose only each other. The others tell each of them what the other one wrote. */
-async function cutOne(pool: NodePool, space: NetworkSpace): Promise<void> {
-  await space.cut([0], [4]);
+async function cutOne(pool: NodePool, lan: Lan): Promise<void> {
+  await lan.cut([0], [4]);
   for (const name of ["apart/1", "apart/2"]) {
     await store(pool.node(4), name, "text");
     await until(`a complete list after ${name}`, async () => {
@@ -111,7 +102,7 @@ async function cutOne(pool: NodePool, space: NetworkSpace): Promise<void> {
       return true;
     });
   }
-  await space.heal([0], [4]);
+  await lan.heal([0], [4]);
 }
 
 /**

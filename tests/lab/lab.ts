@@ -2,34 +2,42 @@
 //
 //   internet 11.0.0.0/24 ─┬─ a host with a public address
 //                         └─ a router that masquerades ── 192.168.1.0/24 ── hosts at home
+//   a local network 10.x.y.0/24 ── hosts, and the test
 //
-// All homes use the same private addresses, as real homes do. The test reaches each host over a
-// wire of its own. That wire has no address on the host's side, so a node cannot announce it, and
-// neither cuts nor slow lines touch it.
+// All homes use the same private addresses, as real homes do. The test reaches each host of the
+// internet and the homes over a wire of its own. That wire has no address on the host's side, so a
+// node cannot announce it, and neither cuts nor slow lines touch it.
 
 import { join } from "node:path";
-import { ip } from "../e2e/network_space.ts";
+import { ip } from "./ip.ts";
 import { LabHost } from "./lab_host.ts";
+import { Lan } from "./lan.ts";
 import { Machine } from "./machine.ts";
 
 const publicNet = "11.0.0";
 const homeNet = "192.168.1";
 
+/** A namespace with a bridge, and the first three numbers of the addresses on that bridge. */
+interface Network {
+  readonly space: string;
+  readonly net: string;
+}
+
 /** Hosts and routers. `await using` removes them, with their processes and folders. */
 export class Lab implements AsyncDisposable {
   readonly #tag = `sk${crypto.randomUUID().slice(0, 5)}`;
   /** The addresses of the test's own wires. */
-  readonly #wires = `10.${crypto.getRandomValues(new Uint8Array(2)).join(".")}`;
+  readonly #wires = randomNet();
   readonly #folder = Deno.makeTempDirSync({ prefix: "skyring-lab-" });
   readonly #spaces: string[] = [];
   readonly #hosts: LabHost[] = [];
   /** How many machines each network has, by its namespace. */
   readonly #counts = new Map<string, number>();
-  #internet: string | undefined;
+  #internet: Network | undefined;
 
   /** A home's router. It lets nothing in that was not asked for, but see `Machine.forward()`. */
   async router(name: string): Promise<Machine> {
-    const router = new Machine(await this.#plug(name, undefined));
+    const router = new Machine(await this.#plug(name, await this.#networkOf(undefined)));
     await addBridge(router.space, `${homeNet}.1`);
     await router.must(["sh", "-c", "echo 1 > /proc/sys/net/ipv4/ip_forward"]);
     await router.must(["nft", routerRules]);
@@ -38,7 +46,7 @@ export class Lab implements AsyncDisposable {
 
   /** A host with a public address, or at the home of a router. */
   async host(name: string, { behind }: { readonly behind?: Machine } = {}): Promise<LabHost> {
-    const place = await this.#plug(name, behind);
+    const place = await this.#plug(name, await this.#networkOf(behind));
     const wire = `${this.#tag}w${this.#spaces.length}`;
     const [here, there] = [`${this.#wires}.254`, `${this.#wires}.${this.#spaces.length}`];
     await ip(["link", "add", wire, "type", "veth", "peer", "name", "test", "netns", place.space]);
@@ -52,20 +60,42 @@ export class Lab implements AsyncDisposable {
     return host;
   }
 
+  /** A local network with so many hosts. */
+  async lan(size: number): Promise<Lan> {
+    const { space, net } = await this.#addNetwork("switch", randomNet());
+    const wire = `${this.#tag}w${this.#spaces.length}`;
+    await ip(["link", "add", wire, "type", "veth", "peer", "name", "test", "netns", space]);
+    await ip(["-n", space, "link", "set", "test", "master", "lan", "up"]);
+    await ip(["addr", "add", `${net}.254/24`, "dev", wire]);
+    await ip(["link", "set", wire, "up"]);
+    for (let index = 0; index < size; index++) {
+      const place = await this.#plug(`host${this.#hosts.length}`, { space, net });
+      const home = join(this.#folder, place.name);
+      this.#hosts.push(new LabHost({ ...place, home, reachedAt: place.address }));
+    }
+    return new Lan(this.#hosts.slice(-size));
+  }
+
   async [Symbol.asyncDispose](): Promise<void> {
     await Promise.all(this.#hosts.map((host) => host.end()));
     for (const space of this.#spaces) await ip(["netns", "del", space]);
     await Deno.remove(this.#folder, { recursive: true });
   }
 
-  /** Makes a namespace whose `eth0` is on the internet, or at a home. */
-  async #plug(name: string, behind: Machine | undefined) {
-    if (this.#internet === undefined) {
-      this.#internet = await this.#addSpace("internet");
-      await addBridge(this.#internet, `${publicNet}.1`);
-    }
-    const network = behind?.space ?? this.#internet;
-    const net = behind === undefined ? publicNet : homeNet;
+  /** The home of a router, or the internet. */
+  async #networkOf(router: Machine | undefined): Promise<Network> {
+    if (router !== undefined) return { space: router.space, net: homeNet };
+    return this.#internet ??= await this.#addNetwork("internet", publicNet);
+  }
+
+  async #addNetwork(name: string, net: string): Promise<Network> {
+    const space = await this.#addSpace(name);
+    await addBridge(space, `${net}.1`);
+    return { space, net };
+  }
+
+  /** Makes a namespace whose `eth0` is on a network. */
+  async #plug(name: string, { space: network, net }: Network) {
     const count = (this.#counts.get(network) ?? 0) + 1;
     this.#counts.set(network, count);
     const space = await this.#addSpace(name);
@@ -93,6 +123,10 @@ const routerRules = `table ip router {
   chain out { type nat hook postrouting priority 100; oif eth0 masquerade; }
   chain self { type filter hook input priority 0; iif eth0 ct state new drop; }
 }`;
+
+function randomNet(): string {
+  return `10.${crypto.getRandomValues(new Uint8Array(2)).join(".")}`;
+}
 
 async function addBridge(space: string, address: string): Promise<void> {
   await ip(["-n", space, "link", "add", "lan", "type", "bridge", "mcast_snooping", "0"]);

@@ -37,6 +37,8 @@ export class LabHost extends Machine {
     this.reachedAt = place.reachedAt;
     Deno.mkdirSync(join(home, "bin"), { recursive: true });
     Deno.writeTextFileSync(join(home, ".machine-id"), crypto.randomUUID().replaceAll("-", ""));
+    // The lab has no DNS, so a name fails at once.
+    Deno.writeTextFileSync(join(home, ".resolv.conf"), "nameserver 127.0.0.1\n");
     const main = `'${Deno.execPath()}' run -qA --no-check '${checkout}/server/skyring_main.ts'`;
     const script = `#!/bin/sh\nexec ${main} "$@"\n`;
     Deno.writeTextFileSync(join(home, "bin", "skyring"), script, { mode: 0o755 });
@@ -44,6 +46,7 @@ export class LabHost extends Machine {
     const enter = [
       `hostname '${place.name}'`,
       `[ ! -e /etc/machine-id ] || mount --bind '${home}/.machine-id' /etc/machine-id`,
+      `[ ! -e /etc/resolv.conf ] || mount --bind '${home}/.resolv.conf' /etc/resolv.conf`,
       `export HOME='${home}' DENO_DIR='${cache}' PATH='${home}/bin':"$PATH" NO_COLOR=1`,
       "export DENO_NO_UPDATE_CHECK=1",
       "unset XDG_DATA_HOME XDG_CONFIG_HOME http_proxy https_proxy HTTP_PROXY HTTPS_PROXY",

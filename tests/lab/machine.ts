@@ -1,7 +1,7 @@
 // A host or router of the lab, and what can happen to its line.
 
 import assert from "node:assert/strict";
-import { ip } from "../e2e/network_space.ts";
+import { ip } from "./ip.ts";
 
 /** Where a machine is. */
 export interface Place {

@@ -4,12 +4,12 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { bytesOf, get, put } from "../e2e/content.ts";
-import { NetworkSpace } from "../e2e/network_space.ts";
 import type { NodeChild } from "../e2e/node_child.ts";
 import { NodePool, type PoolOptions } from "../e2e/node_pool.ts";
 import { until } from "../e2e/until.ts";
 import { agreed, cli, keepsPromise, reported } from "../e2e/verdicts.ts";
 import { needing } from "../gate/needs.ts";
+import { Lab } from "../lab/lab.ts";
 import { lastRelease, programOf, succeed } from "../release/releases.ts";
 
 const MiB = 2 ** 20;
@@ -129,25 +129,18 @@ Deno.test({
 Deno.test({
   ...needing(["ip"], "two members cannot reach each other: all nodes name the two"),
   fn: async () => {
-    const space = await NetworkSpace.make(4);
-    const place = (index: number) => ({
-      host: space.address(index),
-      wrapper: space.wrapper(index),
+    await using lab = new Lab();
+    const lan = await lab.lan(4);
+    const flags = ["--secret=health-secret-0123456789", "--no-relay"];
+    await withGreenPool({ nodes: 4, flags, place: lan.place }, async (pool, files) => {
+      await lan.cut([2], [3]);
+      const summary = /^n2 and n3 cannot reach each other/;
+      await agreed(pool.node(0), { codes: ["link_broken"], summary });
+      await reported(pool.node(3), ["link_broken"]);
+      assert.doesNotMatch((await cli(pool.node(2), "ring", "--walk")).out, /whole: [^4]/);
+      await lan.heal([2], [3]);
+      await keepsPromise(pool.nodes, { files, copies: 3 });
     });
-    try {
-      const flags = ["--secret=health-secret-0123456789", "--no-relay"];
-      await withGreenPool({ nodes: 4, flags, place }, async (pool, files) => {
-        await space.cut([2], [3]);
-        const summary = /^n2 and n3 cannot reach each other/;
-        await agreed(pool.node(0), { codes: ["link_broken"], summary });
-        await reported(pool.node(3), ["link_broken"]);
-        assert.doesNotMatch((await cli(pool.node(2), "ring", "--walk")).out, /whole: [^4]/);
-        await space.heal([2], [3]);
-        await keepsPromise(pool.nodes, { files, copies: 3 });
-      });
-    } finally {
-      await space.remove();
-    }
   },
 });
 

@@ -4,10 +4,10 @@
 
 import { createPrng, type Prng } from "../../shared/base/prng.ts";
 import { waitFor } from "../../shared/peer/wait.ts";
-import type { NetworkSpace } from "../e2e/network_space.ts";
 import type { NodeChild } from "../e2e/node_child.ts";
-import { councilOf, type NodePool } from "../e2e/node_pool.ts";
+import { councilOf } from "../e2e/node_pool.ts";
 import { until } from "../e2e/until.ts";
+import type { Lan } from "../lab/lan.ts";
 
 const downMsMax = 8_000;
 const pauseMs = [3_000, 20_000] as const;
@@ -24,8 +24,11 @@ const settledWithinMs = 60_000;
 export type FaultCounts = Map<"kill" | "pause" | "wipe" | "cut", number>;
 
 interface Field {
-  readonly pool: NodePool;
-  readonly space: NetworkSpace;
+  readonly nodes: readonly NodeChild[];
+  /** Cuts nodes by their index. The first side is the smaller one. */
+  readonly network: Pick<Lan, "cut" | "heal">;
+  /** Whether disks are wiped. That needs nodes which reach each other at their `url`. */
+  readonly wipes: boolean;
   readonly stop: AbortSignal;
   readonly counts: FaultCounts;
   /** Nodes that suffer now. */
@@ -40,7 +43,7 @@ export async function hurtPool(
   options: Omit<Field, "counts" | "hurt" | "isCalm"> & { readonly seed: number },
 ): Promise<FaultCounts> {
   const field: Field = { ...options, counts: new Map(), hurt: new Set(), isCalm: false };
-  const lanes = [wipe, killOrPause, killOrPause, cut];
+  const lanes = [...field.wipes ? [wipe] : [], killOrPause, killOrPause, cut];
   const ends = await Promise.allSettled(lanes.map(async (fault, lane) => {
     const prng = createPrng(options.seed + lane);
     while (!options.stop.aborted) {
@@ -55,10 +58,10 @@ export async function hurtPool(
 
 /** Runs a fault on a node that suffers from no other. */
 async function withVictim(
-  { pool, hurt }: Field,
+  { nodes, hurt }: Field,
   { prng, fault }: { readonly prng: Prng; readonly fault: (node: NodeChild) => Promise<void> },
 ): Promise<void> {
-  const victim = prng.pick(pool.nodes.filter((node) => !hurt.has(node)));
+  const victim = prng.pick(nodes.filter((node) => !hurt.has(node)));
   if (victim === undefined) return;
   hurt.add(victim);
   try {
@@ -107,10 +110,10 @@ function signal(node: NodeChild, name: Deno.Signal): void {
 
 /** Takes a node's disk. A new node begins in its place and is filled by the others. */
 async function wipe(field: Field, prng: Prng): Promise<void> {
-  const { pool, stop } = field;
+  const { nodes, stop } = field;
   await waitFor(prng.between(...wipeRestMs), stop);
   field.isCalm = true;
-  const isSafe = await isSettled(pool, stop);
+  const isSafe = await isSettled(nodes, stop);
   field.isCalm = false;
   if (!isSafe) return;
   await withVictim(field, {
@@ -119,7 +122,7 @@ async function wipe(field: Field, prng: Prng): Promise<void> {
       note(field, "wipe", victim.name);
       await kill(victim);
       await Deno.remove(victim.data, { recursive: true });
-      const others = pool.nodes.filter((node) => node !== victim).map(({ url }) => url);
+      const others = nodes.filter((node) => node !== victim).map(({ url }) => url);
       await victim.start([`--join=${others.join(",")}`]);
     },
   });
@@ -129,11 +132,11 @@ async function wipe(field: Field, prng: Prng): Promise<void> {
  * Waits until every node has all that it should hold, under one roster of all. The council has its
  * full size: after many faults, one node alone may decide for a moment.
  */
-async function isSettled(pool: NodePool, stop: AbortSignal): Promise<boolean> {
-  const members = pool.nodes.length;
+async function isSettled(nodes: readonly NodeChild[], stop: AbortSignal): Promise<boolean> {
+  const members = nodes.length;
   const seen = async () => {
     if (stop.aborted) return "stopped" as const;
-    const all = await Promise.all(pool.nodes.map((node) => node.json("/api/status")));
+    const all = await Promise.all(nodes.map((node) => node.json("/api/status")));
     const epochs = new Set(all.map(({ roster }) => roster?.epoch));
     return epochs.size === 1 &&
       all.every(({ roster, arriving, blocks, phase }) =>
@@ -147,15 +150,15 @@ async function isSettled(pool: NodePool, stop: AbortSignal): Promise<boolean> {
 }
 
 async function cut(field: Field, prng: Prng): Promise<void> {
-  const { pool, space } = field;
-  const all = prng.shuffle(pool.nodes.map((_, index) => index));
+  const { nodes, network } = field;
+  const all = prng.shuffle(nodes.map((_, index) => index));
   const size = 1 + prng.int(Math.floor(all.length / 2));
   const [left, right] = [all.slice(0, size), all.slice(size)];
   const ms = prng.between(...cutMs);
-  note(field, "cut", `${left.map((index) => pool.node(index).name)} for ${Math.round(ms)} ms`);
-  await space.cut(left, right);
+  note(field, "cut", `${left.map((index) => nodes[index]?.name)} for ${Math.round(ms)} ms`);
+  await network.cut(left, right);
   await waitFor(ms);
-  await space.heal(left, right);
+  await network.heal(left, right);
 }
 
 function note({ counts, say }: Field, fault: "kill" | "pause" | "wipe" | "cut", what: string) {
