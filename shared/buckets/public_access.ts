@@ -11,8 +11,17 @@ export const ownSegments: ReadonlySet<string> = new Set([
   "routing", "s", "static", "ui",
 ]);
 
+/** A node keeps one object for each version of a bucket's settings, and every stranger asks. */
+const lastGrants = new WeakMap<BucketSettings, readonly [bucket: string, readonly Grant[]]>();
+
 /** Everything that strangers may do in a bucket. A policy that cannot be read opens nothing. */
-export function grantsOf({ policy, acl, blocked }: BucketSettings, bucket: string): Grant[] {
+export function grantsOf(settings: BucketSettings, bucket: string): readonly Grant[] {
+  let last = lastGrants.get(settings);
+  if (last?.[0] !== bucket) lastGrants.set(settings, last = [bucket, readGrants(settings, bucket)]);
+  return last[1];
+}
+
+function readGrants({ policy, acl, blocked }: BucketSettings, bucket: string): Grant[] {
   const grants: Grant[] = [];
   if (acl !== undefined && blocked?.IgnorePublicAcls !== true) {
     const writes = acl === "public-read-write"

@@ -105,7 +105,7 @@ export function nodeProblems(pool: Survey, room: Room): Problem[] {
       return [problem(code as ProblemCode, { nodes: [node], message, action })];
     })
   );
-  return [...ofEach, ...space(pool, room), ...versions(pool), ...underWay(pool)];
+  return [...ofEach, ...space(pool, room), ...oldKeys(pool), ...versions(pool), ...underWay(pool)];
 }
 
 /** The problem that keeps this node from serving, unless `others` name it already. */
@@ -166,6 +166,21 @@ function space({ present, members, replicas }: Survey, room: Room): Problem[] {
     : `There is no room for more files with ${counted(room.copies, "copy")}: ${small.name} holds ` +
       `${formatSize(small.used)} of ${formatSize(small.capacity)}, and limits the pool.`;
   return [problem("space_low", { nodes, message, action })];
+}
+
+function oldKeys({ present }: Survey): Problem[] {
+  const nodes = present.filter(({ report }) => report?.keysOfOldSecret !== undefined);
+  const { count = 0, ids = [] } = nodes[0]?.report?.keysOfOldSecret ?? {};
+  if (count === 0) return [];
+  const named = ids.length === 0 ? "" : ` (${ids.join(", ")}${count > ids.length ? ", ..." : ""})`;
+  return [problem("keys_old_secret", {
+    nodes,
+    message:
+      `${counted(count, "access key")}${named} ${count === 1 ? "works" : "work"} only with ` +
+      "an earlier secret of the group.",
+    action: "Run a node with `--secret NEW,OLD` until this ends. Or store each key again with " +
+      "`skyring access --id`, or revoke it.",
+  })];
 }
 
 function versions({ present }: Survey): Problem[] {

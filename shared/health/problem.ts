@@ -38,6 +38,7 @@ export const problemKinds = {
   collector_waits: { severity: "warning", title: "Collector waits" },
   scrub_overdue: { severity: "warning", title: "Scrub overdue" },
   worker_stopped: { severity: "warning", title: "Worker stopped" },
+  keys_old_secret: { severity: "warning", title: "Access keys need an old secret" },
   notify_failed: { severity: "warning", title: "Notifications fail" },
   version_differs: { severity: "warning", title: "Versions differ" },
   few_copies: { severity: "warning", title: "Few copies" },

@@ -11,6 +11,10 @@ import * as v from "valibot";
 export const reportedNodesMax = 6;
 /** Characters of another node's version. */
 export const reportedVersionMax = 24;
+/** Access keys that a report names. */
+export const reportedKeysMax = 3;
+/** Characters of the id of each. */
+export const reportedKeyCharactersMax = 40;
 
 const count = v.pipe(v.number(), v.safeInteger(), v.minValue(0));
 /** Milliseconds since the epoch, on the member's own clock. */
@@ -78,6 +82,14 @@ export const nodeReportShape = v.object({
     v.array(v.pipe(v.string(), v.maxLength(64))),
     v.maxLength(reportedNodesMax),
   )),
+  /** Stored access keys that the newest group secret of this member does not open. */
+  keysOfOldSecret: fact(v.object({
+    count,
+    ids: v.pipe(
+      v.array(v.pipe(v.string(), v.maxLength(reportedKeyCharactersMax))),
+      v.maxLength(reportedKeysMax),
+    ),
+  })),
   /** The newest acceptance that this member knows. */
   accepted: fact(acceptanceShape),
   /**
@@ -96,12 +108,13 @@ export type NodeReport = Readonly<v.InferOutput<typeof nodeReportShape>>;
 
 /** The report for a profile that is too long. Every fault stays in it, with fewer details. */
 export function briefReport(report: NodeReport): NodeReport {
-  const { awaited, collectorWaits, refused, stoppedWorkers } = report;
+  const { awaited, collectorWaits, keysOfOldSecret, refused, stoppedWorkers } = report;
   const reason = "they may have lost their names";
   return {
     ...report,
     ...awaited && { awaited: awaited.map(({ node }) => ({ node, name: node })) },
     ...collectorWaits && { collectorWaits: { ...collectorWaits, reason } },
+    ...keysOfOldSecret && { keysOfOldSecret: { ...keysOfOldSecret, ids: [] } },
     ...refused && { refused: refused.map(({ node }) => ({ node, version: "" })) },
     ...stoppedWorkers && { stoppedWorkers: stoppedWorkers.slice(0, 1) },
   };

@@ -221,6 +221,7 @@ function reads(
         const found = names.flatMap((name) => files.get(name) ?? []);
         return { items: found.map(({ replicas: _, stale: __, ...known }) => known), stale: false };
       }),
+    peek: (name) => attempt(() => files.get(name)),
     entries: ({ prefix, delimiter = "", after = "", limit }) =>
       attempt(() => {
         const all = new Map<string, EntryPage["items"][number]>();

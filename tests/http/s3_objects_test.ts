@@ -8,7 +8,7 @@ import { createHmac } from "node:crypto";
 import { createSum, joinedCrc } from "../../server/api/s3/checksums.ts";
 import { xmlAnswer } from "../../server/api/s3/s3_answers.ts";
 import { keptAlive } from "../../server/api/s3/slow_answer.ts";
-import { resealSecrets } from "../../server/engine/buckets/chosen_keys.ts";
+import { keysOfOldSecrets, resealSecrets } from "../../server/engine/buckets/chosen_keys.ts";
 import { expireIn } from "../../server/engine/buckets/expiry.ts";
 import { dayMs } from "../../shared/buckets/lifecycle.ts";
 import { codeOf, rootKey, withS3Server } from "./s3_server.ts";
@@ -42,9 +42,15 @@ Deno.test("a chosen key has its buckets, outlives a new group secret, and is nev
       "media,more",
       null,
     ]);
-    state.poolKeys.unshift(new Uint8Array(32).fill(2));
-    await resealSecrets(ports.own, state.poolKeys);
-    state.poolKeys.pop();
+    const [old, fresh] = [new Uint8Array(32).fill(1), new Uint8Array(32).fill(2)];
+    const closed = async (...nodes: Uint8Array[][]) => {
+      for (const poolKeys of nodes) await resealSecrets(ports.own, poolKeys);
+      return [await keysOfOldSecrets(ports.own, [old]), await keysOfOldSecrets(ports.own, [fresh])];
+    };
+    assert.deepEqual(await closed([fresh]), [[], ["app"]]);
+    assert.deepEqual(await closed([fresh, old], [old]), [[], []]);
+    assert.deepEqual(await closed([fresh], [fresh, old]), [["app"], []]);
+    state.poolKeys = [fresh];
     assert.equal(await lists("media"), "none");
     await api("DELETE /api/access/app");
     assert.equal(await lists("media"), "InvalidAccessKeyId");

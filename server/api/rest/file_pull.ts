@@ -143,10 +143,24 @@ export async function sendFile(
     ...(range.kind === "part" ? { "content-range": `bytes ${start}-${end - 1}/${info.size}` } : {}),
   };
   const status = range.kind === "part" ? 206 : 200;
+  return await sectionResponse(file, { request, start, end, status, headers });
+}
+
+/** Answers with the bytes [start, end) of a file. `headers` have their length. */
+export async function sectionResponse(
+  file: SentFile,
+  { request, start, end, status, headers }: {
+    readonly request: Pick<Request, "method" | "signal">;
+    readonly start: number;
+    readonly end: number;
+    readonly status: number;
+    readonly headers: Readonly<Record<string, string>>;
+  },
+): Promise<Response> {
   if (request.method === "HEAD" || end === start) return new Response(null, { status, headers });
   await file.load(request.signal);
   const pieces = file.read({ start, end }, request.signal);
-  return info.size <= wholeBytesMax
+  return file.info.size <= wholeBytesMax
     ? bytesResponse(joined(await Array.fromAsync(pieces)), { status, headers })
     : new Response(streamOf(pieces), { status, headers });
 }

@@ -2,8 +2,7 @@
 
 import { type FileInfo, type OpenFile, requireCurrent } from "../../engine/files/pool.ts";
 import { chooseRange } from "../http/ranges.ts";
-import { streamOf } from "../http/responses.ts";
-import { staleHeader } from "../rest/file_pull.ts";
+import { sectionResponse, staleHeader } from "../rest/file_pull.ts";
 import { objectHeaders } from "./object_headers.ts";
 import { partsOf, sumAnswer, sumOf } from "./object_sums.ts";
 import { lockHeaders, openVersion, versionHeader, versionPlaceOf } from "./object_versions.ts";
@@ -63,9 +62,7 @@ async function getObject(request: S3Request, ports: S3Ports): Promise<Response> 
   Object.assign(headers, section.headers, { "content-length": String(end - start) });
   if (isPartial) headers["content-range"] = `bytes ${start}-${end - 1}/${info.size}`;
   const status = isPartial ? 206 : 200;
-  if (request.method === "HEAD" || start === end) return new Response(null, { status, headers });
-  await file.load(request.signal);
-  return new Response(streamOf(file.read({ start, end }, request.signal)), { status, headers });
+  return await sectionResponse(file, { request, start, end, status, headers });
 }
 
 function rangeOf(request: S3Request, info: FileInfo): Section {

@@ -2,8 +2,8 @@
 // allowed, and turns every failure into an error of S3. Only a signature or the bucket's policy
 // gives a right: cookies and tokens count for nothing here.
 
-import { randomBytes } from "node:crypto";
 import { SkyringError } from "../../../shared/base/errors.ts";
+import { RecentMap } from "../../../shared/base/recent_map.ts";
 import type { BucketSettings } from "../../../shared/buckets/bucket_settings.ts";
 import { isBucketName } from "../../../shared/names/bucket_name.ts";
 import type { KeyPorts } from "../../engine/buckets/made_keys.ts";
@@ -25,7 +25,7 @@ import { asS3Error, errorAnswer } from "./s3_answers.ts";
 import { S3Error } from "./s3_error.ts";
 import { type Place, placeOf, withQueryHeaders } from "./s3_place.ts";
 import type { S3Ports, UncheckedRequest } from "./s3_request.ts";
-import { headerOf, queryOf } from "./signature.ts";
+import { headerOf, queryOf, type SigningKeys } from "./signature.ts";
 import { signerOf } from "./signer.ts";
 import { answerSite } from "./website.ts";
 
@@ -35,13 +35,20 @@ export interface S3FaceOptions extends KeyPorts, Omit<S3Ports, "held"> {
   readonly isInStep: () => boolean;
 }
 
-type FacePorts = S3FaceOptions & S3Ports;
+type FacePorts = S3FaceOptions & S3Ports & { readonly signingKeys: SigningKeys };
+
+/** The scopes and secrets of about a thousand clients. */
+const signingCharactersMax = 100_000;
 
 /** The face over a pool. */
 export function createS3Face(options: S3FaceOptions): S3Handler {
-  const ports: FacePorts = { ...options, held: { bytes: 0 } };
+  const ports: FacePorts = {
+    ...options,
+    held: { bytes: 0 },
+    signingKeys: new RecentMap(signingCharactersMax),
+  };
   return async (request) => {
-    const requestId = randomBytes(8).toString("hex");
+    const requestId = crypto.randomUUID();
     const resource = request.target.split("?", 1)[0] ?? "";
     let settings: BucketSettings = {};
     let response: Response;

@@ -8,6 +8,7 @@
 
 import { Buffer } from "node:buffer";
 import { createHash, createHmac } from "node:crypto";
+import type { RecentMap } from "../../../shared/base/recent_map.ts";
 import { isSame } from "../http/token_seal.ts";
 import { S3Error } from "./s3_error.ts";
 
@@ -42,14 +43,21 @@ export interface Seal {
   readonly signature: string;
 }
 
+/** Signing keys by their scope and secret. A client keeps its own for a day. */
+export type SigningKeys = RecentMap<string, Uint8Array>;
+
 const algorithm = "AWS4-HMAC-SHA256";
 const skewMsMax = 15 * 60_000;
 const expiresMax = 604_800;
 
 /** All values of a header, joined as they are signed. @throws never */
 export function headerOf({ headers }: WireRequest, name: string): string | undefined {
-  const values = headers.filter(([held]) => held === name).map(([, value]) => value);
-  return values.length === 0 ? undefined : values.map(trimmed).join(",");
+  let all: string | undefined;
+  for (const pair of headers) {
+    if (pair[0] !== name) continue;
+    all = all === undefined ? trimmed(pair[1]) : `${all},${trimmed(pair[1])}`;
+  }
+  return all;
 }
 
 /** A header's value without blanks around it. trim() would also cut the last byte of `à`. */
@@ -59,10 +67,16 @@ export function trimmed(value: string): string {
 
 /** Names and values of a query, decoded, in the order in which they came. @throws never */
 export function queryOf(target: string): readonly (readonly [string, string])[] {
-  const text = /\?([^]*)$/.exec(target)?.[1] ?? "";
-  return text.split("&").filter((pair) => pair !== "").map((pair) => {
-    const [name = "", ...value] = pair.split("=");
-    return [decoded(name), decoded(value.join("="))] as const;
+  return pairsOf(target).map(([name, value]) => [decoded(name), decoded(value)]);
+}
+
+/** The same, still percent-encoded. */
+function pairsOf(target: string): (readonly [string, string])[] {
+  const start = target.indexOf("?");
+  if (start === -1) return [];
+  return target.slice(start + 1).split("&").filter((pair) => pair !== "").map((pair) => {
+    const [name = "", ...value] = pair.replaceAll("+", " ").split("=");
+    return [name, value.join("=")];
   });
 }
 
@@ -160,24 +174,34 @@ export function checkTime({ date, scope, expires }: Claim, now: number): void {
  */
 export function checkSignature(
   request: WireRequest,
-  { claim, secrets }: { readonly claim: Claim; readonly secrets: readonly string[] },
+  { claim, secrets, known }: {
+    readonly claim: Claim;
+    readonly secrets: readonly string[];
+    readonly known?: SigningKeys;
+  },
 ): Seal {
   const { date, scope, signature } = claim;
   checkSigned(request, claim);
-  const path = request.target.split("?", 1)[0] ?? "/";
-  const forms = [path.split("/").map(recoded).join("/"), path];
-  const canonical = forms.map((form) => canonicalRequest(request, { claim, path: form }));
-  const texts = canonical.map((text) => [algorithm, date, scope, sha256(text)].join("\n"));
-  for (const secret of secrets) {
-    const key = signingKey(secret, scope);
-    if (texts.some((text) => isSame(signature, sign(key, text)))) {
+  const sent = request.target.split("?", 1)[0] ?? "/";
+  let told: Record<string, string> | undefined;
+  for (const path of new Set([sent.split("/").map(recoded).join("/"), sent])) {
+    const canonical = canonicalRequest(request, { claim, path });
+    const text = [algorithm, date, scope, sha256(canonical)].join("\n");
+    for (const secret of secrets) {
+      const name = `${scope}\n${secret}`;
+      const kept = known?.get(name);
+      const key = kept ?? signingKey(secret, scope);
+      if (!isSame(signature, sign(key, text))) continue;
+      // Only now, so that a stranger cannot push the keys of others out.
+      if (kept === undefined) known?.set(name, key, name.length);
       return { key, date, scope, signature };
     }
+    told ??= { StringToSign: text, CanonicalRequest: canonical };
   }
   throw new S3Error(
     "SignatureDoesNotMatch",
     "The signature is not the one that this request has with the secret of its key",
-    { StringToSign: texts[0] ?? "", CanonicalRequest: canonical[0] ?? "" },
+    told,
   );
 }
 
@@ -194,11 +218,10 @@ function canonicalRequest(
   request: WireRequest,
   { claim, path }: { readonly claim: Claim; readonly path: string },
 ): string {
-  const text = /\?([^]*)$/.exec(request.target)?.[1] ?? "";
-  const query = text.split("&").filter((pair) => pair !== "").map((pair) => {
-    const [name = "", ...value] = pair.replaceAll("+", " ").split("=");
-    return [recoded(name), recoded(value.join("="))] as const;
-  }).filter(([name]) => name !== "X-Amz-Signature")
+  const query = pairsOf(request.target).map(([name, value]) =>
+    [recoded(name), recoded(value)] as const
+  )
+    .filter(([name]) => name !== "X-Amz-Signature")
     .sort(([one, left], [other, right]) => order(one, other) || order(left, right))
     .map((pair) => pair.join("=")).join("&");
   const headers = claim.signed.map((name) =>
@@ -223,7 +246,7 @@ const bytesOf = (text: string) =>
 
 /** A part of a query as text. Bytes that are no UTF-8 become U+FFFD. */
 function decoded(text: string): string {
-  return Buffer.from(bytesOf(text.replaceAll("+", " ")), "latin1").toString("utf8");
+  return Buffer.from(bytesOf(text), "latin1").toString("utf8");
 }
 
 /** The key that a secret has for a scope. */

@@ -5,13 +5,23 @@ import type { RawRequest } from "../http/raw_request.ts";
 import { S3Error } from "./s3_error.ts";
 import type { Place } from "./s3_place.ts";
 import type { Signer } from "./s3_request.ts";
-import { checkSignature, checkTime, headerOf, queryOf, readClaim } from "./signature.ts";
+import {
+  checkSignature,
+  checkTime,
+  headerOf,
+  queryOf,
+  readClaim,
+  type SigningKeys,
+} from "./signature.ts";
 import { checkOldUrl } from "./signature_v2.ts";
 
 /** The verified signer of a request. @throws {S3Error} when the signature is not right */
 export async function signerOf(
   request: RawRequest,
-  { place, ports }: { readonly place: Place; readonly ports: KeyPorts },
+  { place, ports }: {
+    readonly place: Place;
+    readonly ports: KeyPorts & { readonly signingKeys: SigningKeys };
+  },
 ): Promise<Signer> {
   const oldId = new Map(queryOf(request.target)).get("AWSAccessKeyId");
   if (oldId !== undefined && headerOf(request, "authorization") === undefined) {
@@ -23,7 +33,11 @@ export async function signerOf(
   const claim = readClaim(request);
   const { rights, secrets } = await requireKey(ports, claim.id);
   checkTime(claim, ports.now());
-  return { rights, claim, seal: checkSignature(request, { claim, secrets }) };
+  return {
+    rights,
+    claim,
+    seal: checkSignature(request, { claim, secrets, known: ports.signingKeys }),
+  };
 }
 
 /** The key with an id. @throws {S3Error} InvalidAccessKeyId */

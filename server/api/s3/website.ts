@@ -16,15 +16,15 @@ export async function answerSite(request: UncheckedRequest, ports: S3Ports): Pro
   const page = (asked: Partial<UncheckedRequest>) => pageOf({ ...request, ...asked }, ports);
   const isFolder = key === "" || key.endsWith("/");
   const found = await page({ key: isFolder ? key + website.index : key });
-  if (found instanceof Response) return found;
+  if (!(found instanceof S3Error)) return found;
   const index = { key: `${key}/${website.index}`, method: "HEAD", headers: [] };
-  if (!isFolder && await page(index) instanceof Response) {
+  if (!isFolder && !(await page(index) instanceof S3Error)) {
     const path = key.split("/").map(encodeURIComponent).join("/");
     return emptyAnswer(302, { location: `/${path}/${/\?.*/.exec(target)?.[0] ?? ""}` });
   }
-  const instead = website.error && await page({ key: website.error, headers: [] });
-  if (!(instead instanceof Response)) throw found;
-  return new Response(instead.body, { status: found.status, headers: instead.headers });
+  const instead = website.error ? await page({ key: website.error, headers: [] }) : found;
+  if (instead instanceof S3Error) throw found;
+  return new Response(instead.body, { status: found.status, headers: [...instead.headers] });
 }
 
 /** An object as a page, or why there is none. */

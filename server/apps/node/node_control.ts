@@ -186,6 +186,7 @@ function workOnBuckets(options: NodeControlOptions): void {
     now: Date.now,
     poolKeys: () => network.accessKeys(),
     wanted: config.buckets,
+    report: network.report,
     isWritable: () => network.consensus.status().member && sync.synced,
     isOnDuty: () => isOnDuty(options) && sync.synced,
   });

@@ -82,7 +82,10 @@ export async function makeEngines(options: EngineParts): Promise<NodeEngines> {
     now: Date.now,
     timings: options.timings,
   };
-  const own: OwnRecords = new OwnRecords(createPool({ ...files, isOwn: true }), named.spread);
+  const own: OwnRecords = new OwnRecords(createPool({ ...files, isOwn: true }), {
+    spread: named.spread,
+    useFeature,
+  });
   const channel = network.host.channel("sets", setChannelLimits);
   const members = () => network.netmap.roster()?.members.length ?? 0;
   return {

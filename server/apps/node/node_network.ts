@@ -31,7 +31,11 @@ import { asS3Error, errorAnswer } from "../../api/s3/s3_answers.ts";
 import { createHttpServer, type HttpServer } from "../../api/http/server.ts";
 import type { Log } from "../../platform/work/log.ts";
 import { urlAddress } from "../../platform/net/address.ts";
-import { accessKeysOf, deriveGroupKeys, shareKeyOf } from "../../platform/net/group_keys.ts";
+import {
+  deriveGroupKeys,
+  rememberedAccessKeys,
+  shareKeyOf,
+} from "../../platform/net/group_keys.ts";
 import { createHost, type Host } from "../../platform/net/host.ts";
 import { swimChannelLimits, SwimDriver } from "../../engine/membership/swim_driver.ts";
 import type { NodeDisk } from "./node_disk.ts";
@@ -129,7 +133,7 @@ export async function makeNetwork(options: NodeNetworkOptions): Promise<NodeNetw
     throw new SkyringError("not_ready", "Cannot use the pool's keys: the node has not joined yet");
   };
   const shareKey = () => shareKeyOf(keys, lineage());
-  const accessKeys = () => accessKeysOf(keys, lineage());
+  const accessKeys = rememberedAccessKeys(keys, lineage);
   const features = new Features({
     consensus,
     members: netmap.snapshot,

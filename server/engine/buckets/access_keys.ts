@@ -5,10 +5,14 @@
 //   secret = base64url of HMAC-SHA256(pool key, "skyring s3 key\n" id)
 
 import { createHmac, randomInt } from "node:crypto";
+import { RecentMap } from "../../../shared/base/recent_map.ts";
 import { madeIdForm } from "../../../shared/buckets/key_forms.ts";
 
 const saltCharacters = "0123456789abcdefghijklmnopqrstuvwxyz";
 const saltLength = 8;
+/** Secrets that stay in memory for each of the pool's keys. */
+const rememberedMax = 1_000;
+const secretsByPoolKey = new WeakMap<Uint8Array, RecentMap<string, string>>();
 
 export interface AccessRights {
   /** undefined: all buckets. */
@@ -51,7 +55,21 @@ export function rightsOf(id: string): AccessRights | undefined {
 
 /** The secret of an id under one of the pool's keys. @throws never */
 export function secretOf(id: string, poolKey: Uint8Array): string {
-  return createHmac("sha256", poolKey).update(`skyring s3 key\n${id}`).digest("base64url");
+  const make = () =>
+    createHmac("sha256", poolKey).update(`skyring s3 key\n${id}`).digest("base64url");
+  return rememberedSecret(poolKey, { from: id, make });
+}
+
+/** A secret that follows from a key of the pool and a text alone. Every request needs one. */
+export function rememberedSecret(
+  poolKey: Uint8Array,
+  { from, make }: { readonly from: string; readonly make: () => string },
+): string {
+  const known = secretsByPoolKey.get(poolKey) ?? new RecentMap(rememberedMax);
+  secretsByPoolKey.set(poolKey, known);
+  let secret = known.get(from);
+  if (secret === undefined) known.set(from, secret = make());
+  return secret;
 }
 
 /** Whether a key is for a bucket. */

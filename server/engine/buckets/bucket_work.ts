@@ -1,17 +1,25 @@
-// The loops of buckets. Each node creates the buckets that its settings name. One member applies
-// the lifecycle rules, and keeps the secrets of chosen keys sealed with the pool's present keys.
+// The loops of buckets. Each node creates the buckets that its settings name, and keeps the secrets
+// of chosen keys sealed with the pool's present keys. One member applies the lifecycle rules.
 
+import { isRefusal } from "../../../shared/base/errors.ts";
 import { bucketRecords } from "../../../shared/buckets/bucket_settings.ts";
 import { policyOf, publicLevels } from "../../../shared/buckets/policy.ts";
+import {
+  type NodeReport,
+  reportedKeyCharactersMax,
+  reportedKeysMax,
+} from "../../../shared/membership/node_report.ts";
 import { formatCount } from "../../../shared/base/units.ts";
 import type { StepReport, Workers } from "../../platform/work/workers.ts";
 import { hasBucket, makeBucket } from "./buckets.ts";
-import { resealSecrets } from "./chosen_keys.ts";
+import { keysOfOldSecrets, resealSecrets } from "./chosen_keys.ts";
 import { expireIn, type ExpiryPorts } from "./expiry.ts";
 
 export interface BucketWorkOptions extends ExpiryPorts {
   readonly workers: Pick<Workers, "start">;
   readonly poolKeys: () => readonly Uint8Array[];
+  /** Takes the fields of this node's report that come from here. */
+  readonly report: { add(fields: () => NodeReport): void };
   readonly isWritable: () => boolean;
   /** Whether this node does the work of the pool, and not another member. */
   readonly isOnDuty: () => boolean;
@@ -28,6 +36,7 @@ const createMs = 200;
 /** Starts the loops. */
 export function startBucketWork(options: BucketWorkOptions): void {
   options.workers.start({ name: "expiry", everyMs: lookMs, step: createExpiry(options) });
+  options.workers.start({ name: "access keys", everyMs: lookMs, step: createSealing(options) });
   if (options.wanted.length === 0) return;
   options.workers.start({ name: "buckets", everyMs: createMs, step: createWanted(options) });
 }
@@ -38,7 +47,6 @@ function createExpiry(options: BucketWorkOptions): (signal: AbortSignal) => Prom
   let ended = 0;
   return async (signal) => {
     if (!options.isOnDuty()) return { more: false, progress: "another member does this" };
-    await resealSecrets(own, options.poolKeys());
     const failures: unknown[] = [];
     for await (const { id: bucket, value: { lifecycle, trashDays } } of own.all(bucketRecords)) {
       if (lifecycle === undefined && trashDays === undefined) continue;
@@ -54,6 +62,25 @@ function createExpiry(options: BucketWorkOptions): (signal: AbortSignal) => Prom
     }
     if (failures.length > 0) throw failures[0];
     return { more: false, progress: `${formatCount(ended, "file")} expired since the start` };
+  };
+}
+
+function createSealing(options: BucketWorkOptions): () => Promise<StepReport> {
+  const { own, poolKeys } = options;
+  let old: readonly string[] = [];
+  options.report.add(() => {
+    const ids = old.slice(0, reportedKeysMax).map((id) => id.slice(0, reportedKeyCharactersMax));
+    return { keysOfOldSecret: old.length === 0 ? undefined : { count: old.length, ids } };
+  });
+  return async () => {
+    if (!options.isWritable()) return { more: false, progress: "waits until the pool can write" };
+    try {
+      await resealSecrets(own, poolKeys());
+    } catch (error) {
+      if (!isRefusal(error)) throw error; // The next step tries again.
+    }
+    old = await keysOfOldSecrets(own, poolKeys());
+    return { more: false, progress: `${formatCount(old.length, "key")} sealed with an old secret` };
   };
 }
 

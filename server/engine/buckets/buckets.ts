@@ -42,9 +42,11 @@ export async function hasBucket(
   { pool, own }: BucketPorts,
   { bucket, isSure = false }: { readonly bucket: string; readonly isSure?: boolean },
 ): Promise<boolean> {
-  const first = await firstIn(pool, { bucket, fresh: false });
+  if (!isBucketName(bucket)) return false;
+  // Every upload asks. The mark is in memory, and a list is a query of the database.
+  const first = await pool.peek(`${bucket}/`) ?? await firstIn(pool, { bucket, fresh: false });
   if (first !== undefined && (!isSure || await openIfThere(first.name, pool))) return true;
-  if (isBucketName(bucket) && await own.peek(bucketRecords, bucket) !== undefined) return true;
+  if (await own.peek(bucketRecords, bucket) !== undefined) return true;
   // Another node may have created it just now.
   return await firstIn(pool, { bucket, fresh: true }) !== undefined;
 }
@@ -81,7 +83,6 @@ async function firstIn(
   pool: Pool,
   { bucket, fresh }: { readonly bucket: string; readonly fresh: boolean },
 ): Promise<FileInfo | undefined> {
-  if (!isBucketName(bucket)) return undefined;
   const { items: [first], stale } = await pool.entries({ prefix: `${bucket}/`, limit: 1, fresh });
   if (first === undefined && stale) {
     throw new SkyringError("no_quorum", "Cannot tell whether this bucket exists: ask again");

@@ -8,7 +8,7 @@ import { managedNonce } from "@noble/ciphers/utils.js";
 import * as v from "valibot";
 import { ownFolders } from "../../../shared/names/own_names.ts";
 import type { OwnRecords } from "../own/own_records.ts";
-import type { AccessKey } from "./access_keys.ts";
+import { type AccessKey, rememberedSecret } from "./access_keys.ts";
 
 const shape = v.object({
   buckets: v.optional(v.array(v.string())),
@@ -36,36 +36,59 @@ export function openSecret(
   poolKeys: readonly Uint8Array[],
 ): string | undefined {
   for (const poolKey of poolKeys) {
-    const [, text] = sealed.find((one) => one.startsWith(`${markOf(poolKey)}.`))?.split(".") ?? [];
-    if (text === undefined) continue;
-    return Buffer.from(cipherOf(id, poolKey).decrypt(Buffer.from(text, "base64url"))).toString();
+    const make = () => {
+      const [, text] = sealed.find((one) => one.startsWith(`${markOf(poolKey)}.`))?.split(".") ??
+        [];
+      if (text === undefined) return "";
+      return Buffer.from(cipherOf(id, poolKey).decrypt(Buffer.from(text, "base64url"))).toString();
+    };
+    const secret = rememberedSecret(poolKey, { from: `${id} ${sealed}`, make });
+    if (secret !== "") return secret;
   }
   return undefined;
 }
 
-/** Whether a secret is sealed with exactly these keys. */
-export function isSealedWith(sealed: readonly string[], poolKeys: readonly Uint8Array[]): boolean {
-  return sealed.map((one) => one.split(".")[0]).join() === poolKeys.map(markOf).join();
-}
-
-/** Seals all secrets with the pool's present keys, so that they outlive a change of its secret. */
+/**
+ * Seals all secrets with the pool's present keys, so that they outlive a change of its secret.
+ * Every node does so. One that has not got the new secret yet leaves the seals of the others alone.
+ */
 export async function resealSecrets(
   own: OwnRecords,
   poolKeys: readonly Uint8Array[],
 ): Promise<void> {
+  const marks = poolKeys.map(markOf);
+  const secretIfDue = (id: string, sealed: readonly string[]) => {
+    const has = marksIn(sealed);
+    const at = has.indexOf(marks[0] ?? "");
+    const isDue = at === -1 || (at === 0 && has.some((mark) => !marks.includes(mark)));
+    return isDue ? openSecret({ id, sealed }, poolKeys) : undefined;
+  };
   for await (const { id, value } of own.all(chosenKeys)) {
-    if (isSealedWith(value.sealed, poolKeys)) continue;
-    if (openSecret({ id, ...value }, poolKeys) === undefined) continue;
+    if (secretIfDue(id, value.sealed) === undefined) continue;
     await own.changeIfThere(chosenKeys, {
       id,
       edit(key) {
-        const secret = openSecret({ id, ...key }, poolKeys);
+        const secret = secretIfDue(id, key.sealed);
         return secret === undefined
           ? key
           : { ...key, sealed: sealSecret({ id, secret }, poolKeys) };
       },
     });
   }
+}
+
+/** The ids of the keys that the newest of the pool's keys does not open. */
+export async function keysOfOldSecrets(
+  own: OwnRecords,
+  [newest]: readonly Uint8Array[],
+): Promise<string[]> {
+  const mark = newest === undefined ? "" : markOf(newest);
+  const all = await Array.fromAsync(own.all(chosenKeys));
+  return all.filter(({ value }) => !marksIn(value.sealed).includes(mark)).map(({ id }) => id);
+}
+
+function marksIn(sealed: readonly string[]): string[] {
+  return sealed.map((one) => one.split(".")[0] ?? "");
 }
 
 function derived(poolKey: Uint8Array, purpose: string): Buffer {

@@ -10,7 +10,7 @@ import { findNames, listedNames, namesInTurn } from "../names/name_search.ts";
 import { type CopyCounts, createCopyCounts } from "./copy_counts.ts";
 import { infoOf, knownOf, ownersUsable } from "./file_info.ts";
 import { isImpliedRecord } from "./folder_marks.ts";
-import type { ChangePorts, EntryPage, EntryQuery, FilePage, Pool } from "./pool.ts";
+import type { ChangePorts, EntryPage, EntryQuery, FilePage, KnownFile, Pool } from "./pool.ts";
 
 export interface FileListsPorts
   extends PullPorts, FreshPagePorts, Pick<ChangePorts, "assertReadable"> {
@@ -24,7 +24,9 @@ type ListQuery = Parameters<Pool["list"]>[0];
 const noCopies = { least: 0, zones: 0 };
 
 /** The lists of a pool. @throws as Pool */
-export function createFileLists(ports: FileListsPorts): Pick<Pool, "list" | "find" | "entries"> {
+export function createFileLists(
+  ports: FileListsPorts,
+): Pick<Pool, "list" | "find" | "peek" | "entries"> {
   const copyCounts = createCopyCounts(ports);
   return {
     async list(query) {
@@ -38,12 +40,12 @@ export function createFileLists(ports: FileListsPorts): Pick<Pool, "list" | "fin
     async find(names) {
       await ports.assertReadable();
       const stale = !await ports.freshCatalog();
-      const items = served(ports, names).flatMap((name) => {
-        const value = ports.catalog.get(fileKey(name))?.value;
-        const file = value && decodeFileRecord(value.body);
-        return file === undefined ? [] : [knownOf(name, { file, value })];
-      });
-      return { items, stale };
+      return { items: knownFiles(ports, names), stale };
+    },
+
+    async peek(name) {
+      await ports.assertReadable();
+      return knownFiles(ports, [name])[0];
     },
 
     async entries(query) {
@@ -53,6 +55,14 @@ export function createFileLists(ports: FileListsPorts): Pick<Pool, "list" | "fin
       return await freshPage(ports, scope, () => entriesOf(ports, query));
     },
   };
+}
+
+function knownFiles(ports: FileListsPorts, names: readonly string[]): KnownFile[] {
+  return served(ports, names).flatMap((name) => {
+    const value = ports.catalog.get(fileKey(name))?.value;
+    const file = value && decodeFileRecord(value.body);
+    return file === undefined ? [] : [knownOf(name, { file, value })];
+  });
 }
 
 async function filesOf(

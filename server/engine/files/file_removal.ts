@@ -7,7 +7,12 @@ import { hasVersions, type Value } from "../../../shared/consensus/value.ts";
 import { bucketOf } from "../../../shared/names/bucket_name.ts";
 import { historyOf, recordOfHistory } from "../../../shared/names/file_edit.ts";
 import { asEarlier, below, idOf } from "../../../shared/names/file_history.ts";
-import { decodeFileRecord, fileKey, type FileRecord, versionsIn } from "../../../shared/names/file_record.ts";
+import {
+  decodeFileRecord,
+  fileKey,
+  type FileRecord,
+  versionsIn,
+} from "../../../shared/names/file_record.ts";
 import { contentsIn, joined, versionsAfter } from "../../../shared/names/file_versions.ts";
 import type { DeleteMarker } from "../../../shared/names/kept_list.ts";
 import type { Catalog } from "../names/catalog.ts";
@@ -35,7 +40,7 @@ const saveMsMax = 600_000;
 /** The part of the pool that deletes. */
 export function createFileRemoval(
   ports: RemovalPorts,
-  pool: Pick<Pool, "entries" | "push">,
+  pool: Pick<Pool, "peek" | "push">,
 ): Pick<Pool, "remove"> {
   const keepBucket = async (name: string, { stamp: [writtenAt] }: Value): Promise<void> => {
     const bucket = bucketOf(name);

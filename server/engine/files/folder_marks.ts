@@ -10,7 +10,7 @@ import { nothing } from "../../../shared/base/bytes.ts";
 import { hasCode } from "../../../shared/base/errors.ts";
 import { modeOf } from "../../../shared/names/file_attributes.ts";
 import { decodeFileRecord, type FileLabels } from "../../../shared/names/file_record.ts";
-import type { FileInfo, Pool } from "./pool.ts";
+import type { Pool } from "./pool.ts";
 
 /** The mode of marks. */
 export const folderMode = modeOf("folder", 0o755);
@@ -27,26 +27,17 @@ export function isImpliedRecord({ name, body }: { name: string; body: Uint8Array
   return name.endsWith("/") && isImplied(decodeFileRecord(body));
 }
 
-/** The mark of a folder, as this node knows it. @param name with its slash */
-export async function findMark(
-  name: string,
-  pool: Pick<Pool, "entries">,
-): Promise<FileInfo | undefined> {
-  const [first] = (await pool.entries({ prefix: name, limit: 1 })).items;
-  return first?.kind === "file" && first.info.name === name ? first.info : undefined;
-}
-
 /**
  * Writes a folder's mark if it has none, so that the folder stays when its last file goes.
  * @throws {SkyringError} as Pool.push()
  */
 export async function keepFolder(
   folder: string,
-  pool: Pick<Pool, "entries" | "push">,
+  pool: Pick<Pool, "peek" | "push">,
   { implied = false }: { readonly implied?: boolean } = {},
 ): Promise<void> {
   const name = `${folder}/`;
-  if (folder === "" || await findMark(name, pool) !== undefined) return;
+  if (folder === "" || await pool.peek(name) !== undefined) return;
   try {
     await pool.push(nothing(), {
       name,

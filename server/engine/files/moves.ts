@@ -17,7 +17,7 @@ import {
   ownNameRefused,
 } from "../../../shared/names/own_names.ts";
 import { forEachConcurrent } from "../../platform/work/semaphore.ts";
-import { findMark, isImplied, keepFolder } from "./folder_marks.ts";
+import { isImplied, keepFolder } from "./folder_marks.ts";
 import {
   type ChangeCaller,
   conditionHolds,
@@ -112,7 +112,7 @@ export async function removeAll(
       if (hasEnded(work)) return work.outcome;
     }
     // Only now: a bucket gets its mark when a file goes.
-    const mark = work.outcome.stayed.length === stayed ? await findMark(folder, pool) : undefined;
+    const mark = work.outcome.stayed.length === stayed ? await pool.peek(folder) : undefined;
     if (mark === undefined) continue;
     await changeEach(work, [mark], () => undefinedIf("not_found", remove(folder)));
   }

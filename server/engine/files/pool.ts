@@ -425,6 +425,8 @@ export interface Pool {
   find(
     names: readonly string[],
   ): Promise<{ readonly items: readonly KnownFile[]; readonly stale: boolean }>;
+  /** A file as this node's catalog has it now, mostly from memory. No other node is asked. */
+  peek(name: string): Promise<KnownFile | undefined>;
   /** The folders and files directly below a folder, which ends with a slash or is "". */
   level(folder: string): Promise<FolderLevel>;
   /** Lists records alone, as object stores do: no copy is counted. */

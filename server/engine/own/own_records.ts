@@ -2,20 +2,21 @@
 // Its value is JSON in a header of that file and not in its content. So each node has all values in
 // its catalog, a change is exact, and no value has a CID by which it could be fetched.
 //
-// Nodes that came before this store serve every header. A kind with secrets may therefore only be
-// written once the feature switch says that no such node is left.
+// Nodes that came before this store serve every header. So the first secret record switches the
+// feature `secrets` on, which keeps such nodes out of the pool.
 
 import * as v from "valibot";
 import { nothing, utf8Of } from "../../../shared/base/bytes.ts";
 import { hasCode, SkyringError, undefinedIf } from "../../../shared/base/errors.ts";
 import { allowed, checkOldName } from "../../../shared/base/name.ts";
+import { RecentMap } from "../../../shared/base/recent_map.ts";
 import { dateOf } from "../../../shared/names/file_attributes.ts";
-import type { ownFolders } from "../../../shared/names/own_names.ts";
+import { isSecretName, type ownFolders } from "../../../shared/names/own_names.ts";
 import {
   type EntryQuery,
-  type FileInfo,
   filePages,
   type HeaderEdit,
+  type KnownFile,
   openIfThere,
   type Pool,
   requireCurrent,
@@ -24,6 +25,8 @@ import {
 const valueHeader = "skyring-value";
 /** Every catalog has every value. */
 const valueBytesMax = 64 * 1024;
+/** The JSON of the values that are kept parsed, since each request peeks at some. */
+const parsedCharactersMax = 2 ** 20;
 
 type Fields = Readonly<Record<string, unknown>>;
 
@@ -49,20 +52,28 @@ export interface OwnPage<Value> {
   readonly stale: boolean;
 }
 
+/** What the store needs of a node that is part of a pool. */
+export interface OwnPorts {
+  /** Gives the record of a name to the catalogs of the other members. */
+  readonly spread?: (name: string) => Promise<void>;
+  readonly useFeature?: (name: string, signal: AbortSignal) => Promise<void>;
+}
+
 /** All methods throw as those of Pool, and `corrupt` when a value does not have its shape. */
 export class OwnRecords {
   /** The same records as files, for those that have content: parts of uploads, lists of links. */
   readonly files: Pool;
 
-  readonly #spread: ((name: string) => Promise<void>) | undefined;
+  readonly #ports: OwnPorts;
+  readonly #parsed = new RecentMap<
+    string,
+    { readonly json: string; readonly shape: unknown; readonly value: Fields }
+  >(parsedCharactersMax);
 
-  /**
-   * @param files a pool that reaches the own folder
-   * @param spread gives the record of a name to the catalogs of the other members
-   */
-  constructor(files: Pool, spread?: (name: string) => Promise<void>) {
+  /** @param files a pool that reaches the own folder */
+  constructor(files: Pool, ports: OwnPorts = {}) {
     this.files = files;
-    this.#spread = spread;
+    this.#ports = ports;
   }
 
   /** The present record, read through a quorum. */
@@ -75,15 +86,23 @@ export class OwnRecords {
     return info && recordOf(kind, info);
   }
 
-  /** The record as this node knows it. That needs no quorum, and may be a moment late. */
+  /**
+   * The record as this node knows it. That needs no quorum, and may be a moment late. Its value is
+   * the same object until it changes, so nobody may edit it.
+   */
   async peek<Value extends Fields>(
     kind: OwnKind<Value>,
     id: string,
   ): Promise<OwnRecord<Value> | undefined> {
-    const name = kind.folder + id;
-    const [first] = (await this.files.entries({ prefix: name, limit: 1 })).items;
-    const isThere = first?.kind === "file" && first.info.name === name;
-    return isThere ? recordOf(kind, first.info) : undefined;
+    const info = await this.files.peek(kind.folder + id);
+    if (info === undefined) return undefined;
+    const json = info.headers?.[valueHeader] ?? "";
+    let parsed = this.#parsed.get(info.name);
+    if (parsed?.json !== json || parsed.shape !== kind.shape) {
+      parsed = { json, shape: kind.shape, value: valueIn(kind, info).value };
+      this.#parsed.set(info.name, parsed, info.name.length + json.length);
+    }
+    return { id, value: parsed.value as Value, madeAt: dateOf(info) };
   }
 
   /** Records in the order of their ids. */
@@ -107,12 +126,14 @@ export class OwnRecords {
   /**
    * Makes or changes a record, so that no other change is lost. `edit` may run several times.
    * Fields that the shape does not know stay: a later release may have written them.
+   * @throws {SkyringError} conflict for a secret record, while a member is of an older release
    */
   async change<Value extends Fields>(
     kind: OwnKind<Value>,
     { id, edit }: { readonly id: string; readonly edit: (value: Value | undefined) => Value },
   ): Promise<void> {
     const name = allowed(checkOldName(kind.folder + id));
+    if (isSecretName(name)) await this.#ports.useFeature?.("secrets", new AbortController().signal);
     while (!await this.changeIfThere(kind, { id, edit })) {
       const headers = headersOf(edit(undefined));
       const made = { name, contentLength: 0, condition: { kind: "absent" } } as const;
@@ -158,18 +179,18 @@ export class OwnRecords {
   }
 
   async #changed({ folder, isUrgent }: Omit<OwnKind<Fields>, "shape">, id: string): Promise<void> {
-    if (isUrgent) await this.#spread?.(folder + id);
+    if (isUrgent) await this.#ports.spread?.(folder + id);
   }
 }
 
-function recordOf<Value extends Fields>(kind: OwnKind<Value>, info: FileInfo): OwnRecord<Value> {
+function recordOf<Value extends Fields>(kind: OwnKind<Value>, info: KnownFile): OwnRecord<Value> {
   const { value } = valueIn(kind, info);
   return { id: info.name.slice(kind.folder.length), value, madeAt: dateOf(info) };
 }
 
 function valueIn<Value extends Fields>(
   { shape }: OwnKind<Value>,
-  { name, headers }: Pick<FileInfo, "name" | "headers">,
+  { name, headers }: Pick<KnownFile, "name" | "headers">,
 ): { readonly stored: Fields; readonly value: Value } {
   const json = v.safeParse(v.pipe(v.string(), v.parseJson()), headers?.[valueHeader] ?? "{}");
   const read = v.safeParse(shape, json.output);

@@ -149,6 +149,7 @@ async function restore(
   }
   const now = Math.floor(ports.clock.now());
   if (key.kind === "file" && hasVersions(value.body)) await ports.useFeature("versions", signal);
+  if (key.kind === "file" && isSecretName(key.name)) await ports.useFeature("secrets", signal);
   const edit = (before: Value | undefined) => {
     const offered = offeredOver(value, before);
     if (offered === undefined || key.kind !== "file") return offered;

@@ -47,9 +47,22 @@ export function shareKeyOf(keys: GroupKeys, lineage: string): Uint8Array {
  * The keys from which the secrets of access keys are made, the newest first. So access keys outlive
  * the change of a secret, as long as the old one is given. @throws never
  */
-export function accessKeysOf(keys: GroupKeys, lineage: string): readonly Uint8Array[] {
+function accessKeysOf(keys: GroupKeys, lineage: string): readonly Uint8Array[] {
   const secrets = keys.proofs.length === 0 ? [lineage] : keys.proofs;
   return secrets.map((secret) => createHmac("sha256", secret).update("skyring access").digest());
+}
+
+/** accessKeysOf() for every request: it gives the same objects while the lineage stays. */
+export function rememberedAccessKeys(
+  keys: GroupKeys,
+  lineageOf: () => string,
+): () => readonly Uint8Array[] {
+  let last: { readonly lineage: string; readonly keys: readonly Uint8Array[] } | undefined;
+  return () => {
+    const lineage = lineageOf();
+    if (last?.lineage !== lineage) last = { lineage, keys: accessKeysOf(keys, lineage) };
+    return last.keys;
+  };
 }
 
 /** A key of 32 bytes that is expensive to guess, even for a weak secret. @throws never */

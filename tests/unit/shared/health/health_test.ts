@@ -156,6 +156,11 @@ const table: readonly (readonly [PoolFacts, string, string])[] = [
   ],
   [reports({ collectorWaits: { since: now, reason: "of x" } }), "collector_waits", "desk deletes"],
   [reports({ stoppedWorkers: ["repair"] }), "worker_stopped", "Background work on desk"],
+  [
+    reports({ keysOfOldSecret: { count: 1, ids: ["app"] } }),
+    "keys_old_secret",
+    "1 access key (app) works",
+  ],
   [reports({ notify: { target: "", posted: "", isFailing: true } }), "notify_failed", "desk"],
   [
     desk({ arriving: 9, report: { handoverStuck: { since: now - 120_000 } } }),

@@ -143,6 +143,7 @@ Deno.test("encodeProfile() keeps every fault of a node that has all faults at on
     metadataMax: 2 ** 40,
     collectorWaits: { since: time, reason: "r".repeat(160) },
     handoverStuck: { since: time },
+    keysOfOldSecret: { count: 1_000, ids: Array(3).fill("k".repeat(40)) },
     refused: others.map((node) => ({ node, version: "v".repeat(reportedVersionMax) })),
     unreached: others,
     links: { relayed: others, direct: others },

@@ -1,9 +1,11 @@
 // Parts of the engine that walk the whole catalog must not name a record with a secret.
 
 import assert from "node:assert/strict";
+import * as v from "valibot";
 import { recordKeyOf, registerKey } from "../../../../../shared/consensus/register_key.ts";
 import type { RecordKey } from "../../../../../shared/consensus/value.ts";
 import { ownFolders } from "../../../../../shared/names/own_names.ts";
+import { OwnRecords } from "../../../../../server/engine/own/own_records.ts";
 import { createPool } from "../../../../../server/engine/files/pool_service.ts";
 import { filesWith } from "../../../../../server/engine/replication/losses.ts";
 import { createPoolRecords } from "../../../../../server/engine/rescue/pool_records.ts";
@@ -36,4 +38,19 @@ Deno.test("neither the cursors of a backup nor the list of damaged files name a 
     const cids = new Set([(await own.stat("z")).cid]);
     const damaged = await filesWith({ ...ports, loadInner: unused }, { cids, withinMs: 60_000 });
     assert.deepEqual(damaged.files, [".a", "z"]);
+  }));
+
+Deno.test("OwnRecords stores no secret before the feature is on, and peek() follows a change", () =>
+  withPoolPorts(Date.now, async (ports) => {
+    const useFeature = (name: string) => Promise.reject(new Error(`cannot switch on ${name}`));
+    const own = new OwnRecords(createPool({ ...ports, isOwn: true }), { useFeature });
+    const shape = v.object({ count: v.number() });
+    const secret = { folder: ownFolders.secret, shape };
+    await assert.rejects(own.change(secret, { id: "a", edit: () => ({ count: 1 }) }), /on secrets/);
+    assert.equal(await own.peek(secret, "a"), undefined);
+    const plain = { folder: ownFolders.records, shape };
+    for (const count of [1, 2]) {
+      await own.change(plain, { id: "a", edit: () => ({ count }) });
+      assert.deepEqual((await own.peek(plain, "a"))?.value, { count });
+    }
   }));
