@@ -21,12 +21,14 @@ const entries = [
   "server/apps/example/main.ts",
   "server/platform/disk/database_worker.ts",
   "server/platform/disk/direct_worker.ts",
+  "server/engine/thumbnails/thumbnail_worker.ts",
   "server/apps/cli/leaf_worker.ts",
 ];
 /** Files that the program opens, and the commands that it advises. */
 const changes = [
   [/"\.\/database_worker\.ts"/g, '"./platform/disk/database_worker.js"'],
   [/"\.\/direct_worker\.ts"/g, '"./platform/disk/direct_worker.js"'],
+  [/"\.\/thumbnail_worker\.ts"/g, '"./engine/thumbnails/thumbnail_worker.js"'],
   [/"\.\/leaf_worker\.ts"/g, '"./leaf_worker.js"'],
   [/"\.\.\/\.\.\/\.\.\/built\/tab_bundle\.json"/g, '"./tab_bundle.json"'],
   [/deno task cli\b/g, "skyring"],

@@ -198,6 +198,7 @@ export function createFixture(
         node: null,
       }),
     heal: healLines,
+    thumbnails: { of: () => Promise.resolve(undefined) },
     fingers: () => Promise.resolve(null),
     fileCount: () => 0,
     metrics: () => [],

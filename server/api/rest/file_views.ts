@@ -57,7 +57,10 @@ export async function viewFile(
   if (view === "info") return infoResponse(await pool.stat(name), options.known);
   if (view === "versions") return await versionsResponse(name, pool);
   if (view !== "blocks") {
-    throw new SkyringError("bad_setting", "Cannot use view: expected info, versions or blocks");
+    throw new SkyringError(
+      "bad_setting",
+      "Cannot use view: expected info, versions, blocks or thumbnail",
+    );
   }
   const { limit, after } = pageOf(request.url);
   const start = after === undefined ? -1 : Number(after);

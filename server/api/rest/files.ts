@@ -16,6 +16,7 @@ import { urlOf } from "../http/plain_request.ts";
 import { callerOf, nameFromPath, readJson } from "../http/requests.ts";
 import { jsonResponse } from "../http/responses.ts";
 import type { Services } from "./services.ts";
+import { thumbnailResponse } from "./thumbnail.ts";
 
 /** The body of PATCH. */
 const patchBody = v.strictObject({
@@ -35,7 +36,7 @@ export const filePathSkip = 2;
 
 /** Adds the routes. */
 export function routeFiles(app: App, services: Services): void {
-  const { pool } = services;
+  const { pool, thumbnails } = services;
   const copiesKnown = createCopiesKnown(services);
   route(app, "GET /api/files", {
     summary: "Names",
@@ -70,9 +71,10 @@ export function routeFiles(app: App, services: Services): void {
   });
   // The framework routes HEAD to GET.
   route(app, "GET /api/files/*", {
-    summary: "A file's bytes, or with view its record, versions or block map",
+    summary: "A file's bytes, or with view its record, versions, block map or thumbnail",
     query: {
-      view: v.picklist(["info", "blocks", "versions"]),
+      view: v.picklist(["info", "blocks", "versions", "thumbnail"]),
+      v: text,
       version: text,
       "version-id": text,
       download: text,
@@ -85,6 +87,9 @@ export function routeFiles(app: App, services: Services): void {
       const request = context.req.raw;
       const name = nameFromPath(request.url, filePathSkip);
       const view = urlOf(request).searchParams.get("view");
+      if (view === "thumbnail") {
+        return pool.open(name).then((file) => thumbnailResponse(file, { request, thumbnails }));
+      }
       return view === null
         ? pullFile(name, { request, pool })
         : viewFile(name, { request, pool, view, known: copiesKnown() });

@@ -19,6 +19,7 @@ import type { AccessKey } from "../../engine/buckets/access_keys.ts";
 import type { OwnRecords } from "../../engine/own/own_records.ts";
 import type { Sets } from "../../engine/sets/sets.ts";
 import type { RareBlock } from "../../engine/tabs/rare_blocks.ts";
+import type { Thumbnails } from "../../engine/thumbnails/thumbnails.ts";
 import type { PeerInfo } from "../../platform/net/network.ts";
 import type { Log } from "../../platform/work/log.ts";
 import type { EventHub } from "./event_hub.ts";
@@ -124,6 +125,7 @@ export interface Services {
   readonly isOwnHost: (host: string) => boolean;
   readonly events: EventHub;
   readonly history: PoolHistory;
+  readonly thumbnails: Pick<Thumbnails, "of">;
   readonly status: () => StatusSnapshot;
   readonly nodes: () => readonly NodeSnapshot[];
   readonly ready: () => Ready;

@@ -4,6 +4,7 @@
 //   node_disk (database, blocks, identity) -> node_network (HTTP port, libp2p, liveness,
 //   consensus) -> node_engines (catalog, records, pool) -> node_faces (HTTP app)
 
+import { join } from "node:path";
 import { dhtReplication } from "../../../shared/base/connection_limits.ts";
 import { createPrng } from "../../../shared/base/prng.ts";
 import type { ConsensusStatus } from "../../../shared/consensus/consensus_port.ts";
@@ -36,6 +37,7 @@ import type { CommonParts } from "./engine_parts.ts";
 import { makeEngines } from "./node_engines.ts";
 import { makeControl } from "./node_control.ts";
 import { createTimings } from "./node_timings.ts";
+import { Thumbnails } from "../../engine/thumbnails/thumbnails.ts";
 import { inviteOf, makeApp, makeLine, makeS3Face, type NodeFacesOptions } from "./node_faces.ts";
 import { makeNetwork, type NodeNetworkOptions } from "./node_network.ts";
 import { makeHealth } from "./node_health.ts";
@@ -210,6 +212,7 @@ async function makeVisitorParts(shared: CommonParts) {
     events: createEventHub({ boot: shared.disk.identity.bootId, now: Date.now }),
     codes: new LoginCodes(() => performance.now()),
     history: new PoolHistory(),
+    thumbnails: new Thumbnails(join(shared.seat.lock.folder, "thumbnails")),
     ...await makeTokens(shared),
   };
 }
@@ -219,7 +222,7 @@ async function startParts(parts: NodeParts, stopping: (() => unknown)[]): Promis
   const { network, engines, workers, config, disk } = parts;
   const { http, host, swim, goodbyes, netmap, consensus } = network;
   connect(parts);
-  stopping.push(() => http.stop());
+  stopping.push(() => parts.thumbnails.stop(), () => http.stop());
   const port = await http.start();
   const isSecure = config.tlsCert !== undefined;
   const local = localUrl({ host: config.host, port, isSecure });

@@ -24,6 +24,7 @@ import { makeTabService } from "./node_tabs.ts";
 import { timingFamilies } from "./node_timings.ts";
 import { version } from "../../../shared/base/version.ts";
 import type { NodeTokens } from "./node_tokens.ts";
+import type { Thumbnails } from "../../engine/thumbnails/thumbnails.ts";
 import type { NodeView } from "./node_view.ts";
 import { isHttpHost } from "../../platform/net/http_address.ts";
 import { isLoopback } from "../../platform/net/loopback.ts";
@@ -36,6 +37,7 @@ export interface NodeFacesOptions extends CommonParts, NodeTokens {
   readonly health: NodeHealth;
   readonly events: EventHub;
   readonly history: PoolHistory;
+  readonly thumbnails: Thumbnails;
   readonly codes: LoginCodes;
   readonly http: () => string | null;
 }
@@ -54,6 +56,7 @@ export function makeApp(options: NodeFacesOptions): App {
     events,
     codes: options.codes,
     history: options.history,
+    thumbnails: options.thumbnails,
     now: Date.now,
     prove: createProver(() => [options.tokens.own, ...options.tokens.others]),
     changeToken: async (token) =>

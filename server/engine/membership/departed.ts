@@ -16,6 +16,7 @@ import { syncFolder } from "../../platform/work/system.ts";
 
 const markFile = "left";
 const emptied = [
+  "thumbnails",
   "skyring.db",
   "skyring.db-wal",
   "skyring.db-shm",
