@@ -11,6 +11,7 @@
   /** Whether the question if the node still answers is on its way. */
   let asking = false;
   let pending = 0;
+  let sentAt = 0;
 
   /** @param {string} selector */
   const all = (selector) => /** @type {HTMLElement[]} */ ([...document.querySelectorAll(selector)]);
@@ -82,6 +83,8 @@
     event.preventDefault();
     response.body?.cancel();
   });
+  // On a slow line, a poll may wait behind the bytes of an upload. The node is taking those.
+  document.addEventListener("skyring-sent", () => answeredAt = sentAt = Date.now());
   document.addEventListener("htmx:error", failed);
   document.addEventListener("htmx:after:swap", enliven);
 
@@ -93,7 +96,7 @@
   }
   function failed() {
     const cut = document.getElementById("cut");
-    if (cut === null) return;
+    if (cut === null || Date.now() - sentAt < 2_000) return;
     cut.hidden = false;
     document.body.classList.add("is-cut");
     showAge();

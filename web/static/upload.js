@@ -1,8 +1,7 @@
-// Uploads files and folders that the user drops on the page or chooses: two at a time, or eight if
-// they are small. Many of them share one line; of the others only those that run or need an answer
-// have their own. They stand in a window that stays on all pages (visit.js). It uses XMLHttpRequest,
-// because fetch does not tell how much was sent. An existing file is replaced only after the user
-// agrees.
+// Uploads files and folders that the user drops on the page or chooses, a few at a time. Many of
+// them share one line; of the others only those that run or need an answer have their own. They
+// stand in a window that stays on all pages (visit.js). It uses XMLHttpRequest, because fetch does
+// not tell how much was sent. An existing file is replaced only after the user agrees.
 
 (() => {
   /** The place of the present page, if it has one. */
@@ -11,10 +10,15 @@
   const list = document.getElementById("uploads");
   if (list === null) return;
   const smallBytes = 4e6;
-  const [atOnce, smallAtOnce] = [2, 8];
+  const [loaded] = /** @type {PerformanceNavigationTiming[]} */ (
+    performance.getEntriesByType("navigation")
+  );
+  // HTTP/1.1 has six connections. Events, thumbnails and polls each need one of them.
+  const [atOnce, smallAtOnce] = [2, /^h[23]/.test(loaded?.nextHopProtocol ?? "") ? 8 : 3];
   /** With more uploads than this, stored ones are not listed. */
   const listedMax = 8;
-  const filesMax = 10_000;
+  /** Further uploads that need an answer get it from the buttons for all. */
+  const askingMax = 50;
 
   /**
    * @typedef {object} Upload
@@ -24,11 +28,20 @@
    * @property {"waiting" | "sending" | "stored" | "taken" | "failed" | "cancelled"} state
    * @property {boolean} replace
    * @property {XMLHttpRequest} [request]
-   * @property {{ row: HTMLElement, title: HTMLElement, says: HTMLElement, bar: HTMLProgressElement, acts: HTMLElement }} shown
+   * @property {ReturnType<typeof row>} [line] made when it is first shown
    */
 
   /** @type {Upload[]} */
   const uploads = [];
+  /** Dropped folders that are being read. Cancel empties it. @type {Set<object>} */
+  const reading = new Set();
+  /** Paths that the browser could not read. @type {string[]} */
+  const unread = [];
+  /** No upload before this place is waiting. */
+  let firstWaiting = 0;
+  /** @type {Set<Upload>} */
+  const running = new Set();
+  let showing = 0;
   let startedAt = 0;
   /** Bytes that were sent before that. */
   let sentBefore = 0;
@@ -48,8 +61,7 @@
     area()?.classList.remove("is-over");
     if (area() === null || !event.dataTransfer?.types.includes("Files")) return;
     event.preventDefault();
-    const folder = folderHere();
-    gather(event.dataTransfer).then((chosen) => add(chosen, folder));
+    gather(event.dataTransfer, folderHere());
   });
   document.addEventListener("click", (event) => {
     const button = event.target instanceof Element ? event.target.closest("[data-pick]") : null;
@@ -65,60 +77,82 @@
     input.click();
   });
 
-  /** @param {DataTransfer} dropped @returns {Promise<{ file: File, path: string }[]>} */
-  async function gather(dropped) {
+  /** Uploads begin while a folder is read. @param {DataTransfer} dropped @param {string} folder */
+  async function gather(dropped, folder) {
     // The browser empties the list after the event, so it is read before the first wait.
-    const entries = [...dropped.items].map((item) => item.webkitGetAsEntry?.() ?? null);
-    if (entries.every((entry) => entry === null)) {
-      return [...dropped.files].map((file) => ({ file, path: "" }));
+    const entries = [...dropped.items].flatMap((item) => item.webkitGetAsEntry?.() ?? []);
+    if (entries.length === 0) {
+      return add([...dropped.files].map((file) => ({ file, path: "" })), folder);
     }
-    /** @type {{ file: File, path: string }[]} */
-    const found = [];
-    for (const entry of entries) if (entry !== null) await walk(entry, found);
-    return found;
+    const drop = { folder };
+    resetRate();
+    reading.add(drop);
+    await walk(entries, drop);
+    reading.delete(drop);
+    start();
   }
 
-  /** @param {FileSystemEntry} entry @param {{ file: File, path: string }[]} found */
-  async function walk(entry, found) {
-    if (found.length >= filesMax) return;
-    const path = entry.fullPath.replace(/^\//, "");
-    if (entry.isFile) {
-      const file = await new Promise((resolve, reject) =>
-        /** @type {FileSystemFileEntry} */ (entry).file(resolve, reject)
-      );
-      found.push({ file, path });
-      return;
+  /** @param {FileSystemEntry[]} entries @param {{ folder: string }} drop */
+  async function walk(entries, drop) {
+    const files = await Promise.all(entries.filter(({ isFile }) => isFile).map(fileOf));
+    if (!reading.has(drop)) return;
+    add(files.flat(), drop.folder);
+    for (const entry of entries.filter(({ isFile }) => !isFile)) {
+      const reader = /** @type {FileSystemDirectoryEntry} */ (entry).createReader();
+      while (reading.has(drop)) {
+        /** @type {FileSystemEntry[]} */
+        const some = await new Promise((resolve) =>
+          reader.readEntries(resolve, () => resolve(noteUnread(entry)))
+        );
+        if (some.length === 0) break;
+        await walk(some, drop);
+      }
     }
-    const reader = /** @type {FileSystemDirectoryEntry} */ (entry).createReader();
-    for (;;) {
-      const some = /** @type {FileSystemEntry[]} */ (
-        await new Promise((resolve, reject) => reader.readEntries(resolve, reject))
-      );
-      if (some.length === 0) return;
-      for (const each of some) await walk(each, found);
-    }
+  }
+
+  /** @param {FileSystemEntry} entry @returns {Promise<{ file: File, path: string }[]>} */
+  function fileOf(entry) {
+    return new Promise((resolve) =>
+      /** @type {FileSystemFileEntry} */ (entry).file(
+        (file) => resolve([{ file, path: entry.fullPath.slice(1) }]),
+        () => resolve(noteUnread(entry)),
+      )
+    );
+  }
+
+  /** @param {FileSystemEntry} entry @returns {never[]} */
+  function noteUnread(entry) {
+    unread.push(entry.fullPath.slice(1));
+    return [];
   }
 
   // ---- the list
+  const isBusy = () => running.size + reading.size > 0;
+
+  function resetRate() {
+    if (isBusy()) return;
+    startedAt = performance.now();
+    sentBefore = uploads.reduce((sum, { sent }) => sum + sent, 0);
+  }
+
   /** @param {{ file: File, path: string }[]} chosen @param {string} folder */
   function add(chosen, folder) {
-    if (uploads.every(({ state }) => state !== "sending" && state !== "waiting")) {
-      startedAt = performance.now();
-      sentBefore = uploads.reduce((sum, { sent }) => sum + sent, 0);
-    }
+    resetRate();
+    const isListed = uploads.length + chosen.length <= listedMax;
     for (const { file, path } of chosen) {
       const name = [folder, path || file.name].filter((part) => part !== "").join("/");
-      const shown = row(name);
       /** @type {Upload} */
-      const upload = { name, file, sent: 0, state: "waiting", replace: false, shown };
+      const upload = { name, file, sent: 0, state: "waiting", replace: false };
       uploads.push(upload);
+      if (!isListed) continue;
       say(upload, `${size(file.size)}, waiting`);
-    }
-    if (uploads.length <= listedMax) {
-      for (const { shown } of uploads) list?.append(shown.row);
+      list?.append(lineOf(upload).row);
     }
     start();
   }
+
+  /** @param {Upload} upload */
+  const lineOf = (upload) => upload.line ??= row(upload.name);
 
   /** @param {string} name */
   function row(name) {
@@ -141,31 +175,32 @@
   }
 
   function start() {
-    const sending = uploads.filter(({ state }) => state === "sending");
-    for (const upload of uploads) {
-      if (upload.state !== "waiting") continue;
-      const isSmall = [upload, ...sending].every(({ file }) => file.size <= smallBytes);
-      if (sending.length >= (isSmall ? smallAtOnce : atOnce)) break;
+    for (; firstWaiting < uploads.length; firstWaiting++) {
+      const upload = uploads[firstWaiting];
+      if (upload?.state !== "waiting") continue;
+      const isSmall = [upload, ...running].every(({ file }) => file.size <= smallBytes);
+      if (running.size >= (isSmall ? smallAtOnce : atOnce)) break;
       send(upload);
-      sending.push(upload);
     }
-    showTotal();
-    const isBusy = uploads.some(({ state }) => state === "sending" || state === "waiting");
-    const isAsking = uploads.some(({ state }) => state === "taken" || state === "failed");
-    list?.toggleAttribute("data-open", isBusy || isAsking);
-    if (list !== null) list.hidden = uploads.length === 0;
+    if (isBusy() && total !== undefined) showSoon();
+    else showTotal();
+    const isOpen = isBusy() || uploads.some(({ state }) => state === "taken" || state === "failed");
+    list?.toggleAttribute("data-open", isOpen);
+    list?.toggleAttribute("data-busy", isBusy());
+    if (list !== null) list.hidden = uploads.length + unread.length === 0;
     if (close.parentElement === null) list?.append(close);
-    close.hidden = isBusy;
+    close.hidden = isBusy();
   }
 
   const close = button("Close", dismiss);
   close.className = "btn";
 
   function dismiss() {
-    uploads.length = 0;
+    uploads.length = unread.length = firstWaiting = 0;
     total = undefined;
     list?.replaceChildren();
     list?.removeAttribute("data-open");
+    list?.removeAttribute("data-busy");
     if (list !== null) list.hidden = true;
   }
 
@@ -182,23 +217,26 @@
   /** @param {Upload} upload */
   function send(upload) {
     upload.state = "sending";
-    upload.shown.bar.hidden = false;
+    running.add(upload);
+    lineOf(upload).bar.hidden = false;
     const request = new XMLHttpRequest();
     upload.request = request;
-    if (!upload.shown.row.isConnected) list?.append(upload.shown.row);
+    if (!lineOf(upload).row.isConnected) list?.append(lineOf(upload).row);
     // Several have one button for all.
-    if (uploads.length === 1) upload.shown.acts.append(button("Cancel", () => cancel([upload])));
+    if (uploads.length === 1) lineOf(upload).acts.append(button("Cancel", () => cancel([upload])));
     const path = upload.name.normalize("NFC").split("/").map(encodeURIComponent).join("/");
     request.open("PUT", `/api/files/${path}?mtime=${upload.file.lastModified}`);
     if (!upload.replace) request.setRequestHeader("If-None-Match", "*");
     request.upload.addEventListener("progress", (event) => {
       upload.sent = event.loaded;
-      upload.shown.bar.value = event.total > 0 ? event.loaded / event.total * 100 : 100;
+      lineOf(upload).bar.value = event.total > 0 ? event.loaded / event.total * 100 : 100;
       say(upload, `${size(event.loaded)} of ${size(upload.file.size)}`);
-      showTotal();
+      showSoon();
+      // The first bytes only fill the buffers of this computer.
+      if (event.loaded > 65_536) document.dispatchEvent(new CustomEvent("skyring-sent"));
     });
     request.upload.addEventListener("load", () => {
-      upload.shown.bar.classList.add("waits");
+      lineOf(upload).bar.classList.add("waits");
       say(upload, "all sent; waiting until the copies are stored");
     });
     request.addEventListener("loadend", () => finish(upload, request));
@@ -208,36 +246,45 @@
 
   /** @param {Upload} upload @param {XMLHttpRequest} request */
   function finish(upload, request) {
-    upload.shown.bar.classList.remove("waits");
+    lineOf(upload).bar.classList.remove("waits");
+    running.delete(upload);
     if (upload.state === "cancelled") return;
-    upload.shown.acts.replaceChildren();
+    lineOf(upload).acts.replaceChildren();
     const answer = parse(request.responseText);
     if (request.status === 200 || request.status === 201) {
       upload.state = "stored";
       upload.sent = upload.file.size;
-      upload.shown.bar.value = 100;
+      lineOf(upload).bar.value = 100;
       const { least, zones } = answer?.replicas ?? {};
       say(
         upload,
         `stored, ${plural(least, "copy", "copies")} in ${plural(zones, "zone", "zones")}`,
       );
       link(upload);
-      if (uploads.length > listedMax) upload.shown.row.remove();
     } else if (request.status === 412) {
       upload.state = "taken";
-      upload.shown.bar.hidden = true;
+      lineOf(upload).bar.hidden = true;
       say(upload, "a file with this name exists");
       choice(upload, "Replace it", () => upload.replace = true);
       choice(upload, "Keep both", () => upload.name = numbered(upload.name));
     } else {
       upload.state = "failed";
-      upload.shown.bar.hidden = true;
+      lineOf(upload).bar.hidden = true;
       const why = typeof answer?.detail === "string" ? answer.detail : "the node did not answer";
       say(upload, `not stored: ${why}`);
       choice(upload, "Try again", () => undefined);
     }
+    const hidesRow = upload.state === "stored"
+      ? uploads.length > listedMax
+      : (list?.childElementCount ?? 0) > askingMax;
+    if (hidesRow) {
+      lineOf(upload).row.remove();
+      delete upload.line;
+    }
+    delete upload.request;
     start();
-    document.getElementById("live")?.dispatchEvent(new CustomEvent("pool-changed"));
+    // As the event of the node, which not every page gets.
+    document.dispatchEvent(new CustomEvent("file"));
   }
 
   /** @param {Upload} upload */
@@ -246,17 +293,14 @@
     open.href = `/ui/file?name=${encodeURIComponent(upload.name.normalize("NFC"))}`;
     open.textContent = upload.name;
     open.title = upload.name;
-    upload.shown.title.replaceChildren(open);
+    lineOf(upload).title.replaceChildren(open);
   }
 
   /** @param {Upload} upload @param {string} label @param {() => void} change */
   function choice(upload, label, change) {
-    upload.shown.acts.append(button(label, () => {
+    lineOf(upload).acts.append(button(label, () => {
       change();
-      upload.state = "waiting";
-      upload.sent = 0;
-      upload.shown.acts.replaceChildren();
-      start();
+      again([upload]);
     }));
   }
 
@@ -269,12 +313,22 @@
 
   /** @param {Upload} upload @param {string} words */
   function say(upload, words) {
-    upload.shown.says.textContent = words;
+    lineOf(upload).says.textContent = words;
   }
+
+  /** Adding up a large folder takes a moment, so it is not done for each event. */
+  function showSoon() {
+    showing ||= setTimeout(showTotal, 200);
+  }
+
+  /** @param {Upload["state"][]} states */
+  const those = (...states) => uploads.filter(({ state }) => states.includes(state));
 
   /** One bar for all uploads, if there are several. Screen readers announce only its words. */
   function showTotal() {
-    if (uploads.length < 2) return;
+    clearTimeout(showing);
+    showing = 0;
+    if (uploads.length < 2 && unread.length === 0) return;
     if (total === undefined) {
       total = row("all uploads");
       total.says.setAttribute("role", "status");
@@ -282,56 +336,86 @@
     }
     const bytes = uploads.reduce((sum, { file }) => sum + file.size, 0);
     const sent = uploads.reduce((sum, upload) => sum + upload.sent, 0);
-    const count = (/** @type {string[]} */ ...states) =>
-      uploads.filter(({ state }) => states.includes(state)).length;
-    const open = count("sending", "waiting");
-    const rate = (sent - sentBefore) / Math.max(.001, (performance.now() - startedAt) / 1000);
-    total.title.textContent = `${count("stored")} of ${uploads.length} files stored`;
+    const rate = Math.max(0, sent - sentBefore) /
+      Math.max(.001, (performance.now() - startedAt) / 1000);
+    const stored = those("stored").length;
+    total.title.textContent = `${whole(stored)} of ${whole(uploads.length)} files stored`;
     total.bar.value = bytes > 0 ? sent / bytes * 100 : 100;
-    const left = rate > 0 ? `${Math.ceil((bytes - sent) / rate)} s left` : "";
-    const failed = count("failed", "taken", "cancelled");
-    total.says.textContent = open > 0
-      ? `${size(rate)}/s · ${left}`
-      : failed > 0
-      ? `${failed} of ${uploads.length} not stored`
-      : "all stored";
-    showOrders(total.acts, { open, taken: count("taken") });
+    const left = rate > 0 ? ` · ${duration((bytes - sent) / rate)} left` : "";
+    total.says.textContent = reading.size > 0
+      ? "reading the folder…"
+      : isBusy()
+      ? `${size(rate)}/s${left}`
+      : endWords(uploads.length - stored);
+    showOrders(total.acts);
   }
 
-  /** @param {HTMLElement} place @param {{ open: number, taken: number }} counts */
-  function showOrders(place, { open, taken }) {
-    const orders = [
-      ...(open > 0 ? /** @type {const} */ ([["Cancel", () => cancel(uploads)]]) : []),
-      ...(taken > 1 ? /** @type {const} */ ([[`Replace all ${taken}`, replaceAll]]) : []),
+  /** @param {number} missing */
+  function endWords(missing) {
+    const others = unread.length > 1 ? ` and ${whole(unread.length - 1)} more` : "";
+    return [
+      missing > 0 && `${whole(missing)} of ${whole(uploads.length)} not stored`,
+      unread.length > 0 && `the browser could not read ${unread[0]}${others}`,
+    ].filter((words) => words).join("; ") || "all stored";
+  }
+
+  /** @param {HTMLElement} place */
+  function showOrders(place) {
+    const [taken, failed] = [those("taken").length, those("failed").length];
+    /** @type {[boolean, string, () => void][]} */
+    const possible = [
+      [isBusy(), "Cancel", () => cancel(uploads)],
+      [taken > 1, `Replace all ${whole(taken)}`, replaceAll],
+      [failed > 1, `Try all ${whole(failed)} again`, () => again(those("failed"))],
     ];
-    const labels = orders.map(([label]) => label).join();
+    const orders = possible.filter(([applies]) => applies);
+    const kinds = possible.map(([applies]) => applies).join();
     // The same buttons stay, so that a click or the focus is not lost.
-    if (place.dataset["orders"] === labels) return;
-    place.dataset["orders"] = labels;
-    place.replaceChildren(...orders.map(([label, run]) => button(label, run)));
+    if (place.dataset["orders"] !== kinds) {
+      place.replaceChildren(...orders.map(([, label, run]) => button(label, run)));
+    }
+    place.dataset["orders"] = kinds;
+    [...place.children].forEach((each, index) => each.textContent = orders[index]?.[1] ?? "");
   }
 
   /** @param {Upload[]} some */
   function cancel(some) {
+    reading.clear();
     for (const upload of some) {
       if (upload.state !== "sending" && upload.state !== "waiting") continue;
       upload.state = "cancelled";
       upload.request?.abort();
-      upload.shown.row.remove();
+      upload.line?.row.remove();
     }
     if (uploads.length === 1) dismiss();
     else start();
   }
 
   function replaceAll() {
-    for (const upload of uploads) {
-      if (upload.state !== "taken") continue;
-      upload.replace = true;
+    const taken = those("taken");
+    for (const upload of taken) upload.replace = true;
+    again(taken);
+  }
+
+  /** @param {Upload[]} some */
+  function again(some) {
+    for (const upload of some) {
       upload.state = "waiting";
       upload.sent = 0;
-      upload.shown.acts.replaceChildren();
+      upload.line?.acts.replaceChildren();
     }
+    firstWaiting = 0;
+    resetRate();
     start();
+  }
+
+  /** @param {number} count */
+  const whole = (count) => count.toLocaleString("en");
+
+  /** @param {number} seconds */
+  function duration(seconds) {
+    if (seconds < 100) return `${Math.ceil(seconds)} s`;
+    return seconds < 6_000 ? `${Math.round(seconds / 60)} min` : `${Math.round(seconds / 3_600)} h`;
   }
 
   /** @param {number | undefined} count @param {string} one @param {string} many */
