@@ -19,6 +19,8 @@ import {
 
 const root = fileURLToPath(new URL("..", import.meta.url));
 const sourceFolders = ["shared", "web"];
+/** The other scripts share one document, so each gets a scope of its own. */
+const modules: readonly string[] = ["worker.js", "cipher.js"];
 
 try {
   const stamp = stampOf();
@@ -52,7 +54,8 @@ async function make(stamp: string): Promise<void> {
     }).output();
     if (code !== 0) throw new Error(new TextDecoder().decode(stderr).trim());
     const scripts = bundleNames.map((name) => {
-      const packed = brotliCompressSync(Deno.readFileSync(join(fresh, name)));
+      const text = Deno.readTextFileSync(join(fresh, name));
+      const packed = brotliCompressSync(modules.includes(name) ? text : `(()=>{${text}\n})();`);
       return [name, toString(packed, "base64")] as const;
     });
     const made: BundleFile = { stamp, scripts: Object.fromEntries(scripts) };

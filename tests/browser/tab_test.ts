@@ -97,7 +97,11 @@ async function joins({ page }: Watched, base: string): Promise<void> {
   assert.deepEqual(await tabsOf(base), [], "nothing happens unasked");
   await page.getByRole("button", { name: "Seed from this tab" }).click();
   await seen(page, "h1", /keeps .* extra cop.*gives them to \d+ node/);
-  await seen(page, "#tab-lead", /extra cop.* stay in this browser, but .* until you open it again/);
+  await seen(
+    page,
+    "#tab-lead",
+    /extra cop.* stay in this browser, but .* until you open the dashboard/,
+  );
   await seen(page, "#tab-browser", /Throttled.*no/);
   const connected = await until("the node to know the tab", async () => {
     const tabs = await tabsOf(base);

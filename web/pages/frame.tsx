@@ -26,6 +26,8 @@ const pages = [
 ] as const;
 type Place = (typeof pages)[number];
 export type PageName = Place["page"];
+/** The script of the worker that seeds. */
+export const workerPath = "/static/tab-worker.js";
 export type Theme = "auto" | "light" | "dark";
 
 export interface FrameView {
@@ -133,6 +135,12 @@ function Top({ view, page }: Pick<FrameProps, "view" | "page">) {
           })}
         </ul>
       </nav>
+      {view.canSeed && (
+        <a id="seeding" class="seeding" href="/ui/tab" data-worker={workerPath} hidden>
+          <Glyph sign="tab" />
+          <span>Seeding</span>
+        </a>
+      )}
       <span class="here hide-s">
         <Glyph sign={view.node.sign} tone={toneOf[view.node.sign]} />
         <span>

@@ -6,9 +6,8 @@ import { Frame, type FrameView } from "./frame.tsx";
 import { Picture } from "./picture.tsx";
 
 export interface TabView {
-  /** Addresses of the page's script and of the worker's. */
+  /** The address of the page's script. */
   readonly script: string;
-  readonly worker: string;
   /** The first names of the list of files, as suggestions. */
   readonly names: readonly string[];
 }
@@ -17,7 +16,7 @@ export interface TabView {
 export function TabPage({ view, frame }: { readonly view: TabView; readonly frame: FrameView }) {
   return (
     <Frame view={frame} title="Seed from this tab" page="tab" scripts={[view.script]}>
-      <main id="main" class="main on-page" data-tab data-worker={view.worker}>
+      <main id="main" class="main on-page" data-tab>
         <noscript>
           <div class="notice is-wanted">
             <p>
@@ -32,7 +31,7 @@ export function TabPage({ view, frame }: { readonly view: TabView; readonly fram
             <h1 id="tab-title">This tab can seed.</h1>
             <p id="tab-lead">
               It takes blocks from the pool, stores them in this browser and sends them to nodes
-              that need them, as long as this page is open.
+              that need them, as long as any page of the dashboard is open.
             </p>
           </div>
           <div class="acts">

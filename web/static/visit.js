@@ -1,18 +1,26 @@
-// Lets uploads go on while one visits other pages. A browser ends them with their document. So as
-// long as some are not stored, links and forms of the dashboard fill this document anew. Otherwise
-// they work as everywhere.
+// Lets uploads and seeding go on while one visits other pages. A browser ends both with their
+// document. So as long as one of them runs, links and forms of the dashboard fill this document
+// anew. Otherwise they work as everywhere.
 
 (() => {
   const isUploading = () => document.querySelector("#uploads[data-open]") !== null;
+  const root = document.documentElement;
+  const isKept = () => isUploading() || root.hasAttribute("data-seeding");
   const here = () => location.pathname + location.search;
   /** The address whose content is shown. Places inside a page have the same one. */
   let shown = here();
   /** The answer to an earlier click may come after that to the last one. */
   let visits = 0;
-  /** The page that seeds belongs into a tab of its own. @param {URL} url */
+  /** @param {URL} url */
   const isPage = ({ pathname }) =>
     pathname === "/" || pathname === "/api/docs" ||
-    (pathname.startsWith("/ui/") && !["/ui/tab", "/ui/files/archive"].includes(pathname));
+    (pathname.startsWith("/ui/") && !/^\/ui\/(files\/archive$|preview\/)|\.svg$/.test(pathname));
+  const common = /\/static\/(style\.css|htmx\.js|live\.js|files\.js)/;
+  /** Changes when the node is upgraded. @param {Document} page */
+  const assetsOf = (page) =>
+    [...page.head.querySelectorAll("script[src], link[href]")]
+      .map((each) => each.getAttribute("src") ?? each.getAttribute("href") ?? "")
+      .filter((address) => common.test(address)).join();
 
   /** @param {URL} url @param {RequestInit & { isBack?: boolean }} [options] */
   async function visit(url, { isBack = false, ...init } = {}) {
@@ -24,7 +32,8 @@
     if (answer === undefined || text === undefined || number !== visits) return;
     const next = new DOMParser().parseFromString(text, "text/html");
     // The login form has no place for uploads. The browser asks before it leaves them.
-    if (next.getElementById("uploads") === null) {
+    const isUpgraded = init.method === undefined && assetsOf(next) !== assetsOf(document);
+    if (next.getElementById("uploads") === null || (isUpgraded && !isUploading())) {
       if (init.method === undefined) location.assign(url);
       else location.reload();
       return;
@@ -32,9 +41,12 @@
     // What a form answers without a redirect has no address.
     if (!isBack && (init.method === undefined || answer.redirected)) {
       const isSame = answer.url === location.origin + here();
+      history.replaceState({ top: scrollY }, "");
       history[isSame ? "replaceState" : "pushState"](null, "", answer.url + url.hash);
     }
     shown = here();
+    root.setAttribute("data-visited", "");
+    document.dispatchEvent(new CustomEvent("skyring-leave"));
     // @ts-ignore: htmx is a global of its own script
     await htmx.swap({
       text,
@@ -42,22 +54,23 @@
       sourceElement: document.body,
       swap: "innerHTML",
     });
-    const { documentElement: root } = document;
+    document.title = next.title;
     const theme = next.documentElement.getAttribute("data-theme");
     if (theme === null) root.removeAttribute("data-theme");
     else root.setAttribute("data-theme", theme);
     runScripts(next.head);
-    const place = document.getElementById(url.hash.slice(1)) ?? document.getElementById("main");
-    if (place === null) return;
-    place.tabIndex = -1;
+    const place = document.getElementById(url.hash.slice(1)) ??
+      document.querySelector("main [autofocus]:not(dialog *)") ?? document.getElementById("main");
+    if (place instanceof HTMLDialogElement) return place.showModal();
+    if (!(place instanceof HTMLElement)) return;
+    if (place.tabIndex < 0) place.tabIndex = -1;
     place.focus({ preventScroll: true });
-    if (url.hash === "") scrollTo(0, 0);
+    if (url.hash === "") scrollTo(0, isBack ? history.state?.top ?? 0 : 0);
     else place.scrollIntoView();
   }
 
   /** Runs the scripts that only this page has. @param {HTMLHeadElement} head */
   function runScripts(head) {
-    const common = /\/static\/(htmx|live|files)\.js/;
     for (const { src } of head.querySelectorAll("script")) {
       if (common.test(src)) continue;
       document.querySelector(`script[src="${CSS.escape(src)}"]`)?.remove();
@@ -67,8 +80,12 @@
     }
   }
 
-  /** Opens what is no page in another tab, this time only. @param {Element} from */
+  /**
+   * Opens what is no page in another tab, this time only. Seeding needs none, because it resumes.
+   * @param {Element} from
+   */
   function openApart(from) {
+    if (!isUploading()) return;
     from.setAttribute("target", "_blank");
     setTimeout(() => from.removeAttribute("target"));
   }
@@ -77,10 +94,10 @@
     const link = event.target instanceof Element ? event.target.closest("a[href]") : null;
     const isPlain = event.button === 0 &&
       !(event.ctrlKey || event.metaKey || event.shiftKey || event.altKey);
-    if (link === null || event.defaultPrevented || !isPlain || !isUploading()) return;
+    if (link === null || event.defaultPrevented || !isPlain || !isKept()) return;
     const url = new URL(link.getAttribute("href") ?? "", document.baseURI);
     const isHere = url.pathname + url.search === here();
-    if (link.hasAttribute("target") || (isHere && url.hash !== "")) return;
+    if (link.matches("[target], [download]") || (isHere && url.hash !== "")) return;
     if (url.origin !== location.origin || !isPage(url)) {
       openApart(link);
       return;
@@ -91,7 +108,7 @@
 
   document.addEventListener("submit", (event) => {
     const { target: form, submitter } = event;
-    if (!(form instanceof HTMLFormElement) || event.defaultPrevented || !isUploading()) return;
+    if (!(form instanceof HTMLFormElement) || event.defaultPrevented || !isKept()) return;
     const given = submitter?.getAttribute("formaction") ?? form.getAttribute("action") ?? "";
     const url = new URL(given, document.baseURI);
     if (url.pathname === "/logout") return; // the browser asks before it ends the uploads
@@ -108,7 +125,7 @@
 
   addEventListener("popstate", () => {
     if (here() === shown) return;
-    if (isUploading()) visit(new URL(location.href), { isBack: true });
+    if (isKept()) visit(new URL(location.href), { isBack: true });
     else location.reload();
   });
 })();

@@ -14,6 +14,8 @@ export type TabOrder =
   | { readonly t: "start" }
   | { readonly t: "pause" }
   | { readonly t: "forget" }
+  /** The browser has promised the page to keep the stored data. */
+  | { readonly t: "storage" }
   | { readonly t: "quota"; readonly bytes: number }
   | { readonly t: "help"; readonly on: boolean }
   | { readonly t: "keep"; readonly name: string }

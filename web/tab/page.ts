@@ -1,5 +1,5 @@
-// The script of the tab's page. It starts the worker, shows its states and sends it orders. All
-// real work is in the worker, so the page may sleep in the background.
+// The script of the tab's page. It shows the states of the worker and sends it orders, both through
+// web/static/seed.js, which keeps the worker running on all pages.
 
 import { formatSize } from "../../shared/base/units.ts";
 import { sizeOf, whole } from "../pages/words.ts";
@@ -22,54 +22,25 @@ import {
   titleText,
 } from "./page_words.ts";
 
-const place = document.querySelector<HTMLElement>("[data-tab]");
-if (place !== null) open(place);
+const place = document.querySelector("[data-tab]");
+if (place !== null) open();
 
-/** At most once a minute, a new worker replaces one whose policy lacks the present nodes. */
-const renewMs = 60_000;
-/** After a new worker could not dial a node either, there is no other try for this time. */
-const beyondMs = 3_600_000;
-/** An order reaches its worker within this time, and that worker must not end before. */
-const orderMs = 3_000;
-
-function open(main: HTMLElement): void {
+function open(): void {
   let latest: TabState | undefined;
-  let renewedAt = -renewMs;
-  let orderedAt = -orderMs;
-  const triedAt = new Map<string, number>();
-  const hear = ({ data }: MessageEvent<WorkerWord>) => {
-    switch (data.t) {
-      case "failed":
-        return trouble(data.why);
-      case "state":
-        latest = data.state;
-        return show(data.state, data.mine);
-      case "beyond": {
-        const now = performance.now();
-        const isNew = data.urls.some((url) => now - (triedAt.get(url) ?? -beyondMs) >= beyondMs);
-        if (!isNew || now - renewedAt < renewMs || now - orderedAt < orderMs) return;
-        for (const url of data.urls) triedAt.set(url, now);
-        renewedAt = now;
-        worker.terminate();
-        worker = startWorker(main, hear);
-        return;
-      }
-      default:
-        return data satisfies never;
-    }
-  };
-  let worker = startWorker(main, hear);
-  const order = (what: TabOrder) => {
-    orderedAt = performance.now();
-    worker.postMessage(what);
-  };
-  addEventListener("pagehide", () => worker.terminate());
-  addEventListener("pageshow", (event) => {
-    // The page came back from the browser's cache, but its worker has ended.
-    if (event.persisted) location.reload();
-  });
-  wireButtons(order, () => latest);
-  wireFiles(order);
+  // The document stays when the visitor goes to another page (visit.js).
+  const left = new AbortController();
+  const { signal } = left;
+  document.addEventListener("skyring-leave", () => left.abort(), { signal });
+  document.addEventListener("skyring-tab-word", (event) => {
+    const word = (event as CustomEvent<WorkerWord>).detail;
+    if (word.t === "failed") trouble(word.why);
+    if (word.t !== "state") return;
+    latest = word.state;
+    show(word.state, word.mine);
+  }, { signal });
+  order(null);
+  wireButtons(() => latest);
+  wireFiles(signal);
   const wanted = new URL(location.href).searchParams.get("keep");
   if (wanted !== null && wanted !== "") {
     // A link on another site may only fill in the name. Only a page of this node may start the job.
@@ -82,24 +53,18 @@ function open(main: HTMLElement): void {
   }
 }
 
-function startWorker(main: HTMLElement, hear: (event: MessageEvent<WorkerWord>) => void): Worker {
-  const worker = new Worker(main.dataset["worker"] ?? "", { type: "module", name: "skyring-tab" });
-  worker.addEventListener("message", hear);
-  worker.addEventListener("error", (event) => {
-    trouble(event.message === "" ? "its script could not be loaded" : event.message);
-  });
-  return worker;
+/** Without an order, it starts the worker and asks for its state. */
+function order(what: TabOrder | null): void {
+  document.dispatchEvent(new CustomEvent("skyring-tab-order", { detail: what }));
 }
 
 function cameFromHere(): boolean {
+  if (document.documentElement.hasAttribute("data-visited")) return true;
   const from = document.referrer;
   return URL.canParse(from) && new URL(from).origin === location.origin;
 }
 
-function wireButtons(
-  order: (what: TabOrder) => void,
-  latest: () => TabState | undefined,
-): void {
+function wireButtons(latest: () => TabState | undefined): void {
   byId("tab-start").addEventListener("click", () => order({ t: "start" }));
   byId("tab-pause").addEventListener("click", () => order({ t: "pause" }));
   byId("tab-forget-now").addEventListener("click", () => order({ t: "forget" }));
@@ -124,7 +89,7 @@ function wireButtons(
     if (key !== "") order({ t: "look-up", key });
   });
   byId("tab-quota-form").addEventListener("submit", (event) => event.preventDefault());
-  document.addEventListener("click", (event) => {
+  byId("main").addEventListener("click", (event) => {
     const from = event.target instanceof Element ? event.target : null;
     const asked = (attribute: string) =>
       from?.closest(`[${attribute}]`)?.getAttribute(attribute) ?? undefined;
@@ -137,7 +102,7 @@ function wireButtons(
   });
 }
 
-function wireFiles(order: (what: TabOrder) => void): void {
+function wireFiles(signal: AbortSignal): void {
   const drop = byId("tab-drop");
   const add = (files: Iterable<File>) => {
     for (const file of files) order({ t: "add", name: file.name.normalize("NFC"), file });
@@ -146,16 +111,16 @@ function wireFiles(order: (what: TabOrder) => void): void {
     if (!event.dataTransfer?.types.includes("Files")) return;
     event.preventDefault();
     drop.classList.add("is-over");
-  });
+  }, { signal });
   addEventListener("dragleave", (event) => {
     if (event.relatedTarget === null) drop.classList.remove("is-over");
-  });
+  }, { signal });
   addEventListener("drop", (event) => {
     drop.classList.remove("is-over");
     if (!event.dataTransfer?.types.includes("Files")) return;
     event.preventDefault();
     add([...event.dataTransfer.files]);
-  });
+  }, { signal });
   byId("tab-choose").addEventListener("click", () => {
     const chooser = document.createElement("input");
     chooser.type = "file";

@@ -57,7 +57,7 @@ export function leadText(state: TabState): string {
   const copies = state.blocks === 1 ? "1 extra copy" : `${whole(state.blocks)} extra copies`;
   if (state.mode === "off") {
     return "It takes blocks from the pool, stores them in this browser and sends them to nodes " +
-      "that need them, as long as this page is open.";
+      "that need them, as long as the dashboard is open.";
   }
   if (state.mode === "paused") {
     return "It sends and takes nothing. When you start it again, the pool can use these copies.";
@@ -73,7 +73,7 @@ export function leadText(state: TabState): string {
       "data. Every block also has its copies on nodes.";
   }
   return `When you close this tab, ${copies} stay in this browser, but the pool cannot use them ` +
-    "until you open it again. Every block also has its copies on nodes.";
+    "until you open the dashboard again. Every block also has its copies on nodes.";
 }
 
 /** Notices at the top, worst first, at most two. If `mine` is false, another tab runs the peer. */

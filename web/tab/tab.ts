@@ -140,6 +140,9 @@ export class Tab {
         return await this.#set({ mode: "paused" });
       case "forget":
         return await this.#forget();
+      case "storage":
+        await this.look(this.#options.storage);
+        return this.#options.onChange();
       case "quota":
         await this.#set({ quota: Math.max(quotaMin, Math.round(order.bytes)) });
         await this.#store.resize(this.#settings.quota);
@@ -250,15 +253,9 @@ export class Tab {
   }
 
   async #start(): Promise<void> {
-    const { storage } = this.#options;
     if (this.#settings.mode !== "running") await this.#set({ mode: "running" });
     this.begin();
-    try {
-      await storage?.persist();
-    } catch {
-      // The browser refused to answer. look() reads the real state.
-    }
-    await this.look(storage);
+    await this.look(this.#options.storage);
     this.#options.onChange();
   }
 

@@ -16,7 +16,8 @@ const hereMs = 2_000;
 /** A worker that was silent for this long has ended. */
 const goneMs = 5_000;
 
-const id = [...crypto.getRandomValues(new Uint8Array(8))].join("-");
+/** A worker that follows an ended one in the same tab has the same name. */
+const id = self.name;
 const others = new Map<string, number>();
 let tab: Tab | undefined;
 let cipher: Promise<Cipher> | undefined;
@@ -25,13 +26,15 @@ let room: BroadcastChannel | undefined;
 let lateState: ReturnType<typeof setTimeout> | undefined;
 /** Orders that arrived before this worker knew who runs the peer. */
 const early: TabOrder[] = [];
+/** When another worker last showed that it runs the peer. */
+let ledAt = -Infinity;
 
 const say = (word: WorkerWord) => self.postMessage(word);
 const tell = (word: RoomWord) => room?.postMessage(word);
 
 self.addEventListener("message", ({ data }: MessageEvent<TabOrder>) => {
   if (tab !== undefined) void obey(tab, data);
-  else if (room === undefined) early.push(data);
+  else if (performance.now() - ledAt > hereMs) early.push(data);
   else tell({ t: "order", order: data });
 });
 self.addEventListener("online", () => tab?.wake());
@@ -63,8 +66,10 @@ function join(): void {
       case "here":
         return void others.set(data.id, performance.now());
       case "state":
-        if (tab === undefined) say({ t: "state", state: data.state, mine: false });
-        return;
+        if (tab !== undefined) return;
+        ledAt = performance.now();
+        for (const order of early.splice(0)) tell({ t: "order", order });
+        return say({ t: "state", state: data.state, mine: false });
       case "order":
         return void (tab && obey(tab, data.order));
       default:

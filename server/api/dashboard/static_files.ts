@@ -7,6 +7,7 @@ import eventStream from "htmx.org/dist/ext/hx-sse.min.js" with { type: "text" };
 import icon from "../../../web/static/icon.svg" with { type: "text" };
 import list from "../../../web/static/list.js" with { type: "text" };
 import live from "../../../web/static/live.js" with { type: "text" };
+import seed from "../../../web/static/seed.js" with { type: "text" };
 import visit from "../../../web/static/visit.js" with { type: "text" };
 import style from "../../../web/static/style.css" with { type: "text" };
 import upload from "../../../web/static/upload.js" with { type: "text" };
@@ -29,8 +30,8 @@ const assets: ReadonlyMap<string, Asset> = new Map([
   // One script, because htmx could otherwise start before its extension is there.
   ["htmx.js", asset(`${withoutMap(htmx)}\n${withoutMap(eventStream)}`, script)],
   ["live.js", asset(live, script)],
-  // The list of files and its uploads belong together, and one file costs one request.
-  ["files.js", asset(`${list}\n${upload}\n${visit}`, script)],
+  // All pages need these, and one file costs one request.
+  ["files.js", asset([list, upload, seed, visit].join("\n"), script)],
   ["icon.svg", asset(icon, "image/svg+xml")],
 ]);
 

@@ -7,6 +7,7 @@
 
 import { assert } from "../../../shared/base/assert.ts";
 import { socketUrl } from "../../../shared/peer/socket_address.ts";
+import { workerPath } from "../../../web/pages/frame.tsx";
 import { TabPage } from "../../../web/pages/tab.tsx";
 import type { Served } from "../../../web/tab/messages.ts";
 import { isProxied } from "../../platform/net/loopback.ts";
@@ -27,7 +28,6 @@ import {
 import { compressed, hasTag, takes } from "./ui_answer.ts";
 import { page, type Ui } from "./ui_pages.ts";
 
-const workerPath = "/static/tab-worker.js";
 const paths: Readonly<Record<BundleName, string>> = {
   "page.js": "/static/tab.js",
   "worker.js": "/static/tab-peer.js",
@@ -52,7 +52,7 @@ export function routeTabPage(app: App, ui: Ui): void {
       });
       const address = addressOf("page.js");
       const names = items.map(({ name }) => name);
-      return TabPage({ view: { script: address, worker: workerPath, names }, frame });
+      return TabPage({ view: { script: address, names }, frame });
     }));
   for (const name of bundleNames) {
     app.get(paths[name], ({ req }) => {
