@@ -66,10 +66,16 @@ export function findVersion(
 /** What stays below a new version, and the one with the same id that it replaces. */
 export function below(
   history: readonly KeptItem[],
-  { id, open }: { readonly id: string; readonly open: OpenPage },
+  { id, open, imported }: {
+    readonly id: string;
+    readonly open: OpenPage;
+    /** Present if an import chose the id. Then it could hide a locked version in a page. */
+    readonly imported: unknown;
+  },
 ): { readonly kept: readonly KeptItem[]; readonly replaced: Version | undefined } {
   // Other ids are new, unless a request was repeated a moment later.
-  const found = findVersion(history, { id, open: id === nullVersion ? open : () => [] });
+  const mayBeOld = id === nullVersion || imported !== undefined;
+  const found = findVersion(history, { id, open: mayBeOld ? open : () => [] });
   const rest = found?.history.toSpliced(found.at, 1) ?? history;
   const kept = rest.map((item, at) =>
     at === 0 && item.kind === "file" ? { ...item, ...labelsOfContent(item) } : item

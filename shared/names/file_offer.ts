@@ -4,6 +4,7 @@
 // versions of both stay in any case (history_join.ts).
 
 import { fromString } from "uint8arrays/from-string";
+import type { Cid } from "../base/ids.ts";
 import { nameBytesMax } from "../base/limits.ts";
 import type { Change } from "../consensus/consensus_port.ts";
 import { offeredOver, type OfferedValue } from "../consensus/offer.ts";
@@ -47,15 +48,19 @@ function overStranger(offered: OfferedValue, present: Value): OfferedValue | und
   return { stamp: offered.stamp, ...recordOfFile(file, { versions, kept: keptIn(offered.body) }) };
 }
 
-/** Whether neither has the content of the other, now or as an earlier version. @throws never */
+/** Whether neither has the content of the other, now or as an earlier or kept version. */
 export function areStrangers(
   one: Pick<OfferedValue, "body">,
   other: Pick<OfferedValue, "body">,
 ): boolean {
   const [left, right] = [decodeFileRecord(one.body)?.cid, decodeFileRecord(other.body)?.cid];
   if (left === undefined || right === undefined || left === right) return false;
-  return !versionsIn(one.body).some(({ cid }) => cid === right) &&
-    !versionsIn(other.body).some(({ cid }) => cid === left);
+  return !hadContent(one.body, right) && !hadContent(other.body, left);
+}
+
+function hadContent(body: Uint8Array, content: Cid): boolean {
+  const kept = keptIn(body).filter((item) => item.kind === "file");
+  return [...versionsIn(body), ...kept].some(({ cid }) => cid === content);
 }
 
 /** `IMG_1 (from node-2).jpg`, and with a number for further files of that node. @throws never */

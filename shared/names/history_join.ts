@@ -1,37 +1,110 @@
 // Joins two records of one name when pools meet, or when a backup is restored. Nobody knows which
 // of them has seen a delete, so no kept version is left out, and the stronger lock counts.
+//
+// Invariant: no version hides another one behind its id. Where two contents have the same id, as
+// two versions `null` do, one of them gets an id that is made of its CID.
 
 import { hasVersions, type Written } from "../consensus/value.ts";
 import { historyOf, recordOfHistory } from "./file_edit.ts";
+import { idOf, nullVersion } from "./file_history.ts";
 import { decodeFileRecord, versionsIn } from "./file_record.ts";
-import type { KeptFile, KeptItem } from "./kept_list.ts";
+import type { KeptFile, KeptItem, OpenPage, Version } from "./kept_list.ts";
 import { isLocked } from "./object_lock.ts";
 
 /** The record that counts, with the versions below it that only the other one has. */
 export function withHistoryOf(winner: Written, loser: Written | undefined): Written {
   if (loser === undefined || !(hasVersions(winner.body) || hasVersions(loser.body))) return winner;
-  const [own, others] = [historyOf(winner), historyOf(loser)];
-  const versions = versionsIn(winner.body);
-  const byIdentity = new Map(others.map((item) => [identityOf(item), item]));
-  const known = new Set(own.map(identityOf));
-  const added = others.flatMap((item): KeptItem[] => {
-    if (known.has(identityOf(item))) return [];
-    if (item.kind === "page" || item.versionId !== undefined) return [item];
-    // Only one version can be `null`. One that the winner has replaced is in its trash.
-    if (item.kind === "marker") return [];
-    if (!isLocked(item, 0) && versions.some(({ cid }) => cid === item.cid)) return [];
-    const named = { ...item, versionId: item.cid.slice(-32) };
-    return known.has(identityOf(named)) ? [] : [named];
+  return withItems(winner, historyOf(loser));
+}
+
+/**
+ * The record after a restore; `present` itself if it has all that the saved one has. The pool's
+ * pages stay as they are, since a saved page may list versions whose blocks it does not keep.
+ * @throws what `open` throws
+ */
+export function restoredOver(
+  saved: Written,
+  present: Written,
+  { isLater, open }: { readonly isLater: boolean; readonly open: OpenPage },
+): Written {
+  if (!hasVersions(saved.body) && !(isLater && hasVersions(present.body))) {
+    return isLater ? saved : present;
+  }
+  const own = historyOf(present);
+  const history = alignedTo(own, { items: historyOf(saved), open });
+  if (!isLater || history[0]?.kind === "page") return withItems(present, history);
+  const rest = { versions: versionsIn(saved.body), gone: decodeFileRecord(saved.body) };
+  return withItems({ ...recordOfHistory(history, rest), stamp: saved.stamp }, own);
+}
+
+/** Items of another history, with each page of `own` in the place of the versions that it has. */
+function alignedTo(
+  own: readonly KeptItem[],
+  { items, open }: { readonly items: readonly KeptItem[]; readonly open: OpenPage },
+): readonly KeptItem[] {
+  const pages = own.filter((item) => item.kind === "page");
+  const taken = new Map<string, { readonly version: Version; readonly item: KeptItem }>(
+    pages.flatMap((item) => open(item).map((version) => [idOf(version), { version, item }])),
+  );
+  const ids = new Set([...taken.keys(), ...own.flatMap(idsIn)]);
+  const placed = (given: Version): readonly KeptItem[] => {
+    for (const version of [given, ...renamed(given)]) {
+      const there = taken.get(idOf(version)) ?? { version, item: version };
+      taken.set(idOf(version), there);
+      if (identityOf(there.version) === identityOf(version)) return [there.item];
+    }
+    return [];
+  };
+  const aligned = items.flatMap((item) => {
+    if (item.kind !== "page") return placed(item);
+    const same = pages.find(({ cid }) => cid === item.cid);
+    if (same !== undefined) return [same];
+    return open(item).some((one) => ids.has(idOf(one))) ? open(item).flatMap(placed) : [item];
   });
-  const locked = own.map((item) => {
-    const other = byIdentity.get(identityOf(item));
-    return item.kind === "file" && other?.kind === "file" ? stronger(item, other) : item;
-  });
-  if (added.length === 0 && locked.every((item, at) => item === own[at])) return winner;
-  const marker = { kind: "marker", writtenAt: winner.stamp[0] } as const;
-  const history = [...(own.length === 0 ? [marker] : locked), ...added];
+  return [...new Set(aligned)];
+}
+
+function withItems(winner: Written, others: readonly KeptItem[]): Written {
+  const [listed, versions, [now]] = [historyOf(winner), versionsIn(winner.body), winner.stamp];
+  const own = listed.length > 0 ? listed : [{ kind: "marker", writtenAt: now } as const];
+  const places = new Map(own.map((item, at) => [identityOf(item), at]));
+  const ids = new Set(own.flatMap(idsIn));
+  // Each item of the other history goes above the next one that both have.
+  const above = new Map<number, KeptItem[]>();
+  const joined: KeptItem[] = [...own];
+  let place = own.length;
+  for (const item of others.toReversed()) {
+    const isHidden = item.kind !== "page" && !places.has(identityOf(item)) && ids.has(idOf(item));
+    const [named] = isHidden ? renamed(item) : [item];
+    if (named === undefined) continue;
+    const at = places.get(identityOf(named));
+    const same = at === undefined ? undefined : own[at];
+    if (at !== undefined) {
+      if (same?.kind === "file" && named.kind === "file") joined[at] = stronger(same, named, now);
+      place = at;
+      continue;
+    }
+    // A marker above the present version was removed, and a replaced `null` is in the trash.
+    const isOver = item.kind === "marker" ? place === 0 : item.kind === "file" &&
+      item.versionId === undefined && !isLocked(item, 0) &&
+      versions.some(({ cid }) => cid === item.cid);
+    const below = Math.max(1, place);
+    if (!isOver) above.set(below, [named, ...above.get(below) ?? []]);
+  }
+  if (above.size === 0 && joined.every((item, at) => item === own[at])) return winner;
+  const history = joined.flatMap((item, at) => [item, ...above.get(at + 1) ?? []]);
   const gone = decodeFileRecord(winner.body);
   return { ...recordOfHistory(history, { versions, gone }), stamp: winner.stamp };
+}
+
+/** The ids that an item is known to have without reading a page. */
+function idsIn(item: KeptItem): readonly string[] {
+  return item.kind !== "page" ? [idOf(item)] : item.hasNull ? [nullVersion] : [];
+}
+
+/** A version under another id. A marker has nothing to lose. */
+function renamed(version: Version): readonly Version[] {
+  return version.kind === "file" ? [{ ...version, versionId: version.cid.slice(-32) }] : [];
 }
 
 function identityOf(item: KeptItem): string {
@@ -39,13 +112,15 @@ function identityOf(item: KeptItem): string {
   return `${item.versionId ?? ""} ${item.kind === "file" ? item.cid : ""}`;
 }
 
-function stronger(own: KeptFile, other: KeptFile): KeptFile {
-  const isLonger = (other.retention?.until ?? 0) > (own.retention?.until ?? 0);
-  const isHeld = other.legalHold === true && own.legalHold !== true;
-  if (!isLonger && !isHeld) return own;
-  return {
-    ...own,
-    ...(isLonger && { retention: other.retention }),
-    ...(isHeld && { legalHold: true }),
-  };
+/** The same version with all that either lock forbids at the time `now`. */
+function stronger(own: KeptFile, other: KeptFile, now: number): KeptFile {
+  const both = [own.retention, other.retention].filter((one) => one !== undefined);
+  const [longest] = both.toSorted((one, next) => next.until - one.until);
+  const isStrict = both.some(({ mode, until }) => mode === "COMPLIANCE" && until > now);
+  const retention = longest && isStrict ? { ...longest, mode: "COMPLIANCE" } as const : longest;
+  const legalHold = other.legalHold || own.legalHold;
+  const replicas = Math.max(own.replicas, isLocked(other, now) ? other.replicas : 0);
+  const isSame = retention?.mode === own.retention?.mode && legalHold === own.legalHold &&
+    retention?.until === own.retention?.until && replicas === own.replicas;
+  return isSame ? own : { ...own, retention, legalHold, replicas };
 }

@@ -44,13 +44,21 @@ export function assertLocksKept(change: RecordChange): void {
     const isFree = item.holds === 0 && item.lockedUntil <= now;
     return isFree || hasPage(next, item) ? [] : open(item).flatMap(lockedIn);
   };
+  let folded: readonly KeptItem[] | undefined;
+  const inNewPages = () =>
+    folded ??= next.flatMap((item) =>
+      item.kind === "page" && !hasPage(old, item) ? open(item) : []
+    );
   for (const version of old.flatMap(lockedIn)) {
     const isIt = (item: KeptItem): item is KeptFile =>
       item.kind === "file" && item.versionId === version.versionId && item.cid === version.cid &&
       item.size === version.size;
-    const successor = next.find(isIt) ??
-      next.flatMap((item) => item.kind === "page" && !hasPage(old, item) ? open(item) : [])
-        .find(isIt);
+    const holds = (successor: KeptFile) => whyNot(version, { ...change, successor }) === undefined;
+    // After two pools have met, a version may be listed twice, with different locks.
+    const listed = next.filter(isIt);
+    if (listed.some(holds)) continue;
+    const all = [...listed, ...inNewPages().filter(isIt)];
+    const successor = all.find(holds) ?? all[0];
     const why = whyNot(version, { ...change, successor });
     if (why === undefined) continue;
     const verb = successor === undefined ? "remove" : "weaken";

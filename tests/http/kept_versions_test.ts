@@ -39,6 +39,7 @@ Deno.test("a locked version survives every route of the admin token and of an ad
       ["PUT /api/imports", 403, { body: "other", headers: imported({}) }],
       ["PUT /api/imports", 403, { headers: imported({ isMarker: true }) }],
       ["PUT /api/imports", 400, { headers: imported({ headers: { a: "b\r\nc: d" } }) }],
+      ["PUT /api/imports", 400, { headers: imported({ headers: { "skyring-implied": "1" } }) }],
       ["PUT /api/files/safe/a", 200, { body: "by the API" }],
       ["DELETE /api/files/safe/a?moved=1", 204],
       ["PUT /dav/safe/a", 201, { body: "by the drive" }],

@@ -6,6 +6,7 @@ import * as v from "valibot";
 import { importedHeader, importedShape } from "../../../shared/api/version_answers.ts";
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { allowed, checkOldName } from "../../../shared/base/name.ts";
+import { tagsHeader } from "../../../shared/buckets/tags.ts";
 import { folderMode } from "../../engine/files/folder_marks.ts";
 import { chunksOf } from "../http/plain_request.ts";
 import { callerOf, contentLength } from "../http/requests.ts";
@@ -22,6 +23,13 @@ export function routeImports(app: App, { pool }: Services): void {
       const { versionId, writtenAt, isMarker, etag, headers, retention, legalHold, ...given } =
         importedIn(raw);
       const name = allowed(checkOldName(given.name));
+      const foreign = Object.keys(headers ?? {}).find((one) => !isImportable(one));
+      if (foreign !== undefined) {
+        throw new SkyringError(
+          "bad_request",
+          `Cannot import the header ${foreign}: it is reserved`,
+        );
+      }
       const order = { ...callerOf(raw), imported: { versionId, writtenAt } };
       if (isMarker) await pool.remove(name, { ...order, marksAbsent: true });
       else {
@@ -38,6 +46,11 @@ export function routeImports(app: App, { pool }: Services): void {
       return new Response(null, { status: 204 });
     },
   });
+}
+
+/** Other headers of the pool tell it what a file is, such as the mark of a folder. */
+function isImportable(header: string): boolean {
+  return header === tagsHeader || !header.startsWith("skyring-");
 }
 
 function importedIn({ headers }: Request): v.InferOutput<typeof importedShape> {

@@ -61,11 +61,12 @@ export function createFileRemoval(
     if (file === undefined || await keeperOf(ports, movedTo, file) !== undefined) return;
     const now = ports.now();
     const since = now - ports.keepVersionsMs;
-    const versions = versionsAfter(before, { next: undefined, now, since });
-    const edit: HistoryEdit = (last) =>
-      last?.deleted === false
-        ? undefined
-        : recordOfHistory(historyOf(last), { versions, gone: file });
+    const lost = versionsAfter(before, { next: undefined, now, since });
+    const edit: HistoryEdit = (last) => {
+      if (last?.deleted === false) return undefined;
+      const versions = joined(lost, last === undefined ? [] : versionsIn(last.body), now);
+      return recordOfHistory(historyOf(last), { versions, gone: file });
+    };
     await ports.histories.change(name, { edit });
   };
   return {
@@ -120,7 +121,7 @@ function deletion(
     // A node may not have heard of the setting yet. What has an id stays in any case.
     const keeps = order.isVersioned || (last !== undefined && hasVersions(last.body));
     if (!keeps) return recordOfHistory([], { versions, gone });
-    const { kept, replaced } = below(history, { id: idOf(marker), open });
+    const { kept, replaced } = below(history, { id: idOf(marker), open, imported: order.imported });
     const lost = isTraceless && replaced === history[0] ? [] : asEarlier(replaced, now);
     return recordOfHistory([marker, ...kept], { versions: joined(versions, lost, now), gone });
   };

@@ -57,7 +57,7 @@ export async function writeFile(ports: RemovalPorts, write: FileWrite): Promise<
     const history = historyOf(last).filter((item) => item.kind !== "file" || !isImplied(item));
     const { kept, replaced } = isMark
       ? { kept: history, replaced: undefined }
-      : below(history, { id: idOf(file), open });
+      : below(history, { id: idOf(file), open, imported });
     const lost = current && replaced === history[0] ? [] : asEarlier(replaced, now);
     const versions = joined(earlier, [...past(last), ...past(predecessor), ...lost], now);
     // Content that comes back to its name gets its date back, unless the caller gives one.

@@ -70,31 +70,16 @@ export class Histories {
 
   /** The versions in a page. @throws {SkyringError} unavailable, corrupt */
   async versionsOf(page: VersionPage): Promise<readonly Version[]> {
-    const { list: { cid, size }, replicas } = page;
-    const known = this.#lists.get(cid);
+    const known = this.#lists.get(page.list.cid);
     if (known !== undefined) return known;
-    const dag = await openDag(this.#ports, cid, { replicas });
-    const read = decodeList(joined(await Array.fromAsync(dag.read({ start: 0, end: size }))), page);
-    if (read === undefined) {
-      throw new SkyringError("corrupt", `Cannot read the versions in ${cid}: it is no such list`);
-    }
-    this.#lists.set(cid, read, size);
+    const read = await readPage(this.#ports, page);
+    this.#lists.set(page.list.cid, read, page.list.size);
     return read;
   }
 
   /** Runs pure work, again after each page that it needs was read. */
-  async withPages<Result>(
-    work: (open: OpenPage) => Result,
-    opened: Opened = new Map(),
-  ): Promise<Result> {
-    for (;;) {
-      try {
-        return work(openerOf(opened));
-      } catch (error) {
-        if (!(error instanceof ClosedPage)) throw error;
-        opened.set(error.page.cid, await this.versionsOf(error.page));
-      }
-    }
+  withPages<Result>(work: (open: OpenPage) => Result, opened?: Opened): Promise<Result> {
+    return withPagesOf((page) => this.versionsOf(page), work, opened);
   }
 
   /** Changes the record of a name. */
@@ -131,7 +116,7 @@ export class Histories {
   async fold(name: string, { isLazy = false } = {}): Promise<void> {
     const body = this.#ports.catalog.getAny(fileKey(name))?.value.body;
     if (body === undefined || !hasVersions(body)) return;
-    if ((isLazy && body.length < unfoldedBytesMax)) return;
+    if (isLazy && body.length < unfoldedBytesMax) return;
     const running = this.#folding.get(name) ??
       this.#fold(name, body).finally(() => this.#folding.delete(name));
     this.#folding.set(name, running);
@@ -177,6 +162,31 @@ export class Histories {
     while (!(await blocks.next()).done);
     this.#lists.set(root, versions, bytes.length);
     return { ...facts, cid, size, list };
+  }
+}
+
+/** The versions in a page, from its blocks. @throws {SkyringError} unavailable, corrupt */
+export async function readPage(ports: PullPorts, page: VersionPage): Promise<readonly Version[]> {
+  const { list: { cid, size }, replicas } = page;
+  const dag = await openDag(ports, cid, { replicas });
+  const read = decodeList(joined(await Array.fromAsync(dag.read({ start: 0, end: size }))), page);
+  if (read !== undefined) return read;
+  throw new SkyringError("corrupt", `Cannot read the versions in ${cid}: it is no such list`);
+}
+
+/** Runs work that changes nothing when `open` throws, again after each page that it needs. */
+export async function withPagesOf<Result>(
+  read: (page: VersionPage) => Promise<readonly Version[]>,
+  work: (open: OpenPage) => Result | Promise<Result>,
+  opened: Opened = new Map(),
+): Promise<Result> {
+  for (;;) {
+    try {
+      return await work(openerOf(opened));
+    } catch (error) {
+      if (!(error instanceof ClosedPage)) throw error;
+      opened.set(error.page.cid, await read(error.page));
+    }
   }
 }
 

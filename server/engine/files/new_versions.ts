@@ -85,12 +85,13 @@ export async function roomOf(
 ): Promise<QuotaRoom | undefined> {
   const room = await buckets.roomFor(name);
   if (room === undefined || settings.versioning === "Enabled") return room;
-  if (formerly !== undefined && bucketOf(formerly) === room.bucket && !settings.versioning) {
-    return undefined;
-  }
-  const body = catalog.get(fileKey(name))?.value.body;
-  const replaced = body && decodeFileRecord(body);
-  const freed = replaced?.versionId === undefined ? replaced?.size ?? 0 : 0;
+  const isRename = formerly !== undefined && formerly !== name &&
+    bucketOf(formerly) === room.bucket;
+  const freed = (isRename ? [name, formerly] : [name]).reduce((sum, one) => {
+    const body = catalog.get(fileKey(one))?.value.body;
+    const file = body && decodeFileRecord(body);
+    return sum + (file?.versionId === undefined ? file?.size ?? 0 : 0);
+  }, 0);
   // A file may be replaced by one that is no larger, also above the quota.
   return { ...room, left: Math.max(room.left, 0) + freed };
 }

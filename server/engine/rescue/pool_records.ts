@@ -2,13 +2,14 @@
 // keys, and come back with their times and versions. The pool's own records have another way.
 //
 // Invariants: a page is refused if it may lack a change. A restored record never replaces a later
-// change, removes no kept version, and is written only when the pool has all its blocks.
+// change, removes no kept version, and is written only when the pool has all its blocks. Its own
+// kept versions come back also below a later change.
 
 import { isRefusal, messageOf, SkyringError } from "../../../shared/base/errors.ts";
 import { checkOldName } from "../../../shared/base/name.ts";
 import { offeredAt, offeredOver } from "../../../shared/consensus/offer.ts";
 import { hasVersions, type RecordKey, type Value } from "../../../shared/consensus/value.ts";
-import { withHistoryOf } from "../../../shared/names/history_join.ts";
+import { restoredOver, withHistoryOf } from "../../../shared/names/history_join.ts";
 import { assertLocksKept } from "../../../shared/names/object_lock.ts";
 import { keyFault } from "../../../shared/names/key_record.ts";
 import { isSecretName, ownFolders } from "../../../shared/names/own_names.ts";
@@ -18,6 +19,7 @@ import { forEachConcurrent } from "../../platform/work/semaphore.ts";
 import { linkContent } from "../blocks/link.ts";
 import type { PullPorts } from "../blocks/pull.ts";
 import type { Activity } from "../files/activity.ts";
+import { readPage, withPagesOf } from "../files/history_changes.ts";
 import type { Catalog } from "../names/catalog.ts";
 import type { FreshCatalog } from "../names/fresh_page.ts";
 import type { Offers } from "../names/offers.ts";
@@ -140,7 +142,9 @@ async function restore(
   if (fault !== undefined) throw new SkyringError("bad_request", `Cannot restore it: ${fault}`);
   if (dryRun) {
     const { last } = await ports.records.read(key);
-    return offeredOver(value, last) === undefined ? "present" : "restored";
+    const lacksVersions = last !== undefined && key.kind === "file" && hasVersions(value.body) &&
+      withHistoryOf(last, value) !== last;
+    return lacksVersions || offeredOver(value, last) !== undefined ? "restored" : "present";
   }
   for (const { cid, size, replicas } of allContentsOf(record)) {
     const found = await linkContent(ports, { cid, replicas, signal });
@@ -150,15 +154,19 @@ async function restore(
   const now = Math.floor(ports.clock.now());
   if (key.kind === "file" && hasVersions(value.body)) await ports.useFeature("versions", signal);
   if (key.kind === "file" && isSecretName(key.name)) await ports.useFeature("secrets", signal);
-  const edit = (before: Value | undefined) => {
-    const offered = offeredOver(value, before);
-    if (offered === undefined || key.kind !== "file") return offered;
-    const after = withHistoryOf(offered, before);
-    assertLocksKept({ name: key.name, before, after, now });
-    return after;
-  };
-  const outcome = await ports.offers.operate(key, { kind: "edit", edit });
-  if (outcome.kind === "failed" && "thrown" in outcome) throw outcome.thrown;
+  const outcome = await withPagesOf((page) => readPage(ports, page), async (open) => {
+    const edit = (before: Value | undefined) => {
+      const offered = offeredOver(value, before);
+      if (before === undefined || key.kind !== "file") return offered;
+      const isLater = offered !== undefined;
+      const after = restoredOver(offered ?? value, before, { isLater, open });
+      assertLocksKept({ name: key.name, before, after, now, open });
+      return after === before ? undefined : after;
+    };
+    const outcome = await ports.offers.operate(key, { kind: "edit", edit });
+    if (outcome.kind === "failed" && "thrown" in outcome) throw outcome.thrown;
+    return outcome;
+  });
   if (outcome.kind === "failed") return "present";
   if (outcome.kind !== "ok" || outcome.value === undefined) {
     throw new SkyringError(

@@ -113,3 +113,17 @@ Deno.test("when pools meet, no kept version and no lock of either is lost", () =
     }
   }
 });
+
+Deno.test("a joined history keeps the order of both, and compliance beats governance", () => {
+  const locked = (texts: string, at: number, mode: "GOVERNANCE" | "COMPLIANCE", until: number) => {
+    const value = historyValue(texts, at);
+    const history = historyOf(value).map((item) => ({ ...item, retention: { mode, until } }));
+    return { ...value, ...recordOfHistory(history, { versions: [] }) };
+  };
+  const { change } = offerOfFile(locked("d c b a", 1, "COMPLIANCE", 50));
+  assert.ok(change.kind === "edit");
+  const after = historyOf(change.edit(locked("e d b", 2, "GOVERNANCE", 90)));
+  const files = after.filter((item) => item.kind === "file");
+  assert.equal(files.map(({ versionId }) => versionId).join(""), "edcba");
+  assert.deepEqual(files[1]?.retention, { mode: "COMPLIANCE", until: 90 });
+});

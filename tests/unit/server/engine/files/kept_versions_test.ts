@@ -2,64 +2,18 @@
 
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
-import type { BucketSettings } from "../../../../../shared/buckets/bucket_settings.ts";
 import { fileKey } from "../../../../../shared/names/file_record.ts";
 import { keptIn } from "../../../../../shared/names/kept_list.ts";
 import { contentsOf } from "../../../../../shared/replication/contents.ts";
 import { blocksOf } from "../../../../../server/engine/blocks/dag_blocks.ts";
-import { bucketRecords } from "../../../../../shared/buckets/bucket_settings.ts";
 import { moveAll, removeAll } from "../../../../../server/engine/files/moves.ts";
-import type { Pool, PushOptions, VersionCursor } from "../../../../../server/engine/files/pool.ts";
-import { createPool, type PoolPorts } from "../../../../../server/engine/files/pool_service.ts";
+import type { VersionCursor } from "../../../../../server/engine/files/pool.ts";
 import { emptyTrash } from "../../../../../server/engine/files/trash.ts";
-import { versionPages } from "../../../../../server/engine/files/version_lists.ts";
-import { OwnRecords } from "../../../../../server/engine/own/own_records.ts";
 import { pieces } from "../blocks/test_pool.ts";
-import { withPoolPorts } from "./real_pool.ts";
+import { withBucket } from "./versioned_bucket.ts";
 
 const dayMs = 86_400_000;
 const signal = new AbortController().signal;
-
-interface Bucket {
-  readonly pool: Pool;
-  readonly ports: PoolPorts;
-  readonly own: OwnRecords;
-  readonly clock: { time: number };
-  set(settings: BucketSettings): Promise<void>;
-  /** @returns the id of the version */
-  put(text: string, options?: Partial<PushOptions>): Promise<string>;
-  /** The contents of all versions of `box/a`, the newest first; `-` for a marker. */
-  texts(): Promise<string[]>;
-}
-
-function withBucket(settings: BucketSettings, use: (bucket: Bucket) => Promise<void>) {
-  const clock = { time: Date.now() };
-  return withPoolPorts(() => clock.time, async (ports) => {
-    const pool = createPool(ports);
-    const own = new OwnRecords(createPool({ ...ports, isOwn: true }));
-    const set = (next: BucketSettings) =>
-      own.change(bucketRecords, { id: "box", edit: () => next });
-    await set(settings);
-    const put: Bucket["put"] = async (text, options) => {
-      clock.time++;
-      const { info } = await pool.push(pieces(Buffer.from(text)), { name: "box/a", ...options });
-      return info.versionId ?? "null";
-    };
-    const texts = async () => {
-      // A pool of its own has no page in memory.
-      const other = createPool(ports);
-      const pages = versionPages(other.kept, { prefix: "box/a", isExact: true });
-      const all: string[] = [];
-      for (const { versionId, file } of (await Array.fromAsync(pages)).flat()) {
-        const read = file &&
-          (await other.open("box/a", { versionId })).read({ start: 0, end: file.size });
-        all.push(read ? Buffer.concat(await Array.fromAsync(read)).toString() : "-");
-      }
-      return all;
-    };
-    await use({ pool, ports, own, clock, set, put, texts });
-  });
-}
 
 Deno.test("versions and markers stack up, and the version null is replaced while suspended", () =>
   withBucket({}, async ({ pool, set, put, texts }) => {
@@ -181,6 +135,10 @@ Deno.test("a quota counts files, kept versions and parts, and never stops a dele
     await full(put("12345", { name: "box/b", contentLength: 5 }));
     await full(put("12345", { name: "box/b" }));
     await full(pool.link((await pool.stat("box/a")).cid, { name: "box/b" }));
+    await put("1", { name: "box/c" });
+    const large = (await pool.stat("box/a")).cid;
+    await full(pool.link(large, { name: "box/b", formerly: "box/c" }));
+    await pool.remove("box/c");
     await put("1234567890");
     await moveAll(pool, { pairs: [{ from: "box/a", to: "box/b" }], caller: {}, onTaken: "refuse" });
     await pool.remove("box/b");
