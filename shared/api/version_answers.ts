@@ -11,6 +11,7 @@ const retention = v.object({ mode: v.picklist(retentionModes), until: date });
 
 /** One kept version. */
 export const keptVersionShape = v.object({
+  name: text,
   id: text,
   isLatest: v.boolean(),
   writtenAt: time,
@@ -23,7 +24,7 @@ export const keptVersionShape = v.object({
 /** The same as a type. */
 export type KeptRow = v.InferOutput<typeof keptVersionShape>;
 
-/** A page of the versions of one name, the newest first. */
+/** A page of versions, by name and then the newest first. */
 export const keptVersionListAnswer = answer("KeptVersionList", listOf(keptVersionShape));
 
 /** A change of a version's lock. `null` removes its retention. */

@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
+import type { KeptRow } from "../../shared/api/version_answers.ts";
 import { guardedOrders } from "../../server/apps/node/guarded_orders.ts";
 import { now } from "./app_fixture.ts";
 import { withRealFixture } from "./real_fixture.ts";
@@ -58,6 +59,15 @@ Deno.test("a locked version survives every route of the admin token and of an ad
     const { items } = JSON.parse((await send("GET /api/versions?name=safe/a")).text);
     assert.deepEqual(items.map(({ size }: { size: number }) => size), [0, 12, 0, 10, 6]);
     assert.equal((await send(`GET /api/files/safe/a?version-id=${id}`)).text, "strict");
+
+    const listed: string[] = [];
+    for (let cursor = ""; cursor !== "&cursor=null";) {
+      const page = JSON.parse((await send(`GET /api/versions?prefix=safe/&limit=2${cursor}`)).text);
+      listed.push(...page.items.map((row: KeptRow) => row.id));
+      cursor = `&cursor=${page.next}`;
+    }
+    assert.deepEqual(listed, items.map((row: KeptRow) => row.id));
+    assert.match((await send("GET /ui/versions?prefix=safe/")).text, /safe\/a[^]*compliance until/);
 
     await send(`POST ${version}`);
     const back = await app("GET", "/safe/a");

@@ -26,6 +26,7 @@ import {
 } from "./file_info.ts";
 import { moveAtNode, type Moved, moveEach, type MoveOptions } from "./folder_moves.ts";
 import type { NameCipher } from "./hidden_names.ts";
+import { KeptVersions } from "./kept_versions.ts";
 import { pagesOf } from "./pages.ts";
 import { type PastVersions, readVersions } from "./past_files.ts";
 import { bodyOf, bytesIn, type Content, type Progress } from "./sent_body.ts";
@@ -64,6 +65,8 @@ export interface GetOptions extends CallOptions {
   readonly end?: number | undefined;
   /** If the file has another version now, the whole file comes, from byte 0. */
   readonly cid?: string | undefined;
+  /** The id of a version that the file's bucket keeps. Default: the present one. */
+  readonly versionId?: string | undefined;
   readonly onProgress?: Progress | undefined;
   /**
    * Checks all bytes against the CID. Default: true. For a small range, whole blocks of up to 1 MiB
@@ -98,6 +101,8 @@ export class Files {
   readonly #nameSecret: string | undefined;
   /** Files that were deleted lately. */
   readonly trash: Trash;
+  /** The versions that buckets with versioning keep. */
+  readonly kept: KeptVersions;
   #names: Promise<NameCipher> | undefined;
 
   /** With a secret, nodes see encrypted names only. */
@@ -105,6 +110,10 @@ export class Files {
     this.#connection = connection;
     this.#nameSecret = nameSecret;
     this.trash = new Trash(connection, () => this.#cipher());
+    this.kept = new KeptVersions(connection, {
+      hide: (name) => this.#hidden(name, checkOldName),
+      show: async (name) => nameSecret === undefined ? name : (await this.#cipher())?.show(name),
+    });
   }
 
   /** Stores a file. Resolves when its copies are on disk. */
@@ -129,7 +138,7 @@ export class Files {
 
   /** Opens a file and resolves before its content has come. */
   async get(name: string, options: GetOptions = {}): Promise<FileContent> {
-    const { start = 0, end, cid, onProgress, verify = true, decrypt, ...call } = options;
+    const { start = 0, end, cid, onProgress, verify = true, decrypt, versionId, ...call } = options;
     if (decrypt !== undefined) return await this.#getDecrypted(name, { ...options, decrypt });
     // A proxy that compresses would change the length.
     const headers: Record<string, string> = { "accept-encoding": "identity" };
@@ -137,7 +146,9 @@ export class Files {
       headers["range"] = `bytes=${start}-${end === undefined ? "" : end - 1}`;
     }
     if (cid !== undefined) headers["if-range"] = `"${cid}"`;
-    const answer = await this.#connection.ask("GET", await this.#path(name), { ...call, headers });
+    const query = versionId === undefined ? "" : `?version-id=${encodeURIComponent(versionId)}`;
+    const path = await this.#path(name) + query;
+    const answer = await this.#connection.ask("GET", path, { ...call, headers });
     const found = /"(.*)"/.exec(answer.headers.get("etag") ?? "")?.[1] ?? "";
     const part = partOf(answer);
     const bytes = (verify ? checkedDownload : downloadedBytes)(this.#connection, answer, {

@@ -24,6 +24,7 @@ export type { DecryptWith, EncryptFor } from "./encryption.ts";
 export type { FileContent, Files, GetOptions, PutOptions } from "./files.ts";
 export type { Moved, MoveOptions } from "./folder_moves.ts";
 export type { FileInfo } from "./file_info.ts";
+export type { KeptVersion, KeptVersions, Retention } from "./kept_versions.ts";
 export type { KeyInfo, Keys, KeyValue } from "./keys.ts";
 export type { NodeInfo, Nodes, NodeStatus } from "./nodes.ts";
 export { fileStore } from "./file_store.ts";

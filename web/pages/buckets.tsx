@@ -6,6 +6,7 @@ import { formatSize } from "../../shared/base/units.ts";
 import { publicLevels } from "../../shared/buckets/policy.ts";
 import { publicWords, settingsLine } from "./bucket_words.ts";
 import { Head, Page, type PageProps } from "./frame.tsx";
+import { versionsHref } from "./kept_versions.tsx";
 import { Table } from "./table.tsx";
 import { counted } from "./words.ts";
 
@@ -66,6 +67,7 @@ export function BucketPage({ view, frame }: PageProps<BucketView & { readonly us
         <a class="btn" href={`/ui/files?${new URLSearchParams({ prefix: `${name}/` })}`}>
           Show files
         </a>
+        {versioning !== null && <a class="btn" href={versionsHref(`${name}/`)}>Show versions</a>}
       </div>
       <Setting name={name} what="access">
         <label class="field grow">

@@ -26,6 +26,7 @@ import { routePreview } from "./ui_preview.ts";
 import { routeRingPicture } from "./ui_ring_picture.ts";
 import { routeSetPages } from "./ui_sets.ts";
 import { routeTrashPages } from "./ui_trash.ts";
+import { routeVersionPages } from "./ui_versions.ts";
 import { createViews } from "./ui_views.ts";
 
 /**
@@ -55,6 +56,7 @@ export function routeUi(
   routeActions(pages, ui);
   routePicked(pages, ui);
   routeTrashPages(pages, ui);
+  routeVersionPages(pages, ui);
   routeOrders(pages, ui);
   routeCluster(pages, ui);
   app.route("/", pages);

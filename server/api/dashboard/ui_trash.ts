@@ -5,12 +5,7 @@ import { replicasMax } from "../../../shared/base/limits.ts";
 import { formatSize } from "../../../shared/base/units.ts";
 import { counted, fileHref } from "../../../web/pages/words.ts";
 import { TrashPage, TrashPart, type TrashView } from "../../../web/pages/trash.tsx";
-import {
-  emptyTrash,
-  restoreFiles,
-  restoreVersion,
-  type TrashChange,
-} from "../../engine/files/trash.ts";
+import { emptyTrash, restoreFiles, type TrashChange } from "../../engine/files/trash.ts";
 import { parseCid, queryInteger } from "../http/requests.ts";
 import type { App } from "../rest/routes.ts";
 import { seeOther } from "./ui_answer.ts";
@@ -80,12 +75,6 @@ async function untilDone(
 /** One deleted file, which comes back only under a free name, and one earlier version. */
 function routeRestoreForms(app: App, ui: Ui): void {
   const { pool } = ui.services;
-  app.post("/ui/file/restore-kept", async ({ req }) => {
-    const fields = await readForm(req.raw);
-    const name = nameIn(fields, "name");
-    await restoreVersion(pool, { name, versionId: fields.get("id") ?? "", signal: req.raw.signal });
-    return seeOther(fileHref(name));
-  });
   app.post("/ui/file/:verb{undelete|restore}", async ({ req }) => {
     const fields = await readForm(req.raw);
     const isDeleted = req.param("verb") === "undelete";

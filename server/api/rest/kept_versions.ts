@@ -1,4 +1,4 @@
-// /api/versions: the versions that a bucket keeps of one name, and their locks.
+// /api/versions: the versions that a bucket keeps, and their locks.
 
 import { isOn, text } from "../../../shared/api/fields.ts";
 import { fileAnswer } from "../../../shared/api/file_answers.ts";
@@ -9,7 +9,8 @@ import {
 } from "../../../shared/api/version_answers.ts";
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { allowed, checkOldName } from "../../../shared/base/name.ts";
-import type { VersionInfo } from "../../engine/files/pool.ts";
+import { nullVersion } from "../../../shared/names/file_history.ts";
+import type { Pool, VersionInfo, VersionQuery } from "../../engine/files/pool.ts";
 import { restoreVersion } from "../../engine/files/trash.ts";
 import { callerOf, encodeCursor, pageOf, readJson } from "../http/requests.ts";
 import { jsonResponse } from "../http/responses.ts";
@@ -22,24 +23,19 @@ const oneVersion = { name: text, id: text };
 /** Adds the routes. */
 export function routeKeptVersions(app: App, { pool }: Services): void {
   route(app, "GET /api/versions", {
-    summary: "The versions that a bucket with versioning keeps of a name",
-    query: { name: text, ...pageQuery },
+    summary: "The versions that buckets keep of one file, or of all files with a prefix",
+    query: { name: text, prefix: text, ...pageQuery },
     gives: keptVersionListAnswer,
     handle: async ({ req }) => {
-      const name = allowed(checkOldName(req.query("name") ?? ""));
-      const { limit, after: versionId } = pageOf(req.url);
-      const after = versionId === undefined ? undefined : { name, versionId };
-      const page = await pool.kept.list({
-        prefix: name,
-        isExact: true,
-        after,
-        limit,
-        fresh: !after,
+      const [name, prefix] = [req.query("name"), req.query("prefix")];
+      if ((name === undefined) === (prefix === undefined)) {
+        throw new SkyringError("bad_request", "Cannot list versions: give either name or prefix");
+      }
+      const { items, next, ...page } = await keptPage(pool, {
+        prefix: prefix ?? allowed(checkOldName(name ?? "")),
+        isExact: prefix === undefined,
+        ...pageOf(req.url),
       });
-      const items = page.items.flatMap((item) =>
-        item.kind === "version" ? rowOf(item.version) : []
-      );
-      const next = encodeCursor(page.next?.versionId ?? null);
       return jsonResponse({ items, next }, { headers: staleHeader(page) });
     },
   });
@@ -77,12 +73,38 @@ export function routeKeptVersions(app: App, { pool }: Services): void {
   });
 }
 
+/** One page of versions. A cursor is an id, which has no space, and then the name. */
+export async function keptPage(
+  pool: Pick<Pool, "kept">,
+  { after: cursor, ...query }: Pick<VersionQuery, "prefix" | "isExact" | "limit"> & {
+    readonly after: string | undefined;
+  },
+): Promise<{ readonly items: KeptRow[]; readonly next: string | null; readonly stale: boolean }> {
+  const [, versionId, name] = /^(\S*) (.*)$/s.exec(cursor ?? "") ?? [];
+  if (cursor !== undefined && name === undefined) {
+    throw new SkyringError("bad_request", "Cannot read cursor: it does not belong to this list");
+  }
+  const after = name === undefined ? undefined : { name, ...(versionId && { versionId }) };
+  const { items, next, stale } = await pool.kept.list({ ...query, after, fresh: !after });
+  const versions = items.flatMap((item) => item.kind === "version" ? item.version : []);
+  return {
+    items: versions.filter((one) => !isPlainMark(one)).map(rowOf),
+    next: encodeCursor(next && `${next.versionId ?? ""} ${next.name}`),
+    stale,
+  };
+}
+
 /** A version as the API and the dashboard show it. */
 export function rowOf(
-  { versionId: id, isLatest, writtenAt, file }: VersionInfo,
+  { name, versionId: id, isLatest, writtenAt, file }: VersionInfo,
 ): KeptRow {
   const { cid = null, size = 0, retention = null, legalHold = false } = file ?? {};
-  return { id, isLatest, writtenAt, cid, size, retention, legalHold };
+  return { name, id, isLatest, writtenAt, cid, size, retention, legalHold };
+}
+
+/** Whether this is only the mark of a folder, which nobody needs to restore or delete by its id. */
+function isPlainMark({ name, versionId, isLatest, file }: VersionInfo): boolean {
+  return name.endsWith("/") && isLatest && versionId === nullVersion && file !== undefined;
 }
 
 function orderOf(request: Request) {

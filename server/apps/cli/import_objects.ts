@@ -19,7 +19,7 @@ import { type Element, textOf } from "../../api/http/xml.ts";
 import { isKept } from "../../api/s3/object_headers.ts";
 import { type Command, type FailedFile, transferEach } from "./command.ts";
 import type { Progress } from "./progress.ts";
-import { childrenOf, type S3Store } from "./s3_store.ts";
+import { childrenOf, type S3Ask, type S3Store } from "./s3_store.ts";
 
 /** The import of one bucket. */
 export interface BucketImport {
@@ -47,6 +47,7 @@ interface Listed {
   readonly versionId: string;
   readonly writtenAt: number;
   readonly isMarker: boolean;
+  readonly isLatest: boolean;
   readonly etag: string;
   readonly size: number;
 }
@@ -57,11 +58,10 @@ type Imported = v.InferOutput<typeof importedShape>;
 export async function importObjects(run: BucketImport): Promise<ImportCounts> {
   const { bucket, command: { signal } } = run;
   const counts: ImportCounts = { versions: 0, bytes: 0, present: 0, failed: [] };
-  const known = new Map<string, readonly Listed[]>();
-  for await (const keys of keysOf(run.target, { bucket, withVersions: true })) {
-    for (const [key, versions] of keys) known.set(key, versions);
-  }
+  let before = "";
   for await (const keys of keysOf(run.source, run)) {
+    const known = await versionsInPool(run, { keys: [...keys.keys()], before });
+    before = [...keys.keys()].at(-1) ?? before;
     const files = [...keys].map(([key, versions]) => ({
       name: `${bucket}/${key}`,
       size: Math.max(0, versions[0]?.size ?? 0),
@@ -72,6 +72,33 @@ export async function importObjects(run: BucketImport): Promise<ImportCounts> {
     counts.failed.push(...await transferEach(files, { work, signal, isAlone: false }));
   }
   return counts;
+}
+
+/**
+ * What the pool has of the keys of one page, so that memory does not grow with a bucket. `before`
+ * ends the page before.
+ */
+async function versionsInPool(
+  { target, bucket }: BucketImport,
+  { keys, before }: { readonly keys: readonly string[]; readonly before: string },
+): Promise<ReadonlyMap<string, readonly Listed[]>> {
+  const known = new Map<string, readonly Listed[]>();
+  const sorted = keys.toSorted(compareKeys);
+  const [first, last] = [sorted[0], sorted.at(-1)];
+  if (first === undefined || last === undefined) return known;
+  const afterKey = compareKeys(before, first) < 0 ? before : "";
+  for await (const page of keysOf(target, { bucket, withVersions: true, afterKey })) {
+    for (const [key, versions] of page) {
+      if (compareKeys(key, last) > 0) return known;
+      if (keys.includes(key)) known.set(key, versions);
+    }
+  }
+  return known;
+}
+
+/** In the order of S3's lists. */
+function compareKeys(one: string, other: string): number {
+  return Buffer.compare(Buffer.from(one), Buffer.from(other));
 }
 
 async function importKey(
@@ -177,10 +204,14 @@ function lockOf({ headers }: IncomingMessage): Pick<Imported, "retention" | "leg
 /** The keys of a bucket in pages, each key with all its versions, the newest first. */
 async function* keysOf(
   store: S3Store,
-  { bucket, withVersions }: Pick<BucketImport, "bucket" | "withVersions">,
+  { bucket, withVersions, afterKey }: Pick<BucketImport, "bucket" | "withVersions"> & {
+    /** Only for lists of versions. */
+    readonly afterKey?: string;
+  },
 ): AsyncGenerator<ReadonlyMap<string, readonly Listed[]>> {
   const kind = withVersions ? { versions: "" } : { "list-type": "2" };
-  let [open, after] = [[] as readonly Listed[], {}];
+  let open: readonly Listed[] = [];
+  let after: S3Ask["query"] = { "key-marker": afterKey || undefined };
   for (let isMore = true; isMore;) {
     const query = { ...kind, ...after, "encoding-type": "url" };
     const page = await store.document({ bucket, query });
@@ -192,6 +223,7 @@ async function* keysOf(
       versionId: textOf(entry, "VersionId") || "null",
       writtenAt: Date.parse(textOf(entry, "LastModified") ?? ""),
       isMarker: entry.name === "DeleteMarker",
+      isLatest: textOf(entry, "IsLatest") === "true",
       etag: bare(textOf(entry, "ETag") ?? ""),
       size: Number(textOf(entry, "Size") ?? 0),
     }));
@@ -207,8 +239,16 @@ async function* keysOf(
     const lastKey = isMore ? [...keys.keys()].at(-1) : undefined;
     open = lastKey === undefined ? [] : keys.get(lastKey) ?? [];
     if (lastKey !== undefined) keys.delete(lastKey);
-    yield keys;
+    yield new Map([...keys].map(([key, versions]) => [key, newestFirst(versions)]));
   }
+}
+
+/** Some stores list all markers apart from the versions. Then only the dates tell their order. */
+function newestFirst(versions: readonly Listed[]): readonly Listed[] {
+  if (!versions.some(({ isMarker }) => isMarker)) return versions;
+  return versions.toSorted((one, other) =>
+    Number(other.isLatest) - Number(one.isLatest) || other.writtenAt - one.writtenAt
+  );
 }
 
 /** Spaces at the ends belong to keys and tags. */

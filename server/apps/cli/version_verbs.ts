@@ -9,7 +9,7 @@ import type { SkyringClient } from "../../../web/client/skyring_client.ts";
 import type { TrashOptions } from "../../../web/client/trash.ts";
 import { CliFailure, type ExitCode, exitCodes, misuse } from "./cli_failure.ts";
 import type { Command, Verb } from "./command.ts";
-import { changeKept, keptOf, keptRows, restoreKept } from "./kept_versions.ts";
+import { changeKept, keptOf, keptRows, listKeptBelow, restoreKept } from "./kept_versions.ts";
 import { startProgress } from "./progress.ts";
 import { agrees } from "./question.ts";
 import { readTime, timeOf } from "./read_time.ts";
@@ -19,7 +19,7 @@ import { timeText } from "./terminal.ts";
 /** The verb `versions`. */
 export const versionsVerb: Verb = {
   group: "Files",
-  usage: "versions NAME [--id ID --delete [--bypass] | --id ID --hold on|off]",
+  usage: "versions FOLDER/ | versions NAME [--id ID --delete [--bypass] | --id ID --hold on|off]",
   help: "lists earlier versions of a file",
   details: "With --id, it changes a version that its bucket keeps.",
   examples: ["versions notes.txt"],
@@ -38,6 +38,7 @@ async function versions(command: Command): Promise<void> {
   const name = checkedName(args.operands[0] ?? "");
   const isChange = ["id", "delete", "bypass", "hold"].some((flag) => args.flags.has(flag));
   if (isChange) return await changeKept(command, name);
+  if (name.endsWith("/")) return await listKeptBelow(command, name);
   const kept = await keptOf(client, name);
   const found = await client.files.versions(name).catch((error) => {
     if (kept.length === 0 || !hasCode(error, "not_found")) throw error;

@@ -93,6 +93,7 @@ Deno.test("import takes versions, markers, locks and settings, and goes on when 
 
       const listed = (await run("versions", "box/a")).said;
       assert.match(listed, /deleted[^]*governance until .*, legal hold/);
+      assert.match((await run("versions", "box/")).said, /deleted.* box\/a\n[^]* box\/ä b/);
       const one = ["versions", "box/a", "--id", first];
       assert.match(await failureOf(next.bench, ...one, "--delete", "--bypass"), /legal hold/);
       await run("restore", "box/a", "--id", first);

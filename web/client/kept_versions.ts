@@ -1,0 +1,102 @@
+// The versions that buckets with versioning keep, by their ids, and their locks.
+
+import * as v from "valibot";
+import { keptVersionShape } from "../../shared/api/version_answers.ts";
+import { readShape } from "./answer_shape.ts";
+import type { CallOptions, Connection } from "./connection.ts";
+import { type FileInfo, readFileInfo } from "./file_info.ts";
+import { pagesOf } from "./pages.ts";
+
+/** Until when a version cannot be deleted, in ms since the epoch. */
+export interface Retention {
+  readonly mode: "GOVERNANCE" | "COMPLIANCE";
+  readonly until: number;
+}
+
+/** One version of a file, or a delete marker. Size in bytes, times in ms since the epoch. */
+export interface KeptVersion {
+  readonly name: string;
+  /** "null" if it was written without versioning. */
+  readonly id: string;
+  readonly isLatest: boolean;
+  readonly writtenAt: number;
+  /** null for a delete marker. */
+  readonly cid: string | null;
+  readonly size: number;
+  readonly retention: Retention | null;
+  readonly legalHold: boolean;
+}
+
+/** Which version. What list() yields will do. */
+export type VersionName = Pick<KeptVersion, "name" | "id">;
+
+/** Options for a change that a lock may refuse. */
+export interface BypassOptions extends CallOptions {
+  /** Overrides a retention in governance mode. */
+  readonly bypass?: boolean | undefined;
+}
+
+/** How the client's names become those that nodes know, and back. */
+interface NameForms {
+  hide(name: string): Promise<string>;
+  /** undefined for a name that another secret has hidden. */
+  show(name: string): Promise<string | undefined>;
+}
+
+/** Kept versions. All methods throw SkyringError, or the reason of an abort. */
+export class KeptVersions {
+  readonly #connection: Connection;
+  readonly #names: NameForms;
+
+  constructor(connection: Connection, names: NameForms) {
+    this.#connection = connection;
+    this.#names = names;
+  }
+
+  /** The versions of a file, the newest first, also if it is deleted. */
+  async *list(name: string, call: CallOptions = {}): AsyncGenerator<KeptVersion> {
+    yield* this.#rows({ name: await this.#names.hide(name) }, call);
+  }
+
+  /** The versions of all files in a folder and its subfolders, file by file. */
+  async *below(folder: string, call: CallOptions = {}): AsyncGenerator<KeptVersion> {
+    yield* this.#rows({ prefix: `${await this.#names.hide(folder.replace(/\/$/, ""))}/` }, call);
+  }
+
+  /** Makes a copy of a version the present one. */
+  async restore(version: VersionName, call: CallOptions = {}): Promise<FileInfo> {
+    const { value } = await this.#connection.askJson("POST", await this.#path(version), call);
+    return { ...readFileInfo(value), name: version.name };
+  }
+
+  /** Deletes a version or a marker. If it was the newest, the next one becomes the present. */
+  async delete(version: VersionName, { bypass, ...call }: BypassOptions = {}): Promise<void> {
+    await this.#connection.askJson("DELETE", await this.#path(version, bypass), call);
+  }
+
+  /** Changes the parts of a lock that are given. A retention of null is removed. */
+  async lock(
+    version: VersionName,
+    { retention, legalHold, bypass, ...call }: BypassOptions & {
+      readonly retention?: Retention | null | undefined;
+      readonly legalHold?: boolean | undefined;
+    },
+  ): Promise<void> {
+    const ask = { ...call, json: { retention, legalHold } };
+    await this.#connection.askJson("PATCH", await this.#path(version, bypass), ask);
+  }
+
+  async *#rows(query: Record<string, string>, call: CallOptions): AsyncGenerator<KeptVersion> {
+    for await (const { items } of pagesOf(this.#connection, "/api/versions", { ...call, query })) {
+      for (const row of readShape(v.array(keptVersionShape), items)) {
+        const name = await this.#names.show(row.name);
+        if (name !== undefined) yield { ...row, name };
+      }
+    }
+  }
+
+  async #path({ name, id }: VersionName, bypass = false): Promise<string> {
+    const query = { name: await this.#names.hide(name), id, ...(bypass && { bypass: "1" }) };
+    return `/api/versions?${new URLSearchParams(query)}`;
+  }
+}
