@@ -6,7 +6,8 @@ import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { parse } from "yaml";
 import { needing } from "../gate/needs.ts";
-import { NetworkSpace } from "./network_space.ts";
+import { Lab } from "../lab/lab.ts";
+import type { Lan } from "../lab/lan.ts";
 import { until } from "./until.ts";
 
 const root = fileURLToPath(new URL("../..", import.meta.url));
@@ -77,9 +78,9 @@ async function makeImage(folder: string, buildah: Buildah): Promise<void> {
 /** A container for each service, in a network where all find each other by name. */
 async function makeMachines(
   services: Awaited<ReturnType<typeof readCompose>>,
-  { space, buildah }: { readonly space: NetworkSpace; readonly buildah: Buildah },
+  { lan, buildah }: { readonly lan: Lan; readonly buildah: Buildah },
 ) {
-  const hosts = services.map(({ name }, index) => `--add-host=${name}:${space.address(index)}`);
+  const hosts = services.map(({ name }, index) => `--add-host=${name}:${lan.host(index).address}`);
   const machines = [];
   for (const [index, { environment, entrypoint, command, ...rest }] of services.entries()) {
     const container = await run("env", buildah("from", ...hosts, "skyring"));
@@ -90,11 +91,11 @@ async function makeMachines(
     const given = Object.entries({ ...environment, SKYRING_STAY_DOWN: "false" })
       .map(([name, value]) => `--env=${name}=${value}`);
     const inside = (...args: string[]) => [
-      ...space.wrapper(index).slice(1),
+      ...["netns", "exec", lan.host(index).space],
       ...buildah("run", ...chroot, ...given, container, "--", ...args),
     ];
     const main = inside(...entrypoint ?? config.Entrypoint, ...command ?? config.Cmd);
-    machines.push({ ...rest, url: `http://${space.address(index)}:8080`, config, inside, main });
+    machines.push({ ...rest, url: `http://${lan.host(index).address}:8080`, config, inside, main });
   }
   return machines;
 }
@@ -110,11 +111,12 @@ Deno.test({
     ];
     const token = crypto.randomUUID();
     const services = await readCompose({ SKYRING_TOKEN: token, SKYRING_SECRET: token });
-    const space = await NetworkSpace.make(services.length);
+    await using lab = new Lab();
+    const lan = await lab.lan(services.length);
     const nodes: Deno.ChildProcess[] = [];
     try {
       await makeImage(folder, buildah);
-      const machines = await makeMachines(services, { space, buildah });
+      const machines = await makeMachines(services, { lan, buildah });
       const backend = machines.filter(({ profiles }) => profiles.includes("backend"));
       for (const { main } of backend) {
         const streams = { stdin: "null", stdout: "null", stderr: "inherit" } as const;
@@ -141,7 +143,6 @@ Deno.test({
         node.kill("SIGTERM");
         await node.status;
       }
-      await space.remove();
       await Deno.remove(folder, { recursive: true });
     }
   },

@@ -49,11 +49,11 @@ function leave(command: Command): Promise<void> {
 /** The verb `stop`. */
 export const stopVerb: Verb = {
   group: "Nodes",
-  usage: "stop [--dry-run] NODE",
+  usage: "stop [--dry-run] [--force] NODE",
   help: "stops a node; it stays a member",
   examples: ["stop node-3"],
   operands: [1, 1],
-  flags: { "dry-run": "switch" },
+  flags: { "dry-run": "switch", "force": "switch" },
   run: stop,
 };
 

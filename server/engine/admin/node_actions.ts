@@ -208,7 +208,7 @@ function resolveToEnd(options: NodeActionsOptions, node: string, given: OrderOpt
   const id = resolve(options, node);
   if (given.dryRun || given.force || !options.isOnlyRelay(id)) return id;
   const state = "it is the only way between other nodes, and they would lose each other";
-  const text = `Cannot switch ${options.nameOf(id)} off: ${state}; --force does it anyway`;
+  const text = `Cannot do without ${options.nameOf(id)}: ${state}; --force continues anyway`;
   throw new SkyringError("conflict", text, { data: { node: id } });
 }
 

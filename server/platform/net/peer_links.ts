@@ -3,15 +3,19 @@
 // the old one still finish. Channels and the block client use it; `T` is their type of link.
 //
 // A hasty link begins without TLS, because new connections take time. It looks for a better route
-// only when it is used often.
+// only when it is used often. Any other link begins without TLS if that takes long, as it does
+// behind a firewall, and moves when TLS is there.
 
 import { SkyringError } from "../../../shared/base/errors.ts";
 import type { NodeId } from "../../../shared/base/ids.ts";
 import type { ByteStream } from "../../../shared/peer/link.ts";
 import { waitFor } from "../../../shared/peer/wait.ts";
+import { within } from "../work/until_aborted.ts";
 import type { StreamPort } from "./stream_port.ts";
 
 const openTimeoutMs = 10_000;
+/** So long a request waits for TLS. */
+const tlsWaitMs = 250;
 const backOffMinMs = 50;
 const backOffMaxMs = 5_000;
 /** A hasty link moves to the best route after so many uses, each soon after the one before. */
@@ -40,6 +44,8 @@ interface Slot<T> {
   link?: T;
   route?: object | undefined;
   opening?: Promise<T> | undefined;
+  /** The first link, which may be there before `opening` has ended. */
+  first?: Promise<T> | undefined;
   failures: number;
   notBefore: number;
   /** Uses that a hasty link still needs before it moves, and the time of the last one. */
@@ -99,8 +105,25 @@ export function createPeerLinks<T extends Closable>(options: {
       throw unreachable(peer, error);
     } finally {
       slot.route = route; // even without a new link, so that it is tried once
-      slot.opening = undefined;
+      slot.opening = slot.first = undefined;
     }
+  }
+
+  /** The link of `opening`, or one without TLS that serves until then. */
+  async function firstLink(peer: NodeId, slot: Slot<T>, opening: Promise<T>): Promise<T> {
+    if (options.isHasty || !options.streams.triesTls?.(peer, options.protocol)) {
+      return await opening;
+    }
+    const link = await within(opening, tlsWaitMs);
+    if (link !== undefined) return link;
+    const signal = AbortSignal.any([stopping.signal, AbortSignal.timeout(openTimeoutMs)]);
+    const stream = await options.streams.open(peer, options.protocol, signal, true)
+      .catch(() => undefined); // `opening` tells the error
+    if (stream === undefined || slot.opening !== opening) {
+      stream?.abort(new Error("Cannot keep stream: a better one is open"));
+      return await opening;
+    }
+    return slot.link = options.attach(peer, stream);
   }
 
   return {
@@ -113,12 +136,12 @@ export function createPeerLinks<T extends Closable>(options: {
       const present = peek(peer);
       if (present !== undefined) return Promise.resolve(present);
       const slot = slots.get(peer) ?? { failures: 0, notBefore: 0, usesLeft: 0, usedAt: 0 };
-      if (slot.opening !== undefined) return slot.opening;
+      if (slot.opening !== undefined) return slot.first ?? slot.opening;
       if (!options.streams.reachable(peer)) return Promise.reject(unreachable(peer));
       if (Date.now() < slot.notBefore) return Promise.reject(unreachable(peer));
       slots.set(peer, slot);
       slot.opening = open(peer, slot);
-      return slot.opening;
+      return slot.first = firstLink(peer, slot, slot.opening);
     },
     peek,
     stop() {

@@ -61,6 +61,11 @@ export class PeerStreams implements StreamPort {
     return this.#tls?.route(connection, tlsProtocol(protocol));
   }
 
+  triesTls(peer: NodeId, protocol: string): boolean {
+    const connection = this.#connectionTo(peer);
+    return connection !== undefined && this.#usesTls(connection, protocol);
+  }
+
   async open(
     peer: NodeId,
     protocol: string,

@@ -23,6 +23,8 @@ export interface StreamPort {
   firstHop?(peer: NodeId): NodeId | undefined;
   /** Identifies the present route of streams. It changes when there may be a better one. */
   route?(peer: NodeId, protocol: string): object | undefined;
+  /** Whether open() would try TLS first. */
+  triesTls?(peer: NodeId, protocol: string): boolean;
   /**
    * Opens a stream. A hasty one does not wait for new TLS connections.
    * @throws {SkyringError} unreachable

@@ -44,7 +44,7 @@ Deno.test("stop() and leave() of the only relay need force", async () => {
   const { stop, leave } = actionsOf(asked, ids[2]);
   for (const order of [stop, leave]) {
     const plain = async () => await order("node-3", { dryRun: false, force: false });
-    await rejects(plain, /node-3 off: it is the only way.*--force/);
+    await rejects(plain, /node-3: it is the only way.*--force/);
     deepStrictEqual(asked, []);
     await order("node-3", { dryRun: true, force: false });
     await order("node-3", { dryRun: false, force: true });

@@ -89,3 +89,26 @@ Deno.test("a hasty link moves to the best route only when it is used often", asy
   assert.deepEqual(opens, [true, false, true]);
   links.stop();
 });
+
+Deno.test("get() gives a link without TLS while TLS takes long, and moves on later", async () => {
+  const tls = Promise.withResolvers<ByteStream>();
+  const [plain, secure] = [{}, {}] as [ByteStream, ByteStream];
+  const streams = {
+    reachable: () => true,
+    triesTls: () => true,
+    open: (...[, , , isHasty]) => isHasty ? Promise.resolve(plain) : tls.promise,
+    accept: () => undefined,
+    onPeer: () => undefined,
+  } satisfies StreamPort;
+  const links = createPeerLinks({
+    streams,
+    protocol: "/test",
+    attach: (_, stream) => ({ stream, open: true, close: () => undefined }),
+  });
+  const [one, other] = await Promise.all([links.get(peer), links.get(peer)]);
+  assert.ok(one.stream === plain && other === one);
+  tls.resolve(secure);
+  await tls.promise;
+  assert.ok((await links.get(peer)).stream === secure);
+  links.stop();
+});
