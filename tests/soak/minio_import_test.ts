@@ -11,14 +11,17 @@ import {
   PutObjectCommand,
   type S3Client,
 } from "@aws-sdk/client-s3";
+import { bytesOf } from "../e2e/content.ts";
 import { skyring } from "../e2e/disaster_steps.ts";
 import { freePort } from "../e2e/free_port.ts";
 import { NodePool } from "../e2e/node_pool.ts";
 import { sdkClient } from "../e2e/s3_sdk.ts";
 import { until } from "../e2e/until.ts";
 import { needing } from "../gate/needs.ts";
+import { send } from "../http/s3_server.ts";
 
 const root = { id: "old-root", secret: "old-root-secret" };
+const flags = [`--access-key=${root.id}`, `--secret-key=${root.secret}`];
 const app = { id: "old-app", secret: "old-app-secret" };
 
 /** All that clients can learn of the versions in a bucket. */
@@ -47,7 +50,7 @@ async function contentsOf(s3: S3Client, Bucket: string): Promise<unknown> {
 Deno.test({
   ...needing(["minio", "mc"], "buckets move in from MinIO with versions, tags, locks and keys"),
   fn: () =>
-    NodePool.with({ nodes: 1 }, async (pool) => {
+    NodePool.with({ nodes: 1, flags }, async (pool) => {
       const [node, port, { folder }] = [pool.node(0), freePort(), pool];
       const endpoint = `http://127.0.0.1:${port}`;
       const env = {
@@ -58,12 +61,13 @@ Deno.test({
         MINIO_BROWSER: "off",
         MC_UPDATE: "off",
         MC_HOST_old: `http://${root.id}:${root.secret}@127.0.0.1:${port}`,
+        MC_HOST_root: node.url.replace("//", `//${root.id}:${root.secret}@`),
         MC_HOST_new: node.url.replace("//", `//${app.id}:${app.secret}@`),
       };
       const mc = async (line: string) => {
         const done = await new Deno.Command("mc", { args: line.split(" "), env, cwd: folder })
           .output();
-        assert.ok(done.success, `${line}: ${Buffer.from(done.stderr)}`);
+        assert.ok(done.success, `${line}: ${Buffer.concat([done.stdout, done.stderr])}`);
         return Buffer.from(done.stdout).toString();
       };
       const args = ["server", "--quiet", `--address=127.0.0.1:${port}`, join(folder, "minio")];
@@ -90,6 +94,12 @@ Deno.test({
       await mc("rm old/media/gone");
       await put("plain", "empty", { Body: "" });
       await put("safe", "books", {});
+      await Deno.writeFile(join(folder, "parts"), bytesOf(1, 17 * 2 ** 20));
+      await mc("cp parts old/plain/parts");
+      await put("plain", "folder/", { Body: "" });
+      for (let at = 0; at < 25; at++) await put("safe", "busy", {});
+      await mc("legalhold set old/safe/busy");
+      const shared = /^Share: (\S+)/m.exec(await mc("share download old/safe/books"))?.[1] ?? "";
       await mc(`admin user add old ${app.id} ${app.secret}`);
       await mc(`admin policy attach old readwrite --user ${app.id}`);
       await mc(
@@ -117,6 +127,24 @@ Deno.test({
       assert.match(await mc("version info new/media"), /enabled/);
       assert.match(await mc("retention info new/safe/books"), /GOVERNANCE/);
       assert.match(await mc("ilm rule ls new/plain"), /400/);
+      assert.match(await mc("legalhold info new/safe/busy"), /ON/);
+      // The pool takes over the old address, for which the URL was signed.
+      const headers = { host: new URL(endpoint).host };
+      assert.match((await send(shared.replace(endpoint, node.url), { headers })).text, /^books /);
+
+      await mc("mb root/fresh");
+      await mc("version enable root/fresh");
+      await mc("version suspend root/fresh");
+      assert.match(await mc("version info root/fresh"), /suspended/);
+      await mc("retention set --default compliance 1d root/safe");
+      assert.match(await mc("retention info --default root/safe"), /COMPLIANCE/);
+      await mc("retention set governance 3d new/safe/books");
+      await assert.rejects(mc("rm --versions --force new/safe/books"), /locked until/);
+      await mc("retention clear root/safe/books");
+      await mc("rm --versions --force new/safe/books");
+      await mc("undo new/media/gone");
+      assert.match(await mc("cat new/media/gone"), /^gone /);
+      await mc("rb --force root/media");
       for (const client of [old, moved]) client.destroy();
     }),
 });
