@@ -75,3 +75,23 @@ Deno.test("LineWindow lets a silent peer hold up another one only for a while", 
   assert.ok(waitMs > 0 && waitMs <= 2_000);
   assert.equal(window.waitMs({ peer: "other", bytes: MiB }, waitMs), 0);
 });
+
+Deno.test("LineWindow does not take slow answers for a slow line", () => {
+  for (const roundTripMs of [300, 600, 1_000]) {
+    const line = { mbit: 1_000, roundTripMs };
+    const wasQuick = new LineWindow();
+    upload(wasQuick, { ...line, roundTripMs: 5 });
+    for (const window of [new LineWindow(), wasQuick]) {
+      upload(window, line, 1e6);
+      const share = upload(undefined, line).tookMs / upload(window, line, 2e6).tookMs;
+      assert.ok(share > 0.85, JSON.stringify({ ...line, share }));
+    }
+  }
+});
+
+Deno.test("LineWindow does not take a quick small block for a fast line", () => {
+  const window = new LineWindow();
+  const bytes = 20 * KiB;
+  window.end(window.start({ peer: "a", bytes }, 0), { bytes, now: 1 });
+  assert.ok(upload(window, { mbit: 20, roundTripMs: 2 }, 10).queuedMs < 750);
+});
