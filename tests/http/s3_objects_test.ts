@@ -4,12 +4,13 @@ import * as sdk from "@aws-sdk/client-s3";
 import { getSignedUrl } from "@aws-sdk/s3-request-presigner";
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
-import { createHmac } from "node:crypto";
+import { createHash, createHmac } from "node:crypto";
 import { createSum, joinedCrc } from "../../server/api/s3/checksums.ts";
 import { xmlAnswer } from "../../server/api/s3/s3_answers.ts";
 import { keptAlive } from "../../server/api/s3/slow_answer.ts";
 import { keysOfOldSecrets, resealSecrets } from "../../server/engine/buckets/chosen_keys.ts";
 import { expireIn } from "../../server/engine/buckets/expiry.ts";
+import { wantedBuckets } from "../../server/engine/buckets/wanted_buckets.ts";
 import { dayMs } from "../../shared/buckets/lifecycle.ts";
 import { codeOf, rootKey, withS3Server } from "./s3_server.ts";
 
@@ -94,6 +95,16 @@ Deno.test("presigned URLs keep metadata, and cannot be made into another request
     await read.body?.cancel();
     assert.equal(read.headers.get("x-amz-meta-city"), headers["x-amz-meta-city"]);
 
+    const inHeaders = async (date: Date, path: string) => {
+      const signature = old(`GET\n\n\n${date.toUTCString()}\n/media/a`).get("Signature");
+      const headers = { date: date.toUTCString(), authorization: `AWS ${rootKey.id}:${signature}` };
+      const { status, text } = await raw(path, { headers });
+      return /<Code>(\w+)/.exec(text)?.[1] ?? status;
+    };
+    assert.equal(await inHeaders(new Date(), "/media/a"), 200);
+    assert.equal(await inHeaders(new Date(), "/media/a?acl"), "SignatureDoesNotMatch");
+    assert.equal(await inHeaders(new Date(Date.now() - dayMs), "/media/a"), "RequestTimeTooSkewed");
+
     // The bucket is in a host name that the node does not know.
     const stray = await raw(`/cat.jpg?${old(`PUT\n\n\n${Expires}\n/cat.jpg`)}`, {
       method: "PUT",
@@ -142,6 +153,16 @@ Deno.test("an object keeps its checksum and its parts", () =>
     );
     assert.deepEqual(ObjectParts?.Parts?.map(({ Size }) => Size), [5 * 2 ** 20, 3]);
     assert.equal(Checksum?.ChecksumCRC32, ChecksumCRC32);
+    const { CopyObjectResult } = await s3.send(
+      new sdk.CopyObjectCommand({
+        Bucket,
+        Key: "copy",
+        CopySource: "media/big",
+        ChecksumAlgorithm: "SHA1",
+      }),
+    );
+    const sha1 = createHash("sha1").update(Buffer.alloc(5 * 2 ** 20, 1)).update("end");
+    assert.equal(CopyObjectResult?.ChecksumSHA1, sha1.digest("base64"));
   }));
 
 Deno.test("joinedCrc() gives the CRC of the pieces in a row", () => {
@@ -270,4 +291,47 @@ Deno.test("the page of a bucket shows and changes its settings", () =>
       /anyone can read and list.*files expire after 7 days/s,
     );
     assert.match(await (await ask("/ui/buckets?name=media")).text(), /name="quota" value="2GiB"/);
+  }));
+
+Deno.test("the buckets of the settings are created when the pool can write, and never changed", () =>
+  withS3Server(async ({ api, ports }) => {
+    await api("PUT /api/buckets/old", {});
+    let isWritable = false;
+    const names = ["old:public", "new:download"];
+    const wanted = wantedBuckets(names, { ...ports, isWritable: () => isWritable });
+    await wanted.create();
+    assert.equal(wanted.left(), 2);
+    isWritable = true;
+    await Promise.all([wanted.create(), wanted.create()]);
+    const levelOf = async (name: string) => (await api(`GET /api/buckets/${name}`)).json.public;
+    assert.deepEqual([wanted.left(), await levelOf("old"), await levelOf("new")], [
+      0,
+      "none",
+      "download",
+    ]);
+  }));
+
+Deno.test("an access list is set as it says, or refused", () =>
+  withS3Server(async ({ s3, raw }) => {
+    await s3.send(new sdk.CreateBucketCommand({ Bucket }));
+    const { Owner, Grants = [] } = await s3.send(new sdk.GetBucketAclCommand({ Bucket }));
+    const set = async (...more: sdk.Grant[]) => {
+      const AccessControlPolicy = { Owner, Grants: [...Grants, ...more] };
+      const code = await codeOf(
+        s3.send(new sdk.PutBucketAclCommand({ Bucket, AccessControlPolicy })),
+      );
+      return [code, (await raw("/media")).status];
+    };
+    const Grantee = {
+      Type: "Group",
+      URI: "http://acs.amazonaws.com/groups/global/AllUsers",
+    } as const;
+    const bob = { Type: "CanonicalUser", ID: "bob" } as const;
+    assert.deepEqual(await set({ Grantee: bob, Permission: "READ" }), ["InvalidArgument", 403]);
+    assert.deepEqual(await set({ Grantee, Permission: "WRITE" }), [
+      "AccessControlListNotSupported",
+      403,
+    ]);
+    assert.deepEqual(await set({ Grantee, Permission: "READ" }), ["none", 200]);
+    assert.deepEqual(await set(), ["none", 403]);
   }));

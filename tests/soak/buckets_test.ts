@@ -102,7 +102,9 @@ Deno.test("settings of buckets hold through gateway and edge while a node is kil
           pool.node(0).spawn();
           let status = 0;
           await until("an answer of the node that was away", async () => {
-            ({ status } = await send(`${pool.node(0).url}/media/after.txt`));
+            // It does not listen at first.
+            const asked = send(`${pool.node(0).url}/media/after.txt`);
+            status = await asked.then((answer) => answer.status, () => 503);
             return status !== 503;
           });
           assert.equal(status, 403);

@@ -57,8 +57,16 @@ export async function requireBucket(bucket: string, ports: S3Ports): Promise<voi
   if (!await hasBucket(ports, { bucket })) throw noBucket(bucket);
 }
 
+/** Refuses an ACL for everybody where the bucket blocks such. @throws {S3Error} AccessDenied */
+export function checkAclBlock(request: S3Request): void {
+  const isPublic = /^(public|authenticated)-/.test(headerOf(request, "x-amz-acl") ?? "");
+  if (!isPublic || !request.settings.blocked?.BlockPublicAcls) return;
+  throw new S3Error("AccessDenied", "Cannot use this ACL: the bucket blocks public access");
+}
+
 /** The ACL that a request names; undefined for the owner alone. @throws {S3Error} */
 export function aclAskedBy(request: S3Request): BucketSettings["acl"] {
+  checkAclBlock(request);
   const acl = headerOf(request, "x-amz-acl") || "private";
   if (acl === "public-read" || acl === "public-read-write") return acl;
   if (privateAcls.includes(acl)) return undefined;

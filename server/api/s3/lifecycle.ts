@@ -41,6 +41,7 @@ export const lifecycleOperations: readonly Operation[] = settingOperations({
   right: "admin",
   absent: "NoSuchLifecycleConfiguration",
   headers: ["x-amz-transition-default-minimum-object-size"],
+  getQuery: ["withUpdatedAt"], // mc asks for a header that it can do without.
   async read(request, ports) {
     const root = await documentNamed(request, { ports, name: "LifecycleConfiguration" });
     const rules = childrenNamed(root, "Rule").map(ruleIn);

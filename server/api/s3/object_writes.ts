@@ -9,8 +9,9 @@ import { knownSettings } from "../../engine/buckets/settings.ts";
 import { folderMode } from "../../engine/files/folder_marks.ts";
 import { type FileInfo, requireCurrent, writtenAtOf } from "../../engine/files/pool.ts";
 import { text } from "../http/xml.ts";
-import { requireBucket } from "./buckets.ts";
-import { checkedBody } from "./checked_body.ts";
+import { checkAclBlock, requireBucket } from "./buckets.ts";
+import { checkedBody, summedBytes } from "./checked_body.ts";
+import { isSumName } from "./checksums.ts";
 import { expiryHeader, isKept, keptHeaders, tagOf } from "./object_headers.ts";
 import { openObject } from "./object_reads.ts";
 import { keptSum, sumAnswer, sumHeadersOf, sumOf, sumXml } from "./object_sums.ts";
@@ -84,8 +85,7 @@ export function headersOfNew(request: S3Request): Record<string, string> {
   const storage = headerOf(request, "x-amz-storage-class") || "STANDARD";
   if (!storageClasses.includes(storage)) throw missing(`storage class ${storage}`);
   // Objects have no ACL. Many programs send one all the same, and the policy decides.
-  const acl = headerOf(request, "x-amz-acl") ?? "";
-  if (acl.startsWith("public-") && request.settings.blocked?.BlockPublicAcls) throw denied();
+  checkAclBlock(request);
   return { ...keptHeaders(request), ...tagHeaders(tagsAskedBy(request)) };
 }
 
@@ -106,7 +106,7 @@ async function copyObject(request: S3Request, ports: S3Ports): Promise<Response>
   const headers = {
     ...Object.fromEntries(plain),
     ...tagHeaders(tagsOf(takesTags ? { headers: asked } : source)),
-    ...sumHeadersOf(source),
+    ...await sumsOfCopy(request, { source, ports }),
   };
   const { info } = await ports.pool.link(source.cid, {
     name,
@@ -123,6 +123,24 @@ async function copyObject(request: S3Request, ports: S3Ports): Promise<Response>
     ...versionHeader(info),
     ...versionHeader(source, "x-amz-copy-source-version-id"),
   });
+}
+
+/** A copy keeps the checksum of its source. For one of another algorithm, its bytes are read. */
+async function sumsOfCopy(
+  request: S3Request,
+  { source, ports }: { readonly source: FileInfo; readonly ports: S3Ports },
+): Promise<Readonly<Record<string, string>>> {
+  const algorithm = headerOf(request, "x-amz-checksum-algorithm")?.toLowerCase();
+  const known = sumOf(source);
+  if (!algorithm || (known?.algorithm === algorithm && known.type === "FULL_OBJECT")) {
+    return sumHeadersOf(source);
+  }
+  if (!isSumName(algorithm)) throw missing(`the checksum ${algorithm}`);
+  const file = await ports.pool.openCid(source.cid, request.signal);
+  const bytes = file.read({ start: 0, end: source.size }, request.signal);
+  const summed = summedBytes(bytes, { algorithms: [algorithm] });
+  for await (const _ of summed.bytes) continue;
+  return keptSum(summed.sum());
 }
 
 /** Time and ETag of a version, as the answers to copies have them. @throws never */

@@ -25,12 +25,17 @@ export interface Operation {
   readonly run: (request: S3Request, ports: S3Ports) => Promise<Response>;
 }
 
-/** The headers that describe a new object. */
-export const newObjectHeaders: readonly string[] = [
+/** What clients say at the start of an upload in parts. Some repeat it with each later request. */
+export const repeatedHeaders: readonly string[] = [
   "x-amz-meta-*",
   "x-amz-acl",
   "x-amz-storage-class",
   "x-amz-tagging",
+];
+
+/** The headers that describe a new object. */
+export const newObjectHeaders: readonly string[] = [
+  ...repeatedHeaders,
   "x-amz-object-lock-mode",
   "x-amz-object-lock-retain-until-date",
   "x-amz-object-lock-legal-hold",

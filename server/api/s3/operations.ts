@@ -47,7 +47,7 @@ const commonHeaders = [
   "x-amz-date", "x-amz-content-sha256", "x-amz-security-token", "x-amz-user-agent", "x-amz-te",
   "x-amz-decoded-content-length", "x-amz-trailer", "x-amz-checksum-*",
   "x-amz-sdk-checksum-algorithm", "x-amz-expected-bucket-owner", "x-amz-request-payer",
-  "x-amz-api-version",
+  "x-amz-api-version", "x-amz-cf-id",
 ];
 
 /** S3 ignores the names with `x-`, which clients add for logs. The rest is of version 2. */

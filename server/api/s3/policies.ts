@@ -5,11 +5,11 @@ import type { BucketSettings } from "../../../shared/buckets/bucket_settings.ts"
 import { readPolicy } from "../../../shared/buckets/policy.ts";
 import { grantsOf } from "../../../shared/buckets/public_access.ts";
 import { bytesResponse } from "../http/responses.ts";
-import { element, text, textOf } from "../http/xml.ts";
+import { element, parseXml, text, textOf } from "../http/xml.ts";
 import { aclAskedBy, ownerXml, requireBucket } from "./buckets.ts";
 import { openObject } from "./object_reads.ts";
 import type { Operation } from "./operation.ts";
-import { documentNamed, smallBody } from "./request_body.ts";
+import { childrenNamed, documentNamed, smallBody } from "./request_body.ts";
 import { emptyAnswer, xmlAnswer } from "./s3_answers.ts";
 import { denied, S3Error } from "./s3_error.ts";
 import type { S3Ports, S3Request } from "./s3_request.ts";
@@ -21,6 +21,10 @@ const blocks = [
   "BlockPublicPolicy",
   "RestrictPublicBuckets",
 ] as const;
+
+const allUsers = "http://acs.amazonaws.com/groups/global/AllUsers";
+const publicAcls = ["public-read", "public-read-write"] as const;
+const permissions = { "public-read": ["READ"], "public-read-write": ["READ", "WRITE"] };
 
 const getAcl = { method: "GET", when: ["acl"], right: "read", run: showAcl } as const;
 const putAcl = { method: "PUT", when: ["acl"], headers: ["x-amz-acl"], right: "write" } as const;
@@ -93,11 +97,10 @@ async function showAcl(request: S3Request, ports: S3Ports): Promise<Response> {
   const { bucket, key, settings } = request;
   await (key === "" ? requireBucket(bucket, ports) : openObject(request, ports));
   const acl = key === "" ? settings.acl : undefined;
-  const open = { "public-read": ["READ"], "public-read-write": ["READ", "WRITE"] };
-  const everybody = text("URI", "http://acs.amazonaws.com/groups/global/AllUsers");
+  const everybody = text("URI", allUsers);
   const owner = text("ID", "skyring") + text("DisplayName", "skyring");
   const grants = [
-    ...(acl === undefined ? [] : open[acl]).map((permission) =>
+    ...(acl === undefined ? [] : permissions[acl]).map((permission) =>
       grantXml(permission, { type: "Group", who: everybody })
     ),
     grantXml("FULL_CONTROL", { type: "CanonicalUser", who: owner }),
@@ -136,9 +139,30 @@ async function putObjectAcl(request: S3Request, ports: S3Ports): Promise<Respons
   return emptyAnswer(200);
 }
 
+/** A list may name the owner, and give everybody what one of the two public ACLs does. */
 async function aclIn(request: S3Request, ports: S3Ports): Promise<BucketSettings["acl"]> {
   const document = request.body === null ? "" : await smallBody(request, ports);
-  if (!/AllUsers|AuthenticatedUsers/.test(document)) return aclAskedBy(request);
-  const advice = "Cannot use grants to groups: set a policy, or send x-amz-acl";
+  if (document === "") return aclAskedBy(request);
+  const root = parseXml(document);
+  if (root?.name !== "AccessControlPolicy") {
+    throw new S3Error("MalformedXML", "Cannot read the access list: expected AccessControlPolicy");
+  }
+  const owners = ["skyring", ...childrenNamed(root, "Owner").map((one) => textOf(one, "ID") ?? "")];
+  const open = new Set<string | undefined>();
+  for (
+    const grant of childrenNamed(root, "AccessControlList").flatMap(({ children }) => children)
+  ) {
+    const [who = grant] = childrenNamed(grant, "Grantee");
+    const name = textOf(who, "URI") ?? textOf(who, "EmailAddress") ?? textOf(who, "ID") ?? "";
+    if (name === allUsers) open.add(textOf(grant, "Permission"));
+    else if (!owners.includes(name)) {
+      const advice = `Cannot grant rights to ${name}: create an access key, or set a policy`;
+      throw new S3Error("InvalidArgument", advice);
+    }
+  }
+  if (open.size === 0) return aclAskedBy(request);
+  const acl = publicAcls.find((one) => permissions[one].join() === [...open].sort().join());
+  if (acl !== undefined) return acl;
+  const advice = "Cannot grant this to everybody: expected READ, or READ and WRITE";
   throw new S3Error("AccessControlListNotSupported", advice);
 }

@@ -8,6 +8,7 @@ import type { BucketSettings } from "../../../shared/buckets/bucket_settings.ts"
 import { isBucketName } from "../../../shared/names/bucket_name.ts";
 import type { KeyPorts } from "../../engine/buckets/made_keys.ts";
 import { knownSettings } from "../../engine/buckets/settings.ts";
+import type { WantedBuckets } from "../../engine/buckets/wanted_buckets.ts";
 import type { RawRequest, S3Handler } from "../http/raw_request.ts";
 import { causedBy } from "../http/request_end.ts";
 import {
@@ -31,6 +32,7 @@ import { answerSite } from "./website.ts";
 
 export interface S3FaceOptions extends KeyPorts, Omit<S3Ports, "held"> {
   readonly hosts: S3Hosts;
+  readonly wanted?: WantedBuckets;
   /** Whether this node has compared its catalog with the others. Else policies may be old. */
   readonly isInStep: () => boolean;
 }
@@ -53,6 +55,8 @@ export function createS3Face(options: S3FaceOptions): S3Handler {
     let settings: BucketSettings = {};
     let response: Response;
     try {
+      // If that fails, other buckets still work, and the loop that tries again reports the error.
+      if (ports.wanted?.left()) await ports.wanted.create().catch(() => undefined);
       const place = await placeOf(request, ports);
       if (isBucketName(place.bucket)) settings = await knownSettings(ports.own, place.bucket);
       response = request.method === "OPTIONS"

@@ -19,6 +19,8 @@ export interface SettingForm<Field extends keyof BucketSettings> {
   /** The error of a bucket without it. */
   readonly absent: S3Code;
   readonly headers?: readonly string[];
+  /** Other names that the query of a get may have. */
+  readonly getQuery?: readonly string[];
   /** The status after a put. Default: 200. */
   readonly status?: number;
   readonly read: (request: S3Request, ports: S3Ports) => Promise<BucketSettings[Field]>;
@@ -29,7 +31,7 @@ export interface SettingForm<Field extends keyof BucketSettings> {
 export function settingOperations<Field extends keyof BucketSettings>(
   form: SettingForm<Field>,
 ): Operation[] {
-  const { name, query, field, right, headers = [] } = form;
+  const { name, query, field, right, headers = [], getQuery = [] } = form;
   const get: Operation["run"] = async ({ bucket, settings }, ports) => {
     await requireBucket(bucket, ports);
     const value = settings[field];
@@ -47,7 +49,7 @@ export function settingOperations<Field extends keyof BucketSettings>(
   };
   const all = { on: "bucket", when: [query] } as const;
   return [
-    { name: `Get${name}`, method: "GET", ...all, right: "read", run: get },
+    { name: `Get${name}`, method: "GET", ...all, query: getQuery, right: "read", run: get },
     { name: `Put${name}`, method: "PUT", ...all, headers, right, run: put },
     { name: `Delete${name}`, method: "DELETE", ...all, right, run: remove },
   ];

@@ -90,7 +90,7 @@ export function readClaim(request: WireRequest): Claim {
   if (authorization?.startsWith(`${algorithm} `) !== true) {
     throw new S3Error(
       "InvalidRequest",
-      "Cannot check the signature: sign with version 4, or presign a URL",
+      "Cannot check the signature: expected version 4 (AWS4-HMAC-SHA256) or 2",
     );
   }
   const fields = new Map(
@@ -160,6 +160,14 @@ export function checkTime({ date, scope, expires }: Claim, now: number): void {
     if (expires <= expiresMax && at - skewMsMax <= now && now <= at + expires * 1_000) return;
     throw new S3Error("AccessDenied", "Cannot use this URL: it has expired, or is not valid yet");
   }
+  checkSkew({ date, at }, now);
+}
+
+/** Checks the date of signed headers. Times in ms. @throws {S3Error} RequestTimeTooSkewed */
+export function checkSkew(
+  { date, at }: { readonly date: string; readonly at: number },
+  now: number,
+): void {
   if (Math.abs(now - at) <= skewMsMax) return;
   throw new S3Error("RequestTimeTooSkewed", "Cannot accept the request: its time is not now", {
     RequestTime: date,
@@ -208,6 +216,7 @@ export function checkSignature(
 function checkSigned({ headers }: WireRequest, { signed, expires }: Claim): void {
   const needed = new Set(["host"]);
   for (const [name] of headers) if (name.startsWith("x-amz-")) needed.add(name);
+  needed.delete("x-amz-cf-id"); // CloudFront adds it on the way.
   if (expires !== undefined) needed.delete("x-amz-content-sha256");
   const missing = [...needed].filter((name) => !signed.includes(name));
   if (missing.length === 0) return;

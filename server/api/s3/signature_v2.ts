@@ -1,11 +1,11 @@
-// AWS Signature Version 2, in presigned URLs and forms. boto3 signs both so by default.
+// AWS Signature Version 2, in headers, presigned URLs and forms. boto3 signs the last two so.
 // Source: Amazon S3 User Guide, "Signing and authenticating REST requests (signature version 2)"
 
 import { Buffer } from "node:buffer";
 import { createHmac } from "node:crypto";
 import { isSame } from "../http/token_seal.ts";
 import { S3Error } from "./s3_error.ts";
-import { headerOf, queryOf, type WireRequest } from "./signature.ts";
+import { checkSkew, headerOf, queryOf, type WireRequest } from "./signature.ts";
 
 /**
  * The names of a query that version 2 leaves out of the resource. All others are signed, so that
@@ -19,21 +19,47 @@ const unsigned: ReadonlySet<string> = new Set([
   "version-id-marker",
 ]);
 
-/** Checks a presigned URL. `now` in ms. @throws {S3Error} AccessDenied, SignatureDoesNotMatch */
-export function checkOldUrl(
+/** What a request says of its signature. */
+export interface OldClaim {
+  readonly id: string;
+  readonly signature: string;
+  /** Of a URL, in seconds since the epoch; undefined when the headers are signed. */
+  readonly expires: string | undefined;
+}
+
+/** Who claims to have signed; undefined if not by version 2. @throws {S3Error} InvalidArgument */
+export function readOldClaim(request: WireRequest): OldClaim | undefined {
+  const authorization = headerOf(request, "authorization");
+  if (authorization === undefined) {
+    const query = new Map(queryOf(request.target));
+    const id = query.get("AWSAccessKeyId");
+    if (id === undefined) return undefined;
+    return { id, signature: query.get("Signature") ?? "", expires: query.get("Expires") ?? "" };
+  }
+  if (!authorization.startsWith("AWS ")) return undefined;
+  const [, id, signature = ""] = /^AWS (\S+):([^:]+)$/.exec(authorization) ?? [];
+  if (id !== undefined) return { id, signature, expires: undefined };
+  throw new S3Error("InvalidArgument", "Cannot read Authorization: expected AWS ID:SIGNATURE");
+}
+
+/**
+ * Checks the time and the signature of a claim. `now` in ms.
+ * @throws {S3Error} AccessDenied, RequestTimeTooSkewed, SignatureDoesNotMatch
+ */
+export function checkOldSignature(
   request: WireRequest,
-  { secrets, hostedBucket, now }: {
+  { claim: { signature, expires }, secrets, hostedBucket, now }: {
+    readonly claim: OldClaim;
     readonly secrets: readonly string[];
     readonly hostedBucket: string | undefined;
     readonly now: number;
   },
 ): void {
-  const pairs = queryOf(request.target);
-  const query = new Map(pairs);
-  const expires = query.get("Expires") ?? "";
-  if (!/^\d{1,12}$/.test(expires) || now > Number(expires) * 1_000) {
+  if (expires !== undefined && (!/^\d{1,12}$/.test(expires) || now > Number(expires) * 1_000)) {
     throw new S3Error("AccessDenied", "Cannot use this URL: it has expired");
   }
+  const time = expires ?? checkedDate(request, now);
+  const pairs = queryOf(request.target);
   const valueOf = (name: string) =>
     headerOf(request, name) ??
       pairs.filter(([one]) => one.toLowerCase() === name).map(([, one]) => latin(one)).join(",");
@@ -45,15 +71,26 @@ export function checkOldUrl(
     .map(([name, value]) => latin(value === "" ? name : `${name}=${value}`));
   const sent = (request.target.split("?", 1)[0] ?? "").replace(/^https?:\/\/[^/]*/i, "");
   const path = hostedBucket === undefined ? sent : `/${hostedBucket}${sent}`;
-  const head = [request.method, valueOf("content-md5"), valueOf("content-type"), expires];
+  const head = [request.method, valueOf("content-md5"), valueOf("content-type"), time];
   const texts = (/^\/[^/]+$/.test(path) ? [path, `${path}/`] : [path]).map((form) =>
     [...head, ...headers, parts.length === 0 ? form : `${form}?${parts.join("&")}`].join("\n")
   );
-  const signature = query.get("Signature") ?? "";
   if (texts.some((text) => hasOldSignature(text, { signature, secrets }))) return;
-  throw new S3Error("SignatureDoesNotMatch", "The signature is not the one that this URL has", {
+  throw new S3Error("SignatureDoesNotMatch", "The signature is not the one that this request has", {
     StringToSign: texts[0] ?? "",
   });
+}
+
+/** The line of the date in the signed text. `x-amz-date` is signed among the headers instead. */
+function checkedDate(request: WireRequest, now: number): string {
+  const ofAmazon = headerOf(request, "x-amz-date");
+  const date = ofAmazon ?? headerOf(request, "date") ?? "";
+  const at = Date.parse(date);
+  if (!(at >= 0)) {
+    throw new S3Error("AccessDenied", "Cannot check the signature: it has no valid date");
+  }
+  checkSkew({ date, at }, now);
+  return ofAmazon === undefined ? date : "";
 }
 
 /** Whether one of the secrets has signed a text, which is Latin-1 as headers are. */

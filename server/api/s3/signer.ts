@@ -5,15 +5,8 @@ import type { RawRequest } from "../http/raw_request.ts";
 import { S3Error } from "./s3_error.ts";
 import type { Place } from "./s3_place.ts";
 import type { Signer } from "./s3_request.ts";
-import {
-  checkSignature,
-  checkTime,
-  headerOf,
-  queryOf,
-  readClaim,
-  type SigningKeys,
-} from "./signature.ts";
-import { checkOldUrl } from "./signature_v2.ts";
+import { checkSignature, checkTime, readClaim, type SigningKeys } from "./signature.ts";
+import { checkOldSignature, readOldClaim } from "./signature_v2.ts";
 
 /** The verified signer of a request. @throws {S3Error} when the signature is not right */
 export async function signerOf(
@@ -23,11 +16,11 @@ export async function signerOf(
     readonly ports: KeyPorts & { readonly signingKeys: SigningKeys };
   },
 ): Promise<Signer> {
-  const oldId = new Map(queryOf(request.target)).get("AWSAccessKeyId");
-  if (oldId !== undefined && headerOf(request, "authorization") === undefined) {
-    const { rights, secrets } = await requireKey(ports, oldId);
+  const old = readOldClaim(request);
+  if (old !== undefined) {
+    const { rights, secrets } = await requireKey(ports, old.id);
     const hostedBucket = place.hosted === undefined ? undefined : place.bucket;
-    checkOldUrl(request, { secrets, hostedBucket, now: ports.now() });
+    checkOldSignature(request, { claim: old, secrets, hostedBucket, now: ports.now() });
     return { rights };
   }
   const claim = readClaim(request);

@@ -41,7 +41,7 @@ function checked(tags: Tags, most: number): Tags {
       key !== "" && key.length <= keyCharactersMax && value.length <= valueCharactersMax
     );
   if (isSound) {
-    return tags.toSorted(([one], [other]) => one.localeCompare(other, "en", { numeric: true }));
+    return tags.toSorted(([one], [other]) => one < other ? -1 : 1);
   }
   throw new S3Error(
     "InvalidTag",

@@ -16,11 +16,11 @@ import { forEachConcurrent } from "../../platform/work/semaphore.ts";
 import { requireBucket } from "./buckets.ts";
 import { type CheckedBody, checkedBody, summedBytes } from "./checked_body.ts";
 import type { SumName } from "./checksums.ts";
-import { tagOf } from "./object_headers.ts";
+import { expiryHeader, tagOf } from "./object_headers.ts";
 import { joinedSums, keptSum, sumAnswer, sumAskedBy, sumOf, sumXml } from "./object_sums.ts";
 import { headersOfNew, openSource, versionXml } from "./object_writes.ts";
 import { lockHeaderNames, lockHeaders, lockIn, versionHeader } from "./object_versions.ts";
-import { newObjectHeaders, type Operation, sourceHeaders } from "./operation.ts";
+import { newObjectHeaders, type Operation, repeatedHeaders, sourceHeaders } from "./operation.ts";
 import { documentIn } from "./request_body.ts";
 import { emptyAnswer, xmlAnswer } from "./s3_answers.ts";
 import { absentAs404, bareTag, changeCondition } from "./s3_conditions.ts";
@@ -50,6 +50,7 @@ export const uploadOperations: readonly Operation[] = [
     method: "PUT",
     on: "object",
     when: ["uploadId", "partNumber"],
+    headers: repeatedHeaders,
     action: "PutObject",
     right: "write",
     run: putPart,
@@ -59,7 +60,7 @@ export const uploadOperations: readonly Operation[] = [
     method: "PUT",
     on: "object",
     when: ["uploadId", "partNumber", "x-amz-copy-source"],
-    headers: [...sourceHeaders, "x-amz-copy-source-range"],
+    headers: [...repeatedHeaders, ...sourceHeaders, "x-amz-copy-source-range"],
     mayBeSlow: true,
     action: "PutObject",
     right: "write",
@@ -70,7 +71,7 @@ export const uploadOperations: readonly Operation[] = [
     method: "POST",
     on: "object",
     when: ["uploadId"],
-    headers: ["x-amz-mp-object-size"],
+    headers: [...repeatedHeaders, "x-amz-mp-object-size"],
     action: "PutObject",
     right: "write",
     mayBeSlow: true,
@@ -206,7 +207,8 @@ async function completeUpload(request: S3Request, ports: S3Ports): Promise<Respo
   return completed(request, info);
 }
 
-function completed({ bucket, key }: S3Request, info: FileInfo): Response {
+function completed(request: S3Request, info: FileInfo): Response {
+  const { bucket, key } = request;
   const sum = sumOf(info);
   const inner = [
     text("Location", `/${bucket}/${encodeURIComponent(key).replaceAll("%2F", "/")}`),
@@ -216,7 +218,10 @@ function completed({ bucket, key }: S3Request, info: FileInfo): Response {
     sumXml(sum),
     text("ChecksumType", sum?.type),
   ];
-  return xmlAnswer("CompleteMultipartUploadResult", inner.join(""), versionHeader(info));
+  return xmlAnswer("CompleteMultipartUploadResult", inner.join(""), {
+    ...versionHeader(info),
+    ...expiryHeader(info, request),
+  });
 }
 
 function partsIn(root: Element): readonly NamedPart[] {

@@ -177,7 +177,7 @@ function isOnDuty({ network: { self, netmap, consensus } }: NodeControlOptions):
 }
 
 function workOnBuckets(options: NodeControlOptions): void {
-  const { config, engines: { pool, own, catalog, sync }, workers, network } = options;
+  const { engines: { pool, own, catalog, sync }, workers, network } = options;
   startBucketWork({
     pool,
     own,
@@ -185,7 +185,7 @@ function workOnBuckets(options: NodeControlOptions): void {
     workers,
     now: Date.now,
     poolKeys: () => network.accessKeys(),
-    wanted: config.buckets,
+    wanted: options.engines.wantedBuckets,
     report: network.report,
     isWritable: () => network.consensus.status().member && sync.synced,
     isOnDuty: () => isOnDuty(options) && sync.synced,

@@ -24,6 +24,7 @@ import {
   type RepairService,
 } from "../../engine/replication/repair_service.ts";
 import { createBucketRules } from "../../engine/buckets/bucket_rules.ts";
+import { type WantedBuckets, wantedBuckets } from "../../engine/buckets/wanted_buckets.ts";
 import { createSets, type SetService } from "../../engine/sets/set_service.ts";
 import { setChannelLimits } from "../../engine/sets/set_talk.ts";
 import type { TabBlocks } from "../../engine/tabs/tab_blocks.ts";
@@ -42,6 +43,7 @@ export interface NodeEngines extends NodeCatalog {
   readonly repair: RepairService;
   readonly pool: Pool;
   readonly own: OwnRecords;
+  readonly wantedBuckets: WantedBuckets;
   readonly poolRecords: PoolRecords;
   readonly sets: SetService;
   readonly keys: Keys;
@@ -86,6 +88,8 @@ export async function makeEngines(options: EngineParts): Promise<NodeEngines> {
     spread: named.spread,
     useFeature,
   });
+  const pool = createPool(files);
+  const isWritable = () => network.consensus.status().member && named.sync.synced;
   const channel = network.host.channel("sets", setChannelLimits);
   const members = () => network.netmap.roster()?.members.length ?? 0;
   return {
@@ -96,8 +100,9 @@ export async function makeEngines(options: EngineParts): Promise<NodeEngines> {
     repair,
     mesh: makeMesh(options),
     chord: makeRing(options),
-    pool: createPool(files),
+    pool,
     own,
+    wantedBuckets: wantedBuckets(config.buckets, { pool, own, now: Date.now, isWritable }),
     poolRecords: createPoolRecords({ ...files, useFeature }),
     sets: createSets({ ...service, workers, writable, channel }),
     keys: createKeys({ ...service, members }),

@@ -147,6 +147,7 @@ export function makeS3Face(
       token: seat.token,
     },
     rootKey: config.rootKey,
+    wanted: engines.wantedBuckets,
     isInStep: () => engines.sync.synced,
     hasMajority: () => hearsCouncil(network.netmap),
     pool: engines.pool,

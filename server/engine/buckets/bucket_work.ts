@@ -3,7 +3,6 @@
 
 import { isRefusal } from "../../../shared/base/errors.ts";
 import { bucketRecords } from "../../../shared/buckets/bucket_settings.ts";
-import { policyOf, publicLevels } from "../../../shared/buckets/policy.ts";
 import {
   type NodeReport,
   reportedKeyCharactersMax,
@@ -11,9 +10,9 @@ import {
 } from "../../../shared/membership/node_report.ts";
 import { formatCount } from "../../../shared/base/units.ts";
 import type { StepReport, Workers } from "../../platform/work/workers.ts";
-import { hasBucket, makeBucket } from "./buckets.ts";
 import { keysOfOldSecrets, resealSecrets } from "./chosen_keys.ts";
 import { expireIn, type ExpiryPorts } from "./expiry.ts";
+import type { WantedBuckets } from "./wanted_buckets.ts";
 
 export interface BucketWorkOptions extends ExpiryPorts {
   readonly workers: Pick<Workers, "start">;
@@ -23,22 +22,25 @@ export interface BucketWorkOptions extends ExpiryPorts {
   readonly isWritable: () => boolean;
   /** Whether this node does the work of the pool, and not another member. */
   readonly isOnDuty: () => boolean;
-  /** Buckets to create, each as NAME or NAME:LEVEL. */
-  readonly wanted: readonly string[];
+  readonly wanted: WantedBuckets;
 }
 
 /** New rules are applied so soon. */
 const lookMs = 10_000;
 const walkMs = 3_600_000;
-/** Programs that start with the node expect their buckets when it is ready. */
-const createMs = 200;
+const createMs = 1_000;
 
 /** Starts the loops. */
 export function startBucketWork(options: BucketWorkOptions): void {
   options.workers.start({ name: "expiry", everyMs: lookMs, step: createExpiry(options) });
   options.workers.start({ name: "access keys", everyMs: lookMs, step: createSealing(options) });
-  if (options.wanted.length === 0) return;
-  options.workers.start({ name: "buckets", everyMs: createMs, step: createWanted(options) });
+  const { wanted } = options;
+  if (wanted.left() === 0) return;
+  const step = async () => {
+    await wanted.create();
+    return { more: false, progress: `${formatCount(wanted.left(), "bucket")} still to create` };
+  };
+  options.workers.start({ name: "buckets", everyMs: createMs, step });
 }
 
 function createExpiry(options: BucketWorkOptions): (signal: AbortSignal) => Promise<StepReport> {
@@ -81,24 +83,5 @@ function createSealing(options: BucketWorkOptions): () => Promise<StepReport> {
     }
     old = await keysOfOldSecrets(own, poolKeys());
     return { more: false, progress: `${formatCount(old.length, "key")} sealed with an old secret` };
-  };
-}
-
-function createWanted(options: BucketWorkOptions): () => Promise<StepReport> {
-  const left = new Set(options.wanted);
-  return async () => {
-    for (const wanted of left) {
-      if (!options.isWritable()) return { more: false, progress: "waits until the pool can write" };
-      const [bucket = "", asked] = wanted.split(":");
-      const policy = policyOf(publicLevels.find((one) => one === asked) ?? "none", bucket);
-      if (!await hasBucket(options, { bucket, isSure: true })) {
-        await makeBucket(options, {
-          bucket,
-          edit: policy === undefined ? undefined : () => ({ policy }),
-        });
-      }
-      left.delete(wanted);
-    }
-    return { more: false, progress: "all buckets of --buckets exist" };
   };
 }
