@@ -81,6 +81,7 @@ Deno.test("a locked version survives every route of the admin token and of an ad
         invite,
         () => nodeActions.forget("a", force),
         () => nodeActions.leave("a", force),
+        () => nodeActions.collect(force),
       ]
     ) {
       await assert.rejects(order, { code: "forbidden", message: /bucket safe has object lock/ });

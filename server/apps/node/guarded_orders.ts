@@ -16,6 +16,11 @@ export function guardedOrders({ own, invite, nodeActions }: Services): Orders {
     invite: () => assertNoLock(own, "make an invite").then(invite),
     nodeActions: {
       ...nodeActions,
+      async collect(options) {
+        // Blocks whose records were lost may be those of locked versions.
+        if (options?.force) await assertNoLock(own, "collect by force");
+        return await nodeActions.collect(options);
+      },
       leave: async (node, options) => nodeActions.leave(node, await checked("leave", options)),
       forget: async (node, options) => nodeActions.forget(node, await checked("forget", options)),
       resize: async (node, bytes, options) =>
