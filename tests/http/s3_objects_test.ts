@@ -335,3 +335,36 @@ Deno.test("an access list is set as it says, or refused", () =>
     assert.deepEqual(await set({ Grantee, Permission: "READ" }), ["none", 200]);
     assert.deepEqual(await set(), ["none", 403]);
   }));
+
+Deno.test("a delete that does not fit deletes nothing, and a restore brings all headers back", () =>
+  withS3Server(async ({ s3, api }) => {
+    await s3.send(new sdk.CreateBucketCommand({ Bucket }));
+    const Key = "a";
+    const given = {
+      ContentType: "text/x-odd",
+      Metadata: { by: "me" },
+      ContentDisposition: "inline",
+    };
+    const { ETag } = await s3.send(
+      new sdk.PutObjectCommand({ Bucket, Key, Body: "one", Tagging: "k=v", ...given }),
+    );
+    const head = async () => {
+      const { ETag, TagCount, ContentType, Metadata, ContentDisposition } = await s3.send(
+        new sdk.HeadObjectCommand({ Bucket, Key }),
+      );
+      return { ETag, TagCount, ContentType, Metadata, ContentDisposition };
+    };
+    const Objects = [
+      { Key, VersionId: "0123456789abcdef0123456789abcdef" },
+      { Key, VersionId: "no id" },
+      { Key, Size: 4 },
+      { Key, LastModifiedTime: new Date(0) },
+      { Key, ETag: "other" },
+    ];
+    await s3.send(new sdk.DeleteObjectsCommand({ Bucket, Delete: { Objects } }));
+    assert.deepEqual(await head(), { ETag, TagCount: 1, ...given });
+    await s3.send(new sdk.DeleteObjectCommand({ Bucket, Key }));
+    assert.equal(await codeOf(head()), "NotFound");
+    assert.equal((await api("POST /api/trash?prefix=media/")).status, 200);
+    assert.deepEqual(await head(), { ETag, TagCount: 1, ...given });
+  }));
