@@ -25,7 +25,8 @@ Deno.test("a pool has one token, which a gateway uses and one command changes", 
     const ownToken = "the-token-of-this-node";
     const own = pool.add({ flags: [`--token=${ownToken}`] });
     old.program = await programOf(lastRelease);
-    const ports = { joiner: freePort(), gateway: freePort() };
+    const ports = { joiner: freePort(), gateway: freePort(), edge: freePort() };
+    const doors = [ports.gateway, ports.edge].map((port) => `http://127.0.0.1:${port}`);
     const joiner = `http://127.0.0.1:${ports.joiner}`;
     const run = (...args: string[]) =>
       new Deno.Command(Deno.execPath(), {
@@ -45,13 +46,16 @@ Deno.test("a pool has one token, which a gateway uses and one command changes", 
       assert.equal(await readSecret(join(folder, "home/data/node-1"), "token"), testToken);
       const door = [`--port=${ports.gateway}`, `--line-port=${freePort()}`];
       children.push(run("gateway", ...door, `--nodes=${own.url}`, `--token=${testToken}`));
-      await accepts(`http://127.0.0.1:${ports.gateway}`, testToken);
+      children.push(
+        run("edge", `--port=${ports.edge}`, `--join=${own.url}`, `--token=${testToken}`),
+      );
+      for (const url of doors) await accepts(url, testToken);
       await until("four members", async () => (await first.json("/api/nodes")).items.length === 4);
 
-      const cli = cliOf(presentProgram, { url: first.url, folder });
+      const cli = cliOf(presentProgram, { url: [first.url, old.url, ...doors].join(), folder });
       const { token, unconfirmed } = JSON.parse(await cli("token", "--new", "--json"));
       assert.deepEqual(unconfirmed, [old.name]);
-      for (const url of [first.url, own.url, joiner]) {
+      for (const url of [first.url, own.url, joiner, ...doors]) {
         assert.equal(await statusAt(url, token), 200);
         for (const ended of [testToken, ownToken]) assert.equal(await statusAt(url, ended), 401);
       }

@@ -69,9 +69,14 @@ export interface NodeApi {
 }
 
 /** The API at this origin. A page needs no token, because the browser sends its cookie. */
-export function createNodeApi(origin: string, token?: string): NodeApi {
+export function createNodeApi(origin: string, token?: () => string): NodeApi {
   // The jobs of a tab wait and ask again themselves.
-  const node = connect([origin], { token, patienceMs: 0 });
+  const node = connect([origin], {
+    get token() {
+      return token?.();
+    },
+    patienceMs: 0,
+  });
   const read = async <Shape extends v.GenericSchema>(shape: Shape, path: string, asked: Ask) =>
     readShape(shape, (await node.askJson("GET", path, { quietMs: answerMs, ...asked })).value);
   return {

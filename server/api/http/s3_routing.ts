@@ -18,7 +18,9 @@ export interface S3Domains {
 }
 
 /** The settings that decide which hosts get answers without a signature. */
-export type S3Hosts = S3Domains & Pick<HttpConfig, "loopback" | "allowHosts" | "token">;
+export type S3Hosts =
+  & S3Domains
+  & Pick<HttpConfig, "loopback" | "allowHosts" | "token" | "otherTokens">;
 
 /** A bucket that the host names. `local` is `BUCKET.localhost`. */
 export interface HostedBucket {

@@ -8,7 +8,8 @@ import { SkyringError } from "../../../shared/base/errors.ts";
 import { type App, route } from "./routes.ts";
 import type { Services } from "./services.ts";
 
-const tokenBody = v.strictObject({ token: v.string() });
+/** The order for a new token. */
+export const tokenBody = v.strictObject({ token: v.string() });
 
 /** Adds the route. */
 export function routeToken(app: App, { changeToken, config }: Services): void {

@@ -18,6 +18,7 @@ import {
   isSigned,
   type S3Hosts,
 } from "../http/s3_routing.ts";
+import { adminTokens } from "../http/auth.ts";
 import { isSame } from "../http/token_seal.ts";
 import { corsHeaders, preflight } from "./cors.ts";
 import { answerForm, isForm } from "./forms.ts";
@@ -96,8 +97,9 @@ async function answer(
 }
 
 function checkStranger(request: RawRequest, { hosts, isInStep }: FacePorts): void {
+  const seal = headerOf(request, hostCheckedHeader) ?? "";
   const isChecked = isServedHost(headerOf(request, "host"), hosts) ||
-    isSame(headerOf(request, hostCheckedHeader) ?? "", hostCheckedSeal(hosts));
+    adminTokens(hosts).some((token) => isSame(seal, hostCheckedSeal({ token })));
   if (!isChecked) {
     throw new S3Error("AccessDenied", "Cannot serve this host: allow it with --allow-host");
   }

@@ -8,12 +8,15 @@ import type { SkyringClient } from "../../../web/client/skyring_client.ts";
 import { loginAnswer } from "../../../shared/api/node_answers.ts";
 import type { CliArguments, VerbUsage } from "./cli_arguments.ts";
 import { CliFailure, type ExitCode, failureOf } from "./cli_failure.ts";
+import type { Login } from "./login_file.ts";
 import type { Terminal } from "./terminal.ts";
 
 /** One run of one verb. */
 export interface Command {
   readonly args: CliArguments;
   readonly client: SkyringClient;
+  /** All addresses that the client may ask, and their tokens. */
+  readonly addresses?: Login;
   readonly terminal: Terminal;
   /** The user's folder, where relative paths start. */
   readonly userFolder: string;

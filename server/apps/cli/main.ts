@@ -60,6 +60,7 @@ async function run(signal: AbortSignal): Promise<ExitCode> {
     const code = await verb.run({
       args,
       client,
+      addresses: { urls, tokens },
       terminal: createTerminal({
         json: args.flags.has("json"),
         quiet: args.flags.has("quiet"),

@@ -2,9 +2,10 @@
 
 import { tokenChangeAnswer } from "../../../shared/api/access_answers.ts";
 import { fieldsOf } from "../../../shared/api/fields.ts";
-import { hasCode } from "../../../shared/base/errors.ts";
+import { hasCode, messageOf } from "../../../shared/base/errors.ts";
 import { listed } from "../../../shared/base/words.ts";
 import { readShape } from "../../../web/client/answer_shape.ts";
+import { SkyringClient } from "../../../web/client/skyring_client.ts";
 import { randomSecret } from "../../platform/disk/secret_file.ts";
 import { homeFolder } from "../launch/program.ts";
 import { CliFailure, exitCodes, misuse } from "./cli_failure.ts";
@@ -17,7 +18,7 @@ export const tokenVerb: Verb = {
   usage: "token --new | token --stdin",
   group: "Sharing and access",
   help: "gives all nodes a new admin token, and ends the earlier ones",
-  examples: ["token --new"],
+  examples: ["token --new", "token --new --node attic:8080,gateway:8000"],
   operands: [0, 0],
   flags: { new: "switch", stdin: "switch" },
   flagHelp: {
@@ -27,7 +28,8 @@ export const tokenVerb: Verb = {
   run: changeToken,
 };
 
-async function changeToken({ client, terminal, args: { flags } }: Command): Promise<void> {
+async function changeToken(command: Command): Promise<void> {
+  const { client, terminal, args: { flags } } = command;
   if (flags.has("new") === flags.has("stdin")) {
     throw misuse("Cannot change the token: give --new for a random one, or --stdin for your own");
   }
@@ -40,16 +42,39 @@ async function changeToken({ client, terminal, args: { flags } }: Command): Prom
   });
   const { unconfirmed } = readShape(fieldsOf(tokenChangeAnswer, ["unconfirmed"]), answer);
   terminal.report(token, { token, unconfirmed });
+  const kept = await tellOthers(token, command);
   const login = readLogin(homeFolder());
   if (login?.urls.includes(client.url)) {
-    const tokens = Object.fromEntries(login.urls.map((url) => [url, token]));
+    const changed = login.urls.filter((url) => !kept.includes(url)).map((url) => [url, token]);
+    const tokens = { ...login.tokens, ...Object.fromEntries(changed) };
     await writeLogin(homeFolder(), { ...login, tokens });
   }
   if (flags.has("json") || flags.has("quiet")) return;
-  console.error("Give this token to your programs, and restart gateways and edge nodes with it.");
+  console.error("Give this token to your programs, and to gateways and edge nodes that need it.");
   if (unconfirmed.length === 0) return;
   console.error(
     `The earlier token still works at ${listed(unconfirmed, "and")}. A node gets the new one ` +
       "when it is back and upgraded, unless it has --control self.",
   );
+}
+
+/**
+ * Gives the order to the other addresses too, since gateways among them learn the token only so.
+ * A node that has it already answers 401. @returns the addresses that keep their earlier token
+ */
+async function tellOthers(token: string, { client, addresses, signal }: Command) {
+  const { urls = [], tokens } = addresses ?? {};
+  const kept = urls.filter((url) => url !== client.url).map(async (url) => {
+    const other = new SkyringClient(url, { tokens, signal, patienceMs: 0 });
+    try {
+      await other.json("PUT", "/api/token", { json: { token } });
+    } catch (error) {
+      if (hasCode(error, "forbidden", "not_found")) return [url];
+      if (!hasCode(error, "unauthorized")) {
+        console.error(`${url} was not told: ${messageOf(error)}`);
+      }
+    }
+    return [];
+  });
+  return (await Promise.all(kept)).flat();
 }

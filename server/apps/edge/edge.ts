@@ -47,7 +47,7 @@ export function serveEdge(options: EdgeOptions): Deno.ServeHandler<Deno.NetAddr>
   const end = createRequestEnd(log);
   const readTarget = targetReader({ encrypted: false });
   const bodies = createHeldBodies();
-  const s3 = createS3Forward({ nodes, bodies, token: desk.config.token, log }, {
+  const s3 = createS3Forward({ nodes, bodies, log }, {
     ...desk.config,
     ...domains,
   });
@@ -107,13 +107,12 @@ interface Visit extends EdgeOptions {
 }
 
 function answerAllowed(request: Request, visit: Visit): Response | Promise<Response> {
-  const { method, headers, body, signal } = request;
   const { pathname, search } = new URL(request.url);
-  if (headers.get("upgrade")?.toLowerCase() === "websocket") {
+  if (request.headers.get("upgrade")?.toLowerCase() === "websocket") {
     if (visit.shown === "token" && pathname === "/") return joinSockets(visit.nodes, visit.upgrade);
     throw new SkyringError("forbidden", "Cannot open WebSocket: log in first");
   }
-  const pass = async (word: string | undefined) => {
+  const pass = async (word: string | undefined, { method, headers, body, signal }: Request) => {
     const passed = requestHeaders(headers, word);
     const asked = { method, path: pathname + search, headers: passed, body, signal };
     return await fileAnswer(request, asked, visit) ?? await askNode(visit.nodes, asked);

@@ -36,7 +36,7 @@ export interface EdgeBlocks {
 /** Connects to the nodes at these origins, and stays connected. */
 export async function joinAsEdge(options: {
   readonly nodes: readonly string[];
-  readonly token: string;
+  readonly token: () => string;
   readonly bytesMax: number;
 }): Promise<EdgeBlocks> {
   const store = new FrequentBlocks(options.bytesMax);

@@ -61,7 +61,7 @@ async function run(args: readonly string[]): Promise<void> {
     log,
   });
   await known.start();
-  const blocks = await joinAsEdge({ nodes, token, bytesMax: config.capacity });
+  const blocks = await joinAsEdge({ nodes, token: () => known.token, bytesMax: config.capacity });
   const desk = {
     codes: new LoginCodes(() => performance.now()),
     now: Date.now,
@@ -69,7 +69,9 @@ async function run(args: readonly string[]): Promise<void> {
       version,
       port,
       loopback: isLoopback(host),
-      token,
+      get token() {
+        return known.token;
+      },
       readToken: config.readToken,
       allowHosts: config.allowHosts.map((name) => name.toLowerCase()),
       tls: false,
@@ -102,7 +104,7 @@ const args = ownArguments();
 if (args.some((arg) => arg === "--help" || arg === "-h")) {
   console.log(help);
 } else {
-  bypassProxy();
+  bypassProxy("all");
   onStopSignals(() => Deno.exit(0));
   void supervisorGone().then(() => Deno.exit(0));
   await run(args).catch((error) => {

@@ -8,6 +8,7 @@ import { urlOf } from "../../api/http/plain_request.ts";
 import { jsonResponse } from "../../api/http/responses.ts";
 import { type ClusterWord, ownOrigin, sealWord } from "../../api/rest/gateway_word.ts";
 import type { NodeSet } from "./node_set.ts";
+import { passTokenOrder } from "./token_order.ts";
 
 export interface EntranceOptions {
   readonly desk: LoginDesk;
@@ -15,8 +16,8 @@ export interface EntranceOptions {
   /** The visitor's address. */
   readonly client: string;
   readonly cluster: ClusterWord | null;
-  /** Brings the request to a node, with the value of the sealed header if it needs one. */
-  readonly pass: (word: string | undefined) => Promise<Response>;
+  /** Brings a request to a node, with the value of the sealed header if it needs one. */
+  readonly pass: (word: string | undefined, request: Request) => Promise<Response>;
 }
 
 /** Answers about stored data do not depend on the visitor, and their requests are many. */
@@ -40,7 +41,10 @@ export async function answerAtEntrance(
   if (isOwnPage({ method, url, headers, now: desk.now() })) {
     headers.set("sec-fetch-site", "same-origin");
   } else headers.delete("sec-fetch-site");
-  if (dataPath.test(url.pathname)) return await pass(undefined);
+  if (dataPath.test(url.pathname)) return await pass(undefined, request);
+  if (method === "PUT" && url.pathname === "/api/token") {
+    return await passTokenOrder(request, { nodes, pass: (order) => pass(undefined, order) });
+  }
   const origin = ownOrigin(request, desk.config);
-  return await pass(sealWord({ origin, client, cluster }, desk.config.token));
+  return await pass(sealWord({ origin, client, cluster }, desk.config.token), request);
 }

@@ -35,8 +35,6 @@ import {
 export interface ForwardOptions {
   readonly nodes: NodeSet;
   readonly bodies: HeldBodies;
-  /** The token for the gateway's own requests, never for those of clients. */
-  readonly token: string;
   /** What the node learns about the visitor, sealed. */
   readonly word?: string | undefined;
   readonly log: Log;

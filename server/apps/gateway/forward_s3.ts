@@ -24,14 +24,14 @@ const hostedTarget = /^\/[^?]/;
 
 /** The handler of a gateway. */
 export function createS3Forward(options: ForwardOptions, hosts: S3Hosts): S3Handler {
-  const seal = hostCheckedSeal(hosts);
   return async (request) => {
     const { method, target, signal } = request;
     try {
       const headers = passedHeaders(request);
       const hosted = hostedBucket(headers.host, hosts);
-      if (isServedHost(headers.host, hosts)) headers[hostCheckedHeader] = seal;
-      else if (!isSigned(target, headers.authorization)) {
+      if (isServedHost(headers.host, hosts)) {
+        headers[hostCheckedHeader] = hostCheckedSeal(options.nodes);
+      } else if (!isSigned(target, headers.authorization)) {
         throw new S3Error("AccessDenied", "Cannot serve this host: allow it with --allow-host");
       }
       const length = headers["content-length"];

@@ -29,7 +29,7 @@ import { forward, type ForwardOptions } from "./forward.ts";
 import { createS3Forward } from "./forward_s3.ts";
 import type { S3Domains } from "../../api/http/s3_routing.ts";
 import { createHeldBodies } from "./held_body.ts";
-import { NodeSet } from "./node_set.ts";
+import { NodeSet, type TokenSource } from "./node_set.ts";
 import { joinUpgrades } from "./upgrades.ts";
 import { answerAtEntrance } from "./entrance.ts";
 
@@ -53,6 +53,7 @@ export interface GatewayOptions
   readonly nodes: readonly string[];
   /** The user named the nodes: see NodeSetOptions. */
   readonly trustNodes: boolean;
+  readonly tokenSource?: TokenSource | undefined;
   /** The group has a secret that peers must prove. */
   readonly hasSecret: boolean;
   readonly tls?: { readonly cert: string; readonly key: string } | undefined;
@@ -75,16 +76,11 @@ export interface Gateway {
 
 /** Starts a gateway. @throws {SkyringError} bad_setting, conflict: nothing is left open */
 export async function startGateway(options: GatewayOptions): Promise<Gateway> {
-  const { host, port, token, log } = options;
-  const nodes = new NodeSet({
-    self: `${host}:${port}`,
-    given: options.nodes,
-    trustGiven: options.trustNodes,
-    token,
-    log,
-  });
-  const passing: ForwardOptions = { nodes, bodies: createHeldBodies(), token, log };
-  const config = accessOf(options);
+  const { host, port, log, trustNodes: trustGiven } = options;
+  const self = `${host}:${port}`;
+  const nodes = new NodeSet({ ...options, self, given: options.nodes, trustGiven });
+  const passing: ForwardOptions = { nodes, bodies: createHeldBodies(), log };
+  const config = accessOf(options, nodes);
   const codes = new LoginCodes(() => performance.now());
   const desk: LoginDesk = { config, codes, now: Date.now };
   const s3 = { answer: createS3Forward(passing, config), domains: options };
@@ -96,7 +92,7 @@ export async function startGateway(options: GatewayOptions): Promise<Gateway> {
         nodes,
         client: connection.remoteAddress,
         cluster: routes?.clusterAt(urlOf(request)) ?? null,
-        pass: (word) => pass(request, { routes, passing: { ...passing, word } }),
+        pass: (word, passed) => pass(passed, { routes, passing: { ...passing, word } }),
       });
     return answerAtFront(request, { desk, connection, answer });
   };
@@ -118,7 +114,9 @@ export async function startGateway(options: GatewayOptions): Promise<Gateway> {
     discover: () => nodes.poll(),
     host: options.lineHost,
     port: options.linePort,
-    token,
+    get token() {
+      return nodes.token;
+    },
     open: isLoopback(options.lineHost) && !options.lineAuth,
     log,
   });
@@ -151,9 +149,12 @@ export async function startGateway(options: GatewayOptions): Promise<Gateway> {
   };
 }
 
-function accessOf(options: GatewayOptions): HttpConfig & S3Domains {
+function accessOf(options: GatewayOptions, nodes: NodeSet): HttpConfig & S3Domains {
   return {
     ...options,
+    get token() {
+      return nodes.token;
+    },
     version,
     loopback: isLoopback(options.host),
     allowHosts: options.allowHosts.map((name) => name.toLowerCase()),

@@ -59,6 +59,7 @@ export async function runGatewayProcess(
       nodes: given,
       dataRoot: options.dataRoot,
       trustNodes: nodes !== undefined,
+      tokenOfSettings: () => readConfig(rest).token,
     });
     const { line } = running.gateway;
     const dashboard = running.gateway.dashboard();
@@ -90,6 +91,8 @@ export interface SeatedGateway {
   readonly nodes: readonly string[];
   /** The user named the nodes: see NodeSetOptions. */
   readonly trustNodes?: boolean;
+  /** Reads --token-file and skyring.json again. */
+  readonly tokenOfSettings?: () => string | undefined;
   readonly dataRoot: string;
   readonly port?: number;
   readonly routes?: GatewayOptions["routes"];
@@ -108,6 +111,7 @@ export async function startSeated(
   const folder = join(gatewayFolder(options.dataRoot), String(port));
   const lock = await lockFolder(folder);
   try {
+    await writeSecret(folder, "token", token);
     const gateway = await startGateway({
       host: config.host,
       port,
@@ -119,6 +123,13 @@ export async function startSeated(
       nodes: options.nodes,
       trustNodes: options.trustNodes ?? false,
       token,
+      tokenSource: {
+        read: async () => [
+          ...await tokensOf(options.nodes, await holdersIn(options.dataRoot)),
+          ...[options.tokenOfSettings?.() ?? []].flat(),
+        ],
+        changed: (next) => writeSecret(folder, "token", next),
+      },
       readToken: config.readToken,
       allowHosts: config.allowHosts,
       s3Domains: config.s3Domains,
@@ -130,7 +141,6 @@ export async function startSeated(
       log: createStderrLog({ format: config.log, level: config.logLevel }),
       routes: options.routes,
     });
-    await writeSecret(folder, "token", token);
     await publish(lock, { gateway, config });
     return {
       gateway,
@@ -192,13 +202,19 @@ export async function tokenOf(
   nodes: readonly string[],
   holders: readonly FolderHolder[],
 ): Promise<string> {
-  for (const { http, folder } of holders) {
-    if (http === null || !nodes.includes(new URL(http).origin)) continue;
-    const token = await readSecret(folder, "token");
-    if (token !== undefined) return token;
-  }
+  const [token] = await tokensOf(nodes, holders);
+  if (token !== undefined) return token;
   const text = "Cannot run gateway: it needs the nodes' token; set --token or --token-file";
   throw new SkyringError("bad_setting", text, { data: { setting: "token" } });
+}
+
+async function tokensOf(
+  nodes: readonly string[],
+  holders: readonly FolderHolder[],
+): Promise<string[]> {
+  const ours = holders.filter(({ http }) => http !== null && nodes.includes(new URL(http).origin));
+  const tokens = await Promise.all(ours.map(({ folder }) => readSecret(folder, "token")));
+  return tokens.filter((token) => token !== undefined);
 }
 
 const foreignFlags: readonly (keyof Config)[] = ["name", "p2pPort", "data", "zone"];

@@ -5,6 +5,9 @@
 // proved, with each poll, that it has the nodes' token (token_proof.ts). An address from the user
 // may work without, until its first proof, because the node may not know that name.
 //
+// After the pool's token has changed, the earlier one must not lead to the new one: it may be
+// stolen. So the new one comes from the operator, and counts once a node has proved that it has it.
+//
 // Invariants: a node is chosen only while it answers and no netmap calls it dead, ready ones first.
 // `quiet` aborts at the first poll that only this node misses, so that reads move on; `gone` aborts
 // after several, so that nothing waits longer. A loopback address counts only if a node on loopback
@@ -64,6 +67,8 @@ interface Entry {
   ready: boolean;
   /** It may answer without a proof, because the user named it. */
   trusted: boolean;
+  /** What its last answer proved. "lost": the gateway's token at first, and another one now. */
+  proof: "none" | "own" | "other" | "lost";
   /** Whether the log already says that it gave no valid proof. */
   isDoubted: boolean;
   state: string | undefined;
@@ -76,6 +81,13 @@ interface Entry {
   readonly connections: Agent;
 }
 
+/** How a gateway follows a change of the pool's token. */
+export interface TokenSource {
+  /** The tokens that the operator has put where this gateway can read them. */
+  read(): Promise<readonly string[]>;
+  changed(token: string): Promise<void>;
+}
+
 export interface NodeSetOptions {
   /** Identifies this gateway, so that each one prefers another node. */
   readonly self: string;
@@ -83,8 +95,9 @@ export interface NodeSetOptions {
   readonly given: readonly string[];
   /** The user named them, perhaps under names that the nodes do not know. They need no proof. */
   readonly trustGiven: boolean;
-  /** The token for the gateway's own requests, never for those of clients. */
+  /** The pool's token at the start. */
   readonly token: string;
+  readonly tokenSource?: TokenSource | undefined;
   readonly log: Log;
   /** Shorter, for tests. */
   readonly waits?: { readonly pollMs: number; readonly timeoutMs: number };
@@ -108,12 +121,43 @@ export class NodeSet {
   #timer: ReturnType<typeof setTimeout> | undefined;
   #turn = 0;
   #isTold = true;
-  readonly #prover: TokenProver;
+  #token: string;
+  #prover: TokenProver;
+  /** A node that is not upgraded keeps its token, and must not lead the gateway back to it. */
+  readonly #ended = new Set<string>();
 
   constructor(options: NodeSetOptions) {
     this.#options = options;
+    this.#token = options.token;
     this.#prover = new TokenProver(options.token);
     for (const base of options.given) this.#add(base, true);
+  }
+
+  /** The token that clients show, and that of the gateway's own requests. */
+  get token(): string {
+    return this.#token;
+  }
+
+  /** Whether a node proves that it has this token, which the gateway has not had before. */
+  async isNewToken(token: string): Promise<boolean> {
+    if (token === this.#token || this.#ended.has(token)) return false;
+    const prover = new TokenProver(token);
+    const proofs = [...this.#entries.keys()].map(async (base) => {
+      const { challenge, headers } = await this.#challenge(base);
+      if (!await prover.isProven(challenge, ...proofsIn(headers))) throw new Error("no proof");
+    });
+    return await Promise.any(proofs).then(() => true, () => false);
+  }
+
+  /** Ends the present token. The next poll finds the nodes that have the new one. */
+  async takeToken(token: string): Promise<void> {
+    if (token === this.#token) return;
+    const { tokenSource, log } = this.#options;
+    this.#ended.add(this.#token);
+    [this.#token, this.#prover] = [token, new TokenProver(token)];
+    for (const entry of this.#entries.values()) [entry.proof, entry.isDoubted] = ["none", false];
+    log.info("token_changed", {});
+    await tokenSource?.changed(token).catch((error) => log.warn("token_not_saved", { error }));
   }
 
   /** Asks all nodes once, then repeatedly. Resolves after the first answers. @throws never */
@@ -196,6 +240,7 @@ export class NodeSet {
       active: 0,
       failures: 0,
       trusted: given && this.#options.trustGiven,
+      proof: "none",
       isDoubted: false,
       connections: keptConnections(base),
       silence: new AbortController(),
@@ -225,6 +270,7 @@ export class NodeSet {
     // This runs beside the polls, so a node that hangs delays one wait, not two.
     const telling = told === undefined ? undefined : this.#netmapOf(told);
     await Promise.all(asking);
+    if (await this.#followToken(entries)) await Promise.all(entries.map((one) => this.#ask(one)));
     // If no other node answers, a slow answer is better than none.
     if (entries.some(({ answers }) => answers)) {
       for (const entry of entries) if (!entry.answers) entry.silence.abort();
@@ -245,15 +291,31 @@ export class NodeSet {
     }));
   }
 
+  /** Looks for a new token if the nodes seem to have one. @returns whether it took one */
+  async #followToken(entries: readonly Entry[]): Promise<boolean> {
+    const proofs = new Set(entries.map(({ proof }) => proof));
+    if (!proofs.has("lost") && (proofs.has("own") || !proofs.has("other"))) return false;
+    // The operator may be writing the file just now. The next poll reads it again.
+    for (const token of new Set(await this.#options.tokenSource?.read().catch(() => []))) {
+      if (!await this.isNewToken(token)) continue;
+      await this.takeToken(token);
+      return true;
+    }
+    return false;
+  }
+
+  async #challenge(base: string) {
+    const challenge = { text: newChallenge(), host: new URL(base).host };
+    const response = await this.#fetch(`${base}/ready`, { [challengeHeader]: challenge.text });
+    await response.body?.cancel();
+    return { challenge, headers: response.headers, status: response.status };
+  }
+
   async #ask(entry: Entry): Promise<void> {
     try {
-      const challenge = { text: newChallenge(), host: new URL(entry.base).host };
-      const response = await this.#fetch(`${entry.base}/ready`, {
-        [challengeHeader]: challenge.text,
-      });
-      await response.body?.cancel();
-      entry.answers = await this.#believes(entry, { challenge, headers: response.headers });
-      entry.ready = response.status === 200;
+      const answer = await this.#challenge(entry.base);
+      entry.answers = await this.#believes(entry, answer);
+      entry.ready = answer.status === 200;
       if (!entry.answers) return;
       entry.failures = 0;
       if (entry.silence.signal.aborted) entry.silence = new AbortController();
@@ -274,13 +336,14 @@ export class NodeSet {
     entry: Entry,
     answer: { readonly challenge: Challenge; readonly headers: Headers },
   ): Promise<boolean> {
-    const proof = answer.headers.get(proofHeader);
-    const proofs = [proof ?? [], answer.headers.get(otherProofsHeader)?.split(",") ?? []].flat();
+    const proofs = proofsIn(answer.headers);
     const isProven = await this.#prover.isProven(answer.challenge, ...proofs);
     const isNode = answer.headers.has("skyring-version");
-    if (isProven) entry.trusted = false;
-    if (isProven || (isNode && proof === null && entry.trusted)) return true;
-    const why = proof === null ? "it gave no proof of the token" : "it has another token";
+    const hasProof = proofs.length > 0;
+    if (isProven) [entry.trusted, entry.proof] = [false, "own"];
+    else if (hasProof) entry.proof = ["own", "lost"].includes(entry.proof) ? "lost" : "other";
+    if (isProven || (isNode && !hasProof && entry.trusted)) return true;
+    const why = hasProof ? "it has another token" : "it gave no proof of the token";
     if (!entry.isDoubted) this.#log("gateway_node_not_believed", entry, new Error(why));
     entry.isDoubted = true;
     return false;
@@ -294,7 +357,7 @@ export class NodeSet {
 
   async #netmapOf(node: KnownNode): Promise<Map<string, string> | undefined> {
     try {
-      const headers = { authorization: `Bearer ${this.#options.token}` };
+      const headers = { authorization: `Bearer ${this.#token}` };
       const response = await this.#fetch(`${node.base}/api/nodes?limit=1000`, headers);
       const { items } = v.parse(netmapSchema, await response.json());
       const near = isLoopback(new URL(node.base).hostname);
@@ -329,4 +392,8 @@ export class NodeSet {
     if (this.#stopping.signal.aborted) return;
     this.#options.log.warn(event, { node: node.base, error: messageOf(error) });
   }
+}
+
+function proofsIn(headers: Headers): string[] {
+  return [proofHeader, otherProofsHeader].flatMap((name) => headers.get(name)?.split(",") ?? []);
 }

@@ -17,8 +17,6 @@ import { ask, bytesOf, type UpstreamAnswer, UpstreamFailure } from "./upstream.t
 interface Download {
   readonly request: Request;
   readonly nodes: NodeSet;
-  /** The token for the gateway's own requests for blocks, which the client does not see. */
-  readonly token: string;
   readonly log: Log;
 }
 
@@ -89,7 +87,7 @@ async function askRest(
 
 /** A block that only the check needs, from any node. @throws {SkyringError} unavailable */
 export async function loadBlock(
-  { nodes, token, request, log }: Download,
+  { nodes, request, log }: Download,
   cid: Cid,
 ): Promise<Uint8Array> {
   const tried = new Set<KnownNode>();
@@ -103,7 +101,7 @@ export async function loadBlock(
       const answer = await ask(node, {
         method: "GET",
         path: `/api/blocks/${cid}`,
-        headers: { authorization: `Bearer ${token}` },
+        headers: { authorization: `Bearer ${nodes.token}` },
         reuses,
         body: { kind: "none" },
         until: { headers: "quiet", bytes: () => "quiet" },

@@ -133,9 +133,9 @@ function httpConfigOf({ config, seat, tokens }: NodeFacesOptions): Services["con
 
 /** What answers S3 clients. */
 export function makeS3Face(
-  { config, seat, engines, network }: Pick<
+  { config, tokens, engines, network }: Pick<
     NodeFacesOptions,
-    "config" | "seat" | "engines" | "network"
+    "config" | "tokens" | "engines" | "network"
   >,
 ): S3Handler {
   return createS3Face({
@@ -144,7 +144,12 @@ export function makeS3Face(
       siteDomains: config.siteDomains,
       loopback: isLoopback(config.host),
       allowHosts: config.allowHosts.map((name) => name.toLowerCase()),
-      token: seat.token,
+      get token() {
+        return tokens.own;
+      },
+      get otherTokens() {
+        return tokens.others;
+      },
     },
     rootKey: config.rootKey,
     wanted: engines.wantedBuckets,

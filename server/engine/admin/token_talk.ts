@@ -20,7 +20,8 @@ export const tokenChannelLimits: ChannelLimits = {
   roles: ["member"],
 };
 
-const askMs = 3_000;
+/** A member answers after it has synced two files, and may be busy. */
+const askMs = 10_000;
 const everyMs = 1_000;
 /** A member that gives no claim is asked ever less often, until it connects anew. */
 const restMsMax = 300_000;

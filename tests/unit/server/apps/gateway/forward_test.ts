@@ -44,7 +44,7 @@ async function withGateway(
   });
   try {
     await nodes.poll();
-    await use({ nodes, bodies: createHeldBodies(), token: testToken, log: unreadLog });
+    await use({ nodes, bodies: createHeldBodies(), log: unreadLog });
   } finally {
     await nodes.stop();
     for (const { server } of listeners) {
