@@ -52,7 +52,7 @@ async function run(): Promise<number | void> {
   const file = programFile(name);
   const needsAllRights = name === "cluster" || name === "service";
   // A gateway's requests go straight to its nodes, so its polls must, too.
-  bypassProxy(name === "gateway" ? "*" : undefined);
+  bypassProxy(name === "gateway" ? "all" : "loopback");
   const isHelp = args.some((arg) => ["--help", "-h"].includes(arg));
   const isNode = name === "node" && !isHelp;
   if (isNode && (!isSingleFile || readSettings(args).config.disks.length > 1)) {

@@ -51,7 +51,7 @@ function userIn(home: string) {
   return { start, run, stopAll, seen, members };
 }
 
-Deno.test("one command runs a node for each disk, and a new first disk joins the others", async () => {
+Deno.test("one command runs a node for each disk, also for a new one and a late one", async () => {
   const home = await Deno.makeTempDir();
   const { start, run, stopAll, seen, members } = userIn(home);
   const flags = ["node", "--no-mdns", "--host=0.0.0.0", "--stay-down"];
@@ -68,9 +68,14 @@ Deno.test("one command runs a node for each disk, and a new first disk joins the
     assert.notDeepEqual(namesIn(join(home, "large/segments")), []);
     assert.deepEqual(await stopAll(), [0]);
 
-    start(...flags, "--data=c", "--data=a", "--data=b", "--data=file/broken", "--name=attic");
+    await Deno.rename(join(home, "b"), join(home, "unmounted"));
+    await Deno.mkdir(join(home, "b"));
+    start(...flags, "--data=c", "--data=a", "--data=b", "--name=attic");
+    await seen("/b cannot start");
+    await seen(join(home, "c"));
+    assert.deepEqual(namesIn(join(home, "b")), []);
+    await Deno.rename(join(home, "unmounted"), join(home, "b"));
     await members(3);
-    await seen("file/broken");
     const { items } = JSON.parse(await run("nodes", "--json"));
     const each = (field: string) => items.map((item: Record<string, string>) => item[field]).sort();
     assert.deepEqual(each("name"), ["attic", "attic-2", "attic-3"]);
@@ -86,6 +91,11 @@ Deno.test("one command runs a node for each disk, and a new first disk joins the
     await until(
       "the gateway",
       async () => /file/.test(await run("ls", `--node=127.0.0.1:${port}`)),
+    );
+    const token = (await run("token", "--new", `--node=${join(home, "c")}`)).trim();
+    await until(
+      "the gateway to read the new token",
+      async () => /file/.test(await run("ls", `--node=127.0.0.1:${port}`, `--token=${token}`)),
     );
     await run("stop", "attic");
     await seen("staying_down");

@@ -65,7 +65,7 @@ export async function runClusterProcess(
   }
   const stop = new AbortController();
   watchEnds(stop);
-  bypassProxy();
+  bypassProxy("all");
   try {
     await runPlanned(planCluster(args, options.dataRoot), { ...options, signal: stop.signal });
     return 0;

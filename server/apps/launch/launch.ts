@@ -99,7 +99,8 @@ function pathsIn(folder: string): string[] {
   }
 }
 
-function isLink(path: string): boolean {
+/** Whether a path is a symbolic link. */
+export function isLink(path: string): boolean {
   try {
     return lstatSync(path).isSymbolicLink();
   } catch {

@@ -6,6 +6,7 @@ import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { waitFor } from "../../../shared/peer/wait.ts";
 import { readTextFile } from "../../platform/disk/text_file.ts";
+import { usedNotePath } from "../../platform/disk/used_notes.ts";
 import { onStopSignals } from "../../platform/work/system.ts";
 import type { Config } from "./config.ts";
 import { argumentsOfDisk, diskNumberVariable } from "./disk_plan.ts";
@@ -19,6 +20,7 @@ const lookMs = 100;
 /** A disk that hangs must not keep the others from starting. */
 const startMsMax = 30_000;
 const restartMs = 10_000;
+const mountLookMs = 1_000;
 
 /** What a new node needs to join one that runs. */
 interface Sibling {
@@ -30,6 +32,8 @@ interface Launch {
   readonly args: readonly string[];
   readonly config: Config;
   readonly signal: AbortSignal;
+  /** The disks whose nodes run, or start again soon. */
+  readonly running: Set<string>;
 }
 
 /** Runs the nodes until all have ended. @returns the worst exit code @throws bad_setting */
@@ -38,26 +42,30 @@ export async function runNodes(args: readonly string[]): Promise<number> {
   if (config.disks.length < 2) return await startNode(args, { config, more: {} }).ended;
   const stopping = new AbortController();
   onStopSignals(() => stopping.abort());
-  const launch = { args, config, signal: stopping.signal };
-  const isUsed = (disk: string) =>
-    existsSync(join(disk, "identity")) && !existsSync(join(disk, "left"));
+  const launch = { args, config, signal: stopping.signal, running: new Set<string>() };
+  // A disk that was used and is empty now may not be mounted. Its node decides whether it starts.
+  const isNew = (disk: string) => !holdsNode(disk) && !existsSync(usedNotePath(config, disk));
   // A new disk in the first place must not found a pool beside that of the others.
-  const disks = config.disks.toSorted((one, other) => Number(isUsed(other)) - Number(isUsed(one)));
+  const disks = config.disks.toSorted((one, other) => Number(isNew(one)) - Number(isNew(other)));
   const ends: Promise<number>[] = [];
   let sibling: Sibling | undefined;
   for (const disk of disks) {
     if (stopping.signal.aborted) break;
-    if (ends.length > 0 && !sibling && !isUsed(disk) && config.join.length === 0) {
+    if (ends.length > 0 && !sibling && isNew(disk) && config.join.length === 0) {
       say(`${disk} is not started: no other disk's node runs that it could join`, config);
       continue;
     }
-    const start = () => startDisk(disk, { ...launch, sibling: isUsed(disk) ? undefined : sibling });
+    const start = () => startDisk(disk, { ...launch, sibling: isNew(disk) ? sibling : undefined });
     const child = start();
     ends.push(keepRunning(child, { ...launch, disk, start }));
     const started = await whenListening(child, disk);
     sibling ??= started;
   }
   return Math.max(0, ...await Promise.all(ends));
+}
+
+function holdsNode(disk: string): boolean {
+  return existsSync(join(disk, "identity")) && !existsSync(join(disk, "left"));
 }
 
 function startNode(
@@ -85,18 +93,32 @@ function startDisk(disk: string, given: Launch & { readonly sibling?: Sibling | 
   return startNode(args, { config, more });
 }
 
-/** Starts a node again after a crash: a service manager sees only the command, which goes on. */
+/**
+ * Starts a node again after a crash, and when its disk is mounted late. A service manager cannot:
+ * it sees only the command, which goes on while any node runs.
+ */
 async function keepRunning(
   first: DenoChild,
-  { disk, start, config, signal }: Launch & { readonly disk: string; start(): DenoChild },
+  { disk, start, config, signal, running }: Launch & { readonly disk: string; start(): DenoChild },
 ): Promise<number> {
   for (let child = first;; child = start()) {
+    const wasThere = holdsNode(disk);
+    running.add(disk);
     const code = await child.ended;
-    if (code === refusedCode) say(`the node of ${disk} cannot start`, config);
-    if (code === 0 || code === refusedCode || signal.aborted) return code;
-    say(`the node of ${disk} failed, and starts again in ${restartMs / 1_000} s`, config);
-    await waitFor(restartMs, signal);
-    if (signal.aborted) return code;
+    if (code === 0 || code === refusedCode) running.delete(disk);
+    if (code === 0 || signal.aborted) return code;
+    if (code === refusedCode) {
+      say(`the node of ${disk} cannot start`, config);
+      if (wasThere) return code;
+      do await waitFor(mountLookMs, signal); while (
+        running.size > 0 && !signal.aborted && !holdsNode(disk)
+      );
+      if (!holdsNode(disk)) return signal.aborted ? 0 : code;
+    } else {
+      say(`the node of ${disk} failed, and starts again in ${restartMs / 1_000} s`, config);
+      await waitFor(restartMs, signal);
+    }
+    if (signal.aborted) return 0;
   }
 }
 

@@ -4,9 +4,8 @@
 //
 // Folders in the home folder itself need no note: when they are gone, their disk is still there.
 
-import { dirname, join } from "node:path";
+import { dirname } from "node:path";
 import { SkyringError } from "../../../shared/base/errors.ts";
-import { sha256Text, toHex } from "../../../shared/base/hash.ts";
 import { hasDeparted } from "../../engine/membership/departed.ts";
 import { remainsIn } from "../../engine/rescue/renewed_start.ts";
 import {
@@ -17,7 +16,7 @@ import {
 } from "../../platform/disk/durable_file.ts";
 import { holdsDatabase } from "../../platform/disk/renewal.ts";
 import type { Config } from "../launch/config.ts";
-import { usedNotesFolder } from "../../platform/disk/folder_lock.ts";
+import { usedNotePath } from "../../platform/disk/used_notes.ts";
 
 type Settings = Pick<Config, "data" | "dataRoot" | "join" | "newPool">;
 
@@ -31,7 +30,7 @@ const [ownDisk, sameDisk] = ["on a disk of its own", "on the disk of this note"]
 export async function requireUsedFolder(config: Settings): Promise<void> {
   const { data, newPool } = config;
   if (data === undefined || newPool) return;
-  const note = notePath(config, data);
+  const note = usedNotePath(config, data);
   // A home folder that this user cannot read holds no note of this user.
   const text = new TextDecoder().decode(await readIfThere(note).catch(() => undefined));
   if (text === "" || await holdsDatabase(data) || remainsIn(data).length > 0) return;
@@ -60,7 +59,7 @@ export async function requireUsedFolder(config: Settings): Promise<void> {
 export async function noteUsedFolder(config: Settings): Promise<void> {
   const { data, dataRoot } = config;
   if (data === undefined) return;
-  const note = notePath(config, data);
+  const note = usedNotePath(config, data);
   await Deno.mkdir(dataRoot, { recursive: true, mode: 0o700 });
   const isAtHome = await isOnHomeDisk(config, data);
   if (isAtHome && data.startsWith(`${dataRoot}/`) || await hasDeparted(data)) {
@@ -70,10 +69,6 @@ export async function noteUsedFolder(config: Settings): Promise<void> {
   if (new TextDecoder().decode(await readIfThere(note)) === text) return;
   await Deno.mkdir(dirname(note), { recursive: true });
   await writeDurably(note, new TextEncoder().encode(text), { mode: 0o600 });
-}
-
-function notePath({ dataRoot }: Settings, folder: string): string {
-  return join(usedNotesFolder(dataRoot), toHex(sha256Text(folder)).slice(0, 16));
 }
 
 /** Numbers of devices change at a boot, so only two of the same moment can be compared. */

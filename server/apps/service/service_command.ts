@@ -6,6 +6,7 @@ import { resolve } from "node:path";
 import { messageOf } from "../../../shared/base/errors.ts";
 import { waitFor } from "../../../shared/peer/wait.ts";
 import { holderOf } from "../../platform/disk/folder_lock.ts";
+import { isLink } from "../launch/launch.ts";
 import { readTextFile } from "../../platform/disk/text_file.ts";
 import { CliFailure, type ExitCode, exitCodes, misuse } from "../cli/cli_failure.ts";
 import { createTerminal, type Terminal } from "../cli/terminal.ts";
@@ -155,7 +156,7 @@ async function install(order: Order): Promise<void> {
   terminal.say(`installed ${name}`);
   terminal.table([
     ["  runs", `as ${service.user}, ${manager.runsWhen}`],
-    [kind === "node" ? "  data" : "  folder", folder],
+    [kind === "node" ? "  data" : "  folder", service.folders.join(", ")],
     ["  file", file],
     ...variables.length > 0 ? [["  variables", variables.join(", ")]] : [],
     ["  log", log],
@@ -174,6 +175,7 @@ function serviceOf({ flags, words, account, home }: Order): Service {
     launcher: [Deno.execPath(), ...isSingleFile ? [] : script],
     user: account.name,
     mountPointOf: (path) => mountPointOf(path, account),
+    isLink,
   });
   // A folder that is missing is a typing error, or lies on a disk that is not mounted.
   if (service.kind === "sync" && !existsSync(service.folder)) {
@@ -202,7 +204,7 @@ function requireRights({ isSystem }: Order): void {
 
 async function prepareAccount(
   { account, logs }: Order,
-  { home, folder, command }: Service,
+  { home, folders, command }: Service,
 ): Promise<void> {
   if (account.ids !== undefined) {
     const scripts = isSingleFile ? [] : [partFile("server/skyring_main.ts")];
@@ -212,7 +214,7 @@ async function prepareAccount(
       throw new Error(`Cannot run as ${account.name}, who may not read ${path}: ${advice}`);
     }
   }
-  for (const path of [home, folder, ...logs === undefined ? [] : [logs]]) {
+  for (const path of [home, ...folders, ...logs === undefined ? [] : [logs]]) {
     await makeFolderFor(account, path);
   }
 }

@@ -13,10 +13,14 @@ export const openFilesMax = 65_536;
 export interface Service {
   readonly name: string;
   readonly kind: "node" | "sync";
-  /** The data folder of the node, or the folder that is synced. */
+  /** The first data folder of the node, or the folder that is synced. */
   readonly folder: string;
-  /** Where its disk is mounted, unless it is the disk of the system or of the user's home. */
-  readonly mountPoint: string | undefined;
+  /** All such folders. With several, it runs without those that are missing. */
+  readonly folders: readonly string[];
+  /** Further paths that it writes to: `blocks/` where that is a link or a disk of its own. */
+  readonly innerPaths: readonly string[];
+  /** Where all these are mounted, but for the disks of the system and of the user's home. */
+  readonly mountPoints: readonly string[];
   /** The folder of skyring.json, data/ and login.json. */
   readonly home: string;
   /** The user that it runs as. */

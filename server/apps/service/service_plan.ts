@@ -5,6 +5,7 @@
 import { basename, join, resolve } from "node:path";
 import { sha256Text, toHex } from "../../../shared/base/hash.ts";
 import { controlCharacter } from "../../../shared/base/visible.ts";
+import { blocksFolder } from "../../platform/disk/disk_space.ts";
 import { parseCliArguments } from "../cli/cli_arguments.ts";
 import { misuse } from "../cli/cli_failure.ts";
 import { syncVerb } from "../cli/sync_verb.ts";
@@ -19,12 +20,13 @@ export interface PlanSources extends Omit<ConfigSources, "args"> {
   readonly launcher: readonly string[];
   readonly user: string;
   readonly mountPointOf: (path: string) => string | undefined;
+  readonly isLink: (path: string) => boolean;
 }
 
 /** The name of a node's service, unless the user chooses one. */
 export const nodeServiceName = "skyring";
 
-type Part = Pick<Service, "name" | "kind" | "folder" | "command" | "secrets">;
+type Part = Pick<Service, "name" | "kind" | "folder" | "folders" | "command" | "secrets">;
 
 const settings: readonly Setting<unknown>[] = Object.values(settingTable);
 /** Flags that agree to a loss. Somebody must look each time. */
@@ -37,11 +39,18 @@ export function planService(words: readonly string[], sources: PlanSources): Ser
   const part = words[0] === "sync"
     ? planSync(words, sources)
     : planNode(words.slice(words[0] === "node" ? 1 : 0), sources);
+  const { mountPointOf, isLink } = sources;
+  const innerPaths = (part.kind === "node" ? part.folders : []).flatMap((folder) => {
+    const blocks = blocksFolder(folder);
+    return isLink(blocks) || mountPointOf(blocks) !== mountPointOf(folder) ? [blocks] : [];
+  });
+  const mountPoints = [...part.folders, ...innerPaths].flatMap((path) => mountPointOf(path) ?? []);
   const service: Service = {
     ...part,
     home,
     user,
-    mountPoint: sources.mountPointOf(part.folder),
+    innerPaths,
+    mountPoints: [...new Set(mountPoints)],
     command: [...launcher, ...part.command],
     // Relative paths in skyring.json keep the meaning that they had when they were checked.
     environment: {
@@ -85,9 +94,10 @@ function planNode(args: readonly string[], sources: PlanSources): Part {
   flags.set("data", folder);
   // The plain welcome has the invitation, which must not get into the system's log.
   if (!flags.has("log")) flags.set("log", "json");
-  const moreDisks = config.disks.slice(1).map((disk) => ["data", disk]);
+  const folders = [folder, ...config.disks.slice(1)];
+  const moreDisks = folders.slice(1).map((disk) => ["data", disk]);
   const command = ["node", ...[...flags, ...moreDisks].map(([flag, text]) => `--${flag}=${text}`)];
-  return { name: nodeServiceName, kind: "node", folder, command, secrets };
+  return { name: nodeServiceName, kind: "node", folder, folders, command, secrets };
 }
 
 function planSync(words: readonly string[], sources: PlanSources): Part {
@@ -108,7 +118,14 @@ function planSync(words: readonly string[], sources: PlanSources): Part {
   // The name of the folder may also be the value of a flag.
   const isOnce = kept.indexOf(dir) === kept.lastIndexOf(dir);
   const command = ["sync", ...kept.map((word) => isOnce && word === dir ? folder : word)];
-  return { name: syncServiceName(folder), kind: "sync", folder, command, secrets };
+  return {
+    name: syncServiceName(folder),
+    kind: "sync",
+    folder,
+    folders: [folder],
+    command,
+    secrets,
+  };
 }
 
 function refuseOnceOnly(flags: ReadonlyMap<string, string>): void {

@@ -2,6 +2,7 @@
 // Source: systemd.service(5), systemd.exec(5), systemd.syntax(7)
 
 import { join } from "node:path";
+import { utf8Of } from "../../../shared/base/bytes.ts";
 import {
   madeMark,
   openFilesMax,
@@ -54,19 +55,25 @@ function unitOf(
   service: Service,
   { isSystem, secretsPath }: { readonly isSystem: boolean; readonly secretsPath: string },
 ): string {
-  const { kind, folder, home, mountPoint, command: [program = "", ...args] } = service;
-  const paths = [...new Set([home, folder])];
+  const { kind, folders, home, mountPoints, command: [program = "", ...args] } = service;
+  const places = [...folders, ...service.innerPaths];
+  // One disk that has failed must not keep the nodes of the others from starting.
+  const isSingle = folders.length === 1;
+  const needed = [...new Set([home, ...isSingle ? places : []])];
+  const awaited = ["network-online.target", ...isSingle ? [] : mountPoints.map(mountUnitOf)];
+  const writable = [...needed, ...isSingle ? [] : places.map((path) => `-${path}`)];
+  const shown = folders.join(", ").replaceAll("%", "%%").replaceAll("\\", "/");
   const argument = (text: string) => word(text).replaceAll("$", () => "$$");
   return [
     `# ${madeMark}. Run that again to change it.`,
     "[Unit]",
-    `Description=Skyring ${kind} in ${folder.replaceAll("%", "%%").replaceAll("\\", "/")}`,
+    `Description=Skyring ${kind} in ${shown}`,
     // The systemd of a user can wait neither for the network nor for a disk.
     ...isSystem
       ? [
-        "Wants=network-online.target",
-        "After=network-online.target",
-        `RequiresMountsFor=${paths.map(word).join(" ")}`,
+        `Wants=${awaited.join(" ")}`,
+        `After=${awaited.join(" ")}`,
+        `RequiresMountsFor=${needed.map(word).join(" ")}`,
       ]
       : [],
     "StartLimitIntervalSec=0",
@@ -77,7 +84,7 @@ function unitOf(
       `Environment=${word(`${name}=${text}`)}`
     ),
     `EnvironmentFile=${secretsPath.replaceAll("%", "%%")}`,
-    ...mountPoint === undefined ? [] : [`ExecStartPre=mountpoint -q ${argument(mountPoint)}`],
+    ...isSingle ? mountPoints.map((path) => `ExecStartPre=mountpoint -q ${argument(path)}`) : [],
     `ExecStart=${[word(program), ...args.map(argument)].join(" ")}`,
     // `skyring stop` and `skyring leave` end a node with 0, and it stays off.
     "Restart=on-failure",
@@ -89,7 +96,7 @@ function unitOf(
     ...kind === "sync" ? ["SuccessExitStatus=130"] : [],
     `LimitNOFILE=${openFilesMax}`,
     "NoNewPrivileges=yes",
-    ...isSystem ? sandboxOf(paths) : [],
+    ...isSystem ? sandboxOf(writable) : [],
     "",
     "[Install]",
     `WantedBy=${isSystem ? "multi-user" : "default"}.target`,
@@ -100,6 +107,13 @@ function unitOf(
 /** Only these paths can be written, and the temporary folders, where SQLite sorts large tables. */
 function sandboxOf(paths: readonly string[]): string[] {
   return ["ProtectSystem=strict", `ReadWritePaths=${paths.map(word).join(" ")} /tmp -/var/tmp`];
+}
+
+/** The unit that mounts a path. Source: systemd.unit(5), "String Escaping" */
+function mountUnitOf(path: string): string {
+  const escaped = (text: string) =>
+    [...utf8Of(text)].map((byte) => `\\x${byte.toString(16).padStart(2, "0")}`).join("");
+  return `${path.slice(1).replace(/^\.|[^\w:./]/gu, escaped).replaceAll("/", "-")}.mount`;
 }
 
 function word(text: string): string {

@@ -8,6 +8,7 @@ import { basename, join } from "node:path";
 import * as v from "valibot";
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { waitFor } from "../../../shared/peer/wait.ts";
+import { usedNotesFolder } from "./used_notes.ts";
 import { isDiskFull } from "./disk_space.ts";
 import { readIfThere, writeDurably } from "./durable_file.ts";
 
@@ -156,12 +157,7 @@ export async function holdersIn(root: string): Promise<FolderHolder[]> {
   return holders;
 }
 
-/** Holds a note for each data folder outside of `root`. Its first line is the folder's path. */
-export function usedNotesFolder(root: string): string {
-  return join(root, ".used");
-}
-
-/** The holders of those folders, the first started first. Unreadable ones are left out. */
+/** The holders of data folders outside of `root`, the first started first, if readable. */
 export async function holdersElsewhere(root: string): Promise<FolderHolder[]> {
   const notes = usedNotesFolder(root);
   const entries = await Array.fromAsync(Deno.readDir(notes)).catch(() => []);

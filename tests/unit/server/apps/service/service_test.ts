@@ -30,6 +30,7 @@ function plan(words: readonly string[], sources: Partial<PlanSources> = {}) {
     launcher: ["/bin/true"],
     user: "nobody",
     mountPointOf: (path) => path.startsWith("/mnt/") ? "/mnt/my disk" : undefined,
+    isLink: () => false,
     ...sources,
   });
 }
@@ -77,7 +78,8 @@ Deno.test("planService() makes paths absolute, and keeps secrets off the command
 Deno.test("planService() finds the data folder wherever it is set", () => {
   assert.equal(plan([]).folder, "/home/me/skyring/data/node-1");
   assert.equal(plan(["--name=a"]).folder, "/home/me/skyring/data/a");
-  assert.equal(plan([], { environment: { SKYRING_DATA: "/mnt/a" } }).mountPoint, "/mnt/my disk");
+  const { mountPoints } = plan([], { environment: { SKYRING_DATA: "/mnt/a" } });
+  assert.deepEqual(mountPoints, ["/mnt/my disk"]);
   assert.equal(plan([], { readFile: () => '{"data": "/mnt/b"}' }).folder, "/mnt/b");
 });
 
@@ -186,4 +188,36 @@ Deno.test("writeFiles() leaves a unit alone that somebody else wrote", async () 
   await Deno.writeTextFile(join(manager.folder, "skyring.service"), "[Service]\n");
   await assert.rejects(writeFiles(manager.filesOf(odd)), /this command did not make it/);
   assert.deepEqual(installedIn(manager), []);
+});
+
+Deno.test({
+  ...needing(["systemd-analyze"], "a service waits for all its disks, and needs none of several"),
+  fn: async () => {
+    await using temp = await tempFolder();
+    const manager = systemd({ isSystem: true, configFolder: temp.path, run: recorder().run });
+    const read = async (service: ReturnType<typeof plan>) => {
+      const files = manager.filesOf(service);
+      await writeFiles(files);
+      const verify = ["verify", "--man=no", "--generators=no", "--recursive-errors=no"];
+      const unit = files[0]?.path ?? "";
+      const debug = { SYSTEMD_LOG_LEVEL: "debug" };
+      return files[0]?.text + await outputOf("systemd-analyze", [...verify, unit], debug);
+    };
+    const disks = ["/mnt/a", "/mnt/my-dïsk 2"];
+    const mountPointOf = (path: string) => disks.find((disk) => path.startsWith(disk));
+    const several = await read(plan(disks.map((disk) => `--data=${disk}/x`), { mountPointOf }));
+    for (const disk of disks) {
+      const unit = (await outputOf("systemd-escape", ["--path", "--suffix=mount", disk])).trim();
+      const ties = several.split("\n").filter((line) => line.split(" ").includes(unit));
+      assert.deepEqual(ties.map((line) => line.split("=")[0]), ["Wants", "After"]);
+    }
+    assert.match(several, /ReadWritePaths: .* -\/mnt\/a\/x -\/mnt\/my-dïsk 2\/x /);
+    assert.doesNotMatch(several, /RequiresMountsFor: \/mnt|mountpoint -q/);
+
+    const isLink = (path: string) => path === "/ssd/blocks";
+    const large = (path: string) => isLink(path) ? "/mnt/large" : undefined;
+    const linked = await read(plan(["--data=/ssd"], { isLink, mountPointOf: large }));
+    assert.match(linked, /ReadWritePaths: .* \/ssd\/blocks /);
+    assert.match(linked, /mountpoint -q \/mnt\/large/);
+  },
 });
