@@ -37,6 +37,7 @@ const code = await runNodeProcess(({ config, seat }) => {
     invite: () => "sky1",
     p2p: [`/ip4/127.0.0.1/tcp/${seat.p2pPort}/p2p/id-${seat.name}`],
     line: null,
+    look: () => ({ isReady: true, nodes: [], health: { summary: "", problems: [] } }),
     exited: exited.promise,
     stop: async () => {
       await server.shutdown();

@@ -5,15 +5,16 @@
 import { hasCode, SkyringError } from "../../../shared/base/errors.ts";
 import { type Config, settingsHelp } from "../launch/config.ts";
 import { ensureSecret } from "../../platform/disk/secret_file.ts";
-import { createStderrLog } from "../../platform/work/log.ts";
+import { createProcessLog } from "../launch/process_output.ts";
 import { isLoopback } from "../../platform/net/loopback.ts";
 import { untilAborted } from "../../platform/work/until_aborted.ts";
 import { logUncaught } from "../../platform/work/uncaught.ts";
-import { namedLine, sayFailure } from "../launch/plain_or_json.ts";
+import { sayFailure } from "../launch/plain_or_json.ts";
 import { readProcessConfig } from "../launch/process_config.ts";
 import { userFolder } from "../launch/program.ts";
 import { type Cluster, type ClusterNode, nodeUrl, startCluster } from "./cluster.ts";
 import { type ClusterPlan, planCluster, plannedNode, requireFreePorts } from "./cluster_plan.ts";
+import { startClusterOutput } from "./cluster_output.ts";
 import { type GatewayChild, startGatewayChild } from "./gateway_child.ts";
 import { startProcessGuard } from "./process_guard.ts";
 import { formatCount, formatSize } from "../../../shared/base/units.ts";
@@ -85,11 +86,9 @@ async function runPlanned(
 ): Promise<void> {
   const { entry, dataRoot, signal } = options;
   const given = readProcessConfig(plan.nodeArgs);
-  logUncaught(createStderrLog({ format: given.log, level: given.logLevel }));
-  const isJson = given.log === "json";
-  const say = (name: string, line: string) => console.log(namedLine(name, line, isJson));
-  const tell = (line: string) => isJson ? say("cluster", line) : console.log(line);
-  tell(`Skyring cluster of ${plan.nodes.length} nodes, pid ${Deno.pid}; press Ctrl-C to stop it`);
+  logUncaught(createProcessLog(given));
+  const output = startClusterOutput(given, { nodeCount: plan.nodes.length, dataRoot });
+  const { say } = output;
   requireFreePorts(plan, given.host);
   if (plan.wipe) await confirmWipe(plan, signal);
   const config = await shareSecrets(given, plannedNode(0, { ...plan, dataRoot }).folder);
@@ -112,7 +111,7 @@ async function runPlanned(
       cluster: () => cluster,
       signal,
       onProcess: changed,
-      say: (line) => say("gateway", line),
+      output,
     });
     cluster = await startCluster({
       plan,
@@ -121,6 +120,7 @@ async function runPlanned(
       entry,
       config,
       environment: {
+        ...output.environment,
         SKYRING_TOKEN: config.token,
         ...(config.secrets === undefined ? {} : { SKYRING_SECRET: config.secrets.join() }),
       },
@@ -130,11 +130,12 @@ async function runPlanned(
     changed();
     await untilAborted(cluster.ended, signal);
   } finally {
+    output.stopping();
     await gateway?.stop();
     await cluster?.stopAll();
     await guard.stop();
   }
-  tell("Skyring cluster stopped");
+  output.stopped();
 }
 
 /** Asks before `--wipe` deletes data. @throws {SkyringError} stopped, when the answer is no */

@@ -7,6 +7,7 @@ import { gatewayFolder } from "../gateway/gateway_folder.ts";
 import { gatewayRights } from "../launch/permissions.ts";
 import { partArguments, partFile, programFolder } from "../launch/program.ts";
 import type { ClusterNode, ClusterOrders } from "./cluster.ts";
+import type { ClusterOutput } from "./cluster_output.ts";
 import { carryOut, readFromGateway, type ToGateway } from "./order_line.ts";
 import { superviseNode } from "./supervised_node.ts";
 
@@ -19,7 +20,7 @@ export interface GatewayChildOptions {
   readonly userFolder: string;
   /** Undefined while the cluster starts. */
   readonly cluster: () => ClusterOrders | undefined;
-  readonly say: (line: string) => void;
+  readonly output: ClusterOutput;
   /** Stops the wait for its start. */
   readonly signal: AbortSignal;
   /** Called when its process id has changed. */
@@ -36,7 +37,8 @@ export interface GatewayChild {
 
 /** Starts a gateway. @returns once it serves; @throws {SkyringError} unavailable when it cannot */
 export async function startGatewayChild(options: GatewayChildOptions): Promise<GatewayChild> {
-  const { gateway, userFolder, cluster, say, signal, onProcess } = options;
+  const { gateway, userFolder, cluster, output, signal, onProcess } = options;
+  const say = (line: string) => output.say("gateway", line);
   const { config, dataRoot } = gateway;
   const ready = Promise.withResolvers<void>();
   let send: (message: ToGateway) => void = () => undefined;
@@ -48,7 +50,7 @@ export async function startGatewayChild(options: GatewayChildOptions): Promise<G
   const supervised = superviseNode({
     name: "gateway",
     args: () => partArguments(entry, rights),
-    environment: {},
+    environment: output.environment,
     say,
     onProcess,
     talk: (write) => {
@@ -58,8 +60,9 @@ export async function startGatewayChild(options: GatewayChildOptions): Promise<G
       return (line) => {
         const message = readFromGateway(line);
         if (message === undefined) return say(line);
+        if (message.kind === "nodes_ready") return output.ready();
         if (message.kind !== "ready") return void carryOut(cluster(), message).then(send);
-        say(`dashboard ${message.dashboard}  line ${message.line}`);
+        output.serving(message);
         ready.resolve();
       };
     },

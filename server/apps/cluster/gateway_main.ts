@@ -2,9 +2,8 @@
 // gateway ends when the pipe between them ends.
 
 import { type ErrorCode, hasCode, messageOf } from "../../../shared/base/errors.ts";
-import { formatCount } from "../../../shared/base/units.ts";
 import { startSeated } from "../gateway/gateway_process.ts";
-import { createStderrLog } from "../../platform/work/log.ts";
+import { createProcessLog } from "../launch/process_output.ts";
 import { logUncaught } from "../../platform/work/uncaught.ts";
 import { clusterRoutes } from "./cluster_routes.ts";
 import { createLineStream } from "./line_stream.ts";
@@ -26,7 +25,7 @@ const cluster = createRemoteCluster(send);
 
 async function serve({ gateway }: Extract<ToGateway, { kind: "begin" }>): Promise<void> {
   const { config } = gateway;
-  logUncaught(createStderrLog({ format: config.log, level: config.logLevel }));
+  logUncaught(createProcessLog(config));
   const running = await startSeated({ ...gateway, routes: clusterRoutes(cluster.orders) });
   const { dashboard, line } = running.gateway;
   send({ kind: "ready", dashboard: dashboard(), line });
@@ -34,7 +33,7 @@ async function serve({ gateway }: Extract<ToGateway, { kind: "begin" }>): Promis
   const watch = setInterval(() => {
     if (!running.gateway.allAreReady()) return;
     clearInterval(watch);
-    console.log(`the cluster is ready, with ${formatCount(gateway.nodes.length, "node")}`);
+    send({ kind: "nodes_ready" });
   }, readyPollMs);
   await stopped.promise;
   clearInterval(watch);

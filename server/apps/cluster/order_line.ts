@@ -30,6 +30,7 @@ export type ToGateway =
 
 const fromGateway = v.variant("kind", [
   v.object({ kind: v.literal("ready"), dashboard: v.string(), line: v.string() }),
+  v.object({ kind: v.literal("nodes_ready") }),
   v.object({ kind: v.literal("add"), id: v.number() }),
   v.object({
     kind: v.picklist(["start", "stop", "kill", "pause", "resume", "remove"]),
@@ -55,7 +56,7 @@ const internal: ErrorCode = "internal";
 /** Runs an order. @returns the answer for the gateway; never throws */
 export async function carryOut(
   cluster: ClusterOrders | undefined,
-  order: Exclude<FromGateway, { kind: "ready" }>,
+  order: Exclude<FromGateway, { kind: "ready" | "nodes_ready" }>,
 ): Promise<ToGateway> {
   const { id } = order;
   try {

@@ -6,7 +6,7 @@ import { version } from "../../../shared/base/version.ts";
 import { LoginCodes } from "../../api/http/login_codes.ts";
 import { localUrl } from "../../platform/net/http_address.ts";
 import { isLoopback } from "../../platform/net/loopback.ts";
-import { createStderrLog } from "../../platform/work/log.ts";
+import { banner, createProcessLog, isForPerson } from "../launch/process_output.ts";
 import { logUncaught } from "../../platform/work/uncaught.ts";
 import { NodeSet } from "../gateway/node_set.ts";
 import { resolveConfig } from "../launch/config.ts";
@@ -51,7 +51,7 @@ async function run(args: readonly string[]): Promise<void> {
     const lacks = token === undefined ? "--token with the pool's token" : "--join with URLs";
     throw new SkyringError("bad_setting", `Cannot run an edge node: it needs ${lacks}`);
   }
-  const log = createStderrLog({ format: config.log, level: config.logLevel });
+  const log = createProcessLog(config);
   logUncaught(log);
   const known = new NodeSet({
     self: `${host}:${port}`,
@@ -85,8 +85,14 @@ async function run(args: readonly string[]): Promise<void> {
       onListen: () => {
         const base = localUrl({ host, port });
         if (config.log === "json") return log.info("edge_listens", { http: base, nodes });
+        const link = `${base}/?token=${desk.codes.make()}`;
+        if (isForPerson(config)) {
+          const rows = { Nodes: nodes.join(", "), Cache: `${config.capacity / 2 ** 20} MiB` };
+          const title = `Skyring ${version}: the edge node is running.`;
+          return console.log(banner({ title, rows, link }));
+        }
         console.log(`Skyring edge node, ${config.capacity / 2 ** 20} MiB of memory for files`);
-        console.log(`  dashboard  ${base}/?token=${desk.codes.make()}`);
+        console.log(`  dashboard  ${link}`);
         console.log(`  nodes      ${nodes.join(", ")}`);
       },
     },

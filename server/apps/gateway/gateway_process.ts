@@ -12,7 +12,8 @@ import {
   lockFolder,
 } from "../../platform/disk/folder_lock.ts";
 import { readSecret, writeSecret } from "../../platform/disk/secret_file.ts";
-import { createStderrLog } from "../../platform/work/log.ts";
+import { version } from "../../../shared/base/version.ts";
+import { banner, createProcessLog, isForPerson } from "../launch/process_output.ts";
 import { sayFailure } from "../launch/plain_or_json.ts";
 import { readProcessConfig, tlsOf } from "../launch/process_config.ts";
 import { itemsOf, readOrigin } from "../launch/typed_values.ts";
@@ -49,7 +50,7 @@ export async function runGatewayProcess(
     const named = flags.get("nodes");
     const nodes = named === undefined ? undefined : originsOf(named);
     const config = readConfig(rest);
-    const log = createStderrLog({ format: config.log, level: config.logLevel });
+    const log = createProcessLog(config);
     logUncaught(log);
     const holders = await holdersIn(options.dataRoot);
     const given = nodes ?? runningNodes(holders);
@@ -70,6 +71,9 @@ export async function runGatewayProcess(
         line,
         nodes: given,
       });
+    } else if (isForPerson(config)) {
+      const title = `Skyring ${version}: the gateway is running.`;
+      console.log(banner({ title, rows: { Nodes: given.join(", ") }, link: dashboard }));
     } else {
       console.log(`Skyring gateway, pid ${Deno.pid}`);
       console.log(`  dashboard  ${dashboard}\n  line       ${line}`);
@@ -138,7 +142,7 @@ export async function startSeated(
       publicUrl: publicUrlOf(config),
       hasSecret: config.secrets !== undefined,
       tls: tlsOf(config),
-      log: createStderrLog({ format: config.log, level: config.logLevel }),
+      log: createProcessLog(config),
       routes: options.routes,
     });
     await publish(lock, { gateway, config });

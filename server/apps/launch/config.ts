@@ -7,6 +7,7 @@
 
 import { join, resolve } from "node:path";
 import { SkyringError } from "../../../shared/base/errors.ts";
+import { groupDefault } from "../../../shared/base/limits.ts";
 import { escaped, withoutSecrets } from "../../../shared/base/visible.ts";
 import { decodeInvite, isInvite } from "../../../shared/peer/invite.ts";
 import { type Flags, hint, readArguments } from "./flags.ts";
@@ -37,6 +38,8 @@ export interface Config extends Omit<Values, "secretFile" | "tokenFile" | "group
   readonly rootKey: { readonly id: string; readonly secret: string } | undefined;
   /** Folder that holds the data folders of nodes started without `--data`. */
   readonly dataRoot: string;
+  /** Whether --log or --log-level was given, so that a terminal gets the whole log, too. */
+  readonly isLogChosen: boolean;
 }
 
 /** The sources of the settings. `readFile` returns undefined when there is no such file. */
@@ -77,13 +80,14 @@ export function resolveConfig(sources: ConfigSources): Config {
     ...rest,
     data: disks[0],
     disks,
-    group: invited.group ?? values.group ?? "skyring",
+    group: invited.group ?? values.group ?? groupDefault,
     capacity: values.capacity ?? 0,
     join: invited.addresses,
     secrets: values.secrets ?? fromFile("secrets", secretFile, sources) ?? invited.secrets,
     token: values.token ?? fromFile("token", tokenFile, sources),
     rootKey: rootKeyOf(values),
     dataRoot: join(sources.home, "data"),
+    isLogChosen: given.log !== undefined || given.logLevel !== undefined,
   };
   checkTogether(config);
   return config;

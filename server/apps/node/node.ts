@@ -121,7 +121,13 @@ export async function startNode(
   const { http, local, line } = reach;
   const dashboard = () => `${http}/?token=${parts.codes.make()}`;
   const invite = () => inviteOf({ ...parts, http: () => parts.reach.http });
-  const running = { id, bootId, http: local, dashboard, invite, p2p, line, stop };
+  const { view, health } = parts;
+  const look = () => ({
+    isReady: view.ready().ready,
+    nodes: view.nodes(),
+    health: health.report(),
+  });
+  const running = { id, bootId, http: local, dashboard, invite, p2p, line, look, stop };
   return { ...running, features: network.features, exited: exit.promise };
 }
 

@@ -5,38 +5,26 @@
 // standard input is a pipe of the supervisor) also stops when that pipe ends, so that no node
 // outlives a supervisor that was killed.
 
-import { join } from "node:path";
 import { type ErrorCode, hasCode, SkyringError } from "../../../shared/base/errors.ts";
 import { type Config, settingsHelp } from "../launch/config.ts";
 import { isDiskFull } from "../../platform/disk/disk_space.ts";
-import { createStderrLog, type Log, type LogFields } from "../../platform/work/log.ts";
+import type { Log } from "../../platform/work/log.ts";
 import type { CommonParts } from "./engine_parts.ts";
 import { sayFailure } from "../launch/plain_or_json.ts";
 import { readProcessConfig, tlsOf } from "../launch/process_config.ts";
 import { type Seat, takeSeat } from "./seat.ts";
 import { noteUsedFolder, requireUsedFolder } from "./used_folders.ts";
-import { isLoopback } from "../../platform/net/loopback.ts";
+import { announce, type NodeFace } from "./node_output.ts";
+import { createProcessLog, isForPerson, isRelayed, tellPerson } from "../launch/process_output.ts";
 import { logUncaught } from "../../platform/work/uncaught.ts";
 import { within } from "../../platform/work/until_aborted.ts";
 import { onStopSignals } from "../../platform/work/system.ts";
-import { isSupervised, supervisedVariable, supervisorGone } from "../launch/supervisor.ts";
+import { isSupervised, supervisorGone } from "../launch/supervisor.ts";
 import { hasDeparted } from "../../engine/membership/departed.ts";
 
 /** A node that runs. */
-export interface RunningNode {
-  /** Peer id. */
-  readonly id: string;
+export interface RunningNode extends NodeFace {
   readonly bootId: string;
-  /** HTTP base URL for this machine. */
-  readonly http: string;
-  /** A new address that opens the dashboard once. */
-  readonly dashboard: () => string;
-  /** A token with which other machines join. It contains the group's secret. */
-  readonly invite: () => string;
-  /** Multiaddrs with `/p2p/`. */
-  readonly p2p: readonly string[];
-  /** Line protocol address, when it listens. */
-  readonly line: string | null;
   /**
    * Resolves with the exit code once the node ended by itself: 0 left or told to stop. "again": it
    * is to be stopped and started once more, as another node in the same folder.
@@ -75,10 +63,14 @@ export async function runNodeProcess(start: StartNode, args: readonly string[]):
     sayFailure(error, args);
     return refusedCode;
   }
-  const log = createStderrLog({ format: config.log, level: config.logLevel });
+  let running: RunningNode | undefined;
+  const nameOf = (id: string) => running?.look().nodes.find((node) => node.id === id)?.name;
+  const log = createProcessLog(config, nameOf);
   logUncaught(log);
   try {
-    return await runSeated(start, config, log);
+    const code = await runSeated(async (options) => running = await start(options), config, log);
+    if (code === 0 && isForPerson(config) && !isRelayed()) tellPerson("The node has stopped.");
+    return code;
   } catch (error) {
     log.debug("start_failed", { error });
     sayFailure(withRemedy(error), args);
@@ -114,9 +106,8 @@ async function runSeated(start: StartNode, config: Config, log: Log): Promise<nu
       await seat.lock.publish({ ...seat.info, id, bootId, ...places });
       // It heeds signals before it says that it runs.
       const told = untilTold(node, log);
-      if (config.log === "json") log.info("node_listens", factsOf(node, seat, config));
-      else console.log(welcome(node, seat, config));
-      const code = await told;
+      const endNews = announce(node, { seat, config, log });
+      const code = await told.finally(endNews);
       await note();
       if (code === 0 && config.stayDown) return await stayDown(seat, log);
       if (code !== "again") return code === "told" ? 0 : code;
@@ -175,38 +166,4 @@ async function untilTold(node: RunningNode, log: Log): Promise<number | "again" 
 async function stopInTime(node: RunningNode, log: Log): Promise<void> {
   const stopped = await within(node.stop().then(() => true), stopMsMax);
   if (!stopped) log.error("stop_late", { afterMs: stopMsMax });
-}
-
-/** The same for a log. It has no secret: the folder holds the token. */
-function factsOf(node: RunningNode, seat: Seat, config: Config): LogFields {
-  const { id, http, p2p, line } = node;
-  const { lock: { folder }, name } = seat;
-  return { name, id, group: config.group, pid: Deno.pid, http, p2p, line, data: folder };
-}
-
-function welcome(node: RunningNode, seat: Seat, config: Config): string {
-  const isInCluster = Deno.env.get(supervisedVariable) === "1";
-  const rows: (readonly [string, string])[] = [
-    // The gateway of a cluster prints the one address that logs in.
-    ["dashboard", isInCluster ? `${node.http}/` : node.dashboard()],
-    ...node.p2p.map((address, index) => [index === 0 ? "p2p" : "", address] as const),
-    ...(node.line === null ? [] : [["line", node.line] as const]),
-    ["data", seat.lock.folder],
-  ];
-  if (seat.tokenMade && seat.token !== undefined) {
-    rows.push(["token", `${seat.token}  (shown once; kept in ${join(seat.lock.folder, "token")})`]);
-  } else if (seat.awaitsToken) {
-    rows.push(["token", `that of the pool; kept in ${join(seat.lock.folder, "token")}`]);
-  }
-  rows.push(
-    isLoopback(config.host)
-      ? ["join", "deno task node, on this machine; start with --host 0.0.0.0 to let others in"]
-      : isInCluster
-      ? ["join", "deno task cli invite prints the line for another machine"]
-      : ["join", `on the other machine: deno task node --host 0.0.0.0 --join ${node.invite()}`],
-  );
-  const lines = rows.map(([name, value]) => `  ${name.padEnd(10)} ${value}`);
-  return [`Skyring node ${seat.name} of group ${config.group}, pid ${Deno.pid}`, ...lines].join(
-    "\n",
-  );
 }

@@ -44,7 +44,7 @@ export function createLog(options: LogOptions): Log {
     const more = skipped === 0 ? {} : { skipped };
     const all = Object.entries({ ...fields, ...more })
       .filter(([, value]) => value !== undefined)
-      .map(([name, value]) => [name, plain(value)] as const);
+      .map(([name, value]) => [name, plainValue(value)] as const);
     options.write(
       options.format === "json"
         ? escaped(JSON.stringify({ at, level, event, ...Object.fromEntries(all) }))
@@ -74,21 +74,23 @@ function skippedBefore(
 
 /** A log that writes to standard error. @throws never */
 export function createStderrLog(options: Pick<LogOptions, "format" | "level">): Log {
-  const encoder = new TextEncoder();
-  const write = (line: string) => {
-    const bytes = encoder.encode(`${line}\n`);
-    try {
-      for (let at = 0; at < bytes.length;) at += Deno.stderr.writeSync(bytes.subarray(at));
-    } catch {
-      // Nobody reads standard error any more, which must not stop a node.
-    }
-  };
-  return createLog({ ...options, write, now: () => Date.now() });
+  return createLog({ ...options, write: writeStderrLine, now: () => Date.now() });
+}
+
+/** Writes a line to standard error, if anybody still reads it. */
+export function writeStderrLine(line: string): void {
+  const bytes = new TextEncoder().encode(`${line}\n`);
+  try {
+    for (let at = 0; at < bytes.length;) at += Deno.stderr.writeSync(bytes.subarray(at));
+  } catch {
+    // Nobody reads standard error any more, which must not stop a node.
+  }
 }
 
 type Plain = string | number | boolean | null;
 
-function plain(value: unknown): Plain {
+/** A field as a log shows it: an Error with its causes, and long text cut. */
+export function plainValue(value: unknown): Plain {
   if (typeof value === "number" || typeof value === "boolean" || value === null) return value;
   const text = value instanceof Error ? errorText(value) : asString(value);
   return text.length > fieldCharactersMax ? `${text.slice(0, fieldCharactersMax)}...` : text;

@@ -45,7 +45,7 @@ function fakeCluster(asked: string[]): ClusterOrders {
 function connected(cluster: () => ClusterOrders | undefined): RemoteCluster {
   const remote: RemoteCluster = createRemoteCluster((order) => {
     const read = readFromGateway(JSON.stringify(order));
-    assert.ok(read !== undefined && read.kind !== "ready");
+    assert.ok(read !== undefined && read.kind !== "ready" && read.kind !== "nodes_ready");
     void carryOut(cluster(), read).then((answer) => {
       assert.ok(answer.kind !== "begin");
       remote.receive(JSON.parse(JSON.stringify(answer)));

@@ -17,7 +17,11 @@ Deno.test("runNodeProcess() starts a forgotten node again, once it has stopped",
     seen.push("started");
     const stop = () => Promise.resolve(void seen.push("stopped"));
     const addresses = { http: "http://127.0.0.1:1", p2p: [], line: null };
-    const shown = { dashboard: () => addresses.http, invite: () => "sky1" };
+    const shown = {
+      dashboard: () => addresses.http,
+      invite: () => "sky1",
+      look: () => assert.fail("nobody watches"),
+    };
     return Promise.resolve({ id: "n", bootId: "b", ...addresses, ...shown, exited, stop });
   };
   const args = [`--data=${join(folder, "node")}`, "--group=process-test", "--log-level=error"];

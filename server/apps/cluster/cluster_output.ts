@@ -1,0 +1,91 @@
+// What a cluster prints. Programs get every line of every process, with its name. A person gets one
+// banner when all nodes are ready, and then short messages.
+
+import { formatCount } from "../../../shared/base/units.ts";
+import { version } from "../../../shared/base/version.ts";
+import type { Config } from "../launch/config.ts";
+import { namedLine } from "../launch/plain_or_json.ts";
+import {
+  banner,
+  isForPerson,
+  newsMark,
+  relayedVariable,
+  tellPerson,
+} from "../launch/process_output.ts";
+
+/** A node that hangs at its start must not keep the link from the user. */
+const readyMsMax = 30_000;
+
+/** The output of a cluster and of its processes. */
+export interface ClusterOutput {
+  /** For the cluster's processes. */
+  readonly environment: Readonly<Record<string, string>>;
+  /** A line of a process, or about it. */
+  say(name: string, line: string): void;
+  /** The gateway serves, at these addresses. */
+  serving(gateway: { readonly dashboard: string; readonly line: string }): void;
+  /** All nodes are ready, so an upload gets all its copies. */
+  ready(): void;
+  /** The processes are about to be stopped. */
+  stopping(): void;
+  stopped(): void;
+}
+
+interface Facts {
+  readonly nodeCount: number;
+  readonly dataRoot: string;
+}
+
+/** Says that the cluster starts. @returns its further output */
+export function startClusterOutput(config: Config, facts: Facts): ClusterOutput {
+  return isForPerson(config) ? forPerson(facts) : forPrograms(config.log === "json", facts);
+}
+
+function forPrograms(isJson: boolean, { nodeCount }: Facts): ClusterOutput {
+  const say = (name: string, line: string) => console.log(namedLine(name, line, isJson));
+  const tell = (line: string) => isJson ? say("cluster", line) : console.log(line);
+  tell(`Skyring cluster of ${nodeCount} nodes, pid ${Deno.pid}; press Ctrl-C to stop it`);
+  return {
+    environment: {},
+    say,
+    serving: ({ dashboard, line }) => say("gateway", `dashboard ${dashboard}  line ${line}`),
+    ready: () => say("gateway", `the cluster is ready, with ${formatCount(nodeCount, "node")}`),
+    stopping: () => {},
+    stopped: () => tell("Skyring cluster stopped"),
+  };
+}
+
+function forPerson({ nodeCount, dataRoot }: Facts): ClusterOutput {
+  const nodes = formatCount(nodeCount, "node");
+  let [link, isReady, isStopping] = ["", false, false];
+  let timer: ReturnType<typeof setTimeout> | undefined;
+  const show = (state: string) => {
+    clearTimeout(timer);
+    const title = `Skyring ${version}: a cluster of ${nodes} ${state}.`;
+    const rows = { Data: dataRoot, "Try a failure": "deno task cli cluster kill node-0" };
+    console.log(`\n${banner({ title, rows, link })}`);
+  };
+  console.log(`Starting ${nodes}…`);
+  return {
+    environment: { [relayedVariable]: "1" },
+    say: (name, line) => {
+      if (!line.startsWith(newsMark)) tellPerson(`${name}: ${line.replace(/^skyring: /, "")}`);
+      // That the nodes come and go is no news while the cluster starts or stops them.
+      else if (isReady && !isStopping) tellPerson(line.slice(newsMark.length));
+    },
+    serving: ({ dashboard }) => {
+      link = dashboard;
+      clearTimeout(timer);
+      timer = setTimeout(() => show("is still starting"), readyMsMax);
+    },
+    ready: () => {
+      isReady = true;
+      show("is ready");
+    },
+    stopping: () => {
+      isStopping = true;
+      clearTimeout(timer);
+    },
+    stopped: () => tellPerson("The cluster has stopped."),
+  };
+}

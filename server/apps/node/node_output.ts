@@ -1,0 +1,121 @@
+// What a node prints besides its log: how to reach it, and for a person the news of its pool.
+
+import { join } from "node:path";
+import { version } from "../../../shared/base/version.ts";
+import { printable } from "../../../shared/base/visible.ts";
+import { type PoolLook, PoolNews } from "../../../shared/health/pool_news.ts";
+import type { NodeSnapshot } from "../../../shared/membership/status.ts";
+import { isLoopback } from "../../platform/net/loopback.ts";
+import type { Log } from "../../platform/work/log.ts";
+import type { Config } from "../launch/config.ts";
+import { banner, isForPerson, isRelayed, newsMark, tellPerson } from "../launch/process_output.ts";
+import { supervisedVariable } from "../launch/supervisor.ts";
+import type { Seat } from "./seat.ts";
+
+const newsEveryMs = 1_000;
+
+/** What a running node can tell of itself. */
+export interface NodeFace {
+  /** Peer id. */
+  readonly id: string;
+  /** HTTP base URL for this machine. */
+  readonly http: string;
+  /** A new address that opens the dashboard once. */
+  readonly dashboard: () => string;
+  /** A token with which other machines join. It contains the group's secret. */
+  readonly invite: () => string;
+  /** Multiaddrs with `/p2p/`. */
+  readonly p2p: readonly string[];
+  /** Line protocol address, when it listens. */
+  readonly line: string | null;
+  /** The pool as it sees it now. */
+  readonly look: () => Omit<PoolLook, "now" | "nodes"> & {
+    readonly nodes: readonly NodeSnapshot[];
+  };
+}
+
+interface Place {
+  readonly seat: Seat;
+  readonly config: Config;
+}
+
+/** Says that the node runs, and tells a person its news from then on. @returns what ends that */
+export function announce(node: NodeFace, place: Place & { readonly log: Log }): () => void {
+  const { seat: { name, lock }, config, log } = place;
+  if (isForPerson(config)) {
+    if (!isRelayed()) console.log(nodeBanner(node, place));
+    return tellNews(node, place);
+  }
+  const { id, http, p2p, line } = node;
+  // A log has no secret: the folder holds the token.
+  const facts = { name, id, group: config.group, pid: Deno.pid, http, p2p, line };
+  if (config.log === "json") log.info("node_listens", { ...facts, data: lock.folder });
+  else console.log(welcome(node, place));
+  return () => {};
+}
+
+function tellNews(node: NodeFace, { seat }: Place): () => void {
+  const news = new PoolNews();
+  const timer = setInterval(() => {
+    const look = node.look();
+    const items = news.of({ ...look, now: performance.now() });
+    // The nodes of a cluster share one terminal, so only the first that answers speaks.
+    const [first] = look.nodes.filter(({ state, zone }) => state === "alive" && zone === seat.zone)
+      .map(({ name }) => name).sort();
+    for (const { kind, text } of items) {
+      if (!isRelayed()) tellPerson(printable(text));
+      else if (kind === "change" && first === seat.name) tellPerson(newsMark + printable(text));
+    }
+  }, newsEveryMs);
+  return () => clearInterval(timer);
+}
+
+function nodeBanner(node: NodeFace, { seat, config }: Place): string {
+  const token = tokenWords(seat);
+  const isLocal = isLoopback(config.host);
+  const local =
+    "run `deno task node` again. To let other machines join, start with --host 0.0.0.0.";
+  return banner({
+    title: `Skyring ${version}: node ${seat.name} is running.`,
+    rows: {
+      Data: seat.lock.folder,
+      ...token === undefined ? {} : { Token: token },
+      ...isLocal ? { "More nodes": local } : {},
+    },
+    command: isLocal ? undefined : ["To add another machine, run there:", joinCommand(node)],
+    link: node.dashboard(),
+  });
+}
+
+function tokenWords({ token, tokenMade, awaitsToken, lock }: Seat): string | undefined {
+  const kept = `kept in ${join(lock.folder, "token")}`;
+  if (tokenMade && token !== undefined) return `${token}  (shown once; ${kept})`;
+  return awaitsToken ? `that of the pool; ${kept}` : undefined;
+}
+
+function joinCommand(node: NodeFace): string {
+  return `deno task node --host 0.0.0.0 --join ${node.invite()}`;
+}
+
+/** For pipes and files. Programs read these lines. */
+function welcome(node: NodeFace, { seat, config }: Place): string {
+  const isInCluster = Deno.env.get(supervisedVariable) === "1";
+  const token = tokenWords(seat);
+  const rows: (readonly [string, string])[] = [
+    // The gateway of a cluster prints the one address that logs in.
+    ["dashboard", isInCluster ? `${node.http}/` : node.dashboard()],
+    ...node.p2p.map((address, index) => [index === 0 ? "p2p" : "", address] as const),
+    ...(node.line === null ? [] : [["line", node.line] as const]),
+    ["data", seat.lock.folder],
+    ...(token === undefined ? [] : [["token", token] as const]),
+    isLoopback(config.host)
+      ? ["join", "deno task node, on this machine; start with --host 0.0.0.0 to let others in"]
+      : isInCluster
+      ? ["join", "deno task cli invite prints the line for another machine"]
+      : ["join", `on the other machine: ${joinCommand(node)}`],
+  ];
+  const lines = rows.map(([name, value]) => `  ${name.padEnd(10)} ${value}`);
+  return [`Skyring node ${seat.name} of group ${config.group}, pid ${Deno.pid}`, ...lines].join(
+    "\n",
+  );
+}
