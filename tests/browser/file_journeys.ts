@@ -141,7 +141,7 @@ export async function search(browser: Browser, base: string): Promise<void> {
     await page.goto(`${base}/ui/files`);
     await page.getByLabel("Words in the name").fill("HELLO note");
     await page.getByRole("button", { name: "Search" }).click();
-    await seen(page, "what was found", "h1", /^1 name holds “HELLO note”/);
+    await seen(page, "what was found", "h1", /^1 result for “HELLO note”/);
     await seen(page, "the name", ".table", /hello\.md/);
     await page.goto(`${base}/ui/files`);
     await page.keyboard.press("Control+k");
@@ -180,7 +180,7 @@ export async function selection(browser: Browser, base: string): Promise<void> {
     await seen(page, "the file elsewhere", ".table-files", /nine\.txt/);
     await page.getByRole("link", { name: "New folder…" }).click();
     await page.getByLabel("Name of the folder").fill("still empty");
-    await page.getByRole("button", { name: "Make it" }).click();
+    await page.getByRole("button", { name: "Create", exact: true }).click();
     await seen(page, "the new folder", "h1", /^still empty is empty/);
     await page.goto(`${base}/ui/files`);
     await page.getByLabel("Select many/").check();

@@ -96,7 +96,7 @@ async function joins({ page }: Watched, base: string): Promise<void> {
   await seen(page, "h1", /This tab can seed/);
   assert.deepEqual(await tabsOf(base), [], "nothing happens unasked");
   await page.getByRole("button", { name: "Seed from this tab" }).click();
-  await seen(page, "h1", /keeps .* extra cop.*gives them to \d+ node/);
+  await seen(page, "h1", /keeps .* extra cop.*seeds them to \d+ node/);
   await seen(
     page,
     "#tab-lead",
@@ -135,7 +135,7 @@ async function looksUp({ page }: Watched, base: string): Promise<void> {
 async function reloads({ page }: Watched, base: string): Promise<void> {
   const peer = await peerOf(page);
   await page.reload();
-  await seen(page, "h1", /keeps .* extra cop.*gives them to/);
+  await seen(page, "h1", /keeps .* extra cop.*seeds them to/);
   await seen(page, "#tab-files", new RegExp(`${keptName}.*(?<!\\d)(\\d+) of \\1(?!\\d)`, "s"));
   assert.equal(await peerOf(page), peer);
   assert.deepEqual(new Set((await tabsOf(base)).map(({ id }) => id)), new Set([peer]));
@@ -150,7 +150,7 @@ async function shares({ page, context }: Watched, base: string): Promise<void> {
   await seen(page, "#tab-browser", /shared by your 2 tabs/);
   // The first leaves: the other goes on, and the first, come back, waits.
   await page.goto("about:blank");
-  await seen(second, "h1", /gives them to/);
+  await seen(second, "h1", /seeds them to/);
   await until("no notice", async () => {
     return (await second.locator("#tab-notices").textContent()) === "";
   }, { everyMs: 100 });
@@ -273,8 +273,8 @@ async function privately(browser: Browser, base: string): Promise<void> {
     await page.goto(`${base}/ui/tab`);
     await seen(page, "#tab-notices", /This browser does not store data/);
     await page.getByRole("button", { name: "Seed from this tab" }).click();
-    await seen(page, "h1", /keeps .* extra cop.*gives them to/);
-    await seen(page, "#tab-lead", /for good, because this browser does not store data/);
+    await seen(page, "h1", /keeps .* extra cop.*seeds them to/);
+    await seen(page, "#tab-lead", /permanently, because this browser does not store data/);
     await page.reload();
     await seen(page, "#tab-notices", /This browser does not store data/);
     await seen(page, "h1", /This tab can seed/);

@@ -1,5 +1,5 @@
 // The place to drop files. web/static/upload.js does the uploads, and finds it by its attributes.
-// Without script, a command shows how to push.
+// Without script, a command shows how to upload.
 
 import type { Child } from "hono/jsx";
 import { formatSize } from "../../shared/base/units.ts";
@@ -19,7 +19,7 @@ export function Drop({ folder, nodes, room, writable, children }: {
   const copies = Math.min(3, Math.max(1, nodes));
   return (
     <section class="drop" aria-label="Add files" data-drop={folder}>
-      <span>
+      <span class={writable ? "hide-s" : undefined}>
         <b>Drop files or folders anywhere on this page</b>
         <br />
         {folder === "" ? "" : `They go into ${folder.slice(0, -1)}. `}
@@ -28,12 +28,12 @@ export function Drop({ folder, nodes, room, writable, children }: {
           : "Nothing can be stored now, because too few nodes answer."}
       </span>
       <span class="acts">
-        <button class="btn" type="button" data-pick="files" hidden>Choose files</button>
-        <button class="btn" type="button" data-pick="folder" hidden>Choose a folder</button>
+        <button class="btn" type="button" data-pick="files" hidden>Upload files</button>
+        <button class="btn" type="button" data-pick="folder" hidden>Upload folder</button>
         {children}
       </span>
       <noscript>
-        <Command text={cliCommand("push", ["FILE"])} />
+        <Command text={cliCommand("upload", ["FILE"])} />
       </noscript>
     </section>
   );

@@ -1,9 +1,11 @@
 // One file: whether it can be read, its blocks and their holders, a preview, a link to share, and
 // its orders. All forms work without script; with it, they open as sheets.
 
+import { raw } from "hono/html";
 import { formatBinarySize, formatSize } from "../../shared/base/units.ts";
 import { dag, dagLevels } from "../charts/dag.ts";
 import { Head, Live, Page, type PageProps } from "./frame.tsx";
+import { editHref } from "./edit.tsx";
 import { FileSheets } from "./file_sheets.tsx";
 import { bytesHref, downloadHref, Folders } from "./file_list.tsx";
 import { Ago, Command, MaybeOld, MediaPreview, Picture, Refusal, Section } from "./picture.tsx";
@@ -12,7 +14,7 @@ import type { FileView } from "./file_view.ts";
 import { KeptVersions } from "./kept_versions.tsx";
 import { ShareBox } from "./share_box.tsx";
 import { Versions } from "./versions.tsx";
-import { cliCommand, counted, exactTime, listed, whole } from "./words.ts";
+import { cliCommand, counted, exactTime, fileHref, listed, whole } from "./words.ts";
 
 const fewBlocks = 200;
 
@@ -31,7 +33,12 @@ export function FilePage({ view, frame }: PageProps<FileView>) {
         <FilePart view={view} />
       </Live>
       <div class={`cols block ${preview === "none" ? "" : "cols-21"}`}>
-        <Preview view={view} />
+        {(preview !== "none" || view.isEditable) && (
+          <div class="content">
+            <ContentLinks view={view} />
+            <Preview view={view} />
+          </div>
+        )}
         <div class={`facts ${preview === "none" ? "facts-wide" : ""}`}>
           <ShareBox {...view} nodes={view.nodes.size} />
           <About view={view} />
@@ -60,7 +67,7 @@ function KeepInTab({ name }: { readonly name: string }) {
   return (
     <section class="fact">
       <h2>In this browser</h2>
-      <p>A tab can store all its blocks, and give them to the nodes.</p>
+      <p>A tab can store all its blocks, and upload them to nodes.</p>
       <p>
         <a class="btn" href={`/ui/tab?keep=${encodeURIComponent(name)}`}>Seed it from this tab</a>
       </p>
@@ -163,7 +170,20 @@ function fileSentence({ file, pieces, nodes, copiesKnown, whole: along }: FileVi
   }${isOneMachine ? ", all on one computer" : ""}.${few}`;
 }
 
-function Preview({ view: { file: { name }, preview } }: { readonly view: FileView }) {
+function ContentLinks({ view }: { readonly view: FileView }) {
+  const { file, previous, next, isEditable } = view;
+  if (!isEditable && previous === undefined && next === undefined) return null;
+  return (
+    <div class="acts">
+      {isEditable && <a class="btn" href={editHref(file.name)}>Edit</a>}
+      {previous !== undefined && <a class="btn" rel="prev" href={fileHref(previous)}>Previous</a>}
+      {next !== undefined && <a class="btn" rel="next" href={fileHref(next)}>Next</a>}
+    </div>
+  );
+}
+
+function Preview({ view: { file: { name }, preview, markdown } }: { readonly view: FileView }) {
+  if (markdown) return <article class="preview prose">{raw(markdown)}</article>;
   const source = bytesHref(name);
   if (preview !== "text" && preview !== "pdf") {
     const caption = preview === "image"
@@ -223,7 +243,7 @@ function About({ view }: { readonly view: FileView }) {
         <dt>Tree</dt>
         <dd>{treeWords(file.blocks, view.links)}</dd>
       </dl>
-      <Command text={cliCommand("pull", [file.name])} />
+      <Command text={cliCommand("download", [file.name])} />
     </Section>
   );
 }

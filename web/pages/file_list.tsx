@@ -1,12 +1,14 @@
-// The table of files: folders first, each with what is below it, then files with their copies. Rows
-// can be selected; web/static/list.js adds keys, and the forms work without it.
+// The files of a page, as a table with their copies or as a grid of pictures. Folders come first.
+// Rows can be selected; web/static/list.js adds keys, and the forms work without it.
 
 import { pieces } from "../charts/pieces.ts";
 import { pips } from "../charts/pips.ts";
 import { type FolderRow, type LevelOrder, levelOrders } from "../../shared/names/folder_level.ts";
 import { encodeName } from "../../shared/base/name.ts";
 import { formatSize } from "../../shared/base/units.ts";
-import type { FilesView } from "./files_view.ts";
+import { versionMarkOf } from "../../shared/thumbnails/thumbnail_rules.ts";
+import type { FilesLook, FilesView } from "./files_view.ts";
+import { Icon, PhotoGrid, Tile } from "./photo_grid.tsx";
 import { Ago, Picture } from "./picture.tsx";
 import type { FileRow } from "./pool_view.ts";
 import { type Column, Table } from "./table.tsx";
@@ -23,7 +25,7 @@ const orderNames = {
 
 /** Where the list is: a folder, an order and a place, or a search. @throws never */
 export function filesHref(
-  at: Partial<Record<"prefix" | "q" | "cursor" | "order" | "from", string>>,
+  at: Partial<Record<"prefix" | "q" | "cursor" | "order" | "look" | "from", string>>,
   path = "/ui/files",
 ): string {
   const given = Object.entries(at).filter(([key, value]) =>
@@ -75,13 +77,90 @@ export function FileTable({ view }: { readonly view: FilesView }) {
   );
 }
 
+/** The grid. */
+export function FileGrid({ view }: { readonly view: FilesView }) {
+  const { items, level, order, look } = view;
+  const shownFrom = level === null ? 0 : view.prefix.lastIndexOf("/") + 1;
+  return (
+    <PhotoGrid>
+      {level?.folders.map(({ prefix }) => (
+        <Tile
+          id={`tile-${prefix}`}
+          name={prefix.slice(shownFrom)}
+          href={filesHref({ prefix, order, look })}
+        >
+          <label class="pick">
+            <Box name={prefix} />
+          </label>
+        </Tile>
+      ))}
+      {items.map(({ name, size, cid }) => {
+        const [bytes, mark] = [bytesHref(name), versionMarkOf(cid)];
+        return (
+          <Tile
+            id={`tile-${mark}-${name}`}
+            name={name.slice(shownFrom)}
+            href={fileHref(name)}
+            file={{ size, bytes, thumbnail: `${bytes}?view=thumbnail&v=${mark}` }}
+          >
+            <label class="pick">
+              <Box name={name} />
+            </label>
+          </Tile>
+        );
+      })}
+    </PhotoGrid>
+  );
+}
+
+/** Above the files: the box that selects all, their order, and the choice of table or grid. */
+export function ListTools({ view }: { readonly view: FilesView }) {
+  const { prefix, query: q, order, look, isGrid, level } = view;
+  const mark = (isChosen: boolean) => isChosen ? "true" : undefined;
+  // Without script, the box can only stand for a whole folder.
+  const isLevel = level?.isWhole === true;
+  return (
+    <div class="list-tools">
+      <label class={`pick check ${isLevel ? "" : "needs-script"}`}>
+        <input
+          type="checkbox"
+          id="pick-all"
+          form={pickForm}
+          name={isLevel ? "all" : undefined}
+          value={prefix}
+          data-rows={isLevel ? level.rows : undefined}
+        />
+        Select all
+      </label>
+      {level !== null && (
+        <nav class={`choice ${isGrid ? "" : "only-s"}`} aria-label="Sort by">
+          {levelOrders.map((each) => (
+            <a href={filesHref({ prefix, order: each, look })} aria-current={mark(each === order)}>
+              {orderNames[each]}
+            </a>
+          ))}
+        </nav>
+      )}
+      <nav class="choice" aria-label="View">
+        <a href={filesHref({ prefix, q, order, look: "list" })} aria-current={mark(!isGrid)}>
+          List
+        </a>
+        <a href={filesHref({ prefix, q, order, look: "grid" })} aria-current={mark(isGrid)}>Grid</a>
+      </nav>
+    </div>
+  );
+}
+
 /** A head cell that sorts by its column. */
-function sorted(order: LevelOrder, { prefix, level, order: chosen }: FilesView): Column {
+function sorted(order: LevelOrder, view: FilesView): Column {
+  const { prefix, level, order: chosen } = view;
   const [look, way] = order === "name"
     ? ["", "ascending"] as const
     : ["num", "descending"] as const;
   if (level === null) return [orderNames[order], look];
-  const link = <a class="sort" href={filesHref({ prefix, order })}>{orderNames[order]}</a>;
+  const link = (
+    <a class="sort" href={filesHref({ prefix, order, look: view.look })}>{orderNames[order]}</a>
+  );
   return [link, look, chosen === order ? way : undefined];
 }
 
@@ -90,16 +169,21 @@ export function orderOf(text: string | null): LevelOrder {
   return levelOrders.find((order) => order === text) ?? "name";
 }
 
+/** The look that an address asks for. */
+export function lookOf(text: string | null): FilesLook {
+  return text === "list" || text === "grid" ? text : "";
+}
+
+function Box({ name }: { readonly name: string }) {
+  return (
+    <input type="checkbox" name="pick" value={name} form={pickForm} aria-label={`Select ${name}`} />
+  );
+}
+
 function Pick({ name }: { readonly name: string }) {
   return (
     <td class="pick">
-      <input
-        type="checkbox"
-        name="pick"
-        value={name}
-        form={pickForm}
-        aria-label={`Select ${name}`}
-      />
+      <Box name={name} />
     </td>
   );
 }
@@ -111,7 +195,14 @@ function Folder({ folder, view }: { readonly folder: FolderRow; readonly view: F
     <tr id={`row-${prefix}`}>
       <Pick name={prefix} />
       <td class="name clip">
-        <a class="folder" href={filesHref({ prefix, order: view.order })} title={prefix}>{name}</a>
+        <Icon name={prefix} />
+        <a
+          class="folder"
+          href={filesHref({ prefix, order: view.order, look: view.look })}
+          title={prefix}
+        >
+          {name}
+        </a>
       </td>
       <td>
         <span class="copies">{folderCopies(view)}</span>
@@ -166,6 +257,7 @@ function Row(
     <tr id={`row-${file.name}`}>
       <Pick name={file.name} />
       <td class="name clip">
+        <Icon name={file.name} />
         <a href={fileHref(file.name)} title={file.name}>
           <span class="quiet">{file.name.slice(shownFrom, Math.max(cut, shownFrom))}</span>
           {file.name.slice(cut)}

@@ -16,7 +16,17 @@ export interface ShareLink {
 /** How a file can be shown in a page. */
 export type PreviewKind = "image" | "audio" | "video" | "text" | "pdf" | "none";
 
-export interface FileView {
+/** What only the whole page of a file shows. */
+export interface ContentView {
+  readonly isEditable?: boolean;
+  /** The content as safe HTML. */
+  readonly markdown?: string | undefined;
+  /** The pictures before and after this one in its folder. */
+  readonly previous?: string | undefined;
+  readonly next?: string | undefined;
+}
+
+export interface FileView extends ContentView {
   readonly now: number;
   readonly file: FileRow;
   /** A part of the block map, and the index where it begins. */

@@ -1,9 +1,9 @@
 // The list of files, by folder and by words in their names, and a place to drop more.
 // web/static/upload.js does the uploads. Without script, the list works and a command shows how to
-// push.
+// upload.
 
 import { formatSize } from "../../shared/base/units.ts";
-import { filesHref, FileTable, Folders, pickForm } from "./file_list.tsx";
+import { FileGrid, filesHref, FileTable, Folders, ListTools, pickForm } from "./file_list.tsx";
 import { Drop } from "./drop.tsx";
 import { Head, Live, Page, type PageProps } from "./frame.tsx";
 import { UndeleteButton } from "./trash.tsx";
@@ -28,7 +28,7 @@ export function FilesPage(
   },
 ) {
   return (
-    <Page view={frame} title="Files" page="files">
+    <Page view={frame} title="Files" page="files" look="files">
       <Drop {...view} folder={folderOf(view.prefix)}>
         <a class="btn" href="#new-folder" data-sheet="new-folder">New folder…</a>
       </Drop>
@@ -60,7 +60,7 @@ function NewFolder({ folder }: { readonly folder: string }) {
       action="/ui/files/folder"
       title={`New folder${folder === "" ? "" : ` in ${folder.slice(0, -1)}`}`}
       given={{ folder }}
-      deed="Make it"
+      deed="Create"
     >
       <label class="field">
         <span>Name of the folder</span>
@@ -81,9 +81,7 @@ function Search({ view }: { readonly view: FilesView }) {
             type="search"
             name="q"
             value={view.query}
-            placeholder={view.prefix === ""
-              ? "Words in the name …"
-              : `Words in names below ${view.prefix} …`}
+            placeholder={view.prefix === "" ? "Search files …" : `Search in ${view.prefix} …`}
             maxlength={256}
           />
         </label>
@@ -119,8 +117,8 @@ function folderOf(prefix: string): string {
   return prefix.slice(0, prefix.lastIndexOf("/") + 1);
 }
 
-function partOf({ prefix, query, cursor, order, from }: FilesView): string {
-  const place = { prefix, q: query, cursor: cursor ?? "", order, from: String(from) };
+function partOf({ prefix, query, cursor, order, look, from }: FilesView): string {
+  const place = { prefix, q: query, cursor: cursor ?? "", order, look, from: String(from) };
   return filesHref(place, "/ui/part/files");
 }
 
@@ -145,9 +143,12 @@ function FileList({ view }: { readonly view: FilesView }) {
         title={filesSentence(view)}
         says={copiesSentence(view)}
       />
-      <FileTable view={view} />
+      <ListTools view={view} />
+      {view.isGrid ? <FileGrid view={view} /> : <FileTable view={view} />}
       <div class="tools block-s">
-        <Places view={view} />
+        <div class="acts" data-pages>
+          <Places view={view} />
+        </div>
         <Command text={cliCommand("ls", listArgs(view))} />
       </div>
     </>
@@ -156,22 +157,24 @@ function FileList({ view }: { readonly view: FilesView }) {
 
 /** Links to the pages before and after this one. */
 function Places({ view }: { readonly view: FilesView }) {
-  const { level, from, prefix, order, query, cursor, next } = view;
+  const { level, from, prefix, order, look, query, cursor, next } = view;
   if (level === null) {
-    const href = (place: string | null) => filesHref({ prefix, q: query, cursor: place ?? "" });
+    const href = (place: string | null) =>
+      filesHref({ prefix, q: query, look, cursor: place ?? "" });
     return (
       <>
-        {cursor !== null && <a class="btn" href={href(null)}>First names</a>}
-        {next !== null && <a class="btn" href={href(next)}>Next names</a>}
+        {cursor !== null && <a class="btn" href={href(null)}>First results</a>}
+        {next !== null && <a class="btn" rel="next" href={href(next)}>Next</a>}
       </>
     );
   }
   const to = from + level.folders.length + view.items.length;
   if (from === 0 && to >= level.rows) return null;
-  const href = (place: number) => filesHref({ prefix, order, from: String(Math.max(0, place)) });
+  const href = (place: number) =>
+    filesHref({ prefix, order, look, from: String(Math.max(0, place)) });
   return (
     <>
-      {from > 0 && <a class="btn" rel="prev" href={href(from - pageRows)}>Back</a>}
+      {from > 0 && <a class="btn" rel="prev" href={href(from - pageRows)}>Previous</a>}
       <span>{whole(from + 1)} to {whole(to)} of {whole(level.rows)}</span>
       {to < level.rows && <a class="btn" rel="next" href={href(to)}>Next</a>}
     </>
@@ -208,9 +211,8 @@ function JustDeleted({ view }: { readonly view: FilesView }) {
 function filesSentence(view: FilesView): string {
   const { items, level, prefix, query, next, cursor } = view;
   if (level === null) {
-    const some = next === null && cursor === null ? "" : " of those looked at so far";
-    return `${counted(items.length, "name")}${some} ${items.length === 1 ? "holds" : "hold"} ` +
-      `“${query}”.`;
+    const some = next === null && cursor === null ? "" : " on this page";
+    return `${counted(items.length, "result")}${some} for “${query}”.`;
   }
   const many = `${level.isWhole ? "" : "more than "}${counted(level.files, "file")}`;
   const size = formatSize(level.bytes);
@@ -240,10 +242,10 @@ function NoFiles({ view }: { readonly view: FilesView }) {
   if (query !== "") {
     return (
       <div class="empty">
-        <h1>{next === null ? "No name holds" : "No name so far holds"} “{query}”.</h1>
+        <h1>{next === null ? "No results for" : "No results so far for"} “{query}”.</h1>
         <p>A name must contain every word. Capital letters and accents do not matter.</p>
         {next !== null && (
-          <a class="btn" href={filesHref({ prefix, q: query, cursor: next })}>Look further</a>
+          <a class="btn" href={filesHref({ prefix, q: query, cursor: next })}>Search further</a>
         )}
         <a class="btn" href="/ui/files">All files</a>
       </div>
@@ -274,10 +276,10 @@ function NoFiles({ view }: { readonly view: FilesView }) {
     <div class="empty">
       <h1>Nothing stored yet.</h1>
       <p>
-        Drop a file anywhere on this page, or push one from a terminal. With one node there is one
+        Drop a file anywhere on this page, or upload one from a terminal. With one node there is one
         copy; with three nodes there are three.
       </p>
-      <Command text={cliCommand("push", ["holiday.jpg"])} />
+      <Command text={cliCommand("upload", ["holiday.jpg"])} />
     </div>
   );
 }

@@ -19,6 +19,9 @@ export interface LevelView {
   readonly isWhole: boolean;
 }
 
+/** As the visitor chose; "" leaves it to the content of the folder. */
+export type FilesLook = "" | "list" | "grid";
+
 export interface FilesView extends ListView<FileRow> {
   /** Words that names must contain, as the user typed them. */
   readonly query: string;
@@ -27,6 +30,8 @@ export interface FilesView extends ListView<FileRow> {
   /** What is directly below `prefix`; null in a search. */
   readonly level: LevelView | null;
   readonly order: LevelOrder;
+  readonly look: FilesLook;
+  readonly isGrid: boolean;
   /** How many rows of the level come before this page. */
   readonly from: number;
   /** Blocks of the pool with too few copies, and those of its weakest block; null: not counted. */

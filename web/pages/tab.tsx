@@ -30,8 +30,8 @@ export function TabPage({ view, frame }: { readonly view: TabView; readonly fram
             <p class="crumbs" id="tab-since" hidden></p>
             <h1 id="tab-title">This tab can seed.</h1>
             <p id="tab-lead">
-              It takes blocks from the pool, stores them in this browser and sends them to nodes
-              that need them, as long as any page of the dashboard is open.
+              It downloads blocks from the pool, stores them in this browser and uploads them to
+              nodes that need them, as long as any page of the dashboard is open.
             </p>
           </div>
           <div class="acts">
@@ -45,19 +45,19 @@ export function TabPage({ view, frame }: { readonly view: TabView; readonly fram
         <div class="cols cols-21">
           <section>
             <h2 class="rule">
-              Given and taken <small>last minute</small>
+              Upload and download <small>last minute</small>
             </h2>
             <div id="tab-spark"></div>
             <dl class="trio" id="tab-rates"></dl>
             <div class="block">
-              <h2 class="rule">What it keeps</h2>
+              <h2 class="rule">What it stores</h2>
               <div class="holders holders-l holders-tab" id="tab-files"></div>
               <ul class="legend">
                 <li>
                   <Picture svg={keySample("tab")} />in this tab
                 </li>
                 <li>
-                  <Picture svg={keySample("wanted")} />on its way here
+                  <Picture svg={keySample("wanted")} />downloading
                 </li>
                 <li>
                   <Picture svg={keySample("off")} />not here
@@ -157,7 +157,7 @@ function Add() {
     <section class="block">
       <div class="drop" id="tab-drop">
         <span>
-          <b>Add from this tab</b>
+          <b>Upload through this tab</b>
           <br />
           Drop a file here. The tab seeds it at once, and the nodes copy it. Then it no longer needs
           the tab.

@@ -8,23 +8,33 @@
     const found = document.getElementById("picked");
     return found instanceof HTMLFormElement ? found : null;
   };
-  const boxes =
-    () => /** @type {HTMLInputElement[]} */ ([...document.querySelectorAll("input[form=picked]")]);
+  /** @returns {HTMLInputElement[]} */
+  const boxes = () => [...document.querySelectorAll(/** @type {"input"} */ (".pick [name=pick]"))];
+  /** @returns {HTMLInputElement | null} */
+  const allBox = () => document.querySelector("#pick-all");
+  /** "Select all" also stands for the rows of other pages. */
+  let isAll = false;
 
   function show() {
     for (const box of boxes()) {
+      if (isAll) picked.add(box.value);
       box.checked = picked.has(box.value);
-      box.closest("tr")?.classList.toggle("is-picked", box.checked);
+      box.closest("tr, li")?.classList.toggle("is-picked", box.checked);
     }
-    const says = document.querySelector("[data-picked]");
-    if (says === null) return;
-    const words = `${picked.size} selected:`;
+    const [says, all] = [document.querySelector("[data-picked]"), allBox()];
+    if (says === null || all === null) return;
+    all.checked = isAll;
+    all.indeterminate = !isAll && picked.size > 0;
+    const count = Number(isAll ? all.dataset["rows"] ?? picked.size : picked.size);
+    const words = `${count.toLocaleString("en")} selected:`;
     if (says.textContent !== words) says.textContent = words;
   }
   document.addEventListener("change", (event) => {
     const box = event.target;
     if (!(box instanceof HTMLInputElement) || box.getAttribute("form") !== "picked") return;
-    if (box.checked) picked.add(box.value);
+    isAll = box === allBox() && box.checked;
+    if (box === allBox()) picked.clear();
+    else if (box.checked) picked.add(box.value);
     else picked.delete(box.value);
     show();
   });
@@ -34,13 +44,18 @@
     for (const name of picked) if (!shown.has(name)) picked.delete(name);
     show();
   });
+  document.addEventListener("skyring-rows", () => isAll && show());
+  document.addEventListener("skyring-leave", () => {
+    isAll = false;
+    picked.clear();
+  });
 
   /** @param {Element | null} from */
-  const rowOf = (from) => from?.closest("tr:has(input[form=picked])") ?? null;
+  const rowOf = (from) => from?.closest(":is(tr, li):has(input[form=picked])") ?? null;
   /** @param {number} step */
   function go(step) {
     const links = /** @type {HTMLElement[]} */ ([
-      ...document.querySelectorAll("tr:has(input[form=picked]) .name a"),
+      ...document.querySelectorAll("tr:has(input[form=picked]) .name a, .tile > a"),
     ]);
     const now = links.findIndex((link) => rowOf(link) === rowOf(document.activeElement));
     const next = now < 0 ? (step > 0 ? 0 : links.length - 1) : now + step;
@@ -64,8 +79,12 @@
     const types = at?.matches("input:not([type=checkbox]), textarea, select") === true;
     if (types || document.querySelector("dialog[open]") !== null) return;
     const isInList = rowOf(document.activeElement) !== null;
+    const grid = document.getElementById("photos");
+    const columns = grid ? getComputedStyle(grid).gridTemplateColumns.split(" ").length : 1;
     if (event.key === "ArrowDown" || event.key === "ArrowUp") {
-      go(event.key === "ArrowDown" ? 1 : -1);
+      go(event.key === "ArrowDown" ? columns : -columns);
+    } else if (grid && isInList && (event.key === "ArrowRight" || event.key === "ArrowLeft")) {
+      go(event.key === "ArrowRight" ? 1 : -1);
     } else if (event.key === "F2") give("move");
     else if (event.key === "Delete") give("delete");
     else if (event.key === " " && isInList && at?.matches("a")) {
@@ -76,6 +95,7 @@
   });
   // After "back", the browser restores the boxes and not this script's memory.
   addEventListener("pageshow", () => {
+    isAll = allBox()?.checked === true;
     for (const box of boxes()) if (box.checked) picked.add(box.value);
     show();
   });

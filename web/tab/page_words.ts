@@ -49,18 +49,18 @@ export function titleText(state: TabState): string {
   }
   const to = counted(state.nodes.length, "node");
   if (state.blocks === 0) return `This tab is connected to ${to} and has no blocks yet.`;
-  return `This tab keeps ${extra}, ${formatSize(state.bytes)}, and gives them to ${to}.`;
+  return `This tab keeps ${extra}, ${formatSize(state.bytes)}, and seeds them to ${to}.`;
 }
 
 /** The words below the title. */
 export function leadText(state: TabState): string {
   const copies = state.blocks === 1 ? "1 extra copy" : `${whole(state.blocks)} extra copies`;
   if (state.mode === "off") {
-    return "It takes blocks from the pool, stores them in this browser and sends them to nodes " +
-      "that need them, as long as the dashboard is open.";
+    return "It downloads blocks from the pool, stores them in this browser and uploads them to " +
+      "nodes that need them, as long as the dashboard is open.";
   }
   if (state.mode === "paused") {
-    return "It sends and takes nothing. When you start it again, the pool can use these copies.";
+    return "It uploads and downloads nothing. When you start it again, the pool can use these copies.";
   }
   if (state.nodes.length === 0 && state.trouble !== null) {
     return `Not connected: ${state.trouble}. The tab keeps trying.`;
@@ -69,7 +69,7 @@ export function leadText(state: TabState): string {
     return "The node has not offered any blocks yet. The tab keeps asking.";
   }
   if (state.storage.kept === "memory") {
-    return `Closing this tab removes ${copies} for good, because this browser does not store ` +
+    return `Closing this tab removes ${copies} permanently, because this browser does not store ` +
       "data. Every block also has its copies on nodes.";
   }
   return `When you close this tab, ${copies} stay in this browser, but the pool cannot use them ` +
@@ -116,7 +116,7 @@ export function notice(title: string, words: string): string {
 
 /** The traffic of the last minute as a picture. */
 export function sparkMarkup(state: TabState): string {
-  const label = `Taken ${formatRate(state.takenRate)}, given ${formatRate(state.givenRate)}`;
+  const label = `Download ${formatRate(state.takenRate)}, upload ${formatRate(state.givenRate)}`;
   return spark(state.series, { label, large: true });
 }
 
@@ -127,8 +127,8 @@ export function ratesMarkup(state: TabState): string {
   const rate = (bytes: number) => bytes > 0 ? `· ${formatRate(bytes)}` : "";
   const all = Math.max(state.nodesKnown, state.nodes.length);
   const of = all > 0 ? `of ${whole(all)}` : "";
-  return cell("given", formatSize(state.given), rate(state.givenRate)) +
-    cell("taken", formatSize(state.taken), rate(state.takenRate)) +
+  return cell("uploaded", formatSize(state.given), rate(state.givenRate)) +
+    cell("downloaded", formatSize(state.taken), rate(state.takenRate)) +
     cell("connected", counted(state.nodes.length, "node"), of);
 }
 
@@ -165,7 +165,7 @@ function fileMarkup(file: TabFile): string {
     : `${whole(file.held)} of ${whole(file.blocks)}`;
   const note = file.note === "" ? "" : `<span class="quiet">${escapeMarkup(file.note)}</span>`;
   return `${link}${picture}<span>${escapeMarkup(amount)}${note} ` +
-    `<button class="btn btn-bare" type="button" data-let-go="${name}">Let go</button></span>`;
+    `<button class="btn btn-bare" type="button" data-let-go="${name}">Remove</button></span>`;
 }
 
 /** The files that were added here, and their progress. */
@@ -191,13 +191,13 @@ function phaseText(file: TabFile): string {
     case "asking":
       return "looking it up";
     case "cutting":
-      return `cutting, ${sizeOf(file.cut, file.size)}`;
+      return `reading, ${sizeOf(file.cut, file.size)}`;
     case "naming":
       return "seeded from here; the nodes are copying it";
     case "unnamed":
       return `seeded from here, but it has no name yet: ${file.note}`;
     case "taking":
-      return "on its way here";
+      return "downloading";
     case "whole":
       return file.stored ? "stored: the nodes have their copies" : "complete";
     case "stuck":

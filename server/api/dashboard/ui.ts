@@ -15,6 +15,7 @@ import { uiResponse } from "./ui_answer.ts";
 import { routeCluster } from "./ui_cluster.ts";
 import { routeDocs } from "./ui_docs.ts";
 import { routeBucketPages } from "./ui_buckets.ts";
+import { routeEdit } from "./ui_edit.ts";
 import { routeUiEvents } from "./ui_events.ts";
 import { createFileViews } from "./ui_files.ts";
 import { routeKeyPages } from "./ui_keys.ts";
@@ -55,6 +56,7 @@ export function routeUi(
   routeBucketPages(pages, ui);
   routeActions(pages, ui);
   routePicked(pages, ui);
+  routeEdit(pages, ui);
   routeTrashPages(pages, ui);
   routeVersionPages(pages, ui);
   routeOrders(pages, ui);

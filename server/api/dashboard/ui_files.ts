@@ -4,12 +4,19 @@
 import { linksMaxOf } from "../../../shared/blocks/file_layout.ts";
 import type { FileView, ShareLink } from "../../../web/pages/file_view.ts";
 import { type LevelOrder, sortLevel } from "../../../shared/names/folder_level.ts";
-import { orderOf } from "../../../web/pages/file_list.tsx";
-import { type FilesView, type LevelView, pageRows } from "../../../web/pages/files_view.ts";
+import { lookOf, orderOf } from "../../../web/pages/file_list.tsx";
+import {
+  type FilesLook,
+  type FilesView,
+  type LevelView,
+  pageRows,
+} from "../../../web/pages/files_view.ts";
 import { freshCopies, takesChanges } from "../../../web/pages/health.ts";
 import type { PieceRow } from "../../../web/pages/pool_view.ts";
 import type { FileInfo, Pool } from "../../engine/files/pool.ts";
+import { contentView } from "./ui_content.ts";
 import { previewKind } from "./ui_preview.ts";
+import { isAlbum } from "../../../web/pages/file_kind.ts";
 import { wordsCharactersMax, wordsOf } from "../rest/file_views.ts";
 import { encodeCursor, pageOf, queryInteger } from "../http/requests.ts";
 import type { Services } from "../rest/services.ts";
@@ -31,6 +38,8 @@ export interface FileViews {
   /** @throws {SkyringError} not_found and others of the pool */
   one(name: string, options: {
     readonly from: number;
+    /** A poll needs neither the content nor the neighbours. */
+    readonly isPart?: boolean;
     readonly share?: ShareLink;
     readonly refusal?: string;
   }): Promise<FileView>;
@@ -73,9 +82,10 @@ export function createFileViews(services: Services, views: Views): FileViews {
       const query = (asked.get("q") ?? "").trim().slice(0, wordsCharactersMax);
       const order = orderOf(asked.get("order"));
       const from = queryInteger(asked.get("from") ?? "0", { name: "from", min: 0, max: 2 ** 31 });
-      const { level, page } = query === ""
-        ? await levelPage(pool, { prefix, order, from })
-        : { level: null, page: await foundPage(pool, request, prefix) };
+      const look = lookOf(asked.get("look"));
+      const { level, page, isGrid } = query === ""
+        ? await levelPage(pool, { prefix, order, from, look })
+        : { level: null, page: await foundPage(pool, request, prefix), isGrid: look === "grid" };
       const seen = views.pool();
       const copies = freshCopies(seen);
       const uncovered = seen.ring?.uncovered ?? 0;
@@ -84,6 +94,8 @@ export function createFileViews(services: Services, views: Views): FileViews {
         prefix,
         query,
         order,
+        look,
+        isGrid,
         from,
         level,
         cursor: asked.get("cursor"),
@@ -104,7 +116,7 @@ export function createFileViews(services: Services, views: Views): FileViews {
         writable: takesChanges(services.status()),
       };
     },
-    async one(name, { from, share, refusal }) {
+    async one(name, { from, share, refusal, isPart = false }) {
       const file = await pool.stat(name);
       const start = Math.min(from, Math.max(0, file.blocks - 1));
       const rows = await windowOf(file, start);
@@ -120,6 +132,7 @@ export function createFileViews(services: Services, views: Views): FileViews {
         nodes: views.members(),
         copiesKnown: views.copiesKnown(),
         preview: previewKind(file.name, file.size),
+        ...(isPart ? {} : await contentView(file, pool)),
         share: share ?? null,
         decryptScript: canSeed() ? decryptAddress() : null,
         refusal: refusal ?? null,
@@ -145,7 +158,8 @@ async function foundPage(pool: Pool, { url }: Request, prefix: string) {
 /** One page of a level: folders first, then files, whose copies are counted. */
 async function levelPage(
   pool: Pool,
-  { prefix, order, from }: {
+  { prefix, order, from, look }: {
+    readonly look: FilesLook;
     readonly prefix: string;
     readonly order: LevelOrder;
     readonly from: number;
@@ -156,7 +170,9 @@ async function levelPage(
   const shown = folders.slice(from, from + pageRows);
   const start = Math.max(0, from - folders.length);
   const names = files.slice(start, start + pageRows - shown.length).map(({ name }) => name);
-  const page = await pool.list({ names, prefix, after: undefined, limit: pageRows, pieces: true });
+  const isGrid = look === "" ? isAlbum(whole.files, folders.length) : look === "grid";
+  const counting = isGrid ? { counted: false } : { pieces: true };
+  const page = await pool.list({ names, prefix, after: undefined, limit: pageRows, ...counting });
   const level: LevelView = {
     folders: shown,
     rows: folders.length + files.length,
@@ -165,7 +181,7 @@ async function levelPage(
     bytes: [...files.map(({ size }) => size), ...folders.map(({ bytes }) => bytes)]
       .reduce((sum, bytes) => sum + bytes, 0),
   };
-  return { level, page };
+  return { level, page, isGrid };
 }
 
 async function readWindow(pool: Pool, name: string, from: number): Promise<PieceRow[]> {

@@ -6,12 +6,15 @@ import { allowed, checkName, checkOldName } from "../../../shared/base/name.ts";
 import { readSmall } from "../http/requests.ts";
 
 /** Fields of a form. @throws {SkyringError} bad_request, too_large */
-export async function readForm(request: Request): Promise<URLSearchParams> {
+export async function readForm(
+  request: Request,
+  bytesMax: number = httpJsonBytesMax,
+): Promise<URLSearchParams> {
   const type = (request.headers.get("content-type") ?? "").split(";", 1)[0]?.trim().toLowerCase();
   if (type !== "application/x-www-form-urlencoded") {
     throw new SkyringError("bad_request", "Cannot read form: expected URL-encoded fields");
   }
-  return new URLSearchParams(new TextDecoder().decode(await readSmall(request, httpJsonBytesMax)));
+  return new URLSearchParams(new TextDecoder().decode(await readSmall(request, bytesMax)));
 }
 
 /** The name of a file. @throws {SkyringError} bad_name */

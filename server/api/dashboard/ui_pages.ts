@@ -74,7 +74,10 @@ export function routePages(app: App, ui: Ui): void {
     )));
   app.get("/ui/part/file", async ({ req }) => {
     const name = nameOf(req.raw);
-    const view = await undefinedIf("not_found", files.one(name, windowOf(req.raw)));
+    const view = await undefinedIf(
+      "not_found",
+      files.one(name, { ...windowOf(req.raw), isPart: true }),
+    );
     return part(req.raw, view === undefined ? FileGone({ name }) : FilePart({ view }));
   });
   app.get("/ui/part/share", async ({ req }) => {

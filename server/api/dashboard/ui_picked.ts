@@ -10,6 +10,7 @@ import { baseOf, MovePage } from "../../../web/pages/move.tsx";
 import { counted } from "../../../web/pages/words.ts";
 import { moveAll, type Outcome, removeAll, timeLimit } from "../../engine/files/moves.ts";
 import { keepFolder } from "../../engine/files/folder_marks.ts";
+import type { Pool } from "../../engine/files/pool.ts";
 import type { App } from "../rest/routes.ts";
 import {
   archiveOf,
@@ -26,6 +27,8 @@ import { page, type Ui } from "./ui_pages.ts";
 /** Then the page says how far the order came, before the browser gives up. */
 const orderMs = 20_000;
 const archiveFilesMax = 50_000;
+/** The names of a folder in which all is selected come back from the page "Move". */
+const picksBytesMax = 8 * 1_024 * 1_024;
 
 /** Adds the routes. @throws never */
 export function routePicked(app: App, ui: Ui): void {
@@ -38,8 +41,8 @@ export function routePicked(app: App, ui: Ui): void {
     return seeOther(filesHref({ prefix: `${made}/` }));
   });
   app.post("/ui/files/:order{move|delete|archive|share}", async ({ req }) => {
-    const fields = await readForm(req.raw);
-    const picks = [...new Set(fields.getAll("pick"))];
+    const fields = await readForm(req.raw, picksBytesMax);
+    const picks = await picksOf(fields, ui.services.pool);
     const folder = fields.get("folder") ?? "";
     if (picks.some((pick) => pick === "" || pick === "/") || picks.length === 0) {
       throw new SkyringError("bad_request", "Cannot do this: no file is selected");
@@ -61,6 +64,15 @@ export function routePicked(app: App, ui: Ui): void {
         return await move(ui, order);
     }
   });
+}
+
+/** The selected names. `all` stands for everything directly below a prefix, on all pages. */
+async function picksOf(fields: URLSearchParams, pool: Pool): Promise<string[]> {
+  const all = fields.get("all");
+  if (all === null) return [...new Set(fields.getAll("pick"))];
+  const { folders, files, isWhole } = await pool.level(all);
+  if (!isWhole) throw new SkyringError("too_large", "Cannot select all: there are too many files");
+  return [...folders.map(({ prefix }) => prefix), ...files.map(({ name }) => name)];
 }
 
 interface Order {

@@ -127,6 +127,8 @@ Deno.test("a long list of nodes tells no time for those that were never heard", 
 Deno.test("a folder has at least the copies of the pool's weakest block", async () => {
   const folder = { prefix: "photos/", files: 2, bytes: 5, changedAt: now };
   const base: Omit<FilesView, "copies"> = {
+    look: "",
+    isGrid: false,
     now,
     prefix: "",
     query: "",

@@ -1,0 +1,117 @@
+// /ui/edit: changes a small text. Saving replaces only the version that the page showed, and keeps
+// the file's line ends, mode and headers. A refusal never loses what the visitor has typed.
+
+import { hasCode, isRefusal, SkyringError } from "../../../shared/base/errors.ts";
+import type { Cid } from "../../../shared/base/ids.ts";
+import { formatBinarySize } from "../../../shared/base/units.ts";
+import { editHref, EditPage, type EditView } from "../../../web/pages/edit.tsx";
+import { fileHref } from "../../../web/pages/words.ts";
+import { openIfThere, type Pool } from "../../engine/files/pool.ts";
+import { statusOf } from "../http/problems.ts";
+import { parseCid } from "../http/requests.ts";
+import type { App } from "../rest/routes.ts";
+import { seeOther, uiResponse } from "./ui_answer.ts";
+import { nameIn, readForm } from "./ui_form.ts";
+import { page, type Ui } from "./ui_pages.ts";
+import { readText, textBytesMax } from "./ui_preview.ts";
+
+/** A form takes six bytes for a line end. The rest is room for a text that has grown too long. */
+const formBytesMax = 16 * textBytesMax;
+const byteOrderMark = "\ufeff";
+
+/** Adds the page and its form. */
+export function routeEdit(app: App, ui: Ui): void {
+  const { pool } = ui.services;
+  app.get("/ui/edit", async ({ req: { raw: request } }) => {
+    const name = nameIn(new URL(request.url).searchParams, "name");
+    const file = await pool.open(name);
+    const text = await readText(file, request.signal);
+    if (text === undefined) {
+      const limit = formatBinarySize(textBytesMax);
+      throw new SkyringError("bad_request", `Cannot edit ${name}: no UTF-8 text of up to ${limit}`);
+    }
+    const view = { name, cid: file.info.cid, text: typedOf(text) };
+    return await page(ui, request, (frame) => EditPage({ view, frame }));
+  });
+  app.post("/ui/edit", async ({ req: { raw: request } }) => {
+    const fields = await readForm(request, formBytesMax);
+    const name = nameIn(fields, "name");
+    const [cid, text] = [fields.get("cid"), fields.get("text")];
+    if (cid === null || text === null) {
+      throw new SkyringError("bad_request", "Cannot save: the form lacks its text or its version");
+    }
+    const edit = { name, cid: cid === "" ? cid : parseCid(cid), text: typedOf(text) } as const;
+    try {
+      await save(edit, { pool, signal: request.signal });
+      return seeOther(fileHref(name));
+    } catch (error) {
+      if (!(error instanceof SkyringError)) throw error;
+      const view = await afterRefusal(edit, { pool, error });
+      const frame = { ...ui.views.frame(request), here: editHref(name) };
+      const status = isRefusal(error) ? statusOf(error.code) : 503;
+      return uiResponse(String(await EditPage({ view, frame })), { request, status });
+    }
+  });
+}
+
+interface Edit {
+  readonly name: string;
+  readonly cid: Cid | "";
+  readonly text: string;
+}
+
+/** A text as an editor shows it. */
+function typedOf(text: string): string {
+  return text.replace(/^\ufeff/, "").replaceAll("\r\n", "\n");
+}
+
+async function save(
+  { name, cid, text }: Edit,
+  { pool, signal }: { readonly pool: Pool; readonly signal: AbortSignal },
+): Promise<void> {
+  const file = await openIfThere(name, pool);
+  const before = (file && await readText(file, signal)) ?? "";
+  // Also after a second click, or a try whose answer was lost.
+  if (file !== undefined && !file.info.stale && before !== "" && typedOf(before) === text) return;
+  const lines = /^[^\n]*\r\n/.test(before) ? text.replaceAll("\n", "\r\n") : text;
+  const bytes = new TextEncoder().encode(
+    before.startsWith(byteOrderMark) ? byteOrderMark + lines : lines,
+  );
+  if (bytes.length > textBytesMax) {
+    const limit = formatBinarySize(textBytesMax);
+    throw new SkyringError("too_large", `Cannot save: the text is longer than ${limit}`);
+  }
+  await pool.push(ReadableStream.from([bytes]), {
+    name,
+    signal,
+    contentLength: bytes.length,
+    condition: cid === "" ? { kind: "absent" } : { kind: "matches", cids: [cid] },
+    mode: file?.info.mode,
+    // The others, such as checksums, describe the old bytes.
+    inherits: Object.keys(file?.info.headers ?? {}).filter((header) => !/checksum/.test(header)),
+  });
+}
+
+async function afterRefusal(
+  edit: Edit,
+  { pool, error }: { readonly pool: Pool; readonly error: SkyringError },
+): Promise<EditView> {
+  const kept = { ...edit, refusal: { why: `${error.message}.`, advice: "Your text is below." } };
+  if (!hasCode(error, "precondition_failed", "exists", "not_found")) return kept;
+  try {
+    const file = await openIfThere(edit.name, pool);
+    const theirs = file && await readText(file);
+    const refusal = file === undefined
+      ? {
+        why: "Not saved: somebody has deleted or renamed this file.",
+        advice: "Saving again creates it anew.",
+      }
+      : {
+        why: "Not saved: somebody has changed this file.",
+        advice: "Compare both texts. Saving again replaces their version with yours.",
+      };
+    return { ...edit, cid: file?.info.cid ?? "", theirs: theirs && typedOf(theirs), refusal };
+  } catch {
+    return kept; // the next try asks again
+  }
+}

@@ -1,0 +1,214 @@
+// The grid of pictures (web/pages/photo_grid.tsx): loads the thumbnails that are in sight, adds the
+// next page while one scrolls, and has the viewer. Pages of links contain it, so it needs no other
+// script.
+
+(() => {
+  const grid = () => document.getElementById("photos");
+  const pages = () => document.querySelector("[data-pages]");
+  /** @returns {HTMLAnchorElement | null} */
+  const nextLink = () => document.querySelector("[data-pages] [rel=next]");
+  const [loaded] = /** @type {PerformanceNavigationTiming[]} */ (
+    performance.getEntriesByType("navigation")
+  );
+  const hasFewConnections = !/^h[23]/.test(loaded?.nextHopProtocol ?? "");
+  const swipePixels = 50;
+  const retryMs = 5_000;
+
+  // ---- thumbnails. The style sheet hides them, so the browser asks for none by itself.
+  /** @type {WeakSet<Element>} */
+  const asked = new WeakSet();
+  let loading = 0;
+  let frame = 0;
+
+  /** A new thumbnail takes a moment, and must not hold the connections that others need. */
+  function loadsMax() {
+    if (!hasFewConnections) return 6;
+    return document.querySelector("#uploads[data-busy], .viewer[open]") === null ? 3 : 1;
+  }
+
+  function loadSoon() {
+    frame ||= requestAnimationFrame(load);
+  }
+
+  function load() {
+    cancelAnimationFrame(frame);
+    frame = 0;
+    const tiles = grid()?.children;
+    if (tiles === undefined) return;
+    /** @param {number} index */
+    const topOf = (index) => tiles[index]?.getBoundingClientRect().top ?? Infinity;
+    let first = 0;
+    for (let step = 2 ** 16; step >= 1; step /= 2) if (topOf(first + step) < -250) first += step;
+    for (let at = first; loading < loadsMax() && topOf(at) < 2 * innerHeight; at++) {
+      const picture = tiles[at]?.querySelector("img");
+      if (picture && !asked.has(picture)) loadOne(picture);
+    }
+    if (topOf(tiles.length - 1) < 3 * innerHeight) loadMore();
+  }
+
+  /** @param {HTMLImageElement} picture */
+  async function loadOne(picture) {
+    asked.add(picture);
+    loading++;
+    picture.loading = "eager";
+    const isShown = await picture.decode().then(() => true, () => picture.naturalWidth > 0);
+    picture.classList.toggle("is-shown", isShown);
+    loading--;
+    load();
+  }
+
+  // ---- further pages
+  /** @type {Promise<void> | undefined} */
+  let adding;
+  let failedAt = -retryMs;
+
+  function loadMore() {
+    const link = nextLink();
+    if (link === null || performance.now() - failedAt < retryMs) return undefined;
+    return adding ??= addPage(link)
+      .catch(() => void (failedAt = performance.now())) // the link still leads there
+      .finally(() => {
+        adding = undefined;
+        loadSoon();
+      });
+  }
+
+  /** @param {HTMLAnchorElement} link */
+  async function addPage(link) {
+    const { href } = link;
+    const answer = await fetch(href, { headers: { accept: "text/html" } });
+    // Only the body: the style in the head of a link's page would be parsed again.
+    const text = (await answer.text()).replace(/^[^]*?<body/, "<body");
+    const page = new DOMParser().parseFromString(text, "text/html");
+    const tiles = page.getElementById("photos")?.children;
+    if (!answer.ok || tiles === undefined) throw new Error("Cannot load the next page");
+    if (nextLink()?.href !== href) return;
+    grid()?.append(...[...tiles].filter(({ id }) => document.getElementById(id) === null));
+    const following = page.querySelector("[data-pages] [rel=next]")?.getAttribute("href");
+    pages()?.querySelector("span")?.remove();
+    if (following) nextLink()?.setAttribute("href", following);
+    else nextLink()?.remove();
+    // A poll knows only the first page.
+    for (const kept of [grid(), pages()]) kept?.setAttribute("hx-morph-skip", "");
+    document.dispatchEvent(new CustomEvent("skyring-rows"));
+  }
+
+  document.addEventListener("htmx:before:swap", () => {
+    const isInUse = document.querySelector(".tile :checked, .viewer[open]") !== null;
+    if (isInUse || scrollY > innerHeight) return;
+    for (const kept of [grid(), pages()]) kept?.removeAttribute("hx-morph-skip");
+  });
+  document.addEventListener("htmx:after:swap", loadSoon);
+  addEventListener("scroll", loadSoon, { passive: true });
+  addEventListener("resize", loadSoon);
+  loadSoon();
+
+  // ---- the viewer
+  /** @type {HTMLAnchorElement | undefined} */
+  let current;
+  /** @returns {HTMLAnchorElement[]} */
+  const photos = () => [...document.querySelectorAll(/** @type {"a"} */ ("a[data-photo]"))];
+
+  /**
+   * @template {keyof HTMLElementTagNameMap} Tag
+   * @param {Tag} tag @param {Partial<HTMLElementTagNameMap[Tag]>} fields @param {Node[]} children
+   */
+  function make(tag, fields, ...children) {
+    const element = Object.assign(document.createElement(tag), fields);
+    element.append(...children);
+    return element;
+  }
+
+  const title = make("b", { className: "clip" });
+  const place = make("span", { className: "soft" });
+  const details = make("a", { className: "btn", textContent: "Details" });
+  const download = make("a", { className: "btn", textContent: "Download", download: "" });
+  const close = make("button", { className: "btn", textContent: "Close", autofocus: true });
+  const previous = make("button", { className: "btn", textContent: "‹", ariaLabel: "Previous" });
+  const next = make("button", { className: "btn", textContent: "›", ariaLabel: "Next" });
+  const stage = make("div", { className: "viewer-stage" });
+  const caption = make("p", { role: "status" }, title, place);
+  const viewer = make(
+    "dialog",
+    { className: "viewer", ariaLabel: "Picture viewer" },
+    make("div", { className: "viewer-bar" }, caption, details, download, close),
+    stage,
+    make("div", { className: "viewer-steps" }, previous, next),
+  );
+
+  /** @param {HTMLAnchorElement} link */
+  function show(link) {
+    current = link;
+    const all = photos();
+    const index = all.indexOf(link);
+    title.textContent = link.title;
+    const isAll = document.querySelector("[data-pages] [rel]") === null;
+    place.textContent = isAll ? `${index + 1} of ${all.length}` : "";
+    details.href = link.href;
+    download.href = link.dataset["photo"] ?? "";
+    // A disabled button would lose the focus, and with it the keys.
+    previous.ariaDisabled = String(index === 0);
+    next.ariaDisabled = String(index === all.length - 1 && nextLink() === null);
+    const small = link.querySelector("img.is-shown")?.getAttribute("src");
+    const whole = make("img", { src: download.href, alt: link.title, draggable: false });
+    whole.addEventListener("load", () => {
+      if (current !== link) return;
+      stage.replaceChildren(whole);
+      const coming = all[index + 1]?.dataset["photo"];
+      if (coming !== undefined) make("img", { src: coming });
+    });
+    whole.addEventListener("error", () => {
+      const textContent = "This picture cannot be shown. It may be damaged.";
+      if (current === link) stage.replaceChildren(make("p", { textContent }));
+    });
+    // Ends the download of a picture that was skipped.
+    stage.lastElementChild?.removeAttribute("src");
+    stage.replaceChildren(...small ? [make("img", { src: small, alt: "" })] : [], whole);
+  }
+
+  /** @param {number} by */
+  async function step(by) {
+    if (by > 0 && photos().at(-1) === current) await loadMore();
+    const all = photos();
+    const link = all[all.findIndex(({ href }) => href === current?.href) + by];
+    if (link !== undefined && viewer.open) show(link);
+  }
+
+  document.addEventListener("click", (event) => {
+    const link = event.target instanceof Element ? event.target.closest("a[data-photo]") : null;
+    const isPlain = !(event.ctrlKey || event.metaKey || event.shiftKey || event.altKey);
+    if (!(link instanceof HTMLAnchorElement) || !isPlain) return;
+    event.preventDefault();
+    document.body.append(viewer);
+    show(link);
+    viewer.showModal();
+  });
+  previous.addEventListener("click", () => step(-1));
+  next.addEventListener("click", () => step(1));
+  close.addEventListener("click", () => viewer.close());
+  details.addEventListener("click", () => viewer.close());
+  viewer.addEventListener("close", () => {
+    stage.replaceChildren();
+    current?.focus();
+    loadSoon();
+  });
+  document.addEventListener("skyring-leave", () => viewer.close());
+  addEventListener("keydown", ({ key, altKey, metaKey }) => {
+    if (!viewer.open || altKey || metaKey) return;
+    if (key === "ArrowLeft" || key === "ArrowRight") step(key === "ArrowLeft" ? -1 : 1);
+  });
+
+  /** @type {PointerEvent | undefined} */
+  let pressed;
+  // A second finger zooms, and in a zoomed picture one finger moves it.
+  stage.addEventListener("pointerdown", (event) => pressed = event.isPrimary ? event : undefined);
+  stage.addEventListener("pointerup", ({ clientX, clientY }) => {
+    if (pressed === undefined) return;
+    const [across, down] = [clientX - pressed.clientX, clientY - pressed.clientY];
+    pressed = undefined;
+    if (Math.abs(across) > Math.max(swipePixels, Math.abs(down))) step(across < 0 ? 1 : -1);
+  });
+  globalThis.visualViewport?.addEventListener("resize", () => {
+    stage.classList.toggle("is-zoomed", (globalThis.visualViewport?.scale ?? 1) > 1.05);
+  });
+})();
