@@ -1,5 +1,6 @@
 // Kept versions in real nodes that keep no trash and collect unused blocks at once: none loses a
-// block through the collector, the loss of a node, a backup and its restore, or a rescue.
+// block through the collector, the loss of a node, a backup and its restore, a rescue, the loss of
+// the database, or the join of two pools.
 
 import assert from "node:assert/strict";
 import { join } from "node:path";
@@ -10,7 +11,8 @@ import {
   PutObjectCommand,
 } from "@aws-sdk/client-s3";
 import { send, skyring } from "../e2e/disaster_steps.ts";
-import type { NodeChild } from "../e2e/node_child.ts";
+import { freePort } from "../e2e/free_port.ts";
+import { NodeChild } from "../e2e/node_child.ts";
 import { NodePool } from "../e2e/node_pool.ts";
 import { sdkClient } from "../e2e/s3_sdk.ts";
 import { until } from "../e2e/until.ts";
@@ -29,10 +31,10 @@ async function clientOf(node: NodeChild) {
   return sdkClient({ ...key, endpoint: node.url });
 }
 
-async function assertKept(node: NodeChild, ids: readonly string[]): Promise<void> {
+async function assertKept(node: NodeChild, ids: readonly string[], prefix = ""): Promise<void> {
   for (const [at, id] of ids.entries()) {
     const text = await (await node.request(`/api/files/safe/a?version-id=${id}`)).text();
-    assert.ok(text === texts[at], `version ${at} at ${node.name}: ${text.slice(0, 200)}`);
+    assert.ok(text === prefix + texts[at], `version ${at} at ${node.name}: ${text.slice(0, 200)}`);
   }
   const refused = await node.request(`/api/versions?name=safe/a&id=${ids[1]}&bypass=1`, {
     method: "DELETE",
@@ -46,31 +48,42 @@ async function run(node: NodeChild, ...words: string[]): Promise<string> {
   return text;
 }
 
+/** Once the collector has taken a spare block, it has judged those of the versions, too. */
+async function collect(node: NodeChild): Promise<void> {
+  const { cid } = JSON.parse(await send(node, "PUT /api/files/spare", { body: "spare" }));
+  await send(node, "DELETE /api/files/spare?moved=1");
+  await until("the collector", async () => {
+    await (await node.request("/api/collect", { method: "POST" })).text();
+    return (await node.json(`/api/ring/lookup?key=${cid}`)).content.holders.length === 0;
+  }, { everyMs: 5_000, withinMs: 900_000 });
+}
+
+/** Stores all texts after a prefix as locked versions, and deletes the file. @returns their ids */
+async function storeLocked(node: NodeChild, prefix = ""): Promise<string[]> {
+  const s3 = await clientOf(node);
+  await s3.send(new CreateBucketCommand({ ...place, ObjectLockEnabledForBucket: true }));
+  const lock = {
+    ObjectLockMode: "COMPLIANCE",
+    ObjectLockRetainUntilDate: new Date(Date.now() + 3_600_000),
+  } as const;
+  const ids: string[] = [];
+  for (const text of texts) {
+    const put = new PutObjectCommand({ ...place, Body: prefix + text, ...lock });
+    ids.push((await s3.send(put)).VersionId ?? "");
+  }
+  await s3.send(new DeleteObjectCommand(place));
+  await assert.rejects(s3.send(new GetObjectCommand(place)), { name: "NoSuchKey" });
+  s3.destroy();
+  return ids;
+}
+
 Deno.test("no kept version loses a block", () =>
   NodePool.with({ nodes: 3, flags }, async (pool) => {
     const [first, second] = [pool.node(0), pool.node(1)];
-    const s3 = await clientOf(first);
-    await s3.send(new CreateBucketCommand({ ...place, ObjectLockEnabledForBucket: true }));
-    const lock = {
-      ObjectLockMode: "COMPLIANCE",
-      ObjectLockRetainUntilDate: new Date(Date.now() + 3_600_000),
-    } as const;
-    const ids: string[] = [];
-    for (const Body of texts) {
-      ids.push((await s3.send(new PutObjectCommand({ ...place, Body, ...lock }))).VersionId ?? "");
-    }
-    await s3.send(new DeleteObjectCommand(place));
-    await assert.rejects(s3.send(new GetObjectCommand(place)), { name: "NoSuchKey" });
-    s3.destroy();
+    const ids = await storeLocked(first);
     assert.match((await skyring(second, "invite")).text, /bucket safe has object lock/);
 
-    // Once the collector has taken this one, it has judged the versions, too.
-    const { cid } = JSON.parse(await send(first, "PUT /api/files/spare", { body: "spare" }));
-    await send(first, "DELETE /api/files/spare?moved=1");
-    await until("the collector", async () => {
-      await (await first.request("/api/collect", { method: "POST" })).text();
-      return (await first.json(`/api/ring/lookup?key=${cid}`)).content.holders.length === 0;
-    }, { everyMs: 5_000, withinMs: 900_000 });
+    await collect(first);
     await assertKept(second, ids);
 
     await run(second, "backup", "copy");
@@ -90,4 +103,41 @@ Deno.test("no kept version loses a block", () =>
       await run(next.node(0), "restore", "safe/a");
       assert.match(await run(next.node(0), "versions", "safe/a"), /deleted[^]*compliance until/);
     });
+  }));
+
+Deno.test("kept versions outlive their database, and the join of two pools", () =>
+  NodePool.with({ nodes: 1, flags }, async (pool) => {
+    const first = pool.node(0);
+    const other = new NodeChild({
+      name: "other",
+      folder: pool.folder,
+      port: freePort(),
+      p2pPort: freePort(),
+      flags: [`--group=${pool.group}`, "--no-mdns", "--capacity=1GiB", ...flags],
+    });
+    const ready = (node: NodeChild) =>
+      until(`${node.name} to be ready`, async () => (await node.request("/ready")).ok);
+    try {
+      const ids = await storeLocked(first);
+      await first.stop();
+      await Deno.remove(join(first.data, "skyring.db"));
+      await first.start(["--renew"]);
+      await ready(first);
+      await assertKept(first, ids);
+
+      await other.start();
+      await ready(other);
+      const otherIds = await storeLocked(other, "other ");
+      await other.stop();
+      await other.start([`--join=${first.url}`]);
+      await until("the versions of both", async () => {
+        const { items = [] } = await first.json("/api/versions?name=safe/a");
+        return items.length === 2 * (texts.length + 1);
+      });
+      await collect(first);
+      await assertKept(other, ids);
+      await assertKept(first, otherIds, "other ");
+    } finally {
+      await other.end();
+    }
   }));

@@ -89,8 +89,8 @@ function Versions(
   return (
     <Table
       label={label}
-      look="table-stack table-act"
-      columns={["Stored", ["Id", "hide-s"], ["Size", "num"], "Lock", ["Action", "sr"]]}
+      look="table-act"
+      columns={["Stored", ["ID", "hide-s"], ["Size", "num"], ["Action", "sr"]]}
     >
       {kept.map((version) => <Row version={version} now={now} />)}
     </Table>
@@ -109,12 +109,14 @@ function Row({ version, now }: { readonly version: KeptRow; readonly now: number
   ];
   return (
     <tr>
-      <td>{cid === null ? time : <a href={href}>{time}</a>}</td>
+      <td>
+        {cid === null ? time : <a href={href}>{time}</a>}
+        {locks.length > 0 && <div class="soft">Locked: {locks.join(", ")}</div>}
+      </td>
       <td class="hide-s">
         <code>{id}</code>
       </td>
       <td class="num">{cid === null ? "deleted" : formatSize(size)}</td>
-      <td>{locks.join(", ")}</td>
       <td class="num">
         {isLatest ? "latest" : cid !== null && (
           <form method="post" action="/ui/file/restore-kept">

@@ -53,9 +53,13 @@ export function createPastFiles(
       const hidden = hiddenFrom(prefix);
       const entries = catalog.deleted("file", { prefix, after, afterMs, limit, hidden });
       const items = entries.flatMap(({ key: { name }, value }): DeletedFile[] => {
-        const [file] = versionsIn(value.body);
-        if (file === undefined || keptUntil(file, true) <= now()) return []; // it was moved
-        return [{ ...file, name, deletedAt: file.replacedAt, keptUntil: keptUntil(file, true) }];
+        const all = versionsIn(value.body).filter((one) => keptUntil(one, true) > now());
+        const [first] = all;
+        if (first === undefined) return []; // it was moved
+        // An older version that was deleted by its id comes first, and is not the deleted file.
+        const gone = all.length > 1 ? decodeFileRecord(value.body)?.cid : undefined;
+        const file = all.find(({ cid }) => cid === gone) ?? first;
+        return [{ ...file, name, deletedAt: first.replacedAt, keptUntil: keptUntil(file, true) }];
       });
       const last = entries.length < limit ? undefined : entries.at(-1);
       return { items, next: last === undefined ? null : [last.value.stamp[0], last.key.name] };

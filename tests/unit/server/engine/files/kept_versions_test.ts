@@ -8,7 +8,7 @@ import { contentsOf } from "../../../../../shared/replication/contents.ts";
 import { blocksOf } from "../../../../../server/engine/blocks/dag_blocks.ts";
 import { moveAll, removeAll } from "../../../../../server/engine/files/moves.ts";
 import type { VersionCursor } from "../../../../../server/engine/files/pool.ts";
-import { emptyTrash } from "../../../../../server/engine/files/trash.ts";
+import { emptyTrash, restoreFiles } from "../../../../../server/engine/files/trash.ts";
 import { pieces } from "../blocks/test_pool.ts";
 import { withBucket } from "./versioned_bucket.ts";
 
@@ -153,4 +153,15 @@ Deno.test("a quota counts files, kept versions and parts, and never stops a dele
     await full(part("1"));
     await pool.kept.remove("box/a", { versionId: first });
     assert.equal(await pool.kept.usedBy("box"), 6);
+  }));
+
+Deno.test("the trash restores the deleted file, not an older version that was removed later", () =>
+  withBucket({ versioning: "Enabled" }, async ({ pool, clock, put, texts }) => {
+    const versionId = await put("old");
+    await put("new");
+    await pool.remove("box/a");
+    clock.time++;
+    await pool.kept.remove("box/a", { versionId });
+    await restoreFiles(pool, { prefix: "box/", limit: 9, signal });
+    assert.deepEqual(await texts(), ["new", "-", "new"]);
   }));
