@@ -10,6 +10,7 @@ import { openIfThere, type Pool } from "../../engine/files/pool.ts";
 import { statusOf } from "../http/problems.ts";
 import { parseCid } from "../http/requests.ts";
 import type { App } from "../rest/routes.ts";
+import { sumHeadersOf } from "../s3/object_sums.ts";
 import { seeOther, uiResponse } from "./ui_answer.ts";
 import { nameIn, readForm } from "./ui_form.ts";
 import { page, type Ui } from "./ui_pages.ts";
@@ -45,10 +46,10 @@ export function routeEdit(app: App, ui: Ui): void {
       await save(edit, { pool, signal: request.signal });
       return seeOther(fileHref(name));
     } catch (error) {
-      if (!(error instanceof SkyringError)) throw error;
+      if (!isRefusal(error)) throw error;
       const view = await afterRefusal(edit, { pool, error });
       const frame = { ...ui.views.frame(request), here: editHref(name) };
-      const status = isRefusal(error) ? statusOf(error.code) : 503;
+      const status = statusOf(error.code);
       return uiResponse(String(await EditPage({ view, frame })), { request, status });
     }
   });
@@ -81,14 +82,14 @@ async function save(
     const limit = formatBinarySize(textBytesMax);
     throw new SkyringError("too_large", `Cannot save: the text is longer than ${limit}`);
   }
+  const ofOldBytes = sumHeadersOf(file?.info ?? {});
   await pool.push(ReadableStream.from([bytes]), {
     name,
     signal,
     contentLength: bytes.length,
     condition: cid === "" ? { kind: "absent" } : { kind: "matches", cids: [cid] },
     mode: file?.info.mode,
-    // The others, such as checksums, describe the old bytes.
-    inherits: Object.keys(file?.info.headers ?? {}).filter((header) => !/checksum/.test(header)),
+    inherits: Object.keys(file?.info.headers ?? {}).filter((header) => !(header in ofOldBytes)),
   });
 }
 

@@ -1,0 +1,43 @@
+// Pictures for tests: four quarters in red, green, blue and white, in reading order.
+
+import { joined } from "../../shared/base/bytes.ts";
+
+const colours = { r: [255, 0, 0], g: [0, 255, 0], b: [0, 0, 255], w: [255, 255, 255] } as const;
+
+/** A picture in that format. */
+export async function pictureOf(
+  { width = 96, height = 64, type = "image/jpeg" } = {},
+): Promise<Uint8Array<ArrayBuffer>> {
+  const pixels = new ImageData(width, height);
+  const all = Object.values(colours);
+  for (let at = 0; at < width * height; at++) {
+    const quarter = (at % width >= width / 2 ? 1 : 0) + (at >= width * height / 2 ? 2 : 0);
+    pixels.data.set([...all[quarter] ?? [], 255], at * 4);
+  }
+  const canvas = new OffscreenCanvas(width, height);
+  const context = canvas.getContext("bitmaprenderer") as ImageBitmapRenderingContext;
+  context.transferFromImageBitmap(await createImageBitmap(pixels));
+  return await (await canvas.convertToBlob({ type })).bytes();
+}
+
+/** A JPEG file with EXIF data that has only the orientation. */
+export function oriented(jpeg: Uint8Array, orientation: number): Uint8Array<ArrayBuffer> {
+  const exif = Uint8Array.fromHex(
+    `ffe100224578696600004d4d002a000000080001011200030000000100${`0${orientation}`}000000000000`,
+  );
+  return joined([jpeg.subarray(0, 2), exif, jpeg.subarray(2)]);
+}
+
+/** A picture's size and the colours of its quarters, such as `96x64 rgbw`. */
+export async function looksOf(bytes: Uint8Array<ArrayBuffer>): Promise<string> {
+  const bitmap = await createImageBitmap(new Blob([bytes]));
+  const { width, height } = bitmap;
+  const data: Uint8Array = Reflect.get(bitmap, Symbol.for("Deno_bitmapData")).call(bitmap);
+  const quarters = [[1, 1], [3, 1], [1, 3], [3, 3]].map(([x = 0, y = 0]) => {
+    const at = (height * y / 4 * width + width * x / 4) * data.length / (width * height);
+    const isNear = (colour: readonly number[]) =>
+      colour.every((value, index) => Math.abs(value - (data[at + index] ?? 0)) < 40);
+    return Object.entries(colours).find(([, colour]) => isNear(colour))?.[0];
+  });
+  return `${width}x${height} ${quarters.join("")}`;
+}
