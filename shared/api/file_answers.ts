@@ -10,6 +10,7 @@ const content = {
   chunkBytes: bytes,
   mtime: v.optional(v.number()),
   mode: v.optional(count),
+  by: v.pipe(v.optional(text), v.description("The user who stored it")),
 };
 const known = { name: text, ...content, modifiedAt: time, writer: text };
 const version = { ...content, replicas: count, writtenAt: time, replacedAt: time, keptUntil: time };
@@ -33,7 +34,7 @@ export const foundFilesAnswer = answer("FoundFiles", v.object({ items: v.array(v
 /** A page of the trash. */
 export const deletedListAnswer = answer(
   "DeletedList",
-  listOf(v.object({ name: text, ...version, deletedAt: time })),
+  listOf(v.object({ name: text, ...version, deletedAt: time, deletedBy: v.optional(text) })),
 );
 
 /** What was restored from the trash, or given up. */

@@ -28,6 +28,8 @@ export type Incident =
     /** The name of the last one. */
     readonly name: string;
     readonly deleted: boolean;
+    /** The user who did it. */
+    readonly by?: string;
     readonly count: number;
     readonly from: number;
     readonly until: number;
@@ -111,15 +113,32 @@ export class PoolHistory {
   }
 
   /** Notes a stored or deleted file. */
-  file(name: string, { deleted, now }: { readonly deleted: boolean; readonly now: number }): void {
+  file(
+    name: string,
+    { deleted, now, by }: {
+      readonly deleted: boolean;
+      readonly now: number;
+      readonly by?: string | undefined;
+    },
+  ): void {
     // Marks of folders, and files of the pool itself, are no news.
     if (name.endsWith("/") || isOwnName(name)) return;
     const folder = name.slice(0, name.indexOf("/") + 1);
     const same = this.#files.find((one) =>
-      one.folder === folder && one.deleted === deleted && now - one.until < sameFilesMs
+      one.folder === folder && one.deleted === deleted && one.by === by &&
+      now - one.until < sameFilesMs
     );
     if (same === undefined) {
-      keep(this.#files, { kind: "files", folder, name, deleted, count: 1, from: now, until: now });
+      keep(this.#files, {
+        kind: "files",
+        folder,
+        name,
+        deleted,
+        count: 1,
+        from: now,
+        until: now,
+        ...(by && { by }),
+      });
     } else {
       same.count++;
       same.name = name;

@@ -20,6 +20,8 @@ export interface FileContent extends FileAttributes {
   readonly chunkBytes: number;
   /** Copies wanted of each block. */
   readonly replicas: number;
+  /** The user who stored it. Tokens and access keys leave no name. */
+  readonly by?: string | undefined;
 }
 
 /** What S3 clients gave with a file's content, or computed from it. */
@@ -35,6 +37,8 @@ export interface FileVersion extends FileContent, FileLabels {
   readonly writtenAt: number;
   /** When another version or a delete took its place. */
   readonly replacedAt: number;
+  /** The user who deleted it. */
+  readonly deletedBy?: string | undefined;
 }
 
 /** How strict a retention is. Governance yields to an administrator, and compliance to nobody. */
@@ -86,6 +90,7 @@ interface WireFile {
   readonly i?: string;
   readonly l?: unknown;
   readonly g?: boolean;
+  readonly u?: string;
 }
 
 const whole = v.pipe(v.number(), v.safeInteger(), v.minValue(0));
@@ -94,6 +99,7 @@ const retention = v.tuple([v.picklist(retentionModes), whole]);
 const versionSchema = v.tuple([
   v.string(), whole, whole, whole, whole, whole, whole,
   v.nullable(mtime), v.nullable(mode), v.nullish(v.string()), v.nullish(headers),
+  v.nullish(v.string()), v.nullish(v.string()),
 ]);
 
 /** The register key of a file name. The name was checked by shared/base/name.ts. */
@@ -139,6 +145,7 @@ export function wireOfFile(file: FileRecord): WireFile {
     ...(file.versionId === undefined ? {} : { i: file.versionId }),
     ...(file.retention && { l: [file.retention.mode, file.retention.until] }),
     ...(file.legalHold === undefined ? {} : { g: file.legalHold }),
+    ...(file.by === undefined ? {} : { u: file.by }),
   };
 }
 
@@ -150,7 +157,7 @@ export function decodeFileRecord(body: Uint8Array): FileRecord | undefined {
 /** The version in stored fields; undefined when they are none. */
 export function fileOfWire(read: unknown): FileRecord | undefined {
   if (!isFile(read)) return undefined;
-  const { c, s, b, k, r, w, d, t, m, e, h, a, i, l, g } = read;
+  const { c, s, b, k, r, w, d, t, m, e, h, a, i, l, g, u } = read;
   const lock = l === undefined ? undefined : v.parse(retention, l);
   return {
     cid: c,
@@ -167,6 +174,7 @@ export function fileOfWire(read: unknown): FileRecord | undefined {
     ...(i === undefined ? {} : { versionId: i }),
     ...(lock && { retention: { mode: lock[0], until: lock[1] } }),
     ...(g === undefined ? {} : { legalHold: g }),
+    ...(isText(u, 64) && { by: u }),
   };
 }
 
@@ -195,8 +203,9 @@ export function versionsIn(body: Uint8Array): readonly FileVersion[] {
 function wireOf(version: FileVersion): readonly unknown[] {
   const { cid, size, blocks, chunkBytes, replicas, writtenAt, replacedAt, mtime, mode } = version;
   const attributes = [mtime ?? null, mode ?? null];
-  const { etag = null, headers = null } = version;
-  const labels = etag === null && headers === null ? [] : [etag, headers];
+  const { etag = null, headers = null, by = null, deletedBy = null } = version;
+  const users = by === null && deletedBy === null ? [] : [by, deletedBy];
+  const labels = (etag ?? headers ?? by ?? deletedBy) === null ? [] : [etag, headers, ...users];
   return [cid, size, blocks, chunkBytes, replicas, writtenAt, replacedAt, ...attributes, ...labels];
 }
 
@@ -215,6 +224,8 @@ function readVersion(wire: unknown): FileVersion[] {
     mode,
     etag,
     headers,
+    by,
+    deletedBy,
   ] = parsed.output;
   return [{
     cid: asCid(cid),
@@ -227,5 +238,7 @@ function readVersion(wire: unknown): FileVersion[] {
     ...knownAttributes({ mtime: mtime ?? undefined, mode: mode ?? undefined }),
     ...(typeof etag === "string" && { etag }),
     ...(headers && { headers }),
+    ...(by && { by }),
+    ...(deletedBy && { deletedBy }),
   }];
 }

@@ -31,7 +31,8 @@ export function labelsOfContent({ etag, headers: all = {} }: FileLabels): FileLa
  */
 export function versionsAfter(
   last: Value | undefined,
-  { next, now, since }: {
+  { next, now, since, deletedBy }: {
+    readonly deletedBy?: string | undefined;
     readonly next: Cid | undefined;
     readonly now: number;
     readonly since: number;
@@ -41,7 +42,8 @@ export function versionsAfter(
   const file = last.deleted ? undefined : decodeFileRecord(last.body);
   const writtenAt = file?.writtenAt ?? last.stamp[0];
   const replacedAt = Math.max(now, last.stamp[0]);
-  const replaced = file && { ...file, ...labelsOfContent(file), writtenAt, replacedAt };
+  const replaced = file &&
+    { ...file, ...labelsOfContent(file), writtenAt, replacedAt, ...(deletedBy && { deletedBy }) };
   return joined(replaced === undefined ? [] : [replaced], versionsIn(last.body), now)
     .filter(({ cid, replacedAt }) => cid !== next && replacedAt > since);
 }
@@ -75,6 +77,11 @@ function thinned(versions: readonly FileVersion[], now: number): readonly FileVe
     kept.splice(place, 1);
   }
   return kept;
+}
+
+/** The user who made the last change of a name, if a user made it. */
+export function changedBy({ body, deleted }: Value): string | undefined {
+  return deleted ? versionsIn(body)[0]?.deletedBy : decodeFileRecord(body)?.by;
 }
 
 /** The last content of a name and the earlier ones. */

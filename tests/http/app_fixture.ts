@@ -21,6 +21,8 @@ import { createMemoryPool, type MemoryPool } from "./memory_pool.ts";
 import { testToken } from "./token_fetch.ts";
 import { logInto } from "./test_logs.ts";
 import { fixtureHealth } from "./fixture_health.ts";
+import { Accounts, type AccountsOptions } from "../../server/engine/people/accounts.ts";
+import { tokenHolder } from "../../shared/people/rights.ts";
 
 export const fixturePort = 7_000;
 /** Shared by all tests, because its key is slow to compute. */
@@ -105,6 +107,21 @@ export interface Fixture {
   askAsStranger: Fixture["ask"];
 }
 
+/** Accounts over some records. Without a catalog, they never notice a change. */
+export function testAccounts(
+  given: Pick<AccountsOptions, "own"> & Partial<AccountsOptions>,
+): Accounts {
+  return new Accounts({
+    catalog: { onChange: () => undefined, cleared: 0 },
+    isInStep: () => true,
+    switchOn: () => Promise.resolve(),
+    nodeName: node.name,
+    now: () => now,
+    log: logInto([]),
+    ...given,
+  });
+}
+
 /** An app with a default for every service; `config` and `services` override. */
 export function createFixture(
   config: Partial<HttpConfig> = {},
@@ -115,9 +132,12 @@ export function createFixture(
   const log = logInto(logged);
   const end = createRequestEnd(log);
   const paused = new Set<string>();
+  const own = services.own ?? new OwnRecords(services.pool ?? pool);
   const full: Services = {
+    caller: tokenHolder,
+    accounts: testAccounts({ own }),
     pool,
-    own: new OwnRecords(services.pool ?? pool),
+    own,
     poolRecords: {
       page: () => Promise.resolve({ items: [], next: null }),
       restore: (records) => Promise.resolve(records.map(() => ({ outcome: "present" }))),

@@ -4,7 +4,7 @@ import { createPool } from "../../server/engine/files/pool_service.ts";
 import { OwnRecords } from "../../server/engine/own/own_records.ts";
 import type { Services } from "../../server/api/rest/services.ts";
 import { withPoolPorts } from "../unit/server/engine/files/real_pool.ts";
-import { createFixture, type Fixture, now } from "./app_fixture.ts";
+import { createFixture, type Fixture, now, testAccounts } from "./app_fixture.ts";
 
 type Headers = Readonly<Record<string, string>>;
 
@@ -26,7 +26,8 @@ export function withRealFixture(
   const clock = { time: now };
   return withPoolPorts(() => clock.time, (ports) => {
     const own = new OwnRecords(createPool({ ...ports, isOwn: true }));
-    const fixture = createFixture({}, { pool: createPool(ports), own, ...services });
+    const accounts = testAccounts({ own, catalog: ports.catalog, now: () => clock.time });
+    const fixture = createFixture({}, { pool: createPool(ports), own, accounts, ...services });
     const send: RealFixture["send"] = async (request, { headers = {}, body } = {}) => {
       const [method = "", path = ""] = request.split(" ");
       const isJson = typeof body === "object" && !(body instanceof URLSearchParams);

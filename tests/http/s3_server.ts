@@ -10,7 +10,7 @@ import type { ExpiryPorts } from "../../server/engine/buckets/expiry.ts";
 import { createPool } from "../../server/engine/files/pool_service.ts";
 import { OwnRecords } from "../../server/engine/own/own_records.ts";
 import { withPoolPorts } from "../unit/server/engine/files/real_pool.ts";
-import { createFixture, type Fixture } from "./app_fixture.ts";
+import { createFixture, type Fixture, testAccounts } from "./app_fixture.ts";
 import { logInto } from "./test_logs.ts";
 
 /** The key of the node's settings. */
@@ -41,7 +41,13 @@ export function withS3Server(use: (server: S3Server) => Promise<void>): Promise<
   return withPoolPorts(Date.now, async (files) => {
     const state = { isInStep: true, poolKeys: [new Uint8Array(32).fill(1)] };
     const own = new OwnRecords(createPool({ ...files, isOwn: true }));
-    const ports = { pool: createPool(files), own, now: Date.now };
+    const accounts = testAccounts({
+      own,
+      catalog: files.catalog,
+      now: Date.now,
+      isInStep: () => state.isInStep,
+    });
+    const ports = { pool: createPool(files), own, accounts, now: Date.now };
     const poolKeys = () => state.poolKeys;
     const { app, ask } = createFixture({}, { ...ports, rootKey, accessKeys: poolKeys });
     const domains = { s3Domains: ["s3.test"], siteDomains: ["site.test"] };

@@ -3,17 +3,28 @@
 //
 // It is no middleware of the router, which would cost more than finding the route.
 
-import { checkAccess, isPublicPath } from "../http/auth.ts";
+import type { Caller } from "../../../shared/people/rights.ts";
+import type { Credential } from "../../engine/people/accounts.ts";
+import {
+  type AccessQuestion,
+  assertOnlyReads,
+  checkAccess,
+  isPublicPath,
+  notLetIn,
+} from "../http/auth.ts";
 import type { Connection } from "../http/http_sockets.ts";
 import { urlOf } from "../http/plain_request.ts";
 import { problemResponse } from "../http/problems.ts";
 import { type LoginDesk, loginPage, wantsLogin } from "./login.ts";
 
+/** Who asks: anybody, the admin token, or a user. */
+export type Shown = "open" | "token" | { readonly caller: Caller; readonly credential: Credential };
+
 export interface FrontOptions {
-  readonly desk: Pick<LoginDesk, "config" | "now">;
+  readonly desk: Pick<LoginDesk, "config" | "now" | "accounts">;
   readonly connection: Partial<Connection> | undefined;
-  /** Answers a request that is allowed. `shown` says whether it has the admin token. */
-  readonly answer: (shown: "open" | "token") => Response | Promise<Response>;
+  /** Answers a request that is allowed. */
+  readonly answer: (shown: Shown) => Response | Promise<Response>;
 }
 
 type Fields = readonly (readonly [name: string, value: string])[];
@@ -57,13 +68,17 @@ export async function answerAtFront(
   const isPublic = isPublicPath(url.pathname, config);
   let response: Response;
   try {
-    const shown = checkAccess({ method, url, headers: request.headers, now: desk.now() }, config);
-    if (shown === "token") connection?.trust?.();
+    const question = { method, url, headers: request.headers, now: desk.now() };
+    const claim = checkAccess(question, config);
+    const shown = typeof claim === "string" ? claim : await userOf(claim, { question, desk });
+    if (shown !== "open") connection?.trust?.();
     response = isPublic && method === "OPTIONS"
       ? new Response(null, { status: 204, headers: { "access-control-max-age": "86400" } })
       : await answer(shown);
   } catch (error) {
-    response = wantsLogin(error, request) ? loginPage(401, request, desk) : problemResponse(error);
+    response = wantsLogin(error, request)
+      ? await loginPage(401, request, desk)
+      : problemResponse(error);
   }
   // The headers that open a WebSocket cannot be changed.
   if (response.status === 101) return response;
@@ -72,4 +87,22 @@ export async function answerAtFront(
   for (const [name, value] of closed) if (!headers.has(name)) headers.set(name, value);
   if (isPublic) { for (const [name, value] of open) headers.set(name, value); }
   return response;
+}
+
+/** Whether a request is of a user who is no admin. */
+export function isMember(shown: Shown): boolean {
+  return typeof shown === "object" && shown.caller.role !== "admin";
+}
+
+/** @throws {SkyringError} unauthorized, forbidden, not_ready */
+async function userOf(
+  credential: Credential,
+  { question, desk }: Pick<FrontOptions, "desk"> & { readonly question: AccessQuestion },
+): Promise<Shown> {
+  const caller = await desk.accounts.identify(credential);
+  if (caller === undefined) throw notLetIn(question);
+  // This POST only finds names, of which an address could not hold enough.
+  const finds = question.method === "POST" && question.url.pathname === "/api/files";
+  if (!caller.mayWrite && !finds) assertOnlyReads(question);
+  return { caller, credential };
 }

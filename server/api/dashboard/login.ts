@@ -1,8 +1,8 @@
-// Login and logout of the dashboard, the same at nodes and gateways. A user logs in by a form, or
-// by an address with ?token= (the token, or a code for one use). The answer to such an address is a
-// redirect, so no secret stays in the address bar.
+// Login and logout of the dashboard, the same at nodes and gateways. A visitor logs in by a form,
+// with name and password or the token, or by an address with ?token= (the token, or a code for one
+// use). The answer to such an address is a redirect, so no secret stays in the address bar.
 
-import { hasCode, SkyringError } from "../../../shared/base/errors.ts";
+import { hasCode, SkyringError, undefinedIf } from "../../../shared/base/errors.ts";
 import { LoginPage, type LoginRefusal } from "../../../web/pages/login.tsx";
 import { loginAnswer } from "../../../shared/api/node_answers.ts";
 import type { Shaped } from "../../../shared/api/fields.ts";
@@ -12,9 +12,19 @@ import { readSmall } from "../http/requests.ts";
 import { type JsonResponse, jsonResponse, textResponse } from "../http/responses.ts";
 import { type App, route } from "../rest/routes.ts";
 import type { HttpConfig } from "../http/auth.ts";
-import { endOfSessions, hasSession, sessionCookie } from "../http/session.ts";
+import {
+  deviceIn,
+  endOfSessions,
+  hasSession,
+  sessionCookie,
+  userCookies,
+  userSessionsIn,
+} from "../http/session.ts";
 import { styleSheet } from "./static_files.ts";
 import { isSame } from "../http/token_seal.ts";
+import type { Login, Visitors } from "../../engine/people/accounts.ts";
+import { statusOf } from "../http/problems.ts";
+import { clientOf, visitedOrigin } from "../rest/gateway_word.ts";
 
 const loginBytesMax = 4_096;
 
@@ -22,13 +32,14 @@ const loginBytesMax = 4_096;
 export interface LoginDesk {
   readonly config: HttpConfig;
   readonly codes: LoginCodes;
+  readonly accounts: Visitors;
   /** Milliseconds since the epoch. */
   readonly now: () => number;
 }
 
 /** Adds the routes. They come before the pages, because `/` is one of them. @throws never */
 export function routeLogin(app: App, desk: LoginDesk): void {
-  app.get("/", async ({ req }, next) => await answerLogin(req.raw, desk) ?? await next());
+  app.get("/", async ({ req }, next) => await answerLogin(req.raw, { desk }) ?? await next());
   route(app, "GET /login", {
     summary: "The form that asks for the token",
     answers: "text/html",
@@ -36,11 +47,12 @@ export function routeLogin(app: App, desk: LoginDesk): void {
     handle: ({ req }) => loginPage(200, req.raw, desk),
   });
   route(app, "POST /login", {
-    summary: "Logs in with the token",
+    summary: "Logs in with name and password, or with the token",
     takes: "application/x-www-form-urlencoded",
     statuses: [303],
     open: true,
-    handle: ({ req }) => logInByForm(req.raw, desk),
+    handle: ({ req, env }) =>
+      logInByForm(req.raw, { desk, client: clientOf(req.raw, { ...desk, connection: env }) }),
   });
   route(app, "POST /logout", {
     summary: "Ends this browser's session",
@@ -61,7 +73,7 @@ export function routeLogin(app: App, desk: LoginDesk): void {
  */
 export async function answerLogin(
   request: Request,
-  desk: LoginDesk,
+  { desk, client = "" }: { readonly desk: LoginDesk; readonly client?: string },
 ): Promise<Response | undefined> {
   const { pathname, searchParams } = new URL(request.url);
   switch (`${request.method} ${pathname}`) {
@@ -70,9 +82,9 @@ export async function answerLogin(
       return given === null ? undefined : logIn(given, request.headers, desk);
     }
     case "GET /login":
-      return loginPage(200, request, desk);
+      return await loginPage(200, request, desk);
     case "POST /login":
-      return await logInByForm(request, desk);
+      return await logInByForm(request, { desk, client });
     case "POST /logout":
       return logOut(request.headers, desk);
     case "POST /api/logins":
@@ -87,27 +99,31 @@ export async function answerLogin(
  */
 export function wantsLogin(error: unknown, request: Request): boolean {
   const asks = request.method === "GET" || isLogin(request);
-  return hasCode(error, "unauthorized") && asks &&
-    /text\/html/.test(request.headers.get("accept") ?? "");
+  return hasCode(error, "unauthorized") && asks && wantsHtml(request);
 }
 
 /**
  * The form that asks for the token, with the reason of a refusal. A visitor who has logged in
  * before and came by a link from another site can go on from here. @throws never
  */
-export function loginPage(
+export async function loginPage(
   status: number,
   request: Request,
-  { config, now }: Pick<LoginDesk, "config" | "now">,
-): Response {
+  { config, now, accounts, refused = refusalOf(request) }:
+    & Pick<LoginDesk, "config" | "now" | "accounts">
+    & { readonly refused?: LoginRefusal | null },
+): Promise<Response> {
   const { pathname, search } = new URL(request.url);
-  const refused = refusalOf(request);
+  const sessions = userSessionsIn(request.headers);
   const isKnown = request.method === "GET" && refused === null && status === 401 &&
-    adminTokens(config).some((token) => hasSession(request.headers, { token, now: now() }));
+    (adminTokens(config).some((token) => hasSession(request.headers, { token, now: now() })) ||
+      sessions.length > 0 &&
+        await undefinedIf("not_ready", accounts.identify({ sessions })) !== undefined);
   // Two slashes would lead to another host.
   const onward = isKnown ? pathname.replace(/^\/+/, "/") + search : null;
   const next = request.method === "GET" && status === 401 ? ownPath(pathname + search) : "/";
-  const html = LoginPage({ style: styleSheet.text, refused, onward, next });
+  const hasUsers = await undefinedIf("not_ready", accounts.hasUsers()) ?? false;
+  const html = LoginPage({ style: styleSheet.text, refused, onward, next, hasUsers });
   return textResponse(String(html), {
     type: "text/html; charset=utf-8",
     status,
@@ -132,9 +148,39 @@ function newLogin({ codes, config }: LoginDesk): JsonResponse<Shaped<typeof logi
   return jsonResponse(placeOf(`/?token=${codes.make()}`, config), { status: 201 });
 }
 
-async function logInByForm(request: Request, desk: LoginDesk): Promise<Response> {
-  const { token, next } = await readLogin(request);
-  return logIn(token, request.headers, desk, ownPath(next));
+/** 303 to a path of this node, with the cookies of a user's login. */
+export function loggedIn(
+  login: Login,
+  { request, config, next }: {
+    readonly request: Request;
+    readonly config: HttpConfig;
+    readonly next: string;
+  },
+): Response {
+  const { headers } = request;
+  const secure = isSecure(headers, config) || visitedOrigin(request, config).startsWith("https:");
+  return goTo(ownPath(next), userCookies(login, { headers, port: config.port, secure }));
+}
+
+async function logInByForm(
+  request: Request,
+  { desk, client }: { readonly desk: LoginDesk; readonly client: string },
+): Promise<Response> {
+  const { token, name, password, next } = await readLogin(request);
+  if (name === "") return logIn(token, request.headers, desk, ownPath(next));
+  const device = deviceIn(request.headers, name.trim().toLowerCase());
+  try {
+    const login = await desk.accounts.logIn({ name, password, client, device });
+    return loggedIn(login, { request, config: desk.config, next });
+  } catch (error) {
+    if (!hasCode(error, "unauthorized", "busy") || !wantsHtml(request)) throw error;
+    const refused = error.code === "busy" ? "tries" : "password";
+    return await loginPage(statusOf(error.code), request, { ...desk, refused });
+  }
+}
+
+function wantsHtml(request: Request): boolean {
+  return /text\/html/.test(request.headers.get("accept") ?? "");
 }
 
 /** 303 to where the visitor wanted to go, with the session cookie. */
@@ -178,15 +224,22 @@ function isLogin(request: Request): boolean {
   return request.method === "POST" && new URL(request.url).pathname === "/login";
 }
 
-async function readLogin(request: Request): Promise<{ token: string; next: string }> {
+async function readLogin(
+  request: Request,
+): Promise<Record<"token" | "name" | "password" | "next", string>> {
   const body = new TextDecoder().decode(await readSmall(request, loginBytesMax));
-  if (!(request.headers.get("content-type") ?? "").startsWith("application/json")) {
-    const fields = new URLSearchParams(body);
-    return { token: fields.get("token") ?? "", next: fields.get("next") ?? "/" };
-  }
-  const value: unknown = parseJson(body);
-  const token = typeof value === "object" && value !== null ? Reflect.get(value, "token") : "";
-  return { token: typeof token === "string" ? token : "", next: "/" };
+  const isJson = (request.headers.get("content-type") ?? "").startsWith("application/json");
+  const fields: unknown = isJson ? parseJson(body) : Object.fromEntries(new URLSearchParams(body));
+  const text = (name: string): string => {
+    const value: unknown = Reflect.get(Object(fields), name);
+    return typeof value === "string" ? value : "";
+  };
+  return {
+    token: text("token"),
+    name: text("name"),
+    password: text("password"),
+    next: text("next"),
+  };
 }
 
 function parseJson(text: string): unknown {

@@ -1,16 +1,19 @@
 // Who may do what, decided before any route runs.
 //
-// Every request needs the admin token, also on loopback, where local proxies and other users of the
-// machine come from. Health, login, share links and what --public opens need no token. On a
-// loopback listener, Host must be a loopback name or an allowed one (DNS rebinding). A request that
-// changes anything must not come from another origin, even with a token.
+// Every request needs the admin token or the key or session of a user, also on loopback, where local
+// proxies and other users of the machine come from. Health, login, invitations, share links and
+// what --public opens need none. On a loopback listener, Host must be a loopback name or an allowed
+// one (DNS rebinding). A request that changes anything must not come from another origin, even with
+// a token.
 //
 // Invariants: every refusal is 400, 401 or 403; secrets are compared in constant time and never
 // logged. A path is judged as it came: an escape can only hide that no token is needed.
 
 import { Buffer } from "node:buffer";
 import { SkyringError } from "../../../shared/base/errors.ts";
-import { hasSession } from "./session.ts";
+import { keyIdIn } from "../../../shared/people/account_forms.ts";
+import type { Credential } from "../../engine/people/accounts.ts";
+import { hasSession, userSessionsIn } from "./session.ts";
 import { isHost, type RequestUrl } from "./target.ts";
 import { isSame } from "./token_seal.ts";
 
@@ -46,23 +49,46 @@ export interface AccessQuestion {
 }
 
 /**
- * Throws unless the request is allowed. @returns "token" when the request showed a valid token
+ * Throws unless the request is allowed, or claims to be a user's.
+ * @returns "token" for a valid admin token; the credential of a user, which is not checked yet
  * @throws {SkyringError} bad_request, forbidden, unauthorized
  */
-export function checkAccess(question: AccessQuestion, config: HttpConfig): "open" | "token" {
+export function checkAccess(
+  question: AccessQuestion,
+  config: HttpConfig,
+): "open" | "token" | Credential {
   checkHost(question, config);
   if (changes(question.method)) checkOrigin(question);
   if (isOpen(question, config)) return "open";
   if (adminTokens(config).some((token) => hasToken(question, token))) return "token";
   if (hasReadToken(question, config.readToken)) {
-    if (!changes(question.method)) return "open";
-    // After a 401, file managers would ask for the password again and again.
-    throw new SkyringError("forbidden", "Cannot change anything: this token may only read");
+    assertOnlyReads(question);
+    return "open";
   }
-  const detail = "Cannot answer: a valid token is needed";
-  throw new SkyringError("unauthorized", detail, {
+  const key = sentToken(question);
+  if (key !== undefined && keyIdIn(key) !== undefined) return { key };
+  const sessions = isOwnPage(question) ? userSessionsIn(question.headers) : [];
+  if (sessions.length > 0) return { sessions };
+  throw notLetIn(question);
+}
+
+/** The error for a request that has shown nothing valid. */
+export function notLetIn(question: AccessQuestion): SkyringError {
+  const isKey = keyIdIn(sentToken(question) ?? "") !== undefined;
+  const detail = isKey
+    ? "Cannot answer: this key is wrong, expired or revoked"
+    : "Cannot answer: a valid token is needed";
+  return new SkyringError("unauthorized", detail, {
     data: isDrive(question) ? { scheme: "Basic" } : {},
   });
+}
+
+/** Refuses a change, for tokens and keys that only read. @throws {SkyringError} forbidden */
+export function assertOnlyReads({ method }: AccessQuestion): void {
+  // After a 401, file managers would ask for the password again and again.
+  if (changes(method)) {
+    throw new SkyringError("forbidden", "Cannot change anything: this token may only read");
+  }
 }
 
 /** All tokens that may do everything. They can change while a node runs. */
@@ -192,6 +218,7 @@ function isOpen(question: AccessQuestion, config: HttpConfig): boolean {
   if (path === "/health" || path === "/ready") return true;
   if (path === "/" && method === "OPTIONS") return true;
   if (path.startsWith("/s/")) return !changes(method);
+  if (path.startsWith("/invitation/")) return true;
   if (path === "/login" || path === "/logout") return true;
   if (path === "/" && method === "GET" && question.url.searchParams.has("token")) return true;
   return !changes(method) && isPublicPath(path, config);

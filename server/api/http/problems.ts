@@ -90,8 +90,8 @@ export function problemResponse(thrown: unknown, status?: number): Response {
     code: error.code,
   };
   const headers: Record<string, string> = { "content-type": "application/problem+json" };
-  if (kind.retryAfterSeconds !== undefined) headers["retry-after"] = `${kind.retryAfterSeconds}`;
-  const { allow } = error.data;
+  const { allow, retryAfterSeconds = kind.retryAfterSeconds } = error.data;
+  if (retryAfterSeconds !== undefined) headers["retry-after"] = `${retryAfterSeconds}`;
   if (used === 405 && Array.isArray(allow)) headers["allow"] = allow.join(", ");
   if (used === 401) {
     headers["www-authenticate"] = `${error.data["scheme"] ?? "Bearer"} realm="skyring"`;

@@ -1,12 +1,15 @@
 // Sessions of the dashboard: a cookie that proves for a week that the browser had the token. It
 // holds only a sealed time, and no node stores it. So every node and gateway with the same token
 // accepts it, on any port: browsers send cookies to all ports of a host.
+//
+// The session of a user lies in the same cookie. It has a `~` (engine/people/credentials.ts).
 
+import type { Login } from "../../engine/people/accounts.ts";
+import { nameIn, sessionMs } from "../../engine/people/credentials.ts";
 import { isSame, sealOf } from "./token_seal.ts";
 
-/** A session lasts this long after its login. A new token ends all sessions. */
-const sessionMs = 7 * 24 * 3_600_000;
 const cookiesMax = 50;
+const deviceSeconds = 365 * 86_400;
 const cookieName = /^skyring-\d{1,5}$/;
 
 /** The Set-Cookie value that logs in. `now` in ms since the epoch. @throws never */
@@ -38,13 +41,41 @@ export function endOfSessions(headers: Headers, options: { readonly secure: bool
   return sessionsIn(headers).map(({ name }) => `${name}=; Max-Age=0; ${attributes(options)}`);
 }
 
+/** The Set-Cookie values that log a user in, and everybody else out. */
+export function userCookies(
+  { session, device }: Login,
+  options: { readonly headers: Headers; readonly port: number; readonly secure: boolean },
+): string[] {
+  const name = `skyring-${options.port}`;
+  const rest = attributes(options);
+  return [
+    ...endOfSessions(options.headers, options).filter((end) => !end.startsWith(`${name}=`)),
+    `${name}=${session}; Max-Age=${sessionMs / 1_000}; ${rest}`,
+    `skyring-device-${nameIn(device)}=${device}; Max-Age=${deviceSeconds}; ${rest}`,
+  ];
+}
+
+/** The sessions of users that a request carries. Nothing about them is checked. */
+export function userSessionsIn(headers: Headers): string[] {
+  return sessionsIn(headers).map(({ value }) => value).filter((value) => value.includes("~"));
+}
+
+/** What this browser got when a user last logged in with it. */
+export function deviceIn(headers: Headers, user: string): string | undefined {
+  return cookiesIn(headers).find(({ name }) => name === `skyring-device-${user}`)?.value;
+}
+
 function attributes({ secure }: { readonly secure: boolean }): string {
   return `Path=/; HttpOnly; SameSite=Strict${secure ? "; Secure" : ""}`;
 }
 
-function sessionsIn(headers: Headers): { readonly name: string; readonly value: string }[] {
+function sessionsIn(headers: Headers): ReturnType<typeof cookiesIn> {
+  return cookiesIn(headers).filter(({ name }) => cookieName.test(name));
+}
+
+function cookiesIn(headers: Headers): { readonly name: string; readonly value: string }[] {
   return (headers.get("cookie") ?? "").split(";").slice(0, cookiesMax).map((part) => {
     const split = part.indexOf("=");
     return { name: part.slice(0, split).trim(), value: part.slice(split + 1).trim() };
-  }).filter(({ name }) => cookieName.test(name));
+  });
 }

@@ -30,9 +30,14 @@ export interface EventHub {
   publish(kind: EventKind, data: Readonly<Record<string, unknown>>): void;
   /**
    * Replays the events after `lastId` (none when undefined), then follows. The hub calls `wake`
-   * when an event waits. @throws {SkyringError} busy: too many listeners
+   * when an event waits. `allows` chooses the events.
+   * @throws {SkyringError} busy: too many listeners
    */
-  subscribe(lastId: string | undefined, wake: () => void): Subscription;
+  subscribe(
+    lastId: string | undefined,
+    wake: () => void,
+    allows?: (event: SentEvent) => boolean,
+  ): Subscription;
   /** The last events kept, newest first; none beyond `limit`. */
   recent(limit: number): readonly SentEvent[];
   /** Ends all streams: every listener is woken and finds `stopped`. */
@@ -44,6 +49,7 @@ interface Listener {
   waiting: SentEvent[];
   lost: boolean;
   readonly wake: () => void;
+  readonly allows: (event: SentEvent) => boolean;
 }
 
 /** A hub; `boot` makes ids of this start distinct from those of earlier ones. @throws never */
@@ -74,7 +80,7 @@ export function createEventHub(options: {
       if (kept.length > eventsKeptMax) kept.shift();
       for (const listener of listeners) offer(listener, event);
     },
-    subscribe(lastId, wake) {
+    subscribe(lastId, wake, allows = () => true) {
       if (listeners.size >= eventListenersMax) {
         const data = { limit: eventListenersMax };
         throw new SkyringError("busy", "Cannot open event stream: too many are open", { data });
@@ -84,7 +90,7 @@ export function createEventHub(options: {
         : missedSince(lastId, { boot: options.boot, sequence });
       const known = missed !== undefined && missed <= kept.length;
       const replay = known ? kept.slice(kept.length - missed) : [resync()];
-      const listener: Listener = { waiting: replay, lost: false, wake };
+      const listener: Listener = { waiting: replay.filter(allows), lost: false, wake, allows };
       listeners.add(listener);
       return {
         take() {
@@ -106,6 +112,7 @@ export function createEventHub(options: {
 }
 
 function offer(listener: Listener, event: SentEvent): void {
+  if (!listener.allows(event)) return;
   if (!listener.lost) listener.waiting.push(event);
   if (listener.waiting.length > eventsWaitingMax) {
     listener.waiting = [];

@@ -68,6 +68,32 @@ export function ownOrigin(request: Request, { publicUrl }: HttpConfig): string {
   return isHidden || advertised.host === seen.host ? advertised.origin : seen.origin;
 }
 
+/** Who makes a request, for limits on wrong passwords. */
+export function clientOf(
+  request: Request,
+  { config, connection }: {
+    readonly config: HttpConfig;
+    readonly connection: { readonly remoteAddress?: string } | undefined;
+  },
+): string {
+  const told = readWord(request.headers, config)?.client;
+  return networkOf(told ?? visitorAddress(request, connection?.remoteAddress ?? ""));
+}
+
+/** The address of a visitor. Only a proxy on this machine is believed when it names one. */
+export function visitorAddress({ headers }: Request, peer: string): string {
+  const told = isLoopback(peer) ? headers.get("x-forwarded-for")?.split(",").at(-1) : undefined;
+  return told?.trim().slice(0, 64) ?? peer;
+}
+
+/** An address as limits count it. One household has a whole /64 of IPv6. */
+export function networkOf(address: string): string {
+  if (address.includes(".") || !address.includes(":")) return address.replace(/^::ffff:/i, "");
+  const [head = [], tail = []] = address.split("::").map((part) => part.split(":").filter(Boolean));
+  const zeros = Array.from({ length: Math.max(0, 8 - head.length - tail.length) }, () => "0");
+  return [...head, ...zeros, ...tail].slice(0, 4).join(":");
+}
+
 function jsonOf(text: string): unknown {
   try {
     return JSON.parse(text);

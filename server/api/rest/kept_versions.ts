@@ -99,7 +99,17 @@ export function rowOf(
   { name, versionId: id, isLatest, writtenAt, file }: VersionInfo,
 ): KeptRow {
   const { cid = null, size = 0, retention = null, legalHold = false } = file ?? {};
-  return { name, id, isLatest, writtenAt, cid, size, retention, legalHold };
+  return {
+    name,
+    id,
+    isLatest,
+    writtenAt,
+    cid,
+    size,
+    retention,
+    legalHold,
+    ...(file?.by && { by: file.by }),
+  };
 }
 
 /** Whether this is only the mark of a folder, which nobody needs to restore or delete by its id. */

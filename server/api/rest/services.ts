@@ -29,6 +29,8 @@ import type { MetricFamily } from "./metrics_text.ts";
 import type { Challenge } from "../http/token_proof.ts";
 import type { AnswerCount } from "../http/request_end.ts";
 import type { PoolHealth } from "../../engine/health/pool_health.ts";
+import type { Accounts } from "../../engine/people/accounts.ts";
+import type { Caller } from "../../../shared/people/rights.ts";
 
 /** One page of a list whose cursor is the last item's own key. */
 export interface Page<Item> {
@@ -105,6 +107,10 @@ export interface ContentProvider {
 export type Ready = { readonly ready: true } | { readonly ready: false; readonly reason: string };
 
 export interface Services {
+  /** Whom these services are for (caller_services.ts). At a route for strangers, it means nothing. */
+  readonly caller: Caller;
+  readonly accounts: Accounts;
+  /** It applies the rights of the caller. */
   readonly pool: Pool;
   readonly own: OwnRecords;
   /** The access key of this node's settings. */

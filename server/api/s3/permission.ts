@@ -14,6 +14,7 @@ import { operationOf, operations } from "./operations.ts";
 import { denied, noBucket, noKey, S3Error } from "./s3_error.ts";
 import { nameOf, type S3Ports, type Signer, type UncheckedRequest } from "./s3_request.ts";
 import { keptAlive } from "./slow_answer.ts";
+import { userMay } from "./user_rights.ts";
 
 const noRights: AccessRights = { buckets: [], mayWrite: false, expiresAt: undefined };
 
@@ -37,13 +38,16 @@ export async function runIfAllowed(
   const operation = operationFor(request, signer);
   const { bucket } = request;
   let rights = signer?.rights ?? noRights;
-  if (signer === undefined || !hasRight(rights, { operation, bucket })) {
+  if (signer === undefined || !hasRight(rights, { operation, request })) {
     await checkOpen(request, { operation, isSigned: signer !== undefined, ports });
-    rights = { ...rights, mayWrite: false, isAdmin: false };
+    rights = { ...rights, mayWrite: false, isAdmin: false, user: undefined };
   }
   const isNamed = operation.on !== "service" && operation.name !== "CreateBucket";
   if (isNamed && !isBucketName(bucket)) throw noBucket(bucket);
-  const answer = operation.run({ ...request, ...signer, rights }, ports);
+  const answer = operation.run(
+    { ...request, ...signer, rights },
+    rights.user ? { ...ports, pool: ports.poolOf(rights.user) } : ports,
+  );
   return await (operation.mayBeSlow ? keptAlive(answer) : answer);
 }
 
@@ -71,10 +75,13 @@ function withoutOwnNames(request: UncheckedRequest): UncheckedRequest {
 
 function hasRight(
   rights: AccessRights,
-  { operation, bucket }: { readonly operation: Operation; readonly bucket: string },
+  asked: { readonly operation: Operation; readonly request: UncheckedRequest },
 ): boolean {
+  const { operation, request: { bucket } } = asked;
   const has = { read: true, write: rights.mayWrite, admin: rights.isAdmin === true };
-  return has[operation.right] && (operation.on === "service" || reaches(rights, bucket));
+  if (!has[operation.right]) return false;
+  if (rights.user !== undefined) return userMay(rights.user.caller, asked);
+  return operation.on === "service" || reaches(rights, bucket);
 }
 
 async function checkOpen(

@@ -6,7 +6,8 @@ import { SkyringError } from "../../../shared/base/errors.ts";
 import { RecentMap } from "../../../shared/base/recent_map.ts";
 import type { BucketSettings } from "../../../shared/buckets/bucket_settings.ts";
 import { isBucketName } from "../../../shared/names/bucket_name.ts";
-import type { KeyPorts } from "../../engine/buckets/made_keys.ts";
+import { guardedPool } from "../../engine/people/guarded_pool.ts";
+import { perCaller } from "../../engine/people/per_caller.ts";
 import { knownSettings } from "../../engine/buckets/settings.ts";
 import type { WantedBuckets } from "../../engine/buckets/wanted_buckets.ts";
 import type { RawRequest, S3Handler } from "../http/raw_request.ts";
@@ -26,12 +27,12 @@ import { runIfAllowed } from "./permission.ts";
 import { asS3Error, errorAnswer } from "./s3_answers.ts";
 import { S3Error } from "./s3_error.ts";
 import { type Place, placeOf, withQueryHeaders } from "./s3_place.ts";
-import type { S3Ports, UncheckedRequest } from "./s3_request.ts";
+import type { S3Ports, SignerPorts, UncheckedRequest } from "./s3_request.ts";
 import { headerOf, queryOf, type SigningKeys } from "./signature.ts";
 import { signerOf } from "./signer.ts";
 import { answerSite } from "./website.ts";
 
-export interface S3FaceOptions extends KeyPorts, Omit<S3Ports, "held"> {
+export interface S3FaceOptions extends SignerPorts, Omit<S3Ports, "held" | "poolOf"> {
   readonly hosts: S3Hosts;
   readonly wanted?: WantedBuckets;
   /** Whether this node has compared its catalog with the others. Else policies may be old. */
@@ -45,8 +46,14 @@ const signingCharactersMax = 100_000;
 
 /** The face over a pool. */
 export function createS3Face(options: S3FaceOptions): S3Handler {
+  const guarded = perCaller((caller) => guardedPool(options.pool, caller).pool);
+  const poolOf: S3Ports["poolOf"] = ({ caller, keyId }) => {
+    options.accounts?.noteUse(keyId);
+    return guarded(caller);
+  };
   const ports: FacePorts = {
     ...options,
+    poolOf,
     held: { bytes: 0 },
     signingKeys: new RecentMap(signingCharactersMax),
   };

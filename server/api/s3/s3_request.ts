@@ -9,6 +9,8 @@ import type { RawRequest } from "../http/raw_request.ts";
 import type { HeldChunks } from "./chunk_frames.ts";
 import { S3Error } from "./s3_error.ts";
 import { type Claim, headerOf, type Seal } from "./signature.ts";
+import type { KeyPorts } from "../../engine/buckets/made_keys.ts";
+import type { Accounts } from "../../engine/people/accounts.ts";
 
 /** A request before anybody has asked whether it is allowed. */
 export interface UncheckedRequest extends RawRequest {
@@ -33,6 +35,11 @@ export interface Signer {
 /** A request that is allowed. If only the bucket's policy allows it, its rights are none. */
 export interface S3Request extends UncheckedRequest, Signer {}
 
+/** Where keys are found. Without `accounts`, the keys of users are unknown. */
+export interface SignerPorts extends KeyPorts {
+  readonly accounts?: Accounts | undefined;
+}
+
 /** What the operations need. */
 export interface S3Ports {
   readonly pool: Pool;
@@ -42,6 +49,8 @@ export interface S3Ports {
   /** Whether this node hears most of the pool. If not, the others may go on without it. */
   readonly hasMajority: () => boolean;
   readonly held: HeldChunks;
+  /** The pool of the user who has signed a request with one of their keys. */
+  readonly poolOf: (user: NonNullable<AccessRights["user"]>) => Pool;
 }
 
 const keyBytesMax = 1_024;

@@ -1,19 +1,21 @@
 // Who has signed a request: the key is looked up, and the signature is checked with its secret.
 
-import { type KeyPorts, type LiveKey, liveKey } from "../../engine/buckets/made_keys.ts";
+import { type LiveKey, liveKey } from "../../engine/buckets/made_keys.ts";
 import type { RawRequest } from "../http/raw_request.ts";
 import { S3Error } from "./s3_error.ts";
 import type { Place } from "./s3_place.ts";
-import type { Signer } from "./s3_request.ts";
+import type { Signer, SignerPorts } from "./s3_request.ts";
 import { checkSignature, checkTime, readClaim, type SigningKeys } from "./signature.ts";
 import { checkOldSignature, readOldClaim } from "./signature_v2.ts";
+import { isUserKeyId } from "../../../shared/people/account_forms.ts";
+import { userKey } from "./user_rights.ts";
 
 /** The verified signer of a request. @throws {S3Error} when the signature is not right */
 export async function signerOf(
   request: RawRequest,
   { place, ports }: {
     readonly place: Place;
-    readonly ports: KeyPorts & { readonly signingKeys: SigningKeys };
+    readonly ports: SignerPorts & { readonly signingKeys: SigningKeys };
   },
 ): Promise<Signer> {
   const old = readOldClaim(request);
@@ -34,8 +36,10 @@ export async function signerOf(
 }
 
 /** The key with an id. @throws {S3Error} InvalidAccessKeyId */
-export async function requireKey(ports: KeyPorts, id: string): Promise<LiveKey> {
-  const key = await liveKey(ports, id);
+export async function requireKey(ports: SignerPorts, id: string): Promise<LiveKey> {
+  const { accounts } = ports;
+  const key = await liveKey(ports, id) ??
+    (accounts && isUserKeyId(id) ? await userKey(id, { ...ports, accounts }) : undefined);
   if (key !== undefined) return key;
   throw new S3Error("InvalidAccessKeyId", "This access key is unknown, expired or revoked", {
     AWSAccessKeyId: id,

@@ -15,7 +15,7 @@ import { problemResponse } from "../../api/http/problems.ts";
 import { platformResponse, streamOf } from "../../api/http/responses.ts";
 import { hasDateCondition } from "../../api/http/conditions.ts";
 import { sendFile } from "../../api/rest/file_pull.ts";
-import { answerAtFront } from "../../api/dashboard/front.ts";
+import { answerAtFront, type Shown } from "../../api/dashboard/front.ts";
 import { createRequestEnd } from "../../api/http/request_end.ts";
 import { targetReader } from "../../api/http/target.ts";
 import { type S3Domains, s3RouteOf } from "../../api/http/s3_routing.ts";
@@ -101,7 +101,7 @@ async function* clientBytes(body: AsyncIterable<Uint8Array>): AsyncGenerator<Uin
 interface Visit extends EdgeOptions {
   /** The visitor's address. */
   readonly client: string;
-  readonly shown: "open" | "token";
+  readonly shown: Shown;
   /** Makes a WebSocket of this request, and the answer that opens it. */
   readonly upgrade: () => Deno.WebSocketUpgrade;
 }
@@ -109,7 +109,9 @@ interface Visit extends EdgeOptions {
 function answerAllowed(request: Request, visit: Visit): Response | Promise<Response> {
   const { pathname, search } = new URL(request.url);
   if (request.headers.get("upgrade")?.toLowerCase() === "websocket") {
-    if (visit.shown === "token" && pathname === "/") return joinSockets(visit.nodes, visit.upgrade);
+    const { shown } = visit;
+    const maySeed = typeof shown === "string" ? shown === "token" : shown.caller.maySeed;
+    if (maySeed && pathname === "/") return joinSockets(visit.nodes, visit.upgrade);
     throw new SkyringError("forbidden", "Cannot open WebSocket: log in first");
   }
   const pass = async (word: string | undefined, { method, headers, body, signal }: Request) => {

@@ -18,6 +18,7 @@ import { joinAsEdge } from "./edge_blocks.ts";
 import { onStopSignals } from "../../platform/work/system.ts";
 import { bypassProxy } from "../launch/proxy_bypass.ts";
 import { supervisorGone } from "../launch/supervisor.ts";
+import { visitorsOf } from "../gateway/node_visitors.ts";
 
 const defaultPort = 8_000;
 const help = `Usage: deno task edge --join URL,URL --token TOKEN [flags]
@@ -64,6 +65,7 @@ async function run(args: readonly string[]): Promise<void> {
   const blocks = await joinAsEdge({ nodes, token: () => known.token, bytesMax: config.capacity });
   const desk = {
     codes: new LoginCodes(() => performance.now()),
+    accounts: visitorsOf(known, token),
     now: Date.now,
     config: {
       version,

@@ -6,13 +6,21 @@ import { answerLogin, type LoginDesk } from "../../api/dashboard/login.ts";
 import { isOwnPage } from "../../api/http/auth.ts";
 import { urlOf } from "../../api/http/plain_request.ts";
 import { jsonResponse } from "../../api/http/responses.ts";
-import { type ClusterWord, ownOrigin, sealWord } from "../../api/rest/gateway_word.ts";
+import {
+  type ClusterWord,
+  networkOf,
+  ownOrigin,
+  sealWord,
+  visitorAddress,
+} from "../../api/rest/gateway_word.ts";
 import type { NodeSet } from "./node_set.ts";
 import { passTokenOrder } from "./token_order.ts";
+import { isMember, type Shown } from "../../api/dashboard/front.ts";
 
 export interface EntranceOptions {
   readonly desk: LoginDesk;
   readonly nodes: NodeSet;
+  readonly shown: Shown;
   /** The visitor's address. */
   readonly client: string;
   readonly cluster: ClusterWord | null;
@@ -26,7 +34,7 @@ const dataPath = /^\/(api\/(files|blocks|kv|sets)|dav|ipfs)\//;
 /** Answers a request that the access rules have allowed. @throws {SkyringError} */
 export async function answerAtEntrance(
   request: Request,
-  { desk, nodes, client, cluster, pass }: EntranceOptions,
+  { desk, nodes, shown, client: remoteAddress, cluster, pass }: EntranceOptions,
 ): Promise<Response> {
   const { method, headers } = request;
   const url = urlOf(request);
@@ -35,14 +43,19 @@ export async function answerAtEntrance(
     if (nodes.ready) return jsonResponse({ ok: true });
     throw new SkyringError("not_ready", "Cannot write: this gateway reaches no node that is ready");
   }
-  const entered = await answerLogin(request, desk);
+  const isData = dataPath.test(url.pathname);
+  const client = isData ? "" : visitorAddress(request, remoteAddress);
+  // A code for one login is worth the admin token.
+  const entered = isMember(shown)
+    ? undefined
+    : await answerLogin(request, { desk, client: networkOf(client) });
   if (entered !== undefined) return entered;
   // The node cannot judge this itself, because it gets its own Host and no Origin.
   if (isOwnPage({ method, url, headers, now: desk.now() })) {
     headers.set("sec-fetch-site", "same-origin");
   } else headers.delete("sec-fetch-site");
-  if (dataPath.test(url.pathname)) return await pass(undefined, request);
-  if (method === "PUT" && url.pathname === "/api/token") {
+  if (isData) return await pass(undefined, request);
+  if (method === "PUT" && url.pathname === "/api/token" && !isMember(shown)) {
     return await passTokenOrder(request, { nodes, pass: (order) => pass(undefined, order) });
   }
   const origin = ownOrigin(request, desk.config);

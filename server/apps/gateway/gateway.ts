@@ -21,7 +21,7 @@ import type { Log } from "../../platform/work/log.ts";
 import { version } from "../../../shared/base/version.ts";
 import { localUrl } from "../../platform/net/http_address.ts";
 import { isLoopback } from "../../platform/net/loopback.ts";
-import { answerAtFront } from "../../api/dashboard/front.ts";
+import { answerAtFront, isMember, type Shown } from "../../api/dashboard/front.ts";
 import type { FetchHandler } from "../../api/http/adapter.ts";
 import { urlOf } from "../../api/http/plain_request.ts";
 import type { RequestUrl } from "../../api/http/target.ts";
@@ -32,6 +32,7 @@ import { createHeldBodies } from "./held_body.ts";
 import { NodeSet, type TokenSource } from "./node_set.ts";
 import { joinUpgrades } from "./upgrades.ts";
 import { answerAtEntrance } from "./entrance.ts";
+import { visitorsOf } from "./node_visitors.ts";
 
 /** Routes that the gateway answers itself, and their description. */
 export interface OwnRoutes {
@@ -82,18 +83,20 @@ export async function startGateway(options: GatewayOptions): Promise<Gateway> {
   const passing: ForwardOptions = { nodes, bodies: createHeldBodies(), log };
   const config = accessOf(options, nodes);
   const codes = new LoginCodes(() => performance.now());
-  const desk: LoginDesk = { config, codes, now: Date.now };
+  const desk: LoginDesk = { config, codes, now: Date.now, accounts: visitorsOf(nodes, token) };
   const s3 = { answer: createS3Forward(passing, config), domains: options };
-  const { routes } = options;
   const handler: FetchHandler = (request, connection) => {
-    const answer = () =>
-      answerAtEntrance(request, {
+    const answer = (shown: Shown) => {
+      const routes = isMember(shown) ? undefined : options.routes;
+      return answerAtEntrance(request, {
         desk,
         nodes,
+        shown,
         client: connection.remoteAddress,
         cluster: routes?.clusterAt(urlOf(request)) ?? null,
         pass: (word, passed) => pass(passed, { routes, passing: { ...passing, word } }),
       });
+    };
     return answerAtFront(request, { desk, connection, answer });
   };
   const http = createHttpServer(handler, {

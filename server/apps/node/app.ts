@@ -7,7 +7,6 @@ import { routeCars } from "../../api/rest/cars.ts";
 import { routeDav } from "../../api/dav/dav_routes.ts";
 import { routeEvents } from "../../api/rest/events.ts";
 import { routeFiles } from "../../api/rest/files.ts";
-import { inEitherForm } from "../../api/http/name_forms.ts";
 import { routeHealth } from "../../api/rest/health.ts";
 import { routeIpfs } from "../../api/rest/ipfs.ts";
 import { routeKeys } from "../../api/rest/keys.ts";
@@ -35,11 +34,16 @@ import { routeBuckets } from "../../api/rest/buckets.ts";
 import { routeAccess } from "../../api/rest/access.ts";
 import { routeToken } from "../../api/rest/token.ts";
 import { routeUi } from "../../api/dashboard/ui.ts";
-import { answerAtFront } from "../../api/dashboard/front.ts";
+import { routePeople } from "../../api/rest/people.ts";
+import { routeCallers } from "../../api/rest/callers.ts";
+import { appForAll, type Routes } from "./caller_apps.ts";
 
 /** The whole app over services; call `app.fetch(request, connection)`. @throws never */
-export function createApp(given: Services): App {
-  const services: Services = { ...given, pool: inEitherForm(given.pool) };
+export function createApp(services: Services): App {
+  return appForAll(services, routesOver);
+}
+
+function routesOver(services: Services): ReturnType<Routes> {
   const app = emptyApp();
   routeHealth(app, services);
   routeMetrics(app, services);
@@ -60,6 +64,8 @@ export function createApp(given: Services): App {
   routeSharePage(app, services);
   routeShares(app, services);
   routeAccess(app, services);
+  routePeople(app, services);
+  routeCallers(app, services);
   routeBuckets(app, services);
   routeToken(app, services);
   routeOwnRecords(app, services);
@@ -71,20 +77,9 @@ export function createApp(given: Services): App {
   routeLogin(app, services);
   const pageFor = routeUi(app, services);
   routeOpenapi(app, services);
-  app.notFound(async ({ req }) =>
-    await pageFor(req.raw) ?? problemResponse(noRoute(app, req.method, req.path))
-  );
-  app.onError((error) => {
-    throw error; // answerAtFront() makes an answer of it, as of a refusal.
-  });
-  const route = app.fetch;
-  app.fetch = (request, connection, execution) =>
-    answerAtFront(request, {
-      desk: services,
-      connection,
-      answer: () => route(request, connection, execution),
-    });
-  return app;
+  const notFound = async (request: Request, path: string) =>
+    await pageFor(request) ?? problemResponse(noRoute(app, request.method, path));
+  return { app, notFound };
 }
 
 function noRoute({ router }: App, method: string, path: string): SkyringError {

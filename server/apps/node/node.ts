@@ -45,6 +45,7 @@ import { assertWritable, copied, faultOf, giveUp } from "./node_refusals.ts";
 import type { RunningNode } from "./node_process.ts";
 import { makeTokens } from "./node_tokens.ts";
 import { createNodeView } from "./node_view.ts";
+import { changedBy } from "../../../shared/names/file_versions.ts";
 
 type NodeOptions = Pick<NodeNetworkOptions, "config" | "seat" | "log" | "speaks">;
 
@@ -383,10 +384,12 @@ function connect(parts: NodeParts): void {
     for (const { entry: { key, value } } of changes) {
       if (key.kind !== "file" || isSecretName(key.name)) continue;
       if (isImpliedRecord({ name: key.name, body: value.body })) continue;
-      events.publish("file", { name: key.name, deleted: value.deleted });
+      const by = parts.network.features.isOn("accounts") ? changedBy(value) : undefined;
+      const change = { name: key.name, deleted: value.deleted, by };
+      events.publish("file", change);
       // A node that joins copies old names, too.
       const [now] = value.stamp;
-      if (Date.now() - now < newsMs) parts.history.file(key.name, { deleted: value.deleted, now });
+      if (Date.now() - now < newsMs) parts.history.file(key.name, { ...change, now });
     }
   });
 }

@@ -30,6 +30,7 @@ import type { EventHub } from "../../api/rest/event_hub.ts";
 import type { CommonParts } from "./engine_parts.ts";
 import { possibleCapacity } from "./node_disk.ts";
 import type { NodeEngines } from "./node_engines.ts";
+import { startAccountWork } from "../../engine/people/account_work.ts";
 
 export interface NodeControlOptions extends CommonParts {
   readonly health: PoolHealth;
@@ -177,19 +178,17 @@ function isOnDuty({ network: { self, netmap, consensus } }: NodeControlOptions):
 }
 
 function workOnBuckets(options: NodeControlOptions): void {
-  const { engines: { pool, own, catalog, sync }, workers, network } = options;
-  startBucketWork({
-    pool,
-    own,
-    catalog,
+  const { engines: { pool, own, catalog, sync, wantedBuckets: wanted }, workers, network } =
+    options;
+  const common = {
     workers,
-    now: Date.now,
     poolKeys: () => network.accessKeys(),
-    wanted: options.engines.wantedBuckets,
-    report: network.report,
     isWritable: () => network.consensus.status().member && sync.synced,
     isOnDuty: () => isOnDuty(options) && sync.synced,
-  });
+  };
+  const { report } = network;
+  startBucketWork({ ...common, pool, own, catalog, report, now: Date.now, wanted });
+  startAccountWork({ ...common, accounts: options.engines.accounts });
 }
 
 function limitVersions(options: NodeControlOptions, actions: NodeActions): void {

@@ -33,6 +33,8 @@ import type { ChordNode } from "../../engine/chord/chord_node.ts";
 import { makeCatalog, type NodeCatalog } from "./node_catalog.ts";
 import { makeBlocks, type NodeBlocks } from "./node_blocks.ts";
 import type { EngineParts } from "./engine_parts.ts";
+import type { Accounts } from "../../engine/people/accounts.ts";
+import { makeAccounts } from "./node_accounts.ts";
 
 export interface NodeEngines extends NodeCatalog {
   readonly store: BlockStore;
@@ -44,6 +46,7 @@ export interface NodeEngines extends NodeCatalog {
   readonly pool: Pool;
   readonly own: OwnRecords;
   readonly wantedBuckets: WantedBuckets;
+  readonly accounts: Accounts;
   readonly poolRecords: PoolRecords;
   readonly sets: SetService;
   readonly keys: Keys;
@@ -103,6 +106,7 @@ export async function makeEngines(options: EngineParts): Promise<NodeEngines> {
     pool,
     own,
     wantedBuckets: wantedBuckets(config.buckets, { pool, own, now: Date.now, isWritable }),
+    accounts: makeAccounts(options, { ...named, own }),
     poolRecords: createPoolRecords({ ...files, useFeature }),
     sets: createSets({ ...service, workers, writable, channel }),
     keys: createKeys({ ...service, members }),

@@ -29,6 +29,7 @@ import type { NodeView } from "./node_view.ts";
 import { isHttpHost } from "../../platform/net/http_address.ts";
 import { isLoopback } from "../../platform/net/loopback.ts";
 import type { NodeHealth } from "./node_health.ts";
+import { tokenHolder } from "../../../shared/people/rights.ts";
 
 export interface NodeFacesOptions extends CommonParts, NodeTokens {
   readonly engines: NodeEngines;
@@ -48,6 +49,8 @@ const providersMax = 20;
 export function makeApp(options: NodeFacesOptions): App {
   const { config, seat, log, disk, network, engines, workers, view, events } = options;
   const services: Services = {
+    caller: tokenHolder,
+    accounts: engines.accounts,
     pool: engines.pool,
     own: engines.own,
     poolRecords: engines.poolRecords,
@@ -157,6 +160,7 @@ export function makeS3Face(
     hasMajority: () => hearsCouncil(network.netmap),
     pool: engines.pool,
     own: engines.own,
+    accounts: engines.accounts,
     poolKeys: () => network.accessKeys(),
     now: Date.now,
   });

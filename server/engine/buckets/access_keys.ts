@@ -7,6 +7,7 @@
 import { createHmac, randomInt } from "node:crypto";
 import { RecentMap } from "../../../shared/base/recent_map.ts";
 import { madeIdForm } from "../../../shared/buckets/key_forms.ts";
+import { type Caller, sees } from "../../../shared/people/rights.ts";
 
 const saltCharacters = "0123456789abcdefghijklmnopqrstuvwxyz";
 const saltLength = 8;
@@ -18,6 +19,8 @@ export interface AccessRights {
   /** undefined: all buckets. */
   readonly buckets: readonly string[] | undefined;
   readonly mayWrite: boolean;
+  /** With the key of a user, their rights decide and not `buckets`. */
+  readonly user?: { readonly caller: Caller; readonly keyId: string } | undefined;
   /** Whether it may change who can read a bucket, and how long its data stays. */
   readonly isAdmin?: boolean;
   /** Milliseconds since the epoch; undefined: for ever. */
@@ -73,6 +76,7 @@ export function rememberedSecret(
 }
 
 /** Whether a key is for a bucket. */
-export function reaches({ buckets }: AccessRights, bucket: string): boolean {
+export function reaches({ buckets, user }: AccessRights, bucket: string): boolean {
+  if (user !== undefined) return sees(user.caller, `${bucket}/`);
   return buckets?.includes(bucket) ?? true;
 }

@@ -56,25 +56,26 @@ export async function resealSecrets(
   own: OwnRecords,
   poolKeys: readonly Uint8Array[],
 ): Promise<void> {
-  const marks = poolKeys.map(markOf);
-  const secretIfDue = (id: string, sealed: readonly string[]) => {
-    const has = marksIn(sealed);
-    const at = has.indexOf(marks[0] ?? "");
-    const isDue = at === -1 || (at === 0 && has.some((mark) => !marks.includes(mark)));
-    return isDue ? openSecret({ id, sealed }, poolKeys) : undefined;
-  };
   for await (const { id, value } of own.all(chosenKeys)) {
-    if (secretIfDue(id, value.sealed) === undefined) continue;
+    if (resealed({ id, ...value }, poolKeys) === undefined) continue;
     await own.changeIfThere(chosenKeys, {
       id,
-      edit(key) {
-        const secret = secretIfDue(id, key.sealed);
-        return secret === undefined
-          ? key
-          : { ...key, sealed: sealSecret({ id, secret }, poolKeys) };
-      },
+      edit: (key) => ({ ...key, sealed: resealed({ id, ...key }, poolKeys) ?? key.sealed }),
     });
   }
+}
+
+/** The seals that a secret should have now; undefined if it keeps those that it has. */
+export function resealed(
+  { id, sealed }: { readonly id: string; readonly sealed: readonly string[] },
+  poolKeys: readonly Uint8Array[],
+): string[] | undefined {
+  const marks = poolKeys.map(markOf);
+  const has = marksIn(sealed);
+  const at = has.indexOf(marks[0] ?? "");
+  const isDue = at === -1 || (at === 0 && has.some((mark) => !marks.includes(mark)));
+  const secret = isDue ? openSecret({ id, sealed }, poolKeys) : undefined;
+  return secret === undefined ? undefined : sealSecret({ id, secret }, poolKeys);
 }
 
 /** The ids of the keys that the newest of the pool's keys does not open. */

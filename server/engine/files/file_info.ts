@@ -97,6 +97,7 @@ export function knownOf(
     writer,
     modifiedAt,
     ...(writtenAt === undefined ? {} : { writtenAt }),
+    ...(file.by === undefined ? {} : { by: file.by }),
     ...(versionId === undefined ? {} : { versionId }),
     ...(retention === undefined ? {} : { retention }),
     ...(legalHold === undefined ? {} : { legalHold }),

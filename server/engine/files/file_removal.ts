@@ -23,7 +23,7 @@ import { isImplied, keepFolder } from "./folder_marks.ts";
 import type { Histories, HistoryEdit } from "./history_changes.ts";
 import { type BucketRules, newVersionId } from "./new_versions.ts";
 import type { PastFilesPorts } from "./past_files.ts";
-import type { Pool, RemoveOptions } from "./pool.ts";
+import type { ChangeCaller, Pool, RemoveOptions } from "./pool.ts";
 
 export interface RemovalPorts
   extends FileRecordsPorts, Pick<PastFilesPorts, "now" | "keepVersionsMs"> {
@@ -115,7 +115,9 @@ function deletion(
     const headers = movedTo === undefined ? undefined : { [movedHeader]: movedTo };
     const isTraceless = file !== undefined && (moved || isImplied(file));
     const gone = isTraceless ? { ...file, headers } : last && decodeFileRecord(last.body);
-    const versions = isTraceless ? [] : versionsAfter(last, { next: undefined, now, since });
+    const versions = isTraceless
+      ? []
+      : versionsAfter(last, { next: undefined, now, since, deletedBy: order.by });
     const history = historyOf(last);
     if (isImplied(file)) return recordOfHistory(history.slice(1), { versions, gone });
     // A node may not have heard of the setting yet. What has an id stays in any case.
@@ -128,12 +130,16 @@ function deletion(
 }
 
 /** The record of the file that has just left this name for another one; undefined without one. */
-export async function predecessorOf(ports: RemovalPorts, name: string): Promise<Value | undefined> {
+export async function predecessorOf(
+  ports: RemovalPorts,
+  { name, mayRead }: ChangeCaller & { readonly name: string },
+): Promise<Value | undefined> {
   const left = ports.catalog.getAny(fileKey(name))?.value;
   if (!left?.deleted || ports.now() - left.stamp[0] > saveMsMax) return undefined;
   const file = decodeFileRecord(left.body);
   const movedTo = file?.headers?.[movedHeader];
-  return file === undefined || movedTo === undefined
+  // Else its versions would come back from a folder that is closed to this user.
+  return file === undefined || movedTo === undefined || mayRead?.(movedTo) === false
     ? undefined
     : await keeperOf(ports, movedTo, file);
 }

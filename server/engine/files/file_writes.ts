@@ -35,7 +35,7 @@ interface FileWrite extends LinkOptions, Pick<ChangeOptions, "sleptMs"> {
 /** Decides the name. @throws {SkyringError} precondition_failed, and as Records.change() */
 export async function writeFile(ports: RemovalPorts, write: FileWrite): Promise<PushResult> {
   const { name, condition, copies, imported, earlier = [] } = write;
-  const predecessor = await predecessorOf(ports, name);
+  const predecessor = await predecessorOf(ports, write);
   const isMark = isImplied(write.file);
   const settings = isMark ? {} : await ports.buckets.settingsFor(name, write.signal);
   await ports.histories.fold(name);
@@ -47,6 +47,7 @@ export async function writeFile(ports: RemovalPorts, write: FileWrite): Promise<
     ...newLock(settings, { ...write, now }),
     versionId: newVersionId(settings, { ...write, what: `${what} ${name}` }),
     writtenAt: imported?.writtenAt,
+    by: write.by,
   };
   const past = (last: Value | undefined) =>
     versionsAfter(last, { next: file.cid, now, since: now - ports.keepVersionsMs });

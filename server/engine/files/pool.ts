@@ -28,6 +28,8 @@ export interface FileInfo extends FileAttributes, VersionLock {
   readonly writtenAt?: number;
   /** The name of the node that took the write. */
   readonly writer: string;
+  /** The user who stored it. */
+  readonly by?: string | undefined;
   /** True when the answer came without a quorum. The API shows `Skyring-Stale: 1`. */
   readonly stale: boolean;
   /** As FileLabels. */
@@ -69,6 +71,9 @@ export interface ChangePorts {
 
 /** Identifies the request for a change. */
 export interface ChangeCaller {
+  /** The user who asks, and what they may read. Their pool sets both (people/guarded_pool.ts). */
+  readonly by?: string | undefined;
+  readonly mayRead?: (name: string) => boolean;
   /** Stays the same when a client repeats a change, through any node, so that it counts once. */
   readonly request?: string | undefined;
   /** Aborts when the client has disconnected. After that, nothing changes. */

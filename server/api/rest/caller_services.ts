@@ -1,0 +1,101 @@
+// The services as one caller has them. Routes are built over these, so a member's routes hold
+// nothing that reaches a foreign file, and the orders of an admin go into the audit log.
+
+import type { Cid } from "../../../shared/base/ids.ts";
+import { formatSize } from "../../../shared/base/units.ts";
+import { PoolHistory } from "../../../shared/membership/pool_history.ts";
+import { type Caller, may } from "../../../shared/people/rights.ts";
+import type { OrderOptions } from "../../engine/admin/node_actions.ts";
+import { audit, type Deed } from "../../engine/people/audit.ts";
+import { forAdmins, guardedPool } from "../../engine/people/guarded_pool.ts";
+import { inEitherForm } from "../http/name_forms.ts";
+import type { EventHub, SentEvent } from "./event_hub.ts";
+import type { Services } from "./services.ts";
+
+/** The services of a node for a user, or for the admin token. */
+export function servicesOf(node: Services, caller: Caller): Services {
+  const { pool, content } = caller.name === undefined
+    ? { pool: node.pool, content: undefined }
+    : guardedPool(node.pool, caller);
+  const common = { ...node, caller, pool: inEitherForm(pool) };
+  if (content === undefined) return { ...common, ...audited(common) };
+  return {
+    ...common,
+    events: fileEvents(node.events, caller),
+    history: new PoolHistory(),
+    status: () => ({ ...node.status(), workers: [] }),
+    wanted: () => ({ items: [], next: null }),
+    holds: (cid) => content.knows(cid) && node.holds(cid),
+    async holders(cids: readonly Cid[]) {
+      const [readable, holders] = await Promise.all([content.among(cids), node.holders(cids)]);
+      return cids.map((cid, at) => readable.has(cid) ? holders[at] ?? [] : []);
+    },
+    keys: closed(node.keys, "use the key-value store"),
+    sets: closed(node.sets, "use file sets"),
+    poolRecords: closed(node.poolRecords, "read a backup"),
+    nodeActions: { ...closed(node.nodeActions, "give orders"), jobs: () => [] },
+    invite: () => Promise.reject(forAdmins("invite a node")),
+    changeToken: () => Promise.reject(forAdmins("change the token")),
+  };
+}
+
+/** The same methods, which all refuse. */
+function closed<Service extends object>(service: Service, what: string): Service {
+  const refuse = () => Promise.reject(forAdmins(what));
+  return Object.fromEntries(Object.keys(service).map((name) => [name, refuse])) as Service;
+}
+
+function fileEvents(hub: EventHub, caller: Caller): EventHub {
+  const allows = ({ kind, data }: SentEvent) =>
+    kind === "resync" || (kind === "file" && may(caller, "read", JSON.parse(data).name));
+  return {
+    get stopped() {
+      return hub.stopped;
+    },
+    publish: hub.publish,
+    stop: hub.stop,
+    subscribe: (lastId, wake) => hub.subscribe(lastId, wake, allows),
+    recent: (limit) => hub.recent(limit).filter(allows),
+  };
+}
+
+function audited(services: Services): Pick<Services, "nodeActions" | "invite" | "changeToken"> {
+  const { nodeActions: actions, invite, changeToken } = services;
+  const noted = async <Result>(work: Promise<Result>, deed: Deed): Promise<Result> => {
+    const result = await work;
+    await audit(services, deed);
+    return result;
+  };
+  const ordered = <Result>(
+    { verb, node, options, detail = "" }: {
+      readonly verb: string;
+      readonly node: string;
+      readonly options: OrderOptions;
+      readonly detail?: string;
+    },
+    order: () => Promise<Result>,
+  ): Promise<Result> => {
+    if (options.dryRun) return order();
+    const subject = services.nodes().find(({ id }) => id === node)?.name ?? node;
+    const words = [detail, options.force && "by force"].filter(Boolean).join(", ");
+    return noted(order(), { action: `node.${verb}`, subject, detail: words });
+  };
+  const plain = (verb: "leave" | "stop") => (node: string, options: OrderOptions) =>
+    ordered({ verb, node, options }, () => actions[verb](node, options));
+  return {
+    invite: () => noted(invite(), { action: "node.invite", subject: "" }),
+    changeToken: (token) => noted(changeToken(token), { action: "token.change", subject: "" }),
+    nodeActions: {
+      ...actions,
+      leave: plain("leave"),
+      stop: plain("stop"),
+      forget: (node, options) =>
+        ordered({ verb: "forget", node, options }, () => actions.forget(node, options)),
+      resize: (node, bytes, options) =>
+        ordered(
+          { verb: "resize", node, options, detail: formatSize(bytes) },
+          () => actions.resize(node, bytes, options),
+        ),
+    },
+  };
+}

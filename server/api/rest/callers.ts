@@ -1,0 +1,49 @@
+// /api/me tells callers who they are. /api/callers tells a gateway who its visitor is, since a
+// gateway has no records.
+
+import * as v from "valibot";
+import { text } from "../../../shared/api/fields.ts";
+import {
+  callerAnswer,
+  visitorAnswer,
+  visitorQuestionShape,
+} from "../../../shared/api/people_answers.ts";
+import { changePassword } from "../../engine/people/invitations.ts";
+import { readJson } from "../http/requests.ts";
+import { jsonResponse } from "../http/responses.ts";
+import { type App, route } from "./routes.ts";
+import type { Services } from "./services.ts";
+
+const passwordBody = v.strictObject({ old: text, password: text });
+
+/** Adds the routes. */
+export function routeCallers(app: App, services: Services): void {
+  const { accounts, caller } = services;
+  route(app, "GET /api/me", {
+    summary: "Who asks, and their rights",
+    gives: callerAnswer,
+    handle: () => jsonResponse(caller),
+  });
+  route(app, "PUT /api/me/password", {
+    summary: "Changes the caller's password, and ends their sessions",
+    body: passwordBody,
+    statuses: [204],
+    handle: async ({ req }) => {
+      await changePassword(services, await readJson(req.raw, passwordBody));
+      return new Response(null, { status: 204 });
+    },
+  });
+  route(app, "POST /api/callers", {
+    summary: "For gateways: checks what a visitor has shown",
+    body: visitorQuestionShape,
+    gives: visitorAnswer,
+    handle: async ({ req }) => {
+      const { credential, login } = await readJson(req.raw, visitorQuestionShape);
+      return jsonResponse({
+        hasUsers: await accounts.hasUsers(),
+        caller: credential && await accounts.identify(credential),
+        login: login && await accounts.logIn(login),
+      });
+    },
+  });
+}

@@ -1,0 +1,155 @@
+// /api/users, /api/groups and /api/audit. The engine checks who may do what (engine/people/).
+
+import * as v from "valibot";
+import { text } from "../../../shared/api/fields.ts";
+import {
+  auditListAnswer,
+  groupAnswer,
+  groupChangeShape,
+  groupListAnswer,
+  invitationAnswer,
+  newKeyShape,
+  newUserShape,
+  userAnswer,
+  userChangeShape,
+  userKeyAnswer,
+  userKeyListAnswer,
+  userListAnswer,
+  userRemovalShape,
+} from "../../../shared/api/people_answers.ts";
+import { SkyringError } from "../../../shared/base/errors.ts";
+import { auditPage } from "../../engine/people/audit.ts";
+import { changeGroup, listGroups, removeGroup } from "../../engine/people/groups.ts";
+import { inviteUser } from "../../engine/people/invitations.ts";
+import { listUserKeys, makeUserKey, revokeUserKey } from "../../engine/people/user_keys.ts";
+import { addUser, changeUser, findUser, listUsers, removeUser } from "../../engine/people/users.ts";
+import { placeOf } from "../http/auth.ts";
+import { encodeCursor, pageOf, readJson } from "../http/requests.ts";
+import { jsonResponse } from "../http/responses.ts";
+import { visitedOrigin } from "./gateway_word.ts";
+import { type App, pageQuery, route } from "./routes.ts";
+import type { Services } from "./services.ts";
+
+/** Adds the routes. */
+export function routePeople(app: App, services: Services): void {
+  routeUsers(app, services);
+  routeUserKeys(app, services);
+  routeGroups(app, services);
+  route(app, "GET /api/audit", {
+    summary: "Who changed users, rights, keys and nodes, the newest first",
+    query: pageQuery,
+    gives: auditListAnswer,
+    handle: async ({ req }) => {
+      const { items, next } = await auditPage(services, pageOf(req.url));
+      return jsonResponse({ items, next: encodeCursor(next) });
+    },
+  });
+}
+
+function routeUsers(app: App, services: Services): void {
+  route(app, "GET /api/users", {
+    summary: "All users",
+    gives: userListAnswer,
+    handle: async () => jsonResponse({ items: await listUsers(services), next: null }),
+  });
+  route(app, "POST /api/users", {
+    summary: "Creates a user, with a folder of that name",
+    body: newUserShape,
+    gives: userAnswer,
+    statuses: [201],
+    handle: async ({ req }) =>
+      jsonResponse(await addUser(services, await readJson(req.raw, newUserShape)), { status: 201 }),
+  });
+  route(app, "GET /api/users/:name", {
+    summary: "One user",
+    gives: userAnswer,
+    handle: async ({ req }) => jsonResponse(await findUser(services, req.param("name"))),
+  });
+  route(app, "PATCH /api/users/:name", {
+    summary: "Changes the role, password, quota or rights of a user",
+    body: userChangeShape,
+    gives: userAnswer,
+    handle: async ({ req }) => {
+      const change = await readJson(req.raw, userChangeShape);
+      return jsonResponse(await changeUser(services, { ...change, name: req.param("name") }));
+    },
+  });
+  route(app, "DELETE /api/users/:name", {
+    summary: "Removes a user with their keys and links; heir gets the folder if it is kept",
+    query: { folder: userRemovalShape.entries.folder, heir: text },
+    statuses: [204],
+    handle: async ({ req }) => {
+      const removal = v.safeParse(userRemovalShape, req.query());
+      if (!removal.success) {
+        const text = "Cannot remove a user without a word on their folder: " +
+          "expected folder=keep or folder=trash";
+        throw new SkyringError("bad_setting", text);
+      }
+      await removeUser(services, { ...removal.output, name: req.param("name") });
+      return new Response(null, { status: 204 });
+    },
+  });
+  route(app, "POST /api/users/:name/invitation", {
+    summary: "Creates an address at which a user chooses a password",
+    gives: invitationAnswer,
+    statuses: [201],
+    handle: async ({ req }) => {
+      const { path, expires } = await inviteUser(services, req.param("name"));
+      return jsonResponse({ ...placeOf(path, services.config), expires }, { status: 201 });
+    },
+  });
+}
+
+function routeUserKeys(app: App, services: Services): void {
+  route(app, "GET /api/users/:name/keys", {
+    summary: "The keys of a user",
+    gives: userKeyListAnswer,
+    handle: async ({ req }) =>
+      jsonResponse({ items: await listUserKeys(services, req.param("name")), next: null }),
+  });
+  route(app, "POST /api/users/:name/keys", {
+    summary: "Creates a key for S3, WebDAV and the API",
+    body: newKeyShape,
+    gives: userKeyAnswer,
+    statuses: [201],
+    handle: async ({ req }) => {
+      const wish = await readJson(req.raw, newKeyShape);
+      const key = await makeUserKey(services, { ...wish, name: req.param("name") });
+      const endpoint = visitedOrigin(req.raw, services.config);
+      return jsonResponse({ ...key, endpoint }, { status: 201 });
+    },
+  });
+  route(app, "DELETE /api/users/:name/keys/:id", {
+    summary: "Revokes a key of a user",
+    statuses: [204],
+    handle: async ({ req }) => {
+      await revokeUserKey(services, req.param());
+      return new Response(null, { status: 204 });
+    },
+  });
+}
+
+function routeGroups(app: App, services: Services): void {
+  route(app, "GET /api/groups", {
+    summary: "All groups",
+    gives: groupListAnswer,
+    handle: async () => jsonResponse({ items: await listGroups(services), next: null }),
+  });
+  route(app, "PATCH /api/groups/:name", {
+    summary: "Creates a group, or changes its members or rights",
+    body: groupChangeShape,
+    gives: groupAnswer,
+    handle: async ({ req }) => {
+      const change = await readJson(req.raw, groupChangeShape);
+      return jsonResponse(await changeGroup(services, { ...change, name: req.param("name") }));
+    },
+  });
+  route(app, "DELETE /api/groups/:name", {
+    summary: "Removes a group",
+    statuses: [204],
+    handle: async ({ req }) => {
+      await removeGroup(services, req.param("name"));
+      return new Response(null, { status: 204 });
+    },
+  });
+}

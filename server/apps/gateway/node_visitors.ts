@@ -1,0 +1,93 @@
+// Tells a gateway or an edge node who a visitor is, by asking a node. The node that gets the request
+// checks again. So an answer that is a moment old opens only the routes of the gateway itself.
+
+import * as v from "valibot";
+import type { Shaped } from "../../../shared/api/fields.ts";
+import { visitorAnswer, type visitorQuestionShape } from "../../../shared/api/people_answers.ts";
+import { isRefusal, SkyringError } from "../../../shared/base/errors.ts";
+import { RecentMap } from "../../../shared/base/recent_map.ts";
+import type { Visitors } from "../../engine/people/accounts.ts";
+import type { KnownNode, NodeSet } from "./node_set.ts";
+
+type Question = Shaped<typeof visitorQuestionShape>;
+type Answer = Shaped<typeof visitorAnswer>;
+
+const keepMs = 2_000;
+const keptMax = 1_000;
+/** A password may wait for many others. */
+const waitMs = { login: 20_000, other: 3_000 };
+
+const refusalShape = v.object({
+  code: v.picklist(["unauthorized", "busy"]),
+  detail: v.string(),
+  retryAfterSeconds: v.optional(v.number(), 1),
+});
+
+/** The visitors as the nodes know them. `token` is the admin token. */
+export function visitorsOf(nodes: NodeSet, token: string): Visitors {
+  const kept = new RecentMap<string, { answer: Promise<Answer>; at: number }>(keptMax);
+  const lately = (question: Question): Promise<Answer> => {
+    const key = JSON.stringify(question);
+    const known = kept.get(key);
+    if (known !== undefined && performance.now() - known.at < keepMs) return known.answer;
+    const answer = askAny(question, { nodes, token });
+    kept.set(key, { answer, at: performance.now() });
+    return answer;
+  };
+  return {
+    identify: async (credential) => (await lately({ credential })).caller,
+    async logIn(wish) {
+      const { login } = await askAny({ login: wish }, { nodes, token });
+      if (login !== undefined) return login;
+      throw new SkyringError("unauthorized", "Cannot log in: this pool has no users");
+    },
+    // The form for the token must appear also while no node answers.
+    hasUsers: () =>
+      lately({}).then(({ hasUsers }) => hasUsers, (error) => {
+        if (isRefusal(error)) return false;
+        throw error;
+      }),
+  };
+}
+
+async function askAny(
+  question: Question,
+  { nodes, token }: { readonly nodes: NodeSet; readonly token: string },
+): Promise<Answer> {
+  const tried = new Set<KnownNode>();
+  let cause: unknown;
+  for (;;) {
+    // The same node each time, because it counts the wrong passwords.
+    const node = nodes.choose({ spread: false, except: tried });
+    if (node === undefined) {
+      const text = "Cannot check rights: no node of the pool answers";
+      throw new SkyringError("not_ready", text, { retriable: true, cause });
+    }
+    tried.add(node);
+    try {
+      return await askOne(question, { base: node.base, token });
+    } catch (error) {
+      if (error instanceof SkyringError) throw error;
+      cause = error;
+    }
+  }
+}
+
+async function askOne(
+  question: Question,
+  { base, token }: { readonly base: string; readonly token: string },
+): Promise<Answer> {
+  const response = await fetch(`${base}/api/callers`, {
+    method: "POST",
+    headers: { authorization: `Bearer ${token}`, "content-type": "application/json" },
+    body: JSON.stringify(question),
+    redirect: "manual",
+    signal: AbortSignal.timeout(question.login ? waitMs.login : waitMs.other),
+  });
+  const body: unknown = await response.json();
+  // A node that does not know accounts is in a pool that has none.
+  if (response.status === 404) return { hasUsers: false };
+  if (question.login === undefined || response.ok) return v.parse(visitorAnswer, body);
+  const { code, detail, retryAfterSeconds } = v.parse(refusalShape, body);
+  throw new SkyringError(code, detail, { data: code === "busy" ? { retryAfterSeconds } : {} });
+}

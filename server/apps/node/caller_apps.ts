@@ -1,0 +1,80 @@
+// Gives each request to the app of its caller. A user's app has the same routes as that of the admin
+// token, built over their own services, and refuses the routes that are not open to them.
+
+import { SkyringError } from "../../../shared/base/errors.ts";
+import type { Caller } from "../../../shared/people/rights.ts";
+import { answerAtFront, type Shown } from "../../api/dashboard/front.ts";
+import { seeOther } from "../../api/dashboard/ui_answer.ts";
+import type { Connection } from "../../api/http/http_sockets.ts";
+import { mayUse } from "../../api/http/route_rights.ts";
+import { servicesOf } from "../../api/rest/caller_services.ts";
+import { type App, emptyApp } from "../../api/rest/routes.ts";
+import type { Services } from "../../api/rest/services.ts";
+import { perCaller } from "../../engine/people/per_caller.ts";
+
+/** All routes over some services, and the answer where none fits. */
+export type Routes = (services: Services) => {
+  readonly app: App;
+  readonly notFound: (request: Request, path: string) => Promise<Response>;
+};
+
+/** The app of the admin token. Its `fetch` takes the requests of everybody. */
+export function appForAll(node: Services, routes: Routes): App {
+  const appOf = (caller: Caller): App => {
+    const { app: all, notFound } = routes(servicesOf(node, caller));
+    const app = caller.role === "admin" ? all : narrowed(all, caller);
+    app.notFound(({ req }) => notFound(req.raw, req.path));
+    app.onError((error) => {
+      throw error; // answerAtFront() makes an answer of it, as of a refusal.
+    });
+    return app;
+  };
+  const app = appOf(node.caller);
+  const route = app.fetch;
+  const appOfUser = perCaller(appOf);
+  const answerUser = async (
+    request: Request,
+    { shown, connection }: { shown: Exclude<Shown, string>; connection: Connection },
+  ): Promise<Response> => {
+    const response = await appOfUser(shown.caller).fetch(request, connection);
+    const isStream = response.headers.get("content-type") === "text/event-stream";
+    if (!isStream || response.body === null) return response;
+    const holds = async () =>
+      JSON.stringify(await node.accounts.identify(shown.credential)) ===
+        JSON.stringify(shown.caller);
+    return new Response(response.body.pipeThrough(passingWhile(holds)), response);
+  };
+  app.fetch = (request, connection, execution) =>
+    answerAtFront(request, {
+      desk: node,
+      connection,
+      answer: (shown) =>
+        typeof shown === "string"
+          ? route(request, connection, execution)
+          : answerUser(request, { shown, connection: connection as Connection }),
+    });
+  return app;
+}
+
+function narrowed(all: App, caller: Caller): App {
+  const app = emptyApp(all.operations);
+  app.get("/", () => seeOther("/ui/files"));
+  for (const { method, path, handler } of all.routes) {
+    app.on(method, path, mayUse(caller, `${method} ${path}`) ? handler : refuse);
+  }
+  return app;
+}
+
+function refuse(): never {
+  throw new SkyringError("forbidden", "Cannot do this as a member: it needs an admin");
+}
+
+/** Events may go on for days. They end when the rights are no longer those of their start. */
+function passingWhile(holds: () => Promise<boolean>): TransformStream<Uint8Array, Uint8Array> {
+  return new TransformStream({
+    async transform(piece, controller) {
+      if (await holds()) controller.enqueue(piece);
+      else controller.terminate();
+    },
+  });
+}

@@ -1,0 +1,67 @@
+// The records of users and groups. A user's keys and groups lie in the user's own record, so one
+// write ends all that they may do. A removed user keeps an empty record: the restore of a backup
+// adds only what a pool lacks, and must not bring them back.
+
+import * as v from "valibot";
+import { ownFolders } from "../../../shared/names/own_names.ts";
+import { accessLevels, roles } from "../../../shared/people/rights.ts";
+
+/** The folder of all records that decide who may do what. */
+export const accountFolder = `${ownFolders.secret}people/` as const;
+
+const access = v.picklist(accessLevels);
+const grants = v.array(v.looseObject({ folder: v.string(), access }));
+
+const key = v.looseObject({
+  id: v.string(),
+  label: v.string(),
+  access,
+  folder: v.optional(v.string()),
+  expiresAt: v.optional(v.number()),
+  madeAt: v.number(),
+  /** SHA-256 of the secret, for requests that send it. */
+  hash: v.string(),
+  /** The secret itself, for signatures of S3 (chosen_keys.ts). */
+  sealed: v.array(v.string()),
+});
+
+const user = v.looseObject({
+  id: v.string(),
+  role: v.picklist(roles),
+  madeAt: v.number(),
+  password: v.optional(v.string()),
+  /** Seals the user's sessions. A new one ends them all. */
+  sessionKey: v.string(),
+  invitation: v.optional(v.object({ hash: v.string(), expiresAt: v.number() })),
+  maySeed: v.boolean(),
+  grants,
+  /** Their ids. */
+  groups: v.array(v.string()),
+  keys: v.array(key),
+});
+
+const group = v.looseObject({ id: v.string(), grants });
+
+export type StoredKey = v.InferOutput<typeof key>;
+export type StoredUser = v.InferOutput<typeof user>;
+export type StoredGroup = v.InferOutput<typeof group>;
+
+/** The id of such a record is the name of its user. */
+export const userRecords = {
+  folder: `${accountFolder}users/`,
+  shape: v.object({ user: v.nullable(user) }),
+  isUrgent: true,
+} as const;
+
+/** The id of such a record is the name of its group. */
+export const groupRecords = {
+  folder: `${accountFolder}groups/`,
+  shape: v.object({ group: v.nullable(group) }),
+  isUrgent: true,
+} as const;
+
+/** When a key was last used, by its id. These change often, and decide nothing. */
+export const keyUseRecords = {
+  folder: `${ownFolders.secret}key-uses/`,
+  shape: v.object({ at: v.number() }),
+} as const;

@@ -1,0 +1,44 @@
+// The loop of accounts. It keeps the secrets of users' keys sealed with the pool's present keys, and
+// deletes old entries of the audit log.
+
+import { isRefusal } from "../../../shared/base/errors.ts";
+import { formatCount } from "../../../shared/base/units.ts";
+import type { StepReport, Workers } from "../../platform/work/workers.ts";
+import type { Accounts } from "./accounts.ts";
+import { dropOldEntries } from "./audit.ts";
+import { resealUserKeys } from "./user_keys.ts";
+
+export interface AccountWorkOptions {
+  readonly accounts: Accounts;
+  readonly workers: Pick<Workers, "start">;
+  readonly poolKeys: () => readonly Uint8Array[];
+  readonly isWritable: () => boolean;
+  /** Whether this node does the work of the pool, and not another member. */
+  readonly isOnDuty: () => boolean;
+}
+
+/** A change of the group's secret takes one restart of each node, and then another. */
+const lookMs = 10_000;
+const dropMs = 3_600_000;
+
+/** Starts the loop. */
+export function startAccountWork(options: AccountWorkOptions): void {
+  const { accounts, poolKeys } = options;
+  const { own, now } = accounts.options;
+  let droppedAt = now();
+  const step = async (): Promise<StepReport> => {
+    if (!options.isWritable()) return { more: false, progress: "waits until the pool can write" };
+    const { users, isUsed } = await accounts.directory();
+    try {
+      await resealUserKeys(accounts, poolKeys());
+      if (isUsed && options.isOnDuty() && Math.abs(now() - droppedAt) > dropMs) {
+        droppedAt = now();
+        await dropOldEntries(own, now());
+      }
+    } catch (error) {
+      if (!isRefusal(error)) throw error; // A later step tries again.
+    }
+    return { more: false, progress: formatCount(users.size, "user") };
+  };
+  options.workers.start({ name: "accounts", everyMs: lookMs, step });
+}

@@ -1,0 +1,176 @@
+// Tells who a visitor is, by a key, a session or a password. One of these serves a whole node.
+//
+// Invariant: the answer follows this node's catalog. A change of a user ends only when all members
+// that answer have it, and a node that has just started knows nobody before it has caught up.
+
+import { SkyringError } from "../../../shared/base/errors.ts";
+import { keyIdIn } from "../../../shared/people/account_forms.ts";
+import { type Caller, limitedBy } from "../../../shared/people/rights.ts";
+import type { Log } from "../../platform/work/log.ts";
+import type { Catalog } from "../names/catalog.ts";
+import type { OwnRecords } from "../own/own_records.ts";
+import { accountFolder, keyUseRecords, type StoredKey } from "./account_records.ts";
+import {
+  deviceOf,
+  hashOf,
+  isEqual,
+  isSessionOf,
+  nameIn,
+  sessionMs,
+  sessionOf,
+} from "./credentials.ts";
+import { type Directory, type KnownUser, readDirectory } from "./directory.ts";
+import { PasswordChecks } from "./passwords.ts";
+
+/** What a request shows: the secret of a user's key, or the sessions in its cookies. */
+export type Credential = { readonly key: string } | { readonly sessions: readonly string[] };
+
+/** What a visitor gives to log in. */
+export interface LoginWish {
+  readonly name: string;
+  readonly password: string;
+  /** Their address. */
+  readonly client: string;
+  /** What their browser got at an earlier login. */
+  readonly device?: string | undefined;
+}
+
+/** What a browser keeps of a login. */
+export interface Login {
+  readonly session: string;
+  readonly device: string;
+}
+
+/** What an entrance asks about its visitors. A node answers itself, and a gateway asks a node. */
+export interface Visitors {
+  /** undefined for what is wrong, has expired or was ended. @throws {SkyringError} not_ready */
+  identify(credential: Credential): Promise<Caller | undefined>;
+  /** @throws {SkyringError} unauthorized, busy, not_ready */
+  logIn(wish: LoginWish): Promise<Login>;
+  hasUsers(): Promise<boolean>;
+}
+
+export interface AccountsOptions {
+  readonly own: OwnRecords;
+  readonly catalog: Pick<Catalog, "onChange" | "cleared">;
+  /** Whether this node has compared its catalog with the others. */
+  readonly isInStep: () => boolean;
+  /** Resolves once every node checks rights. @throws as Features.use() */
+  readonly switchOn: () => Promise<void>;
+  readonly nodeName: string;
+  readonly now: () => number;
+  readonly log: Log;
+}
+
+/** The use of a key is a write that all nodes copy. */
+const noteUseMs = 600_000;
+
+/** The accounts as one node knows them. */
+export class Accounts implements Visitors {
+  readonly options: AccountsOptions;
+  readonly passwords: PasswordChecks;
+  #known: { readonly directory: Promise<Directory>; readonly cleared: number } | undefined;
+  #listens = false;
+  /** When this node last stored the use of each key. */
+  readonly #notedAt = new Map<string, number>();
+
+  constructor(options: AccountsOptions) {
+    this.options = options;
+    this.passwords = new PasswordChecks(options.now);
+  }
+
+  /** All users and groups. @throws as OwnRecords.all() */
+  directory(): Promise<Directory> {
+    const { catalog, own } = this.options;
+    // A pool without accounts pays nothing for its changes before somebody asks.
+    if (!this.#listens) {
+      catalog.onChange((changes) => {
+        if (changes.some(({ entry }) => entry.key.name.startsWith(accountFolder))) {
+          this.#known = undefined;
+        }
+      });
+    }
+    this.#listens = true;
+    if (this.#known?.cleared === catalog.cleared) return this.#known.directory;
+    const directory = readDirectory(own).catch((error) => {
+      this.#known = undefined;
+      throw error;
+    });
+    this.#known = { directory, cleared: catalog.cleared };
+    return directory;
+  }
+
+  async hasUsers(): Promise<boolean> {
+    return (await this.directory()).users.size > 0;
+  }
+
+  async identify(credential: Credential): Promise<Caller | undefined> {
+    if ("key" in credential) {
+      const found = await this.findKey(keyIdIn(credential.key) ?? "");
+      if (found === undefined || !isEqual(hashOf(credential.key), found.key.hash)) return undefined;
+      this.noteUse(found.key.id);
+      return found.caller;
+    }
+    const { users } = await this.#current();
+    for (const session of credential.sessions) {
+      const user = users.get(nameIn(session));
+      if (user && isSessionOf(user, { session, now: this.options.now() })) return user.caller;
+    }
+    return undefined;
+  }
+
+  async logIn({ name: given, password, client, device }: LoginWish): Promise<Login> {
+    const name = given.trim().toLowerCase();
+    const user = (await this.#current()).users.get(name);
+    // A browser that was here before has tries of its own, which no stranger can use up.
+    const isKnown = user !== undefined && device !== undefined && isEqual(device, deviceOf(user));
+    const attempt = { client: isKnown ? `device of ${name}` : client, target: name };
+    const stored = user?.stored.password;
+    const isRight = await this.passwords.check(password, { ...attempt, stored });
+    if (user !== undefined && isRight) return this.loginOf(user);
+    throw new SkyringError("unauthorized", "Cannot log in: the name or the password is wrong");
+  }
+
+  /** A new session of a user. */
+  loginOf(user: Omit<KnownUser, "caller">): Login {
+    return { session: sessionOf(user, this.options.now() + sessionMs), device: deviceOf(user) };
+  }
+
+  /** The user with an id, with their present rights; undefined once they are removed. */
+  async callerById(id: string): Promise<Caller | undefined> {
+    const { users } = await this.#current();
+    return users.values().find(({ stored }) => stored.id === id)?.caller;
+  }
+
+  /** A key that works now, and who comes with it. The caller must still check its secret. */
+  async findKey(
+    id: string,
+  ): Promise<{ readonly key: StoredKey; readonly caller: Caller } | undefined> {
+    const { user, key } = (await this.#current()).keys.get(id) ?? {};
+    if (user === undefined || key === undefined) return undefined;
+    if (this.options.now() >= (key.expiresAt ?? Infinity)) return undefined;
+    return { key, caller: limitedBy(user.caller, key) };
+  }
+
+  /** Notes that a key was used. No request waits for that, or fails by it. */
+  noteUse(id: string): void {
+    const { own, now, log } = this.options;
+    const at = now();
+    if (Math.abs(at - (this.#notedAt.get(id) ?? 0)) < noteUseMs) return;
+    this.#notedAt.set(id, at);
+    own.change(keyUseRecords, { id, edit: (last) => ({ at: Math.max(at, last?.at ?? 0) }) })
+      .catch((error) => log.debug("key_use_not_noted", { id, error }));
+  }
+
+  /** When a key was last used at any node, in ms; undefined if never. */
+  async usedAt(id: string): Promise<number | undefined> {
+    const stored = (await this.options.own.peek(keyUseRecords, id))?.value.at;
+    return Math.max(stored ?? 0, this.#notedAt.get(id) ?? 0) || undefined;
+  }
+
+  #current(): Promise<Directory> {
+    if (this.options.isInStep()) return this.directory();
+    const text = "Cannot check rights yet: this node may lack the newest changes of users";
+    return Promise.reject(new SkyringError("not_ready", text, { retriable: true }));
+  }
+}

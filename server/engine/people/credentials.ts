@@ -1,0 +1,69 @@
+// What users show instead of their password: keys, sessions and invitations.
+//
+//   key          "sky_" ID RANDOM             stored as a hash, and sealed for S3
+//   session      NAME "~" EXPIRY "~" SEAL     stored nowhere; sealed with the user's session key
+//   device       NAME "~" SEAL                marks a browser in which this user has logged in
+//   invitation   NAME "~" RANDOM              stored as a hash
+
+import { Buffer } from "node:buffer";
+import { createHash, createHmac, randomBytes, randomInt, timingSafeEqual } from "node:crypto";
+import type { AccessKey } from "../buckets/access_keys.ts";
+import type { KnownUser } from "./directory.ts";
+
+/** A session lasts this long after its login. */
+export const sessionMs = 7 * 24 * 3_600_000;
+
+const capitals = "ABCDEFGHIJKLMNOPQRSTUVWXYZ";
+
+/** 128 random bits as text. */
+export function randomId(): string {
+  return randomBytes(16).toString("base64url");
+}
+
+/** A new key. Its secret has 40 characters, as many as S3 clients expect. */
+export function randomKey(): AccessKey {
+  const pick = (from: string, length: number) =>
+    Array.from({ length }, () => from[randomInt(from.length)]).join("");
+  const id = pick(`${capitals}234567`, 14);
+  const rest = pick(`${capitals}${capitals.toLowerCase()}0123456789`, 22);
+  return { id: `SKY${id}`, secret: `sky_${id}${rest}` };
+}
+
+/** How a random secret is stored. It cannot be guessed, so a quick hash is enough. */
+export function hashOf(secret: string): string {
+  return createHash("sha256").update(secret).digest("base64url");
+}
+
+/** Whether two secrets are equal, in a time that does not tell where they differ. */
+export function isEqual(given: string, wanted: string): boolean {
+  return timingSafeEqual(Buffer.from(hashOf(given)), Buffer.from(hashOf(wanted)));
+}
+
+/** The user that a session, device or invitation claims to be of. */
+export function nameIn(credential: string): string {
+  return credential.split("~", 1)[0] ?? "";
+}
+
+/** A session that lasts until a time in ms. */
+export function sessionOf({ name, stored }: Omit<KnownUser, "caller">, endsAt: number): string {
+  const text = `${name}~${Math.floor(endsAt / 1_000).toString(36)}`;
+  return `${text}~${sealOf(text, stored.sessionKey)}`;
+}
+
+/** Whether a session is this user's and has not ended. */
+export function isSessionOf(
+  user: KnownUser,
+  { session, now }: { readonly session: string; readonly now: number },
+): boolean {
+  const endsAt = parseInt(session.split("~")[1] ?? "", 36) * 1_000;
+  return now < endsAt && isEqual(session, sessionOf(user, endsAt));
+}
+
+/** The mark of this user's browsers. It opens nothing, and ends with the password. */
+export function deviceOf({ name, stored }: Omit<KnownUser, "caller">): string {
+  return `${name}~${sealOf("device", stored.sessionKey)}`;
+}
+
+function sealOf(text: string, key: string): string {
+  return createHmac("sha256", key).update(text).digest("base64url");
+}

@@ -1,0 +1,87 @@
+// Groups: rights that several users share. A user's record names their groups by id, so a later
+// group of the same name has no members.
+
+import type { GroupChange, GroupRow } from "../../../shared/api/people_answers.ts";
+import { SkyringError } from "../../../shared/base/errors.ts";
+import { isAccountName } from "../../../shared/people/account_forms.ts";
+import { groupRecords, type StoredGroup } from "./account_records.ts";
+import { audit } from "./audit.ts";
+import { randomId } from "./credentials.ts";
+import {
+  assertAccountName,
+  assertAdmin,
+  editUser,
+  grantWords,
+  makeFolders,
+  type PeoplePorts,
+  requireUser,
+  withGrants,
+} from "./user_changes.ts";
+
+/** All groups, by name. Only admins may ask. */
+export async function listGroups(ports: PeoplePorts): Promise<readonly GroupRow[]> {
+  assertAdmin(ports.caller, "read");
+  const { groups } = await ports.accounts.directory();
+  return await Promise.all(Array.from(groups, ([name, group]) => rowOf(ports, { name, group })));
+}
+
+/** Creates or changes a group. @throws {SkyringError} bad_name, not_found (a user), forbidden */
+export async function changeGroup(
+  ports: PeoplePorts,
+  { name, add = [], remove = [], grants }: GroupChange & { readonly name: string },
+): Promise<GroupRow> {
+  const { accounts, own } = ports;
+  assertAdmin(ports.caller);
+  assertAccountName(name);
+  for (const user of [...add, ...remove]) await requireUser(own, user);
+  const made: StoredGroup = { id: randomId(), grants: withGrants([], grants) };
+  let group = made;
+  await accounts.options.switchOn();
+  await own.change(groupRecords, {
+    id: name,
+    edit(record) {
+      const known = record?.group;
+      return {
+        group: group = known ? { ...known, grants: withGrants(known.grants, grants) } : made,
+      };
+    },
+  });
+  const detail = [
+    ...add.map((user) => `${user} added`),
+    ...remove.map((user) => `${user} removed`),
+    ...grantWords(grants),
+  ].join(", ");
+  for (const member of [...add, ...remove]) {
+    const joined = remove.includes(member) ? [] : [group.id];
+    await editUser(own, {
+      name: member,
+      edit: (user) => ({
+        ...user,
+        groups: [...user.groups.filter((id) => id !== group.id), ...joined],
+      }),
+    });
+  }
+  const action = group.id === made.id ? "group.create" : "group.change";
+  await audit(ports, { action, subject: name, detail });
+  await makeFolders(ports.pool, grants);
+  return await rowOf(ports, { name, group });
+}
+
+/** Removes a group. Its members lose its rights. @throws {SkyringError} not_found, forbidden */
+export async function removeGroup(ports: PeoplePorts, name: string): Promise<void> {
+  assertAdmin(ports.caller);
+  if (!isAccountName(name) || !(await ports.own.get(groupRecords, name))?.value.group) {
+    throw new SkyringError("not_found", `Cannot find group ${name}`, { data: { name } });
+  }
+  await ports.own.change(groupRecords, { id: name, edit: () => ({ group: null }) });
+  await audit(ports, { action: "group.remove", subject: name });
+}
+
+async function rowOf(
+  { accounts }: PeoplePorts,
+  { name, group }: { readonly name: string; readonly group: StoredGroup },
+): Promise<GroupRow> {
+  const users = [...(await accounts.directory()).users.values()];
+  const members = users.filter(({ stored }) => stored.groups.includes(group.id));
+  return { name, members: members.map((user) => user.name), grants: withGrants(group.grants) };
+}

@@ -1,0 +1,199 @@
+// The lists of a member. A list above their folders is made from the lists of those folders, one
+// after the other. Nothing is filtered afterwards, so no cursor, count or date is of a foreign file.
+//
+// A list of a foreign folder is refused and not empty: programs delete what a list does not show.
+
+import { SkyringError } from "../../../shared/base/errors.ts";
+import type { FolderLevel, FolderRow } from "../../../shared/names/folder_level.ts";
+import { type Caller, compareAsListed, may, readableBelow } from "../../../shared/people/rights.ts";
+import type {
+  DeletedFile,
+  EntryPage,
+  EntryQuery,
+  FilePage,
+  KeptVersions,
+  Pool,
+  TrashPage,
+  VersionList,
+  VersionQuery,
+} from "../files/pool.ts";
+
+/** Methods of Pool; `keptList` is KeptVersions.list(). */
+export type GuardedLists =
+  & Pick<Pool, "list" | "entries" | "level" | "deleted" | "trashSize">
+  & { readonly keptList: KeptVersions["list"] };
+
+/** The lists that show only what a caller may read. They also throw `forbidden`. */
+export function guardedLists(pool: Pool, caller: Caller): GuardedLists {
+  const below = (prefix: string): readonly string[] => {
+    const folders = readableBelow(caller, prefix);
+    if (folders.length > 0 || prefix === "") return folders;
+    const text = `Cannot list ${prefix}: you have no access there`;
+    throw new SkyringError("forbidden", text, { data: { name: prefix } });
+  };
+  const reads = (name: string) => may(caller, "read", name);
+  return {
+    async list(query) {
+      if (query.names) return await pool.list({ ...query, names: query.names.filter(reads) });
+      return await (reads(query.prefix)
+        ? pool.list(query)
+        : files(pool, query, below(query.prefix)));
+    },
+    entries: async (query) =>
+      await (reads(query.prefix) ? pool.entries(query) : entries(pool, query, below(query.prefix))),
+    async keptList(query) {
+      if (reads(query.prefix)) return await pool.kept.list(query);
+      const folders = below(query.prefix);
+      return await versions(pool, query, query.isExact ? [] : folders);
+    },
+    level: async (folder) =>
+      await (reads(folder) ? pool.level(folder) : level(pool, folder, below(folder))),
+    async deleted(query) {
+      const { prefix = "" } = query;
+      return await (reads(prefix) ? pool.deleted(query) : trash(pool, query, below(prefix)));
+    },
+    async trashSize(prefix) {
+      const sizes = await Promise.all(below(prefix).map((folder) => pool.trashSize(folder)));
+      const sum = (of: "files" | "bytes") => sizes.reduce((all, size) => all + size[of], 0);
+      return { files: sum("files"), bytes: sum("bytes") };
+    },
+  };
+}
+
+/** The folders that have names after a cursor. A common prefix stands for all below it. */
+function foldersAfter(
+  folders: readonly string[],
+  { prefix, delimiter = "", after }: Pick<EntryQuery, "prefix" | "delimiter" | "after">,
+): readonly { readonly folder: string; readonly common: string | undefined }[] {
+  return folders.map((folder) => {
+    const at = delimiter === "" ? -1 : folder.indexOf(delimiter, prefix.length);
+    return { folder, common: at === -1 ? undefined : folder.slice(0, at + delimiter.length) };
+  }).filter(({ folder, common }) =>
+    after === undefined || compareAsListed(common ?? folder, after) > 0 ||
+    (common === undefined && after.startsWith(folder))
+  );
+}
+
+function within(folder: string, after: string | undefined): string | undefined {
+  return after?.startsWith(folder) ? after : undefined;
+}
+
+async function files(
+  pool: Pool,
+  query: Parameters<Pool["list"]>[0],
+  folders: readonly string[],
+): Promise<FilePage> {
+  const pages: FilePage[] = [];
+  let [limit, next]: [number, string | null] = [query.limit, null];
+  for (const { folder: prefix } of foldersAfter(folders, query)) {
+    if (limit === 0) next = pages.at(-1)?.items.at(-1)?.name ?? null;
+    if (limit === 0 || next !== null) break;
+    const page = await pool.list({ ...query, prefix, limit, after: within(prefix, query.after) });
+    pages.push(page);
+    [limit, next] = [limit - page.items.length, page.next];
+  }
+  return {
+    items: pages.flatMap(({ items }) => items),
+    next,
+    stale: pages.some(({ stale }) => stale),
+    ...(query.pieces && { pieces: pages.flatMap(({ pieces = [] }) => pieces) }),
+  };
+}
+
+async function entries(
+  pool: Pool,
+  query: EntryQuery,
+  folders: readonly string[],
+): Promise<EntryPage> {
+  const { limit, fresh = false } = query;
+  const all: EntryPage["items"][number][] = [];
+  const nameOf = (entry?: typeof all[number]) =>
+    entry?.kind === "file" ? entry.info.name : entry?.prefix;
+  let stale = false;
+  // One entry more than the limit tells whether a page follows.
+  for (const { folder: prefix, common } of foldersAfter(folders, query)) {
+    if (all.length > limit) break;
+    if (common !== undefined && common === nameOf(all.at(-1))) continue;
+    const after = within(prefix, query.after);
+    const page = await pool.entries(
+      common === undefined
+        ? { ...query, prefix, after, limit: limit + 1 - all.length }
+        : { prefix, limit: 1, fresh },
+    );
+    stale ||= page.stale;
+    for (const entry of page.items) {
+      const isCommon = common !== undefined && entry.kind === "file";
+      all.push(isCommon ? { kind: "prefix", prefix: common, first: entry.info } : entry);
+    }
+  }
+  const items = all.slice(0, limit);
+  return { items, next: all.length > limit ? nameOf(items.at(-1)) ?? null : null, stale };
+}
+
+async function versions(
+  pool: Pool,
+  query: VersionQuery,
+  folders: readonly string[],
+): Promise<VersionList> {
+  const { limit, fresh = false } = query;
+  const all: VersionList["items"][number][] = [];
+  let stale = false;
+  const cursor = { ...query, after: query.after?.name };
+  for (const { folder: prefix, common } of foldersAfter(folders, cursor)) {
+    if (all.length > limit) break;
+    if (all.some((item) => item.kind === "prefix" && item.prefix === common)) continue;
+    const after = within(prefix, cursor.after) === undefined ? undefined : query.after;
+    const page = await pool.kept.list(
+      common === undefined
+        ? { ...query, prefix, after, limit: limit + 1 - all.length }
+        : { prefix, limit: 1, fresh },
+    );
+    stale ||= page.stale;
+    if (common === undefined) all.push(...page.items);
+    else if (page.items.length > 0) all.push({ kind: "prefix", prefix: common });
+  }
+  const items = all.slice(0, limit);
+  const last = all.length > limit ? items.at(-1) : undefined;
+  if (last?.kind !== "version") return { items, next: last ? { name: last.prefix } : null, stale };
+  return { items, next: { name: last.version.name, versionId: last.version.versionId }, stale };
+}
+
+async function level(pool: Pool, above: string, folders: readonly string[]): Promise<FolderLevel> {
+  const rows = new Map<string, FolderRow>();
+  let isWhole = true;
+  for (const folder of folders) {
+    const prefix = folder.slice(0, folder.indexOf("/", above.length) + 1);
+    const inner = await pool.level(folder);
+    const own = inner.files.map(({ size, changedAt }) => ({ files: 1, bytes: size, changedAt }));
+    const [mark] = (await pool.entries({ prefix: folder, limit: 1 })).items;
+    const changedAt = mark?.kind === "file" ? mark.info.modifiedAt : 0;
+    const row = [...inner.folders, ...own].reduce<FolderRow>((sum, part) => ({
+      prefix,
+      files: sum.files + part.files,
+      bytes: sum.bytes + part.bytes,
+      changedAt: Math.max(sum.changedAt, part.changedAt),
+    }), rows.get(prefix) ?? { prefix, files: 0, bytes: 0, changedAt });
+    rows.set(prefix, row);
+    isWhole &&= inner.isWhole;
+  }
+  return { folders: [...rows.values()], files: [], isWhole };
+}
+
+/** Folder by folder. Within a page, the last deleted file is first. */
+async function trash(
+  pool: Pool,
+  { after, limit }: Parameters<Pool["deleted"]>[0],
+  folders: readonly string[],
+): Promise<TrashPage> {
+  const items: DeletedFile[] = [];
+  let next: TrashPage["next"] = null;
+  for (const { folder: prefix } of foldersAfter(folders, { prefix: "", after: after?.[1] })) {
+    const goesOn = after?.[1].startsWith(prefix) ? { after } : {};
+    const page = await pool.deleted({ prefix, limit: limit - items.length, ...goesOn });
+    items.push(...page.items);
+    // A full page always has a cursor.
+    next = page.next;
+    if (next !== null) break;
+  }
+  return { items: items.sort((one, other) => other.deletedAt - one.deletedAt), next };
+}

@@ -1,0 +1,99 @@
+// How people choose their own password: by an invitation from an admin, or with their old one.
+
+import { SkyringError, undefinedIf } from "../../../shared/base/errors.ts";
+import type { StoredUser } from "./account_records.ts";
+import type { Login } from "./accounts.ts";
+import { audit } from "./audit.ts";
+import { hashOf, isEqual, nameIn, randomId } from "./credentials.ts";
+import {
+  assertAdmin,
+  assertSelfOrAdmin,
+  editUser,
+  type PeoplePorts,
+  requireUser,
+} from "./user_changes.ts";
+import { newPassword } from "./users.ts";
+
+const invitationMs = 7 * 24 * 3_600_000;
+
+/**
+ * An invitation, in the place of the last one. A password that the user has works until it is used.
+ * @returns its path, and when it expires in ms @throws {SkyringError} not_found, forbidden
+ */
+export async function inviteUser(
+  ports: PeoplePorts,
+  name: string,
+): Promise<{ readonly path: string; readonly expires: number }> {
+  assertAdmin(ports.caller);
+  const code = `${name}~${randomId()}`;
+  const invitation = { hash: hashOf(code), expiresAt: ports.now() + invitationMs };
+  await editUser(ports.own, { name, edit: (user) => ({ ...user, invitation }) });
+  await audit(ports, { action: "user.invite", subject: name });
+  return { path: `/invitation/${code}`, expires: invitation.expiresAt };
+}
+
+/** The name of the user whom a code invites; undefined if it is wrong, used or expired. */
+export async function invitedBy(ports: PeoplePorts, code: string): Promise<string | undefined> {
+  const name = nameIn(code);
+  const user = await undefinedIf("not_found", requireUser(ports.own, name));
+  return user && isInvited(user, { code, now: ports.now() }) ? name : undefined;
+}
+
+/** Sets the password, and logs in. Anybody may. @throws {SkyringError} not_found, bad_setting */
+export async function acceptInvitation(
+  ports: PeoplePorts,
+  { code, password }: { readonly code: string; readonly password: string },
+): Promise<Login> {
+  const ended = new SkyringError("not_found", "Cannot use this invitation: it was used or expired");
+  const name = await invitedBy(ports, code);
+  if (name === undefined) throw ended;
+  const fields = await newPassword(password);
+  const stored = await editUser(ports.own, {
+    name,
+    edit(user) {
+      if (!isInvited(user, { code, now: ports.now() })) throw ended;
+      return { ...user, ...fields };
+    },
+  });
+  const deed = { action: "user.password", subject: name, detail: "by invitation" };
+  await audit({ ...ports, caller: { name } }, deed);
+  return ports.accounts.loginOf({ name, stored });
+}
+
+/**
+ * Changes the caller's password, which ends their sessions. @returns a new one
+ * @throws {SkyringError} forbidden, bad_setting, busy
+ */
+export async function changePassword(
+  ports: PeoplePorts,
+  { old, password }: { readonly old: string; readonly password: string },
+): Promise<Login> {
+  const { accounts, caller, own } = ports;
+  const { name } = caller;
+  if (name === undefined) {
+    throw new SkyringError("bad_request", "Cannot change a password: the admin token has none");
+  }
+  assertSelfOrAdmin(caller, name);
+  const wrong = new SkyringError("forbidden", "Cannot change the password: the old one is wrong");
+  const was = (await requireUser(own, name)).password;
+  const attempt = { client: `session of ${name}`, target: name, stored: was };
+  if (!await accounts.passwords.check(old, attempt)) throw wrong;
+  const fields = await newPassword(password);
+  const stored = await editUser(own, {
+    name,
+    edit(user) {
+      if (user.password !== was) throw wrong;
+      return { ...user, ...fields };
+    },
+  });
+  await audit(ports, { action: "user.password", subject: name });
+  return accounts.loginOf({ name, stored });
+}
+
+function isInvited(
+  { invitation }: StoredUser,
+  { code, now }: { readonly code: string; readonly now: number },
+): boolean {
+  return invitation !== undefined && now < invitation.expiresAt &&
+    isEqual(hashOf(code), invitation.hash);
+}

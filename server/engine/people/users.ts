@@ -1,0 +1,188 @@
+// Creates, lists, changes and removes users. A user's own folder is a bucket, and the user's quota
+// is the quota of that bucket. So it holds through every API, also for uploads in parts.
+
+import type {
+  NewUser,
+  UserChange,
+  UserRemoval,
+  UserRow,
+} from "../../../shared/api/people_answers.ts";
+import { SkyringError } from "../../../shared/base/errors.ts";
+import { formatSize } from "../../../shared/base/units.ts";
+import { assertPasswordFits } from "../../../shared/people/account_forms.ts";
+import { hasBucket } from "../buckets/buckets.ts";
+import { changeSettings, knownSettings } from "../buckets/settings.ts";
+import { orRefusal, removeAll } from "../files/moves.ts";
+import { keyUseRecords, type StoredUser, userRecords } from "./account_records.ts";
+import { audit } from "./audit.ts";
+import { randomId } from "./credentials.ts";
+import { hashPassword } from "./passwords.ts";
+import {
+  assertAccountName,
+  assertAdmin,
+  assertSelfOrAdmin,
+  editUser,
+  grantWords,
+  makeFolders,
+  type PeoplePorts,
+  requireUser,
+  withGrants,
+} from "./user_changes.ts";
+
+/** All users, by name. Only admins may ask. */
+export async function listUsers(ports: PeoplePorts): Promise<readonly UserRow[]> {
+  assertAdmin(ports.caller, "read");
+  const rows: UserRow[] = [];
+  for (const { name, stored } of (await ports.accounts.directory()).users.values()) {
+    rows.push(await rowOf(ports, { name, stored }));
+  }
+  return rows;
+}
+
+/** One user, for an admin or for that user. @throws {SkyringError} not_found, forbidden */
+export async function findUser(ports: PeoplePorts, name: string): Promise<UserRow> {
+  assertSelfOrAdmin(ports.caller, name, "read");
+  return await rowOf(ports, { name, stored: await requireUser(ports.own, name) });
+}
+
+/**
+ * Creates a user with a folder of that name.
+ * @throws {SkyringError} bad_name, bad_setting, forbidden; conflict if the name or the folder is in
+ * use, or a node is too old
+ */
+export async function addUser(ports: PeoplePorts, wish: NewUser): Promise<UserRow> {
+  const { accounts, own, pool } = ports;
+  const { name, role = "member", maySeed = false } = wish;
+  assertAdmin(ports.caller);
+  assertAccountName(name);
+  const grants = [{ folder: name, access: "write" } as const, ...wish.grants ?? []];
+  const stored: StoredUser = {
+    id: randomId(),
+    role,
+    madeAt: ports.now(),
+    sessionKey: randomId(),
+    maySeed,
+    grants: withGrants([], grants),
+    groups: [],
+    keys: [],
+    ...await newPassword(wish.password),
+  };
+  const taken = new SkyringError("conflict", `Cannot create user ${name}: there is one already`);
+  if ((await own.get(userRecords, name))?.value.user) throw taken;
+  if (!wish.takesFolder) await assertFolderFree(ports, name);
+  await accounts.options.switchOn();
+  await own.change(userRecords, {
+    id: name,
+    edit(record) {
+      if (record?.user && record.user.id !== stored.id) throw taken;
+      return { user: stored };
+    },
+  });
+  await audit(ports, { action: "user.create", subject: name, detail: wordsOf({ ...wish, role }) });
+  await makeFolders(pool, grants);
+  await setQuota(ports, { name, quota: wish.quota });
+  return await rowOf(ports, { name, stored });
+}
+
+/** Changes a user. A new password ends their sessions. @throws as addUser(), and not_found */
+export async function changeUser(
+  ports: PeoplePorts,
+  { name, ...change }: UserChange & { readonly name: string },
+): Promise<UserRow> {
+  assertAdmin(ports.caller);
+  const password = await newPassword(change.password);
+  const stored = await editUser(ports.own, {
+    name,
+    edit: (user) => ({
+      ...user,
+      ...password,
+      role: change.role ?? user.role,
+      maySeed: change.maySeed ?? user.maySeed,
+      grants: withGrants(user.grants, change.grants),
+    }),
+  });
+  await audit(ports, { action: "user.change", subject: name, detail: wordsOf(change) });
+  await makeFolders(ports.pool, change.grants);
+  await setQuota(ports, { name, quota: change.quota });
+  return await rowOf(ports, { name, stored });
+}
+
+/** Removes a user, with their sessions, keys and links. @throws {SkyringError} not_found */
+export async function removeUser(
+  ports: PeoplePorts,
+  { name, folder, heir }: UserRemoval & { readonly name: string },
+): Promise<void> {
+  const { own, pool, caller } = ports;
+  assertAdmin(caller);
+  if (heir !== undefined && (folder === "trash" || heir === name)) {
+    const text = `Cannot give ${name}/ to ${heir}: that needs a kept folder and another user`;
+    throw new SkyringError("bad_setting", text);
+  }
+  const { keys } = await requireUser(own, name);
+  if (heir !== undefined) {
+    await changeUser(ports, { name: heir, grants: [{ folder: name, access: "write" }] });
+  }
+  await editUser(own, { name, edit: () => null });
+  const detail = folder === "trash" ? "folder moved to the trash" : "folder kept";
+  await audit(ports, { action: "user.remove", subject: name, detail });
+  for (const { id } of keys) await own.remove(keyUseRecords, id);
+  if (folder === "trash") orRefusal(await removeAll(pool, { names: [`${name}/`], caller: {} }));
+}
+
+/** The fields of a user that a new password replaces. @throws {SkyringError} bad_setting */
+export async function newPassword(password: string | undefined): Promise<Partial<StoredUser>> {
+  if (password === undefined) return {};
+  assertPasswordFits(password);
+  return { password: await hashPassword(password), sessionKey: randomId(), invitation: undefined };
+}
+
+/** Else the name of a new user would open what others have stored, or deleted. */
+async function assertFolderFree(ports: PeoplePorts, name: string): Promise<void> {
+  const isUsed = await hasBucket(ports, { bucket: name }) ||
+    (await ports.pool.trashSize(`${name}/`)).files > 0;
+  if (!isUsed) return;
+  const text = `Cannot create user ${name}: the folder ${name}/ exists, or has files in the ` +
+    "trash. Choose another name, or give the user that folder";
+  throw new SkyringError("conflict", text, { data: { folder: `${name}/` } });
+}
+
+async function setQuota(
+  ports: PeoplePorts,
+  { name, quota }: { readonly name: string; readonly quota: number | null | undefined },
+): Promise<void> {
+  if (quota === undefined) return;
+  if (quota === null && (await knownSettings(ports.own, name)).quota === undefined) return;
+  await changeSettings(ports, { bucket: name, edit: () => ({ quota: quota ?? undefined }) });
+}
+
+async function rowOf(
+  { accounts, own, pool, now }: PeoplePorts,
+  { name, stored }: { readonly name: string; readonly stored: StoredUser },
+): Promise<UserRow> {
+  const { role, maySeed, grants, madeAt, invitation } = stored;
+  const { groups } = await accounts.directory();
+  const used = await pool.kept.usedBy(name);
+  return {
+    name,
+    role,
+    folder: `${name}/`,
+    quota: (await knownSettings(own, name)).quota ?? null,
+    used,
+    maySeed,
+    grants: withGrants(grants),
+    groups: [...groups].flatMap(([group, { id }]) => stored.groups.includes(id) ? [group] : []),
+    hasPassword: stored.password !== undefined,
+    invitedUntil: invitation && invitation.expiresAt > now() ? invitation.expiresAt : null,
+    madeAt,
+  };
+}
+
+function wordsOf({ role, password, quota, maySeed, grants }: UserChange): string {
+  return [
+    role !== undefined && `role ${role}`,
+    password !== undefined && "password set",
+    quota !== undefined && (quota === null ? "no quota" : `quota ${formatSize(quota)}`),
+    maySeed !== undefined && (maySeed ? "may seed" : "may not seed"),
+    ...grantWords(grants),
+  ].filter(Boolean).join(", ");
+}
