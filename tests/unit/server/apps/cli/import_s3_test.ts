@@ -104,3 +104,40 @@ Deno.test("import takes versions, markers, locks and settings, and goes on when 
       assert.equal((await next.pool.stat("box/a")).size, 4);
     })
   ));
+
+/** A store that lists markers apart from versions, in pages that end inside of a key. */
+function pagedStore(request: Request): Response {
+  const { pathname, searchParams: query } = new URL(request.url);
+  const entry = (kind: string, key: string, second: number) =>
+    `<${kind}><Key>${key}</Key><VersionId>v${second}</VersionId>` +
+    `<IsLatest>${
+      second === 3
+    }</IsLatest><LastModified>2020-01-01T00:00:0${second}Z</LastModified>` +
+    `${kind === "Version" ? "<ETag>e-1</ETag><Size>1</Size>" : ""}</${kind}>`;
+  const file = (key: string, second: number) => entry("Version", key, second);
+  const pages = [
+    file("a", 3) + file("a", 1) + file("b", 3) + entry("DeleteMarker", "a", 2),
+    file("b", 2) + file("c", 3),
+    file("d", 1) + entry("DeleteMarker", "d", 3),
+  ];
+  if (pathname !== "/box") return new Response("x", { headers: { etag: "e-1" } });
+  if (query.has("versioning")) return new Response("<V><Status>Enabled</Status></V>");
+  if (query.has("list-type")) return new Response("<List></List>");
+  if (!query.has("versions")) return new Response(null, { status: 404 });
+  const at = Number(query.get("key-marker") ?? 0);
+  const more = `<IsTruncated>${at < 2}</IsTruncated><NextKeyMarker>${at + 1}</NextKeyMarker>`;
+  return new Response(`<List>${more}${pages[at]}</List>`);
+}
+
+Deno.test("import keeps the order of versions across pages, and copies none twice", () =>
+  withStore(async (next) => {
+    await using old = Deno.serve({ hostname: "127.0.0.1", port: 0, onListen() {} }, pagedStore);
+    Deno.writeTextFileSync(`${next.bench.folder}/secret`, "secret\n");
+    const url = `http://127.0.0.1:${old.addr.port}/box`;
+    const run = () => next.bench.run("import", "--id", "id", "--secret-file", "secret", url);
+    assert.match((await run()).said, /imported 8 versions/);
+    assert.match((await run()).said, /imported 0 versions.*; 8 were there/);
+    const all = (await Array.fromAsync(versionPages(next.pool.kept, { prefix: "box/" }))).flat();
+    const listed = all.slice(1).map(({ name, versionId }) => name.slice(4) + versionId);
+    assert.equal(listed.join(" "), "av3 av2 av1 bv3 bv2 cv3 dv3 dv1");
+  }));
