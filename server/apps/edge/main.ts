@@ -65,7 +65,7 @@ async function run(args: readonly string[]): Promise<void> {
   const blocks = await joinAsEdge({ nodes, token: () => known.token, bytesMax: config.capacity });
   const desk = {
     codes: new LoginCodes(() => performance.now()),
-    accounts: visitorsOf(known, token),
+    accounts: visitorsOf(known),
     now: Date.now,
     config: {
       version,

@@ -83,7 +83,7 @@ export async function startGateway(options: GatewayOptions): Promise<Gateway> {
   const passing: ForwardOptions = { nodes, bodies: createHeldBodies(), log };
   const config = accessOf(options, nodes);
   const codes = new LoginCodes(() => performance.now());
-  const desk: LoginDesk = { config, codes, now: Date.now, accounts: visitorsOf(nodes, token) };
+  const desk: LoginDesk = { config, codes, now: Date.now, accounts: visitorsOf(nodes) };
   const s3 = { answer: createS3Forward(passing, config), domains: options };
   const handler: FetchHandler = (request, connection) => {
     const answer = (shown: Shown) => {

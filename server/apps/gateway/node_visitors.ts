@@ -23,21 +23,21 @@ const refusalShape = v.object({
   retryAfterSeconds: v.optional(v.number(), 1),
 });
 
-/** The visitors as the nodes know them. `token` is the admin token. */
-export function visitorsOf(nodes: NodeSet, token: string): Visitors {
+/** The visitors as the nodes know them. */
+export function visitorsOf(nodes: NodeSet): Visitors {
   const kept = new RecentMap<string, { answer: Promise<Answer>; at: number }>(keptMax);
   const lately = (question: Question): Promise<Answer> => {
     const key = JSON.stringify(question);
     const known = kept.get(key);
     if (known !== undefined && performance.now() - known.at < keepMs) return known.answer;
-    const answer = askAny(question, { nodes, token });
+    const answer = askAny(question, nodes);
     kept.set(key, { answer, at: performance.now() });
     return answer;
   };
   return {
     identify: async (credential) => (await lately({ credential })).caller,
     async logIn(wish) {
-      const { login } = await askAny({ login: wish }, { nodes, token });
+      const { login } = await askAny({ login: wish }, nodes);
       if (login !== undefined) return login;
       throw new SkyringError("unauthorized", "Cannot log in: this pool has no users");
     },
@@ -52,7 +52,7 @@ export function visitorsOf(nodes: NodeSet, token: string): Visitors {
 
 async function askAny(
   question: Question,
-  { nodes, token }: { readonly nodes: NodeSet; readonly token: string },
+  nodes: NodeSet,
 ): Promise<Answer> {
   const tried = new Set<KnownNode>();
   let cause: unknown;
@@ -65,7 +65,7 @@ async function askAny(
     }
     tried.add(node);
     try {
-      return await askOne(question, { base: node.base, token });
+      return await askOne(question, { base: node.base, token: nodes.token });
     } catch (error) {
       if (error instanceof SkyringError) throw error;
       cause = error;
