@@ -2,6 +2,8 @@
 // stored data asks all peers for their roster. It founds one only if nobody has any, the lowest id
 // first. Of two pools the younger joins the elder, once a majority of its council has met a
 // majority of the elder's. A pool that never had a second node or a record joins any other at once.
+// A pool with a feature that the elder one lacks must meet all its members. Only nodes that know the
+// feature are admitted to it, so it never joins one that would serve or damage its records.
 
 import type { Lineage, NodeId } from "../base/ids.ts";
 import { poolsMetMax } from "../base/limits.ts";
@@ -99,7 +101,7 @@ export function createMeeting(core: Core, options: MeetingOptions): Meeting {
     const better = ours === undefined ? [] : betterPools(ours);
     // An outsider asks its council, whose members may be in another pool by now.
     const theirs = isMember(core)
-      ? better.flatMap(({ roster }) => roster.council)
+      ? better.flatMap(({ roster }) => peersToMeet(roster, ours))
       : ours?.council ?? [];
     for (const to of new Set([...asked, ...theirs])) sayHello(to);
     if (ours !== undefined) introduce(ours, better);
@@ -132,7 +134,9 @@ export function createMeeting(core: Core, options: MeetingOptions): Meeting {
       .filter((pool) => {
         const { council } = pool.roster;
         const known = council.filter((id) => knows(pool, id)).length;
-        return known >= majority(council.length);
+        return known >= majority(council.length) &&
+          (!lacksFeature(pool.roster, ours) ||
+            pool.roster.members.every(({ id }) => knows(pool, id)));
       })
       .map(({ roster }) => roster)
       .sort((left, right) => isElder(left, right) ? -1 : 1);
@@ -164,7 +168,7 @@ export function createMeeting(core: Core, options: MeetingOptions): Meeting {
     const ours = rosterOf(core);
     if (ours === undefined) return [];
     return betterPools(ours).flatMap((pool) =>
-      pool.roster.council.filter((id) => !knows(pool, id))
+      peersToMeet(pool.roster, ours).filter((id) => !knows(pool, id))
     );
   }
 
@@ -254,4 +258,13 @@ export function createMeeting(core: Core, options: MeetingOptions): Meeting {
       else if (isGone || (options.owesNothing() && !core.leaving)) options.end(undefined);
     },
   };
+}
+
+/** Whether our pool has a feature that the other one has not switched on. */
+function lacksFeature({ features = [] }: Roster, ours: Roster | undefined): boolean {
+  return ours?.features?.some(({ name }) => !features.some((one) => one.name === name)) ?? false;
+}
+
+function peersToMeet(theirs: Roster, ours: Roster | undefined): readonly NodeId[] {
+  return lacksFeature(theirs, ours) ? theirs.members.map(({ id }) => id) : theirs.council;
 }

@@ -112,9 +112,10 @@ function isAlone({ netmap }: NodeNetwork): boolean {
 
 /** Names of earlier pools that members still offer to this one. */
 function makeOffers(
-  { network: { self, netmap, consensus, host }, disk: { database }, ...options }: EngineParts,
+  { network, disk: { database }, ...options }: EngineParts,
   { catalog, sync }: { readonly catalog: Catalog; readonly sync: CatalogSync },
 ): Offers {
+  const { self, netmap, consensus, host, features } = network;
   let renamed = 0;
   const isGone = (id: NodeId) => ["dead", "left"].includes(netmap.stateOf(id) ?? "alive");
   return createOffers({
@@ -129,6 +130,7 @@ function makeOffers(
       return member && !readOnly ? roster?.lineage : undefined;
     },
     operate: (...asked) => timed(options.timings.decision, () => consensus.operate(...asked)),
+    hasFeature: (name) => features.ask(name),
     onSecondName: (name, second) =>
       options.log.warn("second_name", { name, second, files: ++renamed, help: "both are kept" }),
     offering: () => {

@@ -54,12 +54,19 @@ export class Features {
     }
   }
 
+  /** Whether a feature is on. If not, it asks for it, without waiting. */
+  ask(name: string): boolean {
+    if (this.isOn(name)) return true;
+    this.#propose(name);
+    return false;
+  }
+
   /**
    * Asks for the features that this node's data need, if the pool lacks them. That happens when a
    * pool with features has joined one without (CONSENSUS.md F2). Call it now and then.
    */
   carryOver(): void {
-    for (const name of this.#ports.marked()) if (!this.isOn(name)) this.#propose(name);
+    for (const name of this.#ports.marked()) this.ask(name);
   }
 
   /** Asks the council for a feature, without waiting. @returns why it cannot be switched on */

@@ -17,6 +17,7 @@ import {
   offerOf,
 } from "../../../shared/consensus/offer.ts";
 import { areStrangers, offerOfFile, secondName } from "../../../shared/names/file_offer.ts";
+import { featuresOfRecord } from "../../../shared/names/record_features.ts";
 import { compareStamps } from "../../../shared/consensus/clock.ts";
 import { recordKeyOf, registerKey } from "../../../shared/consensus/register_key.ts";
 import { hasVersions, type RecordKey } from "../../../shared/consensus/value.ts";
@@ -56,6 +57,8 @@ export interface OffersOptions {
     key: RecordKey,
     signal: AbortSignal,
   ) => Promise<OfferedValue | undefined>;
+  /** Whether the present pool has switched a feature on. If not, this asks for it. */
+  readonly hasFeature: (name: string) => boolean;
   /** Called for a file that got a second name, because the pool has another one of its name. */
   readonly onSecondName: (name: string, second: string) => void;
   /** Milliseconds that never go back. */
@@ -181,6 +184,8 @@ async function bringOver(
   offered: OfferedValue,
 ): Promise<boolean> {
   const { database, catalog, lineage, operate } = options;
+  // The present pool may have a node that would serve or damage the record.
+  if (!featuresOfRecord(key, offered).every(options.hasFeature)) return false;
   const wallMs = options.wallNow();
   const latest = wallMs === undefined ? offered : offeredAt(offered, wallMs);
   // Until the catalog follows this chain, it holds the offered records themselves.

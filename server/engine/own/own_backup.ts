@@ -70,7 +70,10 @@ export async function saveRecords(
   return { items, unreadable, next: null };
 }
 
-/** Adds a record. @returns false if the pool has it @throws {SkyringError} bad_setting, bad_name */
+/**
+ * Adds a record. @returns false if the pool has it
+ * @throws {SkyringError} bad_setting, bad_name; conflict for a secret, beside a node that serves it
+ */
 export async function restoreRecord(ports: BackupPorts, saved: SavedRecord): Promise<boolean> {
   const isSealed = "sealed" in saved;
   const record = isSealed ? v.parse(plainShape, JSON.parse(unsealed(saved.sealed, ports))) : saved;
@@ -78,6 +81,7 @@ export async function restoreRecord(ports: BackupPorts, saved: SavedRecord): Pro
   if (!isOwnRecord(name) || isSecretName(name) !== isSealed) {
     throw new SkyringError("bad_name", `Cannot restore ${name}: it is no record of a backup`);
   }
+  await ports.own.prepareFor(name);
   const content = new Blob([Buffer.from(record.content, "base64")]);
   try {
     await ports.own.files.push(content.stream(), {

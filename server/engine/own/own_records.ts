@@ -11,7 +11,8 @@ import { hasCode, SkyringError, undefinedIf } from "../../../shared/base/errors.
 import { allowed, checkOldName } from "../../../shared/base/name.ts";
 import { RecentMap } from "../../../shared/base/recent_map.ts";
 import { dateOf } from "../../../shared/names/file_attributes.ts";
-import { isSecretName, type ownFolders } from "../../../shared/names/own_names.ts";
+import type { ownFolders } from "../../../shared/names/own_names.ts";
+import { featuresOfRecord } from "../../../shared/names/record_features.ts";
 import {
   type EntryQuery,
   filePages,
@@ -133,7 +134,7 @@ export class OwnRecords {
     { id, edit }: { readonly id: string; readonly edit: (value: Value | undefined) => Value },
   ): Promise<void> {
     const name = allowed(checkOldName(kind.folder + id));
-    if (isSecretName(name)) await this.#ports.useFeature?.("secrets", new AbortController().signal);
+    await this.prepareFor(name);
     while (!await this.changeIfThere(kind, { id, edit })) {
       const headers = headersOf(edit(undefined));
       const made = { name, contentLength: 0, condition: { kind: "absent" } } as const;
@@ -143,6 +144,13 @@ export class OwnRecords {
       } catch (error) {
         if (!hasCode(error, "exists", "precondition_failed")) throw error;
       }
+    }
+  }
+
+  /** Switches on what a new record needs. Call it before a write to `files`. @throws as change() */
+  async prepareFor(name: string): Promise<void> {
+    for (const feature of featuresOfRecord({ kind: "file", name })) {
+      await this.#ports.useFeature?.(feature, new AbortController().signal);
     }
   }
 

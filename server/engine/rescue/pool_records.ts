@@ -13,6 +13,7 @@ import { restoredOver, withHistoryOf } from "../../../shared/names/history_join.
 import { assertLocksKept } from "../../../shared/names/object_lock.ts";
 import { keyFault } from "../../../shared/names/key_record.ts";
 import { isSecretName, ownFolders } from "../../../shared/names/own_names.ts";
+import { featuresOfRecord } from "../../../shared/names/record_features.ts";
 import { isPage } from "../../../shared/sets/member_page.ts";
 import { checkSetId, ownerOfPage } from "../../../shared/sets/set_record.ts";
 import { forEachConcurrent } from "../../platform/work/semaphore.ts";
@@ -152,8 +153,7 @@ async function restore(
     throw new SkyringError("bad_request", `Cannot restore it: ${cid} has another size`);
   }
   const now = Math.floor(ports.clock.now());
-  if (key.kind === "file" && hasVersions(value.body)) await ports.useFeature("versions", signal);
-  if (key.kind === "file" && isSecretName(key.name)) await ports.useFeature("secrets", signal);
+  for (const name of featuresOfRecord(key, value)) await ports.useFeature(name, signal);
   const outcome = await withPagesOf((page) => readPage(ports, page), async (open) => {
     const edit = (before: Value | undefined) => {
       const offered = offeredOver(value, before);

@@ -117,6 +117,7 @@ export function createTestCluster(
       catalog: { getAny: () => undefined },
       part: 0,
       wallNow: () => undefined,
+      hasFeature: () => true,
       onSecondName: () => undefined,
       lineage: () => driver.status().member ? driver.roster()?.lineage : undefined,
       operate: (key, change, limits) => driver.operate(key, change, limits),

@@ -28,9 +28,9 @@ function create(node: TestNode, name: string, body: string): Promise<Outcome> {
 
 const get = (node: TestNode, name: string) => node.driver.operate(key(name), { kind: "get" });
 
-async function withCluster(test: (cluster: TestCluster) => Promise<void>): Promise<void> {
+async function withCluster(test: (cluster: TestCluster) => Promise<void>, settings: Parameters<typeof createTestCluster>[1] = {}): Promise<void> {
   const folder = await Deno.makeTempDir();
-  const cluster = createTestCluster(folder);
+  const cluster = createTestCluster(folder, settings);
   try {
     await test(cluster);
   } finally {
@@ -327,4 +327,29 @@ Deno.test("consensus driver goes on by force when the council is gone for good",
     for (let n = 0; n < 20; n++) assert.equal(text(await get(survivor, `k${n}`)), `${n}`);
     assert.equal((await put(survivor, "k0", "after")).kind, "ok");
   });
+});
+
+Deno.test("a pool with a feature joins an elder one only when it has met all members", async () => {
+  await withCluster(async (cluster) => {
+    const elder = await cluster.start("A", "found");
+    const unseen = await cluster.start("B");
+    await whole(cluster, 2);
+    await cluster.drop(unseen);
+    cluster.cut(["A"]);
+    const younger = await cluster.start("C", "found");
+    await put(younger, "mine", "C");
+    younger.driver.propose({ kind: "feature", name: "secrets", at: 1 });
+    await until(() => younger.driver.roster()?.features !== undefined, { show: show(cluster) });
+    cluster.cut([]);
+    await until(() => younger.driver.status().toMeet.join() === unseen.id, { show: show(cluster) });
+    // A pool without the feature needs only the council, and overtakes it.
+    cluster.cut(["D"]);
+    const plain = await cluster.start("D", "found");
+    await put(plain, "other", "D");
+    cluster.cut([]);
+    await until(() => plain.driver.roster()?.founder === elder.id, { show: show(cluster) });
+    assert.equal(younger.driver.roster()?.founder, younger.id);
+    await cluster.start("B");
+    await until(() => younger.driver.roster()?.founder === elder.id, { show: show(cluster) });
+  }, { helloMs: 250 });
 });

@@ -72,6 +72,7 @@ Deno.test("createOffers() offers each record until its outcome is known, unless 
       offering: () => [],
       mayOffer: () => true,
       ask: () => Promise.reject(new Error("nobody is there")),
+      hasFeature: () => true,
       onSecondName: () => undefined,
       catalog: {
         getAny: (key) => key.name === "copied" ? { key, value: valueOf(5) } : undefined,
@@ -129,6 +130,7 @@ Deno.test("no name is missing while a member that may offer it does not answer",
       mayOffer: () => true,
       now: () => asked * 1_000,
       wallNow: () => 9,
+      hasFeature: () => true,
       onSecondName: () => undefined,
       ask: (peer) => {
         asked += 1;
@@ -177,6 +179,7 @@ Deno.test("an offer from the future gets today's stamp, and replaces nothing", a
       mayOffer: () => true,
       now: () => 0,
       wallNow: () => today,
+      hasFeature: () => true,
       onSecondName: () => undefined,
       ask: () => Promise.reject(new Error("nobody is there")),
       operate: ({ name }, change) => {
@@ -193,6 +196,56 @@ Deno.test("an offer from the future gets today's stamp, and replaces nothing", a
     assert.deepEqual(registers.get("absent")?.stamp, [today, 0]);
     assert.deepEqual(registers.get("deleted"), deleted);
     assert.deepEqual([...registers.get("bare")?.content ?? []], [7]);
+  } finally {
+    await database.stop();
+    await Deno.remove(folder, { recursive: true });
+  }
+});
+
+Deno.test("a secret is offered only once the pool keeps out the nodes that serve it", async () => {
+  const folder = await Deno.makeTempDir();
+  const migrations = [catalogMigrations, ...consensusMigrations];
+  const database = await openDatabase({ path: `${folder}/test.sqlite`, migrations });
+  try {
+    const secret = ".skyring/secret/users/alice";
+    const stored = [secret, "plain"].flatMap((name) => {
+      const key = registerKey(keyOf(name));
+      const row = { key, promised: null, accepted: ballot, value: valueOf(5) };
+      return registerStatements([{ kind: "row", slot: asSlot(1), row }]);
+    });
+    await database.write([...stored, ...setAside({ late: false })]);
+    const [written, features] = [new Set<string>(), new Set<string>()];
+    let step = (_: AbortSignal): Promise<StepReport> => Promise.reject();
+    const offers = createOffers({
+      database,
+      operate(key, change) {
+        written.add(key.name);
+        const verdict = judge(change, null, { mine: [], least: undefined, ballot });
+        assert.ok(verdict.kind === "accept");
+        return Promise.resolve(verdict.outcome);
+      },
+      part: 0,
+      lineage: () => present,
+      now: () => 0,
+      wallNow: () => 9,
+      offering: () => [],
+      mayOffer: () => true,
+      ask: () => Promise.reject(new Error("nobody is there")),
+      hasFeature: (name) => features.has(name),
+      onSecondName: () => undefined,
+      catalog: { getAny: () => undefined },
+      workers: { start: (options) => (step = options.step, { wake: () => undefined }) },
+    });
+    offers.start();
+    const turns = async () => {
+      for (let turn = 0; turn < 6; turn++) await step(AbortSignal.timeout(9_000));
+    };
+    await turns();
+    assert.equal((await offers.operate(keyOf(secret), { kind: "get" })).kind, "no_quorum");
+    assert.deepEqual([[...written], offers.done()], [["plain"], false]);
+    features.add("secrets");
+    await turns();
+    assert.deepEqual([[...written], offers.done()], [["plain", secret], true]);
   } finally {
     await database.stop();
     await Deno.remove(folder, { recursive: true });

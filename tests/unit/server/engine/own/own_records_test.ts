@@ -7,6 +7,7 @@ import type { RecordKey } from "../../../../../shared/consensus/value.ts";
 import { ownFolders } from "../../../../../shared/names/own_names.ts";
 import { OwnRecords } from "../../../../../server/engine/own/own_records.ts";
 import { createPool } from "../../../../../server/engine/files/pool_service.ts";
+import { restoreRecord, saveRecords } from "../../../../../server/engine/own/own_backup.ts";
 import { filesWith } from "../../../../../server/engine/replication/losses.ts";
 import { createPoolRecords } from "../../../../../server/engine/rescue/pool_records.ts";
 import { withPoolPorts } from "../files/real_pool.ts";
@@ -53,4 +54,22 @@ Deno.test("OwnRecords stores no secret before the feature is on, and peek() foll
       await own.change(plain, { id: "a", edit: () => ({ count }) });
       assert.deepEqual((await own.peek(plain, "a"))?.value, { count });
     }
+  }));
+
+Deno.test("restoreRecord() stores no secret while a node would serve it", () =>
+  withPoolPorts(Date.now, async (ports) => {
+    const files = createPool({ ...ports, isOwn: true });
+    const names = [`${ownFolders.records}plain`, `${ownFolders.secret}users/alice`];
+    for (const name of names) await files.push(new Blob([]).stream(), { name });
+    const useFeature = (name: string) => Promise.reject(new Error(`a node lacks ${name}`));
+    const backup = {
+      own: new OwnRecords(files, { useFeature }),
+      poolKeys: () => [new Uint8Array(32)],
+    };
+    const { items: [plain, sealed] } = await saveRecords(backup, { cursor: undefined, limit: 9 });
+    for (const name of names) await files.remove(name, { moved: true });
+    assert.ok(plain !== undefined && sealed !== undefined);
+    assert.equal(await restoreRecord(backup, plain), true);
+    await assert.rejects(restoreRecord(backup, sealed), /a node lacks secrets/);
+    await assert.rejects(files.stat(names[1] ?? ""), { code: "not_found" });
   }));
