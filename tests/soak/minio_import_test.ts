@@ -47,6 +47,61 @@ async function contentsOf(s3: S3Client, Bucket: string): Promise<unknown> {
   return found;
 }
 
+type Mc = (line: string) => Promise<string>;
+
+/** Fills MinIO, and exports its keys. @returns a presigned URL */
+async function fill(
+  old: S3Client,
+  { mc, folder }: { readonly mc: Mc; readonly folder: string },
+): Promise<string> {
+  const put = (Bucket: string, Key: string, more: object) =>
+    old.send(new PutObjectCommand({ Bucket, Key, Body: `${Key} ${Math.random()}`, ...more }));
+  await mc("mb old/media old/plain");
+  await mc("mb --with-lock old/safe");
+  await put("media", "cat.txt", {});
+  await mc("version enable old/media");
+  await mc("anonymous set download old/media");
+  await mc("ilm rule add --expire-days 400 old/plain");
+  await mc("retention set --default governance 2d old/safe");
+  await put("media", "cat.txt", { Tagging: "kind=cat%20food", Metadata: { by: "ann" } });
+  await put("media", "cat.txt", { Body: "purr", ContentType: "text/x-cat" });
+  await put("media", "ä b+c (1).gz", { Body: gzipSync("packed"), ContentEncoding: "gzip" });
+  await put("media", "gone", {});
+  await mc("rm old/media/gone");
+  await put("plain", "empty", { Body: "" });
+  await put("safe", "books", {});
+  await Deno.writeFile(join(folder, "parts"), bytesOf(1, 17 * 2 ** 20));
+  await mc("cp parts old/plain/parts");
+  await put("plain", "folder/", { Body: "" });
+  for (let at = 0; at < 25; at++) await put("safe", "busy", {});
+  await mc("legalhold set old/safe/busy");
+  const shared = /^Share: (\S+)/m.exec(await mc("share download old/safe/books"))?.[1] ?? "";
+  await mc(`admin user add old ${app.id} ${app.secret}`);
+  await mc(`admin policy attach old readwrite --user ${app.id}`);
+  await mc(
+    `admin user svcacct add old ${app.id} --access-key old-job --secret-key old-job-secret`,
+  );
+  await mc("admin cluster iam export old");
+  return shared;
+}
+
+/** The verbs of mc for versions and locks, on what has moved in. */
+async function useVersions(mc: Mc): Promise<void> {
+  await mc("mb root/fresh");
+  await mc("version enable root/fresh");
+  await mc("version suspend root/fresh");
+  assert.match(await mc("version info root/fresh"), /suspended/);
+  await mc("retention set --default compliance 1d root/safe");
+  assert.match(await mc("retention info --default root/safe"), /COMPLIANCE/);
+  await mc("retention set governance 3d new/safe/books");
+  await assert.rejects(mc("rm --versions --force new/safe/books"), /locked until/);
+  await mc("retention clear root/safe/books");
+  await mc("rm --versions --force new/safe/books");
+  await mc("undo new/media/gone");
+  assert.match(await mc("cat new/media/gone"), /^gone /);
+  await mc("rb --force root/media");
+}
+
 Deno.test({
   ...needing(["minio", "mc"], "buckets move in from MinIO with versions, tags, locks and keys"),
   fn: () =>
@@ -78,34 +133,7 @@ Deno.test({
         return answer.ok;
       });
       const old = sdkClient({ endpoint, ...root });
-      const put = (Bucket: string, Key: string, more: object) =>
-        old.send(new PutObjectCommand({ Bucket, Key, Body: `${Key} ${Math.random()}`, ...more }));
-      await mc("mb old/media old/plain");
-      await mc("mb --with-lock old/safe");
-      await put("media", "cat.txt", {});
-      await mc("version enable old/media");
-      await mc("anonymous set download old/media");
-      await mc("ilm rule add --expire-days 400 old/plain");
-      await mc("retention set --default governance 2d old/safe");
-      await put("media", "cat.txt", { Tagging: "kind=cat%20food", Metadata: { by: "ann" } });
-      await put("media", "cat.txt", { Body: "purr", ContentType: "text/x-cat" });
-      await put("media", "ä b+c (1).gz", { Body: gzipSync("packed"), ContentEncoding: "gzip" });
-      await put("media", "gone", {});
-      await mc("rm old/media/gone");
-      await put("plain", "empty", { Body: "" });
-      await put("safe", "books", {});
-      await Deno.writeFile(join(folder, "parts"), bytesOf(1, 17 * 2 ** 20));
-      await mc("cp parts old/plain/parts");
-      await put("plain", "folder/", { Body: "" });
-      for (let at = 0; at < 25; at++) await put("safe", "busy", {});
-      await mc("legalhold set old/safe/busy");
-      const shared = /^Share: (\S+)/m.exec(await mc("share download old/safe/books"))?.[1] ?? "";
-      await mc(`admin user add old ${app.id} ${app.secret}`);
-      await mc(`admin policy attach old readwrite --user ${app.id}`);
-      await mc(
-        `admin user svcacct add old ${app.id} --access-key old-job --secret-key old-job-secret`,
-      );
-      await mc("admin cluster iam export old");
+      const shared = await fill(old, { mc, folder });
       await Deno.writeTextFile(join(folder, "secret"), `${root.secret}\n`);
 
       const run = async (...words: string[]) => {
@@ -132,19 +160,7 @@ Deno.test({
       const headers = { host: new URL(endpoint).host };
       assert.match((await send(shared.replace(endpoint, node.url), { headers })).text, /^books /);
 
-      await mc("mb root/fresh");
-      await mc("version enable root/fresh");
-      await mc("version suspend root/fresh");
-      assert.match(await mc("version info root/fresh"), /suspended/);
-      await mc("retention set --default compliance 1d root/safe");
-      assert.match(await mc("retention info --default root/safe"), /COMPLIANCE/);
-      await mc("retention set governance 3d new/safe/books");
-      await assert.rejects(mc("rm --versions --force new/safe/books"), /locked until/);
-      await mc("retention clear root/safe/books");
-      await mc("rm --versions --force new/safe/books");
-      await mc("undo new/media/gone");
-      assert.match(await mc("cat new/media/gone"), /^gone /);
-      await mc("rb --force root/media");
+      await useVersions(mc);
       for (const client of [old, moved]) client.destroy();
     }),
 });

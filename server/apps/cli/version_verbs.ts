@@ -22,7 +22,7 @@ export const versionsVerb: Verb = {
   usage: "versions FOLDER/ | versions NAME [--id ID --delete [--bypass] | --id ID --hold on|off]",
   help: "lists earlier versions of a file",
   details: "With --id, it changes a version that its bucket keeps.",
-  examples: ["versions notes.txt"],
+  examples: ["versions notes.txt", "versions records/"],
   operands: [1, 1],
   flags: { id: "value", delete: "switch", bypass: "switch", hold: "value" },
   flagHelp: {
