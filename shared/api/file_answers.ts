@@ -49,7 +49,10 @@ export const trashDoneAnswer = answer(
 );
 
 /** A link that needs no token. */
-export const shareAnswer = answer("Share", v.object({ ...link, cid, expires: time }));
+export const shareAnswer = answer(
+  "Share",
+  v.object({ ...link, id: v.optional(text), cid, expires: time }),
+);
 
 /** The answer of a file with ?view=versions. `cid` and `writtenAt` are null if it is deleted. */
 export const versionsShape = v.object({

@@ -16,4 +16,4 @@ export const protocolOfFeatures = 9;
  * A pool switches one on when a user first needs it (server/engine/membership/features.ts). A name
  * that was released stays here for ever.
  */
-export const knownFeatures: readonly string[] = ["versions", "secrets", "accounts"];
+export const knownFeatures: readonly string[] = ["versions", "secrets", "accounts", "links"];

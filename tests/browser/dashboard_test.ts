@@ -39,6 +39,7 @@ const pages = [
   ["set", "/ui/set?id=trip&index=1"],
   ["set-filling", "/ui/set?id=scans"],
   ["keys", "/ui/keys"],
+  ["links", "/ui/links"],
   ["buckets", "/ui/buckets"],
   ["access", "/ui/access"],
   ["ring", "/ui/ring?key=notes%2Fhello.md"],

@@ -19,6 +19,24 @@ export const poolCases: readonly ClientTest[] = [
     },
   },
   {
+    name: "client creates, lists and ends links",
+    run: async ({ lib, url, token }) => {
+      const { files, links } = new lib.SkyringClient(url, { token });
+      await files.put("linked/a", "one");
+      const expires = new Date("2023-11-15"); // the clock of the node stands still
+      const fixed = await links.toFiles("linked/a", { expires });
+      const folder = await links.toFolder("linked", { expires });
+      const upload = await links.forUploads("linked", { expires, bytesMax: 9, password: "sesame" });
+      same(await (await fetch(fixed.address)).text(), "one");
+      same(await (await fetch(`${folder.address}a`)).text(), "one");
+      await links.end(fixed.address);
+      await links.end(folder.id);
+      const left = [];
+      for await (const link of links.list()) left.push([link.id, link.bytesMax, link.hasPassword]);
+      same(left, [[upload.id, 9, true]]);
+    },
+  },
+  {
     name: "client finds files, their versions and the trash",
     run: async ({ lib, url, token }) => {
       const { files } = new lib.SkyringClient(url, { token });

@@ -109,7 +109,7 @@ for (const loopback of [true, false]) {
     ) {
       assert.equal(await status({}, path), 401, path);
     }
-    for (const path of ["/api/invites", "/api/logins", "/api/nodes/x/forget", "/s/x/y"]) {
+    for (const path of ["/api/invites", "/api/logins", "/api/nodes/x/forget", "/api/links"]) {
       assert.equal((await askAsStranger(path, { method: "POST" })).status, 401, path);
     }
     const denied = await askAsStranger("/api/status");

@@ -17,6 +17,7 @@ import { SkyringError } from "../../shared/base/errors.ts";
 import { createRequestEnd } from "../../server/api/http/request_end.ts";
 import { createKeyPool } from "../unit/server/engine/keys/key_pool.ts";
 import { createFakeActions, healLines } from "./fake_actions.ts";
+import { memoryLinks } from "./memory_links.ts";
 import { createMemoryPool, type MemoryPool } from "./memory_pool.ts";
 import { testToken } from "./token_fetch.ts";
 import { logInto } from "./test_logs.ts";
@@ -204,6 +205,7 @@ export function createFixture(
     wanted: () => ({ items: [], next: null }),
     holds: (cid) => pool.blockMap.has(cid),
     providers: () => Promise.resolve([{ id: "12D3KooWB", addresses: ["/ip4/127.0.0.1/tcp/1"] }]),
+    links: memoryLinks(services.pool ?? pool),
     shareKey: () => new Uint8Array(32).fill(7),
     accessKeys: () => [new Uint8Array(32).fill(8)],
     nodeActions: createFakeActions(),

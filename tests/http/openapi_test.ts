@@ -5,7 +5,7 @@ import * as v from "valibot";
 import { pathsOf } from "../../server/api/rest/openapi.ts";
 import type { Operation } from "../../server/api/rest/routes.ts";
 import { openSetNodes } from "../unit/server/engine/sets/set_nodes.ts";
-import { createFixture } from "./app_fixture.ts";
+import { createFixture, type Fixture } from "./app_fixture.ts";
 
 /** Requests in this order, with the operation that describes each. */
 const requests: readonly (readonly [operation: string, path: string, json?: unknown])[] = [
@@ -35,6 +35,13 @@ const requests: readonly (readonly [operation: string, path: string, json?: unkn
   ["GET /api/backup/records", "/api/backup/records"],
   ["POST /api/backup/records", "/api/backup/records", { items: [] }],
   ["POST /api/shares", "/api/shares", { name: "a", expires: "2023-11-15T00:00:00Z" }],
+  ["POST /api/links", "/api/links", {
+    kind: "upload",
+    names: ["in/"],
+    bytesMax: 9,
+    expires: "2023-11-15T00:00:00Z",
+  }],
+  ["GET /api/links", "/api/links"],
   ["PUT /api/files/{name}", "/api/files/c"],
   ["POST /api/versions", "/api/versions?name=c&id=null"],
   ["POST /api/moves", "/api/moves", { from: "c", to: "b" }],
@@ -81,6 +88,14 @@ const requests: readonly (readonly [operation: string, path: string, json?: unkn
     .map((path) => [`GET ${path}`, path] as const),
 ];
 
+/** Those requests, and one to an address that they have created. */
+async function* allRequests(ask: Fixture["ask"]): AsyncGenerator<typeof requests[number]> {
+  yield* requests;
+  const { items } = await (await ask("/api/links")).json();
+  const { url } = items.find(({ kind }: { kind: string }) => kind === "upload");
+  yield ["PUT /s/{grant}/{name}", `${url}a`];
+}
+
 function nameOf(operation: Operation): string {
   return `${operation.at.split(" ")[0]} ${Object.keys(pathsOf([operation]))[0]}`;
 }
@@ -92,7 +107,7 @@ Deno.test("the description says exactly which fields the answers have", async ()
     const document = await (await ask("/api/openapi.json")).json();
     const asked = new Set<string>();
     const shapes = new Map(app.operations.map((one) => [nameOf(one), one.gives]));
-    for (const [operation, path, json] of requests) {
+    for await (const [operation, path, json] of allRequests(ask)) {
       const [method = ""] = operation.split(" ");
       const answer = await ask(path, {
         method,

@@ -155,8 +155,8 @@ Deno.test("a backup brings records into another pool, and secrets only with the 
     const listed = JSON.parse((await first.send("GET /api/access")).text).items;
     assert.deepEqual(listed.map(({ id }: { id: string }) => id), [kept.key.id]);
     await withRealFixture(async (second) => {
-      assert.deepEqual(await restore(second), [201, 201, 201, 201]);
-      assert.deepEqual(await restore(second), [200, 200, 200, 200]);
+      assert.deepEqual(await restore(second), [201, 201, 201, 201, 201]);
+      assert.deepEqual(await restore(second), [200, 200, 200, 200, 200]);
       assert.deepEqual((await second.services.own.get(users, "alice"))?.value, { hash: "hunter2" });
       const link = `GET /api/files/${saved.at(-1)?.name}`;
       assert.equal((await second.send(link)).text, (await first.send(link)).text);
@@ -164,6 +164,6 @@ Deno.test("a backup brings records into another pool, and secrets only with the 
       assert.deepEqual(await restore(second, others), [422, 422]);
     });
     await withRealFixture(async (third) => {
-      assert.deepEqual(await restore(third), [201, 201, 422, 201]);
+      assert.deepEqual(await restore(third), [201, 201, 201, 422, 201]);
     }, { accessKeys: () => [new Uint8Array(32)] });
   }));

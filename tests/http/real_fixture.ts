@@ -1,6 +1,7 @@
 // The app over the real pool, for tests of the rules that the engine gives to all APIs.
 
 import { createPool } from "../../server/engine/files/pool_service.ts";
+import { createFindContents } from "../../server/engine/links/kept_contents.ts";
 import { OwnRecords } from "../../server/engine/own/own_records.ts";
 import type { Services } from "../../server/api/rest/services.ts";
 import { withPoolPorts } from "../unit/server/engine/files/real_pool.ts";
@@ -11,6 +12,8 @@ type Headers = Readonly<Record<string, string>>;
 export interface RealFixture extends Fixture {
   /** The time of the pool, in ms. Tests move it. */
   time: number;
+  /** Why links cannot switch their feature on, as beside an old node. */
+  refusal?: Error;
   /** Asks with the token. An object is sent as JSON. */
   send(
     request: string,
@@ -23,11 +26,15 @@ export function withRealFixture(
   use: (fixture: RealFixture) => Promise<void>,
   services: Partial<Services> = {},
 ): Promise<void> {
-  const clock = { time: now };
+  const clock: Pick<RealFixture, "time" | "refusal"> = { time: now };
   return withPoolPorts(() => clock.time, (ports) => {
     const own = new OwnRecords(createPool({ ...ports, isOwn: true }));
     const accounts = testAccounts({ own, catalog: ports.catalog, now: () => clock.time });
-    const fixture = createFixture({}, { pool: createPool(ports), own, accounts, ...services });
+    const links: Services["links"] = {
+      useFeature: () => clock.refusal ? Promise.reject(clock.refusal) : Promise.resolve(),
+      findContents: createFindContents({ ...ports, kept: own.files.kept }),
+    };
+    const fixture = createFixture({}, { pool: createPool(ports), own, accounts, links, ...services });
     const send: RealFixture["send"] = async (request, { headers = {}, body } = {}) => {
       const [method = "", path = ""] = request.split(" ");
       const isJson = typeof body === "object" && !(body instanceof URLSearchParams);

@@ -1,7 +1,8 @@
 // Share links: what they open, and what they must not open.
 
 import assert from "node:assert/strict";
-import { sharedFilesMax, shareFiles } from "../../server/api/rest/shared_files.ts";
+import { SkyringError } from "../../shared/base/errors.ts";
+import { sharedFilesMax } from "../../server/engine/links/picked_files.ts";
 import { createFixture, now } from "./app_fixture.ts";
 import { OwnRecords } from "../../server/engine/own/own_records.ts";
 import { createMemoryPool } from "./memory_pool.ts";
@@ -134,26 +135,33 @@ Deno.test("POST /api/shares refuses unknown names and times that are no future",
   assert.equal(await status({ name: "a", expires: new Date(now + 5_000).toISOString() }), 201);
 });
 
-Deno.test("shareFiles() removes expired lists, also when another node is faster", async () => {
+Deno.test("a new link removes expired records and lists, also when another node is faster", async () => {
   const pool = createMemoryPool();
-  const put = async (name: string) => {
-    const { info } = await pool.push(ReadableStream.from([new Uint8Array(1)]), { name });
-    return { ...info, changedAt: now };
+  const put = (name: string) => pool.push(ReadableStream.from([new Uint8Array(1)]), { name });
+  const id = `${(now / 1_000 - 1).toString(36)}-x`;
+  const expired = [`.skyring/shares/${id}`, `.skyring/records/links/${id}`];
+  for (const name of ["a", "b", ...expired]) await put(name);
+  const seen = await pool.entries({ prefix: ".skyring/", limit: 9 });
+  const entries: typeof pool.entries = ({ prefix }) => {
+    const items = seen.items.filter((one) =>
+      one.kind === "file" && one.info.name.startsWith(prefix)
+    );
+    return Promise.resolve({ ...seen, items });
   };
-  const files = [await put("a"), await put("b")];
-  const expired = `.skyring/shares/${(now / 1_000 - 1).toString(36)}-x`;
-  await put(expired);
-  const seen = await pool.entries({ prefix: ".skyring/shares/", limit: 9 });
-  const late = { ...pool, entries: () => Promise.resolve(seen) };
+  const fixture = createFixture({}, { pool, own: new OwnRecords({ ...pool, entries }) });
   for (let turn = 0; turn < 2; turn++) {
-    const grant = { name: "2 files", expiresAt: now + 60_000 };
-    const { url } = await shareFiles(files, {
-      own: new OwnRecords(late),
-      key: new Uint8Array(32),
-      now,
-      ...grant,
-    });
+    const { url } = await (await share(fixture, { names: ["a", "b"], expires: now + 60_000 }))
+      .json();
     assert.match(url, /^\/s\/.*\/2%20files\/$/);
-    assert.ok(!pool.files.has(expired));
+    assert.deepEqual(expired.filter((name) => pool.files.has(name)), []);
   }
+});
+
+Deno.test("a pool that is full still creates a plain link", async () => {
+  const pool = createMemoryPool();
+  await pool.push(ReadableStream.from([new Uint8Array(1)]), { name: "a" });
+  const push = () => Promise.reject(new SkyringError("full", "Cannot store file"));
+  const fixture = createFixture({}, { pool, own: new OwnRecords({ ...pool, push }) });
+  const { url } = await (await share(fixture, { name: "a", expires: now + 60_000 })).json();
+  assert.equal((await fixture.askAsStranger(url)).status, 200);
 });

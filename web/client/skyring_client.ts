@@ -14,6 +14,7 @@ import {
 import { eventsOf, type SkyringEvent } from "./events.ts";
 import { Files } from "./files.ts";
 import { Keys } from "./keys.ts";
+import { Links } from "./links.ts";
 import { Nodes } from "./nodes.ts";
 import { pagesOf } from "./pages.ts";
 import { memoryStore, type SetStore } from "./set_store.ts";
@@ -26,6 +27,7 @@ export type { Moved, MoveOptions } from "./folder_moves.ts";
 export type { FileInfo } from "./file_info.ts";
 export type { KeptVersion, KeptVersions, Retention } from "./kept_versions.ts";
 export type { KeyInfo, Keys, KeyValue } from "./keys.ts";
+export type { LinkInfo, LinkOptions, Links } from "./links.ts";
 export type { NodeInfo, Nodes, NodeStatus } from "./nodes.ts";
 export { fileStore } from "./file_store.ts";
 export { browserStore, memoryStore, type SetRoot, type SetStore } from "./set_store.ts";
@@ -44,6 +46,7 @@ export interface ClientOptions extends ConnectionOptions {
 export class SkyringClient {
   readonly files: Files;
   readonly keys: Keys;
+  readonly links: Links;
   readonly sets: Sets;
   readonly nodes: Nodes;
   readonly #connection: Connection;
@@ -54,6 +57,7 @@ export class SkyringClient {
     this.files = new Files(this.#connection, options.nameSecret);
     this.keys = new Keys(this.#connection);
     this.sets = new Sets(this.#connection, options.store ?? memoryStore());
+    this.links = new Links(this.#connection, options.nameSecret !== undefined);
     this.nodes = new Nodes(this.#connection);
   }
 

@@ -3,9 +3,11 @@
 import type { FileRow, PieceRow, VersionRow } from "./pool_view.ts";
 import type { KeptRow } from "../../shared/api/version_answers.ts";
 
-/** A link to one version of a file. `expires` in ms since the epoch. */
+/** A link for people without a login. `expires` in ms since the epoch. */
 export interface ShareLink {
   readonly url: string;
+  readonly kind: "files" | "folder" | "upload";
+  readonly hasPassword: boolean;
   /** Whether its host is a name of this machine alone. */
   readonly isLocal: boolean;
   /** What the visitor has started: a node or a cluster. */

@@ -12,6 +12,7 @@ import { capital } from "./words.ts";
 const pages = [
   { page: "overview", href: "/", name: "Overview", group: "Overview" },
   { page: "files", href: "/ui/files", name: "Files", group: "Files" },
+  { page: "links", href: "/ui/links", name: "Links", group: "Files" },
   { page: "sets", href: "/ui/sets", name: "Sets", group: "Files" },
   { page: "keys", href: "/ui/keys", name: "Key-value store", group: "Files" },
   { page: "buckets", href: "/ui/buckets", name: "Buckets", group: "Files" },

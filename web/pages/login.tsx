@@ -1,8 +1,7 @@
 // The page that asks who is there. A stranger learns nothing about the pool from it. It contains
 // the style sheet, because no other address answers without a token.
 
-import { raw } from "hono/html";
-import { LonePage } from "./lone_page.tsx";
+import { LoneBox } from "./lone_page.tsx";
 import { Command, Notice } from "./picture.tsx";
 
 /** What was refused: a token, an address with a token, a password, or a try among too many. */
@@ -22,11 +21,7 @@ export function LoginPage(
   },
 ) {
   return (
-    <LonePage title="Log in" style={style}>
-      <main class="login">
-        <section class="login-box" aria-labelledby="login">
-          {raw(ringMark)}
-          <h1 id="login">{hasUsers ? "Log in" : "Log in with the pool's token."}</h1>
+    <LoneBox title="Log in" heading={hasUsers ? "Log in." : "Log in with the pool's token."} style={style}>
           {refused !== null && (
             <Notice sign="dead" tone="risk">
               <p role="alert">
@@ -48,9 +43,7 @@ export function LoginPage(
               </details>
             )
             : <TokenForm next={next} hasFocus />}
-        </section>
-      </main>
-    </LonePage>
+    </LoneBox>
   );
 }
 
@@ -119,10 +112,3 @@ const refusals: Readonly<Record<LoginRefusal, readonly [string, string]>> = {
   tries: ["Too many passwords were wrong.", "Try again in a minute."],
   address: ["This address is no longer valid.", "Each one works once, for one hour."],
 };
-
-const ringMark = `<svg class="login-mark" viewBox="-12 -12 24 24" aria-hidden="true">` +
-  `<circle r="9.2" fill="none" stroke="currentColor" stroke-width=".6"/>` +
-  `<path d="M0 -9.2L8 4.6L-8 4.6z" fill="none" stroke="currentColor" stroke-width=".4" ` +
-  `opacity=".6"/><g class="is-held"><circle class="gs" r="1.7" cy="-9.2"/>` +
-  `<circle class="gs" r="1.7" cx="8" cy="4.6"/><circle class="gs" r="1.7" cx="-8" cy="4.6"/></g>` +
-  `</svg>`;

@@ -30,3 +30,30 @@ export function LonePage(
     </>
   );
 }
+
+/** Such a document with one short matter, in the middle of the window. */
+export function LoneBox({ heading, children, ...page }: {
+  readonly title: string;
+  readonly heading: string;
+  readonly style: string;
+  readonly children?: Child;
+}) {
+  return (
+    <LonePage {...page} isHidden>
+      <main class="login">
+        <section class="login-box" aria-labelledby="login">
+          {raw(ringMark)}
+          <h1 id="login">{heading}</h1>
+          {children}
+        </section>
+      </main>
+    </LonePage>
+  );
+}
+
+const ringMark = `<svg class="login-mark" viewBox="-12 -12 24 24" aria-hidden="true">` +
+  `<circle r="9.2" fill="none" stroke="currentColor" stroke-width=".6"/>` +
+  `<path d="M0 -9.2L8 4.6L-8 4.6z" fill="none" stroke="currentColor" stroke-width=".4" ` +
+  `opacity=".6"/><g class="is-held"><circle class="gs" r="1.7" cy="-9.2"/>` +
+  `<circle class="gs" r="1.7" cx="8" cy="4.6"/><circle class="gs" r="1.7" cx="-8" cy="4.6"/></g>` +
+  `</svg>`;

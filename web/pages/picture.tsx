@@ -54,6 +54,15 @@ export function Ago(
   );
 }
 
+/** How long until then, with the exact time on hover. */
+export function Until({ at, now }: { readonly at: number; readonly now: number }) {
+  return (
+    <time datetime={new Date(at).toISOString()} title={exactTime(at)}>
+      in {sinceText(at - now)}
+    </time>
+  );
+}
+
 /** A command to copy. The button needs a script, so the script shows it. */
 export function Command({ text }: { readonly text: string }) {
   return (

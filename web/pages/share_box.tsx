@@ -1,8 +1,10 @@
 // Makes a link to one version of a file. The box is green only when every block has all its copies,
 // because with one copy a single disk can break the link.
 
+import type { Child } from "hono/jsx";
+import { qrCharactersMax, qrCode } from "../charts/qr_code.ts";
 import type { ShareLink } from "./file_view.ts";
-import { Command, Glyph, OnlyHere } from "./picture.tsx";
+import { Command, Glyph, OnlyHere, Picture } from "./picture.tsx";
 import type { FileRow } from "./pool_view.ts";
 import { cliCommand, exactTime } from "./words.ts";
 
@@ -37,14 +39,18 @@ export function ShareBox(
         hx-post="/ui/share"
         hx-target="#share"
         hx-swap="outerHTML"
-        class="acts"
+        class="tools"
       >
         <input type="hidden" name="name" value={file.name} />
-        <label class="field-line">
+        <label class="field">
           <span>Works for</span>
           <LinkDays />
         </label>
-        <button type="submit" class="btn">{share === null ? "Make a link" : "Make another"}</button>
+        <LinkPassword />
+        <button type="submit" class="btn">
+          {share === null ? "Create link" : "Create another"}
+        </button>
+        {share !== null && <a class="btn btn-bare" href="/ui/links">All links</a>}
       </form>
       <Command text={cliCommand("share --for 7d", [file.name])} />
     </section>
@@ -58,24 +64,53 @@ export function LinkDays({ label }: { readonly label?: string }) {
       <option value="1">1 day</option>
       <option value="7" selected>7 days</option>
       <option value="30">30 days</option>
+      <option value="365">1 year</option>
     </select>
   );
 }
 
-/** A new link, with what it does. */
-export function ShareAddress({ share }: { readonly share: ShareLink }) {
+/** The password of a new link. */
+export function LinkPassword() {
   return (
-    <>
-      <p>
-        Works until {exactTime(share.expires)}{" "}
-        without a token. It always shows this version, even if a file is renamed or changed.
-      </p>
-      <div class="url">
-        <input class="input" readonly aria-label="Share link" value={share.url} />
-        <button class="btn" type="button" data-copy={share.url} hidden>Copy</button>
+    <label class="field">
+      <span>Password (optional)</span>
+      <input class="input" name="password" autocomplete="off" autocapitalize="none" />
+    </label>
+  );
+}
+
+const linkWords = {
+  files: "It always shows this version, even if a file is renamed or changed.",
+  folder: "It shows the folder as it changes.",
+  upload: "Visitors can add files to the folder, and see nothing of it.",
+} as const;
+
+/** A link, with what it does. */
+export function ShareAddress({ share }: { readonly share: ShareLink }) {
+  const needs = share.hasPassword ? "with its password" : "without a login";
+  return (
+    <Address {...share} label="Share link">
+      Works until {exactTime(share.expires)} {needs}. {linkWords[share.kind]}
+    </Address>
+  );
+}
+
+/** An address to pass on, as text and as a QR code. `children` say what it does. */
+export function Address({ url, isLocal, start, label, children }:
+  & Pick<ShareLink, "url" | "isLocal" | "start">
+  & { readonly label: string; readonly children?: Child }) {
+  return (
+    <div class="with-qr">
+      <div>
+        <p>{children}</p>
+        <div class="url">
+          <input class="input" readonly aria-label={label} value={url} />
+          <button class="btn" type="button" data-copy={url} hidden>Copy</button>
+        </div>
+        {isLocal && <OnlyHere start={start} />}
       </div>
-      {share.isLocal && <OnlyHere start={share.start} />}
-    </>
+      {!isLocal && url.length <= qrCharactersMax && <Picture svg={qrCode(url)} />}
+    </div>
   );
 }
 
@@ -84,7 +119,7 @@ export function ShareGone() {
   return (
     <p class="line is-wanted">
       <Glyph sign="looking" />
-      Renamed or deleted meanwhile. The link works until the blocks are deleted
+      Renamed or deleted meanwhile. The link works until the file is deleted permanently
     </p>
   );
 }

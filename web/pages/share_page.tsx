@@ -9,7 +9,18 @@ import { MediaPreview } from "./picture.tsx";
 import { Table } from "./table.tsx";
 import { counted, exactTime } from "./words.ts";
 
+/** A file in a list, or a folder, which has no size. */
+export interface SharedRow {
+  readonly name: string;
+  readonly size: number | null;
+  readonly href: string;
+}
+
+/** The folders between a link's own one and the page. */
+type Above = readonly Omit<SharedRow, "size">[];
+
 export interface SharePageView {
+  readonly above: Above;
   readonly name: string;
   readonly size: number;
   readonly cid: string;
@@ -31,6 +42,7 @@ export function SharePage(
     <LonePage title={name} style={style} isHidden>
       <main class="main on-page shared">
         <Head
+          above={<Way above={view.above} />}
           title={name}
           says={`${formatSize(size)}. The link works until ${exactTime(expiresAt)}.`}
         >
@@ -53,44 +65,71 @@ export function SharePage(
   );
 }
 
-/** The same for a link to several files. */
-export function SharedListPage({ style, title, links, expiresAt, download }: {
+/** The same for a link to several files, or to a folder. */
+export function SharedListPage({ style, title, links, expiresAt, download, ...place }: {
   readonly style: string;
   readonly title: string;
-  readonly links: readonly {
-    readonly name: string;
-    readonly size: number;
-    readonly href: string;
-  }[];
+  readonly links: readonly SharedRow[];
   readonly expiresAt: number;
   readonly download: string;
+  readonly above: Above;
+  /** The address of the next page. */
+  readonly next: string | null;
+  /** Whether there is no other page. */
+  readonly isWhole: boolean;
 }) {
-  const bytes = links.reduce((sum, { size }) => sum + size, 0);
-  const many = counted(links.length, "file");
+  const sum = place.isWhole ? `${sumOf(links, title)}. ` : "";
   return (
     <LonePage title={title} style={style} isHidden>
       <main class="main on-page shared">
         <Head
+          above={<Way above={place.above} />}
           title={title}
-          says={`${title === many ? "" : `${many}, `}${formatSize(bytes)}. ` +
-            `The link works until ${exactTime(expiresAt)}.`}
+          says={`${sum}The link works until ${exactTime(expiresAt)}.`}
         >
-          <a class="btn btn-main" href={download}>Download all</a>
+          {links.length > 0 && <a class="btn btn-main" href={download}>Download all</a>}
         </Head>
-        <Table
-          label="Files"
-          columns={["Name", ["Size", "num"]]}
-        >
-          {links.map(({ name, size, href }) => (
-            <tr>
-              <td class="name">
-                <a href={href} title={name}>{name}</a>
-              </td>
-              <td class="num">{formatSize(size)}</td>
-            </tr>
-          ))}
-        </Table>
+        {links.length > 0 && (
+          <Table label="Files" columns={["Name", ["Size", "num"]]}>
+            {links.map(({ name, size, href }) => (
+              <tr>
+                <td class="name">
+                  <a href={href} title={name}>{name}</a>
+                </td>
+                <td class="num">{size === null ? "folder" : formatSize(size)}</td>
+              </tr>
+            ))}
+          </Table>
+        )}
+        {place.next !== null && (
+          <div class="tools block-s">
+            <a class="btn" href={place.next}>Next</a>
+          </div>
+        )}
       </main>
     </LonePage>
+  );
+}
+
+function sumOf(links: readonly SharedRow[], title: string): string {
+  const sizes = links.flatMap(({ size }) => size ?? []);
+  const [files, folders] = [counted(sizes.length, "file"), links.length - sizes.length];
+  return [
+    folders > 0 && counted(folders, "folder"),
+    sizes.length > 0 && files !== title && files,
+    sizes.length > 0 && formatSize(sizes.reduce((sum, size) => sum + size, 0)),
+  ].filter(Boolean).join(", ") || "This folder is empty";
+}
+
+function Way({ above }: { readonly above: Above }) {
+  if (above.length === 0) return null;
+  return (
+    <p class="crumbs">
+      {above.map(({ name, href }) => (
+        <>
+          <a href={href}>{name}</a> /{" "}
+        </>
+      ))}
+    </p>
   );
 }

@@ -19,6 +19,7 @@ import { routeEdit } from "./ui_edit.ts";
 import { routeUiEvents } from "./ui_events.ts";
 import { createFileViews } from "./ui_files.ts";
 import { routeKeyPages } from "./ui_keys.ts";
+import { routeLinkPage } from "./ui_links.ts";
 import { routeNodePages } from "./ui_nodes.ts";
 import { routeOrders } from "./ui_orders.ts";
 import { failure, routePages, type Ui } from "./ui_pages.ts";
@@ -52,6 +53,7 @@ export function routeUi(
   routeNodePages(pages, ui);
   routeSetPages(pages, ui);
   routeKeyPages(pages, ui);
+  routeLinkPage(pages, ui);
   routeAccessPage(pages, ui);
   routeBucketPages(pages, ui);
   routeActions(pages, ui);

@@ -12,18 +12,15 @@ import { NodesPage } from "../../../web/pages/nodes.tsx";
 import { fileHref } from "../../../web/pages/words.ts";
 import { ShareBox } from "../../../web/pages/share_box.tsx";
 import { copyAll, moveAll, orRefusal } from "../../engine/files/moves.ts";
-import { requireCurrent } from "../../engine/files/pool.ts";
 import { parseCid, queryInteger } from "../http/requests.ts";
 import type { App } from "../rest/routes.ts";
-import { sharePath } from "../rest/share_grant.ts";
 import { isSecure } from "../http/auth.ts";
-import { readWord } from "../rest/gateway_word.ts";
 import { seeOther, uiResponse } from "./ui_answer.ts";
 import { nameIn, newNameIn, readForm } from "./ui_form.ts";
+import { linkByForm } from "./ui_links.ts";
 import { page, part, type Ui } from "./ui_pages.ts";
 import { themeCookie } from "./ui_views.ts";
 
-const dayMs = 86_400_000;
 const yearSeconds = 31_536_000;
 
 /** Adds the forms' routes. @throws never */
@@ -125,23 +122,6 @@ async function refused(
   ));
 }
 
-/** How long a new link works. @throws {SkyringError} bad_setting */
-export function linkMs(fields: URLSearchParams): number {
-  return queryInteger(fields.get("days") ?? "", { name: "days", min: 1, max: 365 }) * dayMs;
-}
-
-/** The address of a path for others. If the visitor's own host is local, the node's may not be. */
-export function linkTo(path: string, request: Request, { services }: Ui) {
-  const word = readWord(request.headers, services.config);
-  const seen = word?.origin ?? request.url;
-  const own = services.status().http;
-  const origins = own === null ? [seen] : [seen, own];
-  const isLocal = (origin: string) => isLoopback(new URL(origin).hostname);
-  const open = origins.find((origin) => !isLocal(origin));
-  const start = word?.cluster ? "cluster" as const : "node" as const;
-  return { url: new URL(path, open ?? seen).href, isLocal: open === undefined, start };
-}
-
 /** Whether only this machine reaches the node. */
 function isOnlyLocal({ addresses, http }: StatusSnapshot): boolean {
   const hosts = addresses.map((address) => address.split("/")[2] ?? "");
@@ -150,15 +130,12 @@ function isOnlyLocal({ addresses, http }: StatusSnapshot): boolean {
 }
 
 function routeShareForm(app: App, ui: Ui): void {
-  const { shareKey, pool, now } = ui.services;
   app.post("/ui/share", async ({ req }) => {
     const fields = await readForm(req.raw);
     const name = nameIn(fields, "name");
-    const expiresAt = now() + linkMs(fields);
-    const file = await pool.stat(name);
-    requireCurrent(file);
-    const path = sharePath({ cid: file.cid, expiresAt, name }, shareKey());
-    const share = { ...linkTo(path, req.raw, ui), expires: expiresAt };
+    const asked = { request: req.raw, fields, names: [name] };
+    const { share } = await linkByForm(ui, { ...asked, kind: "files" });
+    const file = await ui.services.pool.stat(name);
     const nodes = ui.views.members().size;
     const copiesKnown = ui.views.copiesKnown();
     if (req.header("hx-request") === "true") {

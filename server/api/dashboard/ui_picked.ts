@@ -11,22 +11,16 @@ import { counted } from "../../../web/pages/words.ts";
 import { moveAll, type Outcome, removeAll, timeLimit } from "../../engine/files/moves.ts";
 import { keepFolder } from "../../engine/files/folder_marks.ts";
 import type { Pool } from "../../engine/files/pool.ts";
+import { archiveFilesMax, filesUnder, titleOf } from "../../engine/links/picked_files.ts";
 import type { App } from "../rest/routes.ts";
-import {
-  archiveOf,
-  filesUnder,
-  sharedFilesMax,
-  shareFiles,
-  titleOf,
-} from "../rest/shared_files.ts";
-import { linkMs, linkTo } from "./ui_actions.ts";
+import { archiveOf } from "../rest/archive.ts";
+import { linkByForm } from "./ui_links.ts";
 import { readForm } from "./ui_form.ts";
 import { seeOther } from "./ui_answer.ts";
 import { page, type Ui } from "./ui_pages.ts";
 
 /** Then the page says how far the order came, before the browser gives up. */
 const orderMs = 20_000;
-const archiveFilesMax = 50_000;
 /** The names of a folder in which all is selected come back from the page "Move". */
 const picksBytesMax = 8 * 1_024 * 1_024;
 
@@ -152,22 +146,8 @@ async function listAfter(
 }
 
 async function share(ui: Ui, order: Order): Promise<Response> {
-  const { shareKey, pool, now } = ui.services;
-  const expiresAt = now() + linkMs(order.fields);
-  const files = await filesUnder(pool, { ...order, limit: sharedFilesMax });
-  const { url, count } = await shareFiles(files, {
-    own: ui.services.own,
-    key: shareKey(),
-    now: now(),
-    expiresAt,
-    name: titleOf(order),
-  });
-  return await listAfter(ui, order, {
-    folder: order.folder,
-    share: {
-      ...linkTo(url, order.request, ui),
-      expires: expiresAt,
-      title: `A link to ${counted(count, "file")}`,
-    },
-  });
+  const { request, fields, picks: names, folder } = order;
+  const { share, files } = await linkByForm(ui, { request, fields, names, kind: "files" });
+  const title = `A link to ${counted(files, "file")}`;
+  return await listAfter(ui, order, { folder, share: { ...share, title } });
 }

@@ -217,8 +217,8 @@ function isOpen(question: AccessQuestion, config: HttpConfig): boolean {
   const { method, url: { pathname: path } } = question;
   if (path === "/health" || path === "/ready") return true;
   if (path === "/" && method === "OPTIONS") return true;
-  if (path.startsWith("/s/")) return !changes(method);
   if (path.startsWith("/invitation/")) return true;
+  if (path.startsWith("/s/")) return ["GET", "HEAD", "OPTIONS", "PUT", "POST"].includes(method);
   if (path === "/login" || path === "/logout") return true;
   if (path === "/" && method === "GET" && question.url.searchParams.has("token")) return true;
   return !changes(method) && isPublicPath(path, config);

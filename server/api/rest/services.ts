@@ -16,6 +16,7 @@ import type { Keys } from "../../engine/keys/keys.ts";
 import type { Pool } from "../../engine/files/pool.ts";
 import type { PoolRecords } from "../../engine/rescue/pool_records.ts";
 import type { AccessKey } from "../../engine/buckets/access_keys.ts";
+import type { LinkEngine } from "../../engine/links/link_records.ts";
 import type { OwnRecords } from "../../engine/own/own_records.ts";
 import type { Sets } from "../../engine/sets/sets.ts";
 import type { RareBlock } from "../../engine/tabs/rare_blocks.ts";
@@ -159,6 +160,7 @@ export interface Services {
   readonly providers: (cid: Cid, signal: AbortSignal) => Promise<readonly ContentProvider[]>;
   /** The secret key of the group's share links, 32 bytes. @throws {SkyringError} not_ready */
   readonly shareKey: () => Uint8Array;
+  readonly links: LinkEngine;
   /** Makes the secrets of access keys, the newest first. @throws {SkyringError} not_ready */
   readonly accessKeys: () => readonly Uint8Array[];
   /** What operators do to nodes; and jobs. */

@@ -1,13 +1,7 @@
-// `jobs`, `collect`, `lookup`, `share`: long work with its result, and short questions.
+// `jobs`, `collect`, `lookup`: long work with its result, and short questions.
 
 import * as v from "valibot";
-import { encodeName } from "../../../shared/base/name.ts";
-import {
-  durationAdvice,
-  formatDuration,
-  formatSize,
-  parseDuration,
-} from "../../../shared/base/units.ts";
+import { formatDuration, formatSize } from "../../../shared/base/units.ts";
 import { printable } from "../../../shared/base/visible.ts";
 import { waitFor } from "../../../shared/peer/wait.ts";
 import { readShape } from "../../../web/client/answer_shape.ts";
@@ -15,9 +9,8 @@ import { lookupAnswer } from "../../../shared/api/ring_answers.ts";
 import { fieldsOf } from "../../../shared/api/fields.ts";
 import { jobAnswer, startedJobAnswer } from "../../../shared/api/job_answers.ts";
 import { CliFailure, exitCodes, misuse } from "./cli_failure.ts";
-import { type Command, linkIn, operandsMax, type Verb } from "./command.ts";
+import { type Command, type Verb } from "./command.ts";
 import { startProgress } from "./progress.ts";
-import { checkedName, orFolder } from "./remote_file.ts";
 
 const jobSchema = fieldsOf(jobAnswer, [
   "id",
@@ -177,39 +170,6 @@ async function lookup(command: Command): Promise<void> {
 
 async function nodeNames({ client }: Command): Promise<Map<string, string>> {
   return new Map((await client.nodes.list()).map(({ id, name }) => [id, name]));
-}
-
-/** The verb `share`. */
-export const shareVerb: Verb = {
-  group: "Sharing and access",
-  usage: "share [--for TIME] NAME...",
-  help: "prints a link to files or folders (FOLDER/) that needs no token (default 1d)",
-  examples: ["share --for 7d photo.jpg", "share a.txt b.txt photos/"],
-  operands: [1, operandsMax],
-  flags: { for: "value", expires: "value" },
-  flagHelp: { "--expires TIME": "the same as --for" },
-  run: share,
-};
-
-/** Runs `share NAME...`: prints a link that needs no token. @throws {CliFailure} */
-async function share(command: Command): Promise<void> {
-  const { client, terminal, args: { flags, operands } } = command;
-  // Scripts from before `--for` say `--expires`.
-  const text = flags.get("for") ?? flags.get("expires") ?? "1d";
-  const ms = parseDuration(text);
-  if (ms === undefined || ms <= 0) {
-    throw misuse(`Cannot use --for ${text}: ${durationAdvice(text)}`);
-  }
-  const names = operands.map((name) => name.endsWith("/") ? name : checkedName(name));
-  const [name = ""] = names;
-  const what = names.length === 1 && !name.endsWith("/") ? { name } : { names };
-  const json = { ...what, expires: Date.now() + ms };
-  const answer = await client.json("POST", "/api/shares", { json }).catch(async (error) => {
-    throw await orFolder(client, { name, error, advice: `share ${name}/` });
-  });
-  const link = linkIn(answer, client);
-  terminal.say(link);
-  terminal.give({ ...answer, link, ...("name" in what ? { name: encodeName(name) } : what) });
 }
 
 function rowsOf(list: readonly Job[]): string[][] {

@@ -12,7 +12,8 @@ import { doctorVerb } from "./doctor_verb.ts";
 import { healthVerb } from "./health_verb.ts";
 import { copiesVerb, cpVerb, linkVerb, lsVerb, mvVerb, rmVerb, statVerb } from "./file_verbs.ts";
 import { healVerb } from "./heal_verb.ts";
-import { collectVerb, jobsVerb, lookupVerb, shareVerb } from "./job_verbs.ts";
+import { collectVerb, jobsVerb, lookupVerb } from "./job_verbs.ts";
+import { linksVerb, shareVerb } from "./link_verbs.ts";
 import { kvVerb } from "./kv_verb.ts";
 import { loginVerb, logoutVerb } from "./login_verbs.ts";
 import {
@@ -64,6 +65,7 @@ export const verbs: Readonly<Record<string, Verb>> = byName([
   backupVerb,
   rescueVerb,
   shareVerb,
+  linksVerb,
   accessVerb,
   bucketVerb,
   workersVerb,

@@ -10,7 +10,7 @@ import { checkedBytes, type ContentCheck } from "../../../shared/blocks/checked_
 import { decodeSegments, parseCid } from "../../api/http/requests.ts";
 import { folderTag, formatOf, pathBelowCid, probePath } from "../../api/rest/ipfs.ts";
 import { indexOf, nodeAt, resolvePath } from "../../api/rest/ipfs_path.ts";
-import { isShareVisit } from "../../api/rest/shares.ts";
+import { wantsContent } from "../../api/links/link_request.ts";
 import { hashPieces } from "../../engine/blocks/block_hash.ts";
 import { cidOf, isContent, type Pin, pinOf } from "./resumed_body.ts";
 import type { UpstreamAnswer } from "./upstream.ts";
@@ -28,9 +28,9 @@ export async function mayBeAnswer(
   const url = new URL(request.url);
   const isGood = status >= 200 && status < 300;
   if (!isContent(url) || status < 200 || status >= 400) return true;
-  // The node makes the page behind a share link, and the archive of several files.
-  if (url.pathname.startsWith("/s/") && (url.pathname.endsWith("/") || isShareVisit(request))) {
-    return isGood;
+  // The node makes the pages of a link, its archives and the answers to its forms.
+  if (url.pathname.startsWith("/s/") && !wantsContent(request)) {
+    return isGood || status === 304 || headers.get("location") === url.pathname;
   }
   // The client of a CAR checks each block itself, and a probe has no block.
   if (url.pathname === probePath) return isGood;
@@ -63,7 +63,7 @@ async function cidNamedBy(
 ): Promise<Cid | undefined> {
   const { url } = request;
   const { pathname } = new URL(url);
-  if (/^\/(api\/files|dav)\//.test(pathname)) return undefined;
+  if (/^\/(api\/files\/|dav\/|s\/folder\.)/.test(pathname)) return undefined;
   if (pathname.startsWith("/api/blocks/")) return parseCid(decodeSegments(url, 2)[0] ?? "");
   if (pathname.startsWith("/s/")) {
     return parseCid((decodeSegments(url, 1)[0] ?? "").split(".")[0] ?? "");

@@ -36,7 +36,8 @@ export interface Pin extends Omit<CheckedPart, "cid" | "shows"> {
 export function isContent({ pathname, searchParams }: URL): boolean {
   if (pathname.startsWith("/api/files/")) return !searchParams.has("view");
   if (pathname.startsWith("/dav/")) return !pathname.endsWith("/");
-  return /^\/(api\/blocks|ipfs|s)\//.test(pathname);
+  if (pathname.startsWith("/s/")) return !searchParams.has("view");
+  return /^\/(api\/blocks|ipfs)\//.test(pathname);
 }
 
 /** How to check an answer and continue it elsewhere; undefined when impossible. @throws never */

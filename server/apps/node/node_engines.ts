@@ -16,6 +16,8 @@ import { createKeys, type Keys } from "../../engine/keys/keys.ts";
 import { Mesh } from "../../engine/membership/mesh.ts";
 import type { Pool } from "../../engine/files/pool.ts";
 import { createPool } from "../../engine/files/pool_service.ts";
+import { createFindContents } from "../../engine/links/kept_contents.ts";
+import type { LinkEngine } from "../../engine/links/link_records.ts";
 import { OwnRecords } from "../../engine/own/own_records.ts";
 import { fetchBlock } from "../../engine/blocks/pull.ts";
 import { repairChannelLimits } from "../../engine/replication/repair_talk.ts";
@@ -47,6 +49,7 @@ export interface NodeEngines extends NodeCatalog {
   readonly own: OwnRecords;
   readonly wantedBuckets: WantedBuckets;
   readonly accounts: Accounts;
+  readonly links: LinkEngine;
   readonly poolRecords: PoolRecords;
   readonly sets: SetService;
   readonly keys: Keys;
@@ -107,6 +110,7 @@ export async function makeEngines(options: EngineParts): Promise<NodeEngines> {
     own,
     wantedBuckets: wantedBuckets(config.buckets, { pool, own, now: Date.now, isWritable }),
     accounts: makeAccounts(options, { ...named, own }),
+    links: { useFeature, findContents: createFindContents({ ...files, kept: own.files.kept }) },
     poolRecords: createPoolRecords({ ...files, useFeature }),
     sets: createSets({ ...service, workers, writable, channel }),
     keys: createKeys({ ...service, members }),

@@ -101,6 +101,7 @@ export function makeApp(options: NodeFacesOptions): App {
     holds: (cid) => disk.blocks.has(cid),
     fileCount: () => view.fileCount(),
     health: options.health,
+    links: engines.links,
     shareKey: () => network.shareKey(),
     accessKeys: () => network.accessKeys(),
     rootKey: config.rootKey,

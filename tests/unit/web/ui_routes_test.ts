@@ -23,6 +23,7 @@ const pages = [
   "/ui/files",
   "/ui/sets",
   "/ui/keys",
+  "/ui/links",
   "/ui/buckets",
   "/ui/access",
   "/ui/ring",

@@ -1,0 +1,155 @@
+// Reading through a link: one file, a list of fixed versions, or a folder as it is now.
+
+import { SkyringError } from "../../../shared/base/errors.ts";
+import type { Cid } from "../../../shared/base/ids.ts";
+import { encodeName } from "../../../shared/base/name.ts";
+import { compareNames } from "../../../shared/names/folder_level.ts";
+import { SharedListPage, type SharedRow, SharePage } from "../../../web/pages/share_page.tsx";
+import type { OpenFile } from "../../engine/files/pool.ts";
+import { expiryOfId, linkPath } from "../../engine/links/link_grant.ts";
+import { fileOfLink, filesOfLink } from "../../engine/links/open_link.ts";
+import { archiveFilesMax, filesUnder, lastPart } from "../../engine/links/picked_files.ts";
+import { contentHeaders } from "../http/media_types.ts";
+import { encodeCursor, pageLimitMax, pageOf } from "../http/requests.ts";
+import { hasSession } from "../http/session.ts";
+import { isLinkVisit } from "../links/link_request.ts";
+import { archiveOf } from "../rest/archive.ts";
+import { sendFile } from "../rest/file_pull.ts";
+import { type LinkVisit, visitorPage } from "./link_visit.ts";
+import { styleSheet } from "./static_files.ts";
+import { canSeed } from "./tab_bundle.ts";
+import { previewKind } from "./ui_preview.ts";
+
+/** The page, the bytes or the archive. @throws {SkyringError} not_found, and others of the pool */
+export async function answerRead(visit: LinkVisit): Promise<Response> {
+  const { request: { signal }, ports, link, name } = visit;
+  const { record, maker } = link;
+  if (record?.kind !== "folder") {
+    if (name.endsWith("/")) return await answerList(visit);
+    return await answerFile(visit, await fileOfLink(ports, { link, signal }));
+  }
+  if (name === "" || name.endsWith("/")) return await answerFolder(visit, record.folder);
+  const file = await maker.pool.open(record.folder + name).catch((error) => {
+    // The error of the pool has the names of the folders above.
+    throw error instanceof SkyringError && error.code === "not_found" ? missing(name) : error;
+  });
+  return await answerFile(visit, file);
+}
+
+async function answerFile(visit: LinkVisit, file: OpenFile): Promise<Response> {
+  const { request, link } = visit;
+  const { pathname, searchParams } = new URL(request.url);
+  const name = lastPart(visit.name);
+  if (!isLinkVisit(request)) {
+    const headers = {
+      ...contentHeaders(name, { download: searchParams.has("download") }),
+      "cache-control": "private, no-cache",
+    };
+    return await sendFile({ ...file, info: { ...file.info, name } }, { request, headers });
+  }
+  const { size, cid } = file.info;
+  const view = {
+    name,
+    size,
+    cid,
+    expiresAt: expiryOfId(link.id),
+    above: link.subject === "folder" ? foldersAbove(visit) : [],
+    preview: previewKind(name, size),
+    bytes: `${pathname}?raw=1`,
+    download: `${pathname}?download=1`,
+    seeds: await nameToSeed(visit, cid),
+  };
+  return visitorPage(SharePage({ style: styleSheet.text, view }));
+}
+
+async function answerList(visit: LinkVisit): Promise<Response> {
+  const { request, ports, link, name } = visit;
+  const { signal } = request;
+  const files = await filesOfLink(ports, { link, signal });
+  const title = name.slice(0, -1);
+  if (!isLinkVisit(request)) {
+    return archiveOf(files, { pool: ports.own.files, name: title, signal });
+  }
+  const key = ports.key();
+  const links = files.map(({ cid, name, size }) => (
+    { name, size, href: linkPath({ subject: cid, id: link.id, name }, key) }
+  ));
+  return listPage(visit, { title, links, above: [], next: null, isWhole: true });
+}
+
+async function answerFolder(visit: LinkVisit, top: string): Promise<Response> {
+  const { request, link: { maker: { pool } }, name, root } = visit;
+  const folder = top + name;
+  const title = lastPart(folder);
+  const { after } = pageOf(request.url);
+  const { items, next } = await pool.entries({
+    prefix: folder,
+    delimiter: "/",
+    after: after && folder + after,
+    limit: pageLimitMax,
+    fresh: after === undefined,
+  });
+  if (items.length === 0 && name !== "" && after === undefined) throw missing(name);
+  if (!isLinkVisit(request)) {
+    const files = await filesUnder(pool, { picks: [folder], folder, limit: archiveFilesMax });
+    // These CIDs came from the maker's own list.
+    return archiveOf(files, { pool: visit.ports.own.files, name: title, signal: request.signal });
+  }
+  const links = items.flatMap((entry) => {
+    const [whole, size] = entry.kind === "file"
+      ? [entry.info.name, entry.info.size]
+      : [entry.prefix, null];
+    const href = root + encodeName(whole.slice(top.length));
+    return whole === folder ? [] : [{ name: whole.slice(folder.length), size, href }];
+  });
+  const cursor = encodeCursor(next?.slice(folder.length) ?? null);
+  return listPage(visit, {
+    title,
+    links,
+    above: foldersAbove(visit),
+    next: cursor && `?cursor=${cursor}`,
+    isWhole: next === null && after === undefined,
+  });
+}
+
+function listPage(
+  { request, link }: LinkVisit,
+  view: Pick<
+    Parameters<typeof SharedListPage>[0],
+    "title" | "links" | "above" | "next" | "isWhole"
+  >,
+): Response {
+  const isFile = ({ size }: SharedRow) => Number(size !== null);
+  return visitorPage(SharedListPage({
+    ...view,
+    links: view.links.toSorted((one, other) =>
+      isFile(one) - isFile(other) || compareNames(one.name, other.name)
+    ),
+    style: styleSheet.text,
+    expiresAt: expiryOfId(link.id),
+    download: `${new URL(request.url).pathname}?download=1`,
+  }));
+}
+
+/** The way from the link's folder to what the visitor sees. */
+function foldersAbove({ link, root, name }: LinkVisit): { name: string; href: string }[] {
+  if (name === "") return [];
+  const parts = name.replace(/\/$/, "").split("/").slice(0, -1);
+  return [lastPart(link.record?.folder ?? ""), ...parts].map((name, depth) => (
+    { name, href: root + parts.slice(0, depth).map((one) => `${encodeName(one)}/`).join("") }
+  ));
+}
+
+function missing(name: string): SkyringError {
+  return new SkyringError("not_found", `Cannot find ${name} in the folder of this link`);
+}
+
+/** The file's full name for visitors who may seed it; null for strangers, and if it has changed. */
+async function nameToSeed(
+  { services: { config, now, pool }, request, link, name }: LinkVisit,
+  cid: Cid,
+): Promise<string | null> {
+  if (!canSeed() || !hasSession(request.headers, { token: config.token, now: now() })) return null;
+  const { items } = await pool.find([(link.record?.folder ?? "") + name]);
+  return items.find((file) => file.cid === cid)?.name ?? null;
+}

@@ -1,0 +1,55 @@
+// Links with a password. People type it into a form once, and keep a cookie until they close their
+// browser. Programs send it with each request, as `curl -u :PASSWORD` does.
+
+import { Buffer } from "node:buffer";
+import { hasCode, SkyringError } from "../../../shared/base/errors.ts";
+import { LinkPasswordPage } from "../../../web/pages/link_gate.tsx";
+import { type LinkPasswords, passOf } from "../../engine/links/link_passwords.ts";
+import { isSecure } from "../http/auth.ts";
+import { typeOf } from "../http/requests.ts";
+import { isSame } from "../http/token_seal.ts";
+import { wantsPage } from "../links/link_request.ts";
+import { type LinkVisit, visitorPage } from "./link_visit.ts";
+import { styleSheet } from "./static_files.ts";
+import { seeOther } from "./ui_answer.ts";
+import { readForm } from "./ui_form.ts";
+
+/**
+ * The answer to a visitor who has not shown the password yet, or shows it by the form. undefined
+ * for all others. @throws {SkyringError} unauthorized, busy
+ */
+export async function answerLocked(
+  { request, link: { id, record }, ports, services }: LinkVisit,
+  { passwords, client }: { readonly passwords: LinkPasswords; readonly client: string },
+): Promise<Response | undefined> {
+  const hash = record?.password;
+  if (hash === undefined) return undefined;
+  const { headers } = request;
+  const keyed = { id, key: ports.key() };
+  const cookie = `skyring-link-${id}=${passOf(keyed)}`;
+  const isRight = (password: string) => passwords.isRight(password, { ...keyed, hash, client });
+  const form = (refused: "wrong" | "busy" | null) =>
+    visitorPage(LinkPasswordPage({ style: styleSheet.text, refused }), {
+      status: refused === "busy" ? 429 : 401,
+    });
+  if (request.method === "POST" && typeOf(request) === "application/x-www-form-urlencoded") {
+    try {
+      if (!await isRight((await readForm(request)).get("password") ?? "")) return form("wrong");
+    } catch (error) {
+      if (hasCode(error, "busy")) return form("busy");
+      throw error;
+    }
+    const answer = seeOther(new URL(request.url).pathname);
+    const secure = isSecure(headers, services.config) ? "; Secure" : "";
+    // Lax, since a link is mostly opened from another site.
+    answer.headers.set("set-cookie", `${cookie}; Path=/s/; HttpOnly; SameSite=Lax${secure}`);
+    return answer;
+  }
+  if (headers.get("cookie")?.split(";").some((one) => isSame(one.trim(), cookie))) return undefined;
+  const basic = /^basic +(\S+)$/i.exec(headers.get("authorization") ?? "")?.[1];
+  const sent = basic && /:(.*)$/s.exec(Buffer.from(basic, "base64").toString())?.[1];
+  if (sent && await isRight(sent)) return undefined;
+  if (wantsPage(request)) return form(null);
+  const why = sent ? "the password is wrong" : "it needs its password";
+  throw new SkyringError("unauthorized", `Cannot open link: ${why}`, { data: { scheme: "Basic" } });
+}

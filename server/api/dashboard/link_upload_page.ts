@@ -1,0 +1,63 @@
+// An upload link over HTTP: its page, one file by PUT, and the form of a browser without script.
+
+import script from "../../../web/static/link_upload.js" with { type: "text" };
+import { isRefusal, SkyringError } from "../../../shared/base/errors.ts";
+import { LinkUploadPage } from "../../../web/pages/link_upload.tsx";
+import { expiryOfId } from "../../engine/links/link_grant.ts";
+import type { LinkUploads } from "../../engine/links/link_uploads.ts";
+import { openLink } from "../../engine/links/open_link.ts";
+import { lastPart } from "../../engine/links/picked_files.ts";
+import { formParts } from "../http/form_parts.ts";
+import { chunksOf } from "../http/plain_request.ts";
+import { statusOf } from "../http/problems.ts";
+import { contentLength } from "../http/requests.ts";
+import { jsonResponse } from "../http/responses.ts";
+import { wantsPage } from "../links/link_request.ts";
+import { type LinkVisit, visitorPage } from "./link_visit.ts";
+import { styleSheet } from "./static_files.ts";
+
+/** Answers any request for an upload link. @throws {SkyringError} as LinkUploads.store() */
+export async function answerUpload(visit: LinkVisit, uploads: LinkUploads): Promise<Response> {
+  const { request, link, name } = visit;
+  const { method, signal, headers } = request;
+  if (method === "PUT") {
+    const file = { name, bytes: chunksOf(request), contentLength: contentLength(headers) };
+    return jsonResponse({ size: await uploads.store({ link, signal, ...file }) }, { status: 201 });
+  }
+  if (name !== "") throw new SkyringError("forbidden", "Cannot read: this link only takes files");
+  if (method !== "POST") return await uploadPage(visit, { stored: [] });
+  const stored: { name: string; size: number }[] = [];
+  try {
+    for await (const { filename: name, bytes } of formParts(request)) {
+      // A browser sends an empty part if no file was chosen.
+      if (!name) { for await (const _ of bytes); }
+      else {
+        const size = await uploads.store({ link, name, bytes, contentLength: undefined, signal });
+        stored.push({ name, size });
+      }
+    }
+  } catch (error) {
+    if (!isRefusal(error) || !wantsPage(request)) throw error;
+    return await uploadPage(visit, { stored, error });
+  }
+  if (wantsPage(request)) return await uploadPage(visit, { stored });
+  return jsonResponse({ size: stored.reduce((sum, { size }) => sum + size, 0) }, { status: 201 });
+}
+
+async function uploadPage(
+  { ports, link, root, request }: LinkVisit,
+  { stored, error }: { stored: readonly { name: string; size: number }[]; error?: SkyringError },
+): Promise<Response> {
+  const { record } = request.method === "POST" ? await openLink(ports, link) : link;
+  const view = {
+    folder: lastPart(record?.folder ?? ""),
+    maker: record?.maker?.name ?? null,
+    bytesLeft: (record?.bytesMax ?? 0) - (record?.bytes ?? 0),
+    expiresAt: expiryOfId(link.id),
+    action: root,
+    stored,
+    refusal: error === undefined ? null : `${error.message}.`,
+  };
+  const html = LinkUploadPage({ style: styleSheet.text, script, view });
+  return visitorPage(html, { script, status: error === undefined ? 200 : statusOf(error.code) });
+}

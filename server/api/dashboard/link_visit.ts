@@ -1,0 +1,42 @@
+// A request for a link that works, and the frame of the pages that its visitors get.
+
+import { createHash } from "node:crypto";
+import type { LinkPorts } from "../../engine/links/link_records.ts";
+import type { OpenLink } from "../../engine/links/open_link.ts";
+import { textResponse } from "../http/responses.ts";
+import type { Services } from "../rest/services.ts";
+import { styleSheet } from "./static_files.ts";
+
+export interface LinkVisit {
+  readonly request: Request;
+  readonly services: Services;
+  readonly ports: LinkPorts;
+  readonly link: OpenLink;
+  /** The path up to the name, with its slash. */
+  readonly root: string;
+  /** The rest of the path, decoded. */
+  readonly name: string;
+}
+
+/** A page for somebody without a login. It contains its style, and its `script` if it has one. */
+export function visitorPage(
+  html: unknown,
+  { status = 200, script }: { readonly status?: number; readonly script?: string } = {},
+): Response {
+  const hash = script && createHash("sha256").update(script).digest("base64");
+  return textResponse(String(html), {
+    type: "text/html; charset=utf-8",
+    status,
+    headers: {
+      "content-security-policy": `default-src 'none'; style-src '${styleSheet.source}'; ` +
+        (hash ? `script-src 'sha256-${hash}'; connect-src 'self'; ` : "") +
+        "img-src 'self'; media-src 'self'; base-uri 'none'; form-action 'self'; " +
+        "frame-ancestors 'none'; object-src 'none'",
+      "x-frame-options": "DENY",
+      "cache-control": "private, no-store",
+      // A form needs its Origin header, which `no-referrer` would turn into `null`.
+      "referrer-policy": "same-origin",
+      vary: "Accept, Sec-Fetch-Dest",
+    },
+  });
+}

@@ -1,0 +1,98 @@
+// /s/<grant>/<name>: all that visitors do with a link. People get pages, also when a link opens
+// nothing. Programs, and the pictures of a page, get bytes and problems from the same addresses.
+
+import { hasCode, isRefusal, SkyringError } from "../../../shared/base/errors.ts";
+import { text } from "../../../shared/api/fields.ts";
+import { linkUploadAnswer } from "../../../shared/api/link_answers.ts";
+import { type LinkFailure, LinkFailurePage } from "../../../web/pages/link_gate.tsx";
+import { linkRefused, openGrant } from "../../engine/links/link_grant.ts";
+import { LinkPasswords } from "../../engine/links/link_passwords.ts";
+import { LinkUploads } from "../../engine/links/link_uploads.ts";
+import { openLink } from "../../engine/links/open_link.ts";
+import { statusOf } from "../http/problems.ts";
+import { decodeSegments, nameFromPath, refuseServiceWorker, typeOf } from "../http/requests.ts";
+import { inOtherForm } from "../http/responses.ts";
+import { linkPortsOf } from "../links/link_ports.ts";
+import { wantsPage } from "../links/link_request.ts";
+import { readWord } from "../rest/gateway_word.ts";
+import { type App, bytesType, route } from "../rest/routes.ts";
+import type { Services } from "../rest/services.ts";
+import { answerRead } from "./link_reads.ts";
+import { answerLocked } from "./link_unlock.ts";
+import { answerUpload } from "./link_upload_page.ts";
+import { type LinkVisit, visitorPage } from "./link_visit.ts";
+import { styleSheet } from "./static_files.ts";
+
+const path = "/s/{grant}/{name}";
+
+/** Adds the routes. */
+export function routeLinkVisits(app: App, services: Services): void {
+  const passwords = new LinkPasswords(services.now);
+  const uploads = new LinkUploads(linkPortsOf(services));
+  const answer = async (request: Request, address: string | undefined): Promise<Response> => {
+    try {
+      const visit = await visitOf(request, services);
+      const client = readWord(request.headers, services.config)?.client ?? address ?? "";
+      const locked = await answerLocked(visit, { passwords, client });
+      if (locked !== undefined) return locked;
+      if (visit.link.subject === "upload") return await answerUpload(visit, uploads);
+      if (["GET", "HEAD"].includes(request.method)) return await answerRead(visit);
+      throw new SkyringError("forbidden", "Cannot change anything: this link may only read");
+    } catch (error) {
+      const isForm = request.method === "GET" || typeOf(request).includes("form");
+      if (!isRefusal(error) || !isForm || !wantsPage(request)) throw error;
+      const html = LinkFailurePage({ style: styleSheet.text, fault: faultOf(error) });
+      return visitorPage(html, { status: statusOf(error.code) });
+    }
+  };
+  route(app, "GET /s/*", {
+    summary: "The file that a link opens, or its files as a ZIP archive",
+    path,
+    query: { download: text, cursor: text },
+    answers: bytesType,
+    statuses: [200, 206, 304],
+    head: true,
+    open: true,
+    handle: ({ req, env }) => answer(req.raw, env?.remoteAddress),
+  });
+  route(app, "PUT /s/*", {
+    summary: "Stores a file through an upload link",
+    path,
+    takes: bytesType,
+    gives: linkUploadAnswer,
+    statuses: [201],
+    open: true,
+    handle: async ({ req, env }) => inOtherForm(await answer(req.raw, env?.remoteAddress)),
+  });
+  // The forms of the pages: the password, and files from a browser without script.
+  app.post("/s/*", ({ req, env }) => answer(req.raw, env?.remoteAddress));
+}
+
+async function visitOf(request: Request, services: Services): Promise<LinkVisit> {
+  refuseServiceWorker(request.headers);
+  const ports = linkPortsOf(services);
+  const { grant, name } = partsOf(request.url);
+  const isLive = /^(folder|upload)\./.test(grant);
+  const opened = openGrant(grant, { name: isLive ? "" : name, key: ports.key(), now: ports.now() });
+  const link = await openLink(ports, opened);
+  return { request, services, ports, link, root: `/s/${grant}/`, name };
+}
+
+function partsOf(url: string): { readonly grant: string; readonly name: string } {
+  const [, , grant = "", ...rest] = new URL(url).pathname.split("/");
+  try {
+    const name = rest.join("/") === "" ? "" : nameFromPath(url, 2);
+    return { grant: decodeSegments(`http://link/${grant}`, 0)[0] ?? "", name };
+  } catch (error) {
+    // Of an upload, it is the name of the visitor's file that is wrong.
+    if (!hasCode(error, "bad_request", "bad_name") || grant.startsWith("upload.")) throw error;
+    throw linkRefused("damaged");
+  }
+}
+
+function faultOf({ code, data: { fault } }: SkyringError): LinkFailure {
+  if (fault === "expired" || fault === "ended" || fault === "deleted") return fault;
+  if (code === "not_found") return "missing";
+  if (code === "too_large") return "large";
+  return statusOf(code) >= 429 ? "later" : "damaged";
+}

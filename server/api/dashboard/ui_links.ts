@@ -1,0 +1,106 @@
+// The page of links, and what all forms share that create one.
+
+import { isRefusal, type SkyringError } from "../../../shared/base/errors.ts";
+import { linkKinds } from "../../../shared/api/link_answers.ts";
+import type { ShareLink } from "../../../web/pages/file_view.ts";
+import { LinksPage } from "../../../web/pages/links.tsx";
+import { endLink, findLink, type ListedLink, listLinks } from "../../engine/links/link_list.ts";
+import { createLink, type LinkWish } from "../../engine/links/new_links.ts";
+import { statusOf } from "../http/problems.ts";
+import { encodeCursor, pageOf, queryInteger } from "../http/requests.ts";
+import { linkPortsOf, makerOf, ownerOf } from "../links/link_ports.ts";
+import type { App } from "../rest/routes.ts";
+import { linkTo } from "./ui_address.ts";
+import { seeOther, uiResponse } from "./ui_answer.ts";
+import { readForm } from "./ui_form.ts";
+import type { Ui } from "./ui_pages.ts";
+
+const dayMs = 86_400_000;
+
+/** Adds the page. */
+export function routeLinkPage(app: App, ui: Ui): void {
+  const { services } = ui;
+  /** Runs a form. When it is refused, the page says why and keeps what was typed. */
+  const post = (path: string, run: (fields: URLSearchParams, raw: Request) => Promise<string>) =>
+    app.post(path, async ({ req: { raw } }) => {
+      const fields = await readForm(raw);
+      try {
+        return seeOther(await run(fields, raw));
+      } catch (error) {
+        if (!isRefusal(error)) throw error;
+        return await show(ui, { request: raw, fields, error });
+      }
+    });
+  app.get(
+    "/ui/links",
+    ({ req }) => show(ui, { request: req.raw, fields: new URL(req.url).searchParams }),
+  );
+  post("/ui/links", async (fields, request) => {
+    const kind = linkKinds.find((one) => one === fields.get("kind")) ?? "files";
+    const typed = (fields.get("name") ?? "").trim().replace(/^\/+/, "");
+    const isFile = kind === "files" && (await services.pool.find([typed])).items.length > 0;
+    const names = [isFile ? typed : typed.replace(/\/?$/, "/")];
+    const size = { name: "size", min: 1, max: 1e15 };
+    const bytesMax = kind === "upload" ? queryInteger(fields.get("size") ?? "", size) : undefined;
+    const { id } = await linkByForm(ui, { request, fields, kind, names, bytesMax });
+    return `/ui/links?id=${id}`;
+  });
+  post("/ui/links/end", async (fields, { signal }) => {
+    const link = (fields.get("link") ?? "").trim();
+    await endLink(linkPortsOf(services), { link, signal, ...ownerOf(services) });
+    return "/ui/links?ended=1";
+  });
+}
+
+/** Creates a link with the `days` and the `password` of a form. @throws as createLink() */
+export async function linkByForm(
+  ui: Ui,
+  { request, fields, ...what }: Pick<LinkWish, "kind" | "names" | "bytesMax"> & {
+    readonly request: Request;
+    readonly fields: URLSearchParams;
+  },
+): Promise<ListedLink & { readonly share: ShareLink }> {
+  const { services } = ui;
+  const days = queryInteger(fields.get("days") ?? "", { name: "days", min: 1, max: 365 });
+  const password = fields.get("password") || undefined;
+  const link = await createLink(linkPortsOf(services), {
+    wish: { ...what, password, expiresAt: services.now() + days * dayMs },
+    maker: makerOf(services, request.signal),
+  });
+  return withAddress(link, { ui, request });
+}
+
+function withAddress(
+  link: ListedLink,
+  { ui, request }: { readonly ui: Ui; readonly request: Request },
+): ListedLink & { readonly share: ShareLink } {
+  const { url, kind, hasPassword, expiresAt: expires } = link;
+  return { ...link, share: { ...linkTo(url, request, ui), kind, hasPassword, expires } };
+}
+
+async function show(
+  ui: Ui,
+  { request, fields, error }: { request: Request; fields: URLSearchParams; error?: SkyringError },
+): Promise<Response> {
+  const [ports, owner] = [linkPortsOf(ui.services), ownerOf(ui.services)];
+  const { items, next, stale } = await listLinks(ports, { ...pageOf(request.url), ...owner });
+  const id = fields.get("id");
+  const view = {
+    now: ports.now(),
+    items,
+    next: encodeCursor(next),
+    stale,
+    seesAll: owner.onlyOf === undefined,
+    shown: id === null
+      ? null
+      : withAddress(await findLink(ports, { id, ...owner }), { ui, request }),
+    form: {
+      kind: fields.get("kind") ?? "files",
+      name: fields.get("name") ?? fields.get("folder") ?? "",
+    },
+    told: fields.has("ended") ? "The link was ended. It opens nothing any more." : null,
+    refusal: error === undefined ? null : `${error.message}.`,
+  };
+  const html = await LinksPage({ view, frame: { ...ui.views.frame(request), here: "/ui/links" } });
+  return uiResponse(String(html), { request, status: error ? statusOf(error.code) : 200 });
+}

@@ -1,0 +1,108 @@
+// /api/links: creates, lists and ends links. /api/shares creates a plain one, as it did before
+// links had records.
+
+import * as v from "valibot";
+import type { Shaped } from "../../../shared/api/fields.ts";
+import { shareAnswer } from "../../../shared/api/file_answers.ts";
+import { linkAnswer, linkKinds, linkListAnswer } from "../../../shared/api/link_answers.ts";
+import { formatCount } from "../../../shared/base/units.ts";
+import { endLink, type ListedLink, listLinks } from "../../engine/links/link_list.ts";
+import { createLink } from "../../engine/links/new_links.ts";
+import { sharedFilesMax } from "../../engine/links/picked_files.ts";
+import { placeOf } from "../http/auth.ts";
+import { encodeCursor, pageOf, readJson } from "../http/requests.ts";
+import { jsonResponse } from "../http/responses.ts";
+import { staleHeader } from "../rest/file_pull.ts";
+import { type App, pageQuery, route } from "../rest/routes.ts";
+import type { Services } from "../rest/services.ts";
+import { linkPortsOf, makerOf, ownerOf } from "./link_ports.ts";
+
+/** Milliseconds since the epoch, or a date and time of ISO 8601. */
+const expires = v.union([v.number(), v.string()]);
+/** A slash ends the names of folders. */
+const names = v.pipe(v.array(v.string()), v.minLength(1), v.maxLength(sharedFilesMax));
+const shareBody = v.union([
+  v.strictObject({ name: v.string(), expires }),
+  v.strictObject({ names, expires }),
+]);
+const linkBody = v.strictObject({
+  kind: v.optional(v.picklist(linkKinds), "files"),
+  names,
+  expires,
+  password: v.optional(v.string()),
+  bytesMax: v.optional(v.pipe(v.number(), v.safeInteger(), v.minValue(1))),
+});
+
+/** Adds the routes. */
+export function routeLinks(app: App, services: Services): void {
+  const ports = linkPortsOf(services);
+  const create = ({ expires, ...wish }: v.InferOutput<typeof linkBody>, { signal }: Request) =>
+    createLink(ports, {
+      wish: { ...wish, expiresAt: typeof expires === "number" ? expires : Date.parse(expires) },
+      maker: makerOf(services, signal),
+    });
+  route(app, "POST /api/shares", {
+    summary: `Creates a link to ${formatCount(sharedFilesMax, "file")} at most, as they are now`,
+    body: shareBody,
+    gives: shareAnswer,
+    statuses: [201],
+    handle: async ({ req: { raw } }) => {
+      const body = await readJson(raw, shareBody);
+      const names = "names" in body ? body.names : [body.name];
+      const link = await create({ kind: "files", names, expires: body.expires }, raw);
+      const { id, url, subject: cid, expiresAt: expires } = link;
+      return jsonResponse({ ...placeOf(url, services.config), id, cid, expires }, created(link));
+    },
+  });
+  route(app, "POST /api/links", {
+    summary: "Creates a link to files, to a folder as it changes, or for uploads into a folder",
+    body: linkBody,
+    gives: linkAnswer,
+    statuses: [201],
+    handle: async ({ req: { raw } }) => {
+      const link = await create(await readJson(raw, linkBody), raw);
+      return jsonResponse(answerOf(link, services), created(link));
+    },
+  });
+  route(app, "GET /api/links", {
+    summary: "The links that work; the first to expire comes first",
+    query: pageQuery,
+    gives: linkListAnswer,
+    handle: async ({ req }) => {
+      const asked = { ...pageOf(req.url), ...ownerOf(services) };
+      const { items, next, stale } = await listLinks(ports, asked);
+      const page = { items: items.map((one) => answerOf(one, services)), next: encodeCursor(next) };
+      return jsonResponse(page, { headers: staleHeader({ stale }) });
+    },
+  });
+  route(app, "DELETE /api/links/:id", {
+    summary: "Ends a link. The part of its address after /s/ also serves as its id",
+    statuses: [204],
+    handle: async ({ req }) => {
+      const link = req.param("id");
+      await endLink(ports, { link, signal: req.raw.signal, ...ownerOf(services) });
+      return new Response(null, { status: 204 });
+    },
+  });
+}
+
+function created({ url }: ListedLink): { status: number; headers: Record<string, string> } {
+  return { status: 201, headers: { location: url } };
+}
+
+function answerOf(link: ListedLink, { config }: Services): Shaped<typeof linkAnswer> {
+  const { id, kind, names, files, bytes, bytesMax = null, hasPassword, createdAt } = link;
+  return {
+    id,
+    kind,
+    ...placeOf(link.url, config),
+    names,
+    files,
+    bytes,
+    bytesMax,
+    hasPassword,
+    createdBy: link.maker?.name ?? null,
+    createdAt,
+    expires: link.expiresAt,
+  };
+}

@@ -1,0 +1,30 @@
+// Several files as one download.
+
+import type { Pool } from "../../engine/files/pool.ts";
+import type { PickedFile } from "../../engine/links/picked_files.ts";
+import { dispositionOf } from "../http/media_types.ts";
+import { streamOf } from "../http/responses.ts";
+import { zipLength, zipOf } from "./zip.ts";
+
+/** Answers with an archive of these versions, whatever their names hold now. */
+export function archiveOf(
+  files: readonly PickedFile[],
+  { pool, name, signal }: {
+    readonly pool: Pool;
+    readonly name: string;
+    readonly signal: AbortSignal;
+  },
+): Response {
+  async function* read({ cid, size }: PickedFile) {
+    const opened = await pool.openCid(cid, signal);
+    yield* opened.read({ start: 0, end: size }, signal);
+  }
+  return new Response(streamOf(zipOf(files, read)), {
+    headers: {
+      "content-type": "application/zip",
+      "content-length": String(zipLength(files)),
+      "content-disposition": dispositionOf("attachment", `${name}.zip`),
+      "cache-control": "no-store",
+    },
+  });
+}

@@ -1,0 +1,138 @@
+// Finds the name under which the pool keeps a content: as a file, as an earlier version, or in the
+// trash. A link to fixed versions works only while there is one. Blocks tell nothing about that,
+// since they outlive their files by a day or more.
+//
+// Mostly the link knows the name. After a rename, and for links of 0.1.0, the whole catalog is
+// read, and the result is remembered.
+
+import { Buffer } from "node:buffer";
+import { setImmediate as turn } from "node:timers/promises";
+import { SkyringError } from "../../../shared/base/errors.ts";
+import type { Cid } from "../../../shared/base/ids.ts";
+import { RecentMap } from "../../../shared/base/recent_map.ts";
+import { hasVersions } from "../../../shared/consensus/value.ts";
+import { historyOf } from "../../../shared/names/file_edit.ts";
+import { fileKey, versionsIn } from "../../../shared/names/file_record.ts";
+import { isOwnRecord } from "../../../shared/names/own_names.ts";
+import type { KeptVersions } from "../files/pool.ts";
+import { versionPages } from "../files/version_lists.ts";
+import type { Catalog } from "../names/catalog.ts";
+import type { FreshCatalog } from "../names/fresh_page.ts";
+import { lastPart } from "./picked_files.ts";
+
+/** A content behind a link. */
+export interface SoughtContent {
+  readonly linkId: string;
+  readonly cid: Cid;
+  /** Its name when the link was created, as far as the link knows it. */
+  readonly name: string;
+  /** Another name counts only if it was written since then. An older one is no new name of it. */
+  readonly since: number;
+  readonly mayRead: (name: string) => boolean;
+}
+
+/** Those of the contents that the pool keeps. @throws {SkyringError} not_ready */
+export type FindContents = <Sought extends SoughtContent>(
+  sought: readonly Sought[],
+) => Promise<readonly Sought[]>;
+
+interface ContentPorts {
+  readonly catalog: Pick<Catalog, "getAny" | "page" | "rebuilding">;
+  readonly freshCatalog: FreshCatalog;
+  readonly assertReadable: () => Promise<void>;
+  readonly kept: Pick<KeptVersions, "list">;
+  readonly keepVersionsMs: number;
+  readonly now: () => number;
+}
+
+const rememberedMax = 50_000;
+const entriesInTurn = 500;
+/** A search without a result is not repeated for so long, or for so many times its duration. */
+const missMsMin = 5_000;
+const missFactor = 20;
+
+/** Creates the search. A node needs one. */
+export function createFindContents(ports: ContentPorts): FindContents {
+  /** The name that was found, or the time until which the content counts as gone. */
+  const known = new RecentMap<string, string | number>(rememberedMax);
+  const keyOf = ({ linkId, cid }: SoughtContent) => `${linkId} ${cid}`;
+  /** undefined when only a search can tell. */
+  const isKept = async (one: SoughtContent): Promise<boolean | undefined> => {
+    if (await keeps(ports, { ...one, since: 0 })) return true;
+    const last = known.get(keyOf(one));
+    if (typeof last === "string") return await keeps(ports, { ...one, name: last }) || undefined;
+    return last !== undefined && ports.now() < last ? false : undefined;
+  };
+  const search = async (sought: readonly SoughtContent[]): Promise<void> => {
+    // The file may have been stored or renamed through another node a moment ago.
+    const isFresh = await ports.freshCatalog();
+    const open: SoughtContent[] = [];
+    for (const one of sought) if (await isKept(one) === undefined) open.push(one);
+    const startedAt = ports.now();
+    const found = await namesOf(ports, open);
+    if (found.size < open.length && ports.catalog.rebuilding) {
+      const text = "Cannot open link now: this node is still reading the list of files";
+      throw new SkyringError("not_ready", text, { retriable: true });
+    }
+    const waitMs = Math.max(isFresh ? missMsMin : 1_000, missFactor * (ports.now() - startedAt));
+    for (const one of open) known.set(keyOf(one), found.get(one) ?? ports.now() + waitMs);
+  };
+  /** One search at a time, so that many visits of one link cost one. */
+  let searches: Promise<unknown> = Promise.resolve();
+  return async (sought) => {
+    await ports.assertReadable();
+    const states = await Promise.all(sought.map(isKept));
+    const open = sought.filter((_, at) => states[at] === undefined);
+    if (open.length === 0) return sought.filter((_, at) => states[at]);
+    const mine = searches.then(() => search(open));
+    searches = Promise.allSettled([mine]);
+    await mine;
+    const after = await Promise.all(sought.map(isKept));
+    return sought.filter((_, at) => after[at]);
+  };
+}
+
+async function keeps(
+  { catalog, kept, keepVersionsMs, now }: ContentPorts,
+  { name, cid, since, mayRead }: SoughtContent,
+): Promise<boolean> {
+  const value = catalog.getAny(fileKey(name))?.value;
+  if (value === undefined || isOwnRecord(name) || !mayRead(name)) return false;
+  const counts = (version: { readonly cid: Cid }) => version.cid === cid && value.stamp[0] >= since;
+  const history = historyOf(value);
+  if (history.some((item) => item.kind === "file" && counts(item))) return true;
+  const earlier = versionsIn(value.body).filter((one) => one.replacedAt + keepVersionsMs > now());
+  if (earlier.some(counts)) return true;
+  if (!history.some(({ kind }) => kind === "page")) return false;
+  for await (const page of versionPages(kept, { prefix: name, isExact: true })) {
+    if (page.some(({ file }) => file !== undefined && counts(file))) return true;
+  }
+  return false;
+}
+
+/** Reads all records of files. CIDs are text in them, so only few need to be decoded. */
+async function namesOf(
+  ports: ContentPorts,
+  sought: readonly SoughtContent[],
+): Promise<Map<SoughtContent, string>> {
+  const found = new Map<SoughtContent, string>();
+  const byCid = Map.groupBy(sought, ({ cid }): string => cid);
+  const byName = Map.groupBy(sought, ({ name }) => lastPart(name));
+  for (let after = fileKey(""); found.size < sought.length; await turn()) {
+    const page = ports.catalog.page({ after, limit: entriesInTurn });
+    for (const { key, value: { body } } of page) {
+      if (key.kind !== "file") return found;
+      after = key;
+      const text = Buffer.from(body.buffer, body.byteOffset, body.length).toString("latin1");
+      const named = (text.match(/baf[ky][a-z2-7]{55}/g) ?? []).map((cid) => byCid.get(cid) ?? []);
+      // The old versions of a bucket lie in pages, outside of the record.
+      if (hasVersions(body)) named.push(byName.get(lastPart(key.name)) ?? []);
+      for (const one of named.flat()) {
+        if (found.has(one) || !await keeps(ports, { ...one, name: key.name })) continue;
+        found.set(one, key.name);
+      }
+    }
+    if (page.length < entriesInTurn) break;
+  }
+  return found;
+}

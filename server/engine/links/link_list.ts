@@ -1,0 +1,110 @@
+// The links that work, and the order that ends one. An admin sees all, and a member only their own.
+
+import { SkyringError } from "../../../shared/base/errors.ts";
+import { asCid } from "../../../shared/base/ids.ts";
+import type { OwnPage } from "../own/own_records.ts";
+import { expiryOfId, isUnlisted, linkIdIn, linkPath } from "./link_grant.ts";
+import { type LinkPorts, type LinkRecord, linkRecords, linksFeature } from "./link_records.ts";
+
+/** A link as its maker sees it. */
+export interface ListedLink extends Omit<LinkRecord, "password"> {
+  readonly id: string;
+  /** Its path. */
+  readonly url: string;
+  readonly expiresAt: number;
+  readonly hasPassword: boolean;
+}
+
+/** Whose links an order is about: those of a user, or all. */
+export interface LinkOwner {
+  readonly onlyOf: string | undefined;
+}
+
+/** The link of a record. */
+export function listedLink(
+  { key }: LinkPorts,
+  { id, value: { password, ...record } }: { readonly id: string; readonly value: LinkRecord },
+): ListedLink {
+  const url = linkPath({ ...record, id }, key());
+  return { ...record, id, url, expiresAt: expiryOfId(id), hasPassword: password !== undefined };
+}
+
+/** A page of links; the first to expire comes first. @throws {SkyringError} as OwnRecords.list() */
+export async function listLinks(
+  ports: LinkPorts,
+  { onlyOf, after, limit }: LinkOwner & {
+    readonly after: string | undefined;
+    readonly limit: number;
+  },
+): Promise<Omit<OwnPage<never>, "items"> & { readonly items: readonly ListedLink[] }> {
+  const items: ListedLink[] = [];
+  let [next, stale]: [string | null | undefined, boolean] = [after, false];
+  while (next !== null && items.length < limit) {
+    const asked = { after: next, limit: limit - items.length };
+    const page: OwnPage<LinkRecord> = await ports.own.list(linkRecords, asked);
+    const links = page.items.map((record) => listedLink(ports, record)).filter((link) =>
+      link.endedAt === undefined && link.expiresAt > ports.now() && isOf(link, { onlyOf })
+    );
+    items.push(...await working(ports, links));
+    [next, stale] = [page.next, stale || page.stale];
+  }
+  return { items, next: next ?? null, stale };
+}
+
+/** One link that has not ended. @throws {SkyringError} not_found */
+export async function findLink(
+  ports: LinkPorts,
+  { id, ...owner }: LinkOwner & { readonly id: string },
+): Promise<ListedLink> {
+  const record = linkIdIn(id) === id ? await ports.own.get(linkRecords, id) : undefined;
+  if (record === undefined || record.value.endedAt !== undefined || !isOf(record.value, owner)) {
+    throw unknownLink();
+  }
+  return listedLink(ports, record);
+}
+
+/**
+ * Ends a link, which is named by its id or its address.
+ * @throws {SkyringError} not_found, conflict (an old node would go on serving it)
+ */
+export async function endLink(
+  ports: LinkPorts,
+  { link, signal, ...owner }: LinkOwner & { readonly link: string; readonly signal: AbortSignal },
+): Promise<void> {
+  const id = linkIdIn(link);
+  if (id === undefined) throw unknownLink();
+  const now = ports.now();
+  const none = { subject: "", name: "", folder: "", names: [], files: 0, bytes: 0, createdAt: now };
+  const record = (await ports.own.get(linkRecords, id))?.value ??
+    (isUnlisted(id) ? { kind: "files" as const, ...none } : undefined);
+  if (record === undefined || !isOf(record, owner)) throw unknownLink();
+  await ports.useFeature(linksFeature, signal);
+  await ports.own.change(linkRecords, { id, edit: (last = record) => ({ ...last, endedAt: now }) });
+}
+
+function isOf({ maker }: Pick<LinkRecord, "maker">, { onlyOf }: LinkOwner): boolean {
+  return onlyOf === undefined || maker?.id === onlyOf;
+}
+
+/** Leaves out the links of removed users, and those whose only file is gone. */
+async function working(ports: LinkPorts, links: readonly ListedLink[]): Promise<ListedLink[]> {
+  const rights = await Promise.all(links.map(({ maker }) => ports.rightsOf(maker?.id)));
+  const single = links.flatMap((link, at) =>
+    link.kind !== "files" || link.files > 1 ? [] : {
+      linkId: link.id,
+      cid: asCid(link.subject),
+      name: link.folder + link.name,
+      since: link.createdAt,
+      // A link stays in the list while its maker lacks a right, since that may come back.
+      mayRead: (name: string) =>
+        name === link.folder + link.name || !!rights[at]?.may("read", name),
+    }
+  );
+  const gone = new Set(single.map(({ linkId }) => linkId));
+  for (const { linkId } of await ports.findContents(single)) gone.delete(linkId);
+  return links.filter(({ id }, at) => rights[at] !== undefined && !gone.has(id));
+}
+
+function unknownLink(): SkyringError {
+  return new SkyringError("not_found", "Cannot find that link: it may have ended");
+}

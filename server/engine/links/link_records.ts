@@ -1,0 +1,62 @@
+// The record of a link: what it opens, who created it, and whether it was ended. A record stays
+// until its link has expired. It holds no secret: the address needs the pool's key, and so does a
+// guess at the password.
+
+import * as v from "valibot";
+import { linkKinds } from "../../../shared/api/link_answers.ts";
+import { ownFolders } from "../../../shared/names/own_names.ts";
+import type { Pool } from "../files/pool.ts";
+import type { OwnRecords } from "../own/own_records.ts";
+import type { FindContents } from "./kept_contents.ts";
+
+const shape = v.object({
+  kind: v.picklist(linkKinds),
+  /** As in its grant. */
+  subject: v.string(),
+  name: v.string(),
+  /** The folder that it opens, or to which the names of its files are relative. */
+  folder: v.string(),
+  /** The first few of the files and folders that were picked. */
+  names: v.array(v.string()),
+  /** What it opens, or what was uploaded so far. */
+  files: v.number(),
+  bytes: v.number(),
+  bytesMax: v.optional(v.number()),
+  createdAt: v.number(),
+  /** None for the admin token. */
+  maker: v.optional(v.object({ id: v.string(), name: v.string() })),
+  password: v.optional(v.string()),
+  endedAt: v.optional(v.number()),
+});
+
+export type LinkRecord = v.InferOutput<typeof shape>;
+
+/** The records, by the ids of their links. */
+export const linkRecords = { folder: `${ownFolders.records}links/`, shape } as const;
+
+/** The lists behind links to several files. Their ids begin with the expiry, too. */
+export const linkLists = { folder: ownFolders.shares, shape: v.object({}) } as const;
+
+/** The feature of all that a node of 0.1.0 would serve wrongly, or not at all. */
+export const linksFeature = "links";
+
+/** What somebody may do now. */
+export interface MakerRights {
+  /** The pool as this person sees it. */
+  readonly pool: Pool;
+  may(action: "read" | "write", name: string): boolean;
+}
+
+/** What a node has for links alone. */
+export interface LinkEngine {
+  readonly useFeature: (name: string, signal: AbortSignal) => Promise<void>;
+  readonly findContents: FindContents;
+}
+
+export interface LinkPorts extends LinkEngine {
+  readonly own: OwnRecords;
+  readonly key: () => Uint8Array;
+  readonly now: () => number;
+  /** The rights of a user, or of the admin token; undefined once the user is removed. */
+  readonly rightsOf: (userId: string | undefined) => Promise<MakerRights | undefined>;
+}

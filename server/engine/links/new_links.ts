@@ -1,0 +1,164 @@
+// Creates links: to fixed versions of files, to a folder as it changes, and for uploads.
+//
+// A link to several files opens a small file of the pool itself, which lists them. The name in such
+// a link ends with a slash, so a link to one file never opens as a list.
+
+import { hasCode, SkyringError } from "../../../shared/base/errors.ts";
+import { shareLifetimeMsMax } from "../../../shared/base/limits.ts";
+import { formatCount } from "../../../shared/base/units.ts";
+import { isOwnName, isOwnRecord, ownNameRefused } from "../../../shared/names/own_names.ts";
+import { keepFolder } from "../files/folder_marks.ts";
+import { expiryOfId, linkIdIn, linkPath, newLinkId } from "./link_grant.ts";
+import { type ListedLink, listedLink } from "./link_list.ts";
+import { hashLinkPassword } from "./link_passwords.ts";
+import {
+  linkLists,
+  type LinkPorts,
+  type LinkRecord,
+  linkRecords,
+  linksFeature,
+  type MakerRights,
+} from "./link_records.ts";
+import {
+  currentFiles,
+  lastPart,
+  type Picked,
+  pickedAs,
+  sharedFilesMax,
+  titleOf,
+} from "./picked_files.ts";
+
+/** A wish for a link. A slash ends the names of folders. */
+export interface LinkWish {
+  readonly kind: LinkRecord["kind"];
+  readonly names: readonly string[];
+  /** In ms since the epoch. */
+  readonly expiresAt: number;
+  readonly password?: string | undefined;
+  /** All that may be uploaded through it, in bytes. */
+  readonly bytesMax?: number | undefined;
+}
+
+/** Who asks for a link, with the rights of that request. */
+export interface LinkMaker extends MakerRights {
+  readonly user: LinkRecord["maker"];
+  readonly signal: AbortSignal;
+}
+
+type Target = Pick<LinkRecord, "subject" | "name" | "folder" | "files" | "bytes">;
+
+const cleanedAtOnce = 100;
+const namesShown = 3;
+
+/** Creates a link. @throws {SkyringError} bad_setting, not_found, conflict (an old node) */
+export async function createLink(
+  ports: LinkPorts,
+  { wish, maker }: { readonly wish: LinkWish; readonly maker: LinkMaker },
+): Promise<ListedLink> {
+  const { kind, expiresAt, password, bytesMax } = wish;
+  const createdAt = ports.now();
+  checkWish(wish, createdAt);
+  const picked = pickedAs(wish.names);
+  const id = newLinkId(expiresAt);
+  const target = kind === "files"
+    ? await fixedFiles(ports, { picked, maker, id })
+    : await liveFolder(kind, { picked, maker });
+  const isPlain = kind === "files" && password === undefined;
+  if (!isPlain) await ports.useFeature(linksFeature, maker.signal);
+  if (kind === "upload") await keepFolder(target.folder.slice(0, -1), maker.pool);
+  const record: LinkRecord = {
+    kind,
+    ...target,
+    names: picked.picks.slice(0, namesShown),
+    bytesMax,
+    createdAt,
+    maker: maker.user,
+    password: password && await hashLinkPassword(password, { id, key: ports.key() }),
+  };
+  try {
+    await ports.own.change(linkRecords, { id, edit: () => record });
+  } catch (error) {
+    const mayLackRecord = isPlain && maker.user === undefined;
+    if (!mayLackRecord || !hasCode(error, "full", "metadata_full", "read_only")) throw error;
+    // A pool that can store nothing still gives out its files, by a link as 0.1.0 made them.
+    const url = linkPath({ ...target, id: id.replace(/-.*/, "") }, ports.key());
+    return { ...listedLink(ports, { id: linkIdIn(url) ?? id, value: record }), url };
+  }
+  await removeExpired(ports);
+  return { ...listedLink(ports, { id, value: record }), expiresAt };
+}
+
+function checkWish({ kind, expiresAt, password, bytesMax }: LinkWish, now: number): void {
+  const latest = now + shareLifetimeMsMax;
+  if (!(expiresAt > now && expiresAt <= latest)) {
+    const text = "Cannot use expires: expected a time in the future, within a year";
+    throw new SkyringError("bad_setting", text, { data: { latest } });
+  }
+  if (password === "") throw new SkyringError("bad_setting", "Cannot use password: it is empty");
+  if (kind === "upload" ? Number.isSafeInteger(bytesMax) && bytesMax !== 0 : !bytesMax) return;
+  const why = kind === "upload"
+    ? "an upload link needs a size limit"
+    : "only an upload link has a size limit";
+  throw new SkyringError("bad_setting", `Cannot create link: ${why}`);
+}
+
+async function fixedFiles(
+  { own }: LinkPorts,
+  { picked, maker, id }: { picked: Picked; maker: LinkMaker; id: string },
+): Promise<Target> {
+  const all = await currentFiles(maker.pool, picked).catch((error) => {
+    if (!hasCode(error, "too_large")) throw error;
+    const text = `Cannot share more than ${formatCount(sharedFilesMax, "file")} as they are now: ` +
+      "a link that follows a folder has no such limit";
+    throw new SkyringError("too_large", text, { data: error.data });
+  });
+  const files = all.filter((file) => !file.name.endsWith("/"));
+  const record = picked.picks.find(isOwnRecord);
+  if (record !== undefined) throw ownNameRefused(record);
+  const [only] = files;
+  if (only === undefined) throw new SkyringError("bad_request", "Cannot share an empty folder");
+  const sum = { files: files.length, bytes: files.reduce((sum, { size }) => sum + size, 0) };
+  if (files.length === 1) {
+    const name = lastPart(only.name);
+    const folder = (picked.folder + only.name).slice(0, -name.length);
+    return { subject: only.cid, name, folder, ...sum };
+  }
+  const list = new Blob([JSON.stringify(files)]);
+  const { info } = await own.files.push(list.stream(), {
+    name: linkLists.folder + id,
+    contentLength: list.size,
+  });
+  const name = `${titleOf(picked) ?? formatCount(files.length, "file")}/`;
+  return { subject: info.cid, name, folder: picked.folder, ...sum };
+}
+
+async function liveFolder(
+  kind: "folder" | "upload",
+  { picked: { picks: [folder = "", ...others] }, maker }: { picked: Picked; maker: LinkMaker },
+): Promise<Target> {
+  if (others.length > 0 || !folder.endsWith("/")) {
+    const text = "Cannot create link: it needs exactly one folder, whose name ends with a slash";
+    throw new SkyringError("bad_setting", text);
+  }
+  if (isOwnName(folder)) throw ownNameRefused(folder);
+  const action = kind === "upload" ? "write" : "read";
+  if (!maker.may(action, folder)) {
+    throw new SkyringError("forbidden", `Cannot create link: you may not ${action} ${folder}`);
+  }
+  if (kind === "folder") {
+    const { items } = await maker.pool.entries({ prefix: folder, limit: 1, fresh: true });
+    if (items.length === 0) throw new SkyringError("not_found", `Cannot find folder ${folder}`);
+  }
+  return { subject: kind, name: "", folder, files: 0, bytes: 0 };
+}
+
+/** Ids sort by expiry, so the expired ones come first. */
+async function removeExpired({ own, now }: LinkPorts): Promise<void> {
+  for (const { folder } of [linkRecords, linkLists]) {
+    const { items } = await own.files.entries({ prefix: folder, limit: cleanedAtOnce });
+    for (const item of items) {
+      const id = item.kind === "file" ? item.info.name.slice(folder.length) : "";
+      if (expiryOfId(id) < now()) await own.remove({ folder }, id);
+    }
+  }
+}

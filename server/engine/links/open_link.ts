@@ -1,0 +1,80 @@
+// What a visitor gets through a link.
+//
+// Invariant: a link gives only what its maker may read now, and only what the pool still keeps.
+
+import * as v from "valibot";
+import { joined } from "../../../shared/base/bytes.ts";
+import { hasCode, SkyringError } from "../../../shared/base/errors.ts";
+import { asCid } from "../../../shared/base/ids.ts";
+import type { OpenFile } from "../files/pool.ts";
+import { type Grant, isUnlisted, linkRefused } from "./link_grant.ts";
+import { type LinkPorts, type LinkRecord, linkRecords, type MakerRights } from "./link_records.ts";
+import type { PickedFile } from "./picked_files.ts";
+
+/** A link that has not ended. Its password is not checked yet. */
+export interface OpenLink extends Grant {
+  /** Links of 0.1.0 have none. */
+  readonly record: LinkRecord | undefined;
+  readonly maker: MakerRights;
+}
+
+const listShape = v.array(v.object({
+  name: v.string(),
+  cid: v.pipe(v.string(), v.transform(asCid)),
+  size: v.number(),
+  changedAt: v.number(),
+}));
+
+/** The link of a grant that was checked. @throws {SkyringError} forbidden when it has ended */
+export async function openLink(ports: LinkPorts, grant: Grant): Promise<OpenLink> {
+  const { id } = grant;
+  const record = (await ports.own.get(linkRecords, id).catch((error) => {
+    // A pool that is read-only still serves its files.
+    if (hasCode(error, "no_quorum")) return ports.own.peek(linkRecords, id);
+    throw error;
+  }))?.value;
+  const isEnded = record === undefined ? !isUnlisted(id) : record.endedAt !== undefined;
+  const maker = isEnded ? undefined : await ports.rightsOf(record?.maker?.id);
+  if (maker === undefined) throw linkRefused("ended");
+  const isLive = record !== undefined && record.kind !== "files";
+  if (isLive && !maker.may(record.kind === "upload" ? "write" : "read", record.folder)) {
+    throw linkRefused("ended");
+  }
+  return { ...grant, record, maker };
+}
+
+/** The version behind a link to one file. @throws {SkyringError} not_found, and as openCid() */
+export async function fileOfLink(
+  ports: LinkPorts,
+  { link, signal }: { readonly link: OpenLink; readonly signal: AbortSignal },
+): Promise<OpenFile> {
+  const cid = asCid(link.subject);
+  await stillKept(ports, { link, files: [{ cid, name: link.name }] });
+  return await ports.own.files.openCid(cid, signal);
+}
+
+/** The versions behind a link to several files, without deleted ones. @throws as fileOfLink() */
+export async function filesOfLink(
+  ports: LinkPorts,
+  { link, signal }: { readonly link: OpenLink; readonly signal: AbortSignal },
+): Promise<readonly PickedFile[]> {
+  const opened = await ports.own.files.openCid(asCid(link.subject), signal);
+  const pieces = await Array.fromAsync(opened.read({ start: 0, end: opened.info.size }, signal));
+  const list = v.safeParse(listShape, JSON.parse(new TextDecoder().decode(joined(pieces))));
+  if (list.success) return await stillKept(ports, { link, files: list.output });
+  throw new SkyringError("not_found", "Cannot open link: its list of files cannot be read");
+}
+
+async function stillKept<File extends Pick<PickedFile, "cid" | "name">>(
+  { findContents }: LinkPorts,
+  { link: { id, record, maker }, files }: { link: OpenLink; files: readonly File[] },
+): Promise<File[]> {
+  const mayRead = (name: string) => maker.may("read", name);
+  const since = record?.createdAt ?? 0;
+  const sought = files.map((file) => (
+    { file, linkId: id, cid: file.cid, name: (record?.folder ?? "") + file.name, since, mayRead }
+  ));
+  const kept = await findContents(sought);
+  if (kept.length > 0) return kept.map(({ file }) => file);
+  throw linkRefused(sought.some(({ name }) => mayRead(name)) ? "deleted" : "ended");
+}

@@ -1,0 +1,30 @@
+// The shapes of answers about links.
+
+import * as v from "valibot";
+import { answer, bytes, count, link, listOf, text, texts, time } from "./fields.ts";
+
+/** Fixed versions of files, a folder as it changes, or uploads into a folder. */
+export const linkKinds = ["files", "folder", "upload"] as const;
+
+const linkShape = v.object({
+  id: text,
+  kind: v.picklist(linkKinds),
+  ...link,
+  names: v.pipe(texts, v.description("The first three files or folders that it was created for")),
+  files: v.pipe(count, v.description("Files that it opens or has taken; 0 if it follows a folder")),
+  bytes,
+  bytesMax: v.nullable(v.pipe(bytes, v.description("The limit of an upload link, in bytes"))),
+  hasPassword: v.boolean(),
+  createdBy: v.nullable(v.pipe(text, v.description("A user's name; null for the admin token"))),
+  createdAt: time,
+  expires: time,
+});
+
+/** A link that needs no login. */
+export const linkAnswer = answer("Link", linkShape);
+
+/** The links that work. */
+export const linkListAnswer = answer("LinkList", listOf(linkShape));
+
+/** What the sender of a file is told. */
+export const linkUploadAnswer = answer("LinkUpload", v.object({ size: bytes }));

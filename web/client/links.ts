@@ -1,0 +1,101 @@
+// Links for people without a login: to files, to a folder as it changes, and for uploads.
+
+import { allFieldsOf } from "../../shared/api/fields.ts";
+import { linkAnswer } from "../../shared/api/link_answers.ts";
+import { SkyringError } from "../../shared/base/errors.ts";
+import { readShape } from "./answer_shape.ts";
+import type { CallOptions, Connection } from "./connection.ts";
+import { pagesOf } from "./pages.ts";
+
+const linkShape = allFieldsOf(linkAnswer);
+const dayMs = 86_400_000;
+
+/** A link. Times are in ms since the epoch. */
+export interface LinkInfo {
+  readonly id: string;
+  readonly kind: "files" | "folder" | "upload";
+  /** The address to pass on. */
+  readonly address: string;
+  /** The first three files or folders that it was created for. */
+  readonly names: readonly string[];
+  /** What it opens, or has taken so far. Both are 0 if it follows a folder. */
+  readonly files: number;
+  readonly bytes: number;
+  readonly bytesMax: number | null;
+  readonly hasPassword: boolean;
+  /** A user's name; null for the admin token. */
+  readonly createdBy: string | null;
+  readonly createdAt: number;
+  readonly expires: number;
+}
+
+/** Options for a new link. */
+export interface LinkOptions extends CallOptions {
+  /** Default: in a day. */
+  readonly expires?: Date | number | undefined;
+  readonly password?: string | undefined;
+}
+
+/** The links of a pool. All methods throw SkyringError, or the reason of an abort. */
+export class Links {
+  readonly #connection: Connection;
+  readonly #hidesNames: boolean;
+
+  constructor(connection: Connection, hidesNames: boolean) {
+    this.#connection = connection;
+    this.#hidesNames = hidesNames;
+  }
+
+  /** A link to files and folders (`FOLDER/`) as they are now. */
+  toFiles(names: string | readonly string[], options: LinkOptions = {}): Promise<LinkInfo> {
+    return this.#create({ kind: "files", names: [names].flat() }, options);
+  }
+
+  /** A link that shows a folder as it changes. */
+  toFolder(folder: string, options: LinkOptions = {}): Promise<LinkInfo> {
+    return this.#create({ kind: "folder", names: [folder.replace(/\/?$/, "/")] }, options);
+  }
+
+  /** A link through which others upload into a folder, up to `bytesMax` in all. */
+  forUploads(
+    folder: string,
+    { bytesMax, ...options }: LinkOptions & { readonly bytesMax: number },
+  ): Promise<LinkInfo> {
+    const names = [folder.replace(/\/?$/, "/")];
+    return this.#create({ kind: "upload", names, bytesMax }, options);
+  }
+
+  /** The links that work. A member gets their own, and an admin all. */
+  async *list(call: CallOptions = {}): AsyncGenerator<LinkInfo> {
+    for await (const { items } of pagesOf(this.#connection, "/api/links", call)) {
+      yield* items.map((item) => this.#read(item));
+    }
+  }
+
+  /** Ends a link, by its id or its address. */
+  async end(link: string, call: CallOptions = {}): Promise<void> {
+    const id = /\/s\/([^/?]+)/.exec(link)?.[1] ?? link;
+    await this.#connection.ask("DELETE", `/api/links/${encodeURIComponent(id)}`, call);
+  }
+
+  async #create(
+    what: object,
+    { expires = Date.now() + dayMs, password, ...call }: LinkOptions,
+  ): Promise<LinkInfo> {
+    if (this.#hidesNames) {
+      const text = "Cannot create link: nodes cannot show files whose names are encrypted";
+      throw new SkyringError("bad_setting", text);
+    }
+    const json = { ...what, password, expires: Number(expires) };
+    const { value } = await this.#connection.askJson("POST", "/api/links", { ...call, json });
+    return this.#read(value);
+  }
+
+  #read(value: unknown): LinkInfo {
+    const { url, address, ...link } = readShape(linkShape, value);
+    const { base } = this.#connection;
+    // Beside a node, its public address is the one that others can open.
+    const isLocal = /^(localhost$|127\.|\[::1\])/.test(new URL(base).hostname);
+    return { ...link, address: isLocal && address !== undefined ? address : base + url };
+  }
+}
