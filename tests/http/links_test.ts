@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { createHmac } from "node:crypto";
 import { SkyringError } from "../../shared/base/errors.ts";
-import { now } from "./app_fixture.ts";
+import { createFixture, now } from "./app_fixture.ts";
 import { type RealFixture, withRealFixture } from "./real_fixture.ts";
 
 const expires = now + 60_000;
@@ -140,8 +140,10 @@ Deno.test("a password guards the page, the bytes and every file of a link", () =
     assert.equal(await read(inner, basic("sesame ä")), "200 d/a.txt");
     const other = await create({ names: ["d/a.txt"], password: "sesame ä" });
     assert.match(await read(other.url, { cookie }), /^401/);
-    const guesses = await Promise.all(Array.from({ length: 12 }, () => read(url, basic("guess"))));
-    assert.equal(guesses.filter((answer) => answer.startsWith("429")).length, 3);
+    const guesses = await Promise.all(
+      Array.from({ length: 6 }, (_, n) => read(url, basic(`${n}`))),
+    );
+    assert.equal(guesses.filter((answer) => answer.startsWith("429")).length, 2);
     assert.equal(await read(inner, { cookie }), "200 d/a.txt");
   }));
 
@@ -204,3 +206,52 @@ Deno.test("an upload is not stored if its link ends meanwhile", () =>
     assert.equal(answer.status, 403);
     assert.equal((await send("GET /api/files/in/a")).status, 404);
   }));
+
+Deno.test("a member's links have their present rights, and end with them", () =>
+  withRealFixture(async (fixture) => {
+    const { put, create, read, send, ask } = helpersOf(fixture);
+    const grant = (access: string) => ({ grants: [{ folder: "team", access }] });
+    await send("POST /api/users", { body: { name: "ann", ...grant("write") } });
+    const keyOf = async (wish: object) => {
+      const { text } = await send("POST /api/users/ann/keys", { body: { label: "k", ...wish } });
+      return { authorization: `Bearer ${JSON.parse(text).secret}` };
+    };
+    const [headers, reader] = [await keyOf({}), await keyOf({ access: "read" })];
+    const post = (wish: object) => send("POST /api/links", { headers, body: { expires, ...wish } });
+    for (const name of ["team/a", "ann/own", "boss/b"]) await put(name);
+    const kinds = [{}, { kind: "folder" }, { kind: "upload", bytesMax: 9 }];
+    for (const kind of kinds) {
+      assert.ok([400, 403].includes((await post({ ...kind, names: ["boss/"] })).status));
+    }
+    const [file, folder, upload, own] = await Promise.all(
+      [...kinds.map((kind) => ({ ...kind, names: ["team/"] })), { names: ["ann/own"] }]
+        .map(async (wish) => JSON.parse((await post(wish)).text).url),
+    );
+    const statuses = () =>
+      Promise.all([ask(file), ask(`${folder}a`), ask(`${upload}x`, { method: "PUT" }), ask(own)]
+        .map(async (answer) => (await answer).status));
+    const foreign = await create({ names: ["boss/b"] });
+    const { items } = JSON.parse((await send("GET /api/links", { headers })).text);
+    assert.deepEqual(
+      items.map(({ createdBy }: { createdBy: string }) => createdBy),
+      Array(4).fill("ann"),
+    );
+    assert.equal((await send(`DELETE /api/links/${foreign.id}`, { headers })).status, 404);
+    assert.equal((await send("GET /api/links", { headers: reader })).status, 403);
+    assert.deepEqual(await statuses(), [200, 200, 201, 200]);
+    await send("PATCH /api/users/ann", { body: grant("read") });
+    assert.deepEqual(await statuses(), [200, 200, 403, 200]);
+    await send("PATCH /api/users/ann", { body: grant("none") });
+    assert.deepEqual(await statuses(), [403, 403, 403, 200]);
+    await send("DELETE /api/users/ann?folder=keep");
+    await send("POST /api/users", { body: { name: "ann", takesFolder: true } });
+    assert.match(await read(own), /^403 .*it was ended/);
+  }));
+
+Deno.test("the token that only reads gets no list of links", async () => {
+  const { askAsStranger } = createFixture({ readToken: "reader" });
+  for (const path of ["/api/links", "/api/%6cinks"]) {
+    const answer = await askAsStranger(path, { headers: { authorization: "Bearer reader" } });
+    assert.equal(answer.status, 401);
+  }
+});

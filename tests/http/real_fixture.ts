@@ -34,7 +34,13 @@ export function withRealFixture(
       useFeature: () => clock.refusal ? Promise.reject(clock.refusal) : Promise.resolve(),
       findContents: createFindContents({ ...ports, kept: own.files.kept }),
     };
-    const fixture = createFixture({}, { pool: createPool(ports), own, accounts, links, ...services });
+    const fixture = createFixture({}, {
+      pool: createPool(ports),
+      own,
+      accounts,
+      links,
+      ...services,
+    });
     const send: RealFixture["send"] = async (request, { headers = {}, body } = {}) => {
       const [method = "", path = ""] = request.split(" ");
       const isJson = typeof body === "object" && !(body instanceof URLSearchParams);

@@ -21,28 +21,32 @@ export function LoginPage(
   },
 ) {
   return (
-    <LoneBox title="Log in" heading={hasUsers ? "Log in." : "Log in with the pool's token."} style={style}>
-          {refused !== null && (
-            <Notice sign="dead" tone="risk">
-              <p role="alert">
-                <b>{refusals[refused][0]}</b> {refusals[refused][1]}
-              </p>
-            </Notice>
-          )}
-          {onward !== null && (
-            <p>
-              You are logged in, but another site sent you here: <a href={onward}>continue</a>.
-            </p>
-          )}
-          {hasUsers && <PasswordForm next={next} />}
-          {hasUsers
-            ? (
-              <details open={refused === "token"}>
-                <summary>Log in with the admin token</summary>
-                <TokenForm next={next} hasFocus={refused === "token"} />
-              </details>
-            )
-            : <TokenForm next={next} hasFocus />}
+    <LoneBox
+      title="Log in"
+      heading={hasUsers ? "Log in." : "Log in with the pool's token."}
+      style={style}
+    >
+      {refused !== null && (
+        <Notice sign="dead" tone="risk">
+          <p role="alert">
+            <b>{refusals[refused][0]}</b> {refusals[refused][1]}
+          </p>
+        </Notice>
+      )}
+      {onward !== null && (
+        <p>
+          You are logged in, but another site sent you here: <a href={onward}>continue</a>.
+        </p>
+      )}
+      {hasUsers && <PasswordForm next={next} />}
+      {hasUsers
+        ? (
+          <details open={refused === "token"}>
+            <summary>Log in with the admin token</summary>
+            <TokenForm next={next} hasFocus={refused === "token"} />
+          </details>
+        )
+        : <TokenForm next={next} hasFocus />}
     </LoneBox>
   );
 }

@@ -5,10 +5,10 @@ import { Buffer } from "node:buffer";
 import { hasCode, SkyringError } from "../../../shared/base/errors.ts";
 import { LinkPasswordPage } from "../../../web/pages/link_gate.tsx";
 import { type LinkPasswords, passOf } from "../../engine/links/link_passwords.ts";
-import { isSecure } from "../http/auth.ts";
 import { typeOf } from "../http/requests.ts";
 import { isSame } from "../http/token_seal.ts";
 import { wantsPage } from "../links/link_request.ts";
+import { visitedOrigin } from "../rest/gateway_word.ts";
 import { type LinkVisit, visitorPage } from "./link_visit.ts";
 import { styleSheet } from "./static_files.ts";
 import { seeOther } from "./ui_answer.ts";
@@ -40,7 +40,7 @@ export async function answerLocked(
       throw error;
     }
     const answer = seeOther(new URL(request.url).pathname);
-    const secure = isSecure(headers, services.config) ? "; Secure" : "";
+    const secure = visitedOrigin(request, services.config).startsWith("https:") ? "; Secure" : "";
     // Lax, since a link is mostly opened from another site.
     answer.headers.set("set-cookie", `${cookie}; Path=/s/; HttpOnly; SameSite=Lax${secure}`);
     return answer;

@@ -9,12 +9,13 @@ import { linkRefused, openGrant } from "../../engine/links/link_grant.ts";
 import { LinkPasswords } from "../../engine/links/link_passwords.ts";
 import { LinkUploads } from "../../engine/links/link_uploads.ts";
 import { openLink } from "../../engine/links/open_link.ts";
+import type { Connection } from "../http/http_sockets.ts";
 import { statusOf } from "../http/problems.ts";
 import { decodeSegments, nameFromPath, refuseServiceWorker, typeOf } from "../http/requests.ts";
 import { inOtherForm } from "../http/responses.ts";
 import { linkPortsOf } from "../links/link_ports.ts";
 import { wantsPage } from "../links/link_request.ts";
-import { readWord } from "../rest/gateway_word.ts";
+import { clientOf } from "../rest/gateway_word.ts";
 import { type App, bytesType, route } from "../rest/routes.ts";
 import type { Services } from "../rest/services.ts";
 import { answerRead } from "./link_reads.ts";
@@ -27,12 +28,12 @@ const path = "/s/{grant}/{name}";
 
 /** Adds the routes. */
 export function routeLinkVisits(app: App, services: Services): void {
-  const passwords = new LinkPasswords(services.now);
+  const passwords = new LinkPasswords(services.accounts.passwords);
   const uploads = new LinkUploads(linkPortsOf(services));
-  const answer = async (request: Request, address: string | undefined): Promise<Response> => {
+  const answer = async (request: Request, connection: Connection): Promise<Response> => {
     try {
       const visit = await visitOf(request, services);
-      const client = readWord(request.headers, services.config)?.client ?? address ?? "";
+      const client = clientOf(request, { ...services, connection });
       const locked = await answerLocked(visit, { passwords, client });
       if (locked !== undefined) return locked;
       if (visit.link.subject === "upload") return await answerUpload(visit, uploads);
@@ -53,7 +54,7 @@ export function routeLinkVisits(app: App, services: Services): void {
     statuses: [200, 206, 304],
     head: true,
     open: true,
-    handle: ({ req, env }) => answer(req.raw, env?.remoteAddress),
+    handle: ({ req, env }) => answer(req.raw, env),
   });
   route(app, "PUT /s/*", {
     summary: "Stores a file through an upload link",
@@ -62,10 +63,10 @@ export function routeLinkVisits(app: App, services: Services): void {
     gives: linkUploadAnswer,
     statuses: [201],
     open: true,
-    handle: async ({ req, env }) => inOtherForm(await answer(req.raw, env?.remoteAddress)),
+    handle: async ({ req, env }) => inOtherForm(await answer(req.raw, env)),
   });
   // The forms of the pages: the password, and files from a browser without script.
-  app.post("/s/*", ({ req, env }) => answer(req.raw, env?.remoteAddress));
+  app.post("/s/*", ({ req, env }) => answer(req.raw, env));
 }
 
 async function visitOf(request: Request, services: Services): Promise<LinkVisit> {

@@ -110,8 +110,18 @@ export function isSecure(headers: Headers, config: HttpConfig): boolean {
 function hasReadToken(question: AccessQuestion, token?: string): boolean {
   const { pathname } = question.url;
   const sent = sentToken(question);
-  if (token === undefined || sent === undefined) return false;
+  // The list of links has addresses that take uploads.
+  if (token === undefined || sent === undefined || isOfLinks(pathname)) return false;
   return /^\/(metrics$|api\/|ipfs\/|routing\/|dav(\/|$))/.test(pathname) && isSame(sent, token);
+}
+
+/** The router undoes escapes, so they must not hide this path. */
+function isOfLinks(path: string): boolean {
+  const plain = path.replace(
+    /%([0-7][0-9a-f])/gi,
+    (_, hex) => String.fromCharCode(parseInt(hex, 16)),
+  );
+  return plain.startsWith("/api/links");
 }
 
 /** The token that a program sends. File managers can only send it as a password. */

@@ -23,6 +23,10 @@ const forMembers: ReadonlySet<string> = new Set([
   "PATCH /api/versions",
   "DELETE /api/versions",
   "ALL /dav/*",
+  "POST /api/shares",
+  "POST /api/links",
+  "GET /api/links",
+  "DELETE /api/links/:id",
 
   // Clients check and resume downloads by CID.
   "GET /ipfs/*",

@@ -1,23 +1,37 @@
 // What links need of a node, and who asks.
 
+import { SkyringError } from "../../../shared/base/errors.ts";
+import { type Caller, may } from "../../../shared/people/rights.ts";
 import type { LinkOwner } from "../../engine/links/link_list.ts";
-import type { LinkPorts } from "../../engine/links/link_records.ts";
+import type { LinkPorts, MakerRights } from "../../engine/links/link_records.ts";
 import type { LinkMaker } from "../../engine/links/new_links.ts";
+import { servicesOf } from "../rest/caller_services.ts";
 import type { Services } from "../rest/services.ts";
 
 /** The ports of links. */
 export function linkPortsOf(services: Services): LinkPorts {
-  const { own, shareKey: key, now, links, pool } = services;
-  const rightsOf: LinkPorts["rightsOf"] = () => Promise.resolve({ pool, may: () => true });
+  const { own, shareKey: key, now, links, accounts, pool } = services;
+  const rightsOf: LinkPorts["rightsOf"] = async (id) => {
+    if (id === undefined) return { pool, may: () => true };
+    const maker = await accounts.callerById(id);
+    return maker && rightsWith(servicesOf(services, maker).pool, maker);
+  };
   return { ...links, own, key, now, rightsOf };
 }
 
 /** The caller as the maker of a link. */
-export function makerOf({ pool }: Services, signal: AbortSignal): LinkMaker {
-  return { pool, may: () => true, user: undefined, signal };
+export function makerOf({ pool, caller }: Services, signal: AbortSignal): LinkMaker {
+  const { id, name = "" } = caller;
+  return { ...rightsWith(pool, caller), user: id === undefined ? undefined : { id, name }, signal };
 }
 
-/** Whose links the caller sees. */
-export function ownerOf(_: Services): LinkOwner {
-  return { onlyOf: undefined };
+/** Whose links the caller sees. @throws {SkyringError} forbidden */
+export function ownerOf({ caller: { role, id, isLimited } }: Services): LinkOwner {
+  // The address of a link has all rights of its maker, and the key has fewer.
+  if (!isLimited) return { onlyOf: role === "admin" ? undefined : id };
+  throw new SkyringError("forbidden", "Cannot list or end links with a key that has limits");
+}
+
+function rightsWith(pool: Services["pool"], caller: Caller): MakerRights {
+  return { pool, may: (access, name) => may(caller, access, name) };
 }
