@@ -9,6 +9,7 @@ import { fetchWithToken as fetch } from "../http/token_fetch.ts";
 import { logIn, shoot, withBrowser, withPage } from "./chromium.ts";
 import {
   hostileName,
+  photos,
   previews,
   search,
   selection,
@@ -74,6 +75,7 @@ Deno.test({
           "text is shown in a sandbox, and names run nothing": previews,
           "a file is renamed, shared, deleted and brought back": sheets,
           "files are selected, moved, packed and deleted together": selection,
+          "a folder of pictures has thumbnails and a viewer": photos,
           "words find names, and folders lead to files": search,
           "a set shows what it lacks, and then a proof that the browser checks": proveMember,
           "the page goes on by polls when the stream of events is cut": cut,

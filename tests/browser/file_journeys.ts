@@ -5,6 +5,7 @@ import assert from "node:assert/strict";
 import type { Browser, Page } from "playwright-core";
 import { until } from "../e2e/until.ts";
 import { fetchWithToken as fetch } from "../http/token_fetch.ts";
+import { pictureOf } from "../http/pictures.ts";
 import { shoot, withPage } from "./chromium.ts";
 import { dropFiles } from "./in_page.ts";
 import { faults, put, seen } from "./journey.ts";
@@ -92,9 +93,9 @@ export async function taken(browser: Browser, base: string): Promise<void> {
 export async function previews(browser: Browser, base: string): Promise<void> {
   await withPage(browser, {}, async ({ page, errors }) => {
     await page.goto(`${base}/ui/file?name=notes%2Fhello.md`);
-    const frame = page.frameLocator("iframe");
-    assert.match(await frame.locator("body").innerText(), /<script>1<\/script>/);
+    await seen(page, "Markdown", ".prose", /^hello\s+<script>1<\/script>$/);
     await page.goto(`${base}/ui/file?name=${encodeURIComponent(hostileName)}`);
+    assert.equal(await page.frameLocator("iframe").locator("body").innerText(), "text");
     await page.goto(`${base}/ui/files?prefix=evil%2F`);
     await seen(page, "the name as text", ".table", /<img src=x onerror=/);
     assert.notEqual(await page.title(), "owned");
@@ -192,6 +193,26 @@ export async function selection(browser: Browser, base: string): Promise<void> {
     await page.getByRole("button", { name: "Delete", exact: true }).click();
     await seen(page, "what was deleted", "main .notice", /^4 files were deleted/);
     assert.equal((await fetch(`${base}/api/files/many/10.txt`)).status, 404);
+    assert.deepEqual(errors, []);
+  });
+}
+
+/** A folder of pictures shows them, small and then large. */
+export async function photos(browser: Browser, base: string): Promise<void> {
+  const picture = await pictureOf();
+  for (const name of ["album/9.jpg", "album/10.jpg"]) await put(base, name, picture);
+  await withPage(browser, { width: 390 }, async ({ page, errors }) => {
+    await page.goto(`${base}/ui/files?prefix=album%2F`);
+    await page.locator(".tile img.is-shown").nth(1).waitFor();
+    assert.deepEqual(await faults(page), [], "the grid");
+    await page.getByRole("link", { name: "9.jpg" }).click();
+    await page.keyboard.press("ArrowRight");
+    await seen(page, "the next one", ".viewer p", /10\.jpg\s+2 of 2/);
+    await page.mouse.move(120, 300);
+    await page.mouse.down();
+    await page.mouse.move(280, 300);
+    await page.mouse.up();
+    await seen(page, "a swipe back", ".viewer p", /9\.jpg\s+1 of 2/);
     assert.deepEqual(errors, []);
   });
 }

@@ -299,6 +299,12 @@ async function insecurely(): Promise<void> {
         await seen(page, "#tab-rates", /connected\s*1 node/);
         await page.evaluate(`(${dropFiles})([{ name: "insecure.bin", bytes: 600000 }])`);
         await seen(page, "#tab-added", /stored: the nodes have their copies/);
+        const workers = page.workers();
+        await page.getByRole("link", { name: "Overview" }).click();
+        await page.locator(".ring .tabs").first().waitFor();
+        assert.ok(workers.length === 1 && page.workers()[0] === workers[0], "it goes on seeding");
+        await page.goto(`${base}/ui/files`);
+        await seen(page, "#seeding:not([hidden]).is-tab", /^Seeding$/);
         const second = await context.newPage();
         await second.goto(`${base}/ui/tab`);
         await seen(second, "#tab-notices", /Another tab of this browser is seeding/);

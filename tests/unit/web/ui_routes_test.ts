@@ -338,11 +338,11 @@ Deno.test("files are found by words in any order, capitals and accents aside", a
   const list = async (query: Record<string, string>) =>
     await (await fixture.ask(`/ui/files?${new URLSearchParams(query)}`)).text();
   const two = await list({ q: "2025 phot" });
-  assert.match(two, /2 names hold “2025 phot”\./);
+  assert.match(two, /2 results for “2025 phot”\./);
   assert.ok(!two.includes("x.txt"));
-  assert.match(await list({ q: "ete jpg" }), /1 name holds/);
-  assert.match(await list({ q: "<none>" }), /No name holds “&lt;none&gt;”/);
-  assert.match(await list({ prefix: "Photos/", q: "2025" }), /1 name holds/);
+  assert.match(await list({ q: "ete jpg" }), /1 result for/);
+  assert.match(await list({ q: "<none>" }), /No results for “&lt;none&gt;”/);
+  assert.match(await list({ prefix: "Photos/", q: "2025" }), /1 result for/);
   assert.match(two, /deno task cli ls &#39;--words=2025 phot&#39;/);
   const { items } = await (await fixture.ask("/api/files?words=HIVER%202025")).json();
   assert.deepEqual(items.map(({ name }: { name: string }) => name), ["photos/hiver 2025.jpg"]);
