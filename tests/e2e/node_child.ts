@@ -2,9 +2,10 @@
 // the same over restarts, and an end in every case, since its standard input is ours.
 
 import assert from "node:assert/strict";
-import { join } from "node:path";
+import { join, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import { nodeRights } from "../../server/apps/launch/permissions.ts";
+import { quickestOf } from "../../server/apps/launch/program.ts";
 import { waitFor } from "../../shared/peer/wait.ts";
 import { fetchWithToken, testToken } from "../http/token_fetch.ts";
 import { until, untilMsMax } from "./until.ts";
@@ -77,13 +78,14 @@ export class NodeChild {
     assert.equal(this.#child, undefined, `${this.name} runs already`);
     const { folder, port, p2pPort, flags, wrapper = [], host } = this.options;
     const { checkout, entry } = this.program;
+    const script = quickestOf(resolve(checkout, entry));
     const rights = nodeRights({
       read: [checkout, folder],
       write: [join(checkout, "data"), folder],
     });
     const [program = "", ...args] = [
       ...wrapper,
-      ...[Deno.execPath(), "run", "--quiet", "--no-check", ...rights, entry],
+      ...[Deno.execPath(), "run", "--quiet", "--no-check", ...rights, script],
       ...[`--name=${this.name}`, `--data=${this.data}`, `--port=${port}`],
       ...[`--p2p-port=${p2pPort}`, ...(host ? [`--host=${host}`] : [])],
       ...lastOfEach([`--token=${testToken}`, ...flags, ...more]),

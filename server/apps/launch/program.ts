@@ -8,6 +8,7 @@ import process from "node:process";
 import { homedir } from "node:os";
 import { fileURLToPath } from "node:url";
 import { SkyringError } from "../../../shared/base/errors.ts";
+import { builtNodeOf } from "./built_node.ts";
 import { type PathPlaces, readPath, variableValue } from "./typed_values.ts";
 
 const isCheckout = import.meta.url.endsWith(".ts");
@@ -50,7 +51,13 @@ export function partFile(path: string): string {
 export function partArguments(file: string, rights: readonly string[]): string[] {
   // A package needs nothing from a deno.json or package.json in the folders above it.
   const alone = isCheckout ? [] : ["--no-config", "--no-lock"];
-  return isSingleFile ? [file] : ["run", "--quiet", ...alone, ...rights, file];
+  return isSingleFile ? [file] : ["run", "--quiet", ...alone, ...rights, quickestOf(file)];
+}
+
+/** A script that does the same as this file, and starts sooner if one was built. */
+export function quickestOf(file: string): string {
+  const built = isCheckout && file === programFile("node") ? builtNodeOf(programFolder) : undefined;
+  return built !== undefined && existsSync(built) ? built : file;
 }
 
 /** The part that a single file was started for; see partArguments(). @throws never */
