@@ -5,7 +5,7 @@
 // Invariants: only one node changes at a time. Ports and folders are checked before a node starts,
 // so a refused start leaves nothing behind.
 
-import { dirname } from "node:path";
+import { dirname, join } from "node:path";
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { waitFor } from "../../../shared/peer/wait.ts";
 import { removeIfThere } from "../../platform/disk/durable_file.ts";
@@ -13,7 +13,7 @@ import { holderOf, isHeld } from "../../platform/disk/folder_lock.ts";
 import { localUrl } from "../../platform/net/http_address.ts";
 import type { Config } from "../launch/config.ts";
 import { nodeRights } from "../launch/permissions.ts";
-import { partArguments, programFolder } from "../launch/program.ts";
+import { homeFolder, partArguments, programFolder } from "../launch/program.ts";
 import {
   clusterNodesMax,
   type ClusterPlan,
@@ -255,8 +255,9 @@ function supervise(
   },
 ): SupervisedNode {
   const { plan, config, entry, userFolder, slots, onProcess } = options;
+  const settings = [join(homeFolder(), "skyring.json"), config.tlsCert, config.tlsKey];
   const rights = nodeRights({
-    read: [programFolder, dirname(node.folder), userFolder, config.tlsCert, config.tlsKey],
+    read: [programFolder, dirname(node.folder), userFolder, ...settings],
     write: [dirname(node.folder)],
     chain: config.tlsCert,
   });
