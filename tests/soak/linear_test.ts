@@ -38,7 +38,8 @@ Deno.test({
     const flags = [labSecret, "--grace=10s", "--capacity=1GiB"];
     await NodePool.with(
       { nodes, flags, place: lan.place },
-      (pool) => runCampaign({ nodes: pool.nodes, network: lan, wipes: true }, () => pool.formed()),
+      (pool) =>
+        runCampaign({ nodes: pool.nodes, network: lan, isGentle: false }, () => pool.formed()),
     );
   },
 });
@@ -61,7 +62,7 @@ Deno.test({
     const network = { cut: each("cut"), heal: each("heal") };
     const over = new AbortController();
     const uploading = uploadUntil(nodes, over.signal);
-    await runCampaign({ nodes, network, wipes: false }, () => untilWhole(nodes))
+    await runCampaign({ nodes, network, isGentle: true }, () => untilWhole(nodes))
       .finally(() => over.abort());
     await checkCopies(nodes, await uploading);
   },
@@ -102,7 +103,7 @@ async function checkCopies(nodes: readonly NodeChild[], stored: ReadonlyMap<stri
 }
 
 async function runCampaign(
-  field: Pick<Parameters<typeof hurtPool>[0], "nodes" | "network" | "wipes">,
+  field: Pick<Parameters<typeof hurtPool>[0], "nodes" | "network" | "isGentle">,
   untilFormed: () => Promise<void>,
 ): Promise<void> {
   const began = performance.now();
@@ -122,6 +123,7 @@ async function runCampaign(
   const histories = await asking;
   console.log(`  questions: ${listed(histories.counts)}`);
   judge(histories);
+  assert.ok((histories.counts.get("put done") ?? 0) >= seconds / 4, "too few writes to judge");
 }
 
 function judge({ names, lies }: Histories): void {

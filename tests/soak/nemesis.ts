@@ -27,8 +27,8 @@ interface Field {
   readonly nodes: readonly NodeChild[];
   /** Cuts nodes by their index. The first side is the smaller one. */
   readonly network: Pick<Lan, "cut" | "heal">;
-  /** Whether disks are wiped. That needs nodes which reach each other at their `url`. */
-  readonly wipes: boolean;
+  /** One fault after the other, and no wipes: a pool of three could else hardly ever write. */
+  readonly isGentle: boolean;
   readonly stop: AbortSignal;
   readonly counts: FaultCounts;
   /** Nodes that suffer now. */
@@ -43,7 +43,7 @@ export async function hurtPool(
   options: Omit<Field, "counts" | "hurt" | "isCalm"> & { readonly seed: number },
 ): Promise<FaultCounts> {
   const field: Field = { ...options, counts: new Map(), hurt: new Set(), isCalm: false };
-  const lanes = [...field.wipes ? [wipe] : [], killOrPause, killOrPause, cut];
+  const lanes = field.isGentle ? [oneByOne] : [wipe, killOrPause, killOrPause, cut];
   const ends = await Promise.allSettled(lanes.map(async (fault, lane) => {
     const prng = createPrng(options.seed + lane);
     while (!options.stop.aborted) {
@@ -54,6 +54,13 @@ export async function hurtPool(
   }));
   for (const end of ends) if (end.status === "rejected") throw end.reason;
   return field.counts;
+}
+
+async function oneByOne(field: Field, prng: Prng): Promise<void> {
+  for (const fault of [killOrPause, cut]) {
+    await waitFor(restMsMax, field.stop);
+    if (!field.stop.aborted) await fault(field, prng);
+  }
 }
 
 /** Runs a fault on a node that suffers from no other. */

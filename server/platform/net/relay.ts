@@ -5,6 +5,9 @@
 // The library is made for relays among strangers, where a peer asks for a reservation and announces
 // it. Here every member has one for as long as it is connected, and nobody announces anything.
 //
+// A relay passes on all that it gets, without a limit of its own. The windows of the streams inside
+// a circuit bound what it holds for a member that reads nothing.
+//
 // Invariant: both halves of a circuit are direct connections between admitted members.
 // Source: libp2p specs, Circuit Relay v2.
 
@@ -28,6 +31,8 @@ type Server = ReturnType<ReturnType<typeof circuitRelayServer>>;
 
 /** Running requests get so long to finish after a direct connection has opened. */
 const retireMsDefault = 10_000;
+/** Each circuit takes a stream of a connection. The other half stays for the member's own use. */
+const circuitsMax = streamsPerConnectionMax / 2;
 
 export interface RelayOptions {
   readonly admission: Admission;
@@ -62,8 +67,9 @@ export class Relay {
     };
     return this.#server = circuitRelayServer({
       reservations: { applyDefaultLimit: false },
-      maxInboundHopStreams: streamsPerConnectionMax,
-      maxOutboundHopStreams: streamsPerConnectionMax,
+      maxInboundHopStreams: circuitsMax,
+      maxOutboundHopStreams: circuitsMax,
+      maxOutboundStopStreams: circuitsMax,
     })(this.#directOnly(gatedComponents(components, gate)));
   };
 
