@@ -31,7 +31,11 @@ Deno.test({
       hosts[2].node([labSecret]),
     ] as const;
     const nodes = [server, home, friend];
-    await formPool(nodes, `http://${hosts[0].address}:8080`);
+    await formPool([server, home], `http://${hosts[0].address}:8080`);
+    // The friend cannot reach the node that invites.
+    const { invite } = await (await home.request("/api/invites", { method: "POST" })).json();
+    await friend.start([`--join=${invite}`]);
+    await untilWhole(nodes);
     const serverId: string = (await server.json("/api/status")).id;
 
     await t.step("the server announces its public address", async () => {

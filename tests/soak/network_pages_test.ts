@@ -64,11 +64,16 @@ Deno.test({
       await container.move(10 + nodes.length);
       await outer.forward(8090, container, 8080);
       urls.push(`http://${outer.address}:8090`);
-      nodes.push(container.node([labSecret, "--no-relay", `--advertise=${urls.at(-1)}`]));
+      await outer.forward(10090, container);
+      const tcp = name === "a" ? `,/ip4/${outer.address}/tcp/10090` : "";
+      nodes.push(container.node([labSecret, "--no-relay", `--advertise=${urls.at(-1)}${tcp}`]));
     }
     await formPool(nodes, urls[0] ?? "");
     const [a, b, c] = nodes as [NodeChild, NodeChild, NodeChild];
     await untilCopies(b, 3);
+    await until("a connection to the advertised TCP port", async () => {
+      return JSON.stringify(await b.json("/api/peers")).includes("/tcp/10090");
+    });
     await a.kill();
     await untilCopies(c, 2);
   },

@@ -3,6 +3,7 @@
 import type { PoolHistory } from "../../../shared/membership/pool_history.ts";
 import { asNodeId } from "../../../shared/base/ids.ts";
 import { encodeInvite, inviteAddressesMax } from "../../../shared/peer/invite.ts";
+import { entryAddresses } from "../../platform/net/entry_addresses.ts";
 import { publicUrlOf } from "../launch/config.ts";
 import { createApp } from "./app.ts";
 import { guardedOrders } from "./guarded_orders.ts";
@@ -194,14 +195,16 @@ export function makeLine(
   });
 }
 
-/** An invite with the addresses of this node. Loopback addresses come last. @throws never */
+/** An invite with the addresses of this node, and with public ones of other members. */
 export function inviteOf(
   { config, seat, network, http }: Pick<NodeFacesOptions, "config" | "seat" | "network" | "http">,
 ): string {
   const url = http();
   const given = [...config.advertise, ...network.host.addresses(), ...(url === null ? [] : [url])];
   const beyond = given.filter((address) => !/\/127\.|\/::1|localhost|\/\/127\./.test(address));
-  const addresses = [...new Set(beyond.length > 0 ? beyond : given)].slice(0, inviteAddressesMax);
+  const others = entryAddresses(network.host.peers());
+  const own = [...new Set(beyond.length > 0 ? beyond : given)];
+  const addresses = [...own.slice(0, inviteAddressesMax - others.length), ...others];
   return encodeInvite({ group: config.group, addresses, secret: seat.secrets?.[0] });
 }
 
