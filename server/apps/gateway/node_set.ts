@@ -359,7 +359,9 @@ export class NodeSet {
     try {
       const headers = { authorization: `Bearer ${this.#token}` };
       const response = await this.#fetch(`${node.base}/api/nodes?limit=1000`, headers);
-      const { items } = v.parse(netmapSchema, await response.json());
+      const answer = await response.json();
+      if (!response.ok) throw new Error(`it answers with status ${response.status}`);
+      const { items } = v.parse(netmapSchema, answer);
       const near = isLoopback(new URL(node.base).hostname);
       const learned = new Map<string, string>();
       this.#isTold = true;

@@ -32,7 +32,7 @@ export async function makeTokens(
     tokens,
     channel: host.channel("token", tokenChannelLimits),
     roster: () => consensus.roster(),
-    aliveOthers: () => netmap.aliveOthers(),
+    peers: () => [...new Set([...netmap.aliveOthers(), ...host.connected()])],
     now: () => performance.now(),
   });
   consensus.onRoster(() => tokenTalk.wake());

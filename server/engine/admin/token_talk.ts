@@ -37,7 +37,8 @@ export interface TokenTalkPorts {
   readonly tokens: AdminTokens;
   readonly channel: Channel;
   readonly roster: () => Roster | undefined;
-  readonly aliveOthers: () => readonly NodeId[];
+  /** Peers that seem alive or are connected: a busy one may count as offline for a moment. */
+  readonly peers: () => readonly NodeId[];
   /** Milliseconds that never go back. */
   readonly now: () => number;
 }
@@ -95,7 +96,7 @@ export class TokenTalk {
   }
 
   async #step(signal: AbortSignal | undefined): Promise<StepReport> {
-    const { tokens, aliveOthers, now } = this.#ports;
+    const { tokens, now } = this.#ports;
     await this.#enter();
     const claim = tokens.claimIn(this.#lineage ?? "");
     if (claim === undefined) return { more: false, progress: "this node has its own token" };
@@ -103,7 +104,7 @@ export class TokenTalk {
       const shown = this.#shown.get(id);
       return shown === undefined || outranks(claim, shown);
     };
-    const peers = aliveOthers();
+    const peers = this.#ports.peers().filter((id) => this.#isMember(id));
     const due = peers.filter((id) => isBehind(id) && now() >= (this.#rests.get(id)?.until ?? 0));
     await Promise.all(due.map((id) => this.#ask(id, signal)));
     const count = peers.filter((id) => !isBehind(id)).length;
@@ -113,7 +114,7 @@ export class TokenTalk {
   async #ask(id: NodeId, signal: AbortSignal | undefined): Promise<void> {
     const { channel, now } = this.#ports;
     const message = this.#message();
-    if (message === undefined || !this.#isMember(id)) return;
+    if (message === undefined) return;
     const reply = await channel.request(id, message, { timeoutMs: askMs, signal }).catch(
       (error) => {
         if (error instanceof SkyringError || signal?.aborted) return undefined;

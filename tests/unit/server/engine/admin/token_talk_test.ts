@@ -40,7 +40,7 @@ function poolIn(root: string) {
       tokens,
       roster,
       now,
-      aliveOthers: () => [...nodes.keys()].filter((id) => id !== name).map(asNodeId),
+      peers: () => [...nodes.keys()].filter((id) => id !== name).map(asNodeId),
       channel: {
         name: "token",
         notify: () => assert.fail("every message has a reply"),

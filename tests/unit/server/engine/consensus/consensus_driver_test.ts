@@ -28,7 +28,10 @@ function create(node: TestNode, name: string, body: string): Promise<Outcome> {
 
 const get = (node: TestNode, name: string) => node.driver.operate(key(name), { kind: "get" });
 
-async function withCluster(test: (cluster: TestCluster) => Promise<void>, settings: Parameters<typeof createTestCluster>[1] = {}): Promise<void> {
+async function withCluster(
+  test: (cluster: TestCluster) => Promise<void>,
+  settings: Parameters<typeof createTestCluster>[1] = {},
+): Promise<void> {
   const folder = await Deno.makeTempDir();
   const cluster = createTestCluster(folder, settings);
   try {
