@@ -2,8 +2,8 @@
 // stored data asks all peers for their roster. It founds one only if nobody has any, the lowest id
 // first. Of two pools the younger joins the elder, once a majority of its council has met a
 // majority of the elder's. A pool that never had a second node or a record joins any other at once.
-// A pool with a feature that the elder one lacks must meet all its members. Only nodes that know the
-// feature are admitted to it, so it never joins one that would serve or damage its records.
+// A pool with a feature that the elder one lacks must meet all its members. It admits only nodes
+// that know the feature, so it never joins one that would serve or damage its records.
 
 import type { Lineage, NodeId } from "../base/ids.ts";
 import { poolsMetMax } from "../base/limits.ts";

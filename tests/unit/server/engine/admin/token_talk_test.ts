@@ -79,7 +79,7 @@ function test(name: string, run: (pool: ReturnType<typeof poolIn>) => Promise<vo
   });
 }
 
-test("members accept the eldest's token beside their own, and a new one stores it", async (pool) => {
+test("members also accept the eldest's token, and a new one stores it", async (pool) => {
   pool.names = "abcd";
   await pool.start("c", { isProvisional: true });
   await pool.start("d", { isApart: true });
