@@ -12,6 +12,7 @@ import { OwnRecords } from "../../server/engine/own/own_records.ts";
 import { withPoolPorts } from "../unit/server/engine/files/real_pool.ts";
 import { createFixture, type Fixture, testAccounts } from "./app_fixture.ts";
 import { logInto } from "./test_logs.ts";
+import { createEventHub, type EventHub } from "../../server/api/rest/event_hub.ts";
 
 /** The key of the node's settings. */
 export const rootKey: AccessKey = { id: "root", secret: "root secret" };
@@ -22,8 +23,9 @@ interface Sent {
   readonly body?: string;
 }
 
-export interface S3Server extends Pick<Fixture, "ask"> {
+export interface S3Server extends Pick<Fixture, "ask" | "app"> {
   readonly endpoint: string;
+  readonly events: EventHub;
   readonly ports: ExpiryPorts;
   /** A client with the root key. */
   readonly s3: S3Client;
@@ -48,8 +50,9 @@ export function withS3Server(use: (server: S3Server) => Promise<void>): Promise<
       isInStep: () => state.isInStep,
     });
     const ports = { pool: createPool(files), own, accounts, now: Date.now };
+    const events = createEventHub({ boot: "b", now: Date.now });
     const poolKeys = () => state.poolKeys;
-    const { app, ask } = createFixture({}, { ...ports, rootKey, accessKeys: poolKeys });
+    const { app, ask } = createFixture({}, { ...ports, events, rootKey, accessKeys: poolKeys });
     const domains = { s3Domains: ["s3.test"], siteDomains: ["site.test"] };
     const hosts = { ...domains, loopback: true, allowHosts: [], token: "t" };
     const node = {
@@ -89,7 +92,7 @@ export function withS3Server(use: (server: S3Server) => Promise<void>): Promise<
     const raw: S3Server["raw"] = (path, sent) => send(endpoint + path, sent);
     try {
       const all = { ...ports, catalog: files.catalog };
-      await use({ endpoint, ports: all, s3: clientOf(rootKey), clientOf, api, ask, raw, state });
+      await use({ endpoint, ports: all, s3: clientOf(rootKey), clientOf, api, ask, app, events, raw, state });
     } finally {
       for (const client of clients) client.destroy();
       await http.stop();

@@ -14,6 +14,7 @@ const knownShape = v.object({
     "blocks",
     "modifiedAt",
     "writer",
+    "by",
     "mtime",
     "mode",
   ]).entries,
@@ -42,6 +43,8 @@ export interface KnownFile extends FileAttributes {
   readonly modifiedAt: number;
   /** The node that took the file. */
   readonly writer: string;
+  /** The user who stored it. Tokens and access keys leave no name. */
+  readonly by?: string | undefined;
 }
 
 /** What the node did not know for sure when it answered. */

@@ -20,6 +20,8 @@ export interface KeptVersion {
   readonly id: string;
   readonly isLatest: boolean;
   readonly writtenAt: number;
+  /** The user who stored it. */
+  readonly by?: string | undefined;
   /** null for a delete marker. */
   readonly cid: string | null;
   readonly size: number;

@@ -9,12 +9,12 @@ import {
 } from "../../shared/api/file_answers.ts";
 import { readShape } from "./answer_shape.ts";
 
-const fields = ["size", "chunkBytes", "replicas", "writtenAt", "replacedAt", "keptUntil"] as const;
+const fields = ["size", "chunkBytes", "replicas", "writtenAt", "replacedAt", "keptUntil", "by"] as const;
 const { items, writtenAt } = versionsShape.entries;
 const version = v.object({ ...v.pick(items.item, fields).entries, cid: checkedCid });
 const pastShape = v.object({ cid: v.nullable(checkedCid), writtenAt, items: v.array(version) });
-const { name, deletedAt } = deletedListAnswer.entries.items.item.entries;
-const deletedShape = v.object({ name, deletedAt, ...version.entries });
+const { name, deletedAt, deletedBy } = deletedListAnswer.entries.items.item.entries;
+const deletedShape = v.object({ name, deletedAt, deletedBy, ...version.entries });
 const trashChangeShape = fieldsOf(trashDoneAnswer, ["files", "bytes", "taken", "next"]);
 
 /** A version that was replaced or deleted. Size in bytes, times in ms since the epoch. */
@@ -29,6 +29,8 @@ export interface PastVersion {
   readonly replacedAt: number;
   /** It can be restored until then. */
   readonly keptUntil: number;
+  /** The user who stored it. Tokens and access keys leave no name. */
+  readonly by?: string | undefined;
 }
 
 /** What a name held before, the last replaced version first. */
@@ -43,6 +45,7 @@ export interface PastVersions {
 export interface DeletedFile extends PastVersion {
   readonly name: string;
   readonly deletedAt: number;
+  readonly deletedBy?: string | undefined;
 }
 
 /** What became of deleted files. */

@@ -231,7 +231,7 @@ function About({ view }: { readonly view: FileView }) {
         )}
         <dt>Stored</dt>
         <dd>
-          <Ago at={file.modifiedAt} now={view.now} /> through{" "}
+          <Ago at={file.modifiedAt} now={view.now} />{file.by && ` by ${file.by}`} through{" "}
           {nodes.get(file.writer)?.name ?? file.writer}
         </dd>
         <dt>Root</dt>

@@ -111,6 +111,7 @@ function Row({ version, now }: { readonly version: KeptRow; readonly now: number
     <tr>
       <td>
         {cid === null ? time : <a href={href}>{time}</a>}
+        {version.by && ` by ${version.by}`}
         {locks.length > 0 && <div class="soft">Locked: {locks.join(", ")}</div>}
       </td>
       <td class="hide-s">

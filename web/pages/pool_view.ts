@@ -104,6 +104,8 @@ export interface FileRow {
   /** When it last changed on the disk that it came from; absent when the push did not say. */
   readonly mtime?: number | undefined;
   readonly writer: string;
+  /** The user who stored it, if a user did. */
+  readonly by?: string | undefined;
   readonly stale: boolean;
 }
 
@@ -115,6 +117,9 @@ export interface VersionRow {
   readonly writtenAt: number;
   readonly replacedAt: number;
   readonly keptUntil: number;
+  /** The users who stored it and deleted it, if users did. */
+  readonly by?: string | undefined;
+  readonly deletedBy?: string | undefined;
 }
 
 /** A file in the trash. */

@@ -100,6 +100,7 @@ export function TrashPart({ view }: { readonly view: TrashView }) {
             <td class="num">{formatSize(file.size)}</td>
             <td class="num">
               <Ago at={file.deletedAt} now={now} />
+              {file.deletedBy && ` by ${file.deletedBy}`}
             </td>
             <td class="num hide-s" title={exactTime(file.keptUntil)}>
               {sinceText(file.keptUntil - now)}

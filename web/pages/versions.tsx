@@ -36,6 +36,7 @@ export function Versions(
               <a href={`${bytesHref(name)}?version=${version.cid}`}>
                 {exactTime(version.writtenAt)}
               </a>
+              {version.by && ` by ${version.by}`}
             </td>
             <td class="num">
               <Ago at={version.replacedAt} now={now} />

@@ -94,6 +94,7 @@ async function stat(command: Command): Promise<void> {
     ["copies", copiesUnknown ? `not known yet, of ${wanted}` : copies],
     ["modified", dateText(file)],
     ["writer", file.writer],
+    ...file.by === undefined ? [] : [["by", file.by]],
   ];
   terminal.table(rows, file);
   if (stale) terminal.remark(olderVersion);

@@ -15,11 +15,12 @@ export async function keptOf(client: SkyringClient, name: string): Promise<reado
 
 /** The rows of a table, with its head. */
 export function keptRows(kept: readonly KeptVersion[]): string[][] {
-  const rows = kept.map(({ id, writtenAt, cid, size, retention, legalHold }) => {
+  const rows = kept.map(({ id, writtenAt, cid, size, retention, legalHold, by }) => {
     const until = retention !== null && retention.until > Date.now() &&
       `${retention.mode.toLowerCase()} until ${timeText(retention.until)}`;
     const lock = [until, legalHold && "legal hold"].filter(Boolean).join(", ");
-    return [timeText(writtenAt), cid === null ? "deleted" : formatSize(size), id, lock];
+    const stored = timeText(writtenAt) + (by === undefined ? "" : ` by ${by}`);
+    return [stored, cid === null ? "deleted" : formatSize(size), id, lock];
   });
   return [["stored", "size", "id", "lock"], ...rows];
 }

@@ -14,6 +14,7 @@ import type { Command, Verb } from "./command.ts";
 import { loginPath, readLogin, removeLogin, writeLogin } from "./login_file.ts";
 import { checkedToken, givenToken, originsOf } from "./node_choice.ts";
 import { askHidden } from "./secrets.ts";
+import { keyIdIn } from "../../../shared/people/account_forms.ts";
 
 const addressesMax = 32;
 const answerMsMax = 10_000;
@@ -24,7 +25,7 @@ export const loginVerb: Verb = {
   group: "This computer",
   usage: "login [URL...]",
   help: "remembers a pool and its token for all verbs",
-  details: "Without a URL, it shows what is stored.",
+  details: "A user gives the secret of a key as the token. Without a URL, it shows what is stored.",
   examples: ["login attic:8080 desk:8080", "login https://pool.example --token-stdin"],
   operands: [0, addressesMax],
   flags: { "token-stdin": "switch" },
@@ -63,7 +64,7 @@ async function login(command: Command): Promise<void> {
     // Nodes that were started with one token need it only once.
     if (known.length > 0) answers[index] = await tryTokens(answer.url, known, signal);
     if (!isRefusal(answers[index] ?? answer)) continue;
-    const typed = checkedToken(askHidden(`Token of ${answer.url}: `));
+    const typed = checkedToken(askHidden(`Token or key for ${answer.url}: `));
     known.push(typed);
     answers[index] = await tryTokens(answer.url, [typed], signal);
   }
@@ -131,6 +132,8 @@ function requireOnePool(answers: readonly Answer[]): void {
   if (refusing !== undefined) {
     const fault = refusing.token === undefined
       ? "needs its token; give it with --token-stdin, --token or SKYRING_TOKEN"
+      : keyIdIn(refusing.token) !== undefined
+      ? "does not accept this key; it is wrong, expired or revoked"
       : 'does not accept this token; each node has its own in the file "token" of its data folder';
     const message = `Cannot log in: ${refusing.url} ${fault}`;
     throw new CliFailure(exitCodes.notAllowed, message);

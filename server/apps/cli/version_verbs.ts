@@ -52,12 +52,12 @@ async function versions(command: Command): Promise<void> {
   const { cid, writtenAt, items } = found;
   const rows = [["stored", "until", "size", "cid"]];
   if (cid !== null) {
-    const { size } = await client.files.info(name);
-    rows.push([timeText(writtenAt ?? 0), "now", formatSize(size), cid]);
+    const { size, by } = await client.files.info(name);
+    rows.push([timeBy(writtenAt ?? 0, by), "now", formatSize(size), cid]);
   }
   rows.push(
     ...items.map((one) => [
-      timeText(one.writtenAt),
+      timeBy(one.writtenAt, one.by),
       timeText(one.replacedAt),
       formatSize(one.size),
       one.cid,
@@ -125,7 +125,7 @@ async function trash(command: Command): Promise<ExitCode | void> {
   const deleted = await Array.fromAsync(client.files.trash.list(folder));
   const rows = deleted.map((file) => [
     formatSize(file.size),
-    timeText(file.deletedAt),
+    timeBy(file.deletedAt, file.deletedBy),
     timeText(file.keptUntil),
     file.name,
   ]);
@@ -243,4 +243,8 @@ export function versionAt(
 ): PastVersion | undefined {
   const at = readTime(text, now);
   return items.find(({ writtenAt, replacedAt }) => writtenAt <= at && at < replacedAt);
+}
+
+function timeBy(ms: number, user: string | undefined): string {
+  return user === undefined ? timeText(ms) : `${timeText(ms)} by ${user}`;
 }

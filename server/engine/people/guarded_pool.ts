@@ -64,7 +64,8 @@ function signed(pool: Pool, caller: Caller): Pool {
 function guardedReads(pool: Pool, { caller, content }: Guard): Reads {
   const readable = (name: string): string => {
     // A drive asks whether a name is a file before it asks for the folder.
-    if (!may(caller, "read", name) && sees(caller, `${name}/`)) throw notFound(name);
+    const folder = name.endsWith("/") ? name : `${name}/`;
+    if (!may(caller, "read", name) && sees(caller, folder)) throw notFound(name);
     assertMay(caller, "read", name);
     return name;
   };
