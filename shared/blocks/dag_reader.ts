@@ -11,7 +11,12 @@ import { assert } from "../base/assert.ts";
 import type { Cid } from "../base/ids.ts";
 import { dagDepthMax } from "../base/limits.ts";
 import { codecOf } from "./cid.ts";
-import { decodeFileNode, type FileLink, type FileNodeRefusal } from "./unixfs.ts";
+import {
+  decodeFileNode,
+  type FileLink,
+  type FileNodeOutcome,
+  type FileNodeRefusal,
+} from "./unixfs.ts";
 
 /** What the walk needs or gives next. */
 export type DagStep =
@@ -145,10 +150,14 @@ export class DagWalk {
 
   /** Gives the bytes of the requested inner block. The caller has checked them against the CID. */
   supply(cid: Cid, bytes: Uint8Array): void {
+    this.supplyDecoded(cid, decodeFileNode(bytes));
+  }
+
+  /** The same for a caller that keeps decoded blocks. */
+  supplyDecoded(cid: Cid, outcome: FileNodeOutcome): void {
     const wanted = this.#wanted;
     assert(wanted !== undefined && wanted.link.cid === cid, "only the wanted block is supplied");
     this.#wanted = undefined;
-    const outcome = decodeFileNode(bytes);
     if (!outcome.ok) {
       this.#refuse(outcome.code, cid);
       return;

@@ -9,9 +9,10 @@ import { SkyringError } from "../../../shared/base/errors.ts";
 import type { Cid } from "../../../shared/base/ids.ts";
 import { pullWindowBlocks, pullWindowBytes } from "../../../shared/base/limits.ts";
 import { codecOf } from "../../../shared/blocks/cid.ts";
-import { type DagStep, DagWalk, fileSizeOf, leafPart } from "../../../shared/blocks/dag_reader.ts";
+import { type DagStep, DagWalk, leafPart } from "../../../shared/blocks/dag_reader.ts";
 import { BlockFetcher, type FetchOptions, type FetchPorts } from "./block_fetcher.ts";
 import type { BufferPool } from "./buffer_pool.ts";
+import { decodedBlock } from "./decoded_blocks.ts";
 import type { TransferShare, TransferShares } from "./transfer_shares.ts";
 import { orAborted } from "../../platform/work/until_aborted.ts";
 
@@ -44,9 +45,9 @@ export async function openDag(
   options: FetchOptions & { readonly signal?: AbortSignal | undefined } = {},
 ): Promise<OpenDag> {
   const bytes = await fetchBlock(ports, root, options);
-  const sized = fileSizeOf(root, bytes);
-  if (!sized.ok) throw contradicts(root, sized.code);
-  const { size } = sized;
+  const decoded = codecOf(root) === "raw" ? undefined : decodedBlock(root, bytes);
+  if (decoded?.ok === false) throw contradicts(root, decoded.code);
+  const size = decoded?.node.size ?? bytes.length;
   return {
     root,
     size,
@@ -162,7 +163,7 @@ function start(reading: Reading, ahead: Ahead, step: DagStep): void {
     add(ahead, { bytes: Promise.resolve(step.bytes), size: step.bytes.length });
   } else if (step.kind === "inner") {
     const inner = blockOf(reading, step.cid).then((bytes) => {
-      reading.walk.supply(step.cid, bytes);
+      reading.walk.supplyDecoded(step.cid, decodedBlock(step.cid, bytes));
       ahead.inner = undefined;
     });
     inner.catch(unheard);

@@ -1,0 +1,25 @@
+// The inner blocks that were decoded last. Programs that read ranges of a large file need its root
+// for each of them, and decoding a thousand links costs more than reading the range. What a CID
+// names never changes, so one cache serves the whole process and is never out of date.
+
+import type { Cid } from "../../../shared/base/ids.ts";
+import { RecentMap } from "../../../shared/base/recent_map.ts";
+import { decodeFileNode, type FileNodeOutcome } from "../../../shared/blocks/unixfs.ts";
+
+/** The roots of about 40 GiB of files. Decoded, they take some 15 MB. */
+const keptBytesMax = 2 * 2 ** 20;
+/** A block with a few links is decoded faster than it is kept. */
+const keptBytesMin = 1_024;
+
+const kept = new RecentMap<Cid, FileNodeOutcome>(keptBytesMax);
+
+/** Decodes an inner block. The caller has checked its bytes against the CID. */
+export function decodedBlock(cid: Cid, bytes: Uint8Array): FileNodeOutcome {
+  if (bytes.length < keptBytesMin) return decodeFileNode(bytes);
+  const known = kept.get(cid);
+  if (known !== undefined) return known;
+  // The links point into the bytes, whose buffer may be used again.
+  const outcome = decodeFileNode(new Uint8Array(bytes));
+  kept.set(cid, outcome, bytes.length);
+  return outcome;
+}
