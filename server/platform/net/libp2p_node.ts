@@ -232,6 +232,8 @@ const gossipService = gossipsub({
   maxOutboundBufferSize: 4 * MiB,
   maxTopicBytesPerPeer: 64 * 1024,
   tagMeshPeers: false,
+  // Only admitted members get here. By default, many nodes on one address count as an attack.
+  scoreParams: { IPColocationFactorWeight: 0 },
 });
 
 const dhtService = kadDHT({
