@@ -12,13 +12,13 @@ import type { Cid, NodeId } from "../../../shared/base/ids.ts";
 import {
   blockBytesMax,
   haveCidsMax,
-  repairBusyBytesPerSecond,
   repairFetchesBusyMax,
   repairFetchesMax,
   repairFetchesPerPeerMax,
   repairWindowBlocks,
 } from "../../../shared/base/limits.ts";
 import { Budget } from "../../../shared/replication/budget.ts";
+import { busyRepairRate } from "../../../shared/replication/upkeep_rates.ts";
 import { fastestSource, rarestFirst, type Sourced } from "../../../shared/replication/plan.ts";
 import type { Activity } from "../files/activity.ts";
 import { holdersOf, type HoldersPorts } from "../blocks/holders.ts";
@@ -77,7 +77,9 @@ export class Repair {
     this.#options = options;
     this.#budget = new Budget({
       bytesPerSecond: options.bytesPerSecond,
-      busyBytesPerSecond: repairBusyBytesPerSecond,
+      get busyBytesPerSecond() {
+        return busyRepairRate(options.store.use().capacityBytes);
+      },
     });
   }
 

@@ -14,11 +14,11 @@ import {
   collectPageBlocks,
   compactBusyBytesPerSecond,
   scrubAgainMs,
-  scrubBytesPerSecond,
 } from "../../../shared/base/limits.ts";
 import type { HeldBlock, VerifiableStore } from "../../../shared/blocks/block_store.ts";
 import type { NodeReport } from "../../../shared/membership/node_report.ts";
 import type { ReadStep } from "../../../shared/replication/repair_message.ts";
+import { scrubRate } from "../../../shared/replication/upkeep_rates.ts";
 import type { BufferPool } from "../blocks/buffer_pool.ts";
 import { isIntact } from "../blocks/store/verified_store.ts";
 import type { Activity } from "../files/activity.ts";
@@ -166,7 +166,8 @@ export class Scrub {
   }
 
   async #pace(bytes: number, signal: AbortSignal): Promise<void> {
-    await this.#options.clock.sleep(bytes / scrubBytesPerSecond * 1_000, signal);
+    const { clock, store } = this.#options;
+    await clock.sleep(bytes / scrubRate(store.use().blockBytes) * 1_000, signal);
   }
 
   #progress(): string {
