@@ -118,7 +118,7 @@ export const pushBehindMs = 2_000;
 /** A node without progress is replaced after this time, if no other can be compared with it. */
 export const pushStallMs = 10_000;
 
-/** Space for metadata: this share of the capacity, but at least the minimum. */
+/** Space for metadata on a nearly full disk: this share of the capacity, at least the minimum. */
 export const metadataShare = 0.1;
 export const metadataBytesMin = 1 * GiB;
 /** A full node takes blocks again when less than this share is used. */
@@ -332,9 +332,8 @@ export const repairWindowBlocks = 4_096;
 /** Blocks being fetched by repair, in all and from one peer: 8 MiB of leaves at most. */
 export const repairFetchesMax = 32;
 export const repairFetchesPerPeerMax = 12;
-/** Blocks being fetched, and bytes a second, while pushes and pulls run here. */
+/** Blocks being fetched while pushes and pulls run here. */
 export const repairFetchesBusyMax = 2;
-export const repairBusyBytesPerSecond = 8 * MiB;
 /** Repair looks for a block that nobody had again after this time, or when a member returns. */
 export const repairRetryMs = 10_000;
 /** Wanted and surplus blocks listed. The next walk finds the rest. */
@@ -368,8 +367,7 @@ export const collectGraceMs = 30_000;
 /** Bytes that compaction moves a second, and while transfers run. */
 export const compactBytesPerSecond = 64 * MiB;
 export const compactBusyBytesPerSecond = 16 * MiB;
-/** Bytes that the scrubber reads a second. It reads the same block again after a week. */
-export const scrubBytesPerSecond = 4 * MiB;
+/** The scrubber reads the same block again after a week. */
 export const scrubAgainMs = 7 * 24 * 3_600_000;
 
 /** Jobs kept after their end, and jobs under way at once. */

@@ -92,8 +92,8 @@ const rules: Partial<Record<ProblemCode, Rule>> = {
     ],
 };
 
-const metadataAction = "Delete files, or give it more capacity with `skyring resize`: " +
-  "metadata may take a tenth of that.";
+const metadataAction = "Free space on its disk, or move its data folder to a larger one. " +
+  "Every node keeps about 1 KB for each file of the pool.";
 const clockAction = "Let the system set the clock, for example with `timedatectl set-ntp true`.";
 
 /** All problems of the nodes that answer. */

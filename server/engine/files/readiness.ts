@@ -36,7 +36,8 @@ export function assertRoom(
   if (use.metadataBytes >= use.metadataBytesMax) {
     throw new SkyringError(
       "metadata_full",
-      "Cannot store file: this node has no space for its metadata",
+      "Cannot store file: this node has no space for its metadata. Free space on its disk, " +
+        "or move its data folder to a larger one.",
       {
         data: { usedBytes: use.metadataBytes, limit: use.metadataBytesMax },
       },

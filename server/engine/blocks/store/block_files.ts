@@ -32,6 +32,7 @@ import { BufferedIndex } from "./buffered_index.ts";
 import { compact, type CompactionParts, type ReadChecked } from "./compaction.ts";
 import type { Statement } from "../../../platform/disk/database.ts";
 import {
+  freeBytes,
   isOutOfHandles,
   isUnreadable,
   openDiskReserve,
@@ -45,7 +46,7 @@ import { SegmentWriter } from "./segment_writer.ts";
 import { matches } from "./verified_store.ts";
 
 export interface BlockFilesOptions
-  extends Omit<SpaceOptions, "reserve" | "index">, Pick<ReaderOptions, "allocate"> {
+  extends Omit<SpaceOptions, "reserve" | "index" | "freeBytes">, Pick<ReaderOptions, "allocate"> {
   /** The folder of the blocks. It is created when missing. */
   readonly root: string;
   /** The size at which a segment is full. */
@@ -109,7 +110,12 @@ export async function openBlockFiles(options: BlockFilesOptions): Promise<BlockF
     database,
     index,
     paths,
-    space: createBlockSpace({ ...options, reserve, index }),
+    space: createBlockSpace({
+      ...options,
+      reserve,
+      index,
+      freeBytes: () => freeBytes(options.root),
+    }),
     writer: new SegmentWriter({ ...end, paths, index, segmentBytes, syncs, onFailed, onCached }),
     reader,
     turns: createKeyedTurns<Cid>(),

@@ -1,13 +1,14 @@
 // Limits the size of the block store. Leaves have a hard capacity. Metadata (database, log, inner
-// blocks) has a limit of its own. The disk may be full before either.
+// blocks) may take what is free on the disk, less a margin. The disk may be full before either.
 //
 // Invariants: held bytes and claimed bytes together never exceed the capacity. "Full" begins with a
 // refusal and ends below 90 %, so that the state does not change all the time. A full disk frees
 // the reserve. The store accepts blocks again only after the reserve was restored.
 
 import { reserveRetryMs } from "../../../../shared/base/disk_limits.ts";
-import { fullEndsBelow, metadataBytesMin, metadataShare } from "../../../../shared/base/limits.ts";
+import { fullEndsBelow } from "../../../../shared/base/limits.ts";
 import type { BlockKind, PutOutcome, StoreUse } from "../../../../shared/blocks/block_store.ts";
+import { metadataLimit } from "../../../../shared/blocks/metadata_limit.ts";
 import type { BufferedIndex } from "./buffered_index.ts";
 import type { Database } from "../../../platform/disk/database.ts";
 import type { DiskReserve } from "../../../platform/disk/disk_space.ts";
@@ -19,11 +20,15 @@ export interface SpaceOptions {
   readonly reserve: DiskReserve;
   /** The hard limit for the bytes of leaves. */
   readonly capacityBytes: number;
-  /** For database, log and inner blocks. Default: a tenth of the capacity, at least 1 GiB. */
+  /** For database, log and inner blocks. Default: metadataLimit(). */
   readonly metadataBytesMax?: number;
+  /** Bytes that are free on the disk. */
+  readonly freeBytes: () => number;
   /** Milliseconds since the epoch. */
   readonly now: () => number;
 }
+
+const freeSpaceEveryMs = 5_000;
 
 export type Refusal = Extract<PutOutcome, { ok: false }>;
 
@@ -52,8 +57,9 @@ export function createBlockSpace(options: SpaceOptions): BlockSpace {
   let triedAt = now();
 
   const held = () => heldOf(options);
+  const possibleBytes = possibleMetadata(options);
   const metadataBytesMax = () =>
-    options.metadataBytesMax ?? Math.max(metadataBytesMin, metadataShare * capacityBytes);
+    options.metadataBytesMax ?? metadataLimit({ capacityBytes, possibleBytes: possibleBytes() });
   const isFull = (leafBytes: number) => {
     if (leafBytes > capacityBytes) full = true;
     else if (leafBytes < fullEndsBelow * capacityBytes) full = false;
@@ -107,6 +113,22 @@ export function createBlockSpace(options: SpaceOptions): BlockSpace {
       return { ok: false, code: "full", freeBytes: 0 };
     },
     recover,
+  };
+}
+
+/** The metadata and the free space together. Each request asks, so the disk is asked seldom. */
+function possibleMetadata(options: SpaceOptions): () => number {
+  let last = { at: -Infinity, bytes: 0 };
+  return () => {
+    const at = options.now();
+    if (Math.abs(at - last.at) < freeSpaceEveryMs) return last.bytes;
+    last = { at, bytes: last.bytes };
+    try {
+      last.bytes = heldOf(options).inner + options.freeBytes();
+    } catch {
+      // The last figure stays. A disk that is gone is reported by the next write.
+    }
+    return last.bytes;
   };
 }
 

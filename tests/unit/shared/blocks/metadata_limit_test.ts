@@ -1,0 +1,14 @@
+import assert from "node:assert/strict";
+import { GiB } from "../../../../shared/base/limits.ts";
+import { metadataLimit } from "../../../../shared/blocks/metadata_limit.ts";
+
+Deno.test("metadataLimit() lets a node of the default capacity hold ten million files", () => {
+  const limit = metadataLimit({ capacityBytes: 10 * GiB, possibleBytes: 50.5 * GiB });
+  assert.equal(limit, 45 * GiB);
+  assert.ok(limit > 10_000_000 * 1_150);
+});
+
+Deno.test("metadataLimit() is never below what the last release allowed", () => {
+  assert.equal(metadataLimit({ capacityBytes: GiB, possibleBytes: 0 }), GiB);
+  assert.equal(metadataLimit({ capacityBytes: 100 * GiB, possibleBytes: 3 * GiB }), 10 * GiB);
+});
