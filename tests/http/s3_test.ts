@@ -145,3 +145,16 @@ Deno.test("a name that XML cannot hold spoils no list, and its encoded form is e
   const drive = await fixture.ask("/dav/photos", { method: "PROPFIND", headers: { depth: "1" } });
   assert.match(await drive.text(), /a%EF%BF%BF%F0%9F%98%80<.*<D:displayname>a\ufffd/);
 });
+
+Deno.test("the list of uploads follows its delimiter, marker and encoding", async () => {
+  const ask = await client(createFixture());
+  await ask("PUT", "/photos");
+  for (const key of ["a/1", "a/2", "b%20c", "d"]) await ask("POST", `/photos/${key}?uploads`);
+  const list = async (query: string) => {
+    const { text } = await ask("GET", `/photos?uploads&${query}`);
+    return [...all(text, "Prefix").slice(1), ...all(text, "Key")];
+  };
+  assert.deepEqual(await list("delimiter=%2F&encoding-type=url"), ["a/", "b%20c", "d"]);
+  assert.deepEqual(await list("delimiter=%2F&key-marker=a%2F&max-uploads=1"), ["b c"]);
+  assert.deepEqual(await list("key-marker=b%20c"), ["d"]);
+});

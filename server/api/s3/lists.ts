@@ -147,15 +147,11 @@ async function pageOf(
 
 function listQueryOf(request: S3Request, after: string | undefined): ListQuery {
   const { query } = request;
-  const encoding = query.get("encoding-type") || undefined;
-  if (encoding !== undefined && encoding !== "url") {
-    throw new S3Error("InvalidArgument", "Cannot use encoding-type: expected url");
-  }
   return {
     prefix: query.get("prefix") ?? "",
     delimiter: query.get("delimiter") ?? "",
     maxKeys: countOf(request, { name: "max-keys", most: keysMax }),
-    encoding,
+    encoding: encodingOf(request),
     after,
   };
 }
@@ -185,8 +181,15 @@ function plainToken(token: string): string {
   throw new S3Error("InvalidArgument", "Cannot read the continuation token");
 }
 
+/** The encoding of keys that a list asks for. @throws {S3Error} InvalidArgument */
+export function encodingOf({ query }: S3Request): string | undefined {
+  const encoding = query.get("encoding-type") || undefined;
+  if (encoding === undefined || encoding === "url") return encoding;
+  throw new S3Error("InvalidArgument", "Cannot use encoding-type: expected url");
+}
+
 /** How keys are written: percent-encoded when the client asked for it. */
-function encoderOf({ encoding }: ListQuery): (key: string) => string {
+export function encoderOf({ encoding }: Pick<ListQuery, "encoding">): (key: string) => string {
   if (encoding === undefined) return (key) => key;
   return (key) => encodeURIComponent(key.toWellFormed()).replaceAll("%2F", "/");
 }

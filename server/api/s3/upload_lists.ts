@@ -2,8 +2,10 @@
 
 import { Buffer } from "node:buffer";
 import { partName, uploadsTo } from "../../engine/buckets/uploads.ts";
+import { requireWhole } from "../../engine/files/pool.ts";
 import { ownerXml, requireBucket } from "./buckets.ts";
 import { versionXml } from "./object_writes.ts";
+import { encoderOf, encodingOf } from "./lists.ts";
 import type { Operation } from "./operation.ts";
 import { xmlAnswer } from "./s3_answers.ts";
 import { countOf, type S3Ports, type S3Request } from "./s3_request.ts";
@@ -50,12 +52,14 @@ async function listParts(request: S3Request, ports: S3Ports): Promise<Response> 
   const marker = Number(query.get("part-number-marker") || 0);
   const most = countOf(request, { name: "max-parts", most: pageNames });
   const after = partName({ place }, marker);
-  const { items, next } = await ports.own.files.entries({
+  const { items, next, stale } = await ports.own.files.entries({
     prefix: place,
     after,
     limit: most,
     fresh: true,
   });
+  // A client that resumes an upload would leave out a part that this list lacks.
+  requireWhole({ stale });
   const parts = items.flatMap((entry) => entry.kind === "file" ? [entry.info] : []);
   const numberOf = ({ name }: { readonly name: string }) => Number(name.slice(place.length));
   const last = parts.at(-1);
@@ -86,11 +90,20 @@ async function listUploads(request: S3Request, ports: S3Ports): Promise<Response
   const [prefix, keyMarker] = [query.get("prefix") ?? "", query.get("key-marker") ?? ""];
   const idMarker = query.get("upload-id-marker") ?? "";
   const most = countOf(request, { name: "max-uploads", most: pageNames });
+  const [delimiter, encoding] = [query.get("delimiter") || undefined, encodingOf(request)];
+  const encoded = encoderOf({ encoding });
+  /** A common prefix has no id. */
   const found: { readonly key: string; readonly id: string; readonly at: number }[] = [];
-  for await (const { key, id, begunAt } of uploadsTo(ports.own, bucket)) {
-    if (!key.startsWith(prefix)) continue;
+  const folders = new Set<string>();
+  for await (const upload of uploadsTo(ports.own, bucket)) {
+    if (!upload.key.startsWith(prefix)) continue;
+    const end = delimiter === undefined ? -1 : upload.key.indexOf(delimiter, prefix.length);
+    const { key, id } = end === -1 ? upload : { key: upload.key.slice(0, end) + delimiter, id: "" };
+    if (id === "" && folders.has(key)) continue;
+    if (id === "") folders.add(key);
     const order = Buffer.compare(Buffer.from(key), Buffer.from(keyMarker));
-    if (order > 0 || (order === 0 && id > idMarker)) found.push({ key, id, at: begunAt });
+    const isAfter = order > 0 || (order === 0 && idMarker !== "" && id > idMarker);
+    if (isAfter) found.push({ key, id, at: upload.begunAt });
   }
   found.sort((one, other) =>
     Buffer.compare(Buffer.from(one.key), Buffer.from(other.key)) || (one.id < other.id ? -1 : 1)
@@ -99,23 +112,28 @@ async function listUploads(request: S3Request, ports: S3Ports): Promise<Response
   const last = found.length > most ? shown.at(-1) : undefined;
   const inner = [
     text("Bucket", bucket),
-    text("KeyMarker", keyMarker),
+    text("KeyMarker", encoded(keyMarker)),
     text("UploadIdMarker", idMarker),
-    text("NextKeyMarker", last?.key),
+    text("NextKeyMarker", last && encoded(last.key)),
     text("NextUploadIdMarker", last?.id),
-    text("Prefix", prefix),
+    text("Prefix", encoded(prefix)),
+    text("Delimiter", delimiter && encoded(delimiter)),
+    text("EncodingType", encoding),
     text("MaxUploads", most),
     text("IsTruncated", last !== undefined),
-    ...shown.map(({ key, id, at }) =>
+    ...shown.filter(({ id }) => id !== "").map(({ key, id, at }) =>
       element(
         "Upload",
-        text("Key", key),
+        text("Key", encoded(key)),
         text("UploadId", id),
         initiator,
         ownerXml,
         text("StorageClass", "STANDARD"),
         text("Initiated", new Date(at).toISOString()),
       )
+    ),
+    ...shown.filter(({ id }) => id === "").map(({ key }) =>
+      element("CommonPrefixes", text("Prefix", encoded(key)))
     ),
   ];
   return xmlAnswer("ListMultipartUploadsResult", inner.join(""));

@@ -23,7 +23,7 @@ export const accessVerb: Verb = {
   group: "Sharing and access",
   usage: "access [--read | --write | --admin] [--expires TIME] [--id ID --secret-file FILE] " +
     "[BUCKET...] | access --list | access --revoke ID | access --import FILE.zip [--root NAME]",
-  help: "makes a key for S3 programs (restic, rclone, aws), with lines to paste",
+  help: "creates a key for S3 programs (restic, rclone, aws), with lines to paste",
   examples: [
     "access backups",
     "access --read --expires 30d photos",
@@ -106,7 +106,7 @@ async function list({ client, terminal }: Command): Promise<void> {
     id,
     admin ? "admin" : rights,
     bucket ?? "all buckets",
-    expires === null ? "for ever" : `until ${timeText(expires).slice(0, 10)}`,
+    expires === null ? "no expiry" : `until ${timeText(expires).slice(0, 10)}`,
   ]);
   terminal.table(rows, { items: keys });
 }
