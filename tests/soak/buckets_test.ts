@@ -93,7 +93,7 @@ Deno.test("settings of buckets hold through gateway and edge while a node is kil
           );
           assert.equal((await send(`${edge}/media/after.txt`)).status, 200);
 
-          // A closed bucket is closed on every node at once, also on one that has missed the change.
+          // A closed bucket is closed on every node at once, also on one that missed the change.
           await s3.send(new sdk.DeleteBucketPolicyCommand({ Bucket }));
           s3.destroy();
           for (const { url } of pool.nodes.slice(1)) {

@@ -21,7 +21,7 @@ export function BucketsPage({ view: buckets, frame }: PageProps<readonly BucketV
     <Page view={frame} title="Buckets" page="buckets">
       <Head
         title={`${buckets.length === 0 ? "No bucket" : counted(buckets.length, "bucket")}.`}
-        says="A top folder is a bucket. Its settings hold for S3, the drive and all other ways in."
+        says="A top folder is a bucket. Its settings apply to S3, the network drive, the command line and these pages."
       />
       <form method="post" action="/ui/buckets/create" class="tools block-s">
         <label class="field grow">
@@ -43,8 +43,8 @@ export function BucketsPage({ view: buckets, frame }: PageProps<readonly BucketV
               <td class="name clip">
                 <a href={bucketHref(bucket.name)}>{bucket.name}</a>
               </td>
-              <td>{publicWords[bucket.public]}</td>
-              <td>{settingsLine(bucket)}</td>
+              <td class="soft">{publicWords[bucket.public]}</td>
+              <td class="soft">{settingsLine(bucket)}</td>
             </tr>
           ))}
         </Table>
@@ -82,15 +82,7 @@ export function BucketPage({ view, frame }: PageProps<BucketView & { readonly us
           </select>
         </label>
       </Setting>
-      <Setting name={name} what="expiry">
-        <Days label="Delete files after days" field="expireDays" value={view.expireDays} />
-        <Days
-          label="Old versions after days"
-          field="expireVersionDays"
-          value={view.expireVersionDays}
-        />
-        <Days label="Days in the trash" field="trashDays" value={view.trashDays} />
-      </Setting>
+      <Expiry view={view} />
       {lock === null && (
         <Setting name={name} what="versioning">
           <label class="field grow">
@@ -117,9 +109,31 @@ export function BucketPage({ view, frame }: PageProps<BucketView & { readonly us
       </Setting>
       <p class="block-s">
         Object lock cannot be switched off again, so it is set on the command line:{" "}
-        <code>skyring bucket --help</code>
+        <code class="nowrap">skyring bucket --help</code>
       </p>
     </Page>
+  );
+}
+
+function Expiry({ view }: { readonly view: BucketView }) {
+  return (
+    <>
+      <Setting name={view.name} what="expiry">
+        <Days label="Delete files after (days)" field="expireDays" value={view.expireDays} />
+        <Days
+          label="Old versions after (days)"
+          field="expireVersionDays"
+          value={view.expireVersionDays}
+        />
+        <Days label="Days in the trash" field="trashDays" value={view.trashDays} />
+      </Setting>
+      {view.otherRules > 0 && (
+        <p class="soft block-s">
+          S3 programs have set{" "}
+          {counted(view.otherRules, "more lifecycle rule")}, which may delete files, too.
+        </p>
+      )}
+    </>
   );
 }
 
