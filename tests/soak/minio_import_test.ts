@@ -143,7 +143,7 @@ Deno.test({
       };
       const line = ["import", "--id", root.id, "--secret-file", "secret", endpoint];
       assert.match(await run(...line), /media: imported 6 versions/);
-      await put("plain", "late", {});
+      await old.send(new PutObjectCommand({ Bucket: "plain", Key: "late", Body: "late" }));
       assert.match(await run(...line), /media: imported 0 versions[^]*plain: imported 1 version/);
       assert.match(await run("access", "--import", "old-iam-info.zip"), /old-job +write/);
 
