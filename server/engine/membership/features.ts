@@ -12,7 +12,10 @@ import type { ConsensusDriver } from "../consensus/consensus_driver.ts";
 export interface FeaturePorts {
   readonly consensus: Pick<ConsensusDriver, "roster" | "propose">;
   /** A row for each member, with the last profile that this node knows of it. */
-  readonly members: () => readonly Pick<NodeSnapshot, "id" | "name" | "version" | "features">[];
+  readonly members: () => readonly Pick<
+    NodeSnapshot,
+    "id" | "name" | "state" | "version" | "features"
+  >[];
   /** The features that this node's data folder is marked with. */
   readonly marked: () => readonly string[];
   readonly clock: Clock;
@@ -45,8 +48,9 @@ export class Features {
     while (!this.isOn(name)) {
       signal.throwIfAborted();
       const refusal = this.#propose(name);
-      if (refusal !== undefined) throw refusal;
-      if (clock.now() >= deadlineAt) {
+      const isLate = clock.now() >= deadlineAt;
+      if (refusal !== undefined && (isLate || !this.#awaitsProfile())) throw refusal;
+      if (isLate) {
         const text = `Cannot switch on ${name} now: too few nodes answered in time`;
         throw new SkyringError("outcome_unknown", text, { retriable: true });
       }
@@ -67,6 +71,11 @@ export class Features {
    */
   carryOver(): void {
     for (const name of this.#ports.marked()) this.ask(name);
+  }
+
+  /** Whether a member has only just started, so that its version is not known yet. */
+  #awaitsProfile(): boolean {
+    return this.#ports.members().some(({ state, version }) => state === "alive" && version === "");
   }
 
   /** Asks the council for a feature, without waiting. @returns why it cannot be switched on */
