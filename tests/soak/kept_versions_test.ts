@@ -116,7 +116,11 @@ Deno.test("kept versions outlive their database, and the join of two pools", () 
       flags: [`--group=${pool.group}`, "--no-mdns", "--capacity=1GiB", ...flags],
     });
     const ready = (node: NodeChild) =>
-      until(`${node.name} to be ready`, async () => (await node.request("/ready")).ok);
+      until(`${node.name} to take writes`, async () => {
+        const answer = await node.request("/api/kv/probe", { method: "PUT", body: "1" });
+        await answer.body?.cancel();
+        return answer.ok;
+      });
     try {
       const ids = await storeLocked(first);
       await first.stop();

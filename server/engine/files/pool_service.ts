@@ -6,6 +6,7 @@
 // on that.
 
 import { assert } from "../../../shared/base/assert.ts";
+import { hasCode, SkyringError } from "../../../shared/base/errors.ts";
 import { toHex } from "../../../shared/base/hash.ts";
 import type { Cid, NodeId } from "../../../shared/base/ids.ts";
 import {
@@ -16,7 +17,7 @@ import {
 } from "../../../shared/names/file_record.ts";
 import { knownAttributes } from "../../../shared/names/file_attributes.ts";
 import { edited } from "../../../shared/names/file_edit.ts";
-import type { Value } from "../../../shared/consensus/value.ts";
+import { hasVersions, type Value } from "../../../shared/consensus/value.ts";
 import type { Catalog } from "../names/catalog.ts";
 import { holdersOf, weakest } from "../blocks/holders.ts";
 import { batchesOf, blocksOf } from "../blocks/dag_blocks.ts";
@@ -80,19 +81,7 @@ export function createPool(given: PoolPorts): Pool {
     return replicas ?? file?.replicas ?? ports.replicas;
   };
 
-  const read = async (
-    name: string,
-    versionId?: string,
-  ): Promise<{ file: FileRecord; value: Value; stale: boolean }> => {
-    const { value, last, stale } = await readRecord(ports, name);
-    if (last === undefined || (value !== undefined && versionId === undefined)) {
-      return { ...fileOf(name, value), stale };
-    }
-    const { version } = await histories.withPages((open) =>
-      requireVersion(last, { name, versionId, open })
-    );
-    return { file: version, value: last, stale };
-  };
+  const read = (name: string, versionId?: string) => readVersion(ports, { name, versionId });
 
   const countOf = async (file: FileRecord) => {
     const holders: (readonly NodeId[])[] = [];
@@ -283,6 +272,32 @@ export function createPool(given: PoolPorts): Pool {
       return await fetchBlock(ports, cid, { signal });
     },
   };
+}
+
+/** The present file, or a kept version. @throws {SkyringError} not_found, no_quorum */
+async function readVersion(
+  ports: PoolPorts & { readonly histories: Histories },
+  { name, versionId }: { readonly name: string; readonly versionId: string | undefined },
+): Promise<{ file: FileRecord; value: Value; stale: boolean }> {
+  const { value, last, stale } = await readRecord(ports, name).catch((error) => {
+    // Without a majority, the catalog still knows the kept versions of a deleted file.
+    const known = ports.catalog.getAny(fileKey(name))?.value;
+    const isKept = versionId !== undefined && known !== undefined && hasVersions(known.body);
+    if (!isKept || !hasCode(error, "no_quorum")) throw error;
+    return { value: undefined, last: known, stale: true };
+  });
+  if (last === undefined || (value !== undefined && versionId === undefined)) {
+    return { ...fileOf(name, value), stale };
+  }
+  const { version } = await ports.histories.withPages((open) =>
+    requireVersion(last, { name, versionId, open })
+  ).catch((error) => {
+    // Only a majority can say that a version does not exist.
+    if (!stale || !hasCode(error, "not_found") || "marker" in error.data) throw error;
+    const text = `Cannot find version ${versionId} of ${name} now: too few nodes answered`;
+    throw new SkyringError("no_quorum", text, { retriable: true });
+  });
+  return { file: version, value: last, stale };
 }
 
 /** The bytes of a file, opened when they are needed. */

@@ -2,12 +2,14 @@
 
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
+import { SkyringError } from "../../../../../shared/base/errors.ts";
 import { fileKey } from "../../../../../shared/names/file_record.ts";
 import { keptIn } from "../../../../../shared/names/kept_list.ts";
 import { contentsOf } from "../../../../../shared/replication/contents.ts";
 import { blocksOf } from "../../../../../server/engine/blocks/dag_blocks.ts";
 import { moveAll, removeAll } from "../../../../../server/engine/files/moves.ts";
 import type { VersionCursor } from "../../../../../server/engine/files/pool.ts";
+import { createPool } from "../../../../../server/engine/files/pool_service.ts";
 import { emptyTrash, restoreFiles } from "../../../../../server/engine/files/trash.ts";
 import { pieces } from "../blocks/test_pool.ts";
 import { withBucket } from "./versioned_bucket.ts";
@@ -164,4 +166,16 @@ Deno.test("the trash restores the deleted file, not an older version that was re
     await pool.kept.remove("box/a", { versionId });
     await restoreFiles(pool, { prefix: "box/", limit: 9, signal });
     assert.deepEqual(await texts(), ["new", "-", "new"]);
+  }));
+
+Deno.test("without a majority, a kept version of a deleted file can still be read", () =>
+  withBucket({ versioning: "Enabled" }, async ({ pool, ports, put }) => {
+    const versionId = await put("old");
+    await pool.remove("box/a");
+    const read = () => Promise.reject(new SkyringError("no_quorum", "Cannot decide"));
+    const alone = createPool({ ...ports, records: { ...ports.records, read } });
+    const { info } = await alone.open("box/a", { versionId });
+    assert.deepEqual([info.size, info.stale], [3, true]);
+    await assert.rejects(alone.open("box/a"), { code: "no_quorum" });
+    await assert.rejects(alone.open("box/a", { versionId: "newer" }), { code: "no_quorum" });
   }));
