@@ -1,6 +1,7 @@
 // What a person who watches a node is told: nodes that come and go, problems when they begin, and
 // their end. It compares each look at the pool with what it has told.
 
+import { idEnding } from "../base/ids.ts";
 import { counted, listed } from "../base/words.ts";
 import type { NodeSnapshot } from "../membership/status.ts";
 import { type HealthReport, isFault, type Problem } from "./problem.ts";
@@ -34,7 +35,8 @@ export class PoolNews {
 
   /** What is new since the last look. */
   of(look: PoolLook): NewsItem[] {
-    if (this.#nodes === undefined && look.isReady) {
+    const isKnown = look.nodes.every((node) => hasName(node) || node.state !== "alive");
+    if (this.#nodes === undefined && look.isReady && isKnown) {
       this.#nodes = look.nodes;
       const names = look.nodes.map(({ name }) => name).sort();
       const some = names.length > namesMax ? "" : `: ${listed(names)}`;
@@ -50,8 +52,7 @@ export class PoolNews {
     if (before === undefined) return [];
     const texts: string[] = [];
     const known = (id: string) => before.some((node) => node.id === id);
-    // A new member has no name until it answers.
-    this.#nodes = nodes.filter(({ id, state }) => state === "alive" || known(id));
+    this.#nodes = nodes.filter((node) => hasName(node) || known(node.id));
     for (const { id, name, state } of this.#nodes) {
       const was = before.find((node) => node.id === id)?.state;
       const isMissed = [...this.#told.values()].some((ids) => ids.includes(id));
@@ -89,6 +90,11 @@ export class PoolNews {
     this.#told.clear();
     return [`Resolved. ${summary}`];
   }
+}
+
+/** A member goes by the end of its id until its profile has come. */
+function hasName({ id, name }: PoolLook["nodes"][number]): boolean {
+  return name !== idEnding(id);
 }
 
 function keyOf({ code, nodes }: Problem): string {

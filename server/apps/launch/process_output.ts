@@ -37,7 +37,12 @@ export function createProcessLog(
   nameOf: (id: string) => string | undefined = () => undefined,
 ): Log {
   return isForPerson(config)
-    ? createPersonLog({ tell: tellPerson, now: () => performance.now(), nameOf })
+    ? createPersonLog({
+      tell: tellPerson,
+      now: () => performance.now(),
+      nameOf,
+      tellsInfo: !isRelayed(),
+    })
     : createStderrLog({ format: config.log, level: config.logLevel });
 }
 

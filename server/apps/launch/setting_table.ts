@@ -383,7 +383,11 @@ export const settingTable = {
   ),
   edge: toggle("edge", "see `deno task edge`: one HTTP port, memory only, no vote"),
   log: oneOf("log", ["text", "json"], "form of log lines"),
-  logLevel: oneOf("log-level", ["info", "debug", "warn", "error"], "lowest level that is logged"),
+  logLevel: oneOf(
+    "log-level",
+    ["info", "debug", "warn", "error"],
+    "lowest level that is logged; with it, a terminal gets the log instead of short news",
+  ),
   config: file("config", "settings file (default skyring.json)"),
   tlsCert: file("tls-cert", "certificate chain (PEM) for HTTPS"),
   tlsKey: file("tls-key", "private key (PEM) for HTTPS"),

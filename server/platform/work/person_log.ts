@@ -6,10 +6,25 @@ import { printable } from "../../../shared/base/visible.ts";
 import { capital } from "../../../shared/base/words.ts";
 import { type Log, type LogFields, plainValue } from "./log.ts";
 
-/** Events below a warning that a person waits for, or must act on. */
-const toldAnyway: ReadonlySet<string> = new Set(["looking_for_pool", "token_changed", "node_left"]);
+/** Words for events whose names say too little. These are told also below a warning. */
+const phrases: ReadonlyMap<string, string> = new Map([
+  ["mesh.join_failed", "cannot join yet"],
+  ["mesh.alone", "no other node is connected"],
+  ["looking_for_pool", "looking for the pool"],
+  ["token_changed", "the pool has a new admin token"],
+  ["node_left", "this node has left the pool"],
+  ["node_paused", "this node was suspended or overloaded, and catches up before it writes"],
+  ["node_resumed", "this node has caught up"],
+]);
 /** These fields are sentences, and need no label. */
-const sentences: ReadonlySet<string> = new Set(["help", "advice", "why", "reason", "error"]);
+const sentences: ReadonlySet<string> = new Set([
+  "help",
+  "advice",
+  "why",
+  "reason",
+  "error",
+  "address",
+]);
 const repeatMs = 60_000;
 /** Peers can cause warnings that differ, so those of one event are limited, too. */
 const linesOfEventMax = 5;
@@ -22,14 +37,16 @@ export interface PersonLogOptions {
   /** Milliseconds of a steady clock. */
   readonly now: () => number;
   readonly nameOf: (id: string) => string | undefined;
+  /** False for the nodes of a cluster, which all miss each other while they start. */
+  readonly tellsInfo: boolean;
 }
 
 /** A log that tells only what needs attention. */
-export function createPersonLog({ tell, now, nameOf }: PersonLogOptions): Log {
+export function createPersonLog({ tell, now, nameOf, tellsInfo }: PersonLogOptions): Log {
   const told = new Map<string, { readonly since: number; readonly texts: Set<string> }>();
   const line = (label: string) => (event: string, fields: LogFields = {}) => {
-    if (label === "" && !toldAnyway.has(event)) return;
-    const words = event.replace(/[_.]/g, " ");
+    if (label === "" && !(tellsInfo && phrases.has(event))) return;
+    const words = phrases.get(event) ?? event.replace(/[_.]/g, " ");
     const details = Object.entries(fields)
       .filter(([name, value]) => value !== undefined && name !== "stack")
       .map(([name, value]) => `${sentences.has(name) ? "" : `${name} `}${plainValue(value)}`);
