@@ -80,7 +80,9 @@ function away(pool: Survey, node: MemberFacts): Problem {
     return problem("node_stopped", {
       nodes: [node],
       message: `${name} is stopped.`,
-      action: "Start it again. If it stays off for some days (--away), the pool removes it.",
+      action:
+        "Start it again on its machine, with the same command or service. If it stays off for " +
+        "some days (--away), the pool removes it.",
     });
   }
   const forget = mayForget(pool, node) ? [node] : [];

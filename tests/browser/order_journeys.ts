@@ -11,8 +11,12 @@ export async function orders(browser: Browser, base: string): Promise<void> {
   await withPage(browser, {}, async ({ page, errors }) => {
     await page.goto(`${base}/ui/nodes`);
     await page.getByRole("link", { name: "Resize… n1" }).click();
-    await page.getByLabel(/Space for blocks/).fill("3GiB");
-    await seen(page, "the plan", ".plan", /What moves/);
+    assert.ok(await page.getByRole("button", { name: "Resize", exact: true }).isDisabled());
+    await page.getByLabel("Possible sizes").press("ArrowLeft");
+    const slid = await page.getByLabel("New size").inputValue();
+    await seen(page, "the plan of the slider", ".plan", new RegExp(`stores .* in ${slid}`));
+    await page.getByLabel("New size").fill("3GiB");
+    await seen(page, "the plan", ".plan", /What moves.* in 3\.22 GB/s);
     assert.deepEqual(await faults(page), []);
     await shoot(page, "journey-resize");
     await page.getByRole("button", { name: "Resize", exact: true }).click();
@@ -80,6 +84,7 @@ export async function stopAndForget(browser: Browser, base: string): Promise<voi
     await page.goto(`${base}/ui/nodes`);
     await page.getByRole("link", { name: "n2", exact: true }).click();
     await seen(page, "the page of n2", "h1", /^n2 (does not answer|is stopped)\.$/);
+    await seen(page, "how to start it", ".starts", /deno task node/);
     assert.deepEqual(await faults(page), [], "the page of a silent node");
     await page.getByRole("link", { name: "Forget… n2" }).click();
     await seen(page, "what it would cost", "main .notice", /No block is lost/);

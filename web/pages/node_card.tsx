@@ -9,7 +9,15 @@ import { formatRate } from "../../shared/base/units.ts";
 import type { NodeSnapshot } from "../../shared/membership/status.ts";
 import { clusterHref, type ClusterOrder, orderLabel, ordersOf } from "./cluster.tsx";
 import { takesChanges } from "./health.ts";
-import { isAwaited, isPaused, nodeHref, phaseWord, processOf, signIn } from "./node_sign.ts";
+import {
+  isAwaited,
+  isPaused,
+  needsStart,
+  nodeHref,
+  phaseWord,
+  processOf,
+  signIn,
+} from "./node_sign.ts";
 import { Ago, Glyph, Picture } from "./picture.tsx";
 import type { PoolView } from "./pool_view.ts";
 import { counted, percent, sizeOf, whole } from "./words.ts";
@@ -98,7 +106,8 @@ function ordersFor({ node, view }: NodeView): readonly [OrderLink[], OrderLink[]
 /** Links to orders. Each leads to a page that first shows what would happen. */
 export function OrderLinks({ node, view, all = false }: NodeView & { readonly all?: boolean }) {
   const [first, rest] = ordersFor({ node, view });
-  const shown = all ? [...first, ...rest] : first;
+  const help = { label: "Start…", href: `${nodeHref(node, view.nodes)}#start` };
+  const shown = all ? [...first, ...rest] : needsStart(node, view) ? [help, ...first] : first;
   if (shown.length === 0) return null;
   return (
     <div class={`acts${all ? "" : " acts-tight"}`}>
@@ -126,7 +135,7 @@ export function PhaseWords({ node, view }: NodeView) {
     : node.refused !== undefined
     ? `it runs, but cannot work with this node. Upgrade ${node.refused.mustUpgrade}`
     : node.state === "left"
-    ? "it stays a member until you forget it"
+    ? "it stays a member, and goes on when you start it"
     : silent
     ? "no node that answers hears from it"
     : node.phase.because.replace(/\d{4,}/g, (digits) => whole(Number(digits)));

@@ -12,9 +12,11 @@ import { doingWords } from "./health.ts";
 import { IncidentList } from "./incident_list.tsx";
 import { Job } from "./jobs.tsx";
 import { barOf, Figures, Moves, OrderLinks, PhaseWords } from "./node_card.tsx";
-import { answers, isPaused, nodeHref, signIn } from "./node_sign.ts";
+import { answers, isPaused, needsStart, nodeHref, signIn } from "./node_sign.ts";
 import { Ago, Glyph, Picture, Section } from "./picture.tsx";
 import type { PoolView } from "./pool_view.ts";
+import { StartHelp } from "./start_help.tsx";
+import { wantedHref } from "./wanted.tsx";
 import {
   counted,
   dashboardOf,
@@ -74,6 +76,7 @@ export function NodePart({ node, view, look }: LookedAt) {
       {jobs.length > 0 && (
         <ul class="jobs">{jobs.map((job) => <Job job={job} now={view.now} />)}</ul>
       )}
+      {needsStart(node, view) && <StartHelp node={node} />}
       <div class="cols cols-2">
         <div class="facts">
           <Disk node={node} />
@@ -103,7 +106,7 @@ function Inside({ look, view }: { readonly look: NodeLook; readonly view: PoolVi
     const count = new Set(
       connections.filter((each) => each.role === role).map(({ id }) => id),
     ).size;
-    return count === 0 ? [] : counted(count, role);
+    return count === 0 ? [] : counted(count, role === "tab" ? "tab" : "other peer");
   });
   const all = [...(members.length > 8 ? [counted(members.length, "node")] : members), ...others];
   return (
@@ -189,14 +192,13 @@ function Disk({ node }: { readonly node: NodeSnapshot }) {
 }
 
 function Blocks({ node, view }: NodeView) {
-  const isHere = node.id === view.status.id;
   return (
     <section class="fact">
       <h2>Blocks</h2>
       <Figures node={node} />
-      {isHere && node.blocks.wanted > 0 && (
+      {answers(node, view) && node.blocks.wanted > 0 && (
         <p>
-          <a href="/ui/wanted">Which blocks it still wants</a>
+          <a href={wantedHref(node.id)}>Which blocks it still wants</a>
         </p>
       )}
     </section>

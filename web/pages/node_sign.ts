@@ -37,6 +37,12 @@ export function answers(node: NodeSnapshot, seen: Seen): boolean {
   return node.state === "alive" && !isPaused(node, seen);
 }
 
+/** Whether somebody must start the node on its machine, because no cluster can. */
+export function needsStart(node: NodeSnapshot, seen: Seen): boolean {
+  const isOff = node.state === "left" || node.state === "dead" && !isAwaited(node, seen);
+  return isOff && node.refused === undefined && processOf(node, seen) === undefined;
+}
+
 /** The address of a node's page. Two nodes may have one name; then it has the id. @throws never */
 export function nodeHref(
   { id, name }: Pick<NodeSnapshot, "id" | "name">,

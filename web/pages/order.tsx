@@ -10,6 +10,7 @@ import type { NodeSnapshot } from "../../shared/membership/status.ts";
 import { Crumbs, type FrameView, Head, Page, type PageProps } from "./frame.tsx";
 import { Command, Notice, Picture, Refusal } from "./picture.tsx";
 import type { RingSummary } from "./pool_view.ts";
+import { SizeForm } from "./size_form.tsx";
 import { cliCommand, counted, listed, percent } from "./words.ts";
 
 export type OrderKind = "leave" | "stop" | "resize" | "forget";
@@ -39,7 +40,13 @@ export interface OrderView {
   readonly stopHref: string;
   /** The new size as the user typed it. */
   readonly size: string;
+  /** The capacity that the plan is for. */
+  readonly bytes: number | null;
+  /** The capacities that the node can have, ascending. */
+  readonly steps: readonly number[];
   readonly refusal: string | null;
+  /** Whether the node would obey if the user takes the risk. */
+  readonly canForce: boolean;
 }
 
 /** Each node's share of the slots after an order, 0 to 1 by id. */
@@ -131,8 +138,12 @@ export function OrderPage({ view, frame }: PageProps<OrderView>) {
           is: kind === "stop" ? "now" : "good",
         }
         : null}
-      {...(kind === "resize" ? { form: <SizeForm view={view} /> } : {})}
-      advice={kind === "leave" || kind === "resize" ? "Add a node, or give one more space." : ""}
+      {...(kind === "resize" ? { form: <SizeForm {...view} /> } : {})}
+      advice={kind === "resize"
+        ? "Choose another size, or add a node."
+        : kind === "leave"
+        ? "Add a node, or give one more space."
+        : ""}
     >
       {view.cutsOthers && refusal === null && (
         <Notice sign="dead" tone="risk">
@@ -144,7 +155,10 @@ export function OrderPage({ view, frame }: PageProps<OrderView>) {
       )}
       {view.plan !== null && <Plan view={view} plan={view.plan} />}
       {view.mayBeLost !== null && <Losses lost={view.mayBeLost} />}
-      {(kind !== "resize" || view.plan !== null) && <Deed view={view} words={said} />}
+      {kind === "resize" && view.plan === null && refusal === null && (
+        <p class="soft block-end">Choose another size to see what would move.</p>
+      )}
+      <Deed view={view} words={said} />
     </OrderFrame>
   );
 }
@@ -159,7 +173,7 @@ const words: Readonly<Record<OrderKind, (name: string) => OrderWords>> = {
   stop: (name) => ({
     title: `Stop ${name}?`,
     says: `${name} stops at once and stays a member. The others make its copies again after ` +
-      "some days (--away), or if you forget it.",
+      "some days (--away), or if you forget it. You can start it again only on its machine.",
     deed: "Stop it",
   }),
   resize: (name) => ({
@@ -175,48 +189,12 @@ const words: Readonly<Record<OrderKind, (name: string) => OrderWords>> = {
   }),
 };
 
-function SizeForm({ view }: { readonly view: OrderView }) {
-  const { node, size } = view;
-  return (
-    <form
-      action="/ui/node"
-      class="tools"
-      hx-get="/ui/node"
-      hx-trigger="input delay:400ms"
-      hx-select="#plan"
-      hx-target="#plan"
-      hx-swap="outerHTML"
-    >
-      <input type="hidden" name="node" value={node.id} />
-      <input type="hidden" name="order" value="resize" />
-      <label class="field-line">
-        <span>Space for blocks, now {formatSize(node.capacity)}</span>
-        <input
-          class="input size"
-          name="size"
-          value={size === "" ? sizeText(node.capacity) : size}
-          required
-          autocomplete="off"
-        />
-      </label>
-      <noscript>
-        <button type="submit" class="btn">Show what moves</button>
-      </noscript>
-    </form>
-  );
-}
-
-/** A size as people type it: `4GiB`. */
-function sizeText(bytes: number): string {
-  const units = [["TiB", 2 ** 40], ["GiB", 2 ** 30], ["GB", 1e9], ["MiB", 2 ** 20]] as const;
-  const [unit, size] = units.find(([, size]) => bytes > 0 && bytes % size === 0) ?? ["", 1];
-  return `${bytes / size}${unit}`;
-}
-
 /** What would move, what is at risk, and the pool before and after. */
 export function Plan(
   { view, plan }: {
-    readonly view: Pick<OrderView, "kind" | "node" | "ring" | "replicas" | "after">;
+    readonly view:
+      & Pick<OrderView, "kind" | "node" | "ring" | "replicas" | "after">
+      & Partial<Pick<OrderView, "bytes">>;
     readonly plan: MovePlan;
   },
 ) {
@@ -226,6 +204,13 @@ export function Plan(
   const stops = kind === "stop";
   const moved = stops ? plan.heldBytes : plan.bytes;
   const needed = stops ? plan.heldBytes : plan.neededBytes;
+  const bytes = view.bytes ?? node.capacity;
+  // A node that grows fetches its new blocks later, so their size follows from its share.
+  const share = view.after?.all.get(node.id) ?? node.share;
+  const grown = node.share > 0 ? plan.keptBytes * share / node.share : plan.keptBytes;
+  const gained = kind === "resize" && bytes > node.capacity
+    ? Math.max(0, grown - plan.keptBytes)
+    : 0;
   return (
     <>
       {shape !== null && kind !== "stop" && <BeforeAfter view={view} shape={shape} />}
@@ -236,7 +221,11 @@ export function Plan(
         </dd>
         <dt>{kind === "stop" ? "Copies to make again if it stays offline" : "What moves"}</dt>
         <dd>
-          {stops ? counted(plan.below, "copy") : counted(plan.blocks, "block")}, {formatSize(moved)}
+          {gained > 0
+            ? `about ${formatSize(Math.round(gained))} from the others to ${node.name}`
+            : `${stops ? counted(plan.below, "copy") : counted(plan.blocks, "block")}, ${
+              formatSize(moved)
+            }`}
         </dd>
         <dt>Free space on the others</dt>
         <dd class={needed > plan.freeBytes ? "is-risk tone" : ""}>
@@ -244,7 +233,8 @@ export function Plan(
         </dd>
         <dt>At risk until then</dt>
         <dd
-          class={plan.lost > 0 || (plan.below > 0 && !stops)
+          class={plan.lost > 0 || (plan.below > 0 && !stops) ||
+              (kind === "resize" && plan.keptBytes > bytes)
             ? "is-risk tone"
             : plan.below > 0
             ? "is-wanted tone"
@@ -256,16 +246,19 @@ export function Plan(
             ? `${counted(plan.below, "block")} would have fewer copies than they should${
               stops ? " until it is back or they are made again" : ""
             }`
+            : kind === "resize" && plan.keptBytes > bytes
+            ? `${formatSize(plan.keptBytes - bytes)} would not fit`
             : kind === "leave"
             ? "nothing: each block keeps its copies until the new one is verified"
             : "nothing"}
         </dd>
-        <dt>After it</dt>
-        <dd>
-          {counted(plan.remaining, "node")}
+        <dt>Afterwards</dt>
+        <dd class={kind === "resize" && plan.keptBytes > bytes ? "is-risk tone" : ""}>
           {kind === "resize"
-            ? `; ${node.name} would own ${formatSize(plan.keptBytes)}`
-            : `, ${due} of ${view.replicas} copies`}
+            ? `${node.name} stores ${formatSize(Math.round(plan.keptBytes + gained))} in ${
+              formatSize(bytes)
+            }`
+            : `${counted(plan.remaining, "node")}, ${due} of ${view.replicas} copies`}
         </dd>
       </dl>
     </>
@@ -375,12 +368,13 @@ function Deed({ view, words }: { readonly view: OrderView; readonly words: Order
   const { kind, node, plan, size } = view;
   const risky = (plan !== null && (plan.below > 0 || plan.neededBytes > plan.freeBytes)) ||
     (view.mayBeLost?.blocksLost ?? 0) > 0;
-  const args = kind === "resize" ? [node.name, size] : [node.name];
+  const isPossible = view.canForce && (kind !== "resize" || plan !== null);
+  const args = kind === "resize" ? [node.name, size.replaceAll(" ", "") || "SIZE"] : [node.name];
   return (
     <form method="post" action={`/ui/node/${kind}`} class="deed">
       <input type="hidden" name="node" value={node.id} />
       <input type="hidden" name="size" value={size} />
-      {(risky && kind !== "stop" || view.cutsOthers) && (
+      {isPossible && (risky && kind !== "stop" || view.cutsOthers) && (
         <label class="check">
           <input type="checkbox" name="force" value="1" />
           <span>Continue anyway: I know the risk</span>
@@ -389,7 +383,11 @@ function Deed({ view, words }: { readonly view: OrderView; readonly words: Order
       <div class="sheet-foot">
         <Command text={cliCommand(kind, args)} />
         <a class="btn" href="/ui/nodes">Cancel</a>
-        <button type="submit" class={`btn ${kind === "resize" ? "btn-main" : "btn-risk"}`}>
+        <button
+          type="submit"
+          class={`btn ${kind === "resize" ? "btn-main" : "btn-risk"}`}
+          disabled={!isPossible}
+        >
           {words.deed}
         </button>
       </div>

@@ -1,36 +1,44 @@
-// The copies that still have to be made: how many each node wants, and for the first of this node's
+// The copies that still have to be made: how many each node wants, and for the first blocks of each
 // the reason, the holders, and the time of the next try.
 
 import { bar } from "../charts/bar.ts";
 import { Head, LivePage, type PageProps } from "./frame.tsx";
 import { wantedOf } from "./health.ts";
-import { nodeHref } from "./node_sign.ts";
 import { Picture, Section } from "./picture.tsx";
 import type { PoolView } from "./pool_view.ts";
 import { Table } from "./table.tsx";
-import { capital, counted, sinceText, whole } from "./words.ts";
+import { counted, sinceText, whole } from "./words.ts";
 import type { ProblemCode } from "../../shared/health/problem.ts";
+import type { NodeSnapshot } from "../../shared/membership/status.ts";
 import { Advice } from "./problem_list.tsx";
 
 export interface WantedPageView {
   readonly pool: PoolView;
-  readonly items: readonly WantedRow[];
-  readonly more: boolean;
+  /** Those of the nodes that want most. */
+  readonly lists: readonly WantedList[];
+  /** The id of the node whose list alone was asked for. */
+  readonly only: string | null;
 }
 
-/** One block that this node should have and lacks. */
+/** The first blocks that one node wants; null when it does not tell them. */
+export interface WantedList {
+  readonly node: NodeSnapshot;
+  readonly rows: readonly WantedRow[] | null;
+}
+
+/** One block that a node should have and lacks. */
 export interface WantedRow {
   readonly cid: string;
   readonly file: string | null;
   readonly kind: "leaf" | "inner";
-  /** The copies that its files want, and its slot if the ring is known. */
-  readonly replicas: number;
+  /** The copies that its files want, and its slot, if they are known here. */
+  readonly replicas: number | null;
   readonly slot: number | null;
   /** Names of the answering nodes that have it. */
   readonly from: readonly string[];
   /** No node that was asked has it. */
   readonly lost: boolean;
-  /** When this node looks for it again, ms since the epoch. */
+  /** When the node looks for it again, ms since the epoch. */
   readonly againAt: number | null;
 }
 
@@ -42,10 +50,20 @@ const aboutCopies: readonly ProblemCode[] = [
   "copies_missing",
 ];
 
+/** The page with the list of one node, or of all. */
+export function wantedHref(node: string | null): string {
+  return node === null ? "/ui/wanted" : `/ui/wanted?${new URLSearchParams({ node })}`;
+}
+
 /** The whole page. */
 export function WantedPage({ view, frame }: PageProps<WantedPageView>) {
   return (
-    <LivePage view={frame} title="Wanted" page="wanted" part="/ui/part/wanted">
+    <LivePage
+      view={frame}
+      title="Wanted"
+      page="wanted"
+      part={wantedHref(view.only).replace("/ui/", "/ui/part/")}
+    >
       <WantedPart view={view} />
     </LivePage>
   );
@@ -53,9 +71,10 @@ export function WantedPage({ view, frame }: PageProps<WantedPageView>) {
 
 /** The part that a poll replaces. */
 export function WantedPart({ view }: { readonly view: WantedPageView }) {
-  const { status, traffic, nodes } = view.pool;
-  // This node's own list is newer than its last report.
-  const wanted = Math.max(wantedOf(nodes), view.items.length);
+  const { traffic, nodes } = view.pool;
+  // The lists are newer than the last reports.
+  const listed = view.lists.reduce((sum, { rows }) => sum + (rows?.length ?? 0), 0);
+  const wanted = Math.max(wantedOf(nodes), listed);
   if (wanted === 0) {
     const [problem] = view.pool.health.problems.filter(({ code }) => aboutCopies.includes(code));
     if (problem !== undefined) {
@@ -88,23 +107,36 @@ export function WantedPart({ view }: { readonly view: WantedPageView }) {
         says={left}
       />
       <NodeBars pool={view.pool} />
-      {view.items.length > 0 && (
-        <Section
-          id="list"
-          title={`Blocks that ${status.name} wants`}
-          small={view.more ? `the first ${view.items.length}` : undefined}
-        >
-          <p class="caption block-end">{capital(status.phase.because)}.</p>
-          <Table
-            label="Blocks wanted"
-            look="table-stack"
-            columns={["Block", "File", "Reason", "Source"]}
-          >
-            {view.items.map((row) => <Row row={row} now={view.pool.now} />)}
-          </Table>
-        </Section>
-      )}
+      {view.lists.map((list) => <List {...list} view={view} />)}
+      {view.only !== null && <a class="btn" href="/ui/wanted">The lists of all nodes</a>}
     </>
+  );
+}
+
+function List({ node, rows, view }: WantedList & { readonly view: WantedPageView }) {
+  if (rows?.length === 0) return null;
+  const isCut = rows !== null && rows.length < node.blocks.wanted;
+  return (
+    <Section
+      id={`list-${node.id}`}
+      title={`Blocks that ${node.name} wants`}
+      small={isCut ? `the first ${rows.length} of ${whole(node.blocks.wanted)}` : undefined}
+    >
+      {rows === null ? <p class="caption">{node.name} did not send its list.</p> : (
+        <Table
+          label={`Blocks wanted by ${node.name}`}
+          look="table-stack"
+          columns={["Block", "File", "Reason", "Source"]}
+        >
+          {rows.map((row) => <Row row={row} now={view.pool.now} />)}
+        </Table>
+      )}
+      {isCut && view.lists.length > 1 && (
+        <p class="caption">
+          <a href={wantedHref(node.id)}>More blocks of {node.name}</a>
+        </p>
+      )}
+    </Section>
   );
 }
 
@@ -119,7 +151,7 @@ function NodeBars({ pool }: { readonly pool: PoolView }) {
         const all = held + wanted;
         return (
           <>
-            <a href={nodeHref(node, pool.nodes)} class="clip" title={node.name}>{node.name}</a>
+            <a href={wantedHref(node.id)} class="clip" title={node.name}>{node.name}</a>
             <Picture
               svg={bar({ held: held / all * 1_000, wanted: Math.max(4, wanted / all * 1_000) }, {
                 label: `${node.name} has ${whole(held)} blocks and wants ${whole(wanted)}`,
@@ -159,7 +191,8 @@ const namesMax = 4;
 function whyWords({ kind, slot, replicas }: WantedRow): string {
   if (kind === "inner") return "every node keeps the inner blocks of files";
   const where = slot === null ? "its slot" : `slot ${whole(slot)}`;
-  return `one of the ${replicas === 1 ? "owner" : `${replicas} owners`} of ${where}`;
+  if (replicas === null) return `one of the owners of ${where}`;
+  return `${replicas === 1 ? "the owner" : `one of the ${replicas} owners`} of ${where}`;
 }
 
 /** The block comes from the holder that answers first. */

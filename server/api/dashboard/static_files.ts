@@ -9,6 +9,7 @@ import list from "../../../web/static/list.js" with { type: "text" };
 import live from "../../../web/static/live.js" with { type: "text" };
 import photos from "../../../web/static/photos.js" with { type: "text" };
 import seed from "../../../web/static/seed.js" with { type: "text" };
+import slider from "../../../web/static/slider.js" with { type: "text" };
 import visit from "../../../web/static/visit.js" with { type: "text" };
 import style from "../../../web/static/style.css" with { type: "text" };
 import upload from "../../../web/static/upload.js" with { type: "text" };
@@ -32,7 +33,7 @@ const assets: ReadonlyMap<string, Asset> = new Map([
   ["htmx.js", asset(`${withoutMap(htmx)}\n${withoutMap(eventStream)}`, script)],
   ["live.js", asset(live, script)],
   // All pages need these, and one file costs one request.
-  ["files.js", asset([list, upload, photos, seed, visit].join("\n"), script)],
+  ["files.js", asset([list, upload, photos, seed, slider, visit].join("\n"), script)],
   ["icon.svg", asset(icon, "image/svg+xml")],
 ]);
 

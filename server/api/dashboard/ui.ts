@@ -22,6 +22,7 @@ import { routeKeyPages } from "./ui_keys.ts";
 import { routeLinkPage } from "./ui_links.ts";
 import { routeNodePages } from "./ui_nodes.ts";
 import { routeOrders } from "./ui_orders.ts";
+import { routeWanted } from "./ui_wanted.ts";
 import { failure, routePages, type Ui } from "./ui_pages.ts";
 import { routePicked } from "./ui_picked.ts";
 import { routePreview } from "./ui_preview.ts";
@@ -62,6 +63,7 @@ export function routeUi(
   routeTrashPages(pages, ui);
   routeVersionPages(pages, ui);
   routeOrders(pages, ui);
+  routeWanted(pages, ui);
   routeCluster(pages, ui);
   app.route("/", pages);
   routeStatic(app);

@@ -4,9 +4,8 @@
 import { isRefusal, SkyringError } from "../../../shared/base/errors.ts";
 import { asNodeId } from "../../../shared/base/ids.ts";
 import { replicasDefault } from "../../../shared/base/limits.ts";
-import { parseSize, sizeAdvice } from "../../../shared/base/units.ts";
+import type { MovePlan } from "../../../shared/admin/job.ts";
 import { isOnlyRelay } from "../../../shared/health/link_problems.ts";
-import { placement } from "../../../shared/ring/placement.ts";
 import type { NodeSnapshot } from "../../../shared/membership/status.ts";
 import { clusterHref } from "../../../web/pages/cluster.tsx";
 import { processOf } from "../../../web/pages/node_sign.ts";
@@ -20,10 +19,13 @@ import {
   type SharesAfter,
 } from "../../../web/pages/order.tsx";
 import type { NodeActions } from "../../engine/admin/node_actions.ts";
+import { assertPlan } from "../../engine/admin/move_plan.ts";
+import { assertFits } from "../../engine/admin/resize.ts";
 import type { App } from "../rest/routes.ts";
 import { seeOther, uiResponse } from "./ui_answer.ts";
 import { readForm } from "./ui_form.ts";
 import { page, routeLive, type Ui } from "./ui_pages.ts";
+import { bytesOf, placementOf, possibleSizes } from "./ui_sizes.ts";
 import { netmapRow } from "../../../shared/membership/netmap.ts";
 
 const kinds = ["leave", "stop", "resize", "forget"] as const;
@@ -39,7 +41,9 @@ export function routeOrders(app: App, ui: Ui): void {
       const size = query.get("size") ?? "";
       const node = nodeOf(ui, query.get("node") ?? "");
       const process = processOf(node, ui.views.pool(req.raw));
-      const asked = { actions, kind, node, size, process };
+      // A request for the plan alone leaves the slider as it is.
+      const hasSlider = req.header("hx-target")?.endsWith("plan") !== true;
+      const asked = { actions, kind, node, size, process, hasSlider };
       return OrderPage({ view: await preview(ui, asked), frame });
     }));
   for (const kind of kinds) {
@@ -49,7 +53,7 @@ export function routeOrders(app: App, ui: Ui): void {
       const given = { dryRun: false, force: fields.get("force") === "1" };
       const id = fields.get("node") ?? "";
       try {
-        return seeOther(await carryOut(actions, { kind, id, size, given }));
+        return seeOther(await carryOut(ui, { kind, id, size, given }));
       } catch (error) {
         if (!isRefusal(error)) throw error;
         const refusal = `${error.message}.`;
@@ -94,11 +98,12 @@ interface Asked {
   readonly size: string;
   /** Its process, when the page came through a cluster's gateway. */
   readonly process?: ClusterProcess | undefined;
+  readonly hasSlider?: boolean;
 }
 
 /** The plan of an order, or the reason why it cannot be planned. */
 async function preview(ui: Ui, asked: Asked): Promise<OrderView> {
-  const { actions, kind, node, size, process } = asked;
+  const { actions, kind, node, size, process, hasSlider = true } = asked;
   const base: OrderView = {
     kind,
     node,
@@ -113,45 +118,65 @@ async function preview(ui: Ui, asked: Asked): Promise<OrderView> {
     plan: null,
     mayBeLost: null,
     size,
+    bytes: null,
+    steps: [],
     refusal: null,
+    canForce: true,
   };
-  if (kind === "resize" && size === "") return base;
   const dry = { dryRun: true, force: false };
+  const nodes = ui.services.nodes();
+  let view = base;
   try {
     if (kind === "forget") {
       return { ...base, mayBeLost: (await actions.forget(node.id, dry)).mayBeLost };
     }
+    if (kind === "resize" && hasSlider) {
+      view = { ...base, steps: await possibleSizes(node, { nodes, actions }) };
+    }
+    const bytes = kind === "resize" && size !== "" ? bytesOf(size, node) : node.capacity;
+    if (kind === "resize" && bytes === node.capacity) return view;
     const ordered = kind === "resize"
-      ? await actions.resize(node.id, bytesOf(size), dry)
+      ? await actions.resize(node.id, bytes, dry)
       : await actions[kind](node.id, dry);
-    const plan = ordered.kind === "plan" ? ordered.plan : null;
-    return { ...base, plan, after: sharesAfter(ui.services.nodes(), { kind, node, size }) };
+    if (ordered.kind !== "plan") return view;
+    const { plan } = ordered;
+    const after = sharesAfter(nodes, { kind, id: node.id, bytes });
+    return { ...view, plan, after, bytes, ...kind === "stop" ? {} : verdictOn(plan, bytes) };
   } catch (error) {
     if (!isRefusal(error)) throw error;
-    return { ...base, refusal: `${error.message}.` };
+    return { ...view, refusal: `${error.message}.` };
+  }
+}
+
+/** What the node would answer to the order, by the checks that it runs itself. */
+function verdictOn(plan: MovePlan, bytes: number): Pick<OrderView, "refusal" | "canForce"> {
+  let canForce = false;
+  try {
+    if (plan.action === "capacity") assertFits(plan, bytes);
+    assertPlan(plan, { force: true });
+    canForce = true;
+    assertPlan(plan, { force: false });
+    return { refusal: null, canForce };
+  } catch (error) {
+    if (!isRefusal(error)) throw error;
+    return { refusal: `${error.message}.`, canForce };
   }
 }
 
 /** How many slots each node would own after the order. */
 function sharesAfter(
   nodes: readonly NodeSnapshot[],
-  { kind, node, size }: Pick<Asked, "kind" | "node" | "size">,
+  { kind, id, bytes }: { readonly kind: OrderKind; readonly id: string; readonly bytes: number },
 ): SharesAfter | null {
-  const rest = kind === "leave" ? nodes.filter(({ id }) => id !== node.id) : nodes;
+  const rest = kind === "leave" ? nodes.filter((node) => node.id !== id) : nodes;
   if (kind === "stop" || rest.length === 0) return null;
-  const members = rest.map(({ id, capacity, zone }) => ({
-    id: asNodeId(id),
-    since: 0,
-    zone,
-    capacity: kind === "resize" && id === node.id ? bytesOf(size) : capacity,
-  }));
-  const placed = placement({ members });
+  const placed = placementOf(rest, { id, bytes });
   return { first: placed.shares(1), all: placed.shares(replicasDefault) };
 }
 
 /** Runs the order. @returns the next page */
 async function carryOut(
-  actions: NodeActions,
+  ui: Ui,
   order: {
     readonly kind: OrderKind;
     readonly id: string;
@@ -160,12 +185,13 @@ async function carryOut(
   },
 ): Promise<string> {
   const { kind, id, size, given } = order;
+  const { nodeActions: actions } = ui.services;
   if (kind === "forget") {
     await actions.forget(id, given);
     return "/ui/nodes";
   }
   const ordered = kind === "resize"
-    ? await actions.resize(id, bytesOf(size), given)
+    ? await actions.resize(id, bytesOf(size, nodeOf(ui, id)), given)
     : await actions[kind](id, given);
   return ordered.kind === "job" ? "/ui/jobs" : "/ui/nodes";
 }
@@ -183,10 +209,4 @@ async function refused(
   const view = await preview(ui, { ...options, node: nodeOf(ui, id) });
   const html = OrderPage({ view: { ...view, refusal }, frame });
   return uiResponse(String(await html), { request, status: 409 });
-}
-
-function bytesOf(size: string): number {
-  const bytes = parseSize(size);
-  if (bytes !== undefined && bytes > 0) return bytes;
-  throw new SkyringError("bad_setting", `Cannot use size: ${sizeAdvice(size)}`);
 }

@@ -1,7 +1,7 @@
 // The pages of the dashboard, and the parts that open pages ask for again.
 
 import { foldName } from "../../../shared/base/name.ts";
-import { asCid, type Cid } from "../../../shared/base/ids.ts";
+import { asCid } from "../../../shared/base/ids.ts";
 import { hasCode, SkyringError, undefinedIf } from "../../../shared/base/errors.ts";
 import { FailurePage } from "../../../web/pages/failure.tsx";
 import { FileGone, FilePage, FilePart } from "../../../web/pages/file.tsx";
@@ -15,12 +15,6 @@ import { OverviewPage, OverviewPart } from "../../../web/pages/overview.tsx";
 import { PeersPage, PeersPart } from "../../../web/pages/peers.tsx";
 import { RingPage, type RingPageView, RingPart } from "../../../web/pages/ring_page.tsx";
 import { ShareGone, ShareState } from "../../../web/pages/share_box.tsx";
-import {
-  WantedPage,
-  type WantedPageView,
-  WantedPart,
-  type WantedRow,
-} from "../../../web/pages/wanted.tsx";
 import { WorkersPage, WorkersPart } from "../../../web/pages/workers.tsx";
 import { statusOf } from "../http/problems.ts";
 import { queryInteger } from "../http/requests.ts";
@@ -30,9 +24,7 @@ import type { Services } from "../rest/services.ts";
 import type { FileViews } from "./ui_files.ts";
 import { uiResponse } from "./ui_answer.ts";
 import type { Views } from "./ui_views.ts";
-import { repairRetryMs } from "../../../shared/base/limits.ts";
 import { text } from "../../../shared/api/fields.ts";
-import { createSharedAnswers } from "./shared_answers.ts";
 
 export interface Ui {
   readonly services: Services;
@@ -129,8 +121,6 @@ function routeListPages(app: App, ui: Ui): void {
     Page: WorkersPage,
     Part: WorkersPart,
   });
-  const read = createWantedReader(services, views);
-  routeLive(app, ui, { path: "wanted", read, Page: WantedPage, Part: WantedPart });
 }
 
 /** Adds a page and its part, for which open pages ask again. */
@@ -223,38 +213,4 @@ async function ringView(ui: Ui, request: Request): Promise<RingPageView> {
     if (!hasCode(error, "not_found")) throw error;
     return { ...base, lookup: { key, answer, first: null, missing: true } };
   }
-}
-
-const shownMax = 100;
-
-type Holders = readonly (readonly string[])[];
-
-/** Reads the page's view. @throws as the pool's views do */
-export function createWantedReader(
-  services: Services,
-  views: Views,
-): () => Promise<WantedPageView> {
-  const shared = createSharedAnswers<Holders>(services.now);
-  const holdersOf = (cids: readonly Cid[]): Promise<Holders> =>
-    shared(cids.join(), () => services.holders(cids));
-  return async () => {
-    const { items, next } = services.wanted(undefined, shownMax);
-    const now = services.now();
-    const pool = views.pool();
-    const members = views.members();
-    const nameOf = (id: string) => members.get(id)?.name ?? `${id.slice(0, 8)}…`;
-    const self = services.status().id;
-    const holders = items.length === 0 ? [] : await holdersOf(items.map(({ cid }) => cid));
-    const rows = items.map(({ cid, file, kind, replicas, triedAt, lost }, index): WantedRow => ({
-      cid,
-      file,
-      kind,
-      replicas,
-      lost,
-      slot: views.ring.lookup(cid)?.slot ?? null,
-      from: (holders[index] ?? []).filter((id) => id !== self).map(nameOf),
-      againAt: triedAt === null ? null : Math.max(now, triedAt + repairRetryMs),
-    }));
-    return { pool, items: rows, more: next !== null };
-  };
 }

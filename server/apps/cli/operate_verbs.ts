@@ -141,7 +141,9 @@ function withPlan(error: unknown): unknown {
   const { message, problem } = failureOf(error);
   const plan = v.safeParse(planSchema, problem);
   if (!plan.success) return error;
-  const advice = plan.output.lost > 0 ? "" : "; --force continues with fewer copies";
+  const { lost, keptBytes, action } = plan.output;
+  const isTooSmall = action === "capacity" && problem?.["needed"] === keptBytes;
+  const advice = lost > 0 || isTooSmall ? "" : "; --force continues with fewer copies";
   return new CliFailure(exitCodes.notEnough, `${message}${advice}`, { problem });
 }
 
@@ -154,6 +156,7 @@ function rowsOf(plan: Plan): string[][] {
     ["free space on the others", formatSize(plan.freeBytes)],
     ["nodes then", String(plan.remaining)],
   ];
+  if (plan.action === "capacity") rows.push(["stays here", formatSize(plan.keptBytes)]);
   if (plan.action === "leave" && plan.remaining < replicasDefault) {
     rows.push(["copies then", `${plan.remaining} of ${replicasDefault}: add a node`]);
   }

@@ -61,7 +61,8 @@ export async function planResize(
  */
 export function assertFits(plan: MovePlan, bytes: number): void {
   if (plan.keptBytes <= bytes) return;
-  const text = `Cannot shrink to ${bytes} bytes: it would still own ${plan.keptBytes}`;
+  const text = `Cannot shrink to ${formatSize(bytes)}: the node would still have to store ` +
+    formatSize(plan.keptBytes);
   throw new SkyringError("full", text, {
     data: { ...plan, needed: plan.keptBytes, have: bytes },
   });
@@ -104,7 +105,7 @@ function withCapacity(ports: ResizePorts, bytes: number): readonly Member[] {
   if (!Number.isSafeInteger(bytes) || bytes < capacityMin) {
     throw new SkyringError(
       "bad_setting",
-      `Cannot use capacity ${bytes}: expected bytes, at least ${capacityMin}`,
+      `Cannot use capacity ${bytes} B: expected whole bytes, at least ${formatSize(capacityMin)}`,
       { data: { min: capacityMin } },
     );
   }
@@ -112,7 +113,7 @@ function withCapacity(ports: ResizePorts, bytes: number): readonly Member[] {
   if (bytes > possible) {
     throw new SkyringError(
       "full",
-      `Cannot offer ${formatSize(bytes)}: the disk has room for less`,
+      `Cannot offer ${formatSize(bytes)}: the disk has room for ${formatSize(possible)}`,
       {
         data: { needed: bytes, have: possible },
       },

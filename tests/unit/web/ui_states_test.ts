@@ -65,7 +65,7 @@ Deno.test("the preview of a resize says what the node would own, by the real pla
   };
   const [less, same, more] = [
     await sharesAt("1GiB"),
-    await sharesAt("10GiB"),
+    await sharesAt("11GiB"),
     await sharesAt("100GiB"),
   ];
   assert.ok(less < same && same < more, `${less}, ${same}, ${more}`);
@@ -98,6 +98,8 @@ Deno.test("the page of a node has what the node itself tells, and works for a si
   const dead = await page("node-2");
   assert.match(dead, /node-2 does not answer\..*Forget…/s);
   assert.doesNotMatch(dead, /What it fetches next/);
+  assert.match(dead, /Start it again.*deno task node.*systemctl.*docker restart/s);
+  assert.doesNotMatch(alive, /Start it again/);
   const none = await ask("/ui/nodes/node-3");
   assert.equal(none.status, 404);
   assert.match(await none.text(), /may have left the pool/);

@@ -1,0 +1,23 @@
+// @ts-check
+// Keeps a slider over sizes and the field beside it the same. The form sends only the field.
+
+(() => {
+  /** Close enough to find the nearest step; the node reads the exact size. @param {string} text */
+  const roughBytes = (text) => {
+    const unit = /[kmgtp]/.exec(text.toLowerCase())?.[0] ?? " ";
+    return parseFloat(text) * 1_000 ** " kmgtp".indexOf(unit);
+  };
+
+  document.addEventListener("input", ({ target }) => {
+    if (!(target instanceof HTMLInputElement)) return;
+    const slider = target.form?.querySelector("[data-sizes]");
+    const field = target.form?.elements.namedItem("size");
+    if (!(slider instanceof HTMLInputElement && field instanceof HTMLInputElement)) return;
+    const sizes = (slider.dataset["sizes"] ?? "").split(",");
+    if (target === slider) field.value = sizes[slider.valueAsNumber] ?? "";
+    else {slider.valueAsNumber = sizes.findLastIndex((size) =>
+        roughBytes(size) <= roughBytes(field.value)
+      );}
+    slider.ariaValueText = field.value;
+  }, { capture: true });
+})();
