@@ -6,11 +6,21 @@ import { checkout } from "./node_child.ts";
 import type { NodePool } from "./node_pool.ts";
 import { until } from "./until.ts";
 
-/** Runs a test with the address of an edge node. */
-export async function withEdge(pool: NodePool, use: (url: string) => Promise<void>): Promise<void> {
+/** Another program than the task of the checkout. */
+export interface EdgeProgram {
+  readonly deno: string;
+  readonly args: readonly string[];
+}
+
+/** Runs a test with the address of an edge node, and the id of the process that was started. */
+export async function withEdge(
+  pool: NodePool,
+  use: (url: string, pid: number) => Promise<void>,
+  { deno, args }: EdgeProgram = { deno: Deno.execPath(), args: ["task", "--quiet", "edge"] },
+): Promise<void> {
   const port = freePort();
-  const child = new Deno.Command(Deno.execPath(), {
-    args: ["task", "--quiet", "edge", `--port=${port}`],
+  const child = new Deno.Command(deno, {
+    args: [...args, `--port=${port}`],
     cwd: checkout,
     env: { SKYRING_JOIN: pool.nodes.map(({ url }) => url).join(","), SKYRING_TOKEN: testToken },
     stdin: "null",
@@ -20,7 +30,7 @@ export async function withEdge(pool: NodePool, use: (url: string) => Promise<voi
   try {
     const url = `http://127.0.0.1:${port}`;
     await until("the edge node", async () => (await fetch(`${url}/health`)).ok);
-    await use(url);
+    await use(url, child.pid);
   } finally {
     child.kill("SIGTERM");
     await child.status;

@@ -46,6 +46,7 @@ Deno.test("an edge node needs the network and its environment alone", async () =
       };
       const first = await read();
       assert.equal(first.digest, digestOfSeed(1, size));
+      assert.equal(first.response.headers.get("cache-control"), "private, no-cache, no-transform");
       const taken = await takenBytes(pool);
       assert.ok(taken >= size, `${taken} bytes came by WebSocket`);
       assert.equal((await read()).digest, first.digest);

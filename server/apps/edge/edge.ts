@@ -27,6 +27,7 @@ import { createS3Forward } from "../gateway/forward_s3.ts";
 import { createHeldBodies } from "../gateway/held_body.ts";
 import type { EdgeBlocks } from "./edge_blocks.ts";
 import { askNode, joinSockets, type NodeQuestion } from "./edge_relay.ts";
+import { withReleasedBody } from "./released_body.ts";
 
 export interface EdgeOptions {
   readonly desk: LoginDesk;
@@ -53,16 +54,15 @@ export function serveEdge(options: EdgeOptions): Deno.ServeHandler<Deno.NetAddr>
   });
   const answer = (
     came: Request,
-    visit: Pick<Visit, "client"> & { readonly signal: AbortSignal },
+    visit: Pick<Visit, "client"> & { readonly signal: AbortSignal; readonly head: Head },
   ) => {
     const { method, url, body } = came;
     const { client, signal } = visit;
-    const [, host = "", target = "/"] = /^https?:\/\/([^/]*)(.*)$/s.exec(url) ?? [];
-    // HTTP/2 has no Host header, but a signature covers one.
-    const headers = { host, ...Object.fromEntries(came.headers) };
-    if (s3RouteOf({ method, url, headers }, domains) !== undefined) {
+    const { target, headers, isS3 } = visit.head;
+    if (isS3) {
       const sent = body && streamOf(clientBytes(body));
-      return s3({ method, target, headers: Object.entries(headers), body: sent, signal });
+      return s3({ method, target, headers: Object.entries(headers), body: sent, signal })
+        .then(withReleasedBody);
     }
     const read = readTarget(target, headers.host);
     if (!read.ok) return problemResponse(new SkyringError(read.code, read.detail));
@@ -84,9 +84,40 @@ export function serveEdge(options: EdgeOptions): Deno.ServeHandler<Deno.NetAddr>
     const left = new AbortController();
     completed.catch(() => left.abort());
     const { method, url } = request;
-    const response = await answer(request, { client: remoteAddr.hostname, signal: left.signal });
-    return platformResponse(end.finish({ method, url }, response, left.signal.aborted));
+    const head = headOf(request, domains);
+    const client = remoteAddr.hostname;
+    const response = await answer(request, { client, head, signal: left.signal });
+    const finished = platformResponse(end.finish({ method, url }, response, left.signal.aborted));
+    // The Cache-Control of an S3 object is its owner's, so it changes only where it must.
+    const isKept = head.isS3 && !/gzip|br/.test(head.headers["accept-encoding"] ?? "");
+    return isKept ? finished : uncompressed(finished);
   };
+}
+
+interface Head {
+  /** Path and query, as they came. */
+  readonly target: string;
+  readonly headers: Readonly<Record<string, string>> & { readonly host: string };
+  readonly isS3: boolean;
+}
+
+function headOf({ method, url, headers: came }: Request, domains: S3Domains): Head {
+  const [, host = "", target = "/"] = /^https?:\/\/([^/]*)(.*)$/s.exec(url) ?? [];
+  // HTTP/2 has no Host header, but a signature covers one.
+  const headers = { host, ...Object.fromEntries(came) };
+  return { target, headers, isS3: s3RouteOf({ method, url, headers }, domains) !== undefined };
+}
+
+/**
+ * Deno.serve() of Deno 2.5 compresses text, and then drops the length and weakens the ETag. Clients
+ * check downloads by both. Source: RFC 9111, 5.2.2.6
+ */
+function uncompressed(response: Response): Response {
+  const control = response.headers.get("cache-control");
+  if (response.status !== 101 && !control?.includes("no-transform")) {
+    response.headers.append("cache-control", "no-transform");
+  }
+  return response;
 }
 
 /** With this error, a body that breaks off counts as the fault of the client and not of a node. */
@@ -146,9 +177,10 @@ async function fileAnswer(
     stale: present.headers.has("skyring-stale"),
   };
   for (const name of ownHeaders) present.headers.delete(name);
-  return await sendFile({
+  const response = await sendFile({
     info,
     load: () => blocks.load(root.cid),
     read: (range, signal) => blocks.read({ root: root.cid, size, ...range }, signal),
   }, { request, headers: Object.fromEntries(present.headers) });
+  return withReleasedBody(response);
 }

@@ -2,6 +2,7 @@
 // WebSockets. It takes the blocks of files that are asked for, and gives them to the nodes. Like
 // the copies of tabs, its copies never count.
 
+import { createHash } from "node:crypto";
 import { generateKeyPair } from "@libp2p/crypto/keys";
 import { peerIdFromPrivateKey } from "@libp2p/peer-id";
 import { SkyringError } from "../../../shared/base/errors.ts";
@@ -13,12 +14,20 @@ import { createCipher } from "../../../web/tab/cipher.ts";
 import { GroupNetwork } from "../../../web/tab/group_network.ts";
 import { createNodeApi } from "../../../web/tab/node_api.ts";
 import { keepNodes } from "../../../web/tab/node_keeper.ts";
-import { createTabHash } from "../../../web/tab/tab_hash.ts";
+import type { TabHash } from "../../../web/tab/tab_hash.ts";
 import { findBytes } from "../../../web/tab/taker.ts";
 import { FrequentBlocks } from "./frequent_blocks.ts";
 
 /** Blocks of one download that are on their way at once. */
 const aheadMax = 6;
+
+const digestOf = (bytes: Uint8Array) => createHash("sha256").update(bytes).digest();
+/** Not crypto.subtle, which copies each block twice, in threads that keep their memory. */
+const hash: TabHash = {
+  start: () => ({ update: () => undefined, digest: digestOf }),
+  whole: (bytes) => Promise.resolve(digestOf(bytes)),
+  now: digestOf,
+};
 
 /** What is read of a file. */
 export type EdgeRange = Pick<DagWalkOptions, "root" | "size" | "start" | "end">;
@@ -40,10 +49,7 @@ export async function joinAsEdge(options: {
   readonly bytesMax: number;
 }): Promise<EdgeBlocks> {
   const store = new FrequentBlocks(options.bytesMax);
-  const [hash, privateKey] = await Promise.all([
-    createTabHash(crypto.subtle),
-    generateKeyPair("Ed25519"),
-  ]);
+  const privateKey = await generateKeyPair("Ed25519");
   const nothing = () => undefined;
   const over = new AbortController();
   const network = new GroupNetwork({
@@ -74,25 +80,29 @@ export async function joinAsEdge(options: {
     const options = { signal: over.signal, anyWay: true };
     for (const api of apis) {
       const bytes = await findBytes(cid, { links: () => network.links(), api, hash }, options);
-      if (bytes === undefined) continue;
-      await store.put(cid, bytes);
-      return bytes;
+      if (bytes !== undefined) return bytes;
     }
     throw new SkyringError("unavailable", "Cannot read file: no node sent a block", {
       data: { cid },
       retriable: true,
     });
   };
-  const block = async (cid: Cid): Promise<Uint8Array> => {
+  const block = async (cid: Cid, keeps = true): Promise<Uint8Array> => {
     const held = await store.get(cid);
     if (held !== undefined) return held;
     const taking = coming.get(cid) ?? take(cid).finally(() => coming.delete(cid));
     coming.set(cid, taking);
-    return await taking;
+    const bytes = await taking;
+    if (keeps) await store.put(cid, bytes);
+    return bytes;
   };
   return {
     load: async (root) => void await block(root),
-    read: (range, signal) => readRange(range, { block, signal }),
+    read: (range, signal) => {
+      // A longer read would push out its own first blocks, and all others on the way.
+      const keeps = (range.end ?? range.size) - (range.start ?? 0) <= options.bytesMax;
+      return readRange(range, { block: (cid) => block(cid, keeps), signal });
+    },
     use: () => store.use(),
     stop: async () => {
       over.abort();

@@ -21,11 +21,13 @@ import { supervisorGone } from "../launch/supervisor.ts";
 import { visitorsOf } from "../gateway/node_visitors.ts";
 
 const defaultPort = 8_000;
+/** With it, the whole process stays under 256 MiB, half of what small hosts offer. */
+const defaultCapacity = "32MiB";
 const help = `Usage: deno task edge --join URL,URL --token TOKEN [flags]
 
   --join URL,URL    nodes of the pool
   --token TOKEN     their admin token
-  --capacity SIZE   memory for the most requested files (default 256MiB)
+  --capacity SIZE   memory for the most requested files (default ${defaultCapacity})
   --port PORT       HTTP (default ${defaultPort})
   --host, --allow-host, --public, --read-token, --s3-domain, --site-domain,
   --log, --log-level: as of a node
@@ -37,7 +39,7 @@ async function run(args: readonly string[]): Promise<void> {
     args,
     environment: {
       ...Deno.env.toObject(),
-      SKYRING_CAPACITY: variableValue(Deno.env.get("SKYRING_CAPACITY")) ?? "256MiB",
+      SKYRING_CAPACITY: variableValue(Deno.env.get("SKYRING_CAPACITY")) ?? defaultCapacity,
     },
     userFolder: "/",
     home: "/",
