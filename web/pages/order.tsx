@@ -232,26 +232,7 @@ export function Plan(
           {formatSize(plan.freeBytes)} free, {formatSize(needed)} needed
         </dd>
         <dt>At risk until then</dt>
-        <dd
-          class={plan.lost > 0 || (plan.below > 0 && !stops) ||
-              (kind === "resize" && plan.keptBytes > bytes)
-            ? "is-risk tone"
-            : plan.below > 0
-            ? "is-wanted tone"
-            : ""}
-        >
-          {plan.lost > 0
-            ? `${counted(plan.lost, "block")} would have no readable copy`
-            : plan.below > 0
-            ? `${counted(plan.below, "block")} would have fewer copies than they should${
-              stops ? " until it is back or they are made again" : ""
-            }`
-            : kind === "resize" && plan.keptBytes > bytes
-            ? `${formatSize(plan.keptBytes - bytes)} would not fit`
-            : kind === "leave"
-            ? "nothing: each block keeps its copies until the new one is verified"
-            : "nothing"}
-        </dd>
+        <Risk kind={kind} plan={plan} bytes={bytes} />
         <dt>Afterwards</dt>
         <dd class={kind === "resize" && plan.keptBytes > bytes ? "is-risk tone" : ""}>
           {kind === "resize"
@@ -263,6 +244,28 @@ export function Plan(
       </dl>
     </>
   );
+}
+
+function Risk({ kind, plan, bytes }: {
+  readonly kind: OrderKind;
+  readonly plan: MovePlan;
+  readonly bytes: number;
+}) {
+  const { lost, below, keptBytes } = plan;
+  if (lost > 0) {
+    return <dd class="is-risk tone">{counted(lost, "block")} would have no readable copy</dd>;
+  }
+  if (below > 0) {
+    const few = `${counted(below, "block")} would have fewer copies than they should`;
+    return kind === "stop"
+      ? <dd class="is-wanted tone">{few} until it is back or they are made again</dd>
+      : <dd class="is-risk tone">{few}</dd>;
+  }
+  if (kind === "resize" && keptBytes > bytes) {
+    return <dd class="is-risk tone">{formatSize(keptBytes - bytes)} would not fit</dd>;
+  }
+  const why = kind === "leave" ? ": each block keeps its copies until the new one is verified" : "";
+  return <dd>nothing{why}</dd>;
 }
 
 function BeforeAfter(

@@ -62,7 +62,7 @@ function forPerson({ nodeCount, dataRoot }: Facts): ClusterOutput {
   const show = (state: string) => {
     clearTimeout(timer);
     const title = `Skyring ${version}: a cluster of ${nodes} ${state}.`;
-    const rows = { Data: dataRoot, "Try a failure": "deno task cli cluster kill node-0" };
+    const rows = { Data: dataRoot, "Try a failure": "deno task cli cluster kill node-2" };
     console.log(`\n${banner({ title, rows, link })}`);
   };
   console.log(`Starting ${nodes}…`);

@@ -115,7 +115,8 @@ function headOf({ method, url, headers: came }: Request, domains: S3Domains): He
 function uncompressed(response: Response): Response {
   const control = response.headers.get("cache-control");
   if (response.status !== 101 && !control?.includes("no-transform")) {
-    response.headers.append("cache-control", "no-transform");
+    // Not append(): Deno reads only the first line of this header.
+    response.headers.set("cache-control", control ? `${control}, no-transform` : "no-transform");
   }
   return response;
 }
