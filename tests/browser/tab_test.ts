@@ -129,7 +129,7 @@ async function looksUp({ page }: Watched, base: string): Promise<void> {
   const names = owners.map((owner) => items.find(({ id }: { id: string }) => id === owner).name);
   await page.getByLabel("Find who owns").fill(keptName);
   await page.getByRole("button", { name: "Look up" }).click();
-  await seen(page, "#tab-found", new RegExp(`Owners.*${names.join(".*")}.*The way there.* ms`));
+  await seen(page, "#tab-found", new RegExp(`Owners.*${names.join(".*")}.*Route.* ms`));
 }
 
 async function reloads({ page }: Watched, base: string): Promise<void> {
@@ -245,7 +245,7 @@ async function forgets({ page }: Watched, base: string): Promise<void> {
   await page.reload();
   await seen(page, "h1", /^Paused: /);
   const peer = await peerOf(page);
-  await page.getByRole("button", { name: "Forget all…" }).click();
+  await page.getByRole("button", { name: "Delete all…" }).click();
   await seen(page, "#tab-forget-words", /blocks, .* are removed/);
   await shoot(page, "tab-forget");
   await page.locator("#tab-forget-now").click();

@@ -39,7 +39,7 @@ export function TabPage({ view, frame }: { readonly view: TabView; readonly fram
               Seed from this tab
             </button>
             <button class="btn" type="button" id="tab-pause" hidden>Pause</button>
-            <button class="btn btn-risk" type="button" data-sheet="tab-forget">Forget all…</button>
+            <button class="btn btn-risk" type="button" data-sheet="tab-forget">Delete all…</button>
           </div>
         </div>
         <div class="cols cols-21">
@@ -143,9 +143,9 @@ function ForgetSheet() {
         <p id="tab-forget-words">This deletes its blocks, its identity and its settings.</p>
       </div>
       <div class="sheet-foot">
-        <button class="btn" type="button" data-close autofocus>Keep them</button>
+        <button class="btn" type="button" data-close autofocus>Cancel</button>
         <button class="btn btn-risk" type="button" id="tab-forget-now" data-close>
-          Forget all
+          Delete all
         </button>
       </div>
     </dialog>

@@ -222,7 +222,7 @@ export function lookupMarkup({ lookup }: TabState): string {
     }</small></li>`
   );
   return `<dt>Key</dt><dd>${escapeMarkup(key)}</dd><dt>Owners</dt><dd>${escapeMarkup(found)}</dd>` +
-    `<dt>The way there</dt><dd><ol class="hops">${way.join("")}</ol></dd>`;
+    `<dt>Route</dt><dd><ol class="hops">${way.join("")}</ol></dd>`;
 }
 
 /** The bar that shows the used storage. */

@@ -32,7 +32,7 @@ const capacityBody = v.strictObject({
 /** Adds the routes. */
 export function routeNodeActions(app: App, { nodeActions: actions }: Services): void {
   route(app, "POST /api/nodes/:id/leave", {
-    summary: "Copies all blocks to other nodes, then ends the node for good",
+    summary: "Copies all blocks to other nodes, then takes the node out of the pool",
     query: orderQuery,
     gives: orderedAnswer,
     statuses: [200, 202],

@@ -17,7 +17,7 @@ import type { RingSnapshot, Services } from "./services.ts";
 export function routeRing(app: App, services: Services): void {
   const { ring, lookup } = services;
   route(app, "GET /api/ring/lookup", {
-    summary: "Where a key belongs, and the way there",
+    summary: "Where a key belongs, and the route to it",
     query: { key: text },
     gives: lookupAnswer,
     handle: async (context) => {

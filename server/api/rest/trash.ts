@@ -37,7 +37,7 @@ export function routeTrash(app: App, { pool }: Services): void {
     },
   });
   route(app, "DELETE /api/trash", {
-    summary: "Gives up a page of deleted files for good",
+    summary: "Deletes a page of the trash permanently",
     query: { prefix: text, ...pageQuery },
     gives: trashDoneAnswer,
     handle: async ({ req }) => {
