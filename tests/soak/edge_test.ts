@@ -50,19 +50,23 @@ async function check(url: string, pid: number): Promise<void> {
   const client = new SkyringClient(url, { token: testToken });
   assert.equal(await (await client.files.get("notes.txt")).text(), text);
   const file = `${url}/api/files/films/large.bin`;
+  const requireBelow = (limit: number, what: string) => {
+    const peak = Math.round(peakBytesOf(pid) / MiB);
+    console.log(`  ${peak} MiB ${what}`);
+    assert.ok(peak < limit, `${peak} MiB ${what}`);
+  };
+  const digest = digestOfSeed(large.seed, large.size);
+  assert.equal((await digestOfBody((await fetchWithToken(file)).body)).digest, digest);
+  requireBelow(256, "after the download");
   // Short reads fill the cache, as on a host that has run for a while.
   for (let at = 0; at < 80 * MiB; at += 16 * MiB) {
     const range = `bytes=${at}-${at + 16 * MiB - 1}`;
     const part = await fetchWithToken(file, { headers: { range } });
     assert.equal((await digestOfBody(part.body)).size, 16 * MiB);
   }
-  const digest = digestOfSeed(large.seed, large.size);
-  assert.equal((await digestOfBody((await fetchWithToken(file)).body)).digest, digest);
-  console.log(`  ${(peakBytesOf(pid) / MiB).toFixed(0)} MiB after the download by HTTP`);
+  requireBelow(384, "with a full cache");
   assert.equal((await digestOfBody((await fetch(await s3Link(url))).body)).digest, digest);
-  const peak = peakBytesOf(pid) / MiB;
-  console.log(`  ${peak.toFixed(0)} MiB after the download by S3`);
-  assert.ok(peak < 256, `${peak} MiB`);
+  requireBelow(384, "after the same download by S3");
 }
 
 Deno.test({

@@ -7,7 +7,7 @@ import { wantedOf } from "./health.ts";
 import { Picture, Section } from "./picture.tsx";
 import type { PoolView } from "./pool_view.ts";
 import { Table } from "./table.tsx";
-import { counted, sinceText, whole } from "./words.ts";
+import { counted, listed, sinceText, whole } from "./words.ts";
 import type { ProblemCode } from "../../shared/health/problem.ts";
 import type { NodeSnapshot } from "../../shared/membership/status.ts";
 import { Advice } from "./problem_list.tsx";
@@ -73,8 +73,8 @@ export function WantedPage({ view, frame }: PageProps<WantedPageView>) {
 export function WantedPart({ view }: { readonly view: WantedPageView }) {
   const { traffic, nodes } = view.pool;
   // The lists are newer than the last reports.
-  const listed = view.lists.reduce((sum, { rows }) => sum + (rows?.length ?? 0), 0);
-  const wanted = Math.max(wantedOf(nodes), listed);
+  const rowCount = view.lists.reduce((sum, { rows }) => sum + (rows?.length ?? 0), 0);
+  const wanted = Math.max(wantedOf(nodes), rowCount);
   if (wanted === 0) {
     const [problem] = view.pool.health.problems.filter(({ code }) => aboutCopies.includes(code));
     if (problem !== undefined) {
@@ -199,6 +199,6 @@ function whyWords({ kind, slot, replicas }: WantedRow): string {
 function fromWords({ from, lost, againAt }: WantedRow, now: number): string {
   const again = againAt === null ? "" : `; asked again in ${sinceText(againAt - now)}`;
   if (from.length > namesMax) return `the quickest of ${whole(from.length)} nodes${again}`;
-  if (from.length > 0) return `${from.join(" or ")}${again}`;
+  if (from.length > 0) return `${listed(from, "or")}${again}`;
   return lost ? `no answering node has it${again}` : `no node asked so far has it${again}`;
 }

@@ -57,7 +57,7 @@ function forPrograms(isJson: boolean, { nodeCount }: Facts): ClusterOutput {
 
 function forPerson({ nodeCount, dataRoot }: Facts): ClusterOutput {
   const nodes = formatCount(nodeCount, "node");
-  let [link, isReady, isStopping] = ["", false, false];
+  let [link, lastNews, isReady, isStopping] = ["", "", false, false];
   let timer: ReturnType<typeof setTimeout> | undefined;
   const show = (state: string) => {
     clearTimeout(timer);
@@ -71,7 +71,11 @@ function forPerson({ nodeCount, dataRoot }: Facts): ClusterOutput {
     say: (name, line) => {
       if (!line.startsWith(newsMark)) tellPerson(`${name}: ${line.replace(/^skyring: /, "")}`);
       // That the nodes come and go is no news while the cluster starts or stops them.
-      else if (isReady && !isStopping) tellPerson(line.slice(newsMark.length));
+      else if (isReady && !isStopping && line !== lastNews) {
+        // Two nodes tell the same when each takes the other for offline.
+        lastNews = line;
+        tellPerson(line.slice(newsMark.length));
+      }
     },
     serving: ({ dashboard }) => {
       link = dashboard;

@@ -41,7 +41,7 @@ export function createProcessLog(
       tell: tellPerson,
       now: () => performance.now(),
       nameOf,
-      tellsInfo: !isRelayed(),
+      isInCluster: isRelayed(),
     })
     : createStderrLog({ format: config.log, level: config.logLevel });
 }

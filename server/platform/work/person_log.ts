@@ -37,15 +37,16 @@ export interface PersonLogOptions {
   /** Milliseconds of a steady clock. */
   readonly now: () => number;
   readonly nameOf: (id: string) => string | undefined;
-  /** False for the nodes of a cluster, which all miss each other while they start. */
-  readonly tellsInfo: boolean;
+  /** In a cluster, nodes miss each other while they start, and one of them tells who is offline. */
+  readonly isInCluster: boolean;
 }
 
 /** A log that tells only what needs attention. */
-export function createPersonLog({ tell, now, nameOf, tellsInfo }: PersonLogOptions): Log {
+export function createPersonLog({ tell, now, nameOf, isInCluster }: PersonLogOptions): Log {
   const told = new Map<string, { readonly since: number; readonly texts: Set<string> }>();
   const line = (label: string) => (event: string, fields: LogFields = {}) => {
-    if (label === "" && !(tellsInfo && phrases.has(event))) return;
+    if (label === "" && (isInCluster || !phrases.has(event))) return;
+    if (isInCluster && /^gateway_(node_silent|netmap_failed)$/.test(event)) return;
     const words = phrases.get(event) ?? event.replace(/[_.]/g, " ");
     const details = Object.entries(fields)
       .filter(([name, value]) => value !== undefined && name !== "stack")

@@ -10,7 +10,7 @@ function opened() {
     tell: (text) => void told.push(text),
     now: () => clock.now,
     nameOf: (id) => id === known ? "attic" : undefined,
-    tellsInfo: true,
+    isInCluster: false,
   });
   return { log, told, clock };
 }
