@@ -7,8 +7,8 @@ import { type Grant, readPolicy } from "./policy.ts";
 /** The first segments of a node's own paths. A request without a signature goes there. */
 // deno-fmt-ignore
 export const ownSegments: ReadonlySet<string> = new Set([
-  "api", "dav", "favicon.ico", "health", "ipfs", "ipns", "login", "logout", "metrics", "ready",
-  "routing", "s", "static", "ui",
+  "api", "dav", "favicon.ico", "health", "invitation", "ipfs", "ipns", "login", "logout", "metrics",
+  "ready", "routing", "s", "static", "ui",
 ]);
 
 /** A node keeps one object for each version of a bucket's settings, and every stranger asks. */

@@ -65,7 +65,7 @@ async function journey(
     // A link made here leads here, not to the node that made it.
     await put(base, "shared.txt", new TextEncoder().encode("for others"));
     await page.goto(`${base}/ui/file?name=shared.txt`);
-    await page.getByRole("button", { name: "Make a link" }).click();
+    await page.getByRole("button", { name: "Create link" }).click();
     const url = await page.getByLabel("Share link").inputValue();
     assert.ok(url.startsWith(`${base}/s/`), url);
     assert.equal(await (await fetch(url)).text(), "for others");

@@ -41,6 +41,7 @@ const pages = [
   ["set-filling", "/ui/set?id=scans"],
   ["keys", "/ui/keys"],
   ["links", "/ui/links"],
+  ["people", "/ui/people"],
   ["buckets", "/ui/buckets"],
   ["access", "/ui/access"],
   ["ring", "/ui/ring?key=notes%2Fhello.md"],

@@ -113,7 +113,7 @@ export async function sheets(browser: Browser, base: string): Promise<void> {
     await shoot(page, "journey-rename");
     await page.getByRole("button", { name: "Rename", exact: true }).click();
     await seen(page, "the new name", "h1", /^renamed\.txt/);
-    await page.getByRole("button", { name: "Make a link" }).click();
+    await page.getByRole("button", { name: "Create link" }).click();
     await seen(page, "a green link", ".share .line", /Ready to share: 3 of 3 copies/);
     const url = await page.getByLabel("Share link").inputValue();
     assert.equal(await (await fetch(url)).text(), "mine");

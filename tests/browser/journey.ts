@@ -34,10 +34,10 @@ export async function seen(
   }, { everyMs: 100, detail: () => last });
 }
 
-/** What axe finds wrong, in a line each. */
-export async function faults(page: Page): Promise<string[]> {
+/** What axe finds wrong, in a line each. A small page passes few of its rules. */
+export async function faults(page: Page, passesMin = 15): Promise<string[]> {
   await page.evaluate(axe.source);
   const found = await page.evaluate(axeFaults) as { passes: number; faults: string[] };
-  assert.ok(found.passes > 15, "axe looked at the page");
+  assert.ok(found.passes > passesMin, "axe looked at the page");
   return found.faults;
 }

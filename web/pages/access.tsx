@@ -2,9 +2,9 @@
 
 import { linesToPaste, type NewKey } from "./access_lines.ts";
 import { Head, Page, type PageProps } from "./frame.tsx";
-import { Ago, Command } from "./picture.tsx";
+import { Ago, Command, CopyField, Until } from "./picture.tsx";
 import { Table } from "./table.tsx";
-import { counted, exactTime, sinceText } from "./words.ts";
+import { counted } from "./words.ts";
 
 interface KeyRow {
   readonly id: string;
@@ -41,7 +41,7 @@ export function AccessPage({ view, frame }: PageProps<AccessView>) {
       {items.length > 0 && <KeyTable view={view} />}
       {next !== null && (
         <div class="tools block-s">
-          <a class="btn" href={`/ui/access?${new URLSearchParams({ cursor: next })}`}>Next keys</a>
+          <a class="btn" href={`/ui/access?${new URLSearchParams({ cursor: next })}`}>Next page</a>
         </div>
       )}
     </Page>
@@ -54,17 +54,9 @@ function NewKeyBox({ made }: { readonly made: NewKey }) {
     <section class="share is-held block-s" aria-labelledby="made">
       <h2 id="made">New key for {bucket === null ? "all buckets" : bucket}</h2>
       <p>Copy the secret now. This page does not show it again.</p>
-      {([["Endpoint", endpoint], ["Access key", id], ["Secret", secret]] as const).map((
-        [label, value],
-      ) => (
-        <label class="field">
-          <span>{label}</span>
-          <span class="url">
-            <input class="input" readonly value={value} />
-            <button class="btn" type="button" data-copy={value} hidden>Copy</button>
-          </span>
-        </label>
-      ))}
+      <CopyField label="Endpoint" value={endpoint} />
+      <CopyField label="Access key" value={id} />
+      <CopyField label="Secret" value={secret} />
       <p>In a terminal, set the key first. Then run a program:</p>
       {linesToPaste(made).map((line) => <Command text={line} />)}
     </section>
@@ -88,28 +80,20 @@ function MakeForm() {
         <span>Rights</span>
         <select class="select" name="rights">
           <option value="write">read and write</option>
-          <option value="read">only read</option>
+          <option value="read">read only</option>
           <option value="admin">admin: also settings</option>
         </select>
       </label>
       <label class="field">
-        <span>Ends</span>
+        <span>Expires</span>
         <select class="select" name="days">
-          <option value="0">no end</option>
+          <option value="0">never</option>
           <option value="30">in 30 days</option>
           <option value="365">in a year</option>
         </select>
       </label>
-      <button type="submit" class="btn">Make a key</button>
+      <button type="submit" class="btn">Create key</button>
     </form>
-  );
-}
-
-function Ends({ at, now }: { readonly at: number; readonly now: number }) {
-  return (
-    <time datetime={new Date(at).toISOString()} title={exactTime(at)}>
-      in {sinceText(at - now)}
-    </time>
   );
 }
 
@@ -121,8 +105,8 @@ function KeyTable({ view: { items, now } }: { readonly view: AccessView }) {
       columns={[
         "Bucket",
         "Rights",
-        ["Ends", "num"],
-        ["Made", "num hide-s"],
+        ["Expires", "num"],
+        ["Created", "num hide-s"],
         ["Access key", "hide-s"],
         ["Revoke", "sr"],
       ]}
@@ -141,7 +125,7 @@ function KeyTable({ view: { items, now } }: { readonly view: AccessView }) {
           </td>
           <td>{isAdmin ? "admin" : mayWrite ? "write" : "read"}</td>
           <td class="num">
-            {expiresAt === undefined ? "no end" : <Ends at={expiresAt} now={now} />}
+            {expiresAt === undefined ? "never" : <Until at={expiresAt} now={now} />}
           </td>
           <td class="num hide-s">
             <Ago at={madeAt} now={now} />

@@ -13,7 +13,7 @@ export function FailurePage(
   return (
     <Page view={frame} title="Not possible" page={null}>
       <Head title={`${message}.`} says={advice} />
-      <a class="btn" href="/">Overview</a>
+      <a class="btn" href="/">{frame.user?.isMember ? "Files" : "Overview"}</a>
     </Page>
   );
 }

@@ -45,6 +45,9 @@ export interface FileView extends ContentView {
   /** Whether this node could ask who holds the blocks. Right after its start, it cannot. */
   readonly copiesKnown: boolean;
   readonly preview: PreviewKind;
+  /** A member sees no blocks and nodes. */
+  readonly isMember: boolean;
+  readonly mayWrite: boolean;
   readonly share: ShareLink | null;
   /** The script that decrypts a file in the browser; null when it was not made. */
   readonly decryptScript: string | null;

@@ -29,9 +29,11 @@ export function FilesPage(
 ) {
   return (
     <Page view={frame} title="Files" page="files" look="files">
-      <Drop {...view} folder={folderOf(view.prefix)}>
-        <a class="btn" href="#new-folder" data-sheet="new-folder">New folder…</a>
-      </Drop>
+      {view.may.write && (
+        <Drop {...view} folder={folderOf(view.prefix)}>
+          <a class="btn" href="#new-folder" data-sheet="new-folder">New folder…</a>
+        </Drop>
+      )}
       <Search view={view} />
       {told !== null && (
         <Notice sign="seeding">
@@ -89,8 +91,20 @@ function Search({ view }: { readonly view: FilesView }) {
         <button type="submit" class="btn">Search</button>
         {view.query !== "" && <a class="btn btn-bare" href="/ui/files">All files</a>}
         <a class="btn btn-bare" href="/ui/trash">Trash</a>
+        <FolderLinks view={view} />
       </form>
     </search>
+  );
+}
+
+function FolderLinks({ view: { prefix, may } }: { readonly view: FilesView }) {
+  if (!prefix.endsWith("/")) return null;
+  const href = (kind: string) => `/ui/links?${new URLSearchParams({ folder: prefix, kind })}`;
+  return (
+    <>
+      {may.read && <a class="btn btn-bare" href={href("folder")}>Share this folder…</a>}
+      {may.write && <a class="btn btn-bare" href={href("upload")}>Ask for files…</a>}
+    </>
   );
 }
 
@@ -257,7 +271,7 @@ function NoFiles({ view }: { readonly view: FilesView }) {
         <Folders prefix={prefix} />
         <div class="empty">
           <h1>{prefix.split("/").at(-2)} is empty.</h1>
-          <p>Drop files anywhere on this page, and they go into this folder.</p>
+          {view.may.write && <p>Drop files anywhere on this page, and they go into this folder.</p>}
           <a class="btn" href={filesHref({ prefix: aboveOf(prefix) })}>Back</a>
         </div>
       </>
@@ -269,6 +283,14 @@ function NoFiles({ view }: { readonly view: FilesView }) {
         <h1>No name begins with “{prefix}”.</h1>
         <p>It may have been renamed or deleted. The search finds words anywhere in a name.</p>
         <a class="btn" href="/ui/files">All files</a>
+      </div>
+    );
+  }
+  if (!view.may.write) {
+    return (
+      <div class="empty">
+        <h1>No folder is open to you.</h1>
+        <p>An admin can give you access to one.</p>
       </div>
     );
   }

@@ -44,4 +44,6 @@ export interface FilesView extends ListView<FileRow> {
   /** Whether copies could be counted. Right after its start, a node cannot ask the others. */
   readonly copiesKnown: boolean;
   readonly writable: boolean;
+  /** What the visitor may do in the whole folder. */
+  readonly may: { readonly read: boolean; readonly write: boolean };
 }

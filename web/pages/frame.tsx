@@ -17,6 +17,8 @@ const pages = [
   { page: "keys", href: "/ui/keys", name: "Key-value store", group: "Files" },
   { page: "buckets", href: "/ui/buckets", name: "Buckets", group: "Files" },
   { page: "access", href: "/ui/access", name: "S3", group: "Files" },
+  { page: "people", href: "/ui/people", name: "People", group: "People" },
+  { page: "audit", href: "/ui/audit", name: "Audit log", group: "People" },
   { page: "nodes", href: "/ui/nodes", name: "Nodes", group: "Nodes" },
   { page: "ring", href: "/ui/ring", name: "Ring", group: "Nodes" },
   { page: "peers", href: "/ui/peers", name: "Peers", group: "Nodes" },
@@ -24,9 +26,12 @@ const pages = [
   { page: "wanted", href: "/ui/wanted", name: "Wanted", group: "Activity" },
   { page: "workers", href: "/ui/workers", name: "Workers", group: "Activity" },
   { page: "tab", href: "/ui/tab", name: "This tab", group: "This tab" },
+  { page: "account", href: "/ui/account", name: "Account", group: "Account" },
 ] as const;
-type Place = (typeof pages)[number];
-export type PageName = Place["page"];
+export type PageName = (typeof pages)[number]["page"];
+type Place = Readonly<{ page: PageName; href: string; name: string; group: string }>;
+/** All that a member sees. They are few, so each has its own entry. */
+const memberPages: readonly PageName[] = ["files", "links", "tab", "account"];
 /** The script of the worker that seeds. */
 export const workerPath = "/static/tab-worker.js";
 export type Theme = "auto" | "light" | "dark";
@@ -38,6 +43,8 @@ export interface FrameView {
   readonly theme: Theme;
   /** Whether the node has the scripts of the page "This tab". */
   readonly canSeed: boolean;
+  /** Who is logged in; null for the admin token. */
+  readonly user: { readonly name: string; readonly isMember: boolean } | null;
   /** The address of this page; a form returns to it. */
   readonly here: string;
   /** Addresses of scripts and style, with the hash of their content. */
@@ -60,9 +67,14 @@ export interface PageProps<View> {
   readonly frame: FrameView;
 }
 
-/** The pages that this node can show. */
-export function placesOf({ canSeed }: FrameView): readonly Place[] {
-  return pages.filter(({ page }) => page !== "tab" || canSeed);
+/** The pages that this node can show to this visitor. */
+export function placesOf({ canSeed, user }: FrameView): readonly Place[] {
+  const shown = pages.filter(({ page }) =>
+    (page !== "tab" || canSeed) && (page !== "account" || user !== null)
+  );
+  if (!user?.isMember) return shown;
+  return shown.filter(({ page }) => memberPages.includes(page))
+    .map((place) => ({ ...place, group: place.name }));
 }
 
 /** htmx must not run text as code or add inline styles; the policy forbids both. */
@@ -142,19 +154,23 @@ function Top({ view, page }: Pick<FrameProps, "view" | "page">) {
           <span>Seeding</span>
         </a>
       )}
-      <span class="here hide-s">
-        <Glyph sign={view.node.sign} tone={toneOf[view.node.sign]} />
-        <span>
-          you are on <a href={`/ui/nodes/${view.node.id}`}>{view.node.name}</a>
-        </span>
-      </span>
+      {view.user?.isMember
+        ? <span class="here hide-s">{view.user.name}</span>
+        : (
+          <span class="here hide-s">
+            <Glyph sign={view.node.sign} tone={toneOf[view.node.sign]} />
+            <span>
+              you are on <a href={`/ui/nodes/${view.node.id}`}>{view.node.name}</a>
+            </span>
+          </span>
+        )}
     </header>
   );
 }
 
 /** The pages of the present group, if it has several. */
 function Group({ view, page }: Pick<FrameProps, "view" | "page">) {
-  const group = pages.find((each) => each.page === page)?.group;
+  const group = placesOf(view).find((each) => each.page === page)?.group;
   const present = placesOf(view).filter((each) => each.group === group);
   if (present.length < 2) return null;
   return (
@@ -193,10 +209,14 @@ function Foot({ view }: { readonly view: FrameView }) {
     <footer class="foot">
       <div>
         <span>Skyring {view.version}</span>
-        <a href="/api/docs">API</a>
-        <a href="/metrics">Metrics</a>
+        {!view.user?.isMember && (
+          <>
+            <a href="/api/docs">API</a>
+            <a href="/metrics">Metrics</a>
+          </>
+        )}
         <form class="links" method="post" action="/logout">
-          <button type="submit">Log out</button>
+          <button type="submit">Log out{view.user !== null && ` ${view.user.name}`}</button>
         </form>
         <form class="links theme" method="post" action="/ui/theme" aria-label="Theme">
           <input type="hidden" name="back" value={view.here} />

@@ -42,7 +42,7 @@ export function LinkUploadPage({ style, script, view }: {
         <Refusal text={view.refusal} />
         <form class="drop" method="post" action={view.action} enctype="multipart/form-data">
           <label class="field">
-            <b>Choose files</b>
+            <span class="sr">Choose files</span>
             <input type="file" name="file" multiple required />
           </label>
           <button type="submit" class="btn btn-main">Upload</button>

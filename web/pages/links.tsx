@@ -3,7 +3,8 @@
 import { formatSize } from "../../shared/base/units.ts";
 import type { ShareLink } from "./file_view.ts";
 import { Head, Page, type PageProps } from "./frame.tsx";
-import { Notice, Refusal, Section, Until } from "./picture.tsx";
+import { type FormOutcome, Outcome } from "./outcome.tsx";
+import { Section, Until } from "./picture.tsx";
 import { LinkDays, LinkPassword, ShareAddress } from "./share_box.tsx";
 import { Table } from "./table.tsx";
 import { counted, sizeOf } from "./words.ts";
@@ -32,8 +33,6 @@ export interface LinksView {
   readonly shown: (LinkRow & { readonly share: ShareLink }) | null;
   /** What the form begins with. */
   readonly form: { readonly kind: string; readonly name: string };
-  readonly told: string | null;
-  readonly refusal: string | null;
 }
 
 const kinds = [
@@ -43,8 +42,8 @@ const kinds = [
 ] as const;
 
 /** The whole page. */
-export function LinksPage({ view, frame }: PageProps<LinksView>) {
-  const { items, next, shown, told } = view;
+export function LinksPage({ view, frame }: PageProps<LinksView & FormOutcome>) {
+  const { items, next, shown } = view;
   const count = items.length === 0 ? "No links" : counted(items.length, "link");
   const isAsked = view.form.name !== "" || view.refusal !== null;
   return (
@@ -55,12 +54,7 @@ export function LinksPage({ view, frame }: PageProps<LinksView>) {
           ? "Some nodes did not answer, so links may be missing."
           : "A link opens files, or takes uploads, for people without a login."}
       />
-      <Refusal text={view.refusal} />
-      {told !== null && (
-        <Notice sign="seeding">
-          <p role="status">{told}</p>
-        </Notice>
-      )}
+      <Outcome {...view} />
       {shown !== null && (
         <section class="share is-held" aria-labelledby="shown">
           <h2 id="shown" class="said">{titleOf(shown)}</h2>
@@ -110,12 +104,12 @@ function LinkTable({ view: { items, now, seesAll } }: { readonly view: LinksView
             <td>{givesOf(link)}</td>
             {seesAll && (
               <td>
-                <span class="only-s">created by&nbsp;</span>
+                <span class="only-s">created by</span>
                 {link.maker?.name ?? "admin token"}
               </td>
             )}
             <td>
-              <span class="only-s">expires&nbsp;</span>
+              <span class="only-s">expires</span>
               <Until at={link.expiresAt} now={now} />
             </td>
             <td class="num">

@@ -8,6 +8,8 @@ import { type Key, keySample } from "../charts/key.ts";
 import type { PreviewKind } from "./file_view.ts";
 import { exactTime, sinceText } from "./words.ts";
 
+const dayMs = 86_400_000;
+
 /** A drawn picture in a page. `svg` comes from web/charts/, which escapes. */
 export function Picture({ svg }: { readonly svg: string }) {
   return <>{raw(svg)}</>;
@@ -56,9 +58,11 @@ export function Ago(
 
 /** How long until then, with the exact time on hover. */
 export function Until({ at, now }: { readonly at: number; readonly now: number }) {
+  // What was just made for a week has 7 days, not 6.
+  const left = at - now < 2 * dayMs ? at - now : Math.round((at - now) / dayMs) * dayMs;
   return (
     <time datetime={new Date(at).toISOString()} title={exactTime(at)}>
-      in {sinceText(at - now)}
+      in {sinceText(left)}
     </time>
   );
 }
@@ -70,6 +74,19 @@ export function Command({ text }: { readonly text: string }) {
       <code>{text}</code>
       <button class="btn" type="button" data-copy={text} hidden>Copy</button>
     </div>
+  );
+}
+
+/** A value to copy, such as a secret. */
+export function CopyField({ label, value }: { readonly label: string; readonly value: string }) {
+  return (
+    <label class="field">
+      <span>{label}</span>
+      <span class="url">
+        <input class="input" readonly value={value} />
+        <button class="btn" type="button" data-copy={value} hidden>Copy</button>
+      </span>
+    </label>
   );
 }
 

@@ -102,6 +102,7 @@
     for (let some; (some = await read()).length > 0;) for (const one of some) yield* filesIn(one);
   }
 
+  form.classList.add("is-direct");
   form.querySelector("button").hidden = true;
   form.querySelector("[data-hint]").hidden = false;
   input.addEventListener("change", () => {

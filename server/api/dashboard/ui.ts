@@ -3,13 +3,16 @@
 //
 // The server renders all pages (Hono JSX, htmx for the live parts), so they work without scripts.
 
-import { isRefusal } from "../../../shared/base/errors.ts";
+import { isRefusal, type SkyringError } from "../../../shared/base/errors.ts";
 import { FailurePage } from "../../../web/pages/failure.tsx";
 import { type App, emptyApp } from "../rest/routes.ts";
 import type { Services } from "../rest/services.ts";
 import { routeStatic } from "./static_files.ts";
 import { routeTabPage } from "./tab_page.ts";
 import { routeAccessPage } from "./ui_access.ts";
+import { routeAccountPage } from "./ui_account.ts";
+import { routeAuditPage } from "./ui_audit.ts";
+import { routePeoplePages } from "./ui_people.ts";
 import { routeActions } from "./ui_actions.ts";
 import { uiResponse } from "./ui_answer.ts";
 import { routeCluster } from "./ui_cluster.ts";
@@ -34,12 +37,13 @@ import { createViews } from "./ui_views.ts";
 
 /**
  * Adds all routes of the dashboard.
- * @returns the page for people at an address that no route takes; undefined for programs
+ * @returns the page for people at an address that no route takes, or that is refused;
+ * undefined for programs
  */
 export function routeUi(
   app: App,
   services: Services,
-): (request: Request) => Promise<Response | undefined> {
+): (request: Request, error?: SkyringError) => Promise<Response | undefined> {
   const views = createViews(services);
   const ui = { services, views, files: createFileViews(services, views) };
   const pages = emptyApp(app.operations);
@@ -55,6 +59,9 @@ export function routeUi(
   routeSetPages(pages, ui);
   routeKeyPages(pages, ui);
   routeLinkPage(pages, ui);
+  routePeoplePages(pages, ui);
+  routeAuditPage(pages, ui);
+  routeAccountPage(pages, ui);
   routeAccessPage(pages, ui);
   routeBucketPages(pages, ui);
   routeActions(pages, ui);
@@ -71,15 +78,20 @@ export function routeUi(
   routeRingPicture(app, ui);
   routePreview(app, services);
   routeUiEvents(app, services);
-  return (request) => noPage(ui, request);
+  return (request, error) => noPage(ui, request, error);
 }
 
-async function noPage({ views }: Ui, request: Request): Promise<Response | undefined> {
+async function noPage(
+  ui: Ui,
+  request: Request,
+  error?: SkyringError,
+): Promise<Response | undefined> {
   const isPart = new URL(request.url).pathname.startsWith("/ui/part/");
   const isRead = request.method === "GET" && /text\/html/.test(request.headers.get("accept") ?? "");
   if (isPart || !isRead) return undefined;
+  if (error !== undefined) return failure(ui, request, error);
   const html = await FailurePage({
-    frame: views.frame(request),
+    frame: ui.views.frame(request),
     message: "This page does not exist",
     advice: "The address may be misspelled, or from another version. The menu above has all pages.",
   });

@@ -2,6 +2,9 @@
 // Counting copies asks other nodes, so ten open pages share one answer for some seconds.
 
 import { linksMaxOf } from "../../../shared/blocks/file_layout.ts";
+import { bucketOf } from "../../../shared/names/bucket_name.ts";
+import { knownSettings } from "../../engine/buckets/settings.ts";
+import { may } from "../../../shared/people/rights.ts";
 import type { FileView, ShareLink } from "../../../web/pages/file_view.ts";
 import { type LevelOrder, sortLevel } from "../../../shared/names/folder_level.ts";
 import { lookOf, orderOf } from "../../../web/pages/file_list.tsx";
@@ -47,7 +50,7 @@ export interface FileViews {
 
 /** The views of a node's files. @throws never */
 export function createFileViews(services: Services, views: Views): FileViews {
-  const { pool } = services;
+  const { pool, caller } = services;
   const windows = createSharedAnswers<PieceRow[]>(services.now);
 
   /** One part of the block map. */
@@ -79,6 +82,7 @@ export function createFileViews(services: Services, views: Views): FileViews {
     async list(request) {
       const asked = new URL(request.url).searchParams;
       const prefix = (asked.get("prefix") ?? "").slice(0, 1_024);
+      const folder = prefix.slice(0, prefix.lastIndexOf("/") + 1);
       const query = (asked.get("q") ?? "").trim().slice(0, wordsCharactersMax);
       const order = orderOf(asked.get("order"));
       const from = queryInteger(asked.get("from") ?? "0", { name: "from", min: 0, max: 2 ** 31 });
@@ -86,6 +90,7 @@ export function createFileViews(services: Services, views: Views): FileViews {
       const { level, page, isGrid } = query === ""
         ? await levelPage(pool, { prefix, order, from, look })
         : { level: null, page: await foundPage(pool, request, prefix), isGrid: look === "grid" };
+      const quotaLeft = may(caller, "write", folder) ? await roomInQuota(services, folder) : 0;
       const seen = views.pool();
       const copies = freshCopies(seen);
       const uncovered = seen.ring?.uncovered ?? 0;
@@ -110,9 +115,10 @@ export function createFileViews(services: Services, views: Views): FileViews {
         nodes: views.members().size,
         // It takes a whole health report, and a poll does not show it.
         get room() {
-          return views.room();
+          return Math.min(views.room(), quotaLeft);
         },
         copiesKnown: views.copiesKnown(),
+        may: { read: may(caller, "read", folder), write: may(caller, "write", folder) },
         writable: takesChanges(services.status()),
       };
     },
@@ -133,6 +139,8 @@ export function createFileViews(services: Services, views: Views): FileViews {
         copiesKnown: views.copiesKnown(),
         preview: previewKind(file.name, file.size),
         ...(isPart ? {} : await contentView(file, pool)),
+        isMember: caller.role !== "admin",
+        mayWrite: may(caller, "write", name),
         share: share ?? null,
         decryptScript: canSeed() ? decryptAddress() : null,
         refusal: refusal ?? null,
@@ -143,6 +151,14 @@ export function createFileViews(services: Services, views: Views): FileViews {
       };
     },
   };
+}
+
+/** The bytes that the quota of a folder's bucket still takes. */
+async function roomInQuota({ own, pool, caller }: Services, folder: string): Promise<number> {
+  const bucket = bucketOf(folder);
+  if (bucket === undefined || !may(caller, "read", `${bucket}/`)) return Infinity;
+  const { quota } = await knownSettings(own, bucket);
+  return quota === undefined ? Infinity : Math.max(0, quota - await pool.kept.usedBy(bucket));
 }
 
 async function foundPage(pool: Pool, { url }: Request, prefix: string) {

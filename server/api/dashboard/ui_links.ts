@@ -1,18 +1,15 @@
 // The page of links, and what all forms share that create one.
 
-import { isRefusal, type SkyringError } from "../../../shared/base/errors.ts";
 import { linkKinds } from "../../../shared/api/link_answers.ts";
 import type { ShareLink } from "../../../web/pages/file_view.ts";
-import { LinksPage } from "../../../web/pages/links.tsx";
+import { LinksPage, type LinksView } from "../../../web/pages/links.tsx";
 import { endLink, findLink, type ListedLink, listLinks } from "../../engine/links/link_list.ts";
 import { createLink, type LinkWish } from "../../engine/links/new_links.ts";
-import { statusOf } from "../http/problems.ts";
 import { encodeCursor, pageOf, queryInteger } from "../http/requests.ts";
 import { linkPortsOf, makerOf, ownerOf } from "../links/link_ports.ts";
 import type { App } from "../rest/routes.ts";
+import { type Asked, formPage } from "./form_page.ts";
 import { linkTo } from "./ui_address.ts";
-import { seeOther, uiResponse } from "./ui_answer.ts";
-import { readForm } from "./ui_form.ts";
 import type { Ui } from "./ui_pages.ts";
 
 const dayMs = 86_400_000;
@@ -20,22 +17,14 @@ const dayMs = 86_400_000;
 /** Adds the page. */
 export function routeLinkPage(app: App, ui: Ui): void {
   const { services } = ui;
-  /** Runs a form. When it is refused, the page says why and keeps what was typed. */
-  const post = (path: string, run: (fields: URLSearchParams, raw: Request) => Promise<string>) =>
-    app.post(path, async ({ req: { raw } }) => {
-      const fields = await readForm(raw);
-      try {
-        return seeOther(await run(fields, raw));
-      } catch (error) {
-        if (!isRefusal(error)) throw error;
-        return await show(ui, { request: raw, fields, error });
-      }
-    });
-  app.get(
-    "/ui/links",
-    ({ req }) => show(ui, { request: req.raw, fields: new URL(req.url).searchParams }),
-  );
-  post("/ui/links", async (fields, request) => {
+  const { form } = formPage(app, {
+    ui,
+    path: "/ui/links",
+    done: { ended: "The link was ended. It opens nothing any more." },
+    render: async ({ frame, outcome, ...asked }) =>
+      LinksPage({ frame, view: { ...outcome, ...await viewOf(ui, asked) } }),
+  });
+  form("/ui/links", async ({ fields, request }) => {
     const kind = linkKinds.find((one) => one === fields.get("kind")) ?? "files";
     const typed = (fields.get("name") ?? "").trim().replace(/^\/+/, "");
     const isFile = kind === "files" && (await services.pool.find([typed])).items.length > 0;
@@ -45,10 +34,10 @@ export function routeLinkPage(app: App, ui: Ui): void {
     const { id } = await linkByForm(ui, { request, fields, kind, names, bytesMax });
     return `/ui/links?id=${id}`;
   });
-  post("/ui/links/end", async (fields, { signal }) => {
+  form("/ui/links/end", async ({ fields, request: { signal } }) => {
     const link = (fields.get("link") ?? "").trim();
     await endLink(linkPortsOf(services), { link, signal, ...ownerOf(services) });
-    return "/ui/links?ended=1";
+    return "/ui/links?done=ended";
   });
 }
 
@@ -78,14 +67,11 @@ function withAddress(
   return { ...link, share: { ...linkTo(url, request, ui), kind, hasPassword, expires } };
 }
 
-async function show(
-  ui: Ui,
-  { request, fields, error }: { request: Request; fields: URLSearchParams; error?: SkyringError },
-): Promise<Response> {
+async function viewOf(ui: Ui, { request, fields }: Asked): Promise<LinksView> {
   const [ports, owner] = [linkPortsOf(ui.services), ownerOf(ui.services)];
   const { items, next, stale } = await listLinks(ports, { ...pageOf(request.url), ...owner });
   const id = fields.get("id");
-  const view = {
+  return {
     now: ports.now(),
     items,
     next: encodeCursor(next),
@@ -98,9 +84,5 @@ async function show(
       kind: fields.get("kind") ?? "files",
       name: fields.get("name") ?? fields.get("folder") ?? "",
     },
-    told: fields.has("ended") ? "The link was ended. It opens nothing any more." : null,
-    refusal: error === undefined ? null : `${error.message}.`,
   };
-  const html = await LinksPage({ view, frame: { ...ui.views.frame(request), here: "/ui/links" } });
-  return uiResponse(String(html), { request, status: error ? statusOf(error.code) : 200 });
 }

@@ -89,7 +89,7 @@ async function found({ services, views }: Ui, request: Request): Promise<FoundVi
   const words = wordsOf(request.url, "q");
   const query = words.join(" ");
   if (query === "") return { query, places: [], files: [] };
-  const members = services.nodes();
+  const members = services.caller.role === "admin" ? services.nodes() : [];
   const nodes = members.map((node) => [nodeHref(node, members), node.name] as const);
   const pages = placesOf(views.frame(request)).map(({ href, name }) => [href, name] as const);
   const places = [...pages, ...nodes].filter(([, name]) =>
@@ -156,6 +156,8 @@ export function failure(ui: Ui, request: Request, error: SkyringError): Response
     ? isNode
       ? "It may have left the pool. The page of nodes shows who is there now."
       : "It may have been renamed or deleted. The list of files shows what exists now."
+    : status === 403 && ui.services.caller.role !== "admin"
+    ? "An admin can give you more rights."
     : error.retriable || status === 429 || status >= 503
     ? "Try again in a few seconds. The pool may be busy with repairs, or full."
     : "Go back, change your input, and try again.";

@@ -36,7 +36,7 @@ export function routeTrashPages(app: App, ui: Ui): void {
       const next = { ...order, ...(after === null ? {} : { after }) };
       return isRestore ? restoreFiles(pool, next) : emptyTrash(pool, next);
     });
-    if (!isRestore) await services.nodeActions.collect();
+    if (!isRestore && services.caller.role === "admin") await services.nodeActions.collect();
     const told = `${isRestore ? "Restored" : "Deleted"} ${counted(done.files, "file")}, ${
       formatSize(done.bytes)
     }.${takenWords(done.taken)}`;

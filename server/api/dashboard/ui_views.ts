@@ -94,6 +94,7 @@ export function createViews(services: Services): Views {
 function frameOf(services: Services, request: Request): FrameView {
   const status = services.status();
   const url = new URL(request.url);
+  const { name, role, maySeed } = services.caller;
   return {
     version: services.config.version,
     group: status.group,
@@ -103,7 +104,8 @@ function frameOf(services: Services, request: Request): FrameView {
       sign: signOf("alive", status.phase.phase),
     },
     theme: themeOf(request.headers.get("cookie") ?? ""),
-    canSeed: canSeed(),
+    canSeed: canSeed() && (role === "admin" || maySeed),
+    user: name === undefined ? null : { name, isMember: role !== "admin" },
     here: request.method === "GET" ? url.pathname + url.search : "/",
     assets: assetAddresses,
   };

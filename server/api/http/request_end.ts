@@ -62,7 +62,7 @@ export function createRequestEnd(log: Log): RequestEnd {
 /** A request as the log names it: without the secrets in queries and share links. */
 export function loggedOf({ method, url = "" }: EndedRequest): Readonly<Record<string, unknown>> {
   const [path = ""] = url.replace(/^https?:\/\/[^/]*/i, "").split("?", 1);
-  return { method, path: path.replace(/^\/s\/[^/]+/, "/s/...") };
+  return { method, path: path.replace(/^\/(s|invitation)\/[^/]+/, "/$1/...") };
 }
 
 function stackOf(error: unknown): string | undefined {

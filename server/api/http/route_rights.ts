@@ -44,6 +44,26 @@ const forMembers: ReadonlySet<string> = new Set([
   "DELETE /api/users/:name/keys/:id",
 
   "GET /static/:name",
+  "GET /ui/events",
+  "POST /ui/theme",
+  ...["files", "file", "trash"].flatMap((page) => [`GET /ui/${page}`, `GET /ui/part/${page}`]),
+  "GET /ui/part/find",
+  "GET /ui/preview/*",
+  "GET /ui/edit",
+  "POST /ui/edit",
+  "GET /ui/versions",
+  "POST /ui/files/folder",
+  "POST /ui/files/:order{move|delete|archive|share}",
+  ...["rename", "copy", "copies", "delete", "restore-kept"].map((verb) => `POST /ui/file/${verb}`),
+  "POST /ui/file/:verb{undelete|restore}",
+  "POST /ui/trash/:verb{restore|empty}",
+  "POST /ui/share",
+  "GET /ui/part/share",
+  "GET /ui/links",
+  "POST /ui/links",
+  "POST /ui/links/end",
+  "GET /ui/account",
+  ...["key", "revoke", "password"].map((form) => `POST /ui/account/${form}`),
 ]);
 
 /** A tab that seeds can read every block, so that is a right of its own. */

@@ -13,6 +13,10 @@ import { healthVerb } from "./health_verb.ts";
 import { copiesVerb, cpVerb, linkVerb, lsVerb, mvVerb, rmVerb, statVerb } from "./file_verbs.ts";
 import { healVerb } from "./heal_verb.ts";
 import { collectVerb, jobsVerb, lookupVerb } from "./job_verbs.ts";
+import { auditVerb } from "./audit_verb.ts";
+import { groupVerb } from "./group_verb.ts";
+import { userKeyVerb } from "./user_key_verb.ts";
+import { userVerb } from "./user_verb.ts";
 import { linksVerb, shareVerb } from "./link_verbs.ts";
 import { kvVerb } from "./kv_verb.ts";
 import { loginVerb, logoutVerb } from "./login_verbs.ts";
@@ -66,6 +70,10 @@ export const verbs: Readonly<Record<string, Verb>> = byName([
   rescueVerb,
   shareVerb,
   linksVerb,
+  userVerb,
+  groupVerb,
+  userKeyVerb,
+  auditVerb,
   accessVerb,
   bucketVerb,
   workersVerb,

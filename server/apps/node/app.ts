@@ -33,6 +33,7 @@ import { routeOwnRecords } from "../../api/rest/own_records.ts";
 import { routeBuckets } from "../../api/rest/buckets.ts";
 import { routeAccess } from "../../api/rest/access.ts";
 import { routeToken } from "../../api/rest/token.ts";
+import { routeInvitation } from "../../api/dashboard/ui_account.ts";
 import { routeUi } from "../../api/dashboard/ui.ts";
 import { routePeople } from "../../api/rest/people.ts";
 import { routeCallers } from "../../api/rest/callers.ts";
@@ -75,11 +76,12 @@ function routesOver(services: Services): ReturnType<Routes> {
   routeIpfs(app, services);
   routeRouting(app, services);
   routeLogin(app, services);
+  routeInvitation(app, services);
   const pageFor = routeUi(app, services);
   routeOpenapi(app, services);
   const notFound = async (request: Request, path: string) =>
     await pageFor(request) ?? problemResponse(noRoute(app, request.method, path));
-  return { app, notFound };
+  return { app, notFound, pageFor };
 }
 
 function noRoute({ router }: App, method: string, path: string): SkyringError {

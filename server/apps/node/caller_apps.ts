@@ -1,6 +1,7 @@
 // Gives each request to the app of its caller. A user's app has the same routes as that of the admin
 // token, built over their own services, and refuses the routes that are not open to them.
 
+import type { Handler } from "hono";
 import { SkyringError } from "../../../shared/base/errors.ts";
 import type { Caller } from "../../../shared/people/rights.ts";
 import { answerAtFront, type Shown } from "../../api/dashboard/front.ts";
@@ -16,13 +17,15 @@ import { perCaller } from "../../engine/people/per_caller.ts";
 export type Routes = (services: Services) => {
   readonly app: App;
   readonly notFound: (request: Request, path: string) => Promise<Response>;
+  /** The page that tells a person of a refusal; undefined for programs. */
+  readonly pageFor: (request: Request, error: SkyringError) => Promise<Response | undefined>;
 };
 
 /** The app of the admin token. Its `fetch` takes the requests of everybody. */
 export function appForAll(node: Services, routes: Routes): App {
   const appOf = (caller: Caller): App => {
-    const { app: all, notFound } = routes(servicesOf(node, caller));
-    const app = caller.role === "admin" ? all : narrowed(all, caller);
+    const { app: all, notFound, pageFor } = routes(servicesOf(node, caller));
+    const app = caller.role === "admin" ? all : narrowed({ app: all, pageFor }, caller);
     app.notFound(({ req }) => notFound(req.raw, req.path));
     app.onError((error) => {
       throw error; // answerAtFront() makes an answer of it, as of a refusal.
@@ -56,17 +59,22 @@ export function appForAll(node: Services, routes: Routes): App {
   return app;
 }
 
-function narrowed(all: App, caller: Caller): App {
+function narrowed(
+  { app: all, pageFor }: Omit<ReturnType<Routes>, "notFound">,
+  caller: Caller,
+): App {
+  const refuse: Handler = async ({ req }) => {
+    const error = new SkyringError("forbidden", "Cannot do this as a member: it needs an admin");
+    const page = await pageFor(req.raw, error);
+    if (page === undefined) throw error;
+    return page;
+  };
   const app = emptyApp(all.operations);
   app.get("/", () => seeOther("/ui/files"));
   for (const { method, path, handler } of all.routes) {
     app.on(method, path, mayUse(caller, `${method} ${path}`) ? handler : refuse);
   }
   return app;
-}
-
-function refuse(): never {
-  throw new SkyringError("forbidden", "Cannot do this as a member: it needs an admin");
 }
 
 /** Events may go on for days. They end when the rights are no longer those of their start. */

@@ -44,11 +44,15 @@ export async function filesUnder(
   const files = [...first];
   for await (const some of pickedFiles(pool, picks)) {
     files.push(...some.map((file) => pickedFrom(folder, file)));
-    if (files.length <= limit) continue;
-    const text = `Cannot take all these files at once: there are more than ${limit}`;
-    throw new SkyringError("too_large", text, { data: { limit } });
+    assertAtMost(files.length, limit);
   }
   return files;
+}
+
+function assertAtMost(count: number, limit: number): void {
+  if (count <= limit) return;
+  const text = `Cannot take all these files at once: there are more than ${limit}`;
+  throw new SkyringError("too_large", text, { data: { limit } });
 }
 
 async function* pickedFiles(
@@ -102,6 +106,7 @@ export function pickedAs(names: readonly string[]): Picked {
 
 /** Reads each file's own record, since a list may not have the newest files yet. */
 export async function currentFiles(pool: Pool, { picks, folder }: Picked): Promise<PickedFile[]> {
+  assertAtMost(picks.length, sharedFilesMax);
   const first: PickedFile[] = [];
   await forEachConcurrent(picks.filter((pick) => !pick.endsWith("/")), readAtOnce, async (name) => {
     const file = await pool.stat(name);

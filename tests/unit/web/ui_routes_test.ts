@@ -24,6 +24,8 @@ const pages = [
   "/ui/sets",
   "/ui/keys",
   "/ui/links",
+  "/ui/people",
+  "/ui/audit",
   "/ui/buckets",
   "/ui/access",
   "/ui/ring",

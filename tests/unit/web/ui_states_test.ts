@@ -129,6 +129,7 @@ Deno.test("a long list of nodes tells no time for those that were never heard", 
 Deno.test("a folder has at least the copies of the pool's weakest block", async () => {
   const folder = { prefix: "photos/", files: 2, bytes: 5, changedAt: now };
   const base: Omit<FilesView, "copies"> = {
+    may: { read: true, write: true },
     look: "",
     isGrid: false,
     now,

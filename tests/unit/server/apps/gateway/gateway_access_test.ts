@@ -138,3 +138,23 @@ Deno.test("upgrades are joined to a node both ways; foreign pages and proxies ar
     assert.match(await (await upgrade("", "evil.example")).closed(), /^HTTP\/1\.1 403/);
   });
 });
+
+Deno.test("uploads, folders and passwords of links pass a gateway", async () => {
+  await withGateway([{}], async ({ base }) => {
+    const create = async (fields: Record<string, string>) => {
+      const body = new URLSearchParams({ name: "in", days: "1", size: "100", ...fields });
+      const answer = await fetchWithToken(`${base}/ui/links`, { method: "POST", body });
+      return /value="(http[^"]+)"/.exec(await answer.text())?.[1] ?? "";
+    };
+    const upload = await create({ kind: "upload" });
+    const stored = await fetch(`${upload}a.txt`, { method: "PUT", body: "hello" });
+    assert.deepEqual(await stored.json(), { size: 5 });
+    const file = `${await create({ kind: "folder", password: "sesame" })}a.txt`;
+    const body = new URLSearchParams({ password: "sesame" });
+    const entered = await fetch(file, { method: "POST", body, redirect: "manual" });
+    const cookie = entered.headers.get("set-cookie")?.split(";")[0] ?? "";
+    assert.equal(await (await fetch(file, { headers: { cookie } })).text(), "hello");
+    const page = await fetch(file, { headers: { cookie, accept: "text/html" } });
+    assert.match(await page.text(), /<h1>a\.txt<\/h1>/);
+  });
+});

@@ -1,0 +1,24 @@
+// What became of the form that was just sent.
+
+import { Notice, Refusal } from "./picture.tsx";
+
+/** Both are null on a page that no form led to. */
+export interface FormOutcome {
+  readonly told: string | null;
+  readonly refusal: string | null;
+}
+
+/** The notice at the top of the page. */
+export function Outcome({ told, refusal }: FormOutcome) {
+  if (told === null && refusal === null) return null;
+  return (
+    <div class="outcome" role={refusal === null ? "status" : "alert"}>
+      <Refusal text={refusal} />
+      {told !== null && (
+        <Notice sign="seeding">
+          <p>{told}</p>
+        </Notice>
+      )}
+    </div>
+  );
+}
