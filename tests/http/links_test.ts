@@ -255,3 +255,18 @@ Deno.test("the token that only reads gets no list of links", async () => {
     assert.equal(answer.status, 401);
   }
 });
+
+Deno.test("a link follows a folder of more files than a page or a fixed link holds", async () => {
+  const { pool, ask, askAsStranger } = createFixture();
+  for (let at = 1_000; at <= 2_001; at++) {
+    await pool.push(ReadableStream.from([new Uint8Array(1)]), { name: `top/d/${at}` });
+  }
+  const body = JSON.stringify({ kind: "folder", names: ["top/d/"], expires });
+  const headers = { "content-type": "application/json" };
+  const { url } = await (await ask("/api/links", { method: "POST", headers, body })).json();
+  const page = async (path: string) => (await askAsStranger(path, { headers: browser })).text();
+  const [, next = ""] = /href="(\?cursor=[^"]+)"/.exec(await page(url)) ?? [];
+  assert.deepEqual((await page(url + next)).match(/>\d{4}</g), [">2000<", ">2001<"]);
+  const archive = await (await askAsStranger(url)).bytes();
+  assert.equal(new DataView(archive.buffer).getUint16(archive.length - 12, true), 1_002);
+});
