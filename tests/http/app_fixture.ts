@@ -123,6 +123,22 @@ export function testAccounts(
   });
 }
 
+const ring: ReturnType<Services["ring"]> = {
+  epoch: 4,
+  slotCount: 16_384,
+  nodes: [{
+    id: "12D3KooWA",
+    name: 'a"b',
+    position: "00",
+    tokens: 512,
+    predecessor: null,
+    successor: "12D3KooWB",
+  }],
+  zones: [{ zone: "attic", share: 1, fair: 1, tooSmall: false }],
+  slots: [{ from: 0, to: 16_383, owners: ["12D3KooWA"] }],
+  chord: null,
+};
+
 /** An app with a default for every service; `config` and `services` override. */
 export function createFixture(
   config: Partial<HttpConfig> = {},
@@ -167,21 +183,7 @@ export function createFixture(
     nodes: () => [node, { ...node, id: "12D3KooWB", name: "node-2", state: "dead" }],
     ready: () => ({ ready: true }),
     health: fixtureHealth(() => full),
-    ring: () => ({
-      epoch: 4,
-      slotCount: 16_384,
-      nodes: [{
-        id: "12D3KooWA",
-        name: 'a"b',
-        position: "00",
-        tokens: 512,
-        predecessor: null,
-        successor: "12D3KooWB",
-      }],
-      zones: [{ zone: "attic", share: 1, fair: 1, tooSmall: false }],
-      slots: [{ from: 0, to: 16_383, owners: ["12D3KooWA"] }],
-      chord: null,
-    }),
+    ring: () => ring,
     walk: () => Promise.resolve(null),
     holders: (cids) => Promise.resolve(cids.map((cid) => pool.blockMap.has(cid) ? [node.id] : [])),
     relayedBytes: () => 0,

@@ -75,7 +75,8 @@ Deno.test("a member follows an invitation, and finds only pages that work and ar
     assert.match(await anna(invitation, { password, again: "other" }), /^422 .*entries differ/s);
     assert.match(await anna(invitation, twice), /^200 .*Log out anna/s);
     assert.match(await anna(invitation), /^404 .*was used/s);
-    assert.match(await anna("/ui/files?prefix=anna/"), /1\.23 MB are free/);
+    await fixture.send("PATCH /api/users/anna", { body: { quota: 50 } });
+    assert.match(await anna("/ui/files?prefix=anna/"), / 40 B are free/);
     const link = { name: "anna", kind: "upload", size: "100", days: "1" };
     assert.match(await anna("/ui/links", link), /^200 .*Upload to anna\//s);
     assert.match(await anna("/ui/account/key", { label: "nas" }), /value="sky_\w+"/);
