@@ -20,7 +20,8 @@ async function withFailing(error: Error, use: (served: Served) => Promise<void>)
     throw error;
   };
   const logged: string[] = [];
-  const pool = { ...createFixture().pool, open: fail, stat: fail, level: fail, entries: fail };
+  const reads = { open: fail, stat: fail, level: fail, entries: fail, peek: fail };
+  const pool = { ...createFixture().pool, ...reads };
   const { app } = createFixture({}, { pool, shareKey: fail, requests: () => server.end.counts() });
   const server = createHttpServer(
     (request, connection) => Promise.resolve(app.fetch(request, connection)),
