@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import { renderMarkdown } from "../../server/api/dashboard/markdown.ts";
+import { now } from "./app_fixture.ts";
 import { withRealFixture } from "./real_fixture.ts";
 
 const form = (fields: Record<string, string>) => ({ body: new URLSearchParams(fields) });
@@ -71,3 +72,20 @@ Deno.test("an edit replaces only the version that it began with, and never loses
     await ask(`/api/files/${name}`, { method: "PUT", body: Uint8Array.of(0x4b, 0xfc) });
     assert.equal((await send(`GET /ui/edit?name=${name}`)).status, 400, "Latin-1 would be damaged");
   }));
+
+Deno.test("the page of a link shows thumbnails, and only while the link works", () =>
+  withRealFixture(async ({ send, askAsStranger: ask }) => {
+    for (const name of ["a/10.jpg", "a/9.jpg"]) {
+      await send(`PUT /api/files/${name}`, { body: name });
+    }
+    for (const kind of ["files", "folder"]) {
+      const body = { kind, names: ["a/"], expires: now + 60_000 };
+      const { id, url } = JSON.parse((await send("POST /api/links", { body })).text);
+      const page = await (await ask(url, { headers: { accept: "text/html" } })).text();
+      const [first = "", second = ""] = page.match(/\/s\/[^"]*\?view=thumbnail/g) ?? [];
+      assert.match(`${first} ${second}`, /\/9\.jpg\?.*\/10\.jpg\?/);
+      assert.equal((await ask(first)).headers.get("content-type"), "image/jpeg");
+      await send(`DELETE /api/links/${id}`);
+      assert.equal((await ask(first)).status, 403);
+    }
+  }, { thumbnails: { of: () => Promise.resolve(Uint8Array.of(0xff)) } }));

@@ -91,7 +91,6 @@ function Search({ view }: { readonly view: FilesView }) {
         <button type="submit" class="btn">Search</button>
         {view.query !== "" && <a class="btn btn-bare" href="/ui/files">All files</a>}
         <a class="btn btn-bare" href="/ui/trash">Trash</a>
-        <FolderLinks view={view} />
       </form>
     </search>
   );
@@ -101,10 +100,10 @@ function FolderLinks({ view: { prefix, may } }: { readonly view: FilesView }) {
   if (!prefix.endsWith("/")) return null;
   const href = (kind: string) => `/ui/links?${new URLSearchParams({ folder: prefix, kind })}`;
   return (
-    <>
+    <div class="acts acts-tight">
       {may.read && <a class="btn btn-bare" href={href("folder")}>Share this folder…</a>}
       {may.write && <a class="btn btn-bare" href={href("upload")}>Ask for files…</a>}
-    </>
+    </div>
   );
 }
 
@@ -156,7 +155,9 @@ function FileList({ view }: { readonly view: FilesView }) {
         above={view.prefix !== "" && <Folders prefix={view.prefix} />}
         title={filesSentence(view)}
         says={copiesSentence(view)}
-      />
+      >
+        <FolderLinks view={view} />
+      </Head>
       <ListTools view={view} />
       {view.isGrid ? <FileGrid view={view} /> : <FileTable view={view} />}
       <div class="tools block-s">
@@ -272,6 +273,7 @@ function NoFiles({ view }: { readonly view: FilesView }) {
         <div class="empty">
           <h1>{prefix.split("/").at(-2)} is empty.</h1>
           {view.may.write && <p>Drop files anywhere on this page, and they go into this folder.</p>}
+          <FolderLinks view={view} />
           <a class="btn" href={filesHref({ prefix: aboveOf(prefix) })}>Back</a>
         </div>
       </>

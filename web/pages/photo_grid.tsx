@@ -10,13 +10,15 @@ const ownThumbnailBytesMax = 1e6;
 
 interface TileProps {
   /** Stays the same as long as the file does, so that a poll leaves the tile alone. */
-  readonly id?: string;
+  readonly id: string;
   /** As it is shown. A folder's name ends with a slash. */
   readonly name: string;
   /** The page of the file or folder. */
   readonly href: string;
   /** A file's size, and the addresses of its bytes and of its thumbnail. */
-  readonly file?: { readonly size: number; readonly bytes: string; readonly thumbnail: string };
+  readonly file?:
+    | { readonly size: number; readonly bytes: string; readonly thumbnail: string }
+    | undefined;
   /** The box that selects it. */
   readonly children?: Child;
 }

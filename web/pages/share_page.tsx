@@ -1,10 +1,13 @@
 // The page behind a share link, for people without a token: what the file is, a preview, and the
 // download. It contains the style sheet, because no other address answers without a token.
 
+import { raw } from "hono/html";
 import { formatSize } from "../../shared/base/units.ts";
 import type { PreviewKind } from "./file_view.ts";
 import { Head } from "./frame.tsx";
 import { LonePage } from "./lone_page.tsx";
+import { iconOf } from "./file_kind.ts";
+import { Icon, PhotoGrid, Tile } from "./photo_grid.tsx";
 import { MediaPreview } from "./picture.tsx";
 import { Table } from "./table.tsx";
 import { counted, exactTime } from "./words.ts";
@@ -77,11 +80,15 @@ export function SharedListPage({ style, title, links, expiresAt, download, ...pl
   readonly next: string | null;
   /** Whether there is no other page. */
   readonly isWhole: boolean;
+  /** The script of the grid of pictures; null for a table. */
+  readonly viewer: string | null;
 }) {
+  const { viewer } = place;
+  const hasPictures = links.some(({ name }) => iconOf(name) === "image");
   const sum = place.isWhole ? `${sumOf(links, title)}. ` : "";
   return (
     <LonePage title={title} style={style} isHidden>
-      <main class="main on-page shared">
+      <main class={`main on-page ${viewer === null ? "shared" : ""}`}>
         <Head
           above={<Way above={place.above} />}
           title={title}
@@ -89,25 +96,56 @@ export function SharedListPage({ style, title, links, expiresAt, download, ...pl
         >
           {links.length > 0 && <a class="btn btn-main" href={download}>Download all</a>}
         </Head>
-        {links.length > 0 && (
-          <Table label="Files" columns={["Name", ["Size", "num"]]}>
-            {links.map(({ name, size, href }) => (
-              <tr>
-                <td class="name">
-                  <a href={href} title={name}>{name}</a>
-                </td>
-                <td class="num">{size === null ? "folder" : formatSize(size)}</td>
-              </tr>
-            ))}
-          </Table>
+        {hasPictures && (
+          <nav class="list-tools" aria-label="View">
+            <span class="choice">
+              <a href="?look=list" aria-current={viewer === null ? "true" : undefined}>List</a>
+              <a href="?look=grid" aria-current={viewer === null ? undefined : "true"}>Grid</a>
+            </span>
+          </nav>
         )}
+        {links.length > 0 && (viewer === null ? <Rows links={links} /> : <Tiles links={links} />)}
         {place.next !== null && (
-          <div class="tools block-s">
-            <a class="btn" href={place.next}>Next</a>
+          <div class="tools block-s" data-pages>
+            <a class="btn" rel="next" href={place.next}>Next</a>
           </div>
         )}
       </main>
+      {viewer !== null && <script>{raw(viewer)}</script>}
     </LonePage>
+  );
+}
+
+function Rows({ links }: { readonly links: readonly SharedRow[] }) {
+  return (
+    <Table label="Files" columns={["Name", ["Size", "num"]]}>
+      {links.map(({ name, size, href }) => (
+        <tr>
+          <td class="name">
+            <Icon name={name} />
+            <a href={href} title={name}>{name}</a>
+          </td>
+          <td class="num">{size === null ? "folder" : formatSize(size)}</td>
+        </tr>
+      ))}
+    </Table>
+  );
+}
+
+function Tiles({ links }: { readonly links: readonly SharedRow[] }) {
+  return (
+    <PhotoGrid>
+      {links.map(({ name, size, href }) => (
+        <Tile
+          id={`tile-${name}`}
+          name={name}
+          href={href}
+          file={size === null
+            ? undefined
+            : { size, bytes: `${href}?raw=1`, thumbnail: `${href}?view=thumbnail` }}
+        />
+      ))}
+    </PhotoGrid>
   );
 }
 

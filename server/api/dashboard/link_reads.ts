@@ -3,22 +3,28 @@
 import { SkyringError } from "../../../shared/base/errors.ts";
 import type { Cid } from "../../../shared/base/ids.ts";
 import { encodeName } from "../../../shared/base/name.ts";
-import { compareNames } from "../../../shared/names/folder_level.ts";
+import { compareNames, sortLevel } from "../../../shared/names/folder_level.ts";
+import { isAlbum } from "../../../web/pages/file_kind.ts";
+import { lookOf } from "../../../web/pages/file_list.tsx";
 import { SharedListPage, type SharedRow, SharePage } from "../../../web/pages/share_page.tsx";
 import type { OpenFile } from "../../engine/files/pool.ts";
 import { expiryOfId, linkPath } from "../../engine/links/link_grant.ts";
 import { fileOfLink, filesOfLink } from "../../engine/links/open_link.ts";
 import { archiveFilesMax, filesUnder, lastPart } from "../../engine/links/picked_files.ts";
 import { contentHeaders } from "../http/media_types.ts";
-import { encodeCursor, pageLimitMax, pageOf } from "../http/requests.ts";
+import { encodeCursor, pageLimitMax, pageOf, queryInteger } from "../http/requests.ts";
 import { hasSession } from "../http/session.ts";
 import { isLinkVisit } from "../links/link_request.ts";
 import { archiveOf } from "../rest/archive.ts";
 import { sendFile } from "../rest/file_pull.ts";
+import { thumbnailResponse } from "../rest/thumbnail.ts";
 import { type LinkVisit, visitorPage } from "./link_visit.ts";
-import { styleSheet } from "./static_files.ts";
+import { styleSheet, viewerScript } from "./static_files.ts";
 import { canSeed } from "./tab_bundle.ts";
 import { previewKind } from "./ui_preview.ts";
+
+/** Rows on each page of a large folder. */
+const sortedRows = 250;
 
 /** The page, the bytes or the archive. @throws {SkyringError} not_found, and others of the pool */
 export async function answerRead(visit: LinkVisit): Promise<Response> {
@@ -40,6 +46,9 @@ async function answerFile(visit: LinkVisit, file: OpenFile): Promise<Response> {
   const { request, link } = visit;
   const { pathname, searchParams } = new URL(request.url);
   const name = lastPart(visit.name);
+  if (searchParams.get("view") === "thumbnail") {
+    return await thumbnailResponse(file, { request, thumbnails: visit.services.thumbnails });
+  }
   if (!isLinkVisit(request)) {
     const headers = {
       ...contentHeaders(name, { download: searchParams.has("download") }),
@@ -95,21 +104,28 @@ async function answerFolder(visit: LinkVisit, top: string): Promise<Response> {
     // These CIDs came from the maker's own list.
     return archiveOf(files, { pool: visit.ports.own.files, name: title, signal: request.signal });
   }
-  const links = items.flatMap((entry) => {
-    const [whole, size] = entry.kind === "file"
-      ? [entry.info.name, entry.info.size]
-      : [entry.prefix, null];
-    const href = root + encodeName(whole.slice(top.length));
-    return whole === folder ? [] : [{ name: whole.slice(folder.length), size, href }];
-  });
+  const rowOf = (whole: string, size: number | null): SharedRow => (
+    { name: whole.slice(folder.length), size, href: root + encodeName(whole.slice(top.length)) }
+  );
+  const view = { title, above: foldersAbove(visit), isWhole: next === null && after === undefined };
+  // Entries come in the order of bytes, so a folder of several pages is sorted as a whole.
+  const level = view.isWhole || after !== undefined ? undefined : await pool.level(folder);
+  if (level?.isWhole) {
+    const asked = new URL(request.url).searchParams.get("from") ?? "0";
+    const from = queryInteger(asked, { name: "from", min: 0, max: 2 ** 31 });
+    const { folders, files } = sortLevel(level, "name");
+    const [all, to] = [[...folders, ...files], from + sortedRows];
+    const links = all.slice(from, to)
+      .map((one) => "prefix" in one ? rowOf(one.prefix, null) : rowOf(one.name, one.size));
+    return listPage(visit, { ...view, links, next: to < all.length ? `?from=${to}` : null });
+  }
+  const links = items
+    .map((one) =>
+      one.kind === "file" ? rowOf(one.info.name, one.info.size) : rowOf(one.prefix, null)
+    )
+    .filter(({ name }) => name !== "");
   const cursor = encodeCursor(next?.slice(folder.length) ?? null);
-  return listPage(visit, {
-    title,
-    links,
-    above: foldersAbove(visit),
-    next: cursor && `?cursor=${cursor}`,
-    isWhole: next === null && after === undefined,
-  });
+  return listPage(visit, { ...view, links, next: cursor && `?cursor=${cursor}` });
 }
 
 function listPage(
@@ -120,15 +136,22 @@ function listPage(
   >,
 ): Response {
   const isFile = ({ size }: SharedRow) => Number(size !== null);
-  return visitorPage(SharedListPage({
+  const files = view.links.filter(isFile);
+  const look = lookOf(new URL(request.url).searchParams.get("look"));
+  const isGrid = look === "" ? isAlbum(files, view.links.length - files.length) : look === "grid";
+  const html = SharedListPage({
     ...view,
+    // The next page continues this one, whatever it holds.
+    next: view.next && `${view.next}&look=${isGrid ? "grid" : "list"}`,
+    viewer: isGrid ? viewerScript : null,
     links: view.links.toSorted((one, other) =>
       isFile(one) - isFile(other) || compareNames(one.name, other.name)
     ),
     style: styleSheet.text,
     expiresAt: expiryOfId(link.id),
     download: `${new URL(request.url).pathname}?download=1`,
-  }));
+  });
+  return visitorPage(html, { request, ...(isGrid && { script: viewerScript }) });
 }
 
 /** The way from the link's folder to what the visitor sees. */

@@ -3,9 +3,10 @@
 import { createHash } from "node:crypto";
 import type { LinkPorts } from "../../engine/links/link_records.ts";
 import type { OpenLink } from "../../engine/links/open_link.ts";
-import { textResponse } from "../http/responses.ts";
+import { bytesResponse } from "../http/responses.ts";
 import type { Services } from "../rest/services.ts";
 import { styleSheet } from "./static_files.ts";
+import { compressed } from "./ui_answer.ts";
 
 export interface LinkVisit {
   readonly request: Request;
@@ -21,22 +22,29 @@ export interface LinkVisit {
 /** A page for somebody without a login. It contains its style, and its `script` if it has one. */
 export function visitorPage(
   html: unknown,
-  { status = 200, script }: { readonly status?: number; readonly script?: string } = {},
+  { status = 200, script, request }: {
+    readonly status?: number;
+    readonly script?: string;
+    /** With it, a long page is compressed. */
+    readonly request?: Request;
+  } = {},
 ): Response {
   const hash = script && createHash("sha256").update(script).digest("base64");
-  return textResponse(String(html), {
-    type: "text/html; charset=utf-8",
+  const bytes = new TextEncoder().encode(String(html));
+  const answer = {
     status,
     headers: {
+      "content-type": "text/html; charset=utf-8",
       "content-security-policy": `default-src 'none'; style-src '${styleSheet.source}'; ` +
         (hash ? `script-src 'sha256-${hash}'; connect-src 'self'; ` : "") +
-        "img-src 'self'; media-src 'self'; base-uri 'none'; form-action 'self'; " +
+        "img-src 'self' data:; media-src 'self'; base-uri 'none'; form-action 'self'; " +
         "frame-ancestors 'none'; object-src 'none'",
       "x-frame-options": "DENY",
       "cache-control": "private, no-store",
       // A form needs its Origin header, which `no-referrer` would turn into `null`.
       "referrer-policy": "same-origin",
-      vary: "Accept, Sec-Fetch-Dest",
+      vary: "Accept, Accept-Encoding, Sec-Fetch-Dest",
     },
-  });
+  };
+  return request ? compressed(bytes, { ...answer, request }) : bytesResponse(bytes, answer);
 }

@@ -49,7 +49,7 @@ export function routeLinkVisits(app: App, services: Services): void {
   route(app, "GET /s/*", {
     summary: "The file that a link opens, or its files as a ZIP archive",
     path,
-    query: { download: text, cursor: text },
+    query: { download: text, cursor: text, view: text },
     answers: bytesType,
     statuses: [200, 206, 304],
     head: true,

@@ -43,6 +43,9 @@ export const styleSheet = {
   source: `sha256-${createHash("sha256").update(style).digest("base64")}`,
 } as const;
 
+/** The script of the grid of pictures, for a page that contains it. */
+export const viewerScript: string = photos;
+
 /** Addresses for a page's head, in the order in which the scripts run. */
 export const assetAddresses = {
   style: addressOf("style.css"),

@@ -52,14 +52,14 @@ const state: TabState = {
 Deno.test("titleText() and leadText() say how many copies go when the tab is closed", () => {
   assert.equal(
     titleText(state),
-    "This tab keeps 4,096 extra copies, 1.07 GB, and gives them to 1 node.",
+    "This tab keeps 4,096 extra copies, 1.07 GB, and seeds them to 1 node.",
   );
   assert.match(
     leadText(state),
     /^When you close this tab, 4,096 extra copies stay in this browser/,
   );
   const memory: TabState = { ...state, storage: { ...state.storage, kept: "memory" } };
-  assert.match(leadText(memory), /for good/);
+  assert.match(leadText(memory), /permanently/);
   const alone: TabState = { ...state, nodes: [], trouble: "refused" };
   assert.match(titleText(alone), /no node is connected/);
   assert.match(leadText(alone), /Not connected: refused/);
