@@ -229,7 +229,7 @@ Deno.test("resolveConfig() reads values as people type them", () => {
     ["data", '"/my disk"\r', { data: "/my disk", disks: ["/my disk"] }],
   ];
   for (const [flag, text, values] of cases) {
-    const expected = { ...resolve([]), ...values };
+    const expected = { ...resolve([]), isLogChosen: flag.startsWith("log"), ...values };
     assert.deepEqual(resolve([`--${flag}=${text}`]), expected);
     assert.deepEqual(resolve([], { environment: { [environmentName(flag)]: text } }), expected);
     const files = { "/skyring/skyring.json": JSON.stringify({ [flag]: text }) };
