@@ -10,6 +10,7 @@ import { until } from "../e2e/until.ts";
 import { needing } from "../gate/needs.ts";
 import { testToken } from "../http/token_fetch.ts";
 import { Lab } from "../lab/lab.ts";
+import type { LabHost } from "../lab/lab_host.ts";
 import { formPool, labSecret, untilWhole } from "../lab/lab_pool.ts";
 
 const upMbit = 20;
@@ -36,7 +37,6 @@ Deno.test({
     const { invite } = await (await home.request("/api/invites", { method: "POST" })).json();
     await friend.start([`--join=${invite}`]);
     await untilWhole(nodes);
-    const serverId: string = (await server.json("/api/status")).id;
 
     await t.step("the server announces its public address", async () => {
       const { addresses, http } = await server.json("/api/status");
@@ -46,16 +46,7 @@ Deno.test({
 
     await t.step("the homes meet through the server, and all say so", async () => {
       for (const node of nodes) await untilProblems(node, ["single_relay"]);
-      const skyring = (verb: string) => hosts[1].run(`SKYRING_TOKEN=${testToken} skyring ${verb}`);
-      assert.match((await skyring("nodes --node 127.0.0.1:8080")).text, /friend .*through server/);
-      const doctor = await skyring("doctor --node 127.0.0.1:8080");
-      assert.match(doctor.text, /server is the only way between friend and home/);
-      assert.match(doctor.text, /reach friend +through server/);
-      for (const verb of ["leave", "stop"]) {
-        assert.match((await skyring(`${verb} --node 127.0.0.1:8080 server`)).text, /the only way/);
-        const page = await (await home.request(`/ui/node?order=${verb}&node=${serverId}`)).text();
-        assert.match(page, /server is the only way[^]*name="force"/);
-      }
+      await checkWarnings(hosts[1], { home, server });
     });
 
     await t.step("an upload fills the slow line, and keys are written meanwhile", async () => {
@@ -95,6 +86,24 @@ Deno.test({
     });
   },
 });
+
+/** The verbs and pages at a home name the relay, and do not let it end by mistake. */
+async function checkWarnings(
+  host: LabHost,
+  { home, server }: Record<"home" | "server", NodeChild>,
+) {
+  const serverId: string = (await server.json("/api/status")).id;
+  const skyring = (verb: string) => host.run(`SKYRING_TOKEN=${testToken} skyring ${verb}`);
+  assert.match((await skyring("nodes --node 127.0.0.1:8080")).text, /friend .*through server/);
+  const doctor = await skyring("doctor --node 127.0.0.1:8080");
+  assert.match(doctor.text, /server is the only way between friend and home/);
+  assert.match(doctor.text, /reach friend +through server/);
+  for (const verb of ["leave", "stop"]) {
+    assert.match((await skyring(`${verb} --node 127.0.0.1:8080 server`)).text, /the only way/);
+    const page = await (await home.request(`/ui/node?order=${verb}&node=${serverId}`)).text();
+    assert.match(page, /server is the only way[^]*name="force"/);
+  }
+}
 
 async function put(node: NodeChild, name: string, body: Uint8Array<ArrayBuffer>): Promise<void> {
   const answer = await node.request(filePath(name), { method: "PUT", body });
