@@ -6,6 +6,7 @@ import { pathToFileURL } from "node:url";
 import process from "node:process";
 import { requireNewDeno } from "./apps/launch/deno_program.ts";
 import { readSettings, rightsOfGateway, rightsOfNode, startDeno } from "./apps/launch/launch.ts";
+import { machineZone, machineZoneVariable } from "./apps/launch/machine.ts";
 import { runNodes } from "./apps/launch/node_launch.ts";
 import { sayFailure } from "./apps/launch/plain_or_json.ts";
 import {
@@ -53,6 +54,8 @@ async function run(): Promise<number | void> {
   const needsAllRights = name === "cluster" || name === "service";
   // A gateway's requests go straight to its nodes, so its polls must, too.
   bypassProxy(name === "gateway" ? "all" : "loopback");
+  // Its nodes are in the zone of every other node of this machine.
+  if (name === "cluster") process.env[machineZoneVariable] = machineZone([]);
   const isHelp = args.some((arg) => ["--help", "-h"].includes(arg));
   const isNode = name === "node" && !isHelp;
   if (isNode && (!isSingleFile || readSettings(args).config.disks.length > 1)) {

@@ -1,17 +1,26 @@
 // The settings of each node, when one command has several disks. Each disk gets a node of its own,
 // so that a disk fails alone. All have one zone, so that copies still go to different machines.
 
+import { SkyringError } from "../../../shared/base/errors.ts";
 import { type Config, takeFlags } from "./config.ts";
 import { settingTable } from "./setting_table.ts";
 
 /** Tells a node which of the disks it has, from 1. A name that it chooses ends with that. */
 export const diskNumberVariable = "SKYRING_DISK_NUMBER";
 
-/** The arguments for the node of one disk. Each port that was set counts up with the disks. */
+/**
+ * The arguments for the node of one disk. Each port that was set counts up with the disks.
+ * @throws {SkyringError} bad_setting
+ */
 export function argumentsOfDisk(
   index: number,
   { args, config }: { readonly args: readonly string[]; readonly config: Config },
 ): string[] {
+  if (config.renew || config.newPool) {
+    const text = `Cannot use --${config.renew ? "renew" : "new-pool"} with several data folders: ` +
+      "start once with only the --data that needs it";
+    throw new SkyringError("bad_setting", text);
+  }
   const flags = new Map(takeFlags(args, {}).flags);
   flags.set("data", config.disks[index] ?? "");
   if (config.name !== undefined && index > 0) flags.set("name", `${config.name}-${index + 1}`);

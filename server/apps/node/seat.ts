@@ -26,6 +26,7 @@ import {
   type SecretName,
   writeSecret,
 } from "../../platform/disk/secret_file.ts";
+import { diskNumberVariable } from "../launch/disk_plan.ts";
 import { machineZone } from "../launch/machine.ts";
 import { PortClaims } from "./port_claims.ts";
 
@@ -126,7 +127,11 @@ async function takeFolder(
   { data, name, dataRoot }: Config,
 ): Promise<{ index: number; lock: FolderLock }> {
   const chosen = data ?? (name === undefined ? undefined : join(dataRoot, name));
-  if (chosen !== undefined) return { index: 0, lock: await lockFolder(chosen) };
+  if (chosen !== undefined) {
+    // So a disk keeps its ports, also when an earlier one is missing.
+    const index = Number(Deno.env.get(diskNumberVariable) ?? 1) - 1;
+    return { index, lock: await lockFolder(chosen) };
+  }
   // The folders of a cluster's nodes do not have the nodes' names.
   const elsewhere = new Set(
     (await holdersIn(dataRoot)).filter(({ name, folder }) => name !== basename(folder))

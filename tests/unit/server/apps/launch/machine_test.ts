@@ -42,4 +42,6 @@ Deno.test("argumentsOfDisk() gives each disk its folder, name, ports and address
   });
   assert.deepEqual(configOf([], '{"data": ["/a", "/b,c"]}').disks, config.disks);
   assert.throws(() => configOf(["--data=/a", "--data=/a/"]), /given twice/);
+  const renewing = { args, config: { ...config, renew: true } };
+  assert.throws(() => argumentsOfDisk(0, renewing), /only the --data that needs it/);
 });
