@@ -1,5 +1,5 @@
 // The settings of each node, when one command has several disks. Each disk gets a node of its own,
-// so that a disk fails alone. All have one zone, so that copies still go to different machines.
+// so that a disk fails alone. All have one zone, so that copies prefer different machines.
 
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { type Config, takeFlags } from "./config.ts";
