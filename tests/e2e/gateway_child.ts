@@ -19,6 +19,7 @@ export interface GatewayChild {
 export async function withGateway(
   pool: NodePool,
   use: (gateway: GatewayChild) => Promise<void>,
+  flags: readonly string[] = [],
 ): Promise<void> {
   const [port, linePort] = [freePort(), freePort()];
   const child = new Deno.Command(Deno.execPath(), {
@@ -26,7 +27,7 @@ export async function withGateway(
       ...["run", "--quiet", "--no-check", "--no-prompt", "--allow-net", "--allow-env=SKYRING_*"],
       ...["--ignore-env", "--allow-read", `--allow-write=${pool.folder}`],
       ...["tests/e2e/real_gateway.ts", `--port=${port}`, `--line-port=${linePort}`],
-      ...[`--nodes=${pool.node(0).url}`, `--token=${testToken}`],
+      ...[`--nodes=${pool.node(0).url}`, `--token=${testToken}`, ...flags],
     ],
     cwd: checkout,
     env: { SKYRING_TEST_DATA: pool.folder, SKYRING_CWD: pool.folder },

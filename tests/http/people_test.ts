@@ -109,8 +109,9 @@ Deno.test("a removed user opens nothing, also after a restore, and the log says 
     assert.equal((await bob("GET /api/files/anna/a")).text, "a");
     assert.equal((await boss("DELETE /api/users/bob?folder=trash")).status, 204);
     assert.equal((await boss("GET /api/trash")).json.items[0].deletedBy, "boss");
-    const restored = await admin("POST /api/records", { body: { items: backup.items } });
-    assert.ok(restored.status < 300, restored.text);
+    for (const body of backup.items) {
+      assert.ok((await admin("POST /api/records", { body })).status < 300);
+    }
     for (const name of ["anna", "bob"]) {
       assert.equal((await admin("POST /api/users", { body: { name } })).status, 409);
     }

@@ -22,7 +22,7 @@ interface Office extends Team {
   readonly rita: Person;
   readonly cid: string;
   /** All that a refused request must leave as it is. */
-  state(): Promise<string>;
+  snapshot(): Promise<string>;
 }
 
 function withOffice(use: (office: Office) => Promise<void>): Promise<void> {
@@ -36,12 +36,21 @@ function withOffice(use: (office: Office) => Promise<void>): Promise<void> {
     }
     await anna("DELETE /api/files/anna/unnamed-deleted");
     await team.admin("PUT /api/kv/unnamed", { body: "unnamed" });
-    const paths = ["files", "trash", "groups", "buckets", "access", "kv", "users/anna/keys", "users"];
-    const state = async () => {
+    const paths = [
+      "files",
+      "trash",
+      "groups",
+      "buckets",
+      "access",
+      "kv",
+      "users/anna/keys",
+      "users",
+    ];
+    const snapshot = async () => {
       const answers = await Promise.all(paths.map((path) => team.admin(`GET /api/${path}`)));
       return answers.map(({ text }) => text).join("\n");
     };
-    await use({ ...team, anna, bob, rita, cid, state });
+    await use({ ...team, anna, bob, rita, cid, snapshot });
   });
 }
 
@@ -69,8 +78,8 @@ function requestsFor({ method, path }: { method: string; path: string }, office:
 
 Deno.test("no route gives a stranger or a member what is foreign, or lets a reader change it", () =>
   withOffice(async (office) => {
-    const { app, stranger, bob, rita, state } = office;
-    const before = await state();
+    const { app, stranger, bob, rita, snapshot } = office;
+    const before = await snapshot();
     const member = (await bob("GET /api/me")).json;
     const routes = app.routes.filter(({ method }) => method !== "ALL" && method !== "OPTIONS");
     assert.ok(routes.length > 120);
@@ -89,12 +98,12 @@ Deno.test("no route gives a stranger or a member what is foreign, or lets a read
         if (route.method !== "GET") await rita(request, asked);
       }
     }
-    assert.equal(await state(), before);
+    assert.equal(await snapshot(), before);
   }));
 
 Deno.test("no operation of WebDAV passes the rights", () =>
-  withOffice(async ({ stranger, anna, bob, rita, state }) => {
-    const before = await state();
+  withOffice(async ({ stranger, anna, bob, rita, snapshot }) => {
+    const before = await snapshot();
     const methods = (await anna("OPTIONS /dav/")).headers.get("allow")?.split(", ") ?? [];
     assert.equal(methods.length, 12);
     const bodies: Record<string, string> = {
@@ -126,14 +135,14 @@ Deno.test("no operation of WebDAV passes the rights", () =>
     }
     const top = await bob("PROPFIND /dav/", { headers: { depth: "1" } });
     assert.deepEqual(top.text.match(/\/dav\/[^<]*/g), ["/dav/", "/dav/bob/"]);
-    assert.equal(await state(), before);
+    assert.equal(await snapshot(), before);
   }));
 
 Deno.test("no operation of S3 passes the rights", () =>
-  withOffice(async ({ clientOf, anna, bob, rita, state }) => {
+  withOffice(async ({ clientOf, anna, bob, rita, snapshot }) => {
     const input = { Bucket: "anna", Key: "diary.txt" };
     const begun = await clientOf(anna.key).send(new sdk.CreateMultipartUploadCommand(input));
-    const before = await state();
+    const before = await snapshot();
     const clients = [{ ...anna.key, secret: "wrong" }, bob.key, rita.key].map(clientOf);
     for (const { name, right } of operations.filter(({ on }) => on !== "service")) {
       const command = name.replace(/^(DeleteBucketLifecycle).*/, "$1");
@@ -142,12 +151,15 @@ Deno.test("no operation of S3 passes the rights", () =>
         ...input,
         UploadId: begun.UploadId,
         Delete: { Objects: [{ Key: input.Key }] },
+        ...(/^(PutObject|UploadPart)$/.test(name) && { Body: "x" }),
         ...(/Copy/.test(name) && { CopySource: diary }),
         ...(/^UploadPart/.test(name) && { PartNumber: 1 }),
       };
-      const [stranger, member, reader] = await Promise.all(clients.map((client) =>
-        client.send(new Command(more)).then(() => 200, (error) => error.$metadata.httpStatusCode)
-      ));
+      const [stranger, member, reader] = await Promise.all(
+        clients.map((client) =>
+          client.send(new Command(more)).then(() => 200, (error) => error.$metadata.httpStatusCode)
+        ),
+      );
       assert.deepEqual([stranger, member], [403, 403], name);
       // One refuses each key in its answer, and the other finds that the bucket is there.
       const changesNothing = name === "DeleteObjects" || name === "CreateBucket";
@@ -161,7 +173,7 @@ Deno.test("no operation of S3 passes the rights", () =>
     const { UploadId } = await s3.send(new sdk.CreateMultipartUploadCommand(copy));
     const part = new sdk.UploadPartCopyCommand({ ...copy, UploadId, PartNumber: 1 });
     assert.equal(await codeOf(s3.send(part)), "AccessDenied");
-    assert.equal(await state(), before);
+    assert.equal(await snapshot(), before);
     await clientOf(rita.key).send(new sdk.CopyObjectCommand({ ...copy, Bucket: "rita" }));
     assert.equal((await rita("GET /api/files/rita/x")).text, words);
   }));
@@ -248,7 +260,10 @@ Deno.test("a member with one folder of a bucket lists it page by page, and works
       const names = [];
       const all = sdk.paginateListObjectsV2({ client, pageSize: 1 }, { Bucket: "work", ...input });
       for await (const { Contents = [], CommonPrefixes = [] } of all) {
-        names.push(...Contents.map(({ Key }) => Key), ...CommonPrefixes.map(({ Prefix }) => Prefix));
+        names.push(
+          ...Contents.map(({ Key }) => Key),
+          ...CommonPrefixes.map(({ Prefix }) => Prefix),
+        );
       }
       return names;
     };
@@ -266,7 +281,6 @@ Deno.test("a member with one folder of a bucket lists it page by page, and works
     const moved = await cem("MOVE /dav/work/a/new", { headers: { destination: "/dav/cem/new" } });
     assert.equal(moved.status, 201, moved.text);
     assert.equal((await cem("DELETE /dav/cem/new")).status, 204);
-    assert.equal((await cem("DELETE /dav/work")).status, 403);
     const library = new SkyringClient(endpoint, { token: cem.key.secret });
     await library.files.put("cem/1", "again");
     for (const name of own) await cem(`DELETE /api/files/${encodeURI(name)}`);
@@ -280,4 +294,8 @@ Deno.test("a member with one folder of a bucket lists it page by page, and works
     assert.equal((await cem("POST /api/trash")).status, 200);
     assert.deepEqual((await pages("/api/files")).filter((name) => own.includes(name)), own);
     assert.equal((await admin("GET /api/files/work/b/0")).status, 404);
+
+    await cem("DELETE /dav/work");
+    assert.equal((await admin("GET /api/files/work/0")).text, "work/0");
+    assert.deepEqual(await listed({ Delimiter: "/" }), ["a/", "c d/", "c/"]);
   }));

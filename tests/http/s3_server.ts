@@ -92,7 +92,18 @@ export function withS3Server(use: (server: S3Server) => Promise<void>): Promise<
     const raw: S3Server["raw"] = (path, sent) => send(endpoint + path, sent);
     try {
       const all = { ...ports, catalog: files.catalog };
-      await use({ endpoint, ports: all, s3: clientOf(rootKey), clientOf, api, ask, app, events, raw, state });
+      await use({
+        endpoint,
+        ports: all,
+        s3: clientOf(rootKey),
+        clientOf,
+        api,
+        ask,
+        app,
+        events,
+        raw,
+        state,
+      });
     } finally {
       for (const client of clients) client.destroy();
       await http.stop();

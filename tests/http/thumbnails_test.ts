@@ -79,8 +79,10 @@ Deno.test("thumbnailWidth() takes the photos of phones, and nothing that needs m
 Deno.test("readPictureHeader() ends without an error, whatever follows a signature", () => {
   const starts = ["ffd8ff", "89504e470d0a1a0a0000000d49484452", "474946383961", "424d"];
   starts.push(...["20", "4c", "58"].map((kind) => `524946460000000057454250565038${kind}`));
-  fc.assert(fc.property(fc.constantFrom(...starts), fc.uint8Array({ size: "medium" }), (hex, rest) => {
-    const header = readPictureHeader(Uint8Array.from([...Uint8Array.fromHex(hex), ...rest]));
-    return header === undefined || (header.width > 0 && header.height > 0);
-  }));
+  fc.assert(
+    fc.property(fc.constantFrom(...starts), fc.uint8Array({ size: "medium" }), (hex, rest) => {
+      const header = readPictureHeader(Uint8Array.from([...Uint8Array.fromHex(hex), ...rest]));
+      return header === undefined || (header.width > 0 && header.height > 0);
+    }),
+  );
 });

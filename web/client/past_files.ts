@@ -9,7 +9,15 @@ import {
 } from "../../shared/api/file_answers.ts";
 import { readShape } from "./answer_shape.ts";
 
-const fields = ["size", "chunkBytes", "replicas", "writtenAt", "replacedAt", "keptUntil", "by"] as const;
+const fields = [
+  "size",
+  "chunkBytes",
+  "replicas",
+  "writtenAt",
+  "replacedAt",
+  "keptUntil",
+  "by",
+] as const;
 const { items, writtenAt } = versionsShape.entries;
 const version = v.object({ ...v.pick(items.item, fields).entries, cid: checkedCid });
 const pastShape = v.object({ cid: v.nullable(checkedCid), writtenAt, items: v.array(version) });

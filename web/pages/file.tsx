@@ -231,8 +231,8 @@ function About({ view }: { readonly view: FileView }) {
         )}
         <dt>Stored</dt>
         <dd>
-          <Ago at={file.modifiedAt} now={view.now} />{file.by && ` by ${file.by}`} through{" "}
-          {nodes.get(file.writer)?.name ?? file.writer}
+          <Ago at={file.modifiedAt} now={view.now} />
+          {file.by && ` by ${file.by}`} through {nodes.get(file.writer)?.name ?? file.writer}
         </dd>
         <dt>Root</dt>
         <dd>

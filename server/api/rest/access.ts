@@ -17,6 +17,7 @@ import { staleHeader } from "./file_pull.ts";
 import { visitedOrigin } from "./gateway_word.ts";
 import { type App, pageQuery, route } from "./routes.ts";
 import type { Services } from "./services.ts";
+import { audit } from "../../engine/people/audit.ts";
 
 /**
  * A wish for a key: `expires` in ms since the epoch; without a bucket it opens all. With `id` and
@@ -32,8 +33,11 @@ const accessBody = v.strictObject({
 });
 
 /** What access keys need of a node. @throws never */
-export function keyPortsOf({ accessKeys, own, now, rootKey }: Services): KeyPorts {
-  return { own, poolKeys: accessKeys, now, rootKey };
+export function keyPortsOf(services: Services): KeyPorts {
+  const { accessKeys, own, now, rootKey } = services;
+  const onChange: KeyPorts["onChange"] = (verb, subject) =>
+    audit(services, { action: `access.${verb}`, subject });
+  return { own, poolKeys: accessKeys, now, rootKey, onChange };
 }
 
 /** Adds the routes. */

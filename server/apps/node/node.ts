@@ -46,6 +46,7 @@ import type { RunningNode } from "./node_process.ts";
 import { makeTokens } from "./node_tokens.ts";
 import { createNodeView } from "./node_view.ts";
 import { changedBy } from "../../../shared/names/file_versions.ts";
+import { auditRoster } from "./node_accounts.ts";
 
 type NodeOptions = Pick<NodeNetworkOptions, "config" | "seat" | "log" | "speaks">;
 
@@ -395,6 +396,8 @@ function connect(parts: NodeParts): void {
 }
 
 async function adopt({ network, engines, log, events }: NodeParts, roster: Roster): Promise<void> {
+  auditRoster(roster, { network, accounts: engines.accounts })
+    .catch((error) => log.warn("audit_not_stored", { error }));
   network.netmap.setRoster(roster);
   const members = roster.members.length;
   log.info("roster_adopted", { epoch: roster.epoch, members });

@@ -1,9 +1,11 @@
-// Makes the accounts of a node.
+// Makes the accounts of a node, and tells their audit log which nodes come and go.
 
 import type { OwnRecords } from "../../engine/own/own_records.ts";
 import { Accounts } from "../../engine/people/accounts.ts";
 import type { EngineParts } from "./engine_parts.ts";
 import type { NodeCatalog } from "./node_catalog.ts";
+import { audit } from "../../engine/people/audit.ts";
+import type { Roster } from "../../../shared/ring/roster.ts";
 
 /** The accounts over a node's catalog. */
 export function makeAccounts(
@@ -19,4 +21,26 @@ export function makeAccounts(
     now: Date.now,
     log,
   });
+}
+
+/**
+ * Logs who a new roster adds or drops, also if nobody ordered it. One member does so: the first one
+ * that answers, of those in both rosters. Call it before the node takes the roster.
+ */
+export async function auditRoster(
+  roster: Roster,
+  { accounts, network: { self, netmap, features } }: Pick<EngineParts, "network"> & {
+    readonly accounts: Accounts;
+  },
+): Promise<void> {
+  // A node that catches up goes through changes that others have logged.
+  if (!features.isOn("accounts") || !accounts.options.isInStep()) return;
+  const before = netmap.roster()?.members.map(({ id }) => id) ?? [];
+  const after = roster.members.map(({ id }) => id);
+  if (after.find((id) => before.includes(id) && netmap.isUsable(id)) !== self) return;
+  const deeds = [
+    ...after.filter((id) => !before.includes(id)).map((id) => ({ action: "node.added", id })),
+    ...before.filter((id) => !after.includes(id)).map((id) => ({ action: "node.removed", id })),
+  ].map(({ action, id }) => ({ action, subject: netmap.nameOf(id), detail: id }));
+  for (const deed of deeds) await audit({ accounts, caller: {} }, deed);
 }

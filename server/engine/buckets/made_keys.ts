@@ -56,6 +56,8 @@ export interface KeyPorts {
   readonly poolKeys: () => readonly Uint8Array[];
   readonly now: () => number;
   readonly rootKey?: AccessKey | undefined;
+  /** Hears of each key that was made or revoked, for the audit log. */
+  readonly onChange?: (verb: "create" | "revoke", id: string) => Promise<void>;
 }
 
 /** Makes a key for one bucket or for all. @throws {SkyringError} bad_setting, and as Pool.push() */
@@ -70,6 +72,7 @@ export async function makeKey(ports: KeyPorts, rights: AccessRights): Promise<Ac
     id: key.id,
     edit: () => rights.isAdmin ? { isAdmin: true } : {},
   });
+  await ports.onChange?.("create", key.id);
   return key;
 }
 
@@ -87,6 +90,7 @@ export async function storeKey(ports: KeyPorts, key: AccessKey & AccessRights): 
   const sealed = sealSecret(key, ports.poolKeys());
   const value = { buckets: buckets && [...buckets], mayWrite, isAdmin, expiresAt, sealed };
   await ports.own.change(chosenKeys, { id, edit: () => value });
+  await ports.onChange?.("create", id);
 }
 
 function checkRights({ buckets, expiresAt }: AccessRights, now: number): void {
@@ -151,7 +155,12 @@ async function findKey(
 }
 
 /** Ends a key at once, on every node. @throws {SkyringError} not_found, and as Pool.push() */
-export async function revokeKey({ own, rootKey }: KeyPorts, id: string): Promise<void> {
+export async function revokeKey(ports: KeyPorts, id: string): Promise<void> {
+  await endKey(ports, id);
+  await ports.onChange?.("revoke", id);
+}
+
+async function endKey({ own, rootKey }: KeyPorts, id: string): Promise<void> {
   if (rightsOf(id) !== undefined) {
     await own.change(revokedKeys, { id, edit: () => ({}) });
     return await own.remove(madeKeys, id);

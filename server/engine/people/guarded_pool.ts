@@ -10,6 +10,7 @@ import { notFound } from "../files/file_info.ts";
 import type { KeptVersions, LinkOptions, Pool, VersionOrder } from "../files/pool.ts";
 import { guardedLists } from "./guarded_lists.ts";
 import { ReadableContent } from "./readable_content.ts";
+import { keepFolder } from "../files/folder_marks.ts";
 
 /** A user's pool, and the content that they may have by its CID. */
 export interface Guarded {
@@ -134,7 +135,11 @@ function guardedChanges(
     async remove(name, options = {}) {
       if (options.imported !== undefined) throw forAdmins("import a version");
       if (options.movedTo) writable(options.movedTo);
-      return await pool.remove(writable(name), options);
+      const removal = await pool.remove(writable(name), options);
+      // Without its folder, a drive or an S3 client would have no place for this member's files.
+      const isTop = name.endsWith("/") && !may(caller, "write", name.slice(0, -1));
+      if (isTop) await keepFolder(name.slice(0, -1), pool, { implied: true });
+      return removal;
     },
     setReplicas: async (name, ...rest) => await pool.setReplicas(writable(name), ...rest),
     setHeaders: async (name, ...rest) => await pool.setHeaders(writable(name), ...rest),

@@ -4,13 +4,19 @@
 import type { KeyRow, NewKey } from "../../../shared/api/people_answers.ts";
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { folderOfRight } from "../../../shared/people/account_forms.ts";
-import { sees } from "../../../shared/people/rights.ts";
+import { may, sees } from "../../../shared/people/rights.ts";
 import { resealed, sealSecret } from "../buckets/chosen_keys.ts";
 import { keyUseRecords, type StoredKey } from "./account_records.ts";
 import type { Accounts } from "./accounts.ts";
 import { audit } from "./audit.ts";
 import { hashOf, randomKey } from "./credentials.ts";
-import { assertSelfOrAdmin, editUser, type PeoplePorts, requireUser } from "./user_changes.ts";
+import {
+  assertSelfOrAdmin,
+  editUser,
+  makeFolders,
+  type PeoplePorts,
+  requireUser,
+} from "./user_changes.ts";
 
 /** All keys of a user must fit into one record. */
 const keysMax = 50;
@@ -62,6 +68,9 @@ export async function makeUserKey(
       throw new SkyringError("too_large", `Cannot create a key: ${name} has ${keysMax} already`);
     },
   });
+  if (owner !== undefined && key.folder !== undefined && may(owner, "write", key.folder)) {
+    await makeFolders(ports.pool, [{ folder: key.folder, access: key.access }]);
+  }
   const detail = `${id} "${key.label}", ${key.access} on ${key.folder ?? "all own folders"}`;
   await audit(ports, { action: "key.create", subject: name, detail });
   return { ...await rowOf(key, accounts), secret };
