@@ -50,8 +50,8 @@ export function FilePage({ view, frame }: PageProps<FileView>) {
       </div>
       <KeptVersions name={file.name} kept={view.kept} now={view.now} />
       <Versions name={file.name} versions={view.versions} now={view.now} />
-      {file.blocks > 1 && <DagPart view={view} />}
-      <BlockList view={view} />
+      {!view.isMember && file.blocks > 1 && <DagPart view={view} />}
+      {!view.isMember && <BlockList view={view} />}
       <FileSheets file={file} nodes={view.nodes.size} />
     </Page>
   );
@@ -110,14 +110,14 @@ export function FilePart({ view }: { readonly view: FileView }) {
       <Head above={<Folders prefix={file.name} />} title={fileSentence(view)}>
         <div class="acts">
           <a class="btn btn-main" href={downloadHref(file.name)}>Download</a>
-          <a class="btn" href="#rename" data-sheet="rename">Rename…</a>
+          {view.mayWrite && <a class="btn" href="#rename" data-sheet="rename">Rename…</a>}
           <a class="btn" href="#copy" data-sheet="copy">Duplicate…</a>
-          <a class="btn" href="#copies" data-sheet="copies">Copies…</a>
-          <a class="btn btn-risk" href="#delete" data-sheet="delete">Delete…</a>
+          {!view.isMember && <a class="btn" href="#copies" data-sheet="copies">Copies…</a>}
+          {view.mayWrite && <a class="btn btn-risk" href="#delete" data-sheet="delete">Delete…</a>}
         </div>
       </Head>
       {file.stale && <MaybeOld what="version" of="name" />}
-      <Pieces view={view} />
+      {!view.isMember && <Pieces view={view} />}
     </>
   );
 }
@@ -175,7 +175,7 @@ function ContentLinks({ view }: { readonly view: FileView }) {
   if (!isEditable && previous === undefined && next === undefined) return null;
   return (
     <div class="acts">
-      {isEditable && <a class="btn" href={editHref(file.name)}>Edit</a>}
+      {isEditable && view.mayWrite && <a class="btn" href={editHref(file.name)}>Edit</a>}
       {previous !== undefined && <a class="btn" rel="prev" href={fileHref(previous)}>Previous</a>}
       {next !== undefined && <a class="btn" rel="next" href={fileHref(next)}>Next</a>}
     </div>
