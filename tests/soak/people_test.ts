@@ -149,7 +149,9 @@ async function removeAnna(t: Deno.TestContext, team: Team, browser: Browser): Pr
   });
   const ask = as(anna, anna.endpoint);
   const expires = Date.now() + 3_600_000;
-  const { json: shared } = await ask("POST /api/links", { body: { names: ["anna/private"], expires } });
+  const { json: shared } = await ask("POST /api/links", {
+    body: { names: ["anna/private"], expires },
+  });
   const { json: inbox } = await ask("POST /api/links", {
     body: { kind: "upload", names: ["anna/inbox/"], expires, bytesMax: 1_000_000 },
   });
