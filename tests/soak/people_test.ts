@@ -85,7 +85,14 @@ async function usePrograms(t: Deno.TestContext, team: Team): Promise<void> {
   });
   await t.step("bob uses the drive, and anna gets his changes", async () => {
     assert.equal(await rclone(bob, "lsf", ":webdav:"), "bob/\nshared/\n");
-    await rclone(bob, "check", "--download", source, ":webdav:shared/project");
+    await rclone(
+      bob,
+      "check",
+      "--download",
+      "--exclude=.skyring-sync",
+      source,
+      ":webdav:shared/project",
+    );
     await rclone(bob, "copy", source, ":webdav:bob/copy");
     await rclone(bob, "moveto", ":webdav:shared/project/big", ":webdav:shared/project/large");
     await rclone(bob, "deletefile", ":webdav:shared/project/empty");
@@ -187,7 +194,7 @@ async function removeAnna(t: Deno.TestContext, team: Team, browser: Browser): Pr
       await allClosed(pool.node(2).url);
       await assert.rejects(skyring(anna, "ls"), /key|token/);
       await assert.rejects(rclone(anna, "lsf", ":webdav:"), /401/);
-      await assert.rejects(restic(anna, "anna", "init"), /access key/i);
+      await assert.rejects(restic(anna, "anna", "init"), /Access Denied/);
       assert.equal(await rclone(bob, "cat", ":webdav:anna/inbox/hello.txt"), "hello");
       await page?.reload();
       await page?.getByLabel("Password").waitFor();

@@ -1,10 +1,10 @@
 // Who may do what, decided before any route runs.
 //
-// Every request needs the admin token or the key or session of a user, also on loopback, where local
-// proxies and other users of the machine come from. Health, login, invitations, share links and
-// what --public opens need none. On a loopback listener, Host must be a loopback name or an allowed
-// one (DNS rebinding). A request that changes anything must not come from another origin, even with
-// a token.
+// Every request needs the admin token or the key or session of a user, also on loopback, where
+// local proxies and other users of the machine come from. Health, login, invitations, share links
+// and what --public opens need none. On a loopback listener, Host must be a loopback name or an
+// allowed one (DNS rebinding). A request that changes anything must not come from another origin,
+// even with a token.
 //
 // Invariants: every refusal is 400, 401 or 403; secrets are compared in constant time and never
 // logged. A path is judged as it came: an escape can only hide that no token is needed.

@@ -108,7 +108,7 @@ export interface ContentProvider {
 export type Ready = { readonly ready: true } | { readonly ready: false; readonly reason: string };
 
 export interface Services {
-  /** Whom these services are for (caller_services.ts). At a route for strangers, it means nothing. */
+  /** Whom these services are for (caller_services.ts). Routes for strangers must ignore it. */
   readonly caller: Caller;
   readonly accounts: Accounts;
   /** It applies the rights of the caller. */

@@ -1,5 +1,6 @@
-// Tells a gateway or an edge node who a visitor is, by asking a node. The node that gets the request
-// checks again. So an answer that is a moment old opens only the routes of the gateway itself.
+// Tells a gateway or an edge node who a visitor is, by asking a node. The node that gets the
+// request checks again. So an answer that is a moment old opens only the routes of the gateway
+// itself.
 
 import * as v from "valibot";
 import type { Shaped } from "../../../shared/api/fields.ts";

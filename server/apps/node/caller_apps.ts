@@ -1,5 +1,5 @@
-// Gives each request to the app of its caller. A user's app has the same routes as that of the admin
-// token, built over their own services, and refuses the routes that are not open to them.
+// Gives each request to the app of its caller. A user's app has the same routes as that of the
+// admin token, built over their own services, and refuses the routes that are not open to them.
 
 import type { Handler } from "hono";
 import { SkyringError } from "../../../shared/base/errors.ts";

@@ -1,5 +1,5 @@
-// The loop of accounts. It keeps the secrets of users' keys sealed with the pool's present keys, and
-// deletes old entries of the audit log.
+// The loop of accounts. It keeps the secrets of users' keys sealed with the pool's present keys,
+// and deletes old entries of the audit log.
 
 import { isRefusal } from "../../../shared/base/errors.ts";
 import { formatCount } from "../../../shared/base/units.ts";

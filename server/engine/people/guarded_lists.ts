@@ -1,5 +1,6 @@
 // The lists of a member. A list above their folders is made from the lists of those folders, one
-// after the other. Nothing is filtered afterwards, so no cursor, count or date is of a foreign file.
+// after the other. Nothing is filtered afterwards, so no cursor, count or date is of a foreign
+// file.
 //
 // A list of a foreign folder is refused and not empty: programs delete what a list does not show.
 

@@ -1,5 +1,5 @@
-// Passwords as they are stored: scrypt with a salt of their own. The hash names its cost, so a later
-// release can raise it. Source: RFC 7914
+// Passwords as they are stored: scrypt with a salt of their own. The hash names its cost, so a
+// later release can raise it. Source: RFC 7914
 
 import { Buffer } from "node:buffer";
 import { randomBytes, scrypt, timingSafeEqual } from "node:crypto";
