@@ -265,8 +265,15 @@ Deno.test("a link follows a folder of more files than a page or a fixed link hol
   const headers = { "content-type": "application/json" };
   const { url } = await (await ask("/api/links", { method: "POST", headers, body })).json();
   const page = async (path: string) => (await askAsStranger(path, { headers: browser })).text();
-  const [, next = ""] = /href="(\?cursor=[^"]+)"/.exec(await page(url)) ?? [];
-  assert.deepEqual((await page(url + next)).match(/>\d{4}</g), [">2000<", ">2001<"]);
+  const shown: string[] = [];
+  let pages = 0;
+  for (let next: string | undefined = ""; next !== undefined; pages++) {
+    const html: string = await page(url + next);
+    shown.push(...html.match(/>\d{4}</g) ?? []);
+    next = /rel="next" href="([^"]+)"/.exec(html)?.[1]?.replaceAll("&amp;", "&");
+  }
+  assert.deepEqual(shown, Array.from({ length: 1_002 }, (_, at) => `>${1_000 + at}<`));
+  assert.ok(pages > 1);
   const archive = await (await askAsStranger(url)).bytes();
   assert.equal(new DataView(archive.buffer).getUint16(archive.length - 12, true), 1_002);
 });
