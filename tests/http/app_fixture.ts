@@ -139,6 +139,16 @@ const ring: ReturnType<Services["ring"]> = {
   chord: null,
 };
 
+const peers: ReturnType<Services["peers"]> = [{
+  id: asNodeId("12D3KooWB"),
+  role: "member",
+  address: "/ip4/127.0.0.1/tcp/1",
+  direction: "inbound",
+  since: now,
+  bytesIn: 1,
+  bytesOut: 2,
+}];
+
 /** An app with a default for every service; `config` and `services` override. */
 export function createFixture(
   config: Partial<HttpConfig> = {},
@@ -187,15 +197,7 @@ export function createFixture(
     walk: () => Promise.resolve(null),
     holders: (cids) => Promise.resolve(cids.map((cid) => pool.blockMap.has(cid) ? [node.id] : [])),
     relayedBytes: () => 0,
-    peers: () => [{
-      id: asNodeId("12D3KooWB"),
-      role: "member",
-      address: "/ip4/127.0.0.1/tcp/1",
-      direction: "inbound",
-      since: now,
-      bytesIn: 1,
-      bytesOut: 2,
-    }],
+    peers: () => peers,
     workers: {
       list: () =>
         status.workers.map((each) => paused.has(each.name) ? { ...each, state: "paused" } : each),
