@@ -149,6 +149,27 @@ const peers: ReturnType<Services["peers"]> = [{
   bytesOut: 2,
 }];
 
+const lookup: Services["lookup"] = (key, cid) =>
+  Promise.resolve({
+    key,
+    kind: cid === undefined ? "file" as const : "block" as const,
+    slot: 7,
+    owners: [asNodeId("12D3KooWA")],
+    content: null,
+    path: [],
+    node: null,
+  });
+
+const usualConfig: HttpConfig = {
+  version: "1.2.3",
+  port: fixturePort,
+  loopback: true,
+  token: testToken,
+  allowHosts: [],
+  tls: false,
+  isPublic: false,
+};
+
 /** An app with a default for every service; `config` and `services` override. */
 export function createFixture(
   config: Partial<HttpConfig> = {},
@@ -171,16 +192,7 @@ export function createFixture(
     },
     sets: noSets,
     keys: createKeyPool(() => now).keys,
-    config: {
-      version: "1.2.3",
-      port: fixturePort,
-      loopback: true,
-      token: testToken,
-      allowHosts: [],
-      tls: false,
-      isPublic: false,
-      ...config,
-    },
+    config: { ...usualConfig, ...config },
     log,
     requests: () => end.counts(),
     now: () => now,
@@ -213,16 +225,7 @@ export function createFixture(
     shareKey: () => new Uint8Array(32).fill(7),
     accessKeys: () => [new Uint8Array(32).fill(8)],
     nodeActions: createFakeActions(),
-    lookup: (key, cid) =>
-      Promise.resolve({
-        key,
-        kind: cid === undefined ? "file" as const : "block" as const,
-        slot: 7,
-        owners: [asNodeId("12D3KooWA")],
-        content: null,
-        path: [],
-        node: null,
-      }),
+    lookup,
     heal: healLines,
     thumbnails: { of: () => Promise.resolve(undefined) },
     fingers: () => Promise.resolve(null),
