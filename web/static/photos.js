@@ -12,6 +12,7 @@
   );
   const hasFewConnections = !/^h[23]/.test(loaded?.nextHopProtocol ?? "");
   const swipePixels = 50;
+  const tilesShownMax = 300;
   const retryMs = 5_000;
 
   // ---- thumbnails. The style sheet hides them, so the browser asks for none by itself.
@@ -33,17 +34,48 @@
   function load() {
     cancelAnimationFrame(frame);
     frame = 0;
-    const tiles = grid()?.children;
-    if (tiles === undefined) return;
+    const list = grid();
+    if (list === null) return;
+    const tiles = list.children;
+    const { columns, pitch, top } = rowsOf(list);
     /** @param {number} index */
-    const topOf = (index) => tiles[index]?.getBoundingClientRect().top ?? Infinity;
-    let first = 0;
-    for (let step = 2 ** 16; step >= 1; step /= 2) if (topOf(first + step) < -250) first += step;
+    const topOf = (index) =>
+      index < tiles.length ? top + Math.floor(index / columns) * pitch : Infinity;
+    const row = Math.max(0, Math.floor(-top / pitch));
+    hideFar(list, { row, columns, pitch });
+    const first = row * columns;
     for (let at = first; loading < loadsMax() && topOf(at) < 2 * innerHeight; at++) {
       const picture = tiles[at]?.querySelector("img");
       if (picture && !asked.has(picture)) loadOne(picture);
     }
     if (topOf(tiles.length - 1) < 3 * innerHeight) loadMore();
+  }
+
+  /** `pitch` is the distance between two rows. @param {HTMLElement} list */
+  function rowsOf(list) {
+    const { gridTemplateColumns, rowGap } = getComputedStyle(list);
+    const tile = list.querySelector(".tile:not([hidden])")?.getBoundingClientRect();
+    const pitch = (tile?.height ?? 0) + parseFloat(rowGap);
+    const { top } = list.getBoundingClientRect();
+    return { columns: gridTemplateColumns.split(" ").length, pitch, top };
+  }
+
+  /**
+   * Thousands of tiles would make every frame slow, so padding stands for those far out of sight.
+   * @param {HTMLElement} list @param {{ row: number, columns: number, pitch: number }} at
+   */
+  function hideFar(list, { row, columns, pitch }) {
+    const { length } = list.children;
+    const [rows, block] = [Math.ceil(length / columns), Math.ceil(innerHeight / pitch) + 2];
+    const from = Math.max(0, Math.floor(Math.min(row, rows - 1) / block) - 1) * block;
+    const to = Math.min(rows, from + 4 * block);
+    const shown = [from, to, length, columns, Math.round(pitch)].join();
+    if (length <= tilesShownMax || list.dataset["shown"] === shown) return;
+    list.dataset["shown"] = shown;
+    [...list.children].forEach((tile, index) =>
+      tile.toggleAttribute("hidden", index < from * columns || index >= to * columns)
+    );
+    list.style.paddingBlock = `${from * pitch}px ${(rows - to) * pitch}px`;
   }
 
   /** @param {HTMLImageElement} picture */
@@ -189,6 +221,12 @@
   details.addEventListener("click", () => viewer.close());
   viewer.addEventListener("close", () => {
     stage.replaceChildren();
+    const [list, tile] = [grid(), current?.parentElement];
+    if (list !== null && tile?.hidden) {
+      const { columns, pitch, top } = rowsOf(list);
+      scrollBy(0, top + Math.floor([...list.children].indexOf(tile) / columns) * pitch);
+      load();
+    }
     current?.focus();
     loadSoon();
   });
