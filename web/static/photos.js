@@ -24,7 +24,7 @@
   /** A new thumbnail takes a moment, and must not hold the connections that others need. */
   function loadsMax() {
     if (!hasFewConnections) return 6;
-    return document.querySelector("#uploads[data-busy], .viewer[open]") === null ? 3 : 1;
+    return viewer.open || document.getElementById("uploads")?.hasAttribute("data-busy") ? 1 : 3;
   }
 
   function loadSoon() {
@@ -54,7 +54,7 @@
   /** `pitch` is the distance between two rows. @param {HTMLElement} list */
   function rowsOf(list) {
     const { gridTemplateColumns, rowGap } = getComputedStyle(list);
-    const tile = list.querySelector(".tile:not([hidden])")?.getBoundingClientRect();
+    const tile = list.children[Number(list.dataset["first"] ?? 0)]?.getBoundingClientRect();
     const pitch = (tile?.height ?? 0) + parseFloat(rowGap);
     const { top } = list.getBoundingClientRect();
     return { columns: gridTemplateColumns.split(" ").length, pitch, top };
@@ -72,6 +72,7 @@
     const shown = [from, to, length, columns, Math.round(pitch)].join();
     if (length <= tilesShownMax || list.dataset["shown"] === shown) return;
     list.dataset["shown"] = shown;
+    list.dataset["first"] = String(from * columns);
     [...list.children].forEach((tile, index) =>
       tile.toggleAttribute("hidden", index < from * columns || index >= to * columns)
     );
@@ -83,10 +84,11 @@
     asked.add(picture);
     loading++;
     picture.loading = "eager";
+    if (picture.dataset["src"]) picture.src = picture.dataset["src"];
     const isShown = await picture.decode().then(() => true, () => picture.naturalWidth > 0);
     picture.classList.toggle("is-shown", isShown);
     loading--;
-    load();
+    loadSoon();
   }
 
   // ---- further pages
@@ -115,6 +117,12 @@
     const tiles = page.getElementById("photos")?.children;
     if (!answer.ok || tiles === undefined) throw new Error("Cannot load the next page");
     if (nextLink()?.href !== href) return;
+    // In each frame, the browser would look whether each lazy picture has come into sight.
+    for (const picture of page.images) {
+      picture.dataset["src"] = picture.getAttribute("src") ?? "";
+      picture.removeAttribute("src");
+      picture.removeAttribute("loading");
+    }
     grid()?.append(...[...tiles].filter(({ id }) => document.getElementById(id) === null));
     const following = page.querySelector("[data-pages] [rel=next]")?.getAttribute("href");
     pages()?.querySelector("span")?.remove();
