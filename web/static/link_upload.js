@@ -2,16 +2,22 @@
 // of its own, so that a broken connection costs one file. The page contains this script.
 
 (() => {
-  const form = document.querySelector("form");
-  const input = form.elements.file;
-  const list = document.querySelector(".ups");
-  const status = document.querySelector("[role=status]");
-  const left = document.querySelector("[data-left]");
+  /** @typedef {{ file: File, row: Element, state: Element, bar: HTMLProgressElement }} Upload */
+
+  /** @param {string} selector */
+  const part = (selector) => /** @type {HTMLElement} */ (document.querySelector(selector));
+  const form = /** @type {HTMLFormElement} */ (part("form"));
+  const input = /** @type {HTMLInputElement} */ (part("form [name=file]"));
+  const list = part(".ups");
+  const status = part("[role=status]");
+  const left = part("[data-left]");
   const atOnce = 2;
   const triesMax = 4;
+  /** @type {Upload[]} */
   const waiting = [];
   const count = { running: 0, done: 0, failed: 0 };
 
+  /** @param {number} bytes */
   function sizeText(bytes) {
     const power = Math.min(4, Math.floor(Math.log10(Math.max(1, bytes)) / 3));
     return `${Number((bytes / 1000 ** power).toPrecision(3))} ${
@@ -19,10 +25,15 @@
     }`;
   }
 
+  /**
+   * @template {keyof HTMLElementTagNameMap} Tag
+   * @param {Element} parent @param {Tag} tag @param {object} fields
+   */
   function child(parent, tag, fields) {
     return parent.appendChild(Object.assign(document.createElement(tag), fields));
   }
 
+  /** @param {File} file */
   function add(file) {
     const row = child(list, "li", { className: "up" });
     child(row, "span", { className: "clip", textContent: file.name, title: file.name });
@@ -32,7 +43,10 @@
     waiting.push({ file, row, state, bar });
   }
 
-  /** Resolves with the status, which is 0 if the connection broke, and the reason of a refusal. */
+  /**
+   * Resolves with the status, which is 0 if the connection broke, and the reason of a refusal.
+   * @param {Upload} upload @returns {Promise<{ code: number, why: string | undefined }>}
+   */
   function put({ file, state, bar }) {
     return new Promise((resolve) => {
       const request = new XMLHttpRequest();
@@ -47,7 +61,7 @@
     });
   }
 
-  /** Resolves with the reason of a failure, or with nothing. */
+  /** Resolves with the reason of a failure, or with nothing. @param {Upload} upload */
   async function send(upload) {
     const room = Number(left.dataset.left);
     if (upload.file.size > room) return `Too large: only ${sizeText(room)} are left`;
@@ -61,6 +75,7 @@
     }
   }
 
+  /** @param {Upload} upload */
   async function run(upload) {
     const { file, row, state, bar } = upload;
     const failure = await send(upload);
@@ -71,17 +86,18 @@
     state.className = "tone";
     state.textContent = failure ?? `Uploaded, ${sizeText(file.size)}`;
     if (failure === undefined) {
-      left.dataset.left = Math.max(0, left.dataset.left - file.size);
+      left.dataset.left = String(Math.max(0, Number(left.dataset.left) - file.size));
       left.textContent = sizeText(Number(left.dataset.left));
     }
     next();
   }
 
   function next() {
-    while (count.running < atOnce && waiting.length > 0) {
+    for (const upload of waiting.splice(0, atOnce - count.running)) {
       count.running++;
-      run(waiting.shift());
+      run(upload);
     }
+    /** @param {number} number */
     const files = (number) => `${number} ${number === 1 ? "file" : "files"}`;
     const failed = count.failed > 0 ? ` ${files(count.failed)} failed.` : "";
     status.textContent = count.running > 0
@@ -89,24 +105,30 @@
       : `${files(count.done)} uploaded.${failed}`;
   }
 
+  /** @param {File[]} files */
   function take(files) {
     for (const file of files) add(file);
     if (waiting.length > 0) next();
   }
 
-  /** All files of a dropped file or folder. */
+  /**
+   * All files of a dropped file or folder.
+   * @param {FileSystemEntry} entry @returns {AsyncGenerator<File, void, void>}
+   */
   async function* filesIn(entry) {
-    if (entry.isFile) return yield new Promise((resolve, reject) => entry.file(resolve, reject));
-    const reader = entry.createReader();
+    const asFile = /** @type {FileSystemFileEntry} */ (entry);
+    if (entry.isFile) return yield new Promise((resolve, reject) => asFile.file(resolve, reject));
+    const reader = /** @type {FileSystemDirectoryEntry} */ (entry).createReader();
+    /** @returns {Promise<FileSystemEntry[]>} */
     const read = () => new Promise((resolve, reject) => reader.readEntries(resolve, reject));
     for (let some; (some = await read()).length > 0;) for (const one of some) yield* filesIn(one);
   }
 
   form.classList.add("is-direct");
-  form.querySelector("button").hidden = true;
-  form.querySelector("[data-hint]").hidden = false;
+  part("form button").hidden = true;
+  part("form [data-hint]").hidden = false;
   input.addEventListener("change", () => {
-    take([...input.files]);
+    take([...input.files ?? []]);
     input.value = "";
   });
   addEventListener("dragover", (event) => {
@@ -117,10 +139,10 @@
   addEventListener("drop", async (event) => {
     event.preventDefault();
     form.classList.remove("is-over");
-    const dropped = [...event.dataTransfer.items].filter(({ kind }) => kind === "file")
+    const dropped = [...event.dataTransfer?.items ?? []].filter(({ kind }) => kind === "file")
       .map((item) => ({ entry: item.webkitGetAsEntry(), file: item.getAsFile() }));
     for (const { entry, file } of dropped) {
-      if (!entry?.isDirectory) take([file]);
+      if (!entry?.isDirectory) take(file ? [file] : []);
       else for await (const inner of filesIn(entry)) take([inner]);
     }
   });

@@ -1,4 +1,3 @@
-// @ts-check
 // Keeps a slider over sizes and the field beside it the same. The form sends only the field.
 
 (() => {
@@ -14,10 +13,9 @@
     const field = target.form?.elements.namedItem("size");
     if (!(slider instanceof HTMLInputElement && field instanceof HTMLInputElement)) return;
     const sizes = (slider.dataset["sizes"] ?? "").split(",");
+    const typed = roughBytes(field.value);
     if (target === slider) field.value = sizes[slider.valueAsNumber] ?? "";
-    else {slider.valueAsNumber = sizes.findLastIndex((size) =>
-        roughBytes(size) <= roughBytes(field.value)
-      );}
+    else slider.valueAsNumber = sizes.findLastIndex((size) => roughBytes(size) <= typed);
     slider.ariaValueText = field.value;
   }, { capture: true });
 })();

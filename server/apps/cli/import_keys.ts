@@ -60,7 +60,7 @@ async function exportAt(path: string): Promise<v.InferOutput<typeof minioExportS
 
 /** Source: PKWARE's APPNOTE.TXT, 4.3.7, 4.3.12 and 4.3.16 */
 function* filesOfZip(zip: Buffer): Generator<readonly [name: string, bytes: Buffer]> {
-  const end = zip.lastIndexOf("PK\x05\x06", undefined, "latin1");
+  const end = zip.lastIndexOf("PK\x05\x06");
   if (end < 0) throw new Error("it is no zip file");
   let at = zip.readUInt32LE(end + 16);
   for (let left = zip.readUInt16LE(end + 10); left > 0; left--) {
