@@ -40,7 +40,6 @@ const longest = [
   "tests/browser/tab_test.ts",
   "tests/e2e/record_pool_test.ts",
   "tests/e2e/transfer_pool_test.ts",
-  "tests/e2e/forget_test.ts",
   "tests/e2e/repair_test.ts",
   "tests/e2e/return_test.ts",
   "tests/sim/profiles_test.ts",

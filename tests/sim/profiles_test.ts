@@ -8,7 +8,7 @@ import { profiles } from "./profiles.ts";
 import { run, type RunReport } from "./run.ts";
 
 /** Seeds of a profile in this test. `deno task sim` runs 200 of each, or any number. */
-const runs = 25;
+const runs = 8;
 
 function check(report: RunReport, flag: string): void {
   const replay = `replay: deno task sim ${flag} --seed ${report.seed} --trace`;

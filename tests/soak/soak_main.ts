@@ -15,11 +15,9 @@ const sizes: Readonly<Record<string, string>> = {
   SKYRING_E2E_LARGE_MIB: "5120",
 };
 const suites = [
-  "tests/e2e/liveness_pool_test.ts",
   "tests/e2e/record_pool_test.ts",
   "tests/e2e/transfer_pool_test.ts",
   "tests/e2e/cut_test.ts",
-  "tests/e2e/ring_pool_test.ts",
   "tests/soak",
 ];
 

@@ -2,8 +2,8 @@
 
 import assert from "node:assert/strict";
 import { testToken } from "../http/token_fetch.ts";
-import { checkout } from "./node_child.ts";
-import { NodePool } from "./node_pool.ts";
+import { checkout } from "../e2e/node_child.ts";
+import { NodePool } from "../e2e/node_pool.ts";
 
 const members = 1_000;
 

@@ -3,10 +3,10 @@
 
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { get, put } from "./content.ts";
-import type { NodeChild } from "./node_child.ts";
-import { NodePool } from "./node_pool.ts";
-import { until } from "./until.ts";
+import { get, put } from "../e2e/content.ts";
+import type { NodeChild } from "../e2e/node_child.ts";
+import { NodePool } from "../e2e/node_pool.ts";
+import { until } from "../e2e/until.ts";
 
 /** Waits until `by` sees these nodes dead. */
 async function seenDead(by: NodeChild, nodes: readonly NodeChild[]): Promise<void> {

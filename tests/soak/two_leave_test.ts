@@ -2,9 +2,9 @@
 // went on without the first; nothing is short of copies at the end.
 
 import assert from "node:assert/strict";
-import { digestOfBody, digestOfSeed, pushStream } from "./content.ts";
-import { NodePool } from "./node_pool.ts";
-import { until } from "./until.ts";
+import { digestOfBody, digestOfSeed, pushStream } from "../e2e/content.ts";
+import { NodePool } from "../e2e/node_pool.ts";
+import { until } from "../e2e/until.ts";
 
 const size = 20_000_000;
 

@@ -2,10 +2,10 @@
 // node refutes, and a clean stop is announced.
 
 import assert from "node:assert/strict";
-import type { NodeChild } from "./node_child.ts";
-import { NodePool } from "./node_pool.ts";
+import type { NodeChild } from "../e2e/node_child.ts";
+import { NodePool } from "../e2e/node_pool.ts";
 import { waitFor } from "../../shared/peer/wait.ts";
-import { until } from "./until.ts";
+import { until } from "../e2e/until.ts";
 
 const nodes = Number(Deno.env.get("SKYRING_E2E_NODES") ?? 6);
 const kills = Number(Deno.env.get("SKYRING_E2E_KILLS") ?? 2);

@@ -6,8 +6,8 @@ import assert from "node:assert/strict";
 import { hasCode } from "../../shared/base/errors.ts";
 import { SkyringClient } from "../../web/client/skyring_client.ts";
 import { testToken } from "../http/token_fetch.ts";
-import { NodePool } from "./node_pool.ts";
-import { until } from "./until.ts";
+import { NodePool } from "../e2e/node_pool.ts";
+import { until } from "../e2e/until.ts";
 
 const clients = 10;
 const increments = Number(Deno.env.get("SKYRING_E2E_INCREMENTS") ?? 1_000);

@@ -1,4 +1,4 @@
-// The Chord ring of real nodes; `deno task soak` has twelve. All run in this process, since as many
+// The Chord ring of real nodes, twelve under `deno task soak`. All run in this process, since as many
 // processes would need minutes to start on two processors. They reach each other over loopback.
 
 import assert from "node:assert/strict";
@@ -9,8 +9,8 @@ import { readProcessConfig } from "../../server/apps/launch/process_config.ts";
 import { type Seat, takeSeat } from "../../server/apps/node/seat.ts";
 import { createStderrLog } from "../../server/platform/work/log.ts";
 import { fetchWithToken, testToken } from "../http/token_fetch.ts";
-import { freePort } from "./free_port.ts";
-import { until } from "./until.ts";
+import { freePort } from "../e2e/free_port.ts";
+import { until } from "../e2e/until.ts";
 
 const nodesMax = Number(Deno.env.get("SKYRING_E2E_NODES") ?? 6);
 const keysEach = 4;
