@@ -1,4 +1,7 @@
-// Lets blocks start over one line in the order of their coming, as its window allows.
+// Lets blocks start over one line, as its window allows. Senders take turns by bytes, and the
+// blocks of each keep their order. An upload queues many seconds of a slow line: a key's value or a
+// second upload would give up behind that. Blocks with the same signal have the same sender.
+// Source: self-clocked fair queueing; Golestani, IEEE INFOCOM 1994.
 
 import type { NodeId } from "../../../shared/base/ids.ts";
 import type { Answer } from "../../../shared/peer/block_asker.ts";
@@ -14,6 +17,8 @@ export interface QueuedBlock extends ExchangeOptions {
 
 interface Waiter {
   readonly block: QueuedBlock;
+  /** The lowest goes first. */
+  readonly rank: number;
   readonly settle: (transfer: Transfer | undefined) => void;
 }
 
@@ -23,6 +28,9 @@ export class LineQueue {
   readonly #waiting = new Set<Waiter>();
   /** The size of the blocks that came lately, as a guess for the next one. */
   #likelyBytes = blockBytesMax / 2;
+  /** The rank of each sender's last block, and the highest rank that has started. */
+  readonly #ranks = new WeakMap<object, number>();
+  #startedRank = 0;
   #timer: ReturnType<typeof setTimeout> | undefined;
 
   /** Calls `move` in the block's turn, with the time that is left. Never rejects. */
@@ -52,6 +60,7 @@ export class LineQueue {
       const timer = setTimeout(giveUp, block.timeoutMs);
       const waiter: Waiter = {
         block,
+        rank: this.#rank(block),
         settle: (transfer) => {
           clearTimeout(timer);
           block.signal?.removeEventListener("abort", giveUp);
@@ -65,15 +74,25 @@ export class LineQueue {
     });
   }
 
+  #rank({ signal, bytes = this.#likelyBytes }: QueuedBlock): number {
+    const sender = signal ?? this;
+    const rank = Math.max(this.#startedRank, this.#ranks.get(sender) ?? 0) + bytes;
+    this.#ranks.set(sender, rank);
+    return rank;
+  }
+
   /** Starts what may start. A peer that must wait does not hide the peers behind it. */
   #next(): void {
     clearTimeout(this.#timer);
     const waits = new Map<NodeId, number>();
-    for (const { block, settle } of this.#waiting) {
+    const ranked = [...this.#waiting].sort((one, other) => one.rank - other.rank);
+    for (const { block, rank, settle } of ranked) {
       if (waits.has(block.peer)) continue;
       const waitMs = this.#waitMs(block);
-      if (waitMs === 0) settle(this.#start(block));
-      else waits.set(block.peer, waitMs);
+      if (waitMs === 0) {
+        this.#startedRank = Math.max(this.#startedRank, rank);
+        settle(this.#start(block));
+      } else waits.set(block.peer, waitMs);
     }
     const soonest = Math.min(...waits.values());
     if (soonest < Infinity) this.#timer = setTimeout(() => this.#next(), Math.ceil(soonest));

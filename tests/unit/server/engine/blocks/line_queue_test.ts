@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { LineQueue } from "../../../../../server/engine/blocks/line_queue.ts";
 import { asNodeId } from "../../../../../shared/base/ids.ts";
-import { MiB } from "../../../../../shared/base/limits.ts";
+import { KiB, MiB } from "../../../../../shared/base/limits.ts";
 import type { Answer } from "../../../../../shared/peer/block_asker.ts";
 
 Deno.test("LineQueue starts blocks in turn, and never one that was given up", async () => {
@@ -25,4 +25,24 @@ Deno.test("LineQueue starts blocks in turn, and never one that was given up", as
   first.resolve({ kind: "closed" });
   assert.deepEqual([await running, await last], [{ kind: "closed" }, stored]);
   assert.deepEqual(started, ["first", "last"]);
+});
+
+Deno.test("LineQueue lets no sender wait for all blocks of another one", async () => {
+  const queue = new LineQueue();
+  const started: string[] = [];
+  const send = (name: string, sizes: readonly number[]) => {
+    const { signal } = new AbortController();
+    return sizes.map((bytes, index) =>
+      queue.run({ peer: asNodeId("peer"), bytes, timeoutMs: 60_000, signal }, () => {
+        started.push(`${name}${index}`);
+        return Promise.resolve({ kind: "stored", outcome: "ok" });
+      })
+    );
+  };
+  await Promise.all([
+    ...send("a", [MiB, MiB, MiB, MiB, KiB]),
+    ...send("b", [MiB, MiB]),
+    ...send("key", [8 * KiB]),
+  ]);
+  assert.equal(started.join(" "), "a0 key0 a1 b0 a2 b1 a3 a4");
 });
