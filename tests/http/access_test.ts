@@ -219,6 +219,14 @@ Deno.test("an address of the dashboard logs in once, and its browser may open it
   assert.match(await late.text(), /This address is no longer valid.*deno task cli dashboard/s);
 });
 
+Deno.test("an address of the dashboard ends with the token that made it", async () => {
+  const { ask, askAsStranger, services } = createFixture();
+  const { url } = await (await ask("/api/logins", { method: "POST" })).json();
+  Object.assign(services.config, { token: "the-token-after-a-change" });
+  assert.equal((await askAsStranger(url)).status, 401);
+  assert.equal((await askAsStranger(`/?token=${services.config.token}`)).status, 303);
+});
+
 Deno.test("POST /logout ends the sessions of the browser on this host", async () => {
   const { askAsStranger: ask } = createFixture();
   const headers = { cookie: "skyring-7000=a; skyring-theme=dark; skyring-8000=b" };

@@ -145,7 +145,7 @@ function ownPath(path: string): string {
 }
 
 function newLogin({ codes, config }: LoginDesk): JsonResponse<Shaped<typeof loginAnswer>> {
-  return jsonResponse(placeOf(`/?token=${codes.make()}`, config), { status: 201 });
+  return jsonResponse(placeOf(`/?token=${codes.make(config.token)}`, config), { status: 201 });
 }
 
 /** 303 to a path of this node, with the cookies of a user's login. */
@@ -188,7 +188,8 @@ function logIn(given: string, headers: Headers, desk: LoginDesk, next = "/"): Re
   const { config: { port }, config, codes } = desk;
   const now = desk.now();
   const tokens = adminTokens(config);
-  const token = tokens.find((one) => isSame(given, one)) ?? (codes.take(given) && config.token);
+  const token = tokens.find((one) => isSame(given, one)) ??
+    (codes.take(given, tokens) && config.token);
   if (token !== false) {
     const secure = isSecure(headers, config);
     return goTo(next, [sessionCookie(token, { port, secure, now })]);

@@ -1,5 +1,6 @@
 // Codes that log in once. A node prints its dashboard's address with one, and the command line asks
 // for more. A code ends after one use or one hour, so a copy in a log or a history is worthless.
+// It also ends with the token under which it was made, or a stolen token would outlive its change.
 
 import { toHex } from "../../../shared/base/hash.ts";
 
@@ -11,29 +12,29 @@ const codeBytes = 16;
 /** The codes of one process; they end with it. */
 export class LoginCodes {
   readonly #now: () => number;
-  /** When each expires, oldest first. */
-  readonly #expiries = new Map<string, number>();
+  /** Oldest first. */
+  readonly #codes = new Map<string, { readonly expiry: number; readonly token: string }>();
 
   /** `now` in milliseconds of any steady clock. */
   constructor(now: () => number) {
     this.#now = now;
   }
 
-  /** A new code. @throws never */
-  make(): string {
-    for (const [code, expiry] of this.#expiries) {
-      if (this.#expiries.size < codesMax && expiry > this.#now()) break;
-      this.#expiries.delete(code);
+  /** A new code, which stands for this admin token. */
+  make(token: string): string {
+    for (const [code, { expiry }] of this.#codes) {
+      if (this.#codes.size < codesMax && expiry > this.#now()) break;
+      this.#codes.delete(code);
     }
     const code = toHex(crypto.getRandomValues(new Uint8Array(codeBytes)));
-    this.#expiries.set(code, this.#now() + codeMs);
+    this.#codes.set(code, { expiry: this.#now() + codeMs, token });
     return code;
   }
 
-  /** Uses up a code. @returns whether it was valid @throws never */
-  take(code: string): boolean {
-    const expiry = this.#expiries.get(code);
-    this.#expiries.delete(code);
-    return expiry !== undefined && this.#now() < expiry;
+  /** Uses up a code. `tokens` are the present admin tokens. @returns whether it was valid */
+  take(code: string, tokens: readonly string[]): boolean {
+    const made = this.#codes.get(code);
+    this.#codes.delete(code);
+    return made !== undefined && this.#now() < made.expiry && tokens.includes(made.token);
   }
 }

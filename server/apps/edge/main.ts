@@ -89,7 +89,7 @@ async function run(args: readonly string[]): Promise<void> {
       onListen: () => {
         const base = localUrl({ host, port });
         if (config.log === "json") return log.info("edge_listens", { http: base, nodes });
-        const link = `${base}/?token=${desk.codes.make()}`;
+        const link = `${base}/?token=${desk.codes.make(known.token)}`;
         if (isForPerson(config)) {
           const rows = { Nodes: nodes.join(", "), Cache: `${config.capacity / 2 ** 20} MiB` };
           const title = `Skyring ${version}: the edge node is running.`;

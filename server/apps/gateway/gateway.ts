@@ -145,7 +145,7 @@ export async function startGateway(options: GatewayOptions): Promise<Gateway> {
   const base = localUrl({ host, port, isSecure: options.tls !== undefined });
   return {
     http: base,
-    dashboard: () => `${base}/?token=${codes.make()}`,
+    dashboard: () => `${base}/?token=${codes.make(nodes.token)}`,
     allAreReady: () => nodes.all().every(({ given, answers, ready }) => !given || answers && ready),
     line: lineAddress(options.lineHost, options.linePort, []),
     stop,

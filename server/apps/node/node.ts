@@ -121,7 +121,7 @@ export async function startNode(
   const { reach, network } = parts;
   const p2p = network.host.addresses();
   const { http, local, line } = reach;
-  const dashboard = () => `${http}/?token=${parts.codes.make()}`;
+  const dashboard = () => `${http}/?token=${parts.codes.make(parts.tokens.own)}`;
   const invite = () => inviteOf({ ...parts, http: () => parts.reach.http });
   const { view, health } = parts;
   const look = () => ({
