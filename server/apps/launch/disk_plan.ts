@@ -24,15 +24,28 @@ export function argumentsOfDisk(
   const flags = new Map(takeFlags(args, {}).flags);
   flags.set("data", config.disks[index] ?? "");
   if (config.name !== undefined && index > 0) flags.set("name", `${config.name}-${index + 1}`);
-  for (const [key, { flag, takes }] of Object.entries(settingTable)) {
-    const port: unknown = Reflect.get(config, key);
-    if (takes !== "PORT" || typeof port !== "number" || port === 0) continue;
-    flags.set(flag, String(port + index));
-  }
+  for (const { flag, port } of firstPorts(config)) flags.set(flag, String(port + index));
   if (index > 0 && config.advertise.length > 0) {
     flags.set("advertise", config.advertise.flatMap((one) => shifted(one, index)).join());
   }
   return [...flags].map(([flag, text]) => `--${flag}=${text}`);
+}
+
+/** The ports that were set. @throws {SkyringError} bad_setting: two disks would get the same */
+function firstPorts(config: Config): { readonly flag: string; readonly port: number }[] {
+  const ports = Object.entries(settingTable).flatMap(([key, { flag, takes }]) => {
+    const port: unknown = Reflect.get(config, key);
+    return takes === "PORT" && typeof port === "number" && port !== 0 ? [{ flag, port }] : [];
+  }).sort((one, other) => one.port - other.port);
+  const count = config.disks.length;
+  for (const [at, { flag, port }] of ports.entries()) {
+    const next = ports[at + 1];
+    if (next === undefined || next.port >= port + count) continue;
+    const text = `Cannot use --${next.flag} ${next.port}: with ${count} data folders, ` +
+      `--${flag} takes the ports ${port} to ${port + count - 1}`;
+    throw new SkyringError("bad_setting", text);
+  }
+  return ports;
 }
 
 /** An address without a port is that of a proxy, which leads to the first node alone. */
