@@ -21,6 +21,7 @@ import { poolTokenFile, writeSecret } from "../../platform/disk/secret_file.ts";
 import type { Log } from "../../platform/work/log.ts";
 
 const endedMax = 100;
+const endedHelp = "the pool has a new token, and this one is refused: remove it from the settings";
 
 const stateShape = v.object({
   lineage: v.string(),
@@ -68,8 +69,7 @@ export class AdminTokens {
     const { claim } = state;
     const own = hashOf(options.token);
     if (state.ended.includes(own) && options.token !== claim.token) {
-      const help = "the pool has a new token, and this one is refused: remove it from the settings";
-      options.log.warn("token_ended", { help });
+      options.log.warn("token_ended", { help: endedHelp });
       await tokens.#store(state, claim.token);
     } else if (own !== state.own && state.own === hashOf(claim.token)) {
       const setAt = Math.max(options.now(), claim.setAt + 1);
@@ -88,6 +88,11 @@ export class AdminTokens {
   get others(): readonly string[] {
     return [this.#state?.claim.token, this.#provisional]
       .filter((token): token is string => token !== undefined && token !== this.#own);
+  }
+
+  /** Hashes of the tokens that orders have ended here, the latest last. */
+  get ended(): readonly string[] {
+    return this.#state?.ended ?? [];
   }
 
   /** What this node tells the members of this lineage. */
@@ -110,11 +115,18 @@ export class AdminTokens {
     });
   }
 
-  /** Takes a member's claim if it is better than the known one. */
-  hear(lineage: string, claim: TokenClaim): Promise<void> {
+  /**
+   * Takes a member's claim if it is better than the known one. `ended` are hashes of tokens that
+   * the member refuses: a node that joins after an order may still have one in its settings.
+   */
+  hear(lineage: string, claim: TokenClaim, ended: readonly string[]): Promise<void> {
     return this.#change(async () => {
-      if (this.#state?.lineage !== lineage || !outranks(claim, this.#state.claim)) return;
-      await this.#adopt(this.#state, claim);
+      if (this.#state?.lineage !== lineage) return;
+      if (outranks(claim, this.#state.claim)) await this.#adopt(this.#state, claim);
+      const [state, own] = [this.#state, hashOf(this.#own)];
+      if (claim.orderedAt === 0 || this.#own === state.claim.token || !ended.includes(own)) return;
+      this.#options.log.warn("token_ended", { help: endedHelp });
+      await this.#store({ ...state, ended: [...state.ended, own] }, state.claim.token);
     });
   }
 

@@ -25,11 +25,13 @@ const askMs = 10_000;
 const everyMs = 1_000;
 /** A member that gives no claim is asked ever less often, until it connects anew. */
 const restMsMax = 300_000;
+/** So many hashes fit into a message beside the longest token. */
+const endedToldMax = 12;
 
 const messageShape = v.pipe(
   v.string(),
   v.parseJson(),
-  v.object({ lineage: v.string(), claim: claimShape }),
+  v.object({ lineage: v.string(), claim: claimShape, ended: v.optional(v.array(v.string()), []) }),
 );
 
 export interface TokenTalkPorts {
@@ -132,9 +134,9 @@ export class TokenTalk {
     const read = v.safeParse(messageShape, new TextDecoder().decode(bytes));
     await this.#enter();
     if (!read.success || !this.#isMember(from)) return false;
-    const { lineage, claim } = read.output;
+    const { lineage, claim, ended } = read.output;
     if (lineage !== this.#lineage) return false;
-    await tokens.hear(lineage, claim);
+    await tokens.hear(lineage, claim, ended);
     this.#shown.set(from, claim);
     return true;
   }
@@ -147,6 +149,7 @@ export class TokenTalk {
   #message(): Uint8Array | undefined {
     const lineage = this.#lineage ?? "";
     const claim = this.#ports.tokens.claimIn(lineage);
-    return claim && new TextEncoder().encode(JSON.stringify({ lineage, claim }));
+    const ended = this.#ports.tokens.ended.slice(-endedToldMax);
+    return claim && new TextEncoder().encode(JSON.stringify({ lineage, claim, ended }));
   }
 }

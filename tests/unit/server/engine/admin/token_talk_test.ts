@@ -105,6 +105,17 @@ test("change() ends all earlier tokens, also in settings and at stopped nodes", 
   assert.equal(await pool.settled(), "new new new d given+new");
 });
 
+test("a node that joins with an ended token in its settings refuses it", async (pool) => {
+  pool.names = "a";
+  await (await pool.start("a", { token: "stolen" })).change("new");
+  pool.names = "ab";
+  await pool.start("b", { token: "stolen" });
+  assert.equal(await pool.settled(), "new new");
+  pool.stop("a");
+  await pool.start("b", { token: "stolen" });
+  assert.equal(await pool.settled(), "new");
+});
+
 test("a node of the last release gets the order after its upgrade", async (pool) => {
   pool.names = "ab";
   assert.deepEqual(await (await pool.start("b")).change("new"), ["a"]);
