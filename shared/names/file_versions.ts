@@ -17,10 +17,12 @@ import {
 export const locksHeader = "skyring-locks";
 /** The header that the marks of two folders share while one is moved to the other. */
 export const moveHeader = "skyring-move";
+/** In the tombstone of a renamed file: its new name. */
+export const movedHeader = "skyring-moved-to";
 
 /** The labels that go with a content to another name or into the past. */
 export function labelsOfContent({ etag, headers: all = {} }: FileLabels): FileLabels {
-  const { [locksHeader]: _locks, [moveHeader]: _move, ...headers } = all;
+  const { [locksHeader]: _locks, [moveHeader]: _move, [movedHeader]: _moved, ...headers } = all;
   return { etag, headers: Object.keys(headers).length > 0 ? headers : undefined };
 }
 

@@ -215,6 +215,17 @@ Deno.test("a CID opens only what a member may read by a name", () =>
     await anna("PUT /api/files/anna/plan", { body: "private" });
     await bob("PUT /api/files/team/plan", { body: "new" });
     assert.deepEqual((await bob("GET /api/files/team/plan?view=versions")).json.items, []);
+    // Neither when she takes the old name herself, and that name does not tell the new one.
+    for (const name of ["a", "b"]) {
+      await anna(`PUT /api/files/team/${name}`, { body: "own" });
+      await anna("POST /api/moves", { body: { from: `team/${name}`, to: `anna/unnamed-${name}` } });
+      await anna(`PUT /api/files/anna/unnamed-${name}`, { body: "private" });
+    }
+    await anna("PUT /api/files/team/a", { body: "new" });
+    assert.deepEqual((await bob("GET /api/files/team/a?view=versions")).json.items, []);
+    const own = (await bob("GET /api/files/bob/own?view=info")).json.cid;
+    assert.equal((await bob(`PUT /api/files/team/b?from=${own}`)).status, 201);
+    assert.doesNotMatch((await bob("GET /api/files/team/b?view=info")).text, unnamed);
     assert.equal((await bob("DELETE /api/files/bob/own?moved=1&to=anna/plan")).status, 403);
   }));
 

@@ -13,7 +13,12 @@ import {
   type FileRecord,
   versionsIn,
 } from "../../../shared/names/file_record.ts";
-import { contentsIn, joined, versionsAfter } from "../../../shared/names/file_versions.ts";
+import {
+  contentsIn,
+  joined,
+  movedHeader,
+  versionsAfter,
+} from "../../../shared/names/file_versions.ts";
 import type { DeleteMarker } from "../../../shared/names/kept_list.ts";
 import type { Catalog } from "../names/catalog.ts";
 import { changeOf } from "../names/request_mark.ts";
@@ -32,8 +37,6 @@ export interface RemovalPorts
   readonly histories: Histories;
 }
 
-/** In the tombstone of a renamed file: its new name. */
-const movedHeader = "skyring-moved-to";
 /** The longest time between the steps of one save, in which a large document may be uploaded. */
 const saveMsMax = 600_000;
 
@@ -132,16 +135,16 @@ function deletion(
 /** The record of the file that has just left this name for another one; undefined without one. */
 export async function predecessorOf(
   ports: RemovalPorts,
-  { name, mayRead }: ChangeCaller & { readonly name: string },
+  { name, by, mayRead }: ChangeCaller & { readonly name: string },
 ): Promise<Value | undefined> {
   const left = ports.catalog.getAny(fileKey(name))?.value;
   if (!left?.deleted || ports.now() - left.stamp[0] > saveMsMax) return undefined;
   const file = decodeFileRecord(left.body);
   const movedTo = file?.headers?.[movedHeader];
-  // Else its versions would come back from a folder that is closed to this user.
-  return file === undefined || movedTo === undefined || mayRead?.(movedTo) === false
-    ? undefined
-    : await keeperOf(ports, movedTo, file);
+  if (file === undefined || movedTo === undefined) return undefined;
+  // Else its versions would come back from a folder that is closed to this user, or to others.
+  const hasLeft = by !== undefined && ![undefined, bucketOf(name)].includes(bucketOf(movedTo));
+  return hasLeft || mayRead?.(movedTo) === false ? undefined : await keeperOf(ports, movedTo, file);
 }
 
 /** The record of a name if it is known to keep this content, as its file or as a version. */
