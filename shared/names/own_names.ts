@@ -17,6 +17,15 @@ export const ownFolders = {
   secret: `${ownFolder}secret/`,
 } as const;
 
+/** The folder of all records that decide who may do what. */
+export const accountFolder = `${ownFolders.secret}people/` as const;
+
+/** The folder of the records of links. */
+export const linkFolder = `${ownFolders.records}links/` as const;
+
+/** The header in which a record has its value, as JSON. */
+export const valueHeader = "skyring-value";
+
 /** Whether a name is below the pool's own folder. */
 export function isOwnName(name: string): boolean {
   return name.startsWith(ownFolder);

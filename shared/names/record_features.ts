@@ -1,17 +1,40 @@
 // Which features a pool must have switched on before it stores a record. It is one rule for every
 // way into a pool: a first write, the restore of a backup, and the offers of a pool that has ended.
 
+import * as v from "valibot";
 import { hasVersions, type RecordKey, type Value } from "../consensus/value.ts";
-import { isSecretName } from "./own_names.ts";
+import { decodeFileRecord, type FileLabels } from "./file_record.ts";
+import { accountFolder, isOwnName, isSecretName, linkFolder, valueHeader } from "./own_names.ts";
+
+/** The only links that a node of 0.1.0 serves as they are meant. */
+const plainLink = v.pipe(
+  v.string(),
+  v.parseJson(),
+  v.object({
+    kind: v.literal("files"),
+    password: v.optional(v.never()),
+    endedAt: v.optional(v.never()),
+  }),
+);
 
 /** The features that keep out the nodes which would serve or damage this record. */
-export function featuresOfRecord(
-  key: RecordKey,
-  value?: Pick<Value, "body">,
-): readonly string[] {
+export function featuresOfRecord(key: RecordKey, { body }: Pick<Value, "body">): readonly string[] {
   if (key.kind !== "file") return [];
   return [
-    ...isSecretName(key.name) ? ["secrets"] : [],
-    ...value !== undefined && hasVersions(value.body) ? ["versions"] : [],
+    ...isOwnName(key.name) ? featuresOfOwnRecord(key.name, decodeFileRecord(body)?.headers) : [],
+    ...hasVersions(body) ? ["versions"] : [],
+  ];
+}
+
+/** The same for one of the pool's own records. Without headers, only its name counts. */
+export function featuresOfOwnRecord(
+  name: string,
+  headers: FileLabels["headers"],
+): readonly string[] {
+  const link = name.startsWith(linkFolder) ? headers?.[valueHeader] : undefined;
+  return [
+    ...isSecretName(name) ? ["secrets"] : [],
+    ...name.startsWith(accountFolder) ? ["accounts"] : [],
+    ...link !== undefined && !v.is(plainLink, link) ? ["links"] : [],
   ];
 }

@@ -4,7 +4,7 @@
 
 import * as v from "valibot";
 import { linkKinds } from "../../../shared/api/link_answers.ts";
-import { ownFolders } from "../../../shared/names/own_names.ts";
+import { linkFolder, ownFolders } from "../../../shared/names/own_names.ts";
 import type { Pool } from "../files/pool.ts";
 import type { OwnRecords } from "../own/own_records.ts";
 import type { FindContents } from "./kept_contents.ts";
@@ -32,7 +32,7 @@ const shape = v.object({
 export type LinkRecord = v.InferOutput<typeof shape>;
 
 /** The records, by the ids of their links. */
-export const linkRecords = { folder: `${ownFolders.records}links/`, shape } as const;
+export const linkRecords = { folder: linkFolder, shape } as const;
 
 /** The lists behind links to several files. Their ids begin with the expiry, too. */
 export const linkLists = { folder: ownFolders.shares, shape: v.object({}) } as const;

@@ -72,7 +72,7 @@ export async function saveRecords(
 
 /**
  * Adds a record. @returns false if the pool has it
- * @throws {SkyringError} bad_setting, bad_name; conflict for a secret, beside a node that serves it
+ * @throws {SkyringError} bad_setting, bad_name; conflict beside a node that is too old for it
  */
 export async function restoreRecord(ports: BackupPorts, saved: SavedRecord): Promise<boolean> {
   const isSealed = "sealed" in saved;
@@ -81,7 +81,7 @@ export async function restoreRecord(ports: BackupPorts, saved: SavedRecord): Pro
   if (!isOwnRecord(name) || isSecretName(name) !== isSealed) {
     throw new SkyringError("bad_name", `Cannot restore ${name}: it is no record of a backup`);
   }
-  await ports.own.prepareFor(name);
+  await ports.own.prepareFor(name, record.headers);
   const content = new Blob([Buffer.from(record.content, "base64")]);
   try {
     await ports.own.files.push(content.stream(), {

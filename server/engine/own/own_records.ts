@@ -11,8 +11,8 @@ import { hasCode, SkyringError, undefinedIf } from "../../../shared/base/errors.
 import { allowed, checkOldName } from "../../../shared/base/name.ts";
 import { RecentMap } from "../../../shared/base/recent_map.ts";
 import { dateOf } from "../../../shared/names/file_attributes.ts";
-import type { ownFolders } from "../../../shared/names/own_names.ts";
-import { featuresOfRecord } from "../../../shared/names/record_features.ts";
+import { type ownFolders, valueHeader } from "../../../shared/names/own_names.ts";
+import { featuresOfOwnRecord } from "../../../shared/names/record_features.ts";
 import {
   type EntryQuery,
   filePages,
@@ -23,7 +23,6 @@ import {
   requireCurrent,
 } from "../files/pool.ts";
 
-const valueHeader = "skyring-value";
 /** Every catalog has every value. */
 const valueBytesMax = 64 * 1024;
 /** The JSON of the values that are kept parsed, since each request peeks at some. */
@@ -148,8 +147,8 @@ export class OwnRecords {
   }
 
   /** Switches on what a new record needs. Call it before a write to `files`. @throws as change() */
-  async prepareFor(name: string): Promise<void> {
-    for (const feature of featuresOfRecord({ kind: "file", name })) {
+  async prepareFor(name: string, headers?: KnownFile["headers"]): Promise<void> {
+    for (const feature of featuresOfOwnRecord(name, headers)) {
       await this.#ports.useFeature?.(feature, new AbortController().signal);
     }
   }

@@ -3,11 +3,8 @@
 // adds only what a pool lacks, and must not bring them back.
 
 import * as v from "valibot";
-import { ownFolders } from "../../../shared/names/own_names.ts";
+import { accountFolder, ownFolders } from "../../../shared/names/own_names.ts";
 import { accessLevels, roles } from "../../../shared/people/rights.ts";
-
-/** The folder of all records that decide who may do what. */
-export const accountFolder = `${ownFolders.secret}people/` as const;
 
 const access = v.picklist(accessLevels);
 const grants = v.array(v.looseObject({ folder: v.string(), access }));

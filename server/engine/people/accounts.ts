@@ -4,12 +4,13 @@
 // that answer have it, and a node that has just started knows nobody before it has caught up.
 
 import { SkyringError } from "../../../shared/base/errors.ts";
+import { accountFolder } from "../../../shared/names/own_names.ts";
 import { keyIdIn } from "../../../shared/people/account_forms.ts";
 import { type Caller, limitedBy } from "../../../shared/people/rights.ts";
 import type { Log } from "../../platform/work/log.ts";
 import type { Catalog } from "../names/catalog.ts";
 import type { OwnRecords } from "../own/own_records.ts";
-import { accountFolder, keyUseRecords, type StoredKey } from "./account_records.ts";
+import { keyUseRecords, type StoredKey } from "./account_records.ts";
 import {
   deviceOf,
   hashOf,

@@ -4,7 +4,8 @@ import assert from "node:assert/strict";
 import * as v from "valibot";
 import { recordKeyOf, registerKey } from "../../../../../shared/consensus/register_key.ts";
 import type { RecordKey } from "../../../../../shared/consensus/value.ts";
-import { ownFolders } from "../../../../../shared/names/own_names.ts";
+import { accountFolder, linkFolder, ownFolders } from "../../../../../shared/names/own_names.ts";
+import { featuresOfRecord } from "../../../../../shared/names/record_features.ts";
 import { OwnRecords } from "../../../../../server/engine/own/own_records.ts";
 import { createPool } from "../../../../../server/engine/files/pool_service.ts";
 import { restoreRecord, saveRecords } from "../../../../../server/engine/own/own_backup.ts";
@@ -72,4 +73,33 @@ Deno.test("restoreRecord() stores no secret while a node would serve it", () =>
     assert.equal(await restoreRecord(backup, plain), true);
     await assert.rejects(restoreRecord(backup, sealed), /a node lacks secrets/);
     await assert.rejects(files.stat(names[1] ?? ""), { code: "not_found" });
+  }));
+
+Deno.test("restoreRecord() switches on what a link or a user needs, and nothing for a plain link", () =>
+  withPoolPorts(Date.now, async (ports) => {
+    const files = createPool({ ...ports, isOwn: true });
+    const used: string[] = [];
+    const useFeature = (name: string) => Promise.resolve(void used.push(name));
+    const own = new OwnRecords(files, { useFeature });
+    const backup = { own, poolKeys: () => [new Uint8Array(32)] };
+    const cases = [
+      [linkFolder, { kind: "files" }, []],
+      [linkFolder, { kind: "files", endedAt: 1 }, ["links"]],
+      [linkFolder, { kind: "files", password: "x" }, ["links"]],
+      [linkFolder, { kind: "upload" }, ["links"]],
+      [accountFolder, { user: null }, ["secrets", "accounts"]],
+    ] as const;
+    for (const [folder, value, features] of cases) {
+      const kind = { folder, shape: v.looseObject({}) };
+      await own.change(kind, { id: "a", edit: () => value });
+      const key = { kind: "file", name: `${folder}a` } as const;
+      const stored = ports.catalog.get(key)?.value;
+      assert.deepEqual(stored && featuresOfRecord(key, stored), features);
+      const { items } = await saveRecords(backup, { cursor: undefined, limit: 9 });
+      await own.remove(kind, "a");
+      used.length = 0;
+      for (const saved of items) await restoreRecord(backup, saved);
+      assert.deepEqual(used, features);
+      await own.remove(kind, "a");
+    }
   }));
