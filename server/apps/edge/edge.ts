@@ -14,6 +14,7 @@ import type { LoginDesk } from "../../api/dashboard/login.ts";
 import { problemResponse } from "../../api/http/problems.ts";
 import { platformResponse, streamOf } from "../../api/http/responses.ts";
 import { hasDateCondition } from "../../api/http/conditions.ts";
+import { wantsContent } from "../../api/links/link_request.ts";
 import { sendFile } from "../../api/rest/file_pull.ts";
 import { answerAtFront, type Shown } from "../../api/dashboard/front.ts";
 import { createRequestEnd } from "../../api/http/request_end.ts";
@@ -164,6 +165,8 @@ async function fileAnswer(
   if (hasDateCondition(request.headers)) return undefined;
   const isFile = /^\/(api\/files|s)\/[^?]/.test(asked.path) && !/[?&]view=/.test(asked.path);
   if (request.method !== "GET" || !isFile) return undefined;
+  // The node makes the pages and archives of a link. Its answer to HEAD would hide a page.
+  if (asked.path.startsWith("/s/") && !wantsContent(request)) return undefined;
   const headers = Object.fromEntries(
     Object.entries(asked.headers).filter(([name]) => !conditions.includes(name)),
   );

@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { EventEmitter, once } from "node:events";
 import { serveEdge } from "../../../../../server/apps/edge/edge.ts";
 import { NodeSet } from "../../../../../server/apps/gateway/node_set.ts";
-import { createFixture } from "../../../../http/app_fixture.ts";
+import { createFixture, now } from "../../../../http/app_fixture.ts";
 import { rawSocket } from "../../../../http/socket.ts";
 import { unreadLog } from "../../../../http/test_logs.ts";
 import { testToken, tokenHeader } from "../../../../http/token_fetch.ts";
@@ -173,4 +173,20 @@ Deno.test("a client that breaks off its upload does not make the node count as f
       client.socket.destroy();
       assert.equal((await headOf(`${base}/ready`)).status, 200, base);
     }
+  }));
+
+Deno.test("a person who opens a link gets its page", () =>
+  atEachEntrance(false, async (base) => {
+    const made = await fetch(`${base}/api/shares`, {
+      method: "POST",
+      headers: { ...tokenHeader, "content-type": "application/json" },
+      body: JSON.stringify({ name: "a", expires: now + 60_000 }),
+    });
+    const { url } = await made.json();
+    const { status, headers } = await headOf(base + url, { headers: { accept: "text/html" } });
+    assert.deepEqual(
+      [status, headers.get("content-type")],
+      [200, "text/html; charset=utf-8"],
+      base,
+    );
   }));
