@@ -49,7 +49,8 @@ export class Features {
       signal.throwIfAborted();
       const refusal = this.#propose(name);
       const isLate = clock.now() >= deadlineAt;
-      if (refusal !== undefined && (isLate || !this.#awaitsProfile())) throw refusal;
+      const isStarting = refusal?.code === "not_ready" || this.#awaitsProfile();
+      if (refusal !== undefined && (isLate || !isStarting)) throw refusal;
       if (isLate) {
         const text = `Cannot switch on ${name} now: too few nodes answered in time`;
         throw new SkyringError("outcome_unknown", text, { retriable: true });

@@ -6,7 +6,7 @@ import type { Roster } from "../../../../../shared/ring/roster.ts";
 import { Features } from "../../../../../server/engine/membership/features.ts";
 import { systemClock } from "../../../../../server/platform/work/clock.ts";
 
-/** Switches a feature on in a pool whose one member sends its profile at the third look. */
+/** Switches a feature on at a node that has its roster at the second look, and a profile later. */
 function useWith(state: "alive" | "dead"): Promise<void> {
   const id = asNodeId("a");
   let looks = 0;
@@ -14,7 +14,8 @@ function useWith(state: "alive" | "dead"): Promise<void> {
   const sleep = () => Promise.resolve(void looks++);
   return new Features({
     consensus: {
-      roster: () => ({ epoch: 1, members: [{ id }], features }) as unknown as Roster,
+      roster: () =>
+        looks < 1 ? undefined : { epoch: 1, members: [{ id }], features } as unknown as Roster,
       propose: () => void (features = [{ name: "versions", since: 2 }]),
     },
     members: () => [{
