@@ -179,7 +179,8 @@ Deno.test("no operation of S3 passes the rights", () =>
   }));
 
 Deno.test("a CID opens only what a member may read by a name", () =>
-  withOffice(async ({ admin, anna, bob, rita, cid, keyOf }) => {
+  withOffice(async ({ admin, anna, bob, rita, cid, keyOf, state }) => {
+    state.holders = ["node-1"];
     const absent = "bafkreibnoelefnzgwbcacyt4vh52ymxvzbjq7mmqhtcnwarfq4lzegsiqe";
     await bob("PUT /api/files/bob/own", { body: "own" });
     const ways = (cid: string) => [
@@ -203,7 +204,10 @@ Deno.test("a CID opens only what a member may read by a name", () =>
     assert.equal((await bob(`GET /ipfs/${cid}`, cached)).status, 412);
     // This key has been told no CID, as at another node.
     const reader = await keyOf("rita", { access: "read" });
+    assert.equal((await reader(`HEAD /api/blocks/${cid}?quick=1`)).status, 404);
+    assert.equal((await admin(`HEAD /api/blocks/${cid}?quick=1`)).status, 200);
     assert.equal((await reader(`GET /ipfs/${cid}`)).text, words);
+    assert.equal((await rita(`HEAD /api/blocks/${cid}`)).status, 200);
     assert.equal((await rita(`PUT /api/files/rita/x?from=${cid}`)).status, 201);
     assert.equal((await rita(`PUT /api/files/rita/y?from=${cid}&formerly=${diary}`)).status, 403);
 

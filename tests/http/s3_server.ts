@@ -26,6 +26,7 @@ interface Sent {
 export interface S3Server extends Pick<Fixture, "ask" | "app"> {
   readonly endpoint: string;
   readonly events: EventHub;
+  readonly accounts: ReturnType<typeof testAccounts>;
   readonly ports: ExpiryPorts;
   /** A client with the root key. */
   readonly s3: S3Client;
@@ -35,13 +36,18 @@ export interface S3Server extends Pick<Fixture, "ask" | "app"> {
   api(request: string, body?: object): Promise<{ status: number; json: any }>;
   /** Sends a request as it is, with any Host. */
   raw(target: string, sent?: Sent): Promise<{ status: number; headers: Headers; text: string }>;
-  readonly state: { isInStep: boolean; poolKeys: Uint8Array[] };
+  /** `holders` are named for any block. */
+  readonly state: { isInStep: boolean; poolKeys: Uint8Array[]; holders: string[] };
 }
 
 /** Runs a test on an empty pool. Its domains are `s3.test` and `site.test`. */
 export function withS3Server(use: (server: S3Server) => Promise<void>): Promise<void> {
   return withPoolPorts(Date.now, async (files) => {
-    const state = { isInStep: true, poolKeys: [new Uint8Array(32).fill(1)] };
+    const state: S3Server["state"] = {
+      isInStep: true,
+      poolKeys: [new Uint8Array(32).fill(1)],
+      holders: [],
+    };
     const own = new OwnRecords(createPool({ ...files, isOwn: true }));
     const accounts = testAccounts({
       own,
@@ -52,7 +58,13 @@ export function withS3Server(use: (server: S3Server) => Promise<void>): Promise<
     const ports = { pool: createPool(files), own, accounts, now: Date.now };
     const events = createEventHub({ boot: "b", now: Date.now });
     const poolKeys = () => state.poolKeys;
-    const { app, ask } = createFixture({}, { ...ports, events, rootKey, accessKeys: poolKeys });
+    const { app, ask } = createFixture({}, {
+      ...ports,
+      events,
+      rootKey,
+      accessKeys: poolKeys,
+      holders: (cids) => Promise.resolve(cids.map(() => state.holders)),
+    });
     const domains = { s3Domains: ["s3.test"], siteDomains: ["site.test"] };
     const hosts = { ...domains, loopback: true, allowHosts: [], token: "t" };
     const node = {
@@ -101,6 +113,7 @@ export function withS3Server(use: (server: S3Server) => Promise<void>): Promise<
         ask,
         app,
         events,
+        accounts,
         raw,
         state,
       });

@@ -3,6 +3,7 @@
 
 import * as v from "valibot";
 import { SkyringError } from "../../../shared/base/errors.ts";
+import { isOn } from "../../../shared/api/fields.ts";
 import { wantedListAnswer } from "../../../shared/api/ring_answers.ts";
 import { type App, pageQuery, route } from "./routes.ts";
 import { lasting } from "../http/caching.ts";
@@ -34,7 +35,8 @@ export function routeBlocks(app: App, services: Services): void {
     },
   });
   route(app, "GET /api/blocks/:cid", {
-    summary: "One block's bytes",
+    summary: "One block's bytes; with quick, HEAD does not search a member's folders for it",
+    query: { quick: isOn },
     answers: "application/vnd.ipld.raw",
     statuses: [200, 304],
     head: true,
@@ -54,7 +56,9 @@ export function routeBlocks(app: App, services: Services): void {
         return new Response(null, { status: 304, headers: kept });
       }
       if (request.method === "HEAD") {
-        const [held = []] = await services.holders([cid]);
+        const [held = []] = await services.holders([cid], {
+          isQuick: context.req.query("quick") === "1",
+        });
         if (held.length > 0) return new Response(null, { headers });
         throw new SkyringError("not_found", `Cannot find block ${cid}: no member has it`);
       }

@@ -26,8 +26,10 @@ export function servicesOf(node: Services, caller: Caller): Services {
     status: () => ({ ...node.status(), workers: [] }),
     wanted: () => ({ items: [], next: null }),
     holds: (cid) => content.knows(cid) && node.holds(cid),
-    async holders(cids: readonly Cid[]) {
-      const [readable, holders] = await Promise.all([content.among(cids), node.holders(cids)]);
+    async holders(cids: readonly Cid[], options) {
+      const known = cids.filter((cid) => content.knows(cid));
+      const sought = options?.isQuick ? known : cids;
+      const [readable, holders] = await Promise.all([content.among(sought), node.holders(cids)]);
       return cids.map((cid, at) => readable.has(cid) ? holders[at] ?? [] : []);
     },
     keys: closed(node.keys, "use the key-value store"),

@@ -153,8 +153,14 @@ export interface Services {
   /** Names in the catalog, without walking it. */
   readonly fileCount: () => number;
   readonly wanted: (after: string | undefined, limit: number) => Page<MissingBlock>;
-  /** The answering nodes that hold each block, in the order of the blocks. */
-  readonly holders: (cids: readonly Cid[]) => Promise<readonly (readonly string[])[]>;
+  /**
+   * The answering nodes that hold each block, in the order of the blocks. With `isQuick`, a
+   * member's folders are not searched, so a block of theirs may get none.
+   */
+  readonly holders: (
+    cids: readonly Cid[],
+    options?: { readonly isQuick: boolean },
+  ) => Promise<readonly (readonly string[])[]>;
   /** Whether a block lies on this node (`Cache-Control: only-if-cached`). */
   readonly holds: (cid: Cid) => boolean;
   readonly providers: (cid: Cid, signal: AbortSignal) => Promise<readonly ContentProvider[]>;

@@ -133,7 +133,7 @@ async function knownCid(
   if (left > 0 && local.size < unaskedBytesMax) return void unaskedLeft.set(command, left - 1);
   try {
     const first = firstCidOfLocal(local.path, chunkBytesLarge);
-    await command.client.request("HEAD", `/api/blocks/${first}`);
+    await command.client.request("HEAD", `/api/blocks/${first}?quick=1`);
     unaskedLeft.delete(command);
     return await cidOfLocal(local, chunkBytesLarge);
   } catch {
