@@ -12,6 +12,7 @@ import {
   type FileVersion,
   versionsIn,
 } from "./file_record.ts";
+import { keptIn } from "./kept_list.ts";
 
 /** The header with the locks of WebDAV. They hold for a name, and no move takes them along. */
 export const locksHeader = "skyring-locks";
@@ -83,7 +84,9 @@ function thinned(versions: readonly FileVersion[], now: number): readonly FileVe
 
 /** The user who made the last change of a name, if a user made it. */
 export function changedBy({ body, deleted }: Value): string | undefined {
-  return deleted ? versionsIn(body)[0]?.deletedBy : decodeFileRecord(body)?.by;
+  if (!deleted) return decodeFileRecord(body)?.by;
+  const [newest] = keptIn(body);
+  return newest?.kind === "marker" ? newest.by : versionsIn(body)[0]?.deletedBy;
 }
 
 /** The last content of a name and the earlier ones. */

@@ -27,6 +27,8 @@ export interface DeleteMarker {
   readonly kind: "marker";
   readonly versionId?: string | undefined;
   readonly writtenAt: number;
+  /** The user who deleted it. */
+  readonly by?: string | undefined;
 }
 
 /** One version of a name. */
@@ -62,7 +64,11 @@ export type OpenPage = (page: VersionPage) => readonly Version[];
 const whole = v.pipe(v.number(), v.safeInteger(), v.minValue(0));
 const cid = v.pipe(v.string(), v.check((text) => isCid(text)), v.transform(asCid));
 const copies = v.pipe(whole, v.minValue(1), v.maxValue(replicasMax));
-const markerSchema = v.strictObject({ a: whole, i: v.optional(v.string()) });
+const markerSchema = v.strictObject({
+  a: whole,
+  i: v.optional(v.string()),
+  u: v.optional(v.string()),
+});
 // deno-fmt-ignore
 const pageSchema = v.tuple([
   cid, whole, copies, cid, whole, v.array(cid), whole, whole, whole, whole, v.boolean(),
@@ -79,7 +85,8 @@ export function keptIn(body: Uint8Array): readonly KeptItem[] {
 export function wireOfItem(item: KeptItem): unknown {
   if (item.kind === "file") return wireOfFile(item);
   if (item.kind === "marker") {
-    return { a: item.writtenAt, ...(item.versionId === undefined ? {} : { i: item.versionId }) };
+    const { writtenAt: a, versionId: i, by: u } = item;
+    return { a, ...(i === undefined ? {} : { i }), ...(u === undefined ? {} : { u }) };
   }
   const { cid, size, replicas, list, empty, count, bytes, lockedUntil, holds, hasNull } = item;
   const facts = [count, bytes, lockedUntil, holds, hasNull];
@@ -122,7 +129,7 @@ function itemOfWire(wire: unknown): KeptItem[] {
   const file = fileOfWire(wire);
   if (file !== undefined) return [{ ...file, kind: "file", writtenAt: file.writtenAt ?? 0 }];
   if (!v.is(markerSchema, wire)) return [];
-  return [{ kind: "marker", versionId: wire.i, writtenAt: wire.a }];
+  return [{ kind: "marker", versionId: wire.i, writtenAt: wire.a, ...(wire.u && { by: wire.u }) }];
 }
 
 function pageOfWire(wire: unknown): VersionPage[] {

@@ -2,6 +2,7 @@
 
 import * as sdk from "@aws-sdk/client-s3";
 import assert from "node:assert/strict";
+import { resealUserKeys } from "../../server/engine/people/user_keys.ts";
 import { codeOf } from "./s3_server.ts";
 import { type Ask, asking, withTeam } from "./team.ts";
 
@@ -154,4 +155,36 @@ Deno.test("bad names, passwords and folders get a clear error, and create nobody
     for (const path of ["users", "groups", "files"]) {
       assert.deepEqual((await admin(`GET /api/${path}`)).json.items, []);
     }
+  }));
+
+Deno.test("a member lists and restores kept versions, and a delete marker names its user", () =>
+  withTeam(async ({ add, s3 }) => {
+    const [anna, bob] = [await add("anna"), await add("bob")];
+    const versioning = { Bucket: "anna", VersioningConfiguration: { Status: "Enabled" } } as const;
+    await s3.send(new sdk.PutBucketVersioningCommand(versioning));
+    await anna("PUT /api/files/anna/a", { body: "a" });
+    await anna("DELETE /api/files/anna/a");
+    const [marker, kept] = (await anna("GET /api/versions?name=anna/a")).json.items;
+    assert.deepEqual([marker.cid, marker.by, kept.by], [null, "anna", "anna"]);
+    assert.ok((await anna("GET /ui/versions")).text.includes(kept.id));
+    assert.ok(!(await bob("GET /ui/versions")).text.includes(kept.id));
+    const form = { body: new URLSearchParams({ name: "anna/a", id: kept.id }) };
+    assert.equal((await bob("POST /ui/file/restore-kept", form)).status, 403);
+    assert.equal((await anna("POST /ui/file/restore-kept", form)).status, 303);
+    assert.equal((await anna("GET /api/files/anna/a")).text, "a");
+  }));
+
+Deno.test("a user's key goes on signing after a change of the group's secret", () =>
+  withTeam(async ({ add, clientOf, state, accounts }) => {
+    const anna = await add("anna");
+    const signs = () => codeOf(clientOf(anna.key).send(new sdk.ListBucketsCommand()));
+    const [old, next] = [state.poolKeys, [new Uint8Array(32).fill(2)]];
+    state.poolKeys = next;
+    assert.equal(await signs(), "InvalidAccessKeyId");
+    for (const keys of [[...old, ...next], [...next, ...old], next]) {
+      await resealUserKeys(accounts, state.poolKeys = keys);
+      assert.equal(await signs(), "none");
+    }
+    state.poolKeys = old;
+    assert.equal(await signs(), "InvalidAccessKeyId");
   }));

@@ -96,7 +96,7 @@ export async function keptPage(
 
 /** A version as the API and the dashboard show it. */
 export function rowOf(
-  { name, versionId: id, isLatest, writtenAt, file }: VersionInfo,
+  { name, versionId: id, isLatest, writtenAt, file, by }: VersionInfo,
 ): KeptRow {
   const { cid = null, size = 0, retention = null, legalHold = false } = file ?? {};
   return {
@@ -108,7 +108,7 @@ export function rowOf(
     size,
     retention,
     legalHold,
-    ...(file?.by && { by: file.by }),
+    ...(by && { by }),
   };
 }
 

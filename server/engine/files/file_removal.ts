@@ -83,6 +83,7 @@ export function createFileRemoval(
         kind: "marker",
         versionId: newVersionId(settings, { ...options, what: `delete ${name}` }),
         writtenAt: options.imported?.writtenAt ?? now,
+        by: options.by,
       } as const;
       const isVersioned = settings.versioning !== undefined;
       const since = now - ports.keepVersionsMs;

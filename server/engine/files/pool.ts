@@ -310,6 +310,8 @@ export interface VersionInfo {
   readonly writtenAt: number;
   /** When the next version was written; undefined for the latest. Only lists tell it. */
   readonly replacedAt?: number | undefined;
+  /** The user who stored or deleted it. */
+  readonly by?: string | undefined;
   /** undefined for a delete marker. */
   readonly file: KnownFile | undefined;
 }

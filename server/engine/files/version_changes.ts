@@ -112,11 +112,11 @@ export function versionInfoOf(
   name: string,
   { version, isLatest }: { readonly version: Version; readonly isLatest: boolean },
 ): VersionInfo {
-  const { writtenAt } = version;
+  const { writtenAt, by } = version;
   const file = version.kind === "file"
     ? knownOf(name, { file: version, value: { stamp: [writtenAt, 0] } })
     : undefined;
-  return { name, versionId: idOf(version), isLatest, writtenAt, file };
+  return { name, versionId: idOf(version), isLatest, writtenAt, file, ...(by && { by }) };
 }
 
 function noVersion(name: string, versionId: string): SkyringError {
