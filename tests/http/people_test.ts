@@ -2,6 +2,7 @@
 
 import * as sdk from "@aws-sdk/client-s3";
 import assert from "node:assert/strict";
+import { auditRoster } from "../../server/apps/node/node_accounts.ts";
 import { resealUserKeys } from "../../server/engine/people/user_keys.ts";
 import { codeOf } from "./s3_server.ts";
 import { type Ask, asking, withTeam } from "./team.ts";
@@ -187,4 +188,25 @@ Deno.test("a user's key goes on signing after a change of the group's secret", (
     }
     state.poolKeys = old;
     assert.equal(await signs(), "InvalidAccessKeyId");
+  }));
+
+Deno.test("one member logs the nodes that a roster adds and drops", () =>
+  withTeam(async ({ add, admin, accounts }) => {
+    await add("anna");
+    const rosterOf = (...ids: string[]) => ({ members: ids.map((id) => ({ id })) });
+    const netmap = {
+      roster: () => rosterOf("b", "c", "d", "e"),
+      isUsable: (id: string) => id !== "b",
+      nameOf: (id: string) => `node-${id}`,
+    };
+    for (const self of ["a", "c", "d", "e"]) {
+      const network = { self, netmap, features: { isOn: () => true } };
+      await auditRoster(rosterOf("a", "b", "c", "d") as never, { accounts, network } as never);
+    }
+    const log: Record<string, string>[] = (await admin("GET /api/audit")).json.items;
+    const said = log.map(({ action, subject }) => `${action} ${subject}`);
+    assert.deepEqual(said.filter((one) => one.startsWith("node.")).sort(), [
+      "node.added node-a",
+      "node.removed node-e",
+    ]);
   }));
