@@ -46,7 +46,6 @@ export const writeOperations: readonly Operation[] = [
     headers: [
       ...newObjectHeaders,
       ...sourceHeaders,
-      "x-amz-metadata-directive",
       "x-amz-tagging-directive",
     ],
     action: "PutObject",

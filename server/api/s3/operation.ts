@@ -27,15 +27,23 @@ export interface Operation {
 
 /** What clients say at the start of an upload in parts. Some repeat it with each later request. */
 export const repeatedHeaders: readonly string[] = [
-  "x-amz-meta-*",
-  "x-amz-acl",
-  "x-amz-storage-class",
+  "x-amz-grant-*",
   "x-amz-tagging",
+  "x-amz-metadata-directive",
+];
+
+/** Headers of answers. Programs that change metadata send back what HEAD has told them. */
+const echoedHeaders = [
+  "x-amz-request-id",
+  "x-amz-version-id",
+  "x-amz-expiration",
+  "x-amz-tagging-count",
 ];
 
 /** The headers that describe a new object. */
 export const newObjectHeaders: readonly string[] = [
   ...repeatedHeaders,
+  ...echoedHeaders,
   "x-amz-object-lock-mode",
   "x-amz-object-lock-retain-until-date",
   "x-amz-object-lock-legal-hold",

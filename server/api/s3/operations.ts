@@ -47,11 +47,16 @@ const commonHeaders = [
   "x-amz-date", "x-amz-content-sha256", "x-amz-security-token", "x-amz-user-agent", "x-amz-te",
   "x-amz-decoded-content-length", "x-amz-trailer", "x-amz-checksum-*",
   "x-amz-sdk-checksum-algorithm", "x-amz-expected-bucket-owner", "x-amz-request-payer",
-  "x-amz-api-version", "x-amz-cf-id",
+  "x-amz-api-version", "x-amz-cf-id", "x-amz-expires", "x-amz-mfa",
+  // Some clients send these with every request.
+  "x-amz-meta-*", "x-amz-acl", "x-amz-storage-class",
 ];
 
-/** S3 ignores the names with `x-`, which clients add for logs. The rest is of version 2. */
-const commonQuery = /^(x-|AWSAccessKeyId$|Signature$|Expires$|content-(type|md5)$)/i;
+/** S3 ignores the names with `x-`, which clients add for logs. The rest is of presigned URLs. */
+const commonQuery = /^(x-|content-[a-z\d]+$|(AWSAccessKeyId|Signature|Expires|cache-control)$)/i;
+
+/** Names with a value by which clients of MinIO ask for another operation. */
+const minioQuery = /^(events|lambdaArn|replication-.*)$/;
 
 type Asked = Pick<S3Request, "method" | "bucket" | "key" | "query" | "headers">;
 
@@ -65,14 +70,33 @@ export function operationOf(request: Asked): Operation {
     row.method === method && row.on === on &&
     (row.when ?? []).every((name) => names.includes(name) || headers.includes(name))
   );
-  const unknown = names.find((name) => !found?.when?.includes(name) && !has(found?.query, name));
+  const isRead = method === "GET" || method === "HEAD";
+  const unknown = names.find((name) =>
+    !found?.when?.includes(name) && !has(found?.query, name) &&
+    !(isRead && isParameter(name, { on, value: query.get(name) ?? "" }))
+  );
   if (unknown !== undefined) throw missing(`${method} ?${unknown}`);
   if (found === undefined) throw new S3Error("MethodNotAllowed", `Cannot answer ${method} here`);
   const other = headers.find((name) =>
-    !has(commonHeaders, name) && !has(found.when, name) && !has(found.headers, name)
+    !has(commonHeaders, name) && !has(found.when, name) && !has(found.headers, name) &&
+    (!isRead || name.startsWith("x-amz-server-side-encryption"))
   );
   if (other !== undefined) throw missing(`${found.name} with ${other}`);
   return found;
+}
+
+/**
+ * Whether a name cannot stand for an operation, as the `v` of `?v=2`. A read may ignore it, as S3
+ * does, since a read destroys nothing. The names of S3's operations come without a value.
+ */
+function isParameter(
+  name: string,
+  { on, value }: { readonly on: Operation["on"]; readonly value: string },
+): boolean {
+  // With `&` or `=` in a name, another query would have the same signature of version 2.
+  if (/[&=]/.test(name) || minioQuery.test(name)) return false;
+  if (operations.some((row) => row.on === on && row.when?.includes(name))) return false;
+  return value !== "" || /^\d+$/.test(name) || operations.some((row) => has(row.query, name));
 }
 
 function has(patterns: readonly string[] | undefined, name: string): boolean {
