@@ -82,6 +82,15 @@ Deno.test("presigned URLs keep metadata, and cannot be made into another request
     for (const more of ["&retention", "&x-amz-meta-a=b", "&versionId=null"]) {
       assert.match((await raw(`/media/a?${get}${more}`)).text, /SignatureDoesNotMatch/, more);
     }
+    const ofVersion = old(`GET\n\n\n${Expires}\n/media/a?response-expires=0&versionId=v`);
+    const swallowed = `/media/a?${ofVersion}&response-expires=0%26versionId%3Dv`;
+    assert.equal((await raw(swallowed)).status, 403);
+    const md5 = createHash("md5").update("one").digest("base64");
+    const bound = old(`PUT\n${md5}\n\n${Expires}\n/media/a`);
+    bound.set("content-md5", md5);
+    const putBound = (body: string) => raw(`/media/a?${bound}`, { method: "PUT", body });
+    assert.match((await putBound("two")).text, /BadDigest/);
+    assert.equal((await putBound("one")).status, 200);
     // The last byte of this value is a space in Latin-1.
     const headers = { "x-amz-meta-city": Buffer.from("città").toString("latin1") };
     const signed = old(`PUT\n\n\n${Expires}\nx-amz-meta-city:città\n/media/a`);
@@ -229,6 +238,11 @@ Deno.test("lifecycle rules end what fits them, when it is due, and nothing that 
       Transitions: [{ Days: 1, StorageClass: "GLACIER" }],
     } as sdk.LifecycleRule;
     assert.equal(await codeOf(set([moving])), "NotImplemented");
+    const none = { NoncurrentVersionExpiration: { NewerNoncurrentVersions: 0 } };
+    assert.equal(
+      await codeOf(set([{ Status: "Enabled", Filter: {}, ...none }])),
+      "InvalidArgument",
+    );
     await set(Rules);
     assert.deepEqual(
       (await s3.send(new sdk.GetBucketLifecycleConfigurationCommand({ Bucket }))).Rules,

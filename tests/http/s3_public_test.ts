@@ -128,6 +128,48 @@ Deno.test("every operation of the SDK runs as itself or is refused, and needs a 
   });
 });
 
+Deno.test("what ordinary clients add to a request changes no operation", () => {
+  const nameOf = (line: string, ...headers: string[]) => {
+    const [method = "", target = ""] = line.split(" ");
+    const query = new Map(new URLSearchParams(target.split("?")[1]));
+    const pairs = headers.map((name) => [`x-amz-${name}`, "1"] as const);
+    try {
+      return operationOf({ method, ...pathOf(target), query, headers: pairs }).name;
+    } catch (error) {
+      return error instanceof S3Error && error.status;
+    }
+  };
+  assert.equal(nameOf("GET /media/a?v=2&1700000000", "acl", "anything"), "GetObject");
+  assert.equal(nameOf("GET /?max-keys=1000&prefix=&delimiter=/"), "ListBuckets");
+  assert.equal(nameOf("GET /media?list-type=2&marker="), "ListObjectsV2");
+  assert.equal(nameOf("HEAD /media?max-keys=1"), "HeadBucket");
+  assert.equal(nameOf("PUT /media/a?Cache-Control=no-cache", "grant-read"), "PutObject");
+  assert.equal(nameOf("PUT /media/a", "copy-source", "tagging-count", "expiration"), "CopyObject");
+  assert.equal(nameOf("POST /media/a?uploads", "metadata-directive"), "CreateMultipartUpload");
+  assert.equal(nameOf("DELETE /media/a", "acl", "storage-class"), "DeleteObject");
+  // deno-fmt-ignore
+  for (const line of [
+    "GET /media?events=s3:ObjectCreated:*", "GET /media/a?torrent", "HEAD /media/a?uploadId=u",
+    "GET /media/a?tagging%26versionId=v", "PUT /media/a?v=2", "DELETE /media/a?v=2",
+  ]) assert.equal(nameOf(line), 501, line);
+  assert.equal(nameOf("DELETE /media/a", "version-id"), 501);
+  assert.equal(nameOf("GET /media/a", "server-side-encryption-customer-key"), 501);
+});
+
+Deno.test("a stranger gets no CID from a condition, and no service worker", () =>
+  withCat(async ({ raw, api }) => {
+    await api("PATCH /api/buckets/media", { public: "upload" });
+    const once = { method: "PUT", headers: { "if-none-match": "*" }, body: "dog" };
+    const refused = await raw("/media/cat.jpg", once);
+    assert.equal(refused.status, 412);
+    assert.doesNotMatch(refused.text, /baf[a-z2-7]{20}/);
+    await api("PATCH /api/buckets/media", { public: "download", website: { index: "cat.jpg" } });
+    const headers = { "service-worker": "script" };
+    assert.equal((await raw("/media/cat.jpg", { headers })).status, 400);
+    const ofSite = { ...headers, host: "media.site.test" };
+    assert.equal((await raw("/cat.jpg", { headers: ofSite })).status, 200);
+  }));
+
 Deno.test("no route of a node can be taken for a bucket", () => {
   const firsts = new Set(createFixture().app.routes.map(({ path }) => path.split("/")[1] ?? ""));
   assert.deepEqual([...firsts].filter((first) => first !== "" && !ownSegments.has(first)), []);

@@ -74,7 +74,8 @@ function ruleIn(rule: Element, index: number): LifecycleRule {
     date: dateIn(expiration),
     dropsLoneMarkers: expiration && flagIn(expiration, "ExpiredObjectDeleteMarker"),
     noncurrentDays: daysIn(noncurrent, "NoncurrentDays"),
-    newerVersions: noncurrent && wholeIn(noncurrent, "NewerNoncurrentVersions"),
+    // Clients write 0 for "not set". As a count, it would end all older versions at once.
+    newerVersions: (noncurrent && wholeIn(noncurrent, "NewerNoncurrentVersions")) || undefined,
     uploadDays: daysIn(child("AbortIncompleteMultipartUpload"), "DaysAfterInitiation"),
   };
   if (Object.values(actions).every((one) => one === undefined)) throw invalid("one has no action");

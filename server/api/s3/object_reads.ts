@@ -43,6 +43,10 @@ export async function openObject(request: S3Request, ports: S3Ports): Promise<Op
 }
 
 async function getObject(request: S3Request, ports: S3Ports): Promise<Response> {
+  // A worker would outlive the sandbox, on the origin of the dashboard.
+  if (!request.isSite && headerOf(request, "service-worker") !== undefined) {
+    throw new S3Error("InvalidRequest", "Cannot serve stored content as a service worker");
+  }
   const file = await openObject(request, ports);
   const { info } = file;
   const headers = {

@@ -64,6 +64,10 @@ export function asS3Error(thrown: unknown): S3Error {
   // A body that fails is the reason why the pool's push failed.
   if (thrown instanceof SkyringError) {
     const code = codes[thrown.code];
+    // The pool's message has the file's CID, by which one who may only upload could read it.
+    if (code === "PreconditionFailed") {
+      return new S3Error(code, "Cannot change this object: a condition does not hold");
+    }
     if (code !== undefined) return new S3Error(code, thrown.message);
   }
   return new S3Error("InternalError", "Cannot answer: an internal error was logged");

@@ -47,12 +47,15 @@ async function isNameOfNode(
 
 /** The request with the `x-amz-*` of its query as headers. @throws {S3Error} InvalidArgument */
 export function withQueryHeaders(request: RawRequest): RawRequest {
-  const added = queryOf(request.target).filter(([given, value]) => {
+  const pairs = queryOf(request.target);
+  // Version 2 signs these two also from the query, so they must bind the upload from there.
+  const isOld = pairs.some(([name]) => name === "AWSAccessKeyId");
+  const added = pairs.filter(([given, value]) => {
     const name = given.toLowerCase();
     // Amazon's SDK for JavaScript puts the sum of no bytes into every URL for an upload.
     if (name === "x-amz-checksum-crc32" && value === "AAAAAA==") return false;
-    return name.startsWith("x-amz-") && !ofSignature.test(name) &&
-      headerOf(request, name) === undefined;
+    const isHeader = name.startsWith("x-amz-") || (isOld && /^content-(md5|type)$/.test(name));
+    return isHeader && !ofSignature.test(name) && headerOf(request, name) === undefined;
   });
   if (added.length === 0) return request;
   return { ...request, headers: [...request.headers, ...added.map(headerPair)] };

@@ -60,6 +60,10 @@ export function checkOldSignature(
   }
   const time = expires ?? checkedDate(request, now);
   const pairs = queryOf(request.target);
+  // Values are signed without escapes. One that swallows the id would read another version.
+  if (pairs.some(([, value]) => value.includes("&versionId="))) {
+    throw new S3Error("AccessDenied", "Cannot use this URL: a value has the id of a version in it");
+  }
   const valueOf = (name: string) =>
     headerOf(request, name) ??
       pairs.filter(([one]) => one.toLowerCase() === name).map(([, one]) => latin(one)).join(",");
