@@ -131,8 +131,9 @@ Deno.test("the page escapes names and forbids scripts", async () => {
 
 Deno.test("the description has every route, and no route that is not there", async () => {
   const { ask, app } = createFixture();
+  const pages = /^\/(ui|static|invitation)\//;
   const present = app.routes
-    .filter(({ method, path }) => !/ALL|OPTIONS/.test(method) && !/^\/(ui|static)\//.test(path))
+    .filter(({ method, path }) => !/ALL|OPTIONS/.test(method) && !pages.test(path))
     .map(({ method, path }) => `${method} ${path}`);
   assert.deepEqual([...new Set(present)].sort(), app.operations.map(({ at }) => at).sort());
   const { openapi, paths } = await (await ask("/api/openapi.json")).json();

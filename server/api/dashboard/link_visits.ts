@@ -65,8 +65,14 @@ export function routeLinkVisits(app: App, services: Services): void {
     open: true,
     handle: async ({ req, env }) => inOtherForm(await answer(req.raw, env)),
   });
-  // The forms of the pages: the password, and files from a browser without script.
-  app.post("/s/*", ({ req, env }) => answer(req.raw, env));
+  route(app, "POST /s/*", {
+    summary: "The forms of a link's page: its password, or files from a browser without script",
+    path,
+    takes: "application/x-www-form-urlencoded",
+    statuses: [200, 303],
+    open: true,
+    handle: ({ req, env }) => answer(req.raw, env),
+  });
 }
 
 async function visitOf(request: Request, services: Services): Promise<LinkVisit> {
