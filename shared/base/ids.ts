@@ -49,3 +49,11 @@ export function idEnding(id: string): string {
 export function endsAs(id: string, text: string): boolean {
   return text.length >= endingLengthMin && id.endsWith(text);
 }
+
+/**
+ * Enough of a lineage to tell pools apart. A pool without a secret makes the keys of its links and
+ * access keys from the whole one, so users who are no admins get only this.
+ */
+export function lineageBeginning(lineage: string): string {
+  return lineage.slice(0, 16);
+}

@@ -4,6 +4,8 @@ import * as sdk from "@aws-sdk/client-s3";
 import assert from "node:assert/strict";
 import { auditRoster } from "../../server/apps/node/node_accounts.ts";
 import { resealUserKeys } from "../../server/engine/people/user_keys.ts";
+import { createFixture } from "./app_fixture.ts";
+import { withRealFixture } from "./real_fixture.ts";
 import { codeOf } from "./s3_server.ts";
 import { type Ask, asking, withTeam } from "./team.ts";
 
@@ -210,3 +212,17 @@ Deno.test("one member logs the nodes that a roster adds and drops", () =>
       "node.removed node-e",
     ]);
   }));
+
+Deno.test("a member does not learn the lineage, from which a pool without a secret has its keys", () => {
+  const lineage = "0123456789abcdef".repeat(4);
+  const status = createFixture().services.status();
+  return withRealFixture(async ({ send }) => {
+    await send("POST /api/users", { body: { name: "anna" } });
+    const key = await send("POST /api/users/anna/keys", { body: { label: "a" } });
+    const headers = { authorization: `Bearer ${JSON.parse(key.text).secret}` };
+    assert.equal(JSON.parse((await send("GET /api/status")).text).roster.lineage, lineage);
+    const { text } = await send("GET /api/status", { headers });
+    assert.equal(JSON.parse(text).roster.lineage, "0123456789abcdef");
+    assert.ok(!(text + (await send("GET /ui/files", { headers })).text).includes(lineage));
+  }, { status: () => ({ ...status, roster: { ...status.roster, lineage } }) });
+});

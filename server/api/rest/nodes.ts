@@ -2,7 +2,7 @@
 
 import * as v from "valibot";
 import { SkyringError } from "../../../shared/base/errors.ts";
-import { endsAs } from "../../../shared/base/ids.ts";
+import { endsAs, lineageBeginning } from "../../../shared/base/ids.ts";
 import { jobEnded } from "../../../shared/admin/job.ts";
 import { type App, pageQuery, route } from "./routes.ts";
 import type { Connection } from "../http/http_sockets.ts";
@@ -34,7 +34,9 @@ export function routeNodes(app: App, services: Services): void {
       const jobs = services.nodeActions.jobs().filter((job) => !jobEnded(job));
       const status = services.status();
       const [own = status] = seenFrom(context, { here: status, nodes: [status] });
-      return jsonResponse({ ...own, jobs });
+      const { lineage: whole } = status.roster;
+      const lineage = services.caller.role === "admin" ? whole : lineageBeginning(whole);
+      return jsonResponse({ ...own, roster: { ...status.roster, lineage }, jobs });
     },
   });
   route(app, "GET /api/nodes", {

@@ -4,6 +4,7 @@
 
 import { join } from "node:path";
 import * as v from "valibot";
+import { lineageBeginning } from "../../../shared/base/ids.ts";
 import { chunkBytesDefault } from "../../../shared/base/limits.ts";
 import type { Mounts } from "../../../shared/sync/inner_disks.ts";
 import type { CommonFile } from "../../../shared/sync/sides.ts";
@@ -97,7 +98,7 @@ export function parseState(
     const { folder = binding.folder, hidesNames = binding.hidesNames } = read;
     // Whatever the folder was synced with, the disks in it are the same.
     const empty = { ...emptyState(), mounts: new Map(read.mounts) };
-    if (read.pool !== binding.pool) {
+    if (lineageBeginning(read.pool) !== lineageBeginning(binding.pool)) {
       return { state: empty, anew: "it was synced with another pool" };
     }
     if (folder !== binding.folder) return { state: empty, anew: `it was synced with ${folder}/` };
