@@ -7,13 +7,22 @@ import { fileHref } from "../../../web/pages/words.ts";
 
 /** One long address can be used by thousands of short references. */
 const addressCharactersMax = 1e6;
+/** Short rows of a table are filled up, so a text of 128 KiB can have five million cells. */
+const tokensMax = 100_000;
 
 /** Safe HTML for the file with this name; undefined if it would be too large. */
 export async function renderMarkdown(text: string, name: string): Promise<string | undefined> {
   // Few nodes ever need it, and it would lengthen each start.
   const { default: markdownIt } = await import("markdown-it");
   const parser = markdownIt({ html: false, linkify: true });
+  // The parser asks the rules of "blockquote" before each row whether the table ends there.
+  parser.block.ruler.before("table", "limit", (state, _line, endLine, isAsked) => {
+    if (state.tokens.length <= tokensMax) return false;
+    if (!isAsked) state.line = endLine;
+    return true;
+  }, { alt: ["blockquote"] });
   const blocks = parser.parse(text, {});
+  if (blocks.length > tokensMax) return undefined;
   const inner = blocks.flatMap(({ children }) => children ?? []);
   let characters = 0;
   for (const { attrs } of inner) {
