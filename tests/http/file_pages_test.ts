@@ -41,7 +41,20 @@ Deno.test("Markdown runs nothing, and loads pictures only from the pool", async 
   }
   const repeated = `[a]: https://a.test/${"x".repeat(10_000)}\n\n${"[a] ".repeat(200)}`;
   assert.equal(await renderMarkdown(repeated, "notes.md"), undefined);
+  const table = `${"|a".repeat(256)}\n${"|-".repeat(256)}\n${"a\n".repeat(256)}\n`;
+  assert.equal(await renderMarkdown(table.repeat(80), "notes.md"), undefined, "5 million cells");
+  assert.match(await renderMarkdown("|a|b|\n|-|-|\n|c|\n", "notes.md") ?? "", /<td>c<\/td>/);
 });
+
+Deno.test("an edit keeps the end of each line that it does not change", () =>
+  withRealFixture(async ({ send, services: { pool } }) => {
+    await send("PUT /api/files/a.txt", { body: "a\r\nb\n10 %\r20 %\nb\r\nlast" });
+    const { cid } = await pool.stat("a.txt");
+    const text = ["a", "new", "b", "10 %", "20 %", "b", "last"].join("\r\n");
+    assert.equal((await send("POST /ui/edit", form({ name: "a.txt", cid, text }))).status, 303);
+    const saved = await send("GET /api/files/a.txt");
+    assert.equal(saved.text, "a\r\nnew\r\nb\n10 %\r20 %\nb\r\nlast");
+  }));
 
 Deno.test("an edit replaces only the version that it began with, and never loses the text", () =>
   withRealFixture(async ({ send, ask, services: { pool } }) => {

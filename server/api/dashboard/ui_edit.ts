@@ -63,7 +63,21 @@ interface Edit {
 
 /** A text as an editor shows it. */
 function typedOf(text: string): string {
-  return text.replace(/^\ufeff/, "").replaceAll("\r\n", "\n");
+  return text.replace(/^\ufeff/, "").replace(/\r\n?/g, "\n");
+}
+
+/** Browsers make all line ends alike. Old lines get their own back, new ones the usual. */
+function withLineEnds(typed: string, before: string): string {
+  const ends = new Map<string, string[]>();
+  const parts = before.replace(/^\ufeff/, "").split(/(\r\n?|\n)/);
+  for (let at = parts.length - 2; at > 0; at -= 2) {
+    const [line = "", end = ""] = parts.slice(at - 1, at + 1);
+    if (ends.get(line)?.push(end) === undefined) ends.set(line, [end]);
+  }
+  const usual = /\r?\n/.exec(before)?.[0] ?? parts[1] ?? "\n";
+  const lines = typed.split("\n");
+  const last = lines.pop() ?? "";
+  return lines.map((line) => line + (ends.get(line)?.pop() ?? usual)).join("") + last;
 }
 
 async function save(
@@ -74,7 +88,7 @@ async function save(
   const before = (file && await readText(file, signal)) ?? "";
   // Also after a second click, or a try whose answer was lost.
   if (file !== undefined && !file.info.stale && before !== "" && typedOf(before) === text) return;
-  const lines = /^[^\n]*\r\n/.test(before) ? text.replaceAll("\n", "\r\n") : text;
+  const lines = withLineEnds(text, before);
   const bytes = new TextEncoder().encode(
     before.startsWith(byteOrderMark) ? byteOrderMark + lines : lines,
   );
