@@ -10,8 +10,9 @@
 //
 // Invariants: a node is chosen only while it answers and no netmap calls it dead, ready ones first.
 // `quiet` aborts at the first poll that only this node misses, so that reads move on; `gone` aborts
-// after several, so that nothing waits longer. A loopback address counts only if a node on loopback
-// tells it, because on another machine it means that machine.
+// after several, so that nothing waits longer. Neither ends an answer whose bytes still come. A
+// loopback address counts only if a node on loopback tells it, because on another machine it means
+// that machine.
 
 import type { Agent } from "node:http";
 import * as v from "valibot";
@@ -169,7 +170,10 @@ export class NodeSet {
   async stop(): Promise<void> {
     clearTimeout(this.#timer);
     this.#stopping.abort();
-    for (const entry of this.#entries.values()) this.#giveUp(entry);
+    for (const entry of this.#entries.values()) {
+      this.#giveUp(entry);
+      entry.connections.destroy();
+    }
     await this.#polling;
   }
 
@@ -349,10 +353,10 @@ export class NodeSet {
     return false;
   }
 
-  #giveUp({ silence, leaving, connections }: Entry): void {
+  /** Its connections stay: one may carry a download, and idle ones end by themselves. */
+  #giveUp({ silence, leaving }: Entry): void {
     silence.abort();
     leaving.abort();
-    connections.destroy();
   }
 
   async #netmapOf(node: KnownNode): Promise<Map<string, string> | undefined> {

@@ -10,6 +10,7 @@
 
 import { type ClientRequest, type IncomingMessage, request as httpRequest } from "node:http";
 import { messageOf } from "../../../shared/base/errors.ts";
+import { gatewayGonePolls, gatewayPollTimeoutMs } from "../../../shared/base/limits.ts";
 import { firstOf } from "../../api/http/adapter.ts";
 import { bodyChunks } from "../../api/http/body_chunks.ts";
 import { plainHeaders } from "../../api/http/plain_headers.ts";
@@ -19,6 +20,11 @@ import { freeBehind } from "../../platform/net/socket_buffers.ts";
 import type { KnownNode } from "./node_set.ts";
 
 const timerMsMax = 2 ** 31 - 1;
+/** How long a body may stand still once its node misses polls: as long as those polls take. */
+const stallMs = { quiet: gatewayPollTimeoutMs, gone: gatewayGonePolls * gatewayPollTimeoutMs };
+const stallCheckMs = 100;
+/** Since when the reader of an answer waits for the node; no entry while it is busy itself. */
+const waitingSince = new WeakMap<IncomingMessage, number>();
 
 /** A body that can be sent again, a body that cannot, or none. */
 export type UpstreamBody =
@@ -107,7 +113,7 @@ export function ask(node: KnownNode, options: UpstreamRequest): Promise<Upstream
       const status = message.statusCode ?? 502;
       const answer = { status, headers: plainHeaders({}), message };
       for (const [name, value] of headersAsSent(message)) answer.headers.append(name, value);
-      follow(message, request, [options.signal, node[options.until.bytes(answer)]]);
+      follow(message, request, { node, until: options.until.bytes(answer), left: options.signal });
       resolve(answer);
     });
     sendBody(request, { body, progress }).catch(fail);
@@ -131,18 +137,41 @@ function onAbort(signals: readonly AbortSignal[], action: (reason: unknown) => v
   return () => signals.forEach((signal) => signal.removeEventListener("abort", abort));
 }
 
-/** Stops the answer's body when its client leaves or its node is gone. */
+/**
+ * Stops the answer's body when its client leaves, or when its node misses polls and sends no bytes
+ * either. Polls alone prove nothing: a download that fills the line makes them late.
+ */
 function follow(
   message: IncomingMessage,
   request: ClientRequest,
-  signals: readonly AbortSignal[],
+  { node, until, left }: {
+    readonly node: KnownNode;
+    readonly until: "quiet" | "gone";
+    readonly left: AbortSignal;
+  },
 ): void {
   message.on("error", () => request.destroy()); // its reader gets the error
   const abort = () => {
     message.destroy(new Error("Cannot go on: the node is gone"));
     request.destroy();
   };
-  message.once("close", onAbort(signals, abort));
+  let timer: ReturnType<typeof setTimeout> | undefined;
+  let unwatch = (): void => undefined;
+  const lookSoon = () => void (timer = setTimeout(look, stallCheckMs));
+  const look = () => {
+    unwatch();
+    const waitedMs = performance.now() - (waitingSince.get(message) ?? Infinity);
+    if (!node[until].aborted) unwatch = onAbort([node[until]], lookSoon);
+    else if (waitedMs >= stallMs[until]) abort();
+    else if (!message.complete && !message.destroyed) lookSoon();
+  };
+  look();
+  const unlisten = onAbort([left], abort);
+  message.once("close", () => {
+    clearTimeout(timer);
+    unwatch();
+    unlisten();
+  });
 }
 
 /** Ends the use of an answer. If all of it has come, its connection is kept. @throws never */
@@ -202,7 +231,13 @@ function connected(request: ClientRequest): Promise<void> {
 /** The bytes of a body, read on demand. @throws {SkyringError} short_body */
 export async function* bytesOf(message: IncomingMessage): AsyncGenerator<Uint8Array> {
   try {
-    yield* bodyChunks(message, { bodyWindowMs: timerMsMax }); // follow() ends a silent answer
+    waitingSince.set(message, performance.now());
+    // follow() ends a silent answer.
+    for await (const chunk of bodyChunks(message, { bodyWindowMs: timerMsMax })) {
+      waitingSince.delete(message);
+      yield chunk;
+      waitingSince.set(message, performance.now());
+    }
   } finally {
     dropAnswer(message);
   }

@@ -82,6 +82,33 @@ for (const path of ["/api/ring", "/api/files/f?view=blocks"]) {
   });
 }
 
+Deno.test("forward() keeps reading of a node that sends bytes and misses all polls", async () => {
+  let isSilent = false;
+  const answering = Promise.withResolvers<ServerResponse>();
+  const busy = await listen({
+    ready: () => isSilent ? undefined : 200,
+    answer: (response) => {
+      response.writeHead(200, { "content-length": "12" }).write("some");
+      answering.resolve(response);
+    },
+  });
+  await withGateway({ listeners: [busy], timeoutMs: 500 }, async (passing) => {
+    await until("the node", () => passing.nodes.poll().then(() => passing.nodes.ready));
+    const { body } = await forward(new Request("http://127.0.0.1:8000/api/ring"), passing);
+    const reader = body?.getReader();
+    const read = async () => new TextDecoder().decode((await reader?.read())?.value);
+    assert.equal(await read(), "some");
+    isSilent = true;
+    const [node] = passing.nodes.all();
+    while (!node?.gone.aborted) await passing.nodes.poll();
+    (await answering.promise).write("more");
+    assert.equal(await read(), "more");
+    (await answering.promise).end("rest");
+    assert.equal(await read(), "rest");
+    assert.equal((await reader?.read())?.done, true);
+  });
+});
+
 Deno.test("forward() asks a node that broke off no more, until a poll finds it again", async () => {
   const asked = { broken: 0, well: 0 };
   const broken = await listen({
