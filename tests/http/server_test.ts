@@ -57,6 +57,23 @@ Deno.test("createHttpServer() closes half-open clients while others are served",
   });
 });
 
+Deno.test("createListener() lets other work run during a body that never waits", async () => {
+  let hasRun = false;
+  function* pieces(): Generator<Uint8Array> {
+    yield Uint8Array.of(0);
+    setTimeout(() => hasRun = true, 5);
+    for (let count = 0; count < 200 && !hasRun; count++) {
+      for (const end = performance.now() + 5; performance.now() < end;);
+      yield Uint8Array.of(0);
+    }
+    yield Uint8Array.of(hasRun ? 1 : 0);
+  }
+  const answer = () => Promise.resolve(new Response(ReadableStream.from(pieces())));
+  await withServer(answer, async (port) => {
+    assert.equal((await (await fetch(`http://127.0.0.1:${port}/`)).bytes()).at(-1), 1);
+  });
+});
+
 Deno.test("createListener() breaks the connection when a body fails midway", async () => {
   const failing = (headers: Record<string, string>, seen: Promise<void>) => {
     let sent = 0;

@@ -9,6 +9,7 @@
 
 import type { ClientRequest, IncomingMessage, ServerResponse } from "node:http";
 import type { Socket } from "node:net";
+import { setImmediate as turn } from "node:timers/promises";
 import { SkyringError } from "../../../shared/base/errors.ts";
 import {
   httpIdleTimeoutMs,
@@ -26,6 +27,9 @@ import { type S3Domains, s3RouteOf } from "./s3_routing.ts";
 import { streamOf, wholeBodyOf } from "./responses.ts";
 import { type TargetReader, targetReader } from "./target.ts";
 import { loggedOf, type RequestEnd } from "./request_end.ts";
+
+/** With cached blocks and a fast client nothing waits. After this time, other work gets its turn. */
+const turnMs = 10;
 
 /** Answers one request. If it throws, the answer is `internal`. */
 export type FetchHandler = (request: Request, connection: Connection) => Promise<Response>;
@@ -220,6 +224,7 @@ async function pump(
   // The headers do not wait for a first block that must be fetched, unless they are the last bytes.
   const flush = length === 0 ? undefined : setTimeout(() => outgoing.flushHeaders(), 0);
   let left = length;
+  let turnedAt = performance.now();
   try {
     for (;;) {
       const { done, value } = await reader.read();
@@ -235,6 +240,10 @@ async function pump(
         return void outgoing.end(value, () => written());
       }
       if (!outgoing.write(value, written)) await firstOf(outgoing, ["drain", "close"]);
+      if (performance.now() - turnedAt > turnMs) {
+        await turn();
+        turnedAt = performance.now();
+      }
       if (outgoing.destroyed) return;
     }
   } finally {
