@@ -110,6 +110,8 @@ export function ask(node: KnownNode, options: UpstreamRequest): Promise<Upstream
     if (request.destroyed) return;
     request.on("response", (message: IncomingMessage) => {
       finish();
+      // Deno 2.5 never sets it, so every body would count as cut off.
+      message.once("end", () => message.complete = true);
       const status = message.statusCode ?? 502;
       const answer = { status, headers: plainHeaders({}), message };
       for (const [name, value] of headersAsSent(message)) answer.headers.append(name, value);
