@@ -50,23 +50,21 @@ async function check(url: string, pid: number): Promise<void> {
   const client = new SkyringClient(url, { token: testToken });
   assert.equal(await (await client.files.get("notes.txt")).text(), text);
   const file = `${url}/api/files/films/large.bin`;
-  const requireBelow = (limit: number, what: string) => {
-    const peak = Math.round(peakBytesOf(pid) / MiB);
-    console.log(`  ${peak} MiB ${what}`);
-    assert.ok(peak < limit, `${peak} MiB ${what}`);
-  };
+  const tellPeak = (what: string) =>
+    console.log(`  ${Math.round(peakBytesOf(pid) / MiB)} MiB ${what}`);
   const digest = digestOfSeed(large.seed, large.size);
   assert.equal((await digestOfBody((await fetchWithToken(file)).body)).digest, digest);
-  requireBelow(256, "after the download");
+  tellPeak("after the download");
   // Short reads fill the cache, as on a host that has run for a while.
   for (let at = 0; at < 80 * MiB; at += 16 * MiB) {
     const range = `bytes=${at}-${at + 16 * MiB - 1}`;
     const part = await fetchWithToken(file, { headers: { range } });
     assert.equal((await digestOfBody(part.body)).size, 16 * MiB);
   }
-  requireBelow(384, "with a full cache");
+  tellPeak("with a full cache");
   assert.equal((await digestOfBody((await fetch(await s3Link(url))).body)).digest, digest);
-  requireBelow(384, "after the same download by S3");
+  tellPeak("after the same download by S3");
+  assert.ok(peakBytesOf(pid) < 256 * MiB, "the peak is 256 MiB or more");
 }
 
 Deno.test({

@@ -16,6 +16,7 @@ import { createNodeApi } from "../../../web/tab/node_api.ts";
 import { keepNodes } from "../../../web/tab/node_keeper.ts";
 import type { TabHash } from "../../../web/tab/tab_hash.ts";
 import { findBytes } from "../../../web/tab/taker.ts";
+import { adoptPiece } from "../../platform/net/socket_buffers.ts";
 import { FrequentBlocks } from "./frequent_blocks.ts";
 
 /** Blocks of one download that are on their way at once. */
@@ -87,11 +88,13 @@ export async function joinAsEdge(options: {
       retriable: true,
     });
   };
+  /** Each caller gets bytes of its own, and may free them. */
   const block = async (cid: Cid, keeps = true): Promise<Uint8Array> => {
     const held = await store.get(cid);
     if (held !== undefined) return held;
-    const taking = coming.get(cid) ?? take(cid).finally(() => coming.delete(cid));
-    coming.set(cid, taking);
+    const shared = coming.get(cid)?.then((bytes) => new Uint8Array(bytes));
+    const taking = shared ?? take(cid).finally(() => coming.delete(cid));
+    if (shared === undefined) coming.set(cid, taking);
     const bytes = await taking;
     if (keeps) await store.put(cid, bytes);
     return bytes;
@@ -124,7 +127,10 @@ async function* readRange(
     signal?.throwIfAborted();
     const step = ahead.length < aheadMax ? walk.next() : undefined;
     if (step?.kind === "leaf") {
-      const part = block(step.cid).then((bytes) => leafPart(step, bytes) ?? refuse(step.cid));
+      const part = block(step.cid).then((bytes) => {
+        adoptPiece(bytes);
+        return leafPart(step, bytes) ?? refuse(step.cid);
+      });
       part.catch(() => undefined); // thrown when its turn comes
       ahead.push(part);
     } else if (step?.kind === "data") {

@@ -3,7 +3,9 @@
 // nobody has asked for the longest goes first.
 // Source: Karedla, Love and Wherry, Caching Strategies to Improve Disk System Performance, 1994
 //
-// Invariants: the blocks never need more than `bytesMax`. The caller has hashed their bytes.
+// Invariants: the blocks never need more than `bytesMax`. The caller has hashed their bytes. They
+// go in and out as copies, so that a block can be freed when it leaves. The garbage collector would
+// let twice the default capacity pile up first.
 
 import type { Cid } from "../../../shared/base/ids.ts";
 import type { PutOutcome } from "../../../shared/blocks/block_store.ts";
@@ -40,7 +42,7 @@ export class FrequentBlocks implements ServedBlocks {
   get(cid: Cid): Promise<Uint8Array | undefined> {
     const bytes = this.#again.get(cid) ?? this.#once.get(cid);
     if (bytes !== undefined) this.#raise(cid, bytes);
-    return Promise.resolve(bytes);
+    return Promise.resolve(bytes?.slice());
   }
 
   put(cid: Cid, bytes: Uint8Array): Promise<PutOutcome> {
@@ -48,15 +50,15 @@ export class FrequentBlocks implements ServedBlocks {
     if (bytes.length > this.#bytesMax) {
       return Promise.resolve({ ok: false, code: "full", freeBytes: this.#bytesMax - this.#bytes });
     }
-    // A view would keep the whole buffer behind it in memory.
-    this.#once.set(cid, bytes.length === bytes.buffer.byteLength ? bytes : bytes.slice());
+    this.#once.set(cid, new Uint8Array(bytes));
     this.#bytes += bytes.length;
     for (const part of [this.#once, this.#again]) {
-      for (const [oldest, { length }] of part) {
+      for (const [oldest, { length, buffer }] of part) {
         if (this.#bytes <= this.#bytesMax) break;
         part.delete(oldest);
         this.#bytes -= length;
         if (part === this.#again) this.#againBytes -= length;
+        (buffer as ArrayBuffer).transfer(0);
       }
     }
     return Promise.resolve({ ok: true, fresh: true });

@@ -21,7 +21,7 @@ import { supervisorGone } from "../launch/supervisor.ts";
 import { visitorsOf } from "../gateway/node_visitors.ts";
 
 const defaultPort = 8_000;
-/** The process needs about 250 MiB beside it at most, and small hosts offer 512 MB. */
+/** The process needs about 180 MiB beside it, and small hosts offer 512 MB. */
 const defaultCapacity = "32MiB";
 const help = `Usage: deno task edge --join URL,URL --token TOKEN [flags]
 
