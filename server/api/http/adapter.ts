@@ -28,7 +28,7 @@ import { streamOf, wholeBodyOf } from "./responses.ts";
 import { type TargetReader, targetReader } from "./target.ts";
 import { loggedOf, type RequestEnd } from "./request_end.ts";
 
-/** With cached blocks and a fast client nothing waits. After this time, other work gets its turn. */
+/** With cached blocks and a fast client nothing waits. After this time, other work may run. */
 const turnMs = 10;
 
 /** Answers one request. If it throws, the answer is `internal`. */
