@@ -1,5 +1,5 @@
-// The Chord ring of real nodes, twelve under `deno task soak`. All run in this process, since as many
-// processes would need minutes to start on two processors. They reach each other over loopback.
+// The Chord ring of real nodes, twelve under `deno task soak`. All run in this process, since as
+// many processes would need minutes to start on two processors. They use loopback.
 
 import assert from "node:assert/strict";
 import { join } from "node:path";

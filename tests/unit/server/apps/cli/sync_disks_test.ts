@@ -42,7 +42,7 @@ Deno.test("sync and pull -r get all files beside names that the disk cannot have
     const commands = { one: ["sync", "--once", "one", "dir"], two: ["pull", "-r", "dir", "two"] };
     for (const [side, words] of [...Object.entries(commands), ...Object.entries(commands)]) {
       const lines = (await failureOf(bench, ...words)).split("\n");
-      assert.match(lines.pop() ?? "", /^Cannot (sync|pull) 6 of 8 files/, lines.join("\n"));
+      assert.match(lines.pop() ?? "", /^Cannot (sync|download) 6 of 8 files/, lines.join("\n"));
       assert.equal(new Set(lines).size, 6);
       assert.deepEqual(textsOf(join(bench.folder, side)), { "good": "text", "plan/a": "text" });
     }

@@ -103,7 +103,7 @@ Deno.test("dial() names both versions on both sides when a peer speaks another p
 Deno.test("a peer that lacks a feature is dismissed when the pool switches it on", () =>
   withHosts(async (make) => {
     let needs: string[] = [];
-    const a = await make({ speech: () => needing({ ...ownSpeech, knows: ["accounts"] }, needs) });
+    const a = await make({ speech: () => needing({ ...ownSpeech, knows: ["later"] }, needs) });
     const b = await make({});
     await a.host.start();
     await b.host.start();
@@ -111,12 +111,12 @@ Deno.test("a peer that lacks a feature is dismissed when the pool switches it on
     await until(() => b.host.connected().length === 1, { what: "b: admitted" });
     a.host.dismissUnfit();
     assert.equal(a.host.connected().length, 1);
-    needs = ["accounts"];
+    needs = ["later"];
     a.host.dismissUnfit();
     await until(() => b.host.connected().length === 0, { what: "b: dismissed" });
     assert.equal(await outcomeOf(b.host, a.host), "other_version");
     const refused = b.events.findLast((event) => event.kind === "refused");
-    assert.match(refused?.reason ?? "", /upgrade this node, since the pool uses accounts$/);
+    assert.match(refused?.reason ?? "", /upgrade this node, since the pool uses later$/);
   }));
 
 Deno.test("dial() refuses a group of another name", () =>
