@@ -14,8 +14,11 @@ import { within } from "../work/until_aborted.ts";
 import type { StreamPort } from "./stream_port.ts";
 
 const openTimeoutMs = 10_000;
-/** So long a request waits for TLS. */
-const tlsWaitMs = 250;
+/**
+ * So long a request waits for TLS. A busy machine needs much of that, and blocks that start on the
+ * slower link are overtaken, so that an upload takes their node for slow.
+ */
+const tlsWaitMs = 1_000;
 const backOffMinMs = 50;
 const backOffMaxMs = 5_000;
 /** A hasty link moves to the best route after so many uses, each soon after the one before. */

@@ -63,7 +63,8 @@ export class PeerStreams implements StreamPort {
 
   triesTls(peer: NodeId, protocol: string): boolean {
     const connection = this.#connectionTo(peer);
-    return connection !== undefined && this.#usesTls(connection, protocol);
+    return connection !== undefined && !isLoopbackAddress(connection.remoteAddr) &&
+      this.#usesTls(connection, protocol);
   }
 
   async open(

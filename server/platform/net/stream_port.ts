@@ -23,7 +23,7 @@ export interface StreamPort {
   firstHop?(peer: NodeId): NodeId | undefined;
   /** Identifies the present route of streams. It changes when there may be a better one. */
   route?(peer: NodeId, protocol: string): object | undefined;
-  /** Whether open() would try TLS first. */
+  /** Whether open() would try TLS first, on a way where a firewall may drop it. */
   triesTls?(peer: NodeId, protocol: string): boolean;
   /**
    * Opens a stream. A hasty one does not wait for new TLS connections.
