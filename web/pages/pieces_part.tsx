@@ -169,7 +169,7 @@ function Holders({ view }: { readonly view: FileView }) {
               })}
             />
             <span class={wanted > 0 || !answers ? "is-wanted tone" : ""}>
-              {answers ? whole(held) : "silent"}
+              {answers ? whole(held) : "offline"}
               {wanted > 0 && answers ? ` + ${whole(wanted)}` : ""}
             </span>
           </>

@@ -81,8 +81,8 @@ function routeUsers(app: App, services: Services): void {
     handle: async ({ req }) => {
       const removal = v.safeParse(userRemovalShape, req.query());
       if (!removal.success) {
-        const text = "Cannot remove a user without a word on their folder: " +
-          "expected folder=keep or folder=trash";
+        const text = "Cannot remove the user: say what becomes of their folder, " +
+          "with folder=keep or folder=trash";
         throw new SkyringError("bad_setting", text);
       }
       await removeUser(services, { ...removal.output, name: req.param("name") });

@@ -43,6 +43,8 @@ export const accessVerb: Verb = {
     root: "value",
   },
   flagHelp: {
+    "--id ID": "an access key id of your choice",
+    "--secret-file FILE": "the file with the secret of that key",
     "--import FILE.zip": "takes over the keys in the file of `mc admin cluster iam export`",
     "--root NAME": "MinIO's root user, whose service accounts then come along",
   },

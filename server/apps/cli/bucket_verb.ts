@@ -63,6 +63,11 @@ export const bucketVerb: Verb = {
     delete: "switch",
     ...Object.fromEntries(Object.keys(changes).map((flag) => [flag, "value"])),
   },
+  flagHelp: {
+    "--public LEVEL": "what anybody may do: none, download, list, upload or public",
+    "--expire DAYS": "deletes files of that age",
+    "--lock MODE:DAYS": "locks each new version; MODE is governance or compliance",
+  },
   run: bucket,
 };
 

@@ -156,7 +156,7 @@ async function fateOfFolder(
   const question = `${name}/ holds ${formatSize(used)}. Keep it, or move it to the trash? `;
   const answer = (await terminal.ask(`${question}[keep/trash] `, signal))?.trim().toLowerCase();
   if (answer === "keep" || answer === "trash") return answer;
-  throw misuse(`Cannot remove ${name} without a word on ${name}/: --keep-folder or --trash-folder`);
+  throw misuse(`Say what becomes of the folder ${name}/: add --keep-folder or --trash-folder`);
 }
 
 async function ownPassword(command: Command): Promise<void> {
