@@ -281,8 +281,8 @@ const patches = {
   // F2: a pool joins another one after a single message about it.
   "pool-unmet": [{
     file: "meeting.ts",
-    from: "return known >= majority(council.length);",
-    to: "return known >= 0;",
+    from: "return known >= majority(council.length) &&",
+    to: "return known >= 0 &&",
   }],
   // F2: a pool joins any other one, not only an older one.
   "pool-of-any-age": [{
