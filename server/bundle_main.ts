@@ -27,8 +27,11 @@ await Promise.all([
     console.error(`Cannot make the tab's scripts: ${messageOf(error)}`);
     console.error("The node runs without the page that seeds from a browser.");
   }),
-  // Without it a node only starts more slowly.
-  makeNodeScript().catch(() => undefined),
+  // Without it a node only starts more slowly, so logs are spared the message.
+  makeNodeScript().catch((error) => {
+    if (!Deno.stderr.isTerminal()) return;
+    console.error(`Cannot build the node's script, so it starts more slowly: ${messageOf(error)}`);
+  }),
 ]);
 
 async function makeTabScripts(): Promise<void> {

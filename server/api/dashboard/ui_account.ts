@@ -1,4 +1,4 @@
-// What users do for themselves: accept an invitation, manage their keys, change their password.
+// On these pages users accept an invitation, manage their keys and change their password.
 
 import { isRefusal, SkyringError } from "../../../shared/base/errors.ts";
 import { AccountPage } from "../../../web/pages/account.tsx";

@@ -1,4 +1,4 @@
-// What links need of a node, and who asks.
+// Gives the links' engine the node's services, and names the caller.
 
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { type Caller, may } from "../../../shared/people/rights.ts";

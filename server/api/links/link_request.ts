@@ -1,4 +1,4 @@
-// What a request for /s/ wants. Nodes and gateways must agree on that: a gateway checks the bytes
+// Reads what a request for /s/ asks for. Nodes and gateways must agree: a gateway checks the bytes
 // of a file by their CID, and cannot check a page.
 
 import { urlOf } from "../http/plain_request.ts";

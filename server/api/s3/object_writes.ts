@@ -142,7 +142,7 @@ async function sumsOfCopy(
   return keptSum(summed.sum());
 }
 
-/** Time and ETag of a version, as the answers to copies have them. @throws never */
+/** The time and ETag that S3 puts into the answer to a copy. */
 export function versionXml(info: FileInfo): string {
   return text("LastModified", new Date(writtenAtOf(info)).toISOString()) +
     text("ETag", `"${tagOf(info)}"`) + sumXml(sumOf(info));
