@@ -29,7 +29,7 @@ const latin1 = new TextDecoder("latin1");
 const answerBytesMax = 512 * 1024;
 
 /** Connects to a node; one request at a time. @throws as Deno.connect() */
-export async function connectLean(url: string): Promise<LeanClient> {
+export async function connectLean(url: string, credentials = tokenLine): Promise<LeanClient> {
   const { hostname, port, host } = new URL(url);
   const socket = await Deno.connect({ hostname, port: Number(port) });
   socket.setNoDelay();
@@ -38,7 +38,7 @@ export async function connectLean(url: string): Promise<LeanClient> {
     async ask(method, path, body) {
       const length = body === undefined ? "" : `Content-Length: ${body.length}\r\n`;
       const head = encoder.encode(
-        `${method} ${path} HTTP/1.1\r\nHost: ${host}\r\n${tokenLine}${length}\r\n`,
+        `${method} ${path} HTTP/1.1\r\nHost: ${host}\r\n${credentials}${length}\r\n`,
       );
       const whole = new Uint8Array(head.length + (body?.length ?? 0));
       whole.set(head);

@@ -39,17 +39,19 @@ export interface Fleet {
 
 /**
  * A fleet without nodes; its data lies in `folder`. `flags` go to `deno run`, for profiles;
- * `settings` to every node. `prepare` may fill a data folder before its node starts.
+ * `settings` to every node. `prepare` may fill a data folder before its node starts. Fleets with
+ * the same `folder` and `group` use the same data folders.
  */
 export function createFleet(options: {
   readonly folder: string;
+  readonly group?: string;
   readonly flags?: readonly string[];
   readonly settings?: readonly string[];
   readonly prepare?: (data: string) => Promise<void>;
 }): Fleet {
   const nodes: FleetNode[] = [];
   let names = 0;
-  const group = `bench-${Deno.pid}-${Math.floor(performance.now())}`;
+  const group = options.group ?? `bench-${Deno.pid}-${Math.floor(performance.now())}`;
   return {
     nodes,
     add: async ({ capacity = "40GiB" } = {}) => {

@@ -57,7 +57,7 @@ export async function s3Rates(bench: Bench, fleet: Fleet): Promise<void> {
 }
 
 /** Path and query that are good for an hour. Source: AWS, "Using query parameters" (SigV4) */
-function presigned(
+export function presigned(
   { id, secret }: Key,
   { method, url, path }: { readonly method: string; readonly url: string; readonly path: string },
 ): string {
