@@ -5,6 +5,7 @@
 import { encode } from "cborg";
 import * as v from "valibot";
 import { decodeCbor, isText, isWhole } from "../base/cbor.ts";
+import { needMax, needMin } from "../base/code_limits.ts";
 import { asCid, type Cid } from "../base/ids.ts";
 import { blockBytesMax, fileVersionsMax, replicasMax } from "../base/limits.ts";
 import { isCid } from "../blocks/cid.ts";
@@ -18,8 +19,10 @@ export interface FileContent extends FileAttributes {
   /** Number of leaves. An empty file has one. */
   readonly blocks: number;
   readonly chunkBytes: number;
-  /** Copies wanted of each block. */
+  /** Copies wanted of each block. With a code k+m it is m+1, and inner blocks have that many. */
   readonly replicas: number;
+  /** The k of the code in which its leaves are stored. Without it, they are stored as copies. */
+  readonly need?: number | undefined;
   /** The user who stored it. Tokens and access keys leave no name. */
   readonly by?: string | undefined;
 }
@@ -80,6 +83,7 @@ interface WireFile {
   readonly b: number;
   readonly k: number;
   readonly r: number;
+  readonly n?: number;
   readonly w: string;
   readonly d?: string;
   readonly t?: number;
@@ -100,6 +104,7 @@ const versionSchema = v.tuple([
   v.string(), whole, whole, whole, whole, whole, whole,
   v.nullable(mtime), v.nullable(mode), v.nullish(v.string()), v.nullish(headers),
   v.nullish(v.string()), v.nullish(v.string()),
+  v.optional(v.pipe(whole, v.minValue(needMin), v.maxValue(needMax))),
 ]);
 
 /** The register key of a file name. The name was checked by shared/base/name.ts. */
@@ -136,6 +141,7 @@ export function wireOfFile(file: FileRecord): WireFile {
     k: file.chunkBytes,
     r: file.replicas,
     w: file.writer,
+    ...(file.need === undefined ? {} : { n: file.need }),
     ...(file.sha256 === undefined ? {} : { d: file.sha256 }),
     ...(file.mtime === undefined ? {} : { t: file.mtime }),
     ...(file.mode === undefined ? {} : { m: file.mode }),
@@ -157,7 +163,7 @@ export function decodeFileRecord(body: Uint8Array): FileRecord | undefined {
 /** The version in stored fields; undefined when they are none. */
 export function fileOfWire(read: unknown): FileRecord | undefined {
   if (!isFile(read)) return undefined;
-  const { c, s, b, k, r, w, d, t, m, e, h, a, i, l, g, u } = read;
+  const { c, s, b, k, r, n, w, d, t, m, e, h, a, i, l, g, u } = read;
   const lock = l === undefined ? undefined : v.parse(retention, l);
   return {
     cid: c,
@@ -166,6 +172,7 @@ export function fileOfWire(read: unknown): FileRecord | undefined {
     chunkBytes: k,
     replicas: r,
     writer: w,
+    ...(n === undefined ? {} : { need: n }),
     ...(d === undefined ? {} : { sha256: d }),
     ...knownAttributes({ mtime: t, mode: m }),
     ...(e === undefined ? {} : { etag: e }),
@@ -181,10 +188,12 @@ export function fileOfWire(read: unknown): FileRecord | undefined {
 /** A list checks a thousand records at once. A schema would take longer than all else. */
 function isFile(read: unknown): read is WireFile {
   if (typeof read !== "object" || read === null) return false;
-  const { c, s, b, k, r, w, d, t, m, e, h, a, i, l, g }: Partial<Record<keyof WireFile, unknown>> =
-    read;
+  const { c, s, b, k, r, n, w, d, t, m, e, h, a, i, l, g }: Partial<
+    Record<keyof WireFile, unknown>
+  > = read;
   return isText(c, 128) && isCid(c) && isWhole(s, 0) && isWhole(b, 1) &&
     isWhole(k, 1, blockBytesMax) && isWhole(r, 1, replicasMax) && isText(w, 256) &&
+    (n === undefined || isWhole(n, needMin, needMax)) &&
     (d === undefined || isText(d, 64) && /^[0-9a-f]{64}$/.test(d)) &&
     (t === undefined || isWhole(t, -mtimeMax, mtimeMax)) &&
     (m === undefined || isWhole(m, 0, modeMax)) &&
@@ -205,7 +214,11 @@ function wireOf(version: FileVersion): readonly unknown[] {
   const attributes = [mtime ?? null, mode ?? null];
   const { etag = null, headers = null, by = null, deletedBy = null } = version;
   const users = by === null && deletedBy === null ? [] : [by, deletedBy];
-  const labels = (etag ?? headers ?? by ?? deletedBy) === null ? [] : [etag, headers, ...users];
+  const labels = version.need !== undefined
+    ? [etag, headers, by, deletedBy, version.need]
+    : (etag ?? headers ?? by ?? deletedBy) === null
+    ? []
+    : [etag, headers, ...users];
   return [cid, size, blocks, chunkBytes, replicas, writtenAt, replacedAt, ...attributes, ...labels];
 }
 
@@ -226,6 +239,7 @@ function readVersion(wire: unknown): FileVersion[] {
     headers,
     by,
     deletedBy,
+    need,
   ] = parsed.output;
   return [{
     cid: asCid(cid),
@@ -240,5 +254,6 @@ function readVersion(wire: unknown): FileVersion[] {
     ...(headers && { headers }),
     ...(by && { by }),
     ...(deletedBy && { deletedBy }),
+    ...(need !== undefined && { need }),
   }];
 }

@@ -4,6 +4,7 @@
 // Invariant: no version hides another one behind its id. Where two contents have the same id, as
 // two versions `null` do, one of them gets an id that is made of its CID.
 
+import { spareMax } from "../base/code_limits.ts";
 import { hasVersions, type Written } from "../consensus/value.ts";
 import { historyOf, recordOfHistory } from "./file_edit.ts";
 import { idOf, nullVersion } from "./file_history.ts";
@@ -119,8 +120,11 @@ function stronger(own: KeptFile, other: KeptFile, now: number): KeptFile {
   const isStrict = both.some(({ mode, until }) => mode === "COMPLIANCE" && until > now);
   const retention = longest && isStrict ? { ...longest, mode: "COMPLIANCE" } as const : longest;
   const legalHold = other.legalHold || own.legalHold;
-  const replicas = Math.max(own.replicas, isLocked(other, now) ? other.replicas : 0);
+  const most = Math.max(own.replicas, isLocked(other, now) ? other.replicas : 0);
+  // No code has that many spare shards. The other record's copies do.
+  const isBeyondCode = own.need !== undefined && most > spareMax + 1;
+  const [replicas, need] = [most, isBeyondCode ? other.need : own.need];
   const isSame = retention?.mode === own.retention?.mode && legalHold === own.legalHold &&
     retention?.until === own.retention?.until && replicas === own.replicas;
-  return isSame ? own : { ...own, retention, legalHold, replicas };
+  return isSame ? own : { ...own, retention, legalHold, replicas, need };
 }

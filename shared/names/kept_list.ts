@@ -6,10 +6,13 @@
 //   page:    one file of the contents of its versions, followed by the list of their fields
 //
 // So whoever keeps the blocks of a page keeps those of its versions, without reading its list.
+// Versions that are stored in a code are left out of that file. They form one more file for each k,
+// since all leaves of a file have one form.
 
 import { encode } from "cborg";
 import * as v from "valibot";
 import { decodeCbor } from "../base/cbor.ts";
+import { needMax, needMin } from "../base/code_limits.ts";
 import { asCid, type Cid } from "../base/ids.ts";
 import { replicasMax } from "../base/limits.ts";
 import { isCid } from "../blocks/cid.ts";
@@ -34,6 +37,15 @@ export interface DeleteMarker {
 /** One version of a name. */
 export type Version = KeptFile | DeleteMarker;
 
+/** The contents of a page's versions that have one k, as one file. */
+export interface CodedPart {
+  readonly cid: Cid;
+  readonly size: number;
+  /** The most that one of them wants. */
+  readonly replicas: number;
+  readonly need: number;
+}
+
 /** Versions in blocks, with all that rules need to know of them without reading those. */
 export interface VersionPage {
   readonly kind: "page";
@@ -53,6 +65,8 @@ export interface VersionPage {
   readonly holds: number;
   /** Whether the version `null` is among them. */
   readonly hasNull: boolean;
+  /** Absent when all its versions are stored as copies. */
+  readonly coded?: readonly CodedPart[];
 }
 
 /** What a record lists. */
@@ -69,9 +83,11 @@ const markerSchema = v.strictObject({
   i: v.optional(v.string()),
   u: v.optional(v.string()),
 });
+const need = v.pipe(whole, v.minValue(needMin), v.maxValue(needMax));
 // deno-fmt-ignore
 const pageSchema = v.tuple([
   cid, whole, copies, cid, whole, v.array(cid), whole, whole, whole, whole, v.boolean(),
+  v.optional(v.array(v.tuple([cid, whole, copies, need]))),
 ]);
 
 /** The kept versions and pages in a value's body, without the present file. */
@@ -90,7 +106,8 @@ export function wireOfItem(item: KeptItem): unknown {
   }
   const { cid, size, replicas, list, empty, count, bytes, lockedUntil, holds, hasNull } = item;
   const facts = [count, bytes, lockedUntil, holds, hasNull];
-  return [cid, size, replicas, list.cid, list.size, empty, ...facts];
+  const coded = item.coded?.map((part) => [part.cid, part.size, part.replicas, part.need]);
+  return [cid, size, replicas, list.cid, list.size, empty, ...facts, ...coded ? [coded] : []];
 }
 
 /** The list of a page. */
@@ -110,7 +127,7 @@ export function decodeList(bytes: Uint8Array, page: VersionPage): readonly Versi
 export function factsOfPage(
   versions: readonly Version[],
   replicasLeast: number,
-): Omit<VersionPage, "cid" | "size" | "list"> {
+): Omit<VersionPage, "cid" | "size" | "list" | "coded"> {
   const files = versions.filter((version) => version.kind === "file");
   return {
     kind: "page",
@@ -136,7 +153,17 @@ function pageOfWire(wire: unknown): VersionPage[] {
   const { success, output } = v.safeParse(pageSchema, wire);
   if (!success) return [];
   const [cid, size, replicas, listCid, listSize, empty, ...facts] = output;
-  const [count, bytes, lockedUntil, holds, hasNull] = facts;
+  const [count, bytes, lockedUntil, holds, hasNull, parts] = facts;
+  const coded = parts?.map(([cid, size, replicas, need]) => ({ cid, size, replicas, need }));
   const place = { cid, size, replicas, list: { cid: listCid, size: listSize }, empty };
-  return [{ kind: "page", ...place, count, bytes, lockedUntil, holds, hasNull }];
+  return [{
+    kind: "page",
+    ...place,
+    count,
+    bytes,
+    lockedUntil,
+    holds,
+    hasNull,
+    ...coded && { coded },
+  }];
 }

@@ -3,7 +3,8 @@
 
 import * as v from "valibot";
 import { hasVersions, type RecordKey, type Value } from "../consensus/value.ts";
-import { decodeFileRecord, type FileLabels } from "./file_record.ts";
+import { decodeFileRecord, type FileLabels, versionsIn } from "./file_record.ts";
+import { keptIn } from "./kept_list.ts";
 import { accountFolder, isOwnName, isSecretName, linkFolder, valueHeader } from "./own_names.ts";
 
 /** The only links that a node of 0.1.0 serves as they are meant. */
@@ -23,7 +24,18 @@ export function featuresOfRecord(key: RecordKey, { body }: Pick<Value, "body">):
   return [
     ...isOwnName(key.name) ? featuresOfOwnRecord(key.name, decodeFileRecord(body)?.headers) : [],
     ...hasVersions(body) ? ["versions"] : [],
+    ...namesCode(body) ? ["erasure"] : [],
   ];
+}
+
+/** An old node would drop `need` with its next edit, and the collector then deletes the shards. */
+function namesCode(body: Uint8Array): boolean {
+  const isCoded = (one: { readonly need?: number | undefined } | undefined) =>
+    one?.need !== undefined;
+  return isCoded(decodeFileRecord(body)) || versionsIn(body).some(isCoded) ||
+    keptIn(body).some((item) =>
+      item.kind === "page" ? item.coded !== undefined : item.kind === "file" && isCoded(item)
+    );
 }
 
 /** The same for one of the pool's own records. Without headers, only its name counts. */

@@ -17,6 +17,8 @@ export interface Content {
   readonly size: number;
   /** Copies wanted of each block. */
   readonly replicas: number;
+  /** The k of the code in which all its leaves are stored. Without it, they are copies. */
+  readonly need?: number | undefined;
 }
 
 /** A record, as far as its contents depend on it. */
@@ -63,7 +65,8 @@ export function contentsOf({ key, value: { body, deleted = false } }: Entry): re
 /** The contents of a kept version or of a page. */
 export function contentsOfKept(item: KeptItem): readonly Content[] {
   if (item.kind !== "page") return item.kind === "file" ? [item] : [];
-  return [item, ...item.empty.map((cid) => ({ cid, size: 0, replicas: item.replicas }))];
+  const empty = item.empty.map((cid) => ({ cid, size: 0, replicas: item.replicas }));
+  return [item, ...empty, ...item.coded ?? []];
 }
 
 /**

@@ -96,6 +96,7 @@ export function knownOf(
     chunkBytes,
     writer,
     modifiedAt,
+    ...(file.need === undefined ? {} : { need: file.need }),
     ...(writtenAt === undefined ? {} : { writtenAt }),
     ...(file.by === undefined ? {} : { by: file.by }),
     ...(versionId === undefined ? {} : { versionId }),

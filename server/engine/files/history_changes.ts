@@ -4,6 +4,7 @@
 // Invariant: a page is stored before a record names it, and only in the place of versions that the
 // record still lists unchanged. Its versions' blocks are therefore referenced all the time.
 
+import { assert } from "../../../shared/base/assert.ts";
 import { joined } from "../../../shared/base/bytes.ts";
 import { isRefusal, SkyringError } from "../../../shared/base/errors.ts";
 import type { Cid } from "../../../shared/base/ids.ts";
@@ -13,6 +14,7 @@ import { type Edited, edited } from "../../../shared/names/file_edit.ts";
 import { folded, foldsOf } from "../../../shared/names/file_history.ts";
 import { fileKey } from "../../../shared/names/file_record.ts";
 import {
+  type CodedPart,
   decodeList,
   encodeList,
   factsOfPage,
@@ -23,7 +25,7 @@ import {
 } from "../../../shared/names/kept_list.ts";
 import type { LockRights } from "../../../shared/names/object_lock.ts";
 import { blocksOf } from "../blocks/dag_blocks.ts";
-import { joinContent } from "../blocks/join.ts";
+import { joinContent, type JoinedPart } from "../blocks/join.ts";
 import { fetchBlock, openDag, type PullPorts } from "../blocks/pull.ts";
 import { pushBytes } from "../blocks/push.ts";
 import type { Catalog } from "../names/catalog.ts";
@@ -150,18 +152,30 @@ export class Histories {
     const { root } = await pushBytes(ports, stream, { replicas, contentLength: bytes.length });
     const list = { cid: root, size: bytes.length };
     const files = versions.filter((version) => version.kind === "file");
-    const [first = list, ...others] = [
-      ...new Map(files.map((one) => [one.cid, one])).values(),
-      list,
-    ];
+    const coded: CodedPart[] = [];
+    for (const [need, some] of Map.groupBy(files, (file) => file.need)) {
+      if (need === undefined) continue;
+      const most = Math.max(...some.map((file) => file.replicas));
+      coded.push({ ...await this.#join(some, most), replicas: most, need });
+    }
+    const copied = files.filter((file) => file.need === undefined);
+    const whole = await this.#join([...copied, list], replicas);
+    this.#lists.set(root, versions, bytes.length);
+    return { ...facts, ...whole, list, ...coded.length > 0 && { coded } };
+  }
+
+  /** Stores the inner blocks of one file that has all these contents. */
+  async #join(contents: readonly JoinedPart[], replicas: number): Promise<JoinedPart> {
+    const ports = this.#ports;
+    const [first, ...others] = new Map(contents.map((one) => [one.cid, one])).values();
+    assert(first !== undefined, "a file is joined from one part at least");
     const parts = [first, ...others] as const;
     const cid = await joinContent(ports, { parts, replicas, keepsRoots: true });
     const size = parts.reduce((sum, part) => sum + part.size, 0);
     // A page that no node could walk, such as one that is too deep, would keep nothing.
     const blocks = blocksOf({ root: cid, size }, (inner) => fetchBlock(ports, inner));
     while (!(await blocks.next()).done);
-    this.#lists.set(root, versions, bytes.length);
-    return { ...facts, cid, size, list };
+    return { cid, size };
   }
 }
 

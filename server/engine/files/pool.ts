@@ -22,6 +22,8 @@ export interface FileInfo extends FileAttributes, VersionLock {
   readonly blocks: number;
   readonly chunkBytes: number;
   readonly replicas: { readonly wanted: number; readonly least: number; readonly zones: number };
+  /** The k of the code k+m in which it is stored; m is `replicas.wanted` - 1. Absent: copies. */
+  readonly need?: number;
   /** When its record last changed, in ms since the epoch. */
   readonly modifiedAt: number;
   /** Read it with writtenAtOf(). */

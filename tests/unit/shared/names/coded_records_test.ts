@@ -1,0 +1,70 @@
+import assert from "node:assert/strict";
+import { decode, encode } from "cborg";
+import { cidOfDigest } from "../../../../shared/blocks/cid.ts";
+import { edited } from "../../../../shared/names/file_edit.ts";
+import {
+  decodeFileRecord,
+  encodeFileRecord,
+  fileKey,
+  type FileRecord,
+  versionsIn,
+} from "../../../../shared/names/file_record.ts";
+import { factsOfPage, keptIn, wireOfItem } from "../../../../shared/names/kept_list.ts";
+import { featuresOfRecord } from "../../../../shared/names/record_features.ts";
+import { contentsOf, pastContentsOf } from "../../../../shared/replication/contents.ts";
+
+const cidOf = (byte: number) => cidOfDigest(new Uint8Array(32).fill(byte), "raw");
+const key = fileKey("a");
+const content = { cid: cidOf(0), size: 1 << 20, blocks: 1, chunkBytes: 1 << 20, replicas: 3 };
+const copied: FileRecord = { ...content, writer: "n" };
+const earlier = { ...content, cid: cidOf(1), writtenAt: 1, replacedAt: 2 };
+const kept = { ...copied, cid: cidOf(2), kind: "file", writtenAt: 1, versionId: "v" } as const;
+const page = {
+  ...factsOfPage([kept], 3),
+  cid: cidOf(3),
+  size: 9,
+  list: { cid: cidOf(3), size: 9 },
+};
+const part = { cid: cidOf(4), size: 1 << 20, replicas: 2, need: 5 };
+
+Deno.test("a record names the code of each content, and an edit keeps them all", () => {
+  const items = [{ ...kept, need: 3 }, { ...page, coded: [part] }];
+  const first = encodeFileRecord(
+    { ...copied, need: 4 },
+    [{ ...earlier, need: 2 }],
+    items.map(wireOfItem),
+  );
+  const { body } = edited({ deleted: false, body: first, stamp: [5, 0] }, {});
+  assert.deepEqual(versionsIn(body), [{ ...earlier, need: 2 }]);
+  assert.deepEqual(keptIn(body), items);
+  const entry = { key, value: { body } };
+  assert.deepEqual(
+    [...contentsOf(entry), ...pastContentsOf(entry, 0)].map(({ cid, need }) => [cid, need]),
+    [[cidOf(0), 4], [cidOf(2), 3], [cidOf(3), undefined], [cidOf(4), 5], [cidOf(1), 2]],
+  );
+});
+
+Deno.test("a record of copies has the fields of earlier releases, and needs no new feature", () => {
+  const body = encodeFileRecord(copied, [earlier], [kept, page].map(wireOfItem));
+  const wire = decode(body);
+  assert.deepEqual(Object.keys(wire), ["!", "b", "c", "k", "o", "r", "s", "v", "w"]);
+  assert.deepEqual([wire.o[0].length, wire.v[1].length], [9, 11]);
+  assert.deepEqual(featuresOfRecord(key, { body }), ["versions"]);
+});
+
+Deno.test("a code anywhere in a record needs the feature erasure", () => {
+  const bodies = [
+    encodeFileRecord({ ...copied, need: 4 }),
+    encodeFileRecord(copied, [{ ...earlier, need: 4 }]),
+    encodeFileRecord(copied, [], [wireOfItem({ ...kept, need: 4 })]),
+    encodeFileRecord(undefined, [], [wireOfItem({ ...page, coded: [part] })]),
+  ];
+  for (const body of bodies) assert.ok(featuresOfRecord(key, { body }).includes("erasure"));
+});
+
+Deno.test("a record with a k out of range is none", () => {
+  const wire = decode(encodeFileRecord(copied));
+  for (const n of [0, 1, 9, 2.5, "4"]) {
+    assert.equal(decodeFileRecord(encode({ ...wire, n })), undefined);
+  }
+});
