@@ -29,6 +29,8 @@ export const groupDefault = "skyring";
 /** Copies of a block. */
 export const replicasMax = 9;
 export const replicasDefault = 3;
+/** Owners of a slot: one for each shard of the widest code, 8+4. */
+export const ownersMax = 12;
 /** Deciders of a register in a roster of three or more (CONSENSUS.md). */
 export const decidersMax = 3;
 export const councilMax = 7;

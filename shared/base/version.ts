@@ -11,9 +11,18 @@ export const protocolOldest = 8;
 /** The first protocol whose rosters can list features. */
 export const protocolOfFeatures = 9;
 
+/** The feature of files that are stored as shards. With it, members get points (points.ts). */
+export const erasureFeature = "erasure";
+
 /**
  * Abilities that a node without them would damage or ignore, such as rights that it does not check.
  * A pool switches one on when a user first needs it (server/engine/membership/features.ts). A name
  * that was released stays here for ever.
  */
-export const knownFeatures: readonly string[] = ["versions", "secrets", "accounts", "links"];
+export const knownFeatures: readonly string[] = [
+  "versions",
+  "secrets",
+  "accounts",
+  "links",
+  erasureFeature,
+];

@@ -4,6 +4,7 @@
 
 import type { CouncilProposer } from "./council_proposer.ts";
 import { has, majority } from "./roster_change.ts";
+import { hasPoints } from "../ring/points.ts";
 import type { Roster } from "../ring/roster.ts";
 import { type Core, isMember, rosterOf } from "./consensus_core.ts";
 import type { ConsensusInput, Proposal } from "./consensus_port.ts";
@@ -41,6 +42,8 @@ export function createMembership(
   let offer: { capacity: number; zone: string } | undefined = entries.findLast((entry) =>
     entry !== undefined
   );
+  /** The point that it had last. Its shards count again if it gets that one back (R10). */
+  let point = entries.findLast((entry) => entry?.point !== undefined)?.point;
   let asked = false;
   /** Whether this node wants to be the one that leaves. */
   let wantsTurn = false;
@@ -60,6 +63,7 @@ export function createMembership(
     proposer.withdraw((change) => change.kind === "join" && change.id === core.self);
     if (member !== undefined) {
       offer = { capacity: offer?.capacity ?? member.capacity, zone: member.zone };
+      point = member.point ?? point;
       asked = false;
       const { id, since } = member;
       const mayLeave = core.leaving && member.offers !== true;
@@ -81,7 +85,9 @@ export function createMembership(
     const { capacity, zone } = offer;
     const offers = hasOffers ? { offers: true } as const : {};
     const join = { kind: "join", id: core.self, at: roster.epoch, capacity, zone } as const;
-    proposer.want({ ...join, ...offers }, { own: true, now });
+    // A pool without points may have members that cannot read this field.
+    const former = point !== undefined && hasPoints(roster) ? { point } : {};
+    proposer.want({ ...join, ...offers, ...former }, { own: true, now });
   }
 
   /** Tells the others when all names of its ended pool are in the present one. */

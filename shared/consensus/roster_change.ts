@@ -9,6 +9,7 @@ import { sha256Text, toHex } from "../base/hash.ts";
 import { asLineage, type Lineage, type NodeId } from "../base/ids.ts";
 import { councilMax, forcesKept, rosterMembersMax } from "../base/limits.ts";
 import { placementVersion } from "../ring/placement.ts";
+import { hasPoints, withPoints } from "../ring/points.ts";
 import type { Feature, Member, Roster } from "../ring/roster.ts";
 import { spreadCouncil, zoneWithMajority } from "./council_zones.ts";
 import type { RosterChange } from "./roster_message.ts";
@@ -155,7 +156,8 @@ export function nextRoster(
   };
   let applied = 0;
   for (const change of effective) applied += applyChange(draft, { change, epoch }) ? 1 : 0;
-  const members = draft.members.sort(byStanding);
+  const standing = draft.members.sort(byStanding);
+  const members = hasPoints(draft) ? withPoints(standing) : standing;
   // New members have no seat yet: if two left at once, the council would lose its majority.
   const seated = members.filter(({ id }) => roster.council.includes(id) || followers.has(id));
   const seatsMin = members.every(({ id }) => heedZones?.has(id)) ? 1 : roster.council.length;
@@ -229,11 +231,13 @@ function applyChange(
 ): boolean {
   switch (change.kind) {
     case "join": {
-      const { kind: _, at: __, ...entry } = change;
+      const { kind: _, at: __, point, ...entry } = change;
       const { id } = entry;
       if (draft.members.some((member) => member.id === id)) return false;
       if (draft.members.length >= rosterMembersMax || !hasSeenFeatures(draft, change)) return false;
-      draft.members.push({ ...entry, since: epoch });
+      const getsPoint = point !== undefined && hasPoints(draft) &&
+        draft.members.every((member) => member.point !== point);
+      draft.members.push({ ...entry, since: epoch, ...(getsPoint ? { point } : {}) });
       return true;
     }
     case "leave":

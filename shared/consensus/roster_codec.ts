@@ -9,6 +9,7 @@ import { controlMessageBytesMax, councilMax, rosterMembersMax } from "../base/li
 import { forcesKept, rosterLostMax, rostersPerMessageMax } from "../base/limits.ts";
 import type { ConsensusMessage } from "./consensus_port.ts";
 import { placementVersion } from "../ring/placement.ts";
+import { hasPoints, pointCount } from "../ring/points.ts";
 import type { Roster } from "../ring/roster.ts";
 import type { CouncilBallot, CouncilState, RosterBody } from "./roster_message.ts";
 import { lineageText, nodeIdText, whole } from "./register_value.ts";
@@ -19,6 +20,7 @@ export type DecodedMessage =
   | { readonly ok: false; readonly reason: string };
 
 const zoneText = v.pipe(v.string(), v.maxLength(256));
+const point = v.pipe(whole, v.maxValue(pointCount - 1));
 const member = v.strictObject({
   id: nodeIdText,
   since: whole,
@@ -26,6 +28,7 @@ const member = v.strictObject({
   zone: zoneText,
   leaving: v.exactOptional(v.literal(true)),
   offers: v.exactOptional(v.literal(true)),
+  point: v.exactOptional(point),
 });
 
 const place = v.strictObject({ lineage: lineageText, epoch: whole });
@@ -51,6 +54,7 @@ const rosterObject = v.pipe(
   }),
   v.transform((roster): Roster => roster),
   v.check(isSound, "a roster's council and members do not fit"),
+  v.check(hasSoundPoints, "a roster's points do not fit its members"),
 );
 
 const ballot = v.pipe(
@@ -67,6 +71,7 @@ const change = v.variant("kind", [
     capacity: whole,
     zone: zoneText,
     offers: v.exactOptional(v.literal(true)),
+    point: v.exactOptional(point),
   }),
   v.strictObject({ kind: v.picklist(["leave", "expel", "offered"]), id: nodeIdText, since: whole }),
   v.strictObject({
@@ -187,4 +192,10 @@ function isSound(roster: Roster): boolean {
   return ids.size === roster.members.length && roster.council.length % 2 === 1 &&
     new Set(roster.council).size === roster.council.length &&
     roster.council.every((id) => ids.has(id));
+}
+
+/** R10: each member has a point of its own, or none has one. */
+function hasSoundPoints(roster: Roster): boolean {
+  const points = new Set(roster.members.flatMap(({ point }) => point ?? []));
+  return points.size === (hasPoints(roster) ? roster.members.length : 0);
 }

@@ -17,6 +17,8 @@ export type RosterChange =
     readonly capacity: number;
     readonly zone: string;
     readonly offers?: true;
+    /** The point of the shards that the node holds. It gets it back if it is free (R10). */
+    readonly point?: number;
   }
   /** Void unless `id` is a member with exactly this `since`. `offered`: all its names are here. */
   | { readonly kind: "leave" | "expel" | "offered"; readonly id: NodeId; readonly since: number }

@@ -6,11 +6,11 @@ import type { TokenTable } from "./token_table.ts";
 /** Owners of all slots. Each round adds one copy. */
 export interface Spread {
   readonly table: TokenTable;
-  /** Member index of copy c of slot s at [s * replicasMax + c]. */
+  /** Member index of copy c of slot s at [s * ownersMax + c]. */
   readonly chosen: Uint8Array;
   /** Copies of each member so far. */
   readonly loads: Uint32Array;
-  /** Copies dealt to every slot so far, 0 to min(replicasMax, members). */
+  /** Copies dealt to every slot so far, 0 to min(ownersMax, members). */
   depth: number;
 }
 

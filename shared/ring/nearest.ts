@@ -6,7 +6,7 @@
 
 import { assert } from "../base/assert.ts";
 import type { Slot } from "../base/ids.ts";
-import { replicasMax } from "../base/limits.ts";
+import { ownersMax } from "../base/limits.ts";
 import type { Round, Spread } from "./dealing.ts";
 import { clockwise, startOf } from "./slot.ts";
 
@@ -24,7 +24,7 @@ interface Found {
 export function zonesSpanned(spread: Spread, slot: Slot): number {
   let zones = 0;
   for (let copy = 0; copy < spread.depth; copy++) {
-    const zone = zoneOfCopy(spread, slot * replicasMax + copy);
+    const zone = zoneOfCopy(spread, slot * ownersMax + copy);
     if (copiesBefore(spread, { slot, zone, depth: copy }) === 0) zones += 1;
   }
   return zones;
@@ -59,7 +59,7 @@ function hasFreshZone(round: Round, slot: Slot): boolean {
   const { spread } = round;
   let fresh = round.zonesOpen;
   for (let copy = 0; copy < spread.depth && fresh > 0; copy++) {
-    const zone = zoneOfCopy(spread, slot * replicasMax + copy);
+    const zone = zoneOfCopy(spread, slot * ownersMax + copy);
     if ((round.open[zone] as number) === 0) continue;
     if (copiesBefore(spread, { slot, zone, depth: copy }) === 0) fresh -= 1;
   }
@@ -132,7 +132,7 @@ function freeMembers(round: Round, place: { readonly slot: Slot; readonly zone: 
   const { spread } = round;
   let free = round.open[place.zone] as number;
   for (let copy = 0; copy < spread.depth && free > 0; copy++) {
-    const member = spread.chosen[place.slot * replicasMax + copy] as number;
+    const member = spread.chosen[place.slot * ownersMax + copy] as number;
     if (spread.table.zoneOf[member] === place.zone && hasRoom(round, member)) free -= 1;
   }
   return free;
@@ -146,7 +146,7 @@ function hasSlot(
   spread: Spread,
   pair: { readonly slot: Slot; readonly member: number },
 ): boolean {
-  const first = pair.slot * replicasMax;
+  const first = pair.slot * ownersMax;
   for (let copy = 0; copy < spread.depth; copy++) {
     if (spread.chosen[first + copy] === pair.member) return true;
   }
@@ -159,7 +159,7 @@ function copiesBefore(
 ): number {
   let copies = 0;
   for (let copy = 0; copy < place.depth; copy++) {
-    if (zoneOfCopy(spread, place.slot * replicasMax + copy) === place.zone) copies += 1;
+    if (zoneOfCopy(spread, place.slot * ownersMax + copy) === place.zone) copies += 1;
   }
   return copies;
 }

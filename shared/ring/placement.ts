@@ -7,7 +7,7 @@
 
 import { assert } from "../base/assert.ts";
 import { asSlot, type NodeId, type Slot } from "../base/ids.ts";
-import { decidersMax, replicasMax, slotCount } from "../base/limits.ts";
+import { decidersMax, ownersMax, replicasMax, slotCount } from "../base/limits.ts";
 import type { Member, Roster } from "./roster.ts";
 import type { Spread } from "./dealing.ts";
 import { createSpread, deepen } from "./spread.ts";
@@ -20,7 +20,7 @@ export interface Placement {
   readonly members: readonly Member[];
   /**
    * Owners of a slot, first owner first. The owners of fewer replicas are a prefix.
-   * @param replicas 1 to replicasMax
+   * @param replicas 1 to ownersMax: the copies of a block, or the k + m shards of a leaf
    * @returns NodeId[min(replicas, members)], distinct. @throws {AssertionError} on other replicas
    */
   ownersOf(slot: Slot, replicas: number): readonly NodeId[];
@@ -78,13 +78,15 @@ function createPlacement(members: readonly Member[]): Placement {
   const idAt = (index: number) => (table.members[index] as Member).id;
   const owners: (readonly NodeId[] | undefined)[][] = [];
   const shares = new Map<number, ReadonlyMap<NodeId, number>>();
+  // A pool without points may have nodes that know nine owners. All must walk in the same order.
+  const walkOwners = members.some(({ point }) => point !== undefined) ? ownersMax : replicasMax;
   const copiesOf = (replicas: number) => {
-    assert(Number.isInteger(replicas) && replicas >= 1 && replicas <= replicasMax, "1 to 9 copies");
+    assert(Number.isInteger(replicas) && replicas >= 1 && replicas <= ownersMax, "1 to 12 owners");
     deepen(spread, replicas);
     return Math.min(replicas, table.members.length);
   };
   const owns = (index: number, place: { readonly slot: Slot; readonly copies: number }) => {
-    const first = place.slot * replicasMax;
+    const first = place.slot * ownersMax;
     return spread.chosen.subarray(first, first + place.copies).includes(index);
   };
   return {
@@ -99,7 +101,7 @@ function createPlacement(members: readonly Member[]): Placement {
       return index !== undefined && owns(index, { slot, copies: copiesOf(replicas) });
     },
     walk: (slot) => {
-      const copies = copiesOf(replicasMax);
+      const copies = copiesOf(walkOwners);
       return walkIds(table, { slot, first: ownerIndexes(spread, { slot, copies }) });
     },
     shares: (replicas) => {
@@ -124,7 +126,7 @@ function ownerIndexes(
   spread: Spread,
   place: { readonly slot: Slot; readonly copies: number },
 ): number[] {
-  const first = place.slot * replicasMax;
+  const first = place.slot * ownersMax;
   const indexes: number[] = []; // Array.from() takes ten times as long for so few
   for (let copy = 0; copy < place.copies; copy++) {
     indexes.push(spread.chosen[first + copy] as number);
@@ -136,7 +138,7 @@ function sharesOf(spread: Spread, copies: number): ReadonlyMap<NodeId, number> {
   const counts = new Uint32Array(spread.table.members.length);
   for (let slot = 0; slot < slotCount; slot++) {
     for (let copy = 0; copy < copies; copy++) {
-      const member = spread.chosen[slot * replicasMax + copy] as number;
+      const member = spread.chosen[slot * ownersMax + copy] as number;
       counts[member] = (counts[member] as number) + 1;
     }
   }

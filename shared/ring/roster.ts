@@ -17,6 +17,8 @@ export interface Member {
   readonly leaving?: true;
   /** It brings names of a pool that ended, and may not have offered all of them yet (F2). */
   readonly offers?: true;
+  /** 0 to 255: which shard of a leaf it holds. Absent until `erasure` is switched on (R10). */
+  readonly point?: number;
 }
 
 /** One link of the roster chain. Members are ordered by `since`, then by id. */
@@ -73,8 +75,8 @@ export function rosterName(roster: Roster): string {
     council,
     lost,
     members.map((
-      { id, since, capacity, zone, leaving = false, offers = false },
-    ) => [id, since, capacity, zone, leaving, offers]),
+      { id, since, capacity, zone, leaving = false, offers = false, point },
+    ) => [id, since, capacity, zone, leaving, offers, ...(point === undefined ? [] : [point])]),
     [...(parent === undefined ? [] : [parent]), ...older].map((place) => [
       place.lineage,
       place.epoch,

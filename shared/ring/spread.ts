@@ -11,7 +11,7 @@
 // Source: Mirrokni, Thorup, Zadimoghaddam, Consistent Hashing with Bounded Loads, SODA 2018; zones
 // first: Dynamo, SOSP 2007, 6.2, and Ceph's failure domains.
 
-import { placementSlack, replicasMax, slotCount } from "../base/limits.ts";
+import { ownersMax, placementSlack, slotCount } from "../base/limits.ts";
 import { asSlot, type Slot } from "../base/ids.ts";
 import type { Round, Spread } from "./dealing.ts";
 import { nearestMember, nearestWithRoom, zonesSpanned } from "./nearest.ts";
@@ -21,7 +21,7 @@ import type { TokenTable } from "./token_table.ts";
 export function createSpread(table: TokenTable): Spread {
   return {
     table,
-    chosen: new Uint8Array(slotCount * replicasMax),
+    chosen: new Uint8Array(slotCount * ownersMax),
     loads: new Uint32Array(table.members.length),
     depth: 0,
   };
@@ -29,7 +29,7 @@ export function createSpread(table: TokenTable): Spread {
 
 /** Deals copies until each slot has `depth` of them, or one on every member. @throws never */
 export function deepen(spread: Spread, depth: number): void {
-  const target = Math.min(depth, replicasMax, spread.table.members.length);
+  const target = Math.min(depth, ownersMax, spread.table.members.length);
   while (spread.depth < target) dealRound(spread);
 }
 
@@ -61,7 +61,7 @@ function dealRound(spread: Spread): void {
   const round = createRound(spread);
   for (const slot of dealingOrder(spread)) {
     const member = nearestWithRoom(round, slot) ?? nearestMember(spread, slot);
-    chosen[slot * replicasMax + depth] = member;
+    chosen[slot * ownersMax + depth] = member;
     loads[member] = (loads[member] as number) + 1;
     if (loads[member] === round.rooms[member]) {
       const zone = table.zoneOf[member] as number;
