@@ -7,6 +7,8 @@
 //   referenced, held    keep             surplus (drop when every owner has a copy: trim_rule.ts)
 //   referenced, absent  fetch            none
 //   unreferenced, held  unreferenced (drop when no lease protects it)
+//
+// An owner whose shard does not count (shard_rule.ts) fetches it, as if it were absent.
 
 import type { BlockKind } from "../blocks/block_store.ts";
 
@@ -14,9 +16,11 @@ import type { BlockKind } from "../blocks/block_store.ts";
 export interface BlockFacts {
   readonly kind: BlockKind;
   readonly held: boolean;
+  /** Whether it is a held shard that does not count, such as one at a foreign point. */
+  readonly uncounted?: boolean;
   /** The most copies that any file with this block wants; 0 when no file references it. */
   readonly replicas: number;
-  /** Whether this node is an owner when there are that many copies. */
+  /** Whether this node is among the owners that so many copies, or k+m shards, need. */
   readonly owned: boolean;
 }
 
@@ -24,9 +28,11 @@ export interface BlockFacts {
 export type BlockVerdict = "keep" | "fetch" | "surplus" | "unreferenced" | "none";
 
 /** The verdict on one block. Inner blocks belong to every node. @throws never */
-export function judgeBlock({ kind, held, replicas, owned }: BlockFacts): BlockVerdict {
+export function judgeBlock(facts: BlockFacts): BlockVerdict {
+  const { kind, held, uncounted = false, replicas, owned } = facts;
   if (replicas === 0) return held ? "unreferenced" : "none";
   const mine = owned || kind === "inner";
+  if (held && mine && uncounted) return "fetch";
   if (held) return mine ? "keep" : "surplus";
   return mine ? "fetch" : "none";
 }
