@@ -20,8 +20,8 @@ export const arcLength = 2 ** offsetBits;
 export const ringLength = slotCount * arcLength;
 
 const base32Digits = "abcdefghijklmnopqrstuvwxyz234567";
-/** `b`, then the characters that spell version 1, raw or dag-pb, sha2-256, 32 bytes. */
-const cidPattern = /^(?:bafkrei|bafybei)[a-z2-7]{52}$/;
+/** `b`, then the characters that spell version 1, raw or dag-pb, sha2-256 or a `need`, 32 bytes. */
+const cidPattern = /^(?:bafkrei|bafybei|bafkq[egikmoq]i)[a-z2-7]{52}$/;
 
 assert(slotCount === 2 ** slotBits, "a slot is the top bits of a digest");
 
