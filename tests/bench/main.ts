@@ -2,7 +2,7 @@
 // processes with their documented rights, on this machine, loopback; the limits of the machine are
 // measured in the same run, since only shares of them say anything. Prints rows as they come and
 // writes them to bench-results/ as JSON. Sections: limits, store, one, keys, tab, idle, push, s3,
-// pull, small, heal, big, settled, ring, rivals.
+// pull, small, heal, big, settled, ring, rivals, and those of `longParts`.
 
 import { join } from "node:path";
 import process from "node:process";
@@ -57,6 +57,9 @@ const { values: args } = parseArgs({
 const chosen = args.only?.split(",");
 const wants = (section: string) =>
   chosen === undefined ? section !== "big" || args.big : chosen.includes(section);
+
+/** Sections that start their own nodes and take minutes. They run only when --only names them. */
+const longParts: Readonly<Record<string, (bench: Bench) => Promise<void>>> = {};
 
 async function limits({ report, folder, bytes }: Bench): Promise<void> {
   report.add("SHA-256, one thread", hashRate() / MB, "MB/s");
@@ -121,6 +124,7 @@ async function run(): Promise<void> {
       await backupRates(bench);
     }
     if (wants("rivals")) await rivals(bench, { nodes, route: args.route });
+    for (const name of chosen ?? []) await longParts[name]?.(bench);
   } finally {
     await Deno.remove(folder, { recursive: true });
   }
