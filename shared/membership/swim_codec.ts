@@ -182,6 +182,7 @@ const profileShape = v.object({
     blocks: v.strictTuple([count, count, count, count]),
     short: count,
     ticks: v.pipe(v.string(), v.regex(/^(?:[0-9a-f]{256})?$/)),
+    narrow: v.exactOptional(v.object({ blocks: count, nodes: count })),
   })),
 });
 

@@ -1,6 +1,6 @@
 // How many copies the blocks of a pool have, as its members count them. For each slot, the first
 // owner that answers counts the blocks and asks who holds them. Its profile tells the result, so
-// every node can add up the pool. Counts are added only if they have the same basis: the same
+// every node can add up the pool. Shards count as in shard_rule.ts. Counts are added only if they have the same basis: the same
 // roster, and the same members that do not answer.
 //
 //   ticks   "" while no block lacks a copy, else two bits for each of the ring's ticks, as hex:
@@ -9,9 +9,17 @@
 import { toHex } from "../base/hash.ts";
 import { sha256Text } from "../base/hash.ts";
 import { ringTicks } from "../ring/ring_ticks.ts";
+import { copiesOf, copiesWanted, type Form, widthOf } from "./shard_rule.ts";
 
 /** Blocks with no copy, with one, with two, and with three or more. */
 export type BlocksByCopies = readonly [number, number, number, number];
+
+/** Leaves whose code has more shards than the pool has members. No repair makes those. */
+export interface NarrowCount {
+  readonly blocks: number;
+  /** The members that the widest of these codes needs. */
+  readonly nodes: number;
+}
 
 /** The count of one member. */
 export interface CopyCount {
@@ -20,6 +28,7 @@ export interface CopyCount {
   /** Blocks with fewer copies than they should have. */
   readonly short: number;
   readonly ticks: string;
+  readonly narrow?: NarrowCount;
 }
 
 /** The counts of all members together. */
@@ -28,6 +37,7 @@ export interface PoolCopies {
   readonly short: number;
   /** The state of each tick of the ring, 0 to 3 as above. */
   readonly ticks: Uint8Array;
+  readonly narrow?: NarrowCount;
 }
 
 /** One counted block. `wanted` copies are as many as its files ask for and the members can hold. */
@@ -56,6 +66,17 @@ export class CopyTally {
   readonly #blocks: [number, number, number, number] = [0, 0, 0, 0];
   readonly #ticks = new Uint8Array(ringTicks).fill(enoughCopies);
   #short = 0;
+  #narrow: NarrowCount | undefined;
+
+  /** Adds a block that so many of the pool's `members` hold. */
+  addHeld(
+    form: Form,
+    { tick, holders, members }: Readonly<Record<"tick" | "holders" | "members", number>>,
+  ): void {
+    this.add({ tick, copies: copiesOf(form, holders), wanted: copiesWanted(form, members) });
+    if (form.need === 1 || widthOf(form) <= members) return;
+    this.#narrow = narrowSum(this.#narrow, { blocks: 1, nodes: widthOf(form) });
+  }
 
   add({ tick, copies, wanted }: CountedBlock): void {
     const row = Math.min(enoughCopies, copies) as 0 | 1 | 2 | 3;
@@ -67,7 +88,8 @@ export class CopyTally {
 
   result(basis: string): CopyCount {
     const ticks = this.#short === 0 ? "" : toHex(packed(this.#ticks));
-    return { basis, blocks: [...this.#blocks], short: this.#short, ticks };
+    const narrow = this.#narrow && { narrow: this.#narrow };
+    return { basis, blocks: [...this.#blocks], short: this.#short, ticks, ...narrow };
   }
 }
 
@@ -91,15 +113,21 @@ export function poolCopies(
   const blocks: [number, number, number, number] = [0, 0, 0, 0];
   const ticks = new Uint8Array(ringTicks).fill(enoughCopies);
   let short = 0;
+  let narrow: NarrowCount | undefined;
   for (const count of counts) {
     if (count?.basis !== basis) return undefined;
     for (const row of [0, 1, 2, 3] as const) blocks[row] += count.blocks[row];
     short += count.short;
+    if (count.narrow !== undefined) narrow = narrowSum(narrow, count.narrow);
     for (let tick = 0; tick < ringTicks && count.ticks !== ""; tick++) {
       ticks[tick] = Math.min(ticks[tick] ?? 0, tickIn(count.ticks, tick));
     }
   }
-  return { blocks, short, ticks };
+  return { blocks, short, ticks, ...narrow && { narrow } };
+}
+
+function narrowSum(sum: NarrowCount | undefined, { blocks, nodes }: NarrowCount): NarrowCount {
+  return { blocks: (sum?.blocks ?? 0) + blocks, nodes: Math.max(sum?.nodes ?? 0, nodes) };
 }
 
 function packed(ticks: Uint8Array): Uint8Array {

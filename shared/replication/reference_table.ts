@@ -1,23 +1,26 @@
 // Stores which held blocks a file references, and how many copies are wanted. Each block has a row
-// of nine bytes, found by 64 bits of its digest, which begin with its slot. A walk over all files
-// fills the table. It builds the next answer beside the present one, which stays in use until the
-// walk ends.
+// of nine bytes, found by 60 bits of its digest, which begin with its slot, and by its k: each form
+// of a leaf has its own row. A walk over all files fills the table. It builds the next answer beside
+// the present one, which stays in use until the walk ends.
 //
-//   key      high u32 | low u32          open addressing, linear probing, at most 3/4 full
+//   key      high u32 | low u28 | k u4   open addressing, linear probing, at most 3/4 full
 //   copies   next u4 | present u4        0 means not referenced
 //
 // Invariants: the table grows with the blocks on this node, never with the pool. Two digests that
-// share 64 bits share a row. This can keep a block too long, but never remove it too early.
+// share 60 bits share a row. This can keep a block too long, but never remove it too early.
 
 import { assert } from "../base/assert.ts";
 import { asSlot, type Cid, type Slot } from "../base/ids.ts";
 import { replicasMax, slotCount } from "../base/limits.ts";
 import { cidBytes, cidToBytes, digestBytes } from "../blocks/cid.ts";
+import { needOf } from "../blocks/shard_id.ts";
+import type { Form } from "./shard_rule.ts";
 
 const rowsMin = 1_024;
 const fullAt = 0.75;
 const presentMask = 0x0f;
 const nextShift = 4;
+const needCount = 16;
 const keysOfSlot = 2 ** 32 / slotCount;
 
 assert(replicasMax <= presentMask, "a number of copies fits four bits");
@@ -53,11 +56,14 @@ export class ReferenceTable {
    * Visits all referenced blocks, and pauses after each `rowsAtOnce` rows. It may miss blocks that
    * are noted meanwhile.
    */
-  *visit(each: (slot: Slot, replicas: number) => void, rowsAtOnce: number): Generator<void> {
+  *visit(each: (slot: Slot, form: Form) => void, rowsAtOnce: number): Generator<void> {
     const [keys, copies] = [this.#keys, this.#copies];
     for (let row = 0; row < copies.length; row++) {
       const replicas = (copies[row] as number) & presentMask;
-      if (replicas > 0) each(asSlot(Math.floor((keys[2 * row] as number) / keysOfSlot)), replicas);
+      if (replicas > 0) {
+        const slot = asSlot(Math.floor((keys[2 * row] as number) / keysOfSlot));
+        each(slot, { need: (keys[2 * row + 1] as number) % needCount, replicas });
+      }
       if (row % rowsAtOnce === rowsAtOnce - 1) yield;
     }
   }
@@ -110,7 +116,7 @@ export class ReferenceTable {
   }
 }
 
-/** The first four bytes of a digest, and the last four. */
+/** The first four bytes of a digest, and the last four with k in the lowest bits. */
 function keyOf(cid: Cid): readonly [number, number] {
   const bytes = cidToBytes(cid);
   const word = (at: number) => {
@@ -118,5 +124,6 @@ function keyOf(cid: Cid): readonly [number, number] {
     for (let byte = 0; byte < 4; byte++) value = value * 256 + (bytes[at + byte] as number);
     return value;
   };
-  return [word(cidBytes - digestBytes), word(cidBytes - 4)];
+  const low = word(cidBytes - 4);
+  return [word(cidBytes - digestBytes), low - low % needCount + needOf(cid)];
 }

@@ -14,7 +14,8 @@ import * as v from "valibot";
 import { readMessage } from "../base/cbor.ts";
 import { asLineage, type Cid, type Lineage } from "../base/ids.ts";
 import { lostCidsMax, replicasMax, vouchBlocksMax } from "../base/limits.ts";
-import { cidToBytes, parseCidBytes } from "../blocks/cid.ts";
+import { cidToBytes } from "../blocks/cid.ts";
+import { parseBlockId } from "../blocks/shard_id.ts";
 
 /** A block in a question, and how many copies the asker expects. */
 export interface VouchBlock {
@@ -81,9 +82,9 @@ const count = v.pipe(v.number(), v.safeInteger(), v.minValue(0));
 const cid = v.pipe(
   v.instance(Uint8Array),
   v.rawTransform(({ dataset, addIssue, NEVER }) => {
-    const parsed = parseCidBytes(dataset.value);
-    if (parsed.ok) return parsed.cid;
-    addIssue({ message: parsed.code });
+    const id = parseBlockId(dataset.value);
+    if (id !== undefined) return id;
+    addIssue({ message: "no block id" });
     return NEVER;
   }),
 );

@@ -28,14 +28,14 @@ export function copiesWanted(form: Form, members: number): number {
  * served. In a pool of fewer than k members no shard is enough, so its leaf is reported as lost.
  */
 export function shardCounts(
-  { need, point, ownPoint, members }: {
+  { need, isOwn, members }: {
     readonly need: number;
-    readonly point: number | undefined;
-    readonly ownPoint: number | undefined;
+    /** Whether it has the member's point. */
+    readonly isOwn: boolean;
     readonly members: number;
   },
 ): boolean {
-  return point !== undefined && point === ownPoint && members >= need;
+  return isOwn && members >= need;
 }
 
 /** Whether a surplus block may go once so many owners have vouched: k+m shards must remain. */

@@ -2,6 +2,7 @@
 // The roster alone decides the owners; this file also checks which nodes are alive.
 
 import type { Cid, NodeId } from "../../../shared/base/ids.ts";
+import { copiesWorth, holdersWanted } from "../../../shared/blocks/shard_id.ts";
 import type { Placement } from "../../../shared/ring/placement.ts";
 import { slotOfCid } from "../../../shared/ring/slot.ts";
 
@@ -42,7 +43,7 @@ export function standsIn(ring: RingView, cid: Cid, replicas: number): boolean {
   const missed = ring.missedMembers?.() ?? nobody;
   if (full.size + missed.size === 0) return false;
   const slot = slotOfCid(cid);
-  const owners = ring.placement().ownersOf(slot, replicas);
+  const owners = ring.placement().ownersOf(slot, holdersWanted(cid, replicas));
   let short = owners.filter((id) => missed.has(id) || (full.has(id) && ring.isUsable(id))).length;
   if (short === 0 || owners.includes(ring.self)) return false;
   for (const id of ring.placement().walk(slot)) {
@@ -55,7 +56,7 @@ export function standsIn(ring: RingView, cid: Cid, replicas: number): boolean {
 
 /**
  * Whether full owners lack the block and too few stand-ins hold it, or whether it has only one copy
- * while an owner is missed. The other copies of a missed owner may come back with it.
+ * (k shards) while an owner is missed. The other copies of a missed owner may come back with it.
  */
 export function needsStandIn(
   ring: RingView,
@@ -67,9 +68,9 @@ export function needsStandIn(
 ): boolean {
   const { cid, replicas, holders } = block;
   const full = ring.fullMembers?.() ?? nobody;
-  const owners = ring.placement().ownersOf(slotOfCid(cid), replicas);
+  const owners = ring.placement().ownersOf(slotOfCid(cid), holdersWanted(cid, replicas));
   const missed = ring.missedMembers?.() ?? nobody;
-  if (holders.length <= 1 && owners.some((id) => missed.has(id))) return true;
+  if (copiesWorth(cid, holders.length) <= 1 && owners.some((id) => missed.has(id))) return true;
   const lacking = owners.filter((id) => full.has(id) && ring.isUsable(id) && !holders.includes(id));
   return holders.filter((id) => !owners.includes(id)).length < lacking.length;
 }

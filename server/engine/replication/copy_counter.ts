@@ -2,15 +2,17 @@
 // slots for which it is the first owner that answers. It knows the blocks that it holds, and those
 // that it should hold and lacks. An owner that says that it lacks nothing has a copy of each. It
 // asks the other owners, and all members about the rest. So a calm pool needs no questions, and
-// not even the index of the store.
+// not even the index of the store. A member whose shard has a foreign point says that it lacks it.
 //
 // Invariant: a count is published only if every member that was asked has answered, and the roster
 // and the dead members stayed the same. Until then, the old count with its old basis stays.
 
 import type { Cid, NodeId, Slot } from "../../../shared/base/ids.ts";
 import { haveCidsMax, repairFetchesBusyMax } from "../../../shared/base/limits.ts";
+import { needOf } from "../../../shared/blocks/shard_id.ts";
 import type { Liveness } from "../../../shared/membership/status.ts";
 import { copyBasis, type CopyCount, CopyTally } from "../../../shared/replication/copy_count.ts";
+import { type Form, widthOf } from "../../../shared/replication/shard_rule.ts";
 import { placement } from "../../../shared/ring/placement.ts";
 import { placeTicks } from "../../../shared/ring/ring_ticks.ts";
 import type { Roster } from "../../../shared/ring/roster.ts";
@@ -32,12 +34,11 @@ export interface CopyCounterOptions extends HoldersPorts {
   readonly workers: Pick<Workers, "start">;
 }
 
-interface Counted {
+interface Counted extends Form {
   readonly cid: Cid;
   readonly slot: Slot;
-  readonly replicas: number;
   readonly owners: readonly NodeId[];
-  copies: number;
+  holders: number;
 }
 
 const everyMs = 1_000;
@@ -156,10 +157,11 @@ export class CopyCounter {
   async #countCalm(basis: string): Promise<CopyCount> {
     const { ring, clock, references } = this.#options;
     const placed = ring.placement();
+    const members = placed.members.length;
     const tally = new CopyTally();
-    const count = (slot: Slot, replicas: number) => {
-      const copies = Math.min(replicas, placed.members.length);
-      if (placed.ownersOf(slot, 1)[0] === ring.self) tally.add({ tick: 0, copies, wanted: copies });
+    const count = (slot: Slot, form: Form) => {
+      if (placed.ownersOf(slot, 1)[0] !== ring.self) return;
+      tally.addHeld(form, { tick: 0, holders: Math.min(widthOf(form), members), members });
     };
     for (const _ of references.table.visit(count, rowsAtOnce)) await clock.sleep(0);
     return tally.result(basis);
@@ -175,23 +177,22 @@ export class CopyCounter {
     );
     const whole = new Set(this.#whole());
     const counted = (cid: Cid, slot: Slot, replicas: number): Counted => {
-      const owners = placed.ownersOf(slot, replicas);
-      return { cid, slot, replicas, owners, copies: owners.filter((id) => whole.has(id)).length };
+      const form = { need: needOf(cid), replicas };
+      const owners = placed.ownersOf(slot, widthOf(form));
+      return { ...form, cid, slot, owners, holders: owners.filter((id) => whole.has(id)).length };
     };
     const tally = new CopyTally();
     for (const page of this.#pages(counted)) {
       signal.throwIfAborted();
       const unsure = ({ owners }: Counted) => owners.filter((id) => !whole.has(id));
       if (!await this.#ask(page, unsure, signal)) return undefined;
-      const few = page.filter(({ copies, replicas }) =>
-        copies < Math.min(replicas, members.length)
-      );
+      const few = page.filter(({ holders, owners }) => holders < owners.length);
       const others = ({ owners }: Counted) =>
         members.map(({ id }) => id).filter((id) => !owners.includes(id));
       if (!await this.#ask(few, others, signal)) return undefined;
-      for (const { slot, copies, replicas } of page) {
-        const wanted = Math.min(replicas, members.length);
-        tally.add({ tick: ticks.tickOf[slot] ?? 0, copies, wanted });
+      for (const block of page) {
+        const tick = ticks.tickOf[block.slot] ?? 0;
+        tally.addHeld(block, { tick, holders: block.holders, members: members.length });
       }
       await clock.sleep(0, signal);
     }
@@ -262,7 +263,7 @@ export class CopyCounter {
       const cids = some.map(({ cid }) => cid);
       const held = await heldBy(this.#options, { peer, cids, lease: false, signal });
       isWhole &&= held !== undefined;
-      some.forEach((block, index) => block.copies += held?.[index] === true ? 1 : 0);
+      some.forEach((block, index) => block.holders += held?.[index] === true ? 1 : 0);
     });
     return isWhole;
   }

@@ -28,6 +28,7 @@ import { getVerified } from "../blocks/store/verified_store.ts";
 import type { Catalog } from "../names/catalog.ts";
 import type { Clock } from "../../platform/work/clock.ts";
 import { blocksOf } from "../blocks/dag_blocks.ts";
+import { storedBlock } from "./stored_forms.ts";
 import type { References } from "./references.ts";
 import type { WantedView } from "./wanted.ts";
 import { forEachConcurrent } from "../../platform/work/semaphore.ts";
@@ -305,7 +306,7 @@ export class ReferenceSweep implements WantedView {
   }
 
   async #walkContent(
-    { cid, size, replicas }: Content,
+    { cid, size, replicas, need = 1 }: Content,
     name: string | null,
     signal: AbortSignal,
   ): Promise<void> {
@@ -317,7 +318,7 @@ export class ReferenceSweep implements WantedView {
         references.note({ cid: inner, size, kind: "inner" }, { name, replicas })
       );
     for await (const block of blocksOf({ root: cid, size }, load)) {
-      if (block.kind === "leaf") references.note(block, { name, replicas });
+      if (block.kind === "leaf") references.note(storedBlock(block, need), { name, replicas });
       if (++blocks % blocksPerTurn > 0) continue;
       await clock.sleep(0, signal);
       signal.throwIfAborted();

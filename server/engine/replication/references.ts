@@ -9,11 +9,13 @@ import type { Cid } from "../../../shared/base/ids.ts";
 import { surplusBlocksMax } from "../../../shared/base/limits.ts";
 import type { BlockKind, BlockStore } from "../../../shared/blocks/block_store.ts";
 import { codecOf } from "../../../shared/blocks/cid.ts";
+import { holdersWanted } from "../../../shared/blocks/shard_id.ts";
 import { type BlockFacts, judgeBlock } from "../../../shared/replication/plan.ts";
 import { ReferenceTable } from "../../../shared/replication/reference_table.ts";
 import { slotOfCid } from "../../../shared/ring/slot.ts";
 import type { DagBlock } from "../blocks/dag_blocks.ts";
 import { type RingView, standsIn } from "../blocks/place.ts";
+import { holdingOf } from "./stored_forms.ts";
 import { type WantedBlock, WantedBlocks } from "./wanted.ts";
 
 export interface ReferencesPorts {
@@ -58,17 +60,18 @@ export class References {
   /** The present facts of a block. `owned` depends on the copies that its files want. */
   factsOf(cid: Cid): BlockFacts {
     const replicas = this.table.replicasOf(cid);
-    const held = this.#ports.store.has(cid);
-    return { kind: kindOf(cid), held, replicas, owned: replicas > 0 && this.#owns(cid, replicas) };
+    const { held, uncounted } = holdingOf(this.#ports, cid);
+    const owned = replicas > 0 && this.#owns(cid, replicas);
+    return { kind: kindOf(cid), held, uncounted, replicas, owned };
   }
 
-  /** Notes that a file has this block. */
+  /** Notes that a file has this block. A leaf of a coded file comes under its shard id. */
   note(block: DagBlock, file: FileUse): void {
     const { cid, kind } = block;
-    const held = this.#ports.store.has(cid);
+    const { held, uncounted } = holdingOf(this.#ports, cid);
     if (held) this.table.note(cid, file.replicas);
     const replicas = held ? this.table.replicasOf(cid) : file.replicas;
-    this.#enter({ kind, held, replicas, owned: this.#owns(cid, replicas) }, {
+    this.#enter({ kind, held, uncounted, replicas, owned: this.#owns(cid, replicas) }, {
       cid,
       replicas,
       file: file.name,
@@ -181,7 +184,8 @@ export class References {
 
   #owns(cid: Cid, replicas: number): boolean {
     const { ring } = this.#ports;
-    return ring.placement().isOwner(ring.self, { slot: slotOfCid(cid), replicas });
+    const place = { slot: slotOfCid(cid), replicas: holdersWanted(cid, replicas) };
+    return ring.placement().isOwner(ring.self, place);
   }
 }
 

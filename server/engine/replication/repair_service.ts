@@ -2,9 +2,9 @@
 // and the loops for repair, trim, collection and scrubbing.
 
 import { hasCode } from "../../../shared/base/errors.ts";
-import { asCid, type Cid, type NodeId } from "../../../shared/base/ids.ts";
+import { type Cid, type NodeId } from "../../../shared/base/ids.ts";
 import type { VerifiableStore } from "../../../shared/blocks/block_store.ts";
-import { parseCid } from "../../../shared/blocks/cid.ts";
+import { isBlockId } from "../../../shared/blocks/shard_id.ts";
 import type { RepairReply, RepairRequest } from "../../../shared/replication/repair_message.ts";
 import { SlotHolds } from "../../../shared/replication/trim_rule.ts";
 import type { Channel } from "../../platform/net/network.ts";
@@ -189,7 +189,7 @@ async function answer(
 export async function quarantineUnreadable(store: VerifiableStore, error: unknown): Promise<void> {
   if (!hasCode(error, "corrupt")) return;
   const { cid } = error.data;
-  if (typeof cid === "string" && parseCid(cid).ok) await store.quarantine(asCid(cid));
+  if (typeof cid === "string" && isBlockId(cid)) await store.quarantine(cid);
 }
 
 /** Wraps a store; `onLost` is called for each bad block that it no longer holds. */
@@ -202,7 +202,7 @@ export function watchLosses<Store extends VerifiableStore>(
     quarantine: async (cid: Cid) => {
       const bytes = store.sizeOf(cid);
       await store.quarantine(cid);
-      if (bytes !== undefined && !store.has(cid)) onLost(cid, bytes);
+      if (bytes !== undefined && store.sizeOf(cid) === undefined) onLost(cid, bytes);
     },
     put: async (cid, bytes, kind) => {
       const held = store.has(cid);

@@ -31,6 +31,8 @@ export interface ScrubOptions {
   readonly store: VerifiableStore & { readonly doubtCache?: () => void };
   readonly checkMark: CheckMark;
   readonly buffers?: BufferPool;
+  /** Compares an intact shard with the others of its leaf, if that is this node's task. */
+  readonly checkShards?: (id: Cid) => Promise<{ readonly bad: number; readonly bytes: number }>;
   readonly activity: Pick<Activity, "busy">;
   readonly workers: Pick<Workers, "start">;
   readonly clock: Clock;
@@ -88,6 +90,7 @@ export class Scrub {
       const verdict = await this.#check(held);
       if (verdict === "good") verified.push(held.cid);
       if (verdict === "bad") bad++;
+      if (verdict === "good") bad += (await this.#options.checkShards?.(held.cid))?.bad ?? 0;
       read.blocks++;
       read.bytes += held.bytes;
       // Reads may run on this thread, so requests get their turn after each large block.
@@ -133,7 +136,9 @@ export class Scrub {
       this.#hasRead = true;
       // A block that a start has entered has no verification, but it is as old as its lease.
       this.#oldestMet = Math.min(this.#oldestMet, held.verifiedAt || held.touchedAt);
-      if (await this.#check(held) === "good") verified.push(held.cid);
+      if (await this.#check(held) !== "good") continue;
+      verified.push(held.cid);
+      bytes += (await this.#options.checkShards?.(held.cid))?.bytes ?? 0;
     }
     await store.markVerified(verified);
     const last = page.at(-1)?.cid;

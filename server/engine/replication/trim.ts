@@ -3,12 +3,15 @@
 // everything again just before it removes a copy.
 //
 // Invariant: a copy goes only while every owner's second answer is fresh and the epoch is
-// unchanged. This node must also have promised nothing for the slot.
+// unchanged. This node must also have promised nothing for the slot. An owner vouches only for a
+// shard at its own point, so k+m different shards remain.
 
 import type { Cid, NodeId } from "../../../shared/base/ids.ts";
 import { trimApartMs, trimLeaseMs, vouchBlocksMax } from "../../../shared/base/limits.ts";
 import type { VerifiableStore } from "../../../shared/blocks/block_store.ts";
+import { holdersWanted, needOf } from "../../../shared/blocks/shard_id.ts";
 import { judgeBlock } from "../../../shared/replication/plan.ts";
+import { leavesEnough } from "../../../shared/replication/shard_rule.ts";
 import { type SlotHolds, TrimCase, vouch } from "../../../shared/replication/trim_rule.ts";
 import type { Roster } from "../../../shared/ring/roster.ts";
 import { slotOfCid } from "../../../shared/ring/slot.ts";
@@ -79,7 +82,8 @@ export class Trim {
       // These checks come after the read, and the promise follows without any await between them.
       const sameEpoch = this.#isEpoch(asked) && this.#options.writable();
       const slot = slotOfCid(cid);
-      const ownedAsAsked = sameEpoch && ring.placement().isOwner(ring.self, { slot, replicas });
+      const place = { slot, replicas: holdersWanted(cid, replicas) };
+      const ownedAsAsked = sameEpoch && ring.placement().isOwner(ring.self, place);
       if (!vouch({ ...references.factsOf(cid), verified, sameEpoch: ownedAsAsked })) return;
       holds.hold(slot, monotonic());
       mine[index] = true;
@@ -141,8 +145,9 @@ export class Trim {
         continue;
       }
       const { replicas } = facts;
-      const owners = ring.placement().ownersOf(slotOfCid(cid), replicas);
-      if (!this.#mayDrop(cid) || !owners.every((id) => ring.isUsable(id))) {
+      const owners = ring.placement().ownersOf(slotOfCid(cid), holdersWanted(cid, replicas));
+      const isEnough = leavesEnough({ need: needOf(cid), replicas }, owners.length);
+      if (!isEnough || !this.#mayDrop(cid) || !owners.every((id) => ring.isUsable(id))) {
         this.#passedOver.set(cid, now);
         continue;
       }

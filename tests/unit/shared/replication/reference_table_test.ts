@@ -6,6 +6,7 @@ import type { Cid } from "../../../../shared/base/ids.ts";
 import { sha256Text } from "../../../../shared/base/hash.ts";
 import { slotOfCid } from "../../../../shared/ring/slot.ts";
 import { cidOfDigest } from "../../../../shared/blocks/cid.ts";
+import { storedIdOf } from "../../../../shared/blocks/shard_id.ts";
 import { ReferenceTable } from "../../../../shared/replication/reference_table.ts";
 
 function cidOf(seed: number): Cid {
@@ -69,7 +70,21 @@ Deno.test("ReferenceTable visits each block with its slot and its copies", () =>
   const cids = Array.from({ length: 3_000 }, (_, at) => cidOfDigest(sha256Text(`${at}`), "raw"));
   cids.forEach((cid, at) => table.note(cid, 1 + at % 9));
   const visited: string[] = [];
-  const pauses = [...table.visit((slot, replicas) => visited.push(`${slot} ${replicas}`), 1_000)];
+  const pauses = [
+    ...table.visit((slot, { replicas }) => visited.push(`${slot} ${replicas}`), 1_000),
+  ];
   assert.deepEqual(visited.sort(), cids.map((cid, at) => `${slotOfCid(cid)} ${1 + at % 9}`).sort());
   assert.ok(pauses.length >= 3);
+});
+
+Deno.test("ReferenceTable keeps each form of a leaf apart, and tells its k", () => {
+  const table = new ReferenceTable();
+  table.note(cidOf(1), 2);
+  table.note(storedIdOf(cidOf(1), 4), 3);
+  table.note(storedIdOf(cidOf(1), 8), 5);
+  const replicas = [1, 2, 4, 8].map((need) => table.replicasOf(storedIdOf(cidOf(1), need)));
+  assert.deepEqual(replicas, [2, 0, 3, 5]);
+  const forms: string[] = [];
+  Array.from(table.visit((_slot, form) => forms.push(`${form.need} ${form.replicas}`), 1_000));
+  assert.deepEqual(forms.sort(), ["1 2", "4 3", "8 5"]);
 });
