@@ -43,6 +43,9 @@ export async function hunt(
 /** One hunt for each mutant. The limits are several times the usual number of runs. */
 export const hunts: readonly Hunt[] = [
   { mutant: "forget-adopted-roster", profile: "crashes", runs: 40, fails: "safety" },
+  { mutant: "point-by-hash-alone", profile: "points", runs: 20, fails: "safety" },
+  { mutant: "points-dealt-anew", profile: "points", runs: 20, fails: "safety" },
+  { mutant: "old-point-taken-back", profile: "points", runs: 40, fails: "safety" },
   { mutant: "arriving-answers", profile: "returns", runs: 40, fails: "safety" },
   { mutant: "previous-configuration-only", profile: "storm", runs: 60, fails: "safety" },
   { mutant: "one-yes-stops", profile: "rivals", runs: 80, fails: "safety" },

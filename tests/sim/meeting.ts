@@ -10,6 +10,7 @@ import { historyOf, type Operation } from "./history.ts";
 import { checkLatest, gather, grow, start } from "./gathering.ts";
 import { calm, populate } from "./nemesis.ts";
 import { runFor } from "./play.ts";
+import { askForErasure } from "./points.ts";
 import { profileNamed, profiles } from "./profiles.ts";
 import type { Profile } from "./profiles.ts";
 import { finalOperations, type RunReport, settleWithin } from "./run.ts";
@@ -23,6 +24,8 @@ const plays = {
   "meeting": gather,
   "force": force,
   "forced while alive": forceAlive,
+  "meeting with points": withErasure(gather),
+  "forced while alive, with points": withErasure(forceAlive),
 } as const;
 
 export type Story = keyof typeof plays;
@@ -52,6 +55,7 @@ export function tell({ seed, story, trace }: StoryOptions): RunReport {
       joinEveryMs: 0,
       leaveEveryMs: 0,
       expelEveryMs: 0,
+      erasureEveryMs: story.endsWith("with points") ? 5_000 : 0,
     },
     // A node without a roster waits only a few hello intervals, as in the product.
     ...(story.startsWith("force") ? {} : { settings: { helloMs: consensusSettings.helloMs } }),
@@ -73,6 +77,20 @@ export function tell({ seed, story, trace }: StoryOptions): RunReport {
   }
   const { violations, counts } = world;
   return { seed, counts, violations, stuck, settledMs, gaveUp: false };
+}
+
+/** The same story, in which pools switch erasure coding on: before, while or after they meet. */
+function withErasure(play: (world: World) => string | null): typeof play {
+  return (world) => {
+    const { prng, queue } = world;
+    const askLater = () =>
+      queue.put(queue.now + prng.between(0, 2 * world.profile.erasureEveryMs), () => {
+        askForErasure(world, prng.pick(upNodes(world).filter(({ isPaused }) => !isPaused)));
+        askLater();
+      });
+    askLater();
+    return play(world);
+  };
 }
 
 /** Most of the council is lost. An operator forces a new lineage among the rest. */

@@ -32,6 +32,24 @@ const patches = {
       'core.write({ kind: "roster", roster });\n  core.write({ kind: "council", state: null });',
     to: 'core.write({ kind: "council", state: null });',
   }],
+  // R10: a member gets the point of its id's hash, also if another one has it.
+  "point-by-hash-alone": [{
+    file: "../ring/points.ts",
+    from: "while (taken.has(point))",
+    to: "while (false)",
+  }],
+  // R10: each roster gives out all points anew.
+  "points-dealt-anew": [{
+    file: "../ring/points.ts",
+    from: "const taken = new Set(",
+    to: "members = members.map(({ point: _, ...rest }) => rest);\n  const taken = new Set(",
+  }],
+  // R10: a member that comes back gets its old point, also if another one has it.
+  "old-point-taken-back": [{
+    file: "roster_change.ts",
+    from: "draft.members.every((member) => member.point !== point)",
+    to: "true",
+  }],
   // A1
   "arriving-answers": [{
     file: acceptor,

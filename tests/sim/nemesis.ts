@@ -8,6 +8,7 @@ import { feed, pauseNode, plan, resumeNode, type SimNode, startNode } from "./si
 import { offerRecords } from "./offering.ts";
 import { calmNetwork } from "./sim_network.ts";
 import { operateOnce } from "./operator.ts";
+import { askForErasure } from "./points.ts";
 import { sweepRegisters } from "./sweeps.ts";
 import { addNode, crash, upNodes, type World } from "./world.ts";
 
@@ -72,6 +73,7 @@ export function startNemesis(world: World, until: number): void {
   every(profile.expelEveryMs, expelOne);
   every(profile.rivalEveryMs, rivalsAtOnce);
   every(profile.operatorEveryMs, operateOnce);
+  every(profile.erasureEveryMs, () => askForErasure(world, world.prng.pick(running(world))));
 }
 
 /** Ends all faults: the network is whole, and every node runs that can. */

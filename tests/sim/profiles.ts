@@ -43,6 +43,8 @@ export interface Profile {
   readonly expelEveryMs: number;
   /** Several members ask for different changes at the same moment. */
   readonly rivalEveryMs: number;
+  /** A member asks for erasure coding. With it, the ids of nodes compete for the same points. */
+  readonly erasureEveryMs: number;
   /** How often the operator looks for lost disks. */
   readonly operatorEveryMs: number;
   /** Chance that a member wrongly believes another one dead, each time it looks. */
@@ -89,6 +91,7 @@ const base: Profile = {
   leaveEveryMs: 9_000,
   expelEveryMs: 0,
   rivalEveryMs: 0,
+  erasureEveryMs: 0,
   operatorEveryMs: 0,
   mistakes: 0.02,
   syncMs: 3,
@@ -333,6 +336,20 @@ export const profiles: readonly Profile[] = [
     network: { ...mild, loss: 0.1, delayMax: 200, slow: 0.1, slowMax: 2_000 },
     joinEveryMs: 450,
     leaveEveryMs: 350,
+  },
+  {
+    ...base,
+    name: "points",
+    nodesMin: 3,
+    nodesMax: 9,
+    clients: 2,
+    erasureEveryMs: 2_000,
+    joinEveryMs: 900,
+    leaveEveryMs: 2_000,
+    expelEveryMs: 1_000,
+    rivalEveryMs: 3_000,
+    crashEveryMs: 2_500,
+    splitEveryMs: 5_000,
   },
   {
     ...base,

@@ -17,6 +17,7 @@ import { isElder } from "../../shared/consensus/roster_change.ts";
 import type { Roster } from "../../shared/ring/roster.ts";
 import { createEventQueue } from "./event_queue.ts";
 import { type History, historyOf, type Settlement, versionText } from "./history.ts";
+import { pointFaults, withCrowdedHash } from "./points.ts";
 import type { Profile } from "./profiles.ts";
 import { createSimNetwork, type SimNetwork } from "./sim_network.ts";
 import { crashNode, createSimNode, feed, type NodeWorld, type SimNode } from "./sim_node.ts";
@@ -36,6 +37,8 @@ export interface Counts {
   refused: number;
   unknown: number;
   rosters: number;
+  /** Rosters whose members have points. */
+  withPoints: number;
   crashes: number;
   splits: number;
   pauses: number;
@@ -91,6 +94,8 @@ export interface World extends NodeWorld {
   readonly counts: Counts;
   /** The first adopted roster of each epoch and lineage, by content. */
   readonly rosters: Map<string, string>;
+  /** The same rosters, in the order of their first adoption. */
+  readonly decided: Roster[];
   /** The first roster of each lineage that any node adopted. */
   readonly lineages: Map<string, Roster>;
   /** Version of the value sent under each ballot, by lineage, key and ballot. */
@@ -131,6 +136,7 @@ export function createWorld(options: WorldOptions): World {
     violations: [],
     settlements: [],
     rosters: new Map(),
+    decided: [],
     lineages: new Map(),
     accepts: new Map(),
     results: new Map(),
@@ -141,6 +147,7 @@ export function createWorld(options: WorldOptions): World {
       refused: 0,
       unknown: 0,
       rosters: 0,
+      withPoints: 0,
       crashes: 0,
       splits: 0,
       pauses: 0,
@@ -164,7 +171,10 @@ export function createWorld(options: WorldOptions): World {
 
 /** A new node with the next name, not started. */
 export function addNode(world: World): SimNode {
-  const node = createSimNode(asNodeId(`n${String(world.nodes.size + 1).padStart(2, "0")}`));
+  const name = `n${String(world.nodes.size + 1).padStart(2, "0")}`;
+  const node = createSimNode(
+    asNodeId(world.profile.erasureEveryMs > 0 ? withCrowdedHash(name) : name),
+  );
   world.nodes.set(node.id, node);
   return node;
 }
@@ -243,6 +253,9 @@ function checkRoster(world: World, roster: Roster): void {
     world.counts.rosters += 1;
     world.trace?.(`${Math.round(world.queue.now)} roster ${content}`);
     checkEnd(world, roster);
+    for (const fault of pointFaults(roster, world.decided)) complain(world, fault);
+    world.decided.push(roster);
+    if (roster.members[0]?.point !== undefined) world.counts.withPoints += 1;
     if (roster.council.length % 2 === 0) complain(world, `even council in ${content}`);
     if (roster.council.some((id) => !roster.members.some((member) => member.id === id))) {
       complain(world, `council outside the members in ${content}`);

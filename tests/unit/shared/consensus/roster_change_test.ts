@@ -11,6 +11,7 @@ import {
   majority,
   nextRoster,
 } from "../../../../shared/consensus/roster_change.ts";
+import { decodeRoster, encodeRoster } from "../../../../shared/consensus/roster_codec.ts";
 import type { Member, Roster } from "../../../../shared/ring/roster.ts";
 import type { RosterChange } from "../../../../shared/consensus/roster_message.ts";
 
@@ -175,6 +176,41 @@ Deno.test("a feature and a node that was not asked about it never meet in a rost
     chain(join("B", 1), ...changes).at(-1),
   ]).map((roster) => [roster?.members.length, roster?.features?.length]);
   assert.deepEqual(outcomes, [[2, 1], [2, 1], [3, undefined], [3, undefined]]);
+});
+
+const erasure = (at: number): RosterChange => ({ kind: "feature", name: "erasure", at });
+
+Deno.test("members have no point before erasure is on, whatever a join asks for (R10)", () => {
+  const asking = { ...join("C", 3), point: 7 };
+  const history = chain(join("B", 1), feature(2), asking, erasure(4));
+  const pointed = history.map(({ members }) => members.filter((one) => "point" in one).length);
+  assert.deepEqual(pointed, [0, 0, 0, 0, 3]);
+});
+
+Deno.test("a full roster uses all 256 points, and one more node stays outside (R10)", () => {
+  const joins = Array.from({ length: 300 }, (_, index) => join(`node${index}`, 2));
+  const context = { history: chain(erasure(1)), alive: everyone, followers: everyone };
+  const points = nextRoster(joins, context)?.members.map(({ point = -1 }) => point);
+  assert.deepEqual(points?.sort((one, other) => one - other), [...Array(256).keys()]);
+});
+
+Deno.test("decodeRoster() refuses a shared point, a missing one, and one too early (R10)", () => {
+  const { features = [], ...plain } = chain(join("B", 1), erasure(2)).at(-1) as Roster;
+  const withPoints = (...points: number[]) => ({
+    ...plain,
+    members: ["A", "B"].map((name, at) => ({
+      ...member(name, 1),
+      ...(at < points.length ? { point: points[at] as number } : {}),
+    })),
+  });
+  const sound = { ...withPoints(0, 255), features };
+  assert.deepEqual(decodeRoster(encodeRoster(sound)), sound);
+  for (const points of [[3, 3], [3], []]) {
+    const roster = { ...withPoints(...points), features };
+    assert.throws(() => decodeRoster(encodeRoster(roster)), /points do not fit/);
+  }
+  assert.throws(() => decodeRoster(encodeRoster(withPoints(0, 1))), /points do not fit/);
+  assert.throws(() => decodeRoster(encodeRoster({ ...withPoints(0, 256), features })), /255/);
 });
 
 /** A roster of members A, B, C ... in these zones, with the council of the first `seats`. */

@@ -2,7 +2,7 @@
 
 import { deepStrictEqual, ok, strictEqual } from "node:assert/strict";
 import { createHash } from "node:crypto";
-import { asNodeId, asSlot, type NodeId } from "../../../../shared/base/ids.ts";
+import { asNodeId, asSlot, type NodeId, type Slot } from "../../../../shared/base/ids.ts";
 import { GiB, MiB, placementSlack, slotCount } from "../../../../shared/base/limits.ts";
 import { createPrng } from "../../../../shared/base/prng.ts";
 import { balanceOf } from "../../../../shared/ring/balance.ts";
@@ -158,6 +158,31 @@ Deno.test("placement() by rule 1 gives the owners that it must always give", () 
   const text = ownersOfAll(members).map((owners) => owners.map((id) => id.slice(-1)).join(""));
   deepStrictEqual(text.filter((_, slot) => slot % 2_731 === 0), golden.some);
   strictEqual(createHash("sha256").update(text.join(",")).digest("hex"), golden.digest);
+});
+
+Deno.test("twelve owners begin with the nine of version 0.3.0, and only points change walk()", () => {
+  const members = Array.from({ length: 14 }, (_, index): Member => ({
+    id: asNodeId(`12D3KooWGoldenMember${index}`),
+    since: 1 + index,
+    capacity: (index + 1) * 2 * GiB,
+    zone: `zone ${index % 3}`,
+  }));
+  const digestOf = (owners: (slot: Slot) => readonly NodeId[]) =>
+    createHash("sha256").update(allSlots().map(owners).join(";")).digest("hex");
+  const placed = placement({ members });
+  strictEqual(
+    digestOf((slot) => placed.ownersOf(slot, 12).slice(0, 9)),
+    "3a0dd22a593c4a6e4aaffac6837714597c01c2c5a0561d5748bdd15525decd2b",
+  );
+  strictEqual(
+    digestOf((slot) => [...placed.walk(slot)]),
+    "249a51e3f18ec94cad4c4d89cc83e16900a13ce23e8c4bbd232b6b8832aee1f2",
+  );
+  const coded = placement({ members: members.map((member, point) => ({ ...member, point })) });
+  strictEqual(
+    digestOf((slot) => [...new Set(coded.walk(slot))].slice(0, 12)),
+    digestOf((slot) => placed.ownersOf(slot, 12)),
+  );
 });
 
 Deno.test("ownersOf() of fewer replicas is a prefix, walk() begins with them and names all", () => {
