@@ -10,6 +10,8 @@ import {
   type RepairService,
   watchLosses,
 } from "../../engine/replication/repair_service.ts";
+import { createBlockHasher } from "../../engine/blocks/block_hash.ts";
+import { LeafParts } from "../../engine/blocks/leaf_parts.ts";
 import { SlowNodes } from "../../engine/blocks/slow_nodes.ts";
 import { createTransferShares } from "../../engine/blocks/transfer_shares.ts";
 import { BlockDriver } from "../../engine/blocks/block_driver.ts";
@@ -57,6 +59,8 @@ export function makeBlocks(options: EngineParts, repair: () => RepairService) {
     ring,
     store: createVerifiedStore(watched),
     unchecked: watched,
+    hash: createBlockHasher(() => performance.now()),
+    leafParts: new LeafParts(blocks),
     exchange,
     clock: systemClock,
     extra: createExtraCopies({ ring, exchange: driver, tabs, clock: systemClock }),

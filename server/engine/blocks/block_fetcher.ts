@@ -113,7 +113,7 @@ export class BlockFetcher {
     try {
       const bytes = await store.get(cid);
       if (bytes === undefined) return undefined;
-      if (equal(hashBlock(bytes), digestOf(cid))) return bytes;
+      if (equal(await (this.#ports.hash ?? hashBlock)(bytes), digestOf(cid))) return bytes;
     } catch (cause) {
       if (!hasCode(cause, "corrupt")) throw cause;
     }

@@ -1,9 +1,37 @@
-// Hashes whole blocks, on this thread. crypto.subtle uses another thread, but it copies the bytes
-// first: for a block of 1 MiB this thread saves nothing, and all threads together work twice as
-// long.
+// Hashes whole blocks. crypto.subtle uses another thread, but it copies the bytes first. With a
+// processor that has instructions for SHA-256, that copy takes as long as the hash. Without them,
+// the hash takes five to ten times as long, and one thread would limit the whole node.
 
 import { createHash } from "node:crypto";
+import { KiB, MiB } from "../../../shared/base/limits.ts";
 import type { BlockHash } from "../../../shared/peer/block_hash.ts";
+
+/** Smaller blocks are hashed sooner than another thread wakes up. */
+const asideBytesMin = 256 * KiB;
+/** Milliseconds for a MiB. With instructions for SHA-256 it takes 0.5 to 1, without them 2 to 8. */
+const slowMsMin = 1.8;
+/** The fastest of so many blocks counts, since other processes may interrupt some. */
+const timedMax = 16;
+
+/** As hashBlock(), but on another thread where that is worth it. */
+export type BlockHasher = (bytes: Uint8Array) => Uint8Array | Promise<Uint8Array>;
+
+/** A hasher that measures this processor with its first large blocks. `now` in milliseconds. */
+export function createBlockHasher(now: () => number): BlockHasher {
+  let [timed, fastestMs] = [0, Infinity];
+  return (bytes) => {
+    if (bytes.length < asideBytesMin || fastestMs < slowMsMin) return hashBlock(bytes);
+    if (timed >= timedMax) {
+      return crypto.subtle.digest("SHA-256", bytes as Uint8Array<ArrayBuffer>)
+        .then((digest) => new Uint8Array(digest));
+    }
+    const startedAt = now();
+    const digest = hashBlock(bytes);
+    timed++;
+    fastestMs = Math.min(fastestMs, (now() - startedAt) * MiB / bytes.length);
+    return digest;
+  };
+}
 
 /** The sha2-256 digest of a block, 32 bytes. @throws never */
 export function hashBlock(bytes: Uint8Array): Uint8Array {

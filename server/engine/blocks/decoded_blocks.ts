@@ -13,6 +13,11 @@ const keptBytesMin = 1_024;
 
 const kept = new RecentMap<Cid, FileNodeOutcome>(keptBytesMax);
 
+/** An inner block that was decoded lately. */
+export function keptBlock(cid: Cid): FileNodeOutcome | undefined {
+  return kept.get(cid);
+}
+
 /** Decodes an inner block. The caller has checked its bytes against the CID. */
 export function decodedBlock(cid: Cid, bytes: Uint8Array): FileNodeOutcome {
   if (bytes.length < keptBytesMin) return decodeFileNode(bytes);

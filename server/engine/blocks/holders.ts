@@ -9,6 +9,7 @@ import type { BlockExchange } from "../../../shared/peer/block_exchange.ts";
 import { heldIn } from "../../../shared/peer/held_blocks.ts";
 import type { Clock } from "../../platform/work/clock.ts";
 import { untilAborted } from "../../platform/work/until_aborted.ts";
+import type { BlockHasher } from "./block_hash.ts";
 import type { BufferPool } from "./buffer_pool.ts";
 import { type RingView, usableRemotes } from "./place.ts";
 import type { SlowNodes } from "./slow_nodes.ts";
@@ -22,6 +23,8 @@ export interface HoldersPorts {
   readonly buffers?: BufferPool;
   /** What earlier pushes learned. Without it, each one begins without knowledge. */
   readonly slow?: SlowNodes;
+  /** By default, blocks are hashed on this thread. */
+  readonly hash?: BlockHasher;
 }
 
 /** Who holds each of some blocks, in the order of the blocks. */

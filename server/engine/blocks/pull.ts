@@ -10,17 +10,20 @@ import type { Cid } from "../../../shared/base/ids.ts";
 import { pullWindowBlocks, pullWindowBytes } from "../../../shared/base/limits.ts";
 import { codecOf } from "../../../shared/blocks/cid.ts";
 import { type DagStep, DagWalk, leafPart } from "../../../shared/blocks/dag_reader.ts";
+import type { FileNodeOutcome } from "../../../shared/blocks/unixfs.ts";
 import { BlockFetcher, type FetchOptions, type FetchPorts } from "./block_fetcher.ts";
 import type { BufferPool } from "./buffer_pool.ts";
-import { decodedBlock } from "./decoded_blocks.ts";
+import { decodedBlock, keptBlock } from "./decoded_blocks.ts";
+import { isSmallPart, type LeafParts } from "./leaf_parts.ts";
 import type { TransferShare, TransferShares } from "./transfer_shares.ts";
 import { orAborted } from "../../platform/work/until_aborted.ts";
 
 /** What pulls need. */
 export interface PullPorts extends FetchPorts {
   readonly shares: TransferShares;
-  /** Leaves are handed over when they are given out, except for the root. */
+  /** Leaves are handed over when they are given out. */
   readonly buffers?: BufferPool;
+  readonly leafParts?: LeafParts;
 }
 
 /** An opened file DAG: its size is known and checked, its bytes are not fetched yet. */
@@ -44,10 +47,12 @@ export async function openDag(
   root: Cid,
   options: FetchOptions & { readonly signal?: AbortSignal | undefined } = {},
 ): Promise<OpenDag> {
-  const bytes = await fetchBlock(ports, root, options);
-  const decoded = codecOf(root) === "raw" ? undefined : decodedBlock(root, bytes);
+  const fetchRoot = () => fetchBlock(ports, root, options);
+  // The first reader gets the buffer of a file that is one leaf. Another one fetches it again.
+  const leaves = codecOf(root) === "raw" ? [await fetchRoot()] : [];
+  const decoded = leaves.length > 0 ? undefined : await innerOf(ports, root, fetchRoot);
   if (decoded?.ok === false) throw contradicts(root, decoded.code);
-  const size = decoded?.node.size ?? bytes.length;
+  const size = decoded?.node.size ?? leaves[0]?.length ?? 0;
   return {
     root,
     size,
@@ -59,13 +64,12 @@ export async function openDag(
           { data: { start, end, size } },
         );
       }
-      if (codecOf(root) === "raw") return readLeaf(bytes.subarray(start, end));
+      if (decoded === undefined) return readLeaf(leaves.pop() ?? fetchRoot, { ports, start, end });
       return readWalk({
         walk: new DagWalk({ root, size, start, end }),
         fetcher: new BlockFetcher(ports, options),
-        shares: ports.shares,
-        buffers: ports.buffers,
-        known: bytes,
+        ports,
+        known: decoded,
         root,
         signal,
       });
@@ -90,18 +94,37 @@ export async function fetchBlock(
   }
 }
 
-async function* readLeaf(bytes: Uint8Array): AsyncGenerator<Uint8Array, void, void> {
-  if (bytes.length > 0) yield bytes;
+async function* readLeaf(
+  leaf: Uint8Array | (() => Promise<Uint8Array>),
+  { ports, start, end }: {
+    readonly ports: PullPorts;
+    readonly start: number;
+    readonly end: number;
+  },
+): AsyncGenerator<Uint8Array, void, void> {
+  if (start === end) return;
+  const part = (typeof leaf === "function" ? await leaf() : leaf).subarray(start, end);
+  ports.buffers?.handOver(part);
+  yield part;
+}
+
+/** An inner block, decoded. A kept one counts only while the node has it: it may be collected. */
+async function innerOf(
+  { store }: PullPorts,
+  cid: Cid,
+  fetch: () => Promise<Uint8Array>,
+): Promise<FileNodeOutcome> {
+  const kept = keptBlock(cid);
+  return kept !== undefined && store.has(cid) ? kept : decodedBlock(cid, await fetch());
 }
 
 interface Reading {
   readonly walk: DagWalk;
   readonly fetcher: BlockFetcher;
-  readonly shares: TransferShares;
-  readonly buffers: BufferPool | undefined;
+  readonly ports: PullPorts;
   /** The root's block. openDag() has fetched it already. */
   readonly root: Cid;
-  readonly known: Uint8Array;
+  readonly known: FileNodeOutcome;
   readonly signal: AbortSignal | undefined;
 }
 
@@ -115,8 +138,8 @@ interface Ahead {
 }
 
 async function* readWalk(reading: Reading): AsyncGenerator<Uint8Array, void, void> {
-  const { fetcher, shares, signal } = reading;
-  const share = shares.join();
+  const { fetcher, ports, signal } = reading;
+  const share = ports.shares.join();
   const ahead: Ahead = { parts: [], inFlightBytes: 0, inner: undefined, ended: false };
   try {
     for (;;) {
@@ -161,27 +184,32 @@ function start(reading: Reading, ahead: Ahead, step: DagStep): void {
     add(ahead, { bytes: Promise.reject(contradicts(step.cid, step.code)), size: 0 });
   } else if (step.kind === "data") {
     add(ahead, { bytes: Promise.resolve(step.bytes), size: step.bytes.length });
+  } else if (step.kind === "inner" && step.cid === reading.root) {
+    reading.walk.supplyDecoded(step.cid, reading.known);
   } else if (step.kind === "inner") {
-    const inner = blockOf(reading, step.cid).then((bytes) => {
-      reading.walk.supplyDecoded(step.cid, decodedBlock(step.cid, bytes));
+    const fetch = () => reading.fetcher.get(step.cid);
+    const inner = innerOf(reading.ports, step.cid, fetch).then((decoded) => {
+      reading.walk.supplyDecoded(step.cid, decoded);
       ahead.inner = undefined;
     });
     inner.catch(unheard);
     ahead.inner = inner;
   } else {
-    step satisfies { kind: "leaf" };
-    const bytes = blockOf(reading, step.cid).then((leaf) => {
-      const part = leafPart(step, leaf);
-      if (part === undefined) throw contradicts(step.cid, "size_mismatch");
-      reading.buffers?.handOver(part);
-      return part;
-    });
-    add(ahead, { bytes, size: step.size });
+    add(ahead, { bytes: partOf(reading, step), size: step.size });
   }
 }
 
-function blockOf(reading: Reading, cid: Cid): Promise<Uint8Array> {
-  return cid === reading.root ? Promise.resolve(reading.known) : reading.fetcher.get(cid);
+async function partOf(
+  { ports: { leafParts, buffers }, fetcher }: Reading,
+  step: DagStep & { readonly kind: "leaf" },
+): Promise<Uint8Array> {
+  const fetch = () => fetcher.get(step.cid);
+  const part = leafParts !== undefined && isSmallPart(step)
+    ? await leafParts.read(step, fetch)
+    : leafPart(step, await fetch());
+  if (part === undefined) throw contradicts(step.cid, "size_mismatch");
+  buffers?.handOver(part);
+  return part;
 }
 
 function add(ahead: Ahead, part: Ahead["parts"][number]): void {

@@ -197,7 +197,7 @@ class Push {
   }
 
   async #leaf(bytes: Uint8Array): Promise<void> {
-    const cid = cidOfDigest(hashBlock(bytes), "raw");
+    const cid = cidOfDigest(await (this.#ports.hash ?? hashBlock)(bytes), "raw");
     await this.#place(cid, bytes);
     for (const inner of this.#dag().add({ cid, size: bytes.length })) {
       await this.#place(inner.cid, inner.bytes);

@@ -23,6 +23,7 @@ import type {
   PutOutcome,
   VerifiableStore,
 } from "../../../../shared/blocks/block_store.ts";
+import type { PartStore } from "../leaf_parts.ts";
 import { type BlockRow, deleteBlock, touchBlocks, verifyBlocks } from "./block_index.ts";
 import { createBlockPaths, keepForInspection } from "./block_paths.ts";
 import { createBlockReader, type ReaderOptions } from "./block_reader.ts";
@@ -57,6 +58,7 @@ export interface BlockFilesOptions
 
 /** What the file store offers in addition to the port. */
 export interface BlockFiles extends VerifiableStore {
+  readonly getPart: PartStore["getPart"];
   /**
    * Call this when the disk is full for other rows. Frees the reserve and refuses blocks meanwhile.
    */
@@ -134,6 +136,17 @@ function storeOf(parts: Parts): Omit<BlockFiles, "missingAtStart"> {
   return {
     put: (cid, bytes, kind) => put(parts, { cid, bytes, kind }),
     get: (cid) => getBytes(parts, cid),
+    getPart: async (cid, { from, to }) => {
+      const row = index.find(cid);
+      // Only in a segment is a place an offset.
+      if (row === undefined || row.place < 0n || segmentOf(row.place) === 0) return undefined;
+      if (to > row.bytes) return undefined;
+      return await readRow(parts, cid, {
+        ...row,
+        bytes: to - from,
+        place: row.place + BigInt(from),
+      });
+    },
     has: (cid) => index.find(cid) !== undefined,
     sizeOf: (cid) => index.find(cid)?.bytes,
     remove: (cid) => remove(parts, cid),

@@ -54,7 +54,7 @@ Deno.test("openDag() reads back what was pushed, from every node", () =>
     }
   }));
 
-Deno.test("openDag() hands over every leaf as it was given out, and never the root", () =>
+Deno.test("openDag() hands over every leaf as it was given out", () =>
   inVirtualTime(async (clock) => {
     const pool = createTestPool({ nodes: 5, clock });
     for (const bytes of [content, content.subarray(0, 1_000)]) {
@@ -64,12 +64,22 @@ Deno.test("openDag() hands over every leaf as it was given out, and never the ro
       const buffers = { ...createBufferPool([]), handOver };
       const file = await openDag({ ...pool.ports(0), buffers }, root);
       const given = await Array.fromAsync(file.read({ start: 0, end: file.size }));
-      // A file of one block is its root, which the opened file may be asked for again.
-      const leaves = bytes === content ? given : [];
-      assert.equal(handed.length, leaves.length);
+      assert.equal(handed.length, given.length);
       // The very arrays: of a copy nobody could say when the block itself is done with.
-      assert.ok(leaves.every((leaf) => handed.includes(leaf)));
+      assert.ok(given.every((leaf) => handed.includes(leaf)));
     }
+  }));
+
+Deno.test("openDag() reads a file of one block again after its buffer was used for another", () =>
+  inVirtualTime(async (clock) => {
+    const pool = createTestPool({ nodes: 3, clock });
+    const bytes = content.subarray(0, 1_000);
+    const { root } = await stored(pool, bytes);
+    const ports = pool.ports(0);
+    const get = async (cid: typeof root) => new Uint8Array(await ports.store.get(cid) ?? []);
+    const file = await openDag({ ...ports, unchecked: { ...ports.store, get } }, root);
+    for await (const piece of file.read({ start: 0, end: file.size })) piece.fill(0);
+    assert.ok(Buffer.from(await gathered(file.read({ start: 0, end: file.size }))).equals(bytes));
   }));
 
 const faults: readonly Manner[] = [
