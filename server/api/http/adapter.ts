@@ -24,7 +24,7 @@ import { plainRequest } from "./plain_request.ts";
 import { problemResponse } from "./problems.ts";
 import { headersAsSent, type RawRequest, type S3Handler } from "./raw_request.ts";
 import { type S3Domains, s3RouteOf } from "./s3_routing.ts";
-import { streamOf, wholeBodyOf } from "./responses.ts";
+import { piecesOf, streamOf, wholeBodyOf } from "./responses.ts";
 import { type TargetReader, targetReader } from "./target.ts";
 import { loggedOf, type RequestEnd } from "./request_end.ts";
 
@@ -194,8 +194,10 @@ async function send(
     if (whole !== undefined && !closes) {
       return void outgoing.end(incoming.method === "HEAD" ? undefined : whole);
     }
-    if (response.body === null || incoming.method === "HEAD") await response.body?.cancel();
-    else await pump(response.body, { outgoing, onWritten, length });
+    const pieces = piecesOf(response);
+    if (pieces === null && !closes) return void outgoing.end();
+    if (pieces === null || incoming.method === "HEAD") await pieces?.return?.();
+    else await pump(pieces, { outgoing, onWritten, length });
     if (!outgoing.destroyed) await end(exchange, closes);
   } catch (error) {
     if (!outgoing.destroyed) log.warn("http_body_failed", { ...loggedOf(incoming), error });
@@ -210,15 +212,14 @@ async function send(
  * request before the end, and over TLS Deno sometimes loses that one.
  */
 async function pump(
-  body: ReadableStream<Uint8Array>,
+  pieces: AsyncIterator<Uint8Array>,
   { outgoing, onWritten, length }: Pick<ListenerOptions, "onWritten"> & {
     readonly outgoing: ServerResponse;
     readonly length: number;
   },
 ): Promise<void> {
-  const reader = body.getReader();
   const gone = () => {
-    reader.cancel().catch(() => undefined); // a failed source is already reported by read()
+    pieces.return?.().catch(() => undefined); // a failed source is already reported by next()
   };
   outgoing.once("close", gone);
   // The headers do not wait for a first block that must be fetched, unless they are the last bytes.
@@ -227,7 +228,7 @@ async function pump(
   let turnedAt = performance.now();
   try {
     for (;;) {
-      const { done, value } = await reader.read();
+      const { done, value } = await pieces.next();
       clearTimeout(flush);
       if (outgoing.destroyed) return;
       if (done) break;
@@ -236,7 +237,7 @@ async function pump(
       };
       left -= value.length;
       if (left === 0) {
-        await reader.read(); // the source may still fail
+        await pieces.next(); // the source may still fail
         return void outgoing.end(value, () => written());
       }
       if (!outgoing.write(value, written)) await firstOf(outgoing, ["drain", "close"]);

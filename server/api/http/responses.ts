@@ -4,26 +4,49 @@
 import { utf8Of } from "../../../shared/base/bytes.ts";
 import { plainHeaders } from "./plain_headers.ts";
 
+/** Status and headers of an answer. The names are in lower case. */
+interface Head {
+  readonly status: number;
+  readonly headers: Readonly<Record<string, string | string[] | undefined>>;
+}
+
 /** The bytes of an answer that was made from them: they need no stream. @throws never */
 export function wholeBodyOf(response: Response): Uint8Array | undefined {
-  return response instanceof WholeResponse ? response.whole : undefined;
+  const content = response instanceof PlainResponse ? response.content : undefined;
+  return content instanceof Uint8Array ? content : undefined;
+}
+
+/** The pieces of an answer's body, for one reader; null when it has none. */
+export function piecesOf(response: Response): AsyncIterator<Uint8Array> | null {
+  const pieces = response instanceof PlainResponse ? response.unreadPieces() : undefined;
+  if (pieces !== undefined) return pieces && pieces[Symbol.asyncIterator]();
+  // Unlike the stream's own iterator, a reader is cancelled also while it waits.
+  const reader = response.body?.getReader();
+  return reader === undefined ? null : {
+    next: () => reader.read() as Promise<IteratorResult<Uint8Array>>,
+    return: () => reader.cancel().then(() => ({ done: true, value: undefined })),
+  };
 }
 
 /** The same answer as the platform's own class, which Deno.serve() asks for. @throws never */
 export function platformResponse(response: Response): Response {
+  if (!(response instanceof PlainResponse)) return response;
   const whole = wholeBodyOf(response);
-  if (whole === undefined) return response;
   const { status, headers } = response;
-  const body = whole.length === 0 ? null : new Uint8Array(whole);
+  const body = whole?.length === 0 ? null : whole ? new Uint8Array(whole) : response.body;
   return new Response(body, { status, headers: [...headers] });
 }
 
 /** A whole body with its length. The bytes must stay as they are. @throws never */
-export function bytesResponse(
-  bytes: Uint8Array,
-  options: { readonly status: number; readonly headers: Readonly<Record<string, string>> },
-): Response {
-  return new WholeResponse(bytes, options) as Partial<Response> as Response;
+export function bytesResponse(bytes: Uint8Array, head: Head): Response {
+  const response = new PlainResponse(bytes, head);
+  response.headers.set("content-length", String(bytes.length));
+  return response as Partial<Response> as Response;
+}
+
+/** An answer whose body comes in pieces, or that has none. Its headers stay as they are. */
+export function piecesResponse(pieces: AsyncIterable<Uint8Array> | null, head: Head): Response {
+  return new PlainResponse(pieces, head) as Partial<Response> as Response;
 }
 
 /** The parts of a response that code of this project uses. */
@@ -36,21 +59,17 @@ type ResponseParts = Pick<
  * A response for the HTTP server, which needs the status, headers and bytes. The platform's own
  * class takes longer than the rest of a small answer, so only code that reads the body gets one.
  */
-class WholeResponse implements ResponseParts {
-  readonly whole: Uint8Array;
+class PlainResponse implements ResponseParts {
+  readonly content: Uint8Array | AsyncIterable<Uint8Array> | null;
   readonly status: number;
   readonly headers: Headers;
   #real: Response | undefined;
 
-  constructor(
-    whole: Uint8Array,
-    { status, headers }: Parameters<typeof bytesResponse>[1],
-  ) {
-    this.whole = whole;
+  constructor(content: PlainResponse["content"], { status, headers }: Head) {
+    this.content = content;
     this.status = status;
     // V8 adds fields slowly to an object that a spread has made, and each answer gets several.
     this.headers = plainHeaders(Object.assign({}, headers));
-    this.headers.set("content-length", String(whole.length));
   }
 
   get ok(): boolean {
@@ -58,7 +77,13 @@ class WholeResponse implements ResponseParts {
   }
 
   get body(): Response["body"] {
-    return this.#toRead().body;
+    return this.content && this.#toRead().body;
+  }
+
+  /** The pieces, unless code has asked for them as a stream. */
+  unreadPieces(): AsyncIterable<Uint8Array> | null | undefined {
+    const { content } = this;
+    return this.#real !== undefined || content instanceof Uint8Array ? undefined : content;
   }
 
   arrayBuffer(): ReturnType<Response["arrayBuffer"]> {
@@ -82,7 +107,10 @@ class WholeResponse implements ResponseParts {
   }
 
   #toRead(): Response {
-    return this.#real ??= new Response(new Uint8Array(this.whole));
+    const { content } = this;
+    return this.#real ??= new Response(
+      content instanceof Uint8Array ? new Uint8Array(content) : content && streamOf(content),
+    );
   }
 }
 

@@ -69,6 +69,7 @@ export function hostedBucket(
   { s3Domains = [], siteDomains = [] }: S3Domains,
 ): HostedBucket | undefined {
   const name = hostName(host ?? "");
+  if (s3Domains.length + siteDomains.length === 0 && !name.endsWith(".localhost")) return undefined;
   if (s3Domains.includes(name)) return undefined;
   if (siteDomains.includes(name)) return { kind: "site", bucket: name };
   const below = (kind: HostedBucket["kind"], domains: readonly string[]) =>

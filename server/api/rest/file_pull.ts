@@ -27,7 +27,7 @@ import { urlOf } from "../http/plain_request.ts";
 import { problemResponse } from "../http/problems.ts";
 import { chooseRange } from "../http/ranges.ts";
 import { parseCid, refuseServiceWorker } from "../http/requests.ts";
-import { bytesResponse, streamOf } from "../http/responses.ts";
+import { bytesResponse, piecesResponse } from "../http/responses.ts";
 
 /** Such a file is sent in one piece, because a stream would cost more than its bytes. */
 const wholeBytesMax = 64 * KiB;
@@ -157,12 +157,13 @@ export async function sectionResponse(
     readonly headers: Readonly<Record<string, string>>;
   },
 ): Promise<Response> {
-  if (request.method === "HEAD" || end === start) return new Response(null, { status, headers });
+  if (request.method === "HEAD" || end === start) return piecesResponse(null, { status, headers });
   await file.load(request.signal);
   const pieces = file.read({ start, end }, request.signal);
-  return file.info.size <= wholeBytesMax
-    ? bytesResponse(joined(await Array.fromAsync(pieces)), { status, headers })
-    : new Response(streamOf(pieces), { status, headers });
+  if (file.info.size > wholeBytesMax) return piecesResponse(pieces, { status, headers });
+  const all: Uint8Array[] = [];
+  for await (const piece of pieces) all.push(piece);
+  return bytesResponse(all.length === 1 && all[0] ? all[0] : joined(all), { status, headers });
 }
 
 /** Headers that warn of a stale copy: a newer version may exist. @throws never */

@@ -81,8 +81,9 @@ export function preflight(request: WireRequest, settings: BucketSettings): Respo
 /** The CORS headers of any answer. */
 export function corsHeaders(request: WireRequest, settings: BucketSettings): [string, string][] {
   const rule = ruleFor(request, settings);
-  const isAny = rule?.origins.includes("*");
-  const ofRule = rule && {
+  if (rule === undefined) return [["vary", "Origin"]];
+  const isAny = rule.origins.includes("*");
+  const ofRule = {
     "access-control-allow-origin": isAny ? "*" : headerOf(request, "origin"),
     "access-control-allow-credentials": isAny ? undefined : "true",
     "access-control-allow-methods": rule.methods.join(", "),

@@ -67,10 +67,11 @@ function withoutFrames(value: string): string {
 
 /** The headers of an object, for GET and HEAD. */
 export function objectHeaders(info: FileInfo, request: UncheckedRequest): Record<string, string> {
-  const given = Object.fromEntries(
-    Object.entries(info.headers ?? {}).filter(([name]) => isKept(name)),
-  );
-  for (const name of kept) {
+  const given: Record<string, string> = {};
+  for (const [name, value] of Object.entries(info.headers ?? {})) {
+    if (isKept(name)) given[name] = value;
+  }
+  for (const name of request.query.size > 0 ? kept : []) {
     const instead = request.query.get(`response-${name}`);
     if (instead !== undefined) given[name] = latin(instead);
   }
@@ -79,22 +80,23 @@ export function objectHeaders(info: FileInfo, request: UncheckedRequest): Record
   // Browsers show no PDF in a sandbox. Their viewers give its scripts no access to the origin.
   const isFree = request.isSite ||
     /^application\/pdf *(;[^,]*)?$/i.test(made["content-type"] ?? "");
-  if (isFree) delete made["content-security-policy"];
-  // Programs would keep a disposition that nobody gave as the object's own.
-  if (isFree || made["content-disposition"]?.startsWith("inline;")) {
-    delete made["content-disposition"];
+  // Fields are only added: V8 makes an object slow when one is deleted, and spreads are slow too.
+  const headers: Record<string, string> = {};
+  for (const name in made) {
+    const value = made[name] ?? "";
+    if (name === "content-security-policy" && isFree) continue;
+    // Programs would keep a disposition that nobody gave as the object's own.
+    if (name === "content-disposition" && (isFree || value.startsWith("inline;"))) continue;
+    headers[name] = value;
   }
+  Object.assign(headers, given, request.query.has("versionId") ? {} : expiryHeader(info, request));
   const tags = tagsOf(info).length;
-  return {
-    ...made,
-    ...given,
-    ...(tags > 0 && { "x-amz-tagging-count": String(tags) }),
-    ...(request.query.has("versionId") ? {} : expiryHeader(info, request)),
-    "cross-origin-resource-policy": "cross-origin",
-    "accept-ranges": "bytes",
-    "etag": `"${tagOf(info)}"`,
-    "last-modified": new Date(writtenAtOf(info)).toUTCString(),
-  };
+  if (tags > 0) headers["x-amz-tagging-count"] = String(tags);
+  headers["cross-origin-resource-policy"] = "cross-origin";
+  headers["accept-ranges"] = "bytes";
+  headers["etag"] = `"${tagOf(info)}"`;
+  headers["last-modified"] = new Date(writtenAtOf(info)).toUTCString();
+  return headers;
 }
 
 /** The header that tells when a lifecycle rule ends an object. */

@@ -2,6 +2,7 @@
 
 import { type FileInfo, type OpenFile, requireCurrent } from "../../engine/files/pool.ts";
 import { chooseRange } from "../http/ranges.ts";
+import { piecesResponse } from "../http/responses.ts";
 import { sectionResponse, staleHeader } from "../rest/file_pull.ts";
 import { objectHeaders } from "./object_headers.ts";
 import { partsOf, sumAnswer, sumOf } from "./object_sums.ts";
@@ -49,17 +50,13 @@ async function getObject(request: S3Request, ports: S3Ports): Promise<Response> 
   }
   const file = await openObject(request, ports);
   const { info } = file;
-  const headers = {
-    ...objectHeaders(info, request),
-    ...versionHeader(info),
-    ...lockHeaders(info),
-    ...staleHeader(info),
-  };
+  const headers = objectHeaders(info, request);
+  Object.assign(headers, versionHeader(info), lockHeaders(info), staleHeader(info));
   if (["if-match", "if-unmodified-since"].some((name) => headerOf(request, name) !== undefined)) {
     requireCurrent(info);
   }
   if (isUnchanged(request, info) && !info.stale) {
-    return new Response(null, { status: 304, headers });
+    return piecesResponse(null, { status: 304, headers });
   }
   const section = request.query.get("partNumber") ? partOf(request, info) : rangeOf(request, info);
   const { start, end, isPartial } = section;

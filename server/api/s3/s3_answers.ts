@@ -2,7 +2,7 @@
 
 import { SkyringError } from "../../../shared/base/errors.ts";
 import type { ErrorCode } from "../../../shared/base/errors.ts";
-import { bytesResponse } from "../http/responses.ts";
+import { bytesResponse, piecesResponse } from "../http/responses.ts";
 import { type S3Code, S3Error } from "./s3_error.ts";
 import { documentOf, text } from "../http/xml.ts";
 
@@ -54,7 +54,7 @@ export function emptyAnswer(
   status: number,
   headers: Readonly<Record<string, string>> = {},
 ): Response {
-  if (status === 204) return new Response(null, { status, headers });
+  if (status === 204) return piecesResponse(null, { status, headers });
   return bytesResponse(new Uint8Array(0), { status, headers });
 }
 

@@ -1,5 +1,6 @@
 // A request to S3: what it names, and who asks.
 
+import { Buffer } from "node:buffer";
 import type { BucketSettings } from "../../../shared/buckets/bucket_settings.ts";
 import { isOwnName } from "../../../shared/names/own_names.ts";
 import type { AccessRights } from "../../engine/buckets/access_keys.ts";
@@ -75,11 +76,10 @@ export function pathOf(target: string): { readonly bucket: string; readonly key:
 
 /** A key that can be a name here. It stays as it was written. @throws {S3Error} */
 export function checkedKey(key: string): string {
-  if (new TextEncoder().encode(key).length > keyBytesMax) {
+  if (Buffer.byteLength(key) > keyBytesMax) {
     throw new S3Error("KeyTooLongError", `Cannot use a key over ${keyBytesMax} bytes`);
   }
-  const segments = key.replace(/\/$/, "").split("/");
-  const isBad = key !== "" && segments.some((segment) => ["", ".", ".."].includes(segment));
+  const isBad = /(^|\/)(\.{0,2}\/|\.{1,2}$)/.test(key);
   // deno-lint-ignore no-control-regex
   if (isBad || /[\0-\x1f\x7f-\x9f]/.test(key) || !key.isWellFormed()) {
     throw new S3Error(

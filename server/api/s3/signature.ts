@@ -7,7 +7,8 @@
 // Source: AWS, "Signature Version 4 signing process" and "Authenticating Requests (S3)"
 
 import { Buffer } from "node:buffer";
-import { createHash, createHmac } from "node:crypto";
+import { createHmac, hash } from "node:crypto";
+import { assert } from "../../../shared/base/assert.ts";
 import type { RecentMap } from "../../../shared/base/recent_map.ts";
 import { isSame } from "../http/token_seal.ts";
 import { S3Error } from "./s3_error.ts";
@@ -49,6 +50,9 @@ export type SigningKeys = RecentMap<string, Uint8Array>;
 const algorithm = "AWS4-HMAC-SHA256";
 const skewMsMax = 15 * 60_000;
 const expiresMax = 604_800;
+const hashBlockBytes = 64;
+/** A path that has only one form. */
+const plainPath = /^[\w\-.~/]*$/;
 
 /** All values of a header, joined as they are signed. @throws never */
 export function headerOf({ headers }: WireRequest, name: string): string | undefined {
@@ -62,6 +66,7 @@ export function headerOf({ headers }: WireRequest, name: string): string | undef
 
 /** A header's value without blanks around it. trim() would also cut the last byte of `à`. */
 export function trimmed(value: string): string {
+  if (value.charCodeAt(0) > 32 && value.charCodeAt(value.length - 1) > 32) return value;
   return value.replace(/^[ \t]+|(?<![ \t])[ \t]+$/g, "");
 }
 
@@ -82,29 +87,28 @@ function pairsOf(target: string): (readonly [string, string])[] {
 
 /** Reads who claims to have signed a request. @throws {S3Error} when it is not readable */
 export function readClaim(request: WireRequest): Claim {
-  const query = new Map(queryOf(request.target));
   const authorization = headerOf(request, "authorization");
-  if (authorization === undefined && query.has("X-Amz-Algorithm")) {
-    return readPresigned(request, query);
-  }
+  const query = authorization === undefined ? new Map(queryOf(request.target)) : undefined;
+  if (query?.has("X-Amz-Algorithm")) return readPresigned(request, query);
   if (authorization?.startsWith(`${algorithm} `) !== true) {
     throw new S3Error(
       "InvalidRequest",
       "Cannot check the signature: expected version 4 (AWS4-HMAC-SHA256) or 2",
     );
   }
-  const fields = new Map(
-    authorization.slice(algorithm.length + 1).split(",").map((field) => {
-      const [name = "", ...value] = field.trim().split("=");
-      return [name, value.join("=")] as const;
-    }),
-  );
+  const fields = new Map<string, string>();
+  for (const field of authorization.slice(algorithm.length + 1).split(",")) {
+    const at = field.indexOf("=");
+    if (at >= 0) fields.set(field.slice(0, at).trimStart(), field.slice(at + 1).trimEnd());
+  }
   const payload = headerOf(request, "x-amz-content-sha256");
   if (payload === undefined) {
     throw new S3Error("InvalidRequest", "Cannot check the signature: no x-amz-content-sha256");
   }
+  const { id, scope } = credentialOf(fields.get("Credential") ?? "");
   return {
-    ...credentialOf(fields.get("Credential") ?? ""),
+    id,
+    scope,
     date: dateOf(request),
     signed: (fields.get("SignedHeaders") ?? "").split(";"),
     signature: fields.get("Signature") ?? "",
@@ -150,10 +154,9 @@ function dateOf(request: WireRequest): string {
 
 /** Checks the time of a claim. `now` in ms since the epoch. @throws {S3Error} */
 export function checkTime({ date, scope, expires }: Claim, now: number): void {
-  const parts = /^(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d)Z$/.exec(date)?.slice(1).map(Number);
-  const [year = 0, month = 0, ...rest] = parts ?? [];
-  const at = Date.UTC(year, month - 1, ...rest);
-  if (parts === undefined || !scope.startsWith(date.slice(0, 8))) {
+  const two = (from: number) => Number(date.slice(from, from + 2));
+  const at = Date.UTC(two(0) * 100 + two(2), two(4) - 1, two(6), two(9), two(11), two(13));
+  if (!/^\d{8}T\d{6}Z$/.test(date) || !scope.startsWith(date.slice(0, 8))) {
     throw new S3Error("AccessDenied", "Cannot check the signature: it has no valid date");
   }
   if (expires !== undefined) {
@@ -192,9 +195,10 @@ export function checkSignature(
   checkSigned(request, claim);
   const sent = request.target.split("?", 1)[0] ?? "/";
   let told: Record<string, string> | undefined;
-  for (const path of new Set([sent.split("/").map(recoded).join("/"), sent])) {
+  const recodedPath = plainPath.test(sent) ? sent : sent.split("/").map(recoded).join("/");
+  for (const path of recodedPath === sent ? [sent] : [recodedPath, sent]) {
     const canonical = canonicalRequest(request, { claim, path });
-    const text = [algorithm, date, scope, sha256(canonical)].join("\n");
+    const text = `${algorithm}\n${date}\n${scope}\n${sha256(canonical)}`;
     for (const secret of secrets) {
       const name = `${scope}\n${secret}`;
       const kept = known?.get(name);
@@ -214,11 +218,12 @@ export function checkSignature(
 }
 
 function checkSigned({ headers }: WireRequest, { signed, expires }: Claim): void {
-  const needed = new Set(["host"]);
-  for (const [name] of headers) if (name.startsWith("x-amz-")) needed.add(name);
-  needed.delete("x-amz-cf-id"); // CloudFront adds it on the way.
-  if (expires !== undefined) needed.delete("x-amz-content-sha256");
-  const missing = [...needed].filter((name) => !signed.includes(name));
+  const missing = signed.includes("host") ? [] : ["host"];
+  for (const { 0: name } of headers) {
+    if (!name.startsWith("x-amz-") || signed.includes(name) || missing.includes(name)) continue;
+    if (name === "x-amz-cf-id") continue; // CloudFront adds it on the way.
+    if (name !== "x-amz-content-sha256" || expires === undefined) missing.push(name);
+  }
   if (missing.length === 0) return;
   throw new S3Error("AccessDenied", `Cannot accept headers that are not signed: ${missing}`);
 }
@@ -233,11 +238,12 @@ function canonicalRequest(
     .filter(([name]) => name !== "X-Amz-Signature")
     .sort(([one, left], [other, right]) => order(one, other) || order(left, right))
     .map((pair) => pair.join("=")).join("&");
-  const headers = claim.signed.map((name) =>
-    `${name}:${(headerOf(request, name) ?? "").replace(/ +/g, " ")}\n`
-  ).join("");
-  const { method } = request;
-  return [method, path, query, headers, claim.signed.join(";"), claim.payload].join("\n");
+  let text = `${request.method}\n${path}\n${query}\n`;
+  for (const name of claim.signed) {
+    const value = headerOf(request, name) ?? "";
+    text += `${name}:${value.includes("  ") ? value.replace(/ +/g, " ") : value}\n`;
+  }
+  return `${text}\n${claim.signed.join(";")}\n${claim.payload}`;
 }
 
 const order = (one: string, other: string) => one < other ? -1 : Number(one > other);
@@ -266,9 +272,25 @@ export function signingKey(secret: string, scope: string): Uint8Array {
   );
 }
 
-/** HMAC-SHA256 as hex. `text` is Latin-1, as headers are. @throws never */
+/**
+ * HMAC-SHA256 as hex, with a signing key. `text` is Latin-1, as headers are. Two plain hashes take a
+ * third of the time of createHmac(), which was a twentieth of a HEAD. Source: RFC 2104, 2
+ */
 export function sign(key: Uint8Array, text: string): string {
-  return createHmac("sha256", key).update(text, "latin1").digest("hex");
+  const inner = padded(key, { pad: 0x36, room: text.length });
+  inner.write(text, hashBlockBytes, "latin1");
+  const outer = padded(key, { pad: 0x5c, room: 32 });
+  outer.write(hash("sha256", inner), hashBlockBytes, "hex");
+  return hash("sha256", outer);
 }
 
-const sha256 = (text: string) => createHash("sha256").update(text, "latin1").digest("hex");
+function padded(key: Uint8Array, { pad, room }: { readonly pad: number; readonly room: number }) {
+  assert(key.length <= hashBlockBytes, "a signing key is a digest");
+  const bytes = Buffer.allocUnsafe(hashBlockBytes + room);
+  for (let at = 0; at < hashBlockBytes; at++) {
+    bytes[at] = pad ^ (at < key.length ? key[at] ?? 0 : 0);
+  }
+  return bytes;
+}
+
+const sha256 = (text: string) => hash("sha256", Buffer.from(text, "latin1"));
