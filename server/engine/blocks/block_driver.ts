@@ -38,6 +38,11 @@ import type { StreamPort } from "../../platform/net/stream_port.ts";
 import { within } from "../../platform/work/until_aborted.ts";
 
 const streamsPerConnectionMax = 2;
+/**
+ * So long a block waits for TLS. A busy machine needs much of that, and blocks that start on the
+ * slower link are overtaken, so that an upload takes their node for slow.
+ */
+const tlsWaitMs = 1_000;
 
 export interface BlockDriverOptions {
   readonly streams: StreamPort;
@@ -92,6 +97,7 @@ export class BlockDriver implements BlockExchange, TabExchange {
     this.#links = createPeerLinks({
       streams: options.streams,
       protocol,
+      tlsWaitMs,
       attach: (peer, stream) =>
         new BlockAsker(stream, {
           peer,

@@ -43,7 +43,7 @@ export function openConsensusChannels(
   const record = network.channel("record", {
     ...limits,
     messageBytesMax: recordMessageBytesMax,
-    overTls: "always",
+    overTls: "notices",
   });
   roster.handle((from, bytes) => {
     const decoded = decodeRosterMessage(bytes);

@@ -55,6 +55,7 @@ export function createChannel(options: {
     strangers: false,
     streamsPerConnectionMax,
     overTls: limits.overTls !== undefined,
+    isOneWay: limits.overTls === "notices",
   }, (stream, caller) => {
     const link = attachAnswerer(stream, {
       caller,

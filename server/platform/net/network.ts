@@ -41,8 +41,11 @@ export interface ChannelLimits {
   readonly queueMax: number;
   /** Roles that may open this channel. */
   readonly roles: readonly PeerRole[];
-  /** Whether it uses TLS connections (AcceptOptions): always, or only for a peer in much use. */
-  readonly overTls?: "always" | "busy";
+  /**
+   * Whether it uses TLS connections (AcceptOptions). `notices`: always, and nobody answers on this
+   * channel. `busy`: only for a peer in much use.
+   */
+  readonly overTls?: "notices" | "busy";
 }
 
 /** One connection as shown by /api/peers. Bytes since it opened. */

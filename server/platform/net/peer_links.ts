@@ -14,11 +14,8 @@ import { within } from "../work/until_aborted.ts";
 import type { StreamPort } from "./stream_port.ts";
 
 const openTimeoutMs = 10_000;
-/**
- * So long a request waits for TLS. A busy machine needs much of that, and blocks that start on the
- * slower link are overtaken, so that an upload takes their node for slow.
- */
-const tlsWaitMs = 1_000;
+/** Behind a router TLS never comes, and a vote must not wait long for that. */
+const tlsWaitMsDefault = 50;
 const backOffMinMs = 50;
 const backOffMaxMs = 5_000;
 /** A hasty link moves to the best route after so many uses, each soon after the one before. */
@@ -62,6 +59,8 @@ export function createPeerLinks<T extends Closable>(options: {
   readonly protocol: string;
   /** Whether the links are hasty. */
   readonly isHasty?: boolean;
+  /** So long the first request of any other link waits for TLS. */
+  readonly tlsWaitMs?: number;
   readonly attach: (peer: NodeId, stream: ByteStream) => T;
 }): PeerLinks<T> {
   const slots = new Map<NodeId, Slot<T>>();
@@ -117,7 +116,7 @@ export function createPeerLinks<T extends Closable>(options: {
     if (options.isHasty || !options.streams.triesTls?.(peer, options.protocol)) {
       return await opening;
     }
-    const link = await within(opening, tlsWaitMs);
+    const link = await within(opening, options.tlsWaitMs ?? tlsWaitMsDefault);
     if (link !== undefined) return link;
     const signal = AbortSignal.any([stopping.signal, AbortSignal.timeout(openTimeoutMs)]);
     const stream = await options.streams.open(peer, options.protocol, signal, true)

@@ -12,7 +12,7 @@ import type { PeerEvent } from "./network.ts";
 import type { Caller } from "../../../shared/peer/caller.ts";
 import type { ByteStream } from "../../../shared/peer/link.ts";
 import type { AcceptOptions, StreamPort } from "./stream_port.ts";
-import { TlsStreams } from "./tls_streams.ts";
+import { type Dials, oneWayProtocol, TlsStreams } from "./tls_streams.ts";
 
 interface Accepted {
   readonly protocol: string;
@@ -118,7 +118,13 @@ export class PeerStreams implements StreamPort {
       if (!entry.options.overTls || this.#tls === undefined) continue;
       await node.handle(
         tlsProtocol(entry.protocol),
-        (stream, connection) => this.#meet(entry, stream, connection),
+        (talk, connection) => this.#meet(entry, { talk, connection, dials: "both" }),
+        { maxInboundStreams: 1 },
+      );
+      if (!entry.options.isOneWay) continue;
+      await node.handle(
+        oneWayProtocol(tlsProtocol(entry.protocol)),
+        (talk, connection) => this.#meet(entry, { talk, connection, dials: "peer" }),
         { maxInboundStreams: 1 },
       );
     }
@@ -144,15 +150,25 @@ export class PeerStreams implements StreamPort {
     { protocol, signal }: { readonly protocol: string; readonly signal: AbortSignal },
   ): Promise<ByteStream | undefined> {
     if (!this.#usesTls(connection, protocol)) return undefined;
-    return await this.#tls?.open(connection, { protocol: tlsProtocol(protocol), signal });
+    const isOneWay = this.#accepted.some((one) =>
+      one.protocol === protocol && one.options.isOneWay
+    );
+    return await this.#tls?.open(connection, { protocol: tlsProtocol(protocol), signal, isOneWay });
   }
 
   /** Answers a member that wants a stream over TLS. */
-  async #meet(entry: Accepted, talk: Stream, connection: Connection): Promise<void> {
+  async #meet(
+    entry: Accepted,
+    { talk, connection, dials }: {
+      readonly talk: Stream;
+      readonly connection: Connection;
+      readonly dials: Dials;
+    },
+  ): Promise<void> {
     await this.#admission.settled(connection);
     try {
       if (!this.#isMember(connection)) throw new Error("only members get TLS streams");
-      const stream = await this.#tls?.meet(talk, connection);
+      const stream = await this.#tls?.meet(talk, connection, dials);
       if (stream !== undefined) await this.#take(entry, stream, connection);
     } catch (error) {
       talk.abort(error instanceof Error ? error : new Error(String(error)));

@@ -14,6 +14,8 @@ export interface AcceptOptions {
   readonly streamsPerConnectionMax: number;
   /** Whether nodes use TLS connections for it where they can: each message costs less. */
   readonly overTls?: boolean;
+  /** Only the opener writes, so one TLS connection is enough. */
+  readonly isOneWay?: boolean;
 }
 
 export interface StreamPort {

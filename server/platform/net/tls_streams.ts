@@ -6,12 +6,16 @@
 // then dials, trusts only the certificate of the invitation, and sends its token. At last both say
 // over libp2p that they have both connections (tls_stream.ts needs two).
 //
+// A stream of notices needs only the connection that its writer dials. So it also works from behind
+// a router, where votes would otherwise wait behind the blocks in the one libp2p connection.
+//
 // Where that fails, as with a firewall between the nodes, the caller uses libp2p. This node tries
 // again after some seconds, and waits longer after each failure. That counts for each protocol
 // alone, since a peer of an older version may not offer TLS for all. A stream ends with the libp2p
 // connection behind it.
 
 import type { Connection, Stream } from "@libp2p/interface";
+import { assert } from "../../../shared/base/assert.ts";
 import { ByteReader } from "../../../shared/base/byte_reader.ts";
 import { ByteWriter } from "../../../shared/base/byte_writer.ts";
 import { messageOf } from "../../../shared/base/errors.ts";
@@ -39,6 +43,12 @@ interface Failure {
   readonly retryAt: number;
   waitMs: number;
 }
+
+/** Who makes a connection for a stream. */
+export type Dials = "both" | "me" | "peer";
+
+/** The protocol in which two nodes meet for a stream that only its opener writes. */
+export const oneWayProtocol = (protocol: string): string => `${protocol}-one-way`;
 
 /** The TLS streams of one node. */
 export class TlsStreams {
@@ -68,7 +78,12 @@ export class TlsStreams {
    */
   async open(
     connection: Connection,
-    { protocol, signal }: { readonly protocol: string; readonly signal: AbortSignal },
+    { protocol, signal, isOneWay = false }: {
+      readonly protocol: string;
+      readonly signal: AbortSignal;
+      /** Only this side writes. A peer of 0.1.0 still wants both connections. */
+      readonly isOneWay?: boolean;
+    },
   ): Promise<TlsStream | undefined> {
     const failures = this.#failures.get(connection) ?? new Map<string, Failure>();
     this.#failures.set(connection, failures);
@@ -76,8 +91,9 @@ export class TlsStreams {
     if (failure !== undefined && this.#now() < failure.retryAt) return undefined;
     const route = this.route(connection, protocol);
     try {
-      const talk = await connection.newStream(protocol, { signal });
-      const stream = await this.meet(talk, connection);
+      const offered = isOneWay ? [oneWayProtocol(protocol), protocol] : protocol;
+      const talk = await connection.newStream(offered, { signal });
+      const stream = await this.meet(talk, connection, talk.protocol === protocol ? "both" : "me");
       if (failure !== undefined) failure.waitMs = retryMs / 2;
       return stream;
     } catch (error) {
@@ -90,24 +106,26 @@ export class TlsStreams {
   }
 
   /** Makes a stream with the node at the other end of `talk`. @throws when that does not work */
-  async meet(talk: Stream, connection: Connection): Promise<TlsStream> {
+  async meet(talk: Stream, connection: Connection, dials: Dials = "both"): Promise<TlsStream> {
     const over = new AbortController();
     const { signal } = over;
     const timer = setTimeout(() => over.abort(new Error("it took too long")), meetMs);
     const mail = createMailbox(talk, { messageBytesMax, signal });
     try {
       if (!isPlainTcp(connection.remoteAddr)) throw new Error("there may be a proxy between");
-      const { invitation, arrived } = await this.#door.invite(signal);
-      mail.send(encodeInvitation(invitation));
-      const theirs = decodeInvitation(await nextOf(mail));
-      const both = Promise.all([
-        dial(connection, theirs, signal),
-        arrived.then((made) => closedOn(signal, made)),
+      const invited = dials === "me" ? undefined : await this.#door.invite(signal);
+      if (invited !== undefined) mail.send(encodeInvitation(invited.invitation));
+      const theirs = dials === "peer" ? undefined : decodeInvitation(await nextOf(mail));
+      const all = Promise.all([
+        theirs && dial(connection, theirs, signal),
+        invited?.arrived.then((made) => closedOn(signal, made)),
       ]).then((made) => {
         mail.send(new Uint8Array(0));
         return made;
       });
-      const [[outgoing, incoming]] = await Promise.all([both, nextOf(mail)]);
+      const [[dialled, accepted]] = await Promise.all([all, nextOf(mail)]);
+      const [incoming, outgoing] = [accepted ?? dialled, dialled ?? accepted];
+      assert(incoming !== undefined && outgoing !== undefined, "one side dials");
       return endingWith(connection, new TlsStream({ incoming, outgoing, idleMs }));
     } catch (error) {
       over.abort(error);

@@ -13,7 +13,7 @@ import {
 } from "../../../../../server/platform/net/certificate.ts";
 import { TlsDoor } from "../../../../../server/platform/net/tls_door.ts";
 import { TlsStream } from "../../../../../server/platform/net/tls_stream.ts";
-import { TlsStreams } from "../../../../../server/platform/net/tls_streams.ts";
+import { oneWayProtocol, TlsStreams } from "../../../../../server/platform/net/tls_streams.ts";
 import { makeRawPeer, rawDial } from "./raw_peer.ts";
 import { addressOf, until, withHosts } from "./test_hosts.ts";
 
@@ -261,4 +261,47 @@ Deno.test("members use TLS for the protocols that ask for it", async () => {
     await other.stop();
     await closed(fast);
   });
+});
+
+Deno.test("a stream that only its opener writes needs no way in to the opener", async () => {
+  const answering = new TlsStreams({ hostname: loopback, port: 0 });
+  // The opener listens where the other side does not look, as behind a router.
+  const hidden = new TlsStreams({ hostname: "127.0.0.2", port: 0 });
+  const asker = await makeRawPeer();
+  const answerer = await makeRawPeer(undefined, [`/ip4/${loopback}/tcp/0`]);
+  const met = Promise.withResolvers<TlsStream>();
+  try {
+    await answerer.handle(
+      oneWayProtocol(protocol),
+      async (talk, connection) => met.resolve(await answering.meet(talk, connection, "peer")),
+    );
+    const connection = await rawDial(asker, `${answerer.getMultiaddrs()[0]}`);
+    const signal = AbortSignal.timeout(10_000);
+    const one = await hidden.open(connection, { protocol, signal, isOneWay: true });
+    assert.ok(one !== undefined);
+    const other = await met.promise;
+    const { came } = attach(other);
+    await attach(one).send(new Uint8Array([1, 2, 3]));
+    await until(() => came.length === 3, { what: "the notice" });
+    one.abort(new Error("the test is over"));
+    await closed(other);
+  } finally {
+    await Promise.all([asker.stop(), answerer.stop(), hidden.stop(), answering.stop()]);
+  }
+});
+
+Deno.test("a peer that knows no one-way streams gets both connections", async () => {
+  const answering = new TlsStreams({ hostname: loopback, port: 0 });
+  const met = Promise.withResolvers<TlsStream>();
+  await withPeers(
+    async (talk, connection) => met.resolve(await answering.meet(talk, connection)),
+    async (connection, tls) => {
+      const signal = AbortSignal.timeout(10_000);
+      const one = await tls.open(connection, { protocol, signal, isOneWay: true });
+      assert.ok(one !== undefined);
+      const { came } = attach(await met.promise);
+      await attach(one).send(new Uint8Array(5));
+      await until(() => came.length === 5, { what: "the notice" });
+    },
+  ).finally(() => answering.stop());
 });
