@@ -35,6 +35,7 @@ export interface BlockStore {
    * Stores a block and resolves once it is durable. The caller has checked the bytes against `cid`,
    * and must not change them before that. `kind` "inner" counts as metadata, "leaf" as block bytes.
    * If the store has the block, it renews its lease, even when full, and replaces wrong bytes.
+   * A shard replaces one of the same id at another point.
    * @throws {SkyringError} disk_failed: the node must stop; busy: too many puts wait; stopped
    */
   put(cid: Cid, bytes: Uint8Array, kind: BlockKind): Promise<PutOutcome>;
@@ -47,6 +48,8 @@ export interface BlockStore {
   has(cid: Cid): boolean;
   /** Size in bytes, or undefined when not held. */
   sizeOf(cid: Cid): number | undefined;
+  /** The point of a shard. Undefined for a whole block, and when not held. */
+  pointOf(cid: Cid): number | undefined;
   /** Removes a block, durably. @returns false when it was not held */
   remove(cid: Cid): Promise<boolean>;
   /** Puts a block aside for inspection if it does not match its CID. */
@@ -67,6 +70,8 @@ export interface HeldBlock {
   readonly cid: Cid;
   readonly bytes: number;
   readonly kind: BlockKind;
+  /** Only a shard has one. */
+  readonly point?: number;
   /** Milliseconds since the epoch: last put, or last asked for by a push. */
   readonly touchedAt: number;
   /** Milliseconds since the epoch: last time the bytes were read back and matched. */

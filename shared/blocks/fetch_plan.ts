@@ -4,6 +4,9 @@
 //   wanted -> asked of one holder -> (overdue: asked of a second one too) -> ready
 //        \-> failed there -> next holder -> ... -> search everyone -> next -> fail, loudly
 //
+// The shards of a leaf are fetched in the same way, but it takes answers of several holders: so many
+// are asked at once, and one more for each that fails or is late.
+//
 // A slow or absent holder rests for a while. One that sent wrong bytes is banned for the whole
 // pull. A busy one is asked again after a growing pause. Each request has its deadline here, so the
 // pull ends even if the driver reports nothing. Invariants: a block is ready once at most, after a
@@ -34,7 +37,15 @@ export type FetchFault = "dont_have" | "busy" | "bad_block" | "unreachable" | "t
 
 export type FetchInput =
   /** Adds a block to the window. `holders`: the most likely first. Indexes only grow. */
-  | { readonly kind: "want"; readonly index: number; readonly holders: readonly Holder[] }
+  | {
+    readonly kind: "want";
+    readonly index: number;
+    readonly holders: readonly Holder[];
+    /** How many different holders must answer. By default one. */
+    readonly answers?: number;
+  }
+  /** The block is not wanted any more. */
+  | { readonly kind: "drop"; readonly index: number }
   /** The answer to a search: all peers that claim to hold the block. */
   | { readonly kind: "holders"; readonly index: number; readonly holders: readonly Holder[] }
   /** Verified bytes arrived. */
@@ -93,6 +104,9 @@ interface Task {
   askedAt: number | undefined;
   readonly candidates: Peer[];
   readonly tried: Set<Peer>;
+  /** Holders that have answered, and how many more must. */
+  readonly gave: Set<Peer>;
+  missing: number;
   /** Holders that failed in this round, but may succeed later. */
   readonly soft: Map<Peer, FetchFault>;
   readonly running: Request[];
@@ -107,8 +121,8 @@ const pauseMaxMs = 1_000;
 const unreachableRestMs = 5_000;
 const busyRestMs = 100;
 const timeoutGraceMs = 1_000;
-/** Maximum number of holders that are asked for one block at the same time. */
-const requestsPerBlockMax = 3;
+/** Maximum number of requests for one block beyond those that it needs. */
+const hedgesPerBlockMax = 2;
 
 /** A plan for one pull. @throws {AssertionError} on limits below 1 */
 export class FetchPlan {
@@ -119,7 +133,6 @@ export class FetchPlan {
   readonly #requests = new Map<number, Request>();
   #lastIndex = -1;
   #lastRequest = 0;
-  #hedges = 0;
   #wakeAt: number | undefined;
 
   constructor(limits: FetchLimits) {
@@ -131,6 +144,7 @@ export class FetchPlan {
   step(input: FetchInput, now: number): readonly FetchOutput[] {
     const outputs: FetchOutput[] = [];
     if (input.kind === "want") this.#want(input);
+    else if (input.kind === "drop") this.#drop(input.index, outputs);
     else if (input.kind === "holders") this.#found(input, now);
     else if (input.kind === "done") this.#done(input.request, { now, outputs });
     else if (input.kind === "failed") this.#failed(input.request, input.fault, { now, outputs });
@@ -159,6 +173,8 @@ export class FetchPlan {
       askedAt: undefined,
       candidates: [...new Set(input.holders.map((holder) => this.#peer(holder)))],
       tried: new Set(),
+      gave: new Set(),
+      missing: input.answers ?? 1,
       soft: new Map(),
       running: [],
       faults: {},
@@ -187,12 +203,18 @@ export class FetchPlan {
     if (request === undefined) return;
     const { peer, task } = request;
     recordAnswer(peer, { elapsedMs: at.now - request.startedAt, depth: request.depth });
-    for (const other of task.running.slice()) {
-      this.#take(other.id);
-      at.outputs.push({ kind: "cancel", request: other.id });
-    }
-    this.#tasks.delete(task.index);
+    task.gave.add(peer);
+    if (--task.missing > 0) return;
+    this.#drop(task.index, at.outputs);
     at.outputs.push({ kind: "ready", index: task.index, request: id });
+  }
+
+  #drop(index: number, outputs: FetchOutput[]): void {
+    for (const { id } of this.#tasks.get(index)?.running.slice() ?? []) {
+      this.#take(id);
+      outputs.push({ kind: "cancel", request: id });
+    }
+    this.#tasks.delete(index);
   }
 
   #failed(id: number, fault: FetchFault, at: Context): void {
@@ -223,18 +245,15 @@ export class FetchPlan {
   }
 
   #advance(task: Task, at: Context): void {
-    const latest = task.running.at(-1);
-    if (latest !== undefined) {
-      this.#hedge(task, latest, at);
-      return;
-    }
+    if (task.running.length >= task.missing) return this.#hedge(task, at);
     if (typeof task.search === "object" || at.now < task.pauseUntil) return;
-    const peer = this.#choose(task, { now: at.now, hedge: false });
-    if (peer !== undefined) {
+    while (task.running.length < task.missing) {
+      const peer = this.#choose(task, { now: at.now, hedge: false });
+      if (peer === undefined) break;
       this.#start(task, peer, at);
-    } else if (!task.candidates.some((candidate) => isOpen(task, candidate))) {
-      this.#exhausted(task, at);
     }
+    if (task.running.length >= task.missing) return;
+    if (!task.candidates.some((candidate) => isOpen(task, candidate))) this.#exhausted(task, at);
   }
 
   /** All candidates failed: search, begin another round, or give up. */
@@ -243,11 +262,12 @@ export class FetchPlan {
       this.#search(task, at);
       return;
     }
+    if (task.running.length > 0) return;
     const soft = [...task.soft].filter(([peer]) => !peer.banned);
     const busy = soft.some(([, fault]) => fault === "busy");
     const patient = at.now - (task.askedAt ?? at.now) < this.#limits.patienceMs;
     const more = patient && (busy || task.round < this.#limits.roundsMax);
-    if (soft.length === 0 || !more) {
+    if (soft.length < task.missing || !more) {
       this.#tasks.delete(task.index);
       at.outputs.push({ kind: "fail", index: task.index, faults: task.faults });
       return;
@@ -265,23 +285,27 @@ export class FetchPlan {
     at.outputs.push({ kind: "search", index: task.index });
   }
 
-  /** If the latest request of a block is late, asks another holder too, or searches for one. */
-  #hedge(task: Task, latest: Request, at: Context): void {
-    if (at.now < overdueAt(latest)) return;
-    if (!latest.overdue) {
-      latest.overdue = true;
-      recordOverdue(latest.peer, at.now);
+  /** If too few requests of a block are in time, asks another holder too, or searches for one. */
+  #hedge(task: Task, at: Context): void {
+    let inTime = 0;
+    for (const request of task.running) {
+      if (at.now < overdueAt(request)) inTime++;
+      else if (!request.overdue) {
+        request.overdue = true;
+        recordOverdue(request.peer, at.now);
+      }
     }
-    if (task.running.length >= requestsPerBlockMax) return;
+    if (inTime >= task.missing || hedgesOf(task) >= hedgesPerBlockMax) return;
     if (!task.candidates.some((peer) => isOpen(task, peer))) {
       if (task.search === "not yet") this.#search(task, at);
       return;
     }
-    if (this.#hedges >= this.#limits.hedgesMax) return;
+    const hedges = this.#tasks.values().reduce((sum, one) => sum + hedgesOf(one), 0);
+    if (hedges >= this.#limits.hedgesMax) return;
     const peer = this.#choose(task, { now: at.now, hedge: true });
     if (peer === undefined) return;
-    this.#hedges++;
     this.#start(task, peer, at);
+    this.#hedge(task, at);
   }
 
   /** The candidate that should answer first. Resting ones are used only if no other is left. */
@@ -327,7 +351,6 @@ export class FetchPlan {
     this.#requests.delete(id);
     request.peer.inFlight--;
     const { running } = request.task;
-    if (running.length >= 2) this.#hedges--;
     running.splice(running.indexOf(request), 1);
     return request;
   }
@@ -366,7 +389,11 @@ interface Context {
 }
 
 function isOpen(task: Task, peer: Peer): boolean {
-  return !peer.banned && !task.tried.has(peer);
+  return !peer.banned && !task.tried.has(peer) && !task.gave.has(peer);
+}
+
+function hedgesOf(task: Task): number {
+  return Math.max(0, task.running.length - task.missing);
 }
 
 function costOf(peer: Peer): number {

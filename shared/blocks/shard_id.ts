@@ -7,13 +7,9 @@
 // An id has the type Cid, but parseCid() refuses it: ids never leave the pool.
 
 import { assert } from "../base/assert.ts";
+import { codedBytesMin, needMax, needMin } from "../base/code_limits.ts";
 import { asCid, type Cid } from "../base/ids.ts";
-import { chunkBytesLarge } from "../base/limits.ts";
 import { cidBytes, codecOf, isCid, parseCidBytes } from "./cid.ts";
-
-/** The fewest and the most shards that a code may need for a leaf. */
-export const needMin = 2;
-export const needMax = 8;
 
 const leafPrefix = "bafkre";
 const shardPrefix = "bafkq";
@@ -52,7 +48,7 @@ export function shardIdsOf(cid: Cid): Cid[] {
 
 /** The `need` that a file of this size gets when `need` is asked for: small files are copied. */
 export function needForSize(size: number, need: number): number {
-  return size < chunkBytesLarge ? 1 : need;
+  return size < codedBytesMin ? 1 : need;
 }
 
 /** How many nodes should hold an id: k+m for shards, since `replicas` is m+1. */

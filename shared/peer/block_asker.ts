@@ -15,15 +15,15 @@ import {
   decodeCredit,
   decodeHeld,
   decodeStored,
-  digestOf,
   encodeCid,
   encodeCredit,
   encodeHave,
   encodePutHeader,
+  type Have,
   putHeaderBytes,
 } from "./block_message.ts";
 import { encodeFrame, encodeFrameHeader, type FrameHeader } from "./frame.ts";
-import type { StartHash } from "./block_hash.ts";
+import type { CheckShard, StartHash } from "./block_hash.ts";
 import { createIncomingBlock, type IncomingBlock, type MakeRoom } from "./incoming_block.ts";
 import { type ByteStream, Link } from "./link.ts";
 import { widenWindow } from "./stream_window.ts";
@@ -39,7 +39,7 @@ export type Answer =
 interface Ask {
   readonly id: number;
   /** The CID of a want or relay. */
-  readonly want: Uint8Array | undefined;
+  readonly want: Cid | undefined;
   readonly haveCount: number | undefined;
   readonly put: NewBlock | undefined;
   /** By performance.now(). */
@@ -79,6 +79,7 @@ export class BlockAsker {
   readonly #onLie: (peer: NodeId) => void;
   readonly #peer: NodeId;
   readonly #startHash: StartHash;
+  readonly #checkShard: CheckShard | undefined;
   readonly #makeRoom: MakeRoom | undefined;
   #nextId = 1;
   #putCredit = 0;
@@ -95,6 +96,7 @@ export class BlockAsker {
     readonly peer: NodeId;
     readonly windowBytes: number;
     readonly startHash: StartHash;
+    readonly checkShard?: CheckShard;
     /** Returns memory for blocks; new memory if undefined. */
     readonly makeRoom?: MakeRoom | undefined;
     readonly onLie: (peer: NodeId) => void;
@@ -102,6 +104,7 @@ export class BlockAsker {
   }) {
     this.#peer = options.peer;
     this.#startHash = options.startHash;
+    this.#checkShard = options.checkShard;
     this.#makeRoom = options.makeRoom;
     this.#windowBytes = options.windowBytes;
     this.#granted = options.windowBytes;
@@ -144,12 +147,12 @@ export class BlockAsker {
   want(cid: Cid, options: BlockAskOptions & { readonly relay?: boolean }): Promise<Answer> {
     const bytes = encodeCid(cid);
     const kind = options.relay ? blockFrame.relay : blockFrame.want;
-    return this.#ask({ want: bytes }, options, (ask) => this.#say(kind, ask.id, bytes));
+    return this.#ask({ want: cid }, options, (ask) => this.#say(kind, ask.id, bytes));
   }
 
   /** Asks which blocks the peer has; with `seek`, which ones its tabs have. Never rejects. */
   have(
-    have: { readonly cids: readonly Cid[]; readonly lease: boolean },
+    have: Have,
     options: BlockAskOptions & { readonly seek?: boolean },
   ): Promise<Answer> {
     const kind = options.seek ? blockFrame.seek : blockFrame.have;
@@ -168,7 +171,7 @@ export class BlockAsker {
 
   #ask(
     what: {
-      readonly want?: Uint8Array;
+      readonly want?: Cid;
       readonly haveCount?: number;
       readonly put?: NewBlock;
     },
@@ -283,7 +286,8 @@ export class BlockAsker {
       block: isBlock && ask?.want !== undefined
         ? createIncomingBlock({
           bytes: header.payloadBytes,
-          digest: digestOf(ask.want),
+          cid: ask.want,
+          checkShard: this.#checkShard,
           startHash: this.#startHash,
           makeRoom: this.#makeRoom,
         })

@@ -3,6 +3,7 @@
 
 import type { BlockKind } from "../blocks/block_store.ts";
 import type { Cid, NodeId } from "../base/ids.ts";
+import type { Have } from "./block_message.ts";
 
 /** The peer's answer to a want. */
 export type WantOutcome =
@@ -37,7 +38,7 @@ export interface BlockExchange {
   have(
     peer: NodeId,
     cids: readonly Cid[],
-    options: ExchangeOptions & { readonly lease: boolean },
+    options: ExchangeOptions & Omit<Have, "cids">,
   ): Promise<
     { readonly ok: true; readonly held: readonly boolean[] } | {
       readonly ok: false;

@@ -1,7 +1,7 @@
 // Messages of the block protocol `/skyring/<group>/block/1.0.0`, inside frames (frame.ts).
 // The side that opened the stream asks; the other answers on the same stream.
 //
-//   asks      want    cid                         have    lease u8 | cid ...
+//   asks      want    cid                         have    flags u8 | cid ...
 //             put     block kind u8 | cid | bytes cancel  (the id of a want)
 //             seek    as have: which of these tabs of the answering node hold
 //             relay   as want: from here, or from a tab of the answering node
@@ -10,12 +10,14 @@
 //   both      credit  u32 bytes that may now be sent in block or put frames
 //
 // A CID is sent as its 36 bytes: version 1, codec raw (0x55) or dag-pb (0x70), sha2-256 (0x12),
-// length 32, digest. Block bytes follow their header unchanged.
+// length 32, digest. Block bytes follow their header unchanged. Between members of a pool with
+// shards, a shard id may stand for a CID. Flags: 1 renews leases, 2 counts shards at any point.
 
 import type { Cid } from "../base/ids.ts";
 import { blockBytesMax, haveCidsMax } from "../base/limits.ts";
 import type { BlockKind } from "../blocks/block_store.ts";
-import { cidToBytes, parseCidBytes } from "../blocks/cid.ts";
+import { cidToBytes } from "../blocks/cid.ts";
+import { isShardId, parseBlockId } from "../blocks/shard_id.ts";
 
 /** Frame kinds of the block protocol. */
 export const blockFrame = {
@@ -40,7 +42,15 @@ export const putHeaderBytes = 1 + cidBytes;
 /** Largest payload of any frame of this protocol. */
 export const blockPayloadBytesMax = putHeaderBytes + blockBytesMax;
 
-const digestBytes = 32;
+const [leaseFlag, anyPointFlag] = [1, 2];
+
+/** The question which of some blocks a peer holds. */
+export interface Have {
+  readonly lease: boolean;
+  /** Whether a shard counts although its point is not the peer's. */
+  readonly anyPoint?: boolean | undefined;
+  readonly cids: readonly Cid[];
+}
 
 /** The result of a put. */
 export type StoredOutcome = "ok" | "full" | "busy" | "refused";
@@ -51,24 +61,17 @@ export function encodeCid(cid: Cid): Uint8Array {
   return cidToBytes(cid);
 }
 
-/** A CID from its 36 bytes; undefined when they are not valid. @throws never */
+/** A CID or shard id from its 36 bytes; undefined when they are not valid. @throws never */
 export function decodeCid(bytes: Uint8Array): Cid | undefined {
-  const parsed = parseCidBytes(bytes);
-  return parsed.ok ? parsed.cid : undefined;
-}
-
-/** The sha2-256 digest inside the 36 bytes of a CID. @returns Uint8Array[32], a view */
-export function digestOf(cid: Uint8Array): Uint8Array {
-  return cid.subarray(cidBytes - digestBytes);
+  return parseBlockId(bytes);
 }
 
 /** Payload of a have. @returns Uint8Array[1 + 36 n] */
-export function encodeHave(have: {
-  readonly lease: boolean;
-  readonly cids: readonly Cid[];
-}): Uint8Array {
+export function encodeHave(have: Have): Uint8Array {
   const payload = new Uint8Array(1 + cidBytes * have.cids.length);
-  payload[0] = have.lease ? 1 : 0;
+  // A node that knows no shards would refuse the flag.
+  const anyPoint = have.anyPoint === true && have.cids.some(isShardId);
+  payload[0] = (have.lease ? leaseFlag : 0) | (anyPoint ? anyPointFlag : 0);
   have.cids.forEach((cid, index) => payload.set(encodeCid(cid), 1 + index * cidBytes));
   return payload;
 }
@@ -76,10 +79,10 @@ export function encodeHave(have: {
 /** Reads a have; undefined when it is malformed or has too many CIDs. @throws never */
 export function decodeHave(
   payload: Uint8Array,
-): { readonly lease: boolean; readonly cids: readonly Cid[] } | undefined {
+): Have | undefined {
   const flag = payload[0];
   const count = (payload.length - 1) / cidBytes;
-  if (flag === undefined || flag > 1) return undefined;
+  if (flag === undefined || flag > (leaseFlag | anyPointFlag)) return undefined;
   if (!Number.isInteger(count) || count > haveCidsMax) return undefined;
   const cids: Cid[] = [];
   for (let index = 0; index < count; index++) {
@@ -88,7 +91,9 @@ export function decodeHave(
     if (cid === undefined) return undefined;
     cids.push(cid);
   }
-  return { lease: flag === 1, cids };
+  const lease = (flag & leaseFlag) !== 0;
+  if ((flag & anyPointFlag) === 0) return { lease, cids };
+  return cids.some(isShardId) ? { lease, anyPoint: true, cids } : undefined;
 }
 
 /** Payload of a held. @returns Uint8Array[ceil(n / 8)] */
@@ -118,13 +123,12 @@ export function encodePutHeader(put: { readonly kind: BlockKind; readonly cid: C
 /** Reads a put's header, or undefined when it is malformed. @throws never */
 export function decodePutHeader(
   header: Uint8Array,
-): { readonly kind: BlockKind; readonly cid: Cid; readonly digest: Uint8Array } | undefined {
+): { readonly kind: BlockKind; readonly cid: Cid } | undefined {
   const flag = header[0];
   if (header.length !== putHeaderBytes || flag === undefined || flag > 1) return undefined;
-  const bytes = header.slice(1);
-  const cid = decodeCid(bytes);
+  const cid = decodeCid(header.subarray(1));
   if (cid === undefined) return undefined;
-  return { kind: flag === 0 ? "leaf" : "inner", cid, digest: digestOf(bytes) };
+  return { kind: flag === 0 ? "leaf" : "inner", cid };
 }
 
 /** Payload of a stored. @returns Uint8Array[1] */

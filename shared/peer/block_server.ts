@@ -14,6 +14,7 @@ import {
 } from "../base/limits.ts";
 import { seeksPerPeerMax, tabReadsMax } from "../base/tab_limits.ts";
 import type { BlockStore } from "../blocks/block_store.ts";
+import { isShardId } from "../blocks/shard_id.ts";
 import {
   blockFrame,
   blockPayloadBytesMax,
@@ -30,7 +31,7 @@ import {
 } from "./block_message.ts";
 import { encodeFrame, encodeFrameHeader, type FrameHeader } from "./frame.ts";
 import type { AskPace } from "./ask_pace.ts";
-import type { StartHash } from "./block_hash.ts";
+import type { CheckShard, StartHash } from "./block_hash.ts";
 import type { Caller } from "./caller.ts";
 import { heldIn } from "./held_blocks.ts";
 import { type BlockRooms, createIncomingBlock, type IncomingBlock } from "./incoming_block.ts";
@@ -57,6 +58,8 @@ export interface BlockServerOptions {
   readonly caller: Caller;
   readonly store: ServedBlocks;
   readonly startHash: StartHash;
+  /** Without it, and from all but members, a shard id is a fault. */
+  readonly checkShard?: CheckShard;
   /** Memory for blocks that arrive or leave; new memory if undefined. */
   readonly rooms?: BlockRooms | undefined;
   /** Most blocks that are read or sent at once; by default the caller's role decides. */
@@ -179,9 +182,13 @@ class BlockServer {
     this.#link.fail("the peer does not read answers");
   }
 
+  #mayName(cid: Cid): boolean {
+    return !isShardId(cid) || (this.#mayStore && this.#options.checkShard !== undefined);
+  }
+
   #takeWant(id: number, payload: Uint8Array): boolean {
     const cid = decodeCid(payload);
-    if (cid === undefined) return false;
+    if (cid === undefined || !this.#mayName(cid)) return false;
     if (this.#wants.size >= exchangePendingMax) this.#say(blockFrame.busy, id);
     else this.#wants.set(id, { id, cid });
     this.#serveNext();
@@ -207,7 +214,7 @@ class BlockServer {
 
   #takeRelay(id: number, payload: Uint8Array): boolean {
     const cid = decodeCid(payload);
-    if (cid === undefined || this.#relays === undefined) return false;
+    if (cid === undefined || isShardId(cid) || this.#relays === undefined) return false;
     // This node has the block itself, so it answers like a want.
     if (this.#options.store.has(cid)) return this.#takeWant(id, payload);
     if (!this.#relays.add(id, cid)) this.#say(blockFrame.busy, id);
@@ -253,13 +260,13 @@ class BlockServer {
 
   async #answerHave(id: number, payload: Uint8Array): Promise<void> {
     const have = decodeHave(payload);
-    if (have === undefined) return this.#link.fail("malformed have");
+    if (!have?.cids.every((cid) => this.#mayName(cid))) return this.#link.fail("malformed have");
     this.#restAfter(Math.max(0, have.cids.length - 1));
     if (this.#asking >= readsPerPeerMax) return this.#say(blockFrame.busy, id);
     this.#asking += 1;
     try {
       const lease = have.lease && this.#mayStore;
-      const held = await heldIn(this.#options.store, have.cids, { lease });
+      const held = await heldIn(this.#options.store, have.cids, { lease, anyPoint: have.anyPoint });
       this.#say(blockFrame.held, id, encodeHeld(held));
     } catch (error) {
       this.#options.onFailure(error);
@@ -272,7 +279,9 @@ class BlockServer {
   async #answerSeek(id: number, payload: Uint8Array): Promise<void> {
     const sought = decodeHave(payload);
     const { tabs } = this.#options;
-    if (sought === undefined || tabs === undefined) return this.#link.fail("malformed seek");
+    if (sought === undefined || sought.cids.some(isShardId) || tabs === undefined) {
+      return this.#link.fail("malformed seek");
+    }
     if (this.#seeking >= seeksPerPeerMax) return this.#say(blockFrame.busy, id);
     this.#seeking += 1;
     const held = await tabs.seek(sought.cids);
@@ -333,9 +342,11 @@ class BlockServer {
 
   #beginBlock({ header, head }: Arriving): IncomingBlock | undefined {
     const said = decodePutHeader(head);
-    return said && createIncomingBlock({
+    if (said === undefined || !this.#mayName(said.cid)) return undefined;
+    return createIncomingBlock({
       bytes: header.payloadBytes - putHeaderBytes,
-      digest: said.digest,
+      cid: said.cid,
+      checkShard: this.#options.checkShard,
       startHash: this.#options.startHash,
       makeRoom: this.#options.rooms?.take,
     });

@@ -2,13 +2,16 @@
 // and compared with the CID at the end. The array is not shared, so the caller may keep or transfer
 // it.
 
-import { sameDigest, type StartHash } from "./block_hash.ts";
+import type { Cid } from "../base/ids.ts";
+import { digestOf } from "../blocks/cid.ts";
+import { isShardId } from "../blocks/shard_id.ts";
+import { type CheckShard, sameDigest, type StartHash } from "./block_hash.ts";
 
 /** A block being received. */
 export interface IncomingBlock {
   /** Takes the next bytes. The caller has checked that they fit. */
   add(piece: Uint8Array): void;
-  /** The bytes if they match the digest, else undefined. Call it once, after the last piece. */
+  /** The bytes if they match the CID, else undefined. Call it once, after the last piece. */
   finish(): Uint8Array | undefined | Promise<Uint8Array | undefined>;
 }
 
@@ -25,28 +28,31 @@ export interface BlockRooms {
   readonly giveBack: (room: Uint8Array) => void;
 }
 
-/** Receives `bytes` bytes that must have the SHA-256 `digest`. */
+/** Receives `bytes` bytes that must match `cid`: by their SHA-256, or a shard by its CRC. */
 export function createIncomingBlock(
   expected: {
     readonly bytes: number;
-    readonly digest: Uint8Array;
+    readonly cid: Cid;
     readonly startHash: StartHash;
+    readonly checkShard?: CheckShard | undefined;
     /** Returns memory for the bytes; new memory if undefined. */
     readonly makeRoom?: MakeRoom | undefined;
   },
 ): IncomingBlock {
   const block = expected.makeRoom?.(expected.bytes) ?? new Uint8Array(expected.bytes);
-  const hash = expected.startHash();
+  const { cid, checkShard } = expected;
+  const hash = isShardId(cid) ? undefined : expected.startHash();
   let held = 0;
   return {
     add(piece) {
       block.set(piece, held);
       held += piece.length;
-      hash.update(piece);
+      hash?.update(piece);
     },
     finish() {
       if (held !== expected.bytes) return undefined;
-      const judge = (digest: Uint8Array) => sameDigest(digest, expected.digest) ? block : undefined;
+      if (hash === undefined) return checkShard?.(cid, block) ? block : undefined;
+      const judge = (digest: Uint8Array) => sameDigest(digest, digestOf(cid)) ? block : undefined;
       const digest = hash.digest(block);
       return digest instanceof Promise ? digest.then(judge) : judge(digest);
     },

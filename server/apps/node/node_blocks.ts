@@ -1,6 +1,9 @@
 // Makes the part of a node that keeps blocks and moves them between this node and its peers.
 
-import type { NodeId } from "../../../shared/base/ids.ts";
+import type { Cid, NodeId } from "../../../shared/base/ids.ts";
+import { wholeCidOf } from "../../../shared/blocks/shard_id.ts";
+import { pointOf } from "../../../shared/ring/points.ts";
+import { atOwnPoint } from "../../engine/blocks/store/own_point.ts";
 import { createVerifiedStore } from "../../engine/blocks/store/verified_store.ts";
 import { systemClock } from "../../platform/work/clock.ts";
 import { createDoubtingExchange } from "../../engine/blocks/doubted_copies.ts";
@@ -22,15 +25,16 @@ export type NodeBlocks = ReturnType<typeof makeBlocks>;
 
 /** Connects the block store with peers and tabs. `repair` is called only after the start. */
 export function makeBlocks(options: EngineParts, repair: () => RepairService) {
-  const { config, log, disk: { blocks, buffers }, network: { host } } = options;
+  const { config, log, disk: { blocks, buffers }, network: { host, netmap } } = options;
   const tabs = makeTabBlocks(host, () => driver);
+  const ownPoint = () => pointOf(netmap.roster(), netmap.self);
   const driver: BlockDriver = new BlockDriver({
     tabs,
     buffers,
     streams: host.streams,
     group: config.group,
     public: config.public,
-    store: blocks,
+    store: atOwnPoint(blocks, ownPoint),
     onFault: (peer, reason) => {
       log.debug("peer_fault", { peer, reason });
       tabs.offended(peer, reason);
@@ -46,10 +50,11 @@ export function makeBlocks(options: EngineParts, repair: () => RepairService) {
       tabs.lied(peer);
     },
   });
-  const watched = watchLosses(blocks, (cid, bytes) => {
+  const watching = watchLosses(blocks, (cid, bytes) => {
     log.warn("block_quarantined", { cid, bytes });
     repair().lost(cid, bytes);
   });
+  const watched = atOwnPoint(watching, ownPoint);
   if (blocks.missingAtStart > 0) {
     const help = "segment files are gone or too short; repair fetches these blocks again";
     log.error("blocks_missing", { blocks: blocks.missingAtStart, help });
@@ -67,6 +72,10 @@ export function makeBlocks(options: EngineParts, repair: () => RepairService) {
     shares: createTransferShares(),
     slow: new SlowNodes(),
     buffers,
+    onWrongShard: (holder: NodeId, id: Cid) => {
+      log.warn("shard_wrong", { holder, cid: wholeCidOf(id) });
+      repair().check(holder, id).catch((error) => log.warn("shard_check_failed", { error }));
+    },
   };
   return { tabs, watched, ports };
 }

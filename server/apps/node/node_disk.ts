@@ -6,6 +6,7 @@ import { hasCode, SkyringError } from "../../../shared/base/errors.ts";
 import type { NodeId } from "../../../shared/base/ids.ts";
 import { chunkBytesDefault, chunkBytesLarge } from "../../../shared/base/limits.ts";
 import { type BufferPool, createBufferPool } from "../../engine/blocks/buffer_pool.ts";
+import { storedSizesOf } from "../../engine/blocks/shards/shard_format.ts";
 import { addressMigrations } from "../../engine/membership/mesh.ts";
 import { consensusMigrations } from "../../engine/consensus/consensus_tables.ts";
 import { type BlockFiles, openBlockFiles } from "../../engine/blocks/store/block_files.ts";
@@ -134,7 +135,7 @@ async function openFiles(options: NodeDiskOptions): Promise<NodeDisk> {
   try {
     const { identity, returns, brake } = await begin(options, database);
     const root = blocksFolder(folder);
-    const buffers = createBufferPool([chunkBytesDefault, chunkBytesLarge]);
+    const buffers = createBufferPool([chunkBytesDefault, chunkBytesLarge].flatMap(storedSizesOf));
     const blocks = await openBlockFiles({
       database,
       root,

@@ -7,7 +7,7 @@ import { contentKinds } from "../../../shared/replication/contents.ts";
 import { createPoolRecords, type PoolRecords } from "../../engine/rescue/pool_records.ts";
 import { Activity } from "../../engine/files/activity.ts";
 import { assertRoom, assertRoster } from "../../engine/files/readiness.ts";
-import { type Holders, holdersOf } from "../../engine/blocks/holders.ts";
+import { type Holders, sourcesOf } from "../../engine/blocks/holders.ts";
 import { systemClock } from "../../platform/work/clock.ts";
 import { blocksFolder } from "../../platform/disk/disk_space.ts";
 import { openCheckMark } from "../../engine/replication/check_mark.ts";
@@ -114,7 +114,7 @@ export async function makeEngines(options: EngineParts): Promise<NodeEngines> {
     poolRecords: createPoolRecords({ ...files, useFeature }),
     sets: createSets({ ...service, workers, writable, channel }),
     keys: createKeys({ ...service, members }),
-    holdersOf: (cids) => holdersOf(ports, cids, { lease: false }),
+    holdersOf: (cids) => sourcesOf(ports, cids),
   };
 }
 

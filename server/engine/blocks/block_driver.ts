@@ -34,6 +34,7 @@ import { createPeerLinks, type PeerLinks } from "../../platform/net/peer_links.t
 import type { BufferPool } from "./buffer_pool.ts";
 import { startNodeHash } from "./block_hash.ts";
 import { LineQueue, type QueuedBlock } from "./line_queue.ts";
+import { isIntactShard } from "./shards/shard_format.ts";
 import type { StreamPort } from "../../platform/net/stream_port.ts";
 import { within } from "../../platform/work/until_aborted.ts";
 
@@ -103,6 +104,7 @@ export class BlockDriver implements BlockExchange, TabExchange {
           peer,
           windowBytes: this.#tabs.has(peer) ? tabCreditBytes : creditWindowBytes,
           startHash: startNodeHash,
+          checkShard: isIntactShard,
           makeRoom: options.buffers?.take,
           onLie: (liar) => options.onLie?.(liar),
           onFault: (reason) => options.onFault?.(peer, reason),
@@ -170,12 +172,12 @@ export class BlockDriver implements BlockExchange, TabExchange {
   async have(
     peer: NodeId,
     cids: readonly Cid[],
-    ask: ExchangeOptions & { readonly lease: boolean },
+    { lease, anyPoint, ...ask }: Parameters<BlockExchange["have"]>[2],
   ): ReturnType<BlockExchange["have"]> {
     const answer = await withLink(
       this.#links,
       { peer, timeoutMs: ask.timeoutMs },
-      (link, timeoutMs) => link.have({ cids, lease: ask.lease }, { timeoutMs, signal: ask.signal }),
+      (link, timeoutMs) => link.have({ cids, lease, anyPoint }, { timeoutMs, signal: ask.signal }),
     );
     return haveOutcome(answer);
   }
@@ -225,6 +227,7 @@ export class BlockDriver implements BlockExchange, TabExchange {
       caller,
       store: this.#options.store,
       startHash: startNodeHash,
+      checkShard: isIntactShard,
       rooms: this.#options.buffers,
       pace: this.#paceOf(caller),
       askPace: this.#askPaceOf(caller),

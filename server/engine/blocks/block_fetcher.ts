@@ -2,6 +2,10 @@
 // fetch plan decides whom to ask and when. This file sends the requests and tells the plan about
 // answers and time.
 //
+// A leaf may be stored whole, or as the shards of some code. The fetcher begins with the form that
+// the caller names or that gave the last leaf. A search asks for all forms, and goes on with another
+// one if that has enough holders.
+//
 // Invariants: all bytes given out match their CID. This file hashes local blocks, and the exchange
 // hashes remote ones. Every get() settles. After stop() nothing of this pull runs.
 
@@ -13,22 +17,31 @@ import {
   fetchRoundsMax,
   fetchSearchMs,
   fetchTimeoutMs,
+  ownersMax,
   replicasDefault,
   wantsPerPeerMax,
 } from "../../../shared/base/limits.ts";
-import type { BlockStore } from "../../../shared/blocks/block_store.ts";
-import { digestOf } from "../../../shared/blocks/cid.ts";
+import { codecOf, digestOf } from "../../../shared/blocks/cid.ts";
 import {
   type FetchInput,
   type FetchOutput,
   FetchPlan,
   type Holder,
 } from "../../../shared/blocks/fetch_plan.ts";
+import {
+  holdersWanted,
+  isShardId,
+  needOf,
+  storedIdOf,
+  wholeCidOf,
+} from "../../../shared/blocks/shard_id.ts";
 import { workIsOver } from "../../../shared/peer/wait.ts";
 import { slotOfCid } from "../../../shared/ring/slot.ts";
 import { hashBlock } from "./block_hash.ts";
 import type { ExtraCopies, ExtraSearch } from "./extra_copies.ts";
-import { holdersOf, type HoldersPorts, KnownHolders } from "./holders.ts";
+import { formsOf, holdersOf, KnownHolders } from "./holders.ts";
+import { pointOfShard } from "./shards/shard_format.ts";
+import { type HeldShard, leafFrom, ownShard, type ShardPorts } from "./shards/shard_transfer.ts";
 import { untilAborted } from "../../platform/work/until_aborted.ts";
 
 const fetchLimits = {
@@ -45,26 +58,38 @@ const haveTimeoutMs = 3_000;
 const unknownMs = 50;
 const typicalBlockBytes = 256 * 1024;
 
-export interface FetchPorts extends HoldersPorts {
-  /** The same store without its own hash check, so that each block is hashed only once. */
-  readonly unchecked?: BlockStore;
+export interface FetchPorts extends ShardPorts {
   /** Searches for a block that no member gave. */
   readonly extra?: ExtraCopies;
 }
 
 export interface FetchOptions {
   readonly replicas?: number;
+  /** The form of the leaves, as their record has it. Without it, the fetcher finds out. */
+  readonly need?: number | undefined;
   /** Peers that may have the blocks although they do not own them, most likely first. */
   readonly hints?: readonly NodeId[];
   /** Called for each peer that sent wrong bytes. This pull does not ask that peer again. */
   readonly onLiar?: (peer: NodeId) => void;
 }
 
-interface Waiting {
-  readonly cid: Cid;
+/** One call of get(). */
+interface Sought {
+  /** The ids under which the block was asked for. */
+  readonly tried: Cid[];
   readonly resolve: (bytes: Uint8Array) => void;
   readonly reject: (cause: unknown) => void;
 }
+
+/** A block that the plan fetches in one form. */
+interface Waiting extends Sought {
+  /** Its CID, or the id of its shards. */
+  readonly cid: Cid;
+  /** What has arrived: the block, or shards at different points. */
+  readonly arrived: HeldShard[];
+}
+
+type Faults = Extract<FetchOutput, { kind: "fail" }>["faults"];
 
 /** Blocks for one pull. Call stop() at its end, whatever happened. */
 export class BlockFetcher {
@@ -78,25 +103,30 @@ export class BlockFetcher {
   readonly #end = new AbortController();
   readonly #waiting = new Map<number, Waiting>();
   readonly #requests = new Map<number, AbortController>();
-  readonly #arrived = new Map<number, Uint8Array>();
+  /** Holders of wrong shards. They are asked again only when a search needs them. */
+  readonly #wrong = new Set<NodeId>();
   readonly #running = new Set<Promise<void>>();
+  #need: number | undefined;
+  #hasSearched = false;
   #nextIndex = 0;
   #wakeAt = Infinity;
 
   constructor(ports: FetchPorts, options: FetchOptions = {}) {
     this.#ports = ports;
     this.#options = options;
-    const query = { lease: false, timeoutMs: haveTimeoutMs, signal: this.#end.signal };
+    this.#need = options.need;
+    const { signal } = this.#end;
+    const query = { lease: false, anyPoint: true, timeoutMs: haveTimeoutMs, signal };
     this.#known = new KnownHolders((cids) => holdersOf(ports, cids, query));
     this.#extra = ports.extra?.search(this.#end.signal);
   }
 
   /**
-   * Returns a block's bytes. `hints` are more peers that may have this block.
+   * Returns a block's bytes; for a shard id, the whole leaf. `hints` are more peers that may have this block.
    * @throws {SkyringError} unavailable, disk_failed, stopped
    */
   async get(cid: Cid, hints: readonly NodeId[] = []): Promise<Uint8Array> {
-    return await this.#local(cid) ?? await this.#remote(cid, hints);
+    return await this.#local(wholeCidOf(cid)) ?? await this.#remote(cid, hints);
   }
 
   /** Ends all requests; open get() calls fail with `stopped`. */
@@ -123,11 +153,34 @@ export class BlockFetcher {
 
   #remote(cid: Cid, hints: readonly NodeId[]): Promise<Uint8Array> {
     return new Promise((resolve, reject) => {
-      if (this.#end.signal.aborted) return reject(this.#end.signal.reason);
-      const index = this.#nextIndex++;
-      this.#waiting.set(index, { cid, resolve, reject });
-      this.#step({ kind: "want", index, holders: this.#holdersOf(cid, hints) });
+      this.#begin({ tried: [], resolve, reject }, { id: this.#firstForm(cid), hints });
     });
+  }
+
+  /** Without other knowledge, a shard on this node tells the form. */
+  #firstForm(cid: Cid): Cid {
+    if (isShardId(cid)) return cid;
+    if (this.#need !== undefined) return storedIdOf(cid, this.#need);
+    const { ring, store } = this.#ports;
+    return formsOf(ring, cid).find((id) => id !== cid && store.sizeOf(id) !== undefined) ?? cid;
+  }
+
+  /** Gives a block to the plan, in one form. This node's own shard is the first. */
+  #begin(
+    sought: Sought,
+    { id, hints }: { readonly id: Cid; readonly hints: readonly NodeId[] },
+  ): void {
+    sought.tried.push(id);
+    const want = (own?: HeldShard) => {
+      if (this.#end.signal.aborted) return sought.reject(this.#end.signal.reason);
+      const index = this.#nextIndex++;
+      const arrived = own === undefined ? [] : [own];
+      this.#waiting.set(index, { ...sought, cid: id, arrived });
+      const answers = needOf(id) - arrived.length;
+      this.#step({ kind: "want", index, answers, holders: this.#holdersOf(id, hints) });
+    };
+    if (!isShardId(id)) want();
+    else this.#run(ownShard(this.#ports, id).then(want, sought.reject));
   }
 
   /** Owners first, then members that helped before, then hints. */
@@ -135,13 +188,13 @@ export class BlockFetcher {
     const { ring } = this.#ports;
     const owners = this.#ownersOf(cid).filter((id) => ring.isUsable(id));
     const others = [...[...this.#helpers].reverse(), ...hints, ...this.#options.hints ?? []];
-    return [...new Set([...owners, ...others])].filter((id) => id !== ring.self)
-      .map((id) => this.#holder(id));
+    return [...new Set([...owners, ...others])]
+      .filter((id) => id !== ring.self && !this.#wrong.has(id)).map((id) => this.#holder(id));
   }
 
   #ownersOf(cid: Cid): readonly NodeId[] {
-    const replicas = this.#options.replicas ?? replicasDefault;
-    return this.#ports.ring.placement().ownersOf(slotOfCid(cid), replicas);
+    const wanted = holdersWanted(cid, this.#options.replicas ?? replicasDefault);
+    return this.#ports.ring.placement().ownersOf(slotOfCid(cid), Math.min(ownersMax, wanted));
   }
 
   #holder(id: NodeId): Holder {
@@ -176,9 +229,7 @@ export class BlockFetcher {
     } else if (output.kind === "cancel") {
       this.#requests.get(output.request)?.abort();
     } else if (output.kind === "ready") {
-      const waiting = this.#take(output.index);
-      const bytes = this.#arrived.get(output.request);
-      if (bytes !== undefined) waiting?.resolve(bytes);
+      this.#ready(output.index);
     } else if (output.kind === "fail") {
       this.#run(this.#lastResort(output.index, output.faults));
     } else if (output.kind === "search") {
@@ -200,51 +251,99 @@ export class BlockFetcher {
       const wanted = this.#ports.exchange.want(fetch.peer, waiting.cid, options);
       const outcome = await untilAborted(wanted, stop.signal);
       if (outcome === undefined || stop.signal.aborted) return;
-      if (outcome.ok) {
-        this.#arrived.set(request, outcome.bytes);
+      if (outcome.ok && isNews(waiting, outcome.bytes)) {
+        waiting.arrived.push({ holder: fetch.peer, bytes: outcome.bytes });
         this.#step({ kind: "done", request });
       } else {
-        this.#step({ kind: "failed", request, fault: outcome.code });
+        this.#step({ kind: "failed", request, fault: outcome.ok ? "dont_have" : outcome.code });
       }
     } catch (cause) {
       // A cancelled request may fail, and nobody waits for it any more.
       if (!stop.signal.aborted) throw cause;
     } finally {
-      this.#arrived.delete(request);
       this.#requests.delete(request);
     }
+  }
+
+  #ready(index: number): void {
+    const waiting = this.#waiting.get(index);
+    const [first] = waiting?.arrived ?? [];
+    if (waiting === undefined || first === undefined) return;
+    if (isShardId(waiting.cid)) this.#run(this.#decode(index, waiting));
+    else this.#give(index, first.bytes);
+  }
+
+  async #decode(index: number, { cid: id, arrived: shards }: Waiting): Promise<void> {
+    const { leaf, wrong } = await leafFrom(this.#ports, { id, shards, signal: this.#end.signal });
+    for (const holder of wrong) this.#wrong.add(holder);
+    if (leaf === undefined) await this.#lastResort(index, { bad_block: 1 });
+    else this.#give(index, leaf);
+  }
+
+  #give(index: number, bytes: Uint8Array): void {
+    const waiting = this.#take(index);
+    if (waiting === undefined) return;
+    if (codecOf(waiting.cid) === "raw") this.#need = needOf(waiting.cid);
+    waiting.resolve(bytes);
   }
 
   async #find(index: number): Promise<void> {
     const waiting = this.#waiting.get(index);
     if (waiting === undefined) return;
-    const others = [...this.#waiting.values()].map((other) => other.cid);
-    const { ring } = this.#ports;
-    const isOther = (id: NodeId) => id !== ring.self;
-    const found = (await this.#known.find(waiting.cid, others)).filter(isOther);
-    for (const id of found) this.#helpers.add(id);
+    const { cid } = waiting;
+    const found = await this.#search(cid);
+    const isEnough = found.length >= needOf(cid);
+    if (!isEnough && await this.#triesOtherForm(index)) return;
+    const isOther = (id: NodeId) => id !== this.#ports.ring.self;
+    for (const id of found.filter(isOther)) this.#helpers.add(id);
     // The owners may be suspected and therefore not asked. Most are only slow and have the block.
-    const sources = found.length > 0 ? found : this.#ownersOf(waiting.cid).filter(isOther);
+    const sources = (isEnough ? found : [...found, ...this.#ownersOf(cid)]).filter(isOther);
     this.#step({ kind: "holders", index, holders: sources.map((id) => this.#holder(id)) });
   }
 
-  /** No member gave the block: a tab may have it. */
-  async #lastResort(
-    index: number,
-    faults: Extract<FetchOutput, { kind: "fail" }>["faults"],
-  ): Promise<void> {
-    const cid = this.#waiting.get(index)?.cid;
-    if (cid === undefined) return;
-    const others = [...this.#waiting.values()].map((other) => other.cid);
-    const bytes = await this.#extra?.get(cid, others);
+  /** Who holds an id. The same question asks for all forms of all waiting blocks. */
+  async #search(id: Cid): Promise<readonly NodeId[]> {
+    const { ring } = this.#ports;
+    this.#hasSearched = true;
+    const ids = this.#waiting.values().flatMap(({ cid }) => formsOf(ring, wholeCidOf(cid)));
+    const found = await this.#known.find(id, ids);
+    return isShardId(id) ? found : found.filter((holder) => holder !== ring.self);
+  }
+
+  /** Goes on with another form that has enough holders. @returns false if the block still waits */
+  async #triesOtherForm(index: number): Promise<boolean> {
+    const waiting = this.#waiting.get(index);
+    if (waiting === undefined) return true;
+    for (const id of formsOf(this.#ports.ring, wholeCidOf(waiting.cid))) {
+      const hints = waiting.tried.includes(id) ? [] : await this.#search(id);
+      if (!this.#waiting.has(index)) return true;
+      if (hints.length < needOf(id)) continue;
+      this.#waiting.delete(index);
+      this.#step({ kind: "drop", index });
+      this.#begin(waiting, { id, hints });
+      return true;
+    }
+    return false;
+  }
+
+  /** No member gave the block in this form. It may have another one, or a tab may have it. */
+  async #lastResort(index: number, faults: Faults): Promise<void> {
+    if (await this.#triesOtherForm(index)) return;
+    const id = this.#waiting.get(index)?.cid;
+    if (id === undefined) return;
+    const others = [...this.#waiting.values()].map((other) => wholeCidOf(other.cid));
+    const bytes = await this.#extra?.get(wholeCidOf(id), others);
     const waiting = this.#take(index);
-    if (bytes === undefined) waiting?.reject(unavailable(cid, faults));
+    if (bytes === undefined) waiting?.reject(unavailable(id, faults));
     else waiting?.resolve(bytes);
   }
 
   #take(index: number): Waiting | undefined {
     const waiting = this.#waiting.get(index);
     this.#waiting.delete(index);
+    if (waiting !== undefined && this.#hasSearched) {
+      for (const id of formsOf(this.#ports.ring, wholeCidOf(waiting.cid))) this.#known.forget(id);
+    }
     return waiting;
   }
 
@@ -258,6 +357,11 @@ export class BlockFetcher {
   }
 }
 
+/** A member that joined again may have the same shard as another one. */
+function isNews({ arrived }: Waiting, bytes: Uint8Array): boolean {
+  return arrived.every((other) => pointOfShard(other.bytes) !== pointOfShard(bytes));
+}
+
 function equal(one: Uint8Array, other: Uint8Array): boolean {
   return one.length === other.length && one.every((byte, at) => byte === other[at]);
 }
@@ -268,11 +372,14 @@ function failed(cause: unknown): SkyringError {
     : new SkyringError("internal", `Cannot fetch block: ${messageOf(cause)}`, { cause });
 }
 
-function unavailable(cid: Cid, faults: Readonly<Record<string, number>>): SkyringError {
+function unavailable(id: Cid, faults: Readonly<Record<string, number>>): SkyringError {
   const met = Object.entries(faults).map(([fault, count]) => `${fault} ${count}`);
+  const state = isShardId(id)
+    ? `no ${needOf(id)} holders gave right shards of it`
+    : "no holder gave it";
   return new SkyringError(
     "unavailable",
-    `Cannot fetch block: no holder gave it (${met.join(", ") || "none known"})`,
-    { data: { cid, faults: met }, retriable: true },
+    `Cannot fetch block: ${state} (${met.join(", ") || "none known"})`,
+    { data: { cid: wholeCidOf(id), faults: met }, retriable: true },
   );
 }

@@ -44,9 +44,16 @@ export function createBufferPool(sizes: readonly number[]): BufferPool {
       if (!handedOver.delete(buffer)) return;
       taken.delete(buffer);
       const pooled = new Uint8Array(buffer as ArrayBuffer);
+      const same = free.get(pooled.length) ?? [];
+      // Otherwise the buffers of an earlier transfer would keep out those of another size for good.
+      for (const other of free.values()) {
+        while (other.length > same.length + 1 && freeBytes + pooled.length > pooledBytesMax) {
+          freeBytes -= other.pop()?.length ?? 0;
+        }
+      }
       if (freeBytes + pooled.length > pooledBytesMax) return;
       freeBytes += pooled.length;
-      free.get(pooled.length)?.push(pooled);
+      same.push(pooled);
     },
     free(bytes) {
       pool.handOver(bytes);

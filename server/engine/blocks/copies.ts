@@ -1,13 +1,15 @@
 // Records which node confirmed which block of one push. It is compact, since a terabyte has four
 // million blocks. Each block has one row, in segments that grow without copying:
 //
-//   row   codec u8 | digest[32] | holder u8 x width        holder: index of a peer, 255 none
+//   row   form u8 | digest[32] | holder u8 x width         holder: index of a peer, 255 none
+//   form  0 inner block, 1 leaf, k shards of a leaf
 //
 // Invariant: a row names a holder at most once, and only after that node confirmed a durable copy.
 
 import { assert } from "../../../shared/base/assert.ts";
 import type { Cid, NodeId } from "../../../shared/base/ids.ts";
 import { cidOfDigest, codecOf, digestBytes, digestOf } from "../../../shared/blocks/cid.ts";
+import { needOf, storedIdOf } from "../../../shared/blocks/shard_id.ts";
 
 /** Most files have one block, and each push has a ledger. */
 const segmentRows = 64;
@@ -41,7 +43,7 @@ export class CopyLedger {
     const row = this.#rows++;
     if (row % segmentRows === 0) this.#segments.push(new Uint8Array(segmentRows * this.#rowBytes));
     const bytes = this.#row(row);
-    bytes[0] = codecOf(cid) === "raw" ? 0 : 1;
+    bytes[0] = codecOf(cid) === "raw" ? needOf(cid) : 0;
     bytes.set(digestOf(cid), 1);
     bytes.fill(none, 1 + digestBytes);
     return row;
@@ -49,7 +51,18 @@ export class CopyLedger {
 
   cidAt(row: number): Cid {
     const bytes = this.#row(row);
-    return cidOfDigest(bytes.slice(1, 1 + digestBytes), bytes[0] === 0 ? "raw" : "dag-pb");
+    const cid = cidOfDigest(bytes.slice(1, 1 + digestBytes), bytes[0] === 0 ? "dag-pb" : "raw");
+    return storedIdOf(cid, this.needAt(row));
+  }
+
+  /** How many holders it takes to read the block of a row. */
+  needAt(row: number): number {
+    return this.#row(row)[0] || 1;
+  }
+
+  /** needAt() of each block, in order. */
+  *needs(): Generator<number> {
+    for (let row = 0; row < this.#rows; row++) yield this.needAt(row);
   }
 
   /** Notes a confirmed copy. A full row ignores it, so the count can only be too low. */

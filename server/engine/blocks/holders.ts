@@ -5,13 +5,15 @@
 import type { Cid, NodeId } from "../../../shared/base/ids.ts";
 import { haveCidsMax } from "../../../shared/base/limits.ts";
 import type { BlockStore } from "../../../shared/blocks/block_store.ts";
+import { needOf, shardIdsOf } from "../../../shared/blocks/shard_id.ts";
 import type { BlockExchange } from "../../../shared/peer/block_exchange.ts";
 import { heldIn } from "../../../shared/peer/held_blocks.ts";
+import { copiesOf } from "../../../shared/replication/shard_rule.ts";
 import type { Clock } from "../../platform/work/clock.ts";
 import { untilAborted } from "../../platform/work/until_aborted.ts";
 import type { BlockHasher } from "./block_hash.ts";
 import type { BufferPool } from "./buffer_pool.ts";
-import { type RingView, usableRemotes } from "./place.ts";
+import { hasShards, type RingView, usableRemotes } from "./place.ts";
 import type { SlowNodes } from "./slow_nodes.ts";
 
 export interface HoldersPorts {
@@ -33,6 +35,8 @@ export type Holders = readonly (readonly NodeId[])[];
 /** How to ask. `lease` renews the leases of held blocks. `timeoutMs` is for one list of blocks. */
 export interface HoldersQuery {
   readonly lease: boolean;
+  /** Whether a shard counts although its point is not its holder's: it can still be read. */
+  readonly anyPoint?: boolean;
   readonly timeoutMs?: number;
   readonly signal?: AbortSignal | undefined;
 }
@@ -58,16 +62,39 @@ export function holdersOf(
   return askPeers(peers, cids, (peer, some) => heldBy(ports, { ...query, peer, cids: some }));
 }
 
+/** The ids under which the pool may store a block: its CID first, then those of its shards. */
+export function formsOf(ring: RingView, cid: Cid): Cid[] {
+  return hasShards(ring) ? [cid, ...shardIdsOf(cid)] : [cid];
+}
+
+/** As holdersOf(), for blocks in any form. Shards count only where they are enough for a leaf. */
+export async function sourcesOf(
+  ports: HoldersPorts,
+  cids: readonly Cid[],
+  query: Pick<HoldersQuery, "signal"> = {},
+): Promise<Holders> {
+  const forms = cids.map((cid) => formsOf(ports.ring, cid));
+  const asked = await holdersOf(ports, forms.flat(), { ...query, lease: false, anyPoint: true });
+  const found = asked.values();
+  return forms.map((ids) => {
+    const enough = ids.flatMap((id) => {
+      const holders = found.next().value ?? [];
+      return holders.length >= needOf(id) ? holders : [];
+    });
+    return [...new Set(enough)];
+  });
+}
+
 /** Asks one node, and repeats while it is busy. @returns undefined without an answer in time */
 export async function heldBy(
   { ring, store, exchange, clock }: HoldersPorts,
   query: HoldersQuery & { readonly peer: NodeId; readonly cids: readonly Cid[] },
 ): Promise<readonly boolean[] | undefined> {
-  const { peer, cids, lease, signal } = query;
-  if (peer === ring.self) return await heldIn(store, cids, { lease });
+  const { peer, cids, lease, anyPoint, signal } = query;
+  if (peer === ring.self) return await heldIn(store, cids, { lease, anyPoint });
   const deadline = clock.now() + (query.timeoutMs ?? haveTimeoutMs);
   for (let pause = busyPauseMs; ring.isUsable(peer); pause *= 2) {
-    const options = { timeoutMs: deadline - clock.now(), lease, signal };
+    const options = { timeoutMs: deadline - clock.now(), lease, anyPoint, signal };
     const asked = untilAborted(exchange.have(peer, cids, options), signal);
     const answer = await whileUsable(ring, peer, asked);
     if (answer?.ok) return answer.held;
@@ -137,7 +164,11 @@ export class KnownHolders {
     const cids = [...new Set([cid, ...others])].filter((one) => !this.has(one))
       .slice(0, haveCidsMax);
     const asked = this.#ask(cids);
-    cids.forEach((one, at) => this.#answers.set(one, asked.then((found) => found[at] ?? [])));
+    for (const [at, one] of cids.entries()) {
+      const answer = asked.then((found) => found[at] ?? []);
+      answer.catch(() => undefined); // nobody may ever ask for this one
+      this.#answers.set(one, answer);
+    }
     return this.find(cid, []);
   }
 
@@ -146,16 +177,33 @@ export class KnownHolders {
   }
 }
 
-/** Returns the fewest copies and the fewest zones of any block; zeros without blocks. */
+/**
+ * Returns the fewest copies and the fewest zones of any block; zeros without blocks. `needs` has
+ * needOf() of each block, if some are shards.
+ */
 export function weakest(
   { ring }: Pick<HoldersPorts, "ring">,
   holders: Iterable<readonly NodeId[]>,
+  needs: Iterable<number> = [],
 ): CopyCount {
   const zoneOf = new Map(ring.placement().members.map(({ id, zone }) => [id, zone]));
+  const eachNeed = needs[Symbol.iterator]();
   let [least, zones] = [Infinity, Infinity];
   for (const ids of holders) {
-    least = Math.min(least, ids.length);
-    zones = Math.min(zones, new Set(ids.map((id) => zoneOf.get(id))).size);
+    const need: number = eachNeed.next().value ?? 1;
+    least = Math.min(least, copiesOf({ need }, ids.length));
+    zones = Math.min(zones, zonesToLose(ids.map((id) => zoneOf.get(id)), need));
   }
   return least === Infinity ? { least: 0, zones: 0 } : { least, zones };
+}
+
+/** The fewest zones without which fewer than `need` holders are left. For copies: all of them. */
+function zonesToLose(zones: readonly (string | undefined)[], need: number): number {
+  const distinct = new Set(zones);
+  if (need === 1) return distinct.size;
+  const sizes = [...distinct].map((zone) => zones.filter((one) => one === zone).length)
+    .sort((one, other) => other - one);
+  let lost = 0;
+  for (let left = zones.length; left >= need; lost++) left -= sizes[lost] ?? left;
+  return lost;
 }

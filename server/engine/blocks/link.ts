@@ -1,27 +1,35 @@
 // Gives a name to content that is already in the pool (`?from=CID`). Copy, rename, undelete and
 // hand-over from a tab use it. The node asks for the holders of every block and renews the leases,
 // so that the collector leaves the blocks. Blocks with too few copies are sent again, as in a push
-// (send_copies.ts).
+// (send_copies.ts). So a link with another `need` converts: it reads each leaf in whatever form it
+// has, and returns once the new form is confirmed.
 
 import type { Cid, NodeId } from "../../../shared/base/ids.ts";
 import { chunkBytesDefault, chunkBytesLarge } from "../../../shared/base/limits.ts";
+import { needPossible } from "../../../shared/blocks/push_rule.ts";
+import { isShardId, needForSize, storedIdOf, wholeCidOf } from "../../../shared/blocks/shard_id.ts";
 import { orAborted } from "../../platform/work/until_aborted.ts";
 import { BlockFetcher } from "./block_fetcher.ts";
 import { batchesOf, blocksOf } from "./dag_blocks.ts";
 import { type CopyCount, holdersOf } from "./holders.ts";
 import { PieceCount } from "./piece_count.ts";
-import { openDag, type PullPorts } from "./pull.ts";
+import { shardTakers } from "./place.ts";
+import { fetchBlock, openDag, type PullPorts } from "./pull.ts";
 import { SentCopies } from "./send_copies.ts";
 
 export interface LinkOptions {
   readonly cid: Cid;
   readonly replicas: number;
+  /** The k of the code k+m, with `replicas` as m+1. By default 1: copies. */
+  readonly need?: number | undefined;
   readonly signal?: AbortSignal | undefined;
 }
 
 /** The content found under the CID. `blocks` counts leaves, at least one. */
 export interface LinkedContent extends CopyCount {
   readonly size: number;
+  /** The form that was confirmed. It is 1 for a small file, and when too few members take shards. */
+  readonly need: number;
   readonly blocks: number;
   readonly chunkBytes: number;
 }
@@ -33,15 +41,49 @@ export interface LinkedContent extends CopyCount {
  */
 export async function linkContent(
   ports: PullPorts,
-  { cid, replicas, signal }: LinkOptions,
+  options: LinkOptions,
 ): Promise<LinkedContent> {
+  const { cid, replicas, signal } = options;
   const { size } = await openDag(ports, cid, { signal });
+  const form = { need: needForSize(size, options.need ?? 1), replicas };
+  const { usable, roomy } = shardTakers(ports.ring);
+  let need = needPossible(form, usable);
+  // Full members take no shard, but those that they have are enough for a new name.
+  if (need > needPossible(form, roomy) && !await isCoded(ports, { cid, size, need, signal })) {
+    need = 1;
+  }
+  return await linkAs(ports, { cid, size, need, replicas, signal });
+}
+
+interface Linking extends LinkOptions {
+  readonly size: number;
+  readonly need: number;
+}
+
+/** Whether each leaf has enough shards for an answer already. */
+async function isCoded(
+  ports: PullPorts,
+  { cid, size, need, signal }: Omit<Linking, "replicas">,
+): Promise<boolean> {
+  const blocks = blocksOf({ root: cid, size }, (inner) => fetchBlock(ports, inner, { signal }));
+  for await (const batch of batchesOf(blocks)) {
+    const ids = batch.map((block) => storedIdOf(block.cid, need)).filter(isShardId);
+    const holders = await holdersOf(ports, ids, { lease: false, signal });
+    if (holders.some(({ length }) => length <= need)) return false;
+  }
+  return true;
+}
+
+async function linkAs(
+  ports: PullPorts,
+  { cid, size, need, replicas, signal }: Linking,
+): Promise<LinkedContent> {
   // One fetcher for all blocks: a node that has one block of a file mostly has the next.
   const fetcher = new BlockFetcher(ports);
   const fetch = (block: Cid, hints?: readonly NodeId[]) => {
-    return orAborted(fetcher.get(block, hints), signal);
+    return orAborted(fetcher.get(wholeCidOf(block), hints), signal);
   };
-  const copies = new SentCopies(ports, { replicas, signal, fetch });
+  const copies = new SentCopies(ports, { replicas, need, signal, fetch });
   const pieces = new PieceCount();
   const loadInner = async (inner: Cid) => {
     const bytes = await fetch(inner);
@@ -51,7 +93,7 @@ export async function linkContent(
   try {
     let largest = 0;
     for await (const batch of batchesOf(blocksOf({ root: cid, size }, loadInner))) {
-      const cids = batch.map((block) => block.cid);
+      const cids = batch.map((block) => copies.idOf(block.cid));
       const holders = await holdersOf(ports, cids, { lease: true, signal });
       signal?.throwIfAborted();
       for (const [index, block] of batch.entries()) {
@@ -64,7 +106,7 @@ export async function linkContent(
     // Other programs cut files into blocks of any size.
     const usual = largest > chunkBytesDefault ? chunkBytesLarge : chunkBytesDefault;
     const chunkBytes = blocks > 1 ? largest : usual;
-    return { size, blocks: Math.max(1, blocks), chunkBytes, ...counted };
+    return { size, need, blocks: Math.max(1, blocks), chunkBytes, ...counted };
   } finally {
     await Promise.all([copies.stop(), fetcher.stop()]);
   }

@@ -4,6 +4,7 @@
 import type { Cid, NodeId } from "../../../shared/base/ids.ts";
 import { copiesWorth, holdersWanted } from "../../../shared/blocks/shard_id.ts";
 import type { Placement } from "../../../shared/ring/placement.ts";
+import { pointOf as pointIn } from "../../../shared/ring/points.ts";
 import { slotOfCid } from "../../../shared/ring/slot.ts";
 
 /** What the block engines need to know of the ring; the netmap's driver gives it. */
@@ -75,7 +76,20 @@ export function needsStandIn(
   return holders.filter((id) => !owners.includes(id)).length < lacking.length;
 }
 
-/** The fewest copies with which a push may succeed. */
-export function copiesMinimum(ring: RingView, replicas: number): number {
-  return Math.min(replicas, ring.placement().members.length <= 2 ? 1 : 2);
+/** A member's point. Undefined in a pool without shards, and for a node outside the roster. */
+export function pointOf(ring: RingView, id: NodeId): number | undefined {
+  return pointIn(ring.placement(), id);
+}
+
+/** Whether the pool may hold shards. Otherwise it may have members that refuse their ids. */
+export function hasShards(ring: RingView): boolean {
+  return ring.placement().members[0]?.point !== undefined;
+}
+
+/** How many members could hold a shard now, and how many of them have room for one. */
+export function shardTakers(ring: RingView): { readonly usable: number; readonly roomy: number } {
+  const full = ring.fullMembers?.() ?? nobody;
+  const usable = ring.placement().members
+    .filter(({ id, point }) => point !== undefined && ring.isUsable(id));
+  return { usable: usable.length, roomy: usable.filter(({ id }) => !full.has(id)).length };
 }

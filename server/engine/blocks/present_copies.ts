@@ -8,6 +8,7 @@
 
 import type { Cid, NodeId } from "../../../shared/base/ids.ts";
 import { haveCidsMax, pushBehindMs } from "../../../shared/base/limits.ts";
+import { holdersWanted } from "../../../shared/blocks/shard_id.ts";
 import { workIsOver } from "../../../shared/peer/wait.ts";
 import { slotOfCid } from "../../../shared/ring/slot.ts";
 import { askPeers, heldBy, type Holders, type HoldersPorts } from "./holders.ts";
@@ -76,7 +77,9 @@ export class PresentCopies {
     const signal = AbortSignal.any([this.#signal, over.signal]);
     const late = clock.sleep(pushBehindMs, signal).then(() => undefined);
     // Others rarely hold a block, and a pool may have many members.
-    const owners = cids.flatMap((cid) => ring.placement().ownersOf(slotOfCid(cid), this.#replicas));
+    const owners = cids.flatMap((cid) =>
+      ring.placement().ownersOf(slotOfCid(cid), holdersWanted(cid, this.#replicas))
+    );
     const peers = [...new Set(owners)].filter((id) => ring.isUsable(id) && !this.#silent.has(id));
     try {
       return await askPeers(peers, cids, async (peer, some) => {

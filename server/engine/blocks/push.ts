@@ -5,13 +5,15 @@
 //   body -> chunker -> hash -> DAG builder -> place (R nodes, stand-ins) -> recount -> result
 //
 // A file of 1 MiB or more gets blocks of 1 MiB, since a push costs by blocks more than by bytes.
-// Blocks that the pool has already are not sent.
+// Blocks that the pool has already are not sent. With a code, leaves become shards, unless the
+// file is small or too few members can take one. The result says which form was stored.
 //
 // Invariant: a push succeeds only if `least` distinct live nodes hold each block durably. It counts
 // them again just before the answer. A failed push names nothing; the collector removes its blocks.
 
 import { createHash } from "node:crypto";
 import { assert } from "../../../shared/base/assert.ts";
+import { codedBytesMin } from "../../../shared/base/code_limits.ts";
 import { type ErrorCode, SkyringError } from "../../../shared/base/errors.ts";
 import type { Cid } from "../../../shared/base/ids.ts";
 import {
@@ -24,9 +26,12 @@ import { createChunker } from "../../../shared/blocks/chunker.ts";
 import { cidOfDigest } from "../../../shared/blocks/cid.ts";
 import { chunkBytesOf, linksMaxOf } from "../../../shared/blocks/file_layout.ts";
 import { createDagBuilder, type DagBuilder } from "../../../shared/blocks/dag_builder.ts";
+import { needPossible } from "../../../shared/blocks/push_rule.ts";
+import { needForSize } from "../../../shared/blocks/shard_id.ts";
 import { hashBlock } from "./block_hash.ts";
 import type { HoldersPorts } from "./holders.ts";
 import type { LinkedContent } from "./link.ts";
+import { shardTakers } from "./place.ts";
 import { SentCopies } from "./send_copies.ts";
 import type { TransferShare, TransferShares } from "./transfer_shares.ts";
 import { freeBehind } from "../../platform/net/socket_buffers.ts";
@@ -54,6 +59,8 @@ export interface ContentOptions {
 
 export interface BytesPushOptions extends ContentOptions {
   readonly replicas?: number;
+  /** The k of the code k+m, with `replicas` as m+1. By default 1: copies. */
+  readonly need?: number | undefined;
   readonly signal?: AbortSignal | undefined;
 }
 
@@ -73,12 +80,37 @@ export async function pushBytes(
   options: BytesPushOptions = {},
 ): Promise<BytesPushResult> {
   options.signal?.throwIfAborted();
-  const push = new Push(ports, options);
+  const { need = 1, replicas = replicasDefault, contentLength } = options;
+  const possible = need === 1 ? 1 : needPossible({ need, replicas }, shardTakers(ports.ring).roomy);
+  const { size, whole } = possible > 1 && contentLength === undefined
+    ? await orAborted(measured(body), options.signal)
+    : { size: contentLength ?? Infinity, whole: body };
+  const push = new Push(ports, { ...options, need: needForSize(size, possible) });
   try {
-    return await orAborted(push.run(body), push.signal);
+    return await orAborted(push.run(whole), push.signal);
   } finally {
     await push.stop();
   }
+}
+
+/** Reads as much of a body as tells whether it is small. `whole` gives all its bytes again. */
+async function measured(
+  body: AsyncIterable<Uint8Array>,
+): Promise<{ readonly size: number; readonly whole: AsyncIterable<Uint8Array> }> {
+  const rest = body[Symbol.asyncIterator]();
+  const start: IteratorResult<Uint8Array>[] = [];
+  let size = 0;
+  while (size < codedBytesMin && !start.at(-1)?.done) {
+    const next = await rest.next();
+    // The body may use a piece's memory again for the next one.
+    start.push(next.done ? next : { value: new Uint8Array(next.value) });
+    size += next.done ? 0 : next.value.length;
+  }
+  const again: AsyncIterator<Uint8Array> = {
+    next: async () => start.shift() ?? await rest.next(),
+    return: async () => await rest.return?.() ?? { done: true, value: undefined },
+  };
+  return { size, whole: { [Symbol.asyncIterator]: () => again } };
 }
 
 class Push {
@@ -104,7 +136,7 @@ class Push {
     this.#options = options;
     this.#chunkBytes = options.chunkBytes ?? chunkBytesOf(options.contentLength ?? Infinity);
     this.#share = ports.shares.join();
-    this.#copies = new SentCopies(ports, { replicas, signal: options.signal });
+    this.#copies = new SentCopies(ports, { replicas, need: options.need, signal: options.signal });
     this.signal = this.#copies.signal;
   }
 
@@ -116,7 +148,8 @@ class Push {
     this.signal.throwIfAborted();
     const { least, zones } = await this.#copies.settle();
     const { root, size, leaves } = dag;
-    return { root, size, blocks: leaves, chunkBytes: this.#chunkBytes, least, zones };
+    const { need = 1 } = this.#options;
+    return { root, size, need, blocks: leaves, chunkBytes: this.#chunkBytes, least, zones };
   }
 
   /** Ends everything that still runs and waits for it. */

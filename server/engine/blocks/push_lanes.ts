@@ -93,17 +93,18 @@ export class PushLanes {
   }
 
   /**
-   * Stores one copy.
+   * Stores one copy, or with `shard` that shard of the block.
    * @returns true once it is durable, false when the node is out @throws disk_failed
    */
-  async send(peer: NodeId, flight: Flight): Promise<boolean> {
+  async send(peer: NodeId, flight: Flight, shard?: Uint8Array): Promise<boolean> {
+    const block = shard === undefined ? flight : { ...flight, bytes: shard };
     const lane = this.#lane(peer);
     const release = await lane.places.take();
     const sending: Sending = { flight, startedAt: this.#ports.clock.now() };
     try {
       if (lane.out !== undefined) return false;
       lane.sending.add(sending);
-      const stored = lane.remote ? await this.#offer(lane, flight) : await this.#keep(lane, flight);
+      const stored = lane.remote ? await this.#offer(lane, block) : await this.#keep(lane, block);
       if (stored) this.#progress(lane, sending);
       return stored;
     } finally {
@@ -169,17 +170,17 @@ export class PushLanes {
     for (const lane of this.#lanes.values()) this.#putOut(lane, lane.out ?? "refused");
   }
 
-  async #keep(lane: Lane, flight: Flight): Promise<boolean> {
-    const outcome = await this.#ports.store.put(flight.cid, flight.bytes, flight.kind);
+  async #keep(lane: Lane, block: NewBlock): Promise<boolean> {
+    const outcome = await this.#ports.store.put(block.cid, block.bytes, block.kind);
     if (!outcome.ok) this.#putOut(lane, "full");
     return outcome.ok;
   }
 
-  async #offer(lane: Lane, flight: Flight): Promise<boolean> {
+  async #offer(lane: Lane, block: NewBlock): Promise<boolean> {
     const { clock, exchange } = this.#ports;
     const { signal } = lane.stop;
     for (let pause = busyPauseFirstMs;; pause = Math.min(busyPauseMaxMs, pause * 2)) {
-      const put = exchange.put(lane.peer, flight, { timeoutMs: putTimeoutMs, signal });
+      const put = exchange.put(lane.peer, block, { timeoutMs: putTimeoutMs, signal });
       const outcome = await untilAborted(put, signal);
       if (outcome === undefined || lane.out !== undefined) return false;
       if (outcome.ok) return true;

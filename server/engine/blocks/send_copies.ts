@@ -3,20 +3,32 @@
 // holder again, which also renews the leases. Blocks with too few copies are then fetched and sent
 // again. A file of one block that was sent just now needs no such question.
 //
+// With a code, a leaf goes out as shards instead: each node gets the one at its own point.
+//
 // Invariant: settle() returns copies that live nodes confirmed just before.
 
-import { SkyringError } from "../../../shared/base/errors.ts";
+import { SkyringError, undefinedIf } from "../../../shared/base/errors.ts";
 import type { Cid, NodeId } from "../../../shared/base/ids.ts";
 import { haveCidsMax } from "../../../shared/base/limits.ts";
 import { codecOf } from "../../../shared/blocks/cid.ts";
+import { holdersAwaited, holdersMinimum } from "../../../shared/blocks/push_rule.ts";
+import {
+  copiesWorth,
+  holdersWanted,
+  isShardId,
+  needOf,
+  storedIdOf,
+} from "../../../shared/blocks/shard_id.ts";
 import { workIsOver } from "../../../shared/peer/wait.ts";
 import { forEachConcurrent } from "../../platform/work/semaphore.ts";
 import { untilAborted } from "../../platform/work/until_aborted.ts";
 import { CopyLedger } from "./copies.ts";
 import { type CopyCount, heldBy, type HoldersPorts, weakest } from "./holders.ts";
-import { copiesMinimum, targetsOf } from "./place.ts";
+import { pointOf, targetsOf } from "./place.ts";
 import { PresentCopies } from "./present_copies.ts";
 import { type Flight, PushLanes } from "./push_lanes.ts";
+import { fetchBlock } from "./pull.ts";
+import { encodeShards } from "./shards/coder.ts";
 import { slowPatienceMs } from "./slow_nodes.ts";
 
 const safeCopies = 2;
@@ -40,10 +52,21 @@ const justSentMs = 250;
 
 export interface SendOptions {
   readonly replicas: number;
+  /** Above 1, leaves are stored as shards, of which so many give the leaf. */
+  readonly need?: number | undefined;
   /** Ends all sending, as stop() does. */
   readonly signal?: AbortSignal | undefined;
-  /** Gets a block that has too few copies. By default its holders are asked. */
+  /** Gets the whole block of an id that has too few holders. By default its holders are asked. */
   readonly fetch?: (cid: Cid, holders: readonly NodeId[]) => Promise<Uint8Array | undefined>;
+}
+
+/** One attempt to give a block its missing holders. */
+interface Attempt {
+  readonly row: number;
+  readonly flight: Flight;
+  readonly targets: Iterator<NodeId>;
+  /** Shards that are made and not sent yet, by their point. */
+  readonly shards: Map<number, Uint8Array>;
 }
 
 /** The copies of one file's blocks. Always call stop() at the end. */
@@ -70,16 +93,21 @@ export class SentCopies {
     if (options.signal?.aborted) this.#follow();
     options.signal?.addEventListener("abort", this.#follow);
     this.#lanes = new PushLanes(ports);
-    this.#ledger = new CopyLedger(options.replicas + 2);
+    this.#ledger = new CopyLedger(options.replicas + (options.need ?? 1) + 1);
     this.#present = new PresentCopies(ports, { signal: this.signal, replicas: options.replicas });
     this.#begunAt = ports.clock.now();
     this.#sweeper = this.#sweep();
   }
 
-  /** Adds a block and the nodes that already have it. @returns its row */
+  /** The id under which a block is stored. */
+  idOf(cid: Cid): Cid {
+    return storedIdOf(cid, this.#options.need ?? 1);
+  }
+
+  /** Adds a block, and the nodes that already have it in the right form. @returns its row */
   add(cid: Cid, holders: readonly NodeId[] = []): number {
     this.#lanes.retryRested();
-    const row = this.#ledger.add(cid);
+    const row = this.#ledger.add(this.idOf(cid));
     for (const id of holders) this.#ledger.confirm(row, id);
     return row;
   }
@@ -90,7 +118,7 @@ export class SentCopies {
   }
 
   /**
-   * Sends one block. Resolves when `replicas` nodes have it, or all nodes that would take it. With
+   * Sends one block. Resolves when enough nodes have it, or all nodes that would take it. With
    * `maybePresent`, it asks who has the block already. @returns whether nothing reads `bytes` now
    * @throws {SkyringError} too_few_copies below the minimum; full when only full nodes are the
    * reason
@@ -111,18 +139,20 @@ export class SentCopies {
     const giveUpAt = clock.now() + Math.min(patienceMsMax, clock.now() - this.#begunAt);
     let isFree = true;
     for (let attempt = 0;; attempt++) {
-      const missing = replicas - this.#ledger.countOf(row);
+      const missing = holdersWanted(cid, replicas) - this.#ledger.countOf(row);
       const kind = codecOf(cid) === "raw" ? "leaf" : "inner";
       const flight: Flight = { cid, bytes, kind, first: undefined };
-      const targets = targetsOf(ring, cid);
-      const copies = Array.from({ length: missing }, () => this.#sendOne(row, flight, targets));
+      const shards = this.#firstShards(row, { flight, missing });
+      const sending = { row, flight, shards, targets: targetsOf(ring, cid) };
+      const copies = Array.from({ length: missing }, () => this.#sendOne(sending));
       await Promise.allSettled(copies); // no copy may run on after an error
       const areFree = await Promise.all(copies);
       isFree &&= areFree.every(Boolean);
       const have = this.#ledger.countOf(row);
-      const needed = copiesMinimum(ring, replicas);
+      const need = needOf(cid);
+      const needed = holdersMinimum({ need, replicas }, ring.placement().members.length);
       if (have >= needed || signal.aborted) return isFree && !signal.aborted;
-      const failure = this.#tooFew({ needed, have });
+      const failure = this.#tooFew({ need, needed, have });
       const mayWait = failure.retriable && clock.now() < giveUpAt;
       if (attempt >= retryPausesMs.length && !mayWait) throw failure;
       await clock.sleep(retryPausesMs[attempt] ?? retryPausesMs[2], signal);
@@ -134,12 +164,14 @@ export class SentCopies {
   async settle(): Promise<CopyCount> {
     for (let round = 0;; round++) {
       await this.#recount();
-      const counted = weakest(this.#ports, this.#ledger.all());
-      const needed = this.#needed();
-      if (counted.least >= needed) return counted;
-      if (round === topUpRounds) throw this.#tooFew({ needed, have: counted.least });
+      const [weak] = this.#weakRows();
+      if (weak === undefined) return weakest(this.#ports, this.#ledger.all(), this.#ledger.needs());
+      if (round === topUpRounds) {
+        const need = this.#ledger.needAt(weak);
+        throw this.#tooFew({ need, needed: this.#needed(need), have: this.#ledger.countOf(weak) });
+      }
       this.#lanes.forgive();
-      await this.#topUp(this.#needed());
+      await this.#topUp();
     }
   }
 
@@ -160,21 +192,53 @@ export class SentCopies {
    * Tries the shared list of targets until one node confirms.
    * @returns false when a node before it was given up, since its connection may keep the bytes
    */
-  async #sendOne(row: number, flight: Flight, targets: Iterator<NodeId>): Promise<boolean> {
+  async #sendOne(attempt: Attempt): Promise<boolean> {
+    const { row, flight, targets } = attempt;
+    const { ring, clock, buffers } = this.#ports;
+    const isCoded = isShardId(flight.cid);
     let isFree = true;
     while (!this.signal.aborted) {
       const { done, value: id } = targets.next();
       if (done) break;
-      if (this.#lanes.isOut(id) || this.#ledger.has(row, id)) continue;
-      if (await this.#lanes.send(id, flight)) {
+      if (!this.#mayGet(id, row)) continue;
+      const shard = isCoded ? this.#shardAt(pointOf(ring, id), attempt) : undefined;
+      if (isCoded && shard === undefined) continue;
+      if (await this.#lanes.send(id, flight, shard)) {
+        if (shard !== undefined) buffers?.free(shard);
         this.#ledger.confirm(row, id);
         // In a pool of two, one copy is enough for an answer, but the second is worth a wait.
-        if (this.#ledger.countOf(row) >= safeCopies) flight.safeAt ??= this.#ports.clock.now();
+        const copies = copiesWorth(flight.cid, this.#ledger.countOf(row));
+        if (copies >= safeCopies) flight.safeAt ??= clock.now();
         break;
       }
-      isFree = false;
+      isFree = isCoded;
     }
     return isFree;
+  }
+
+  #mayGet(id: NodeId, row: number): boolean {
+    return !this.#lanes.isOut(id) && !this.#ledger.has(row, id);
+  }
+
+  /** The shards of the nodes that are tried first. Made together, they load the leaf only once. */
+  #firstShards(
+    row: number,
+    { flight, missing }: { readonly flight: Flight; readonly missing: number },
+  ): Attempt["shards"] {
+    if (!isShardId(flight.cid) || missing <= 0) return new Map();
+    const { ring, buffers } = this.#ports;
+    const points = targetsOf(ring, flight.cid).filter((id) => this.#mayGet(id, row)).take(missing)
+      .toArray().flatMap((id) => pointOf(ring, id) ?? []);
+    const shards = encodeShards({ id: flight.cid, leaf: flight.bytes }, { points, buffers });
+    return new Map(points.map((point, at) => [point, shards[at] as Uint8Array]));
+  }
+
+  #shardAt(point: number | undefined, { flight, shards }: Attempt): Uint8Array | undefined {
+    if (point === undefined) return undefined;
+    const made = shards.get(point);
+    shards.delete(point);
+    const making = { points: [point], buffers: this.#ports.buffers };
+    return made ?? encodeShards({ id: flight.cid, leaf: flight.bytes }, making)[0];
   }
 
   /** Asks every claimed holder again, renews leases, and removes copies that are not there. */
@@ -202,23 +266,32 @@ export class SentCopies {
     }
   }
 
-  /** Fetches and sends again all blocks with fewer than `needed` copies. */
-  async #topUp(needed: number): Promise<void> {
-    const weak: number[] = [];
+  /** The blocks with fewer holders than this push waits for. */
+  *#weakRows(): Generator<number> {
+    const [copies, shards] = [this.#needed(1), this.#needed(this.#options.need ?? 1)];
     for (let row = 0; row < this.#ledger.rows; row++) {
-      if (this.#ledger.countOf(row) < needed) weak.push(row);
+      if (this.#ledger.countOf(row) < (this.#ledger.needAt(row) > 1 ? shards : copies)) yield row;
     }
+  }
+
+  /** Fetches and sends again all blocks with too few holders. */
+  async #topUp(): Promise<void> {
+    const weak = [...this.#weakRows()];
     const fetch = this.#options.fetch ?? ((cid, holders) => this.#fromHolders(cid, holders));
     await forEachConcurrent(weak, topUpAtOnce, async (row) => {
       if (this.signal.aborted) return;
       const bytes = await fetch(this.#ledger.cidAt(row), this.#ledger.holdersOf(row));
-      if (bytes !== undefined) await this.send(row, bytes);
+      if (bytes !== undefined && await this.send(row, bytes)) this.#ports.buffers?.free(bytes);
     });
   }
 
   async #fromHolders(cid: Cid, holders: readonly NodeId[]): Promise<Uint8Array | undefined> {
     const { store, exchange } = this.#ports;
     const { signal } = this;
+    if (isShardId(cid)) {
+      const options = { hints: holders, replicas: this.#options.replicas, signal };
+      return await undefinedIf("unavailable", fetchBlock(this.#ports, cid, options));
+    }
     const local = await store.get(cid);
     if (local !== undefined) return local;
     for (const peer of holders) {
@@ -229,17 +302,20 @@ export class SentCopies {
     return undefined;
   }
 
-  /** As many copies as asked for, or as nodes took all the time, but at least the minimum. */
-  #needed(): number {
+  /** As many holders as asked for, or as nodes took all the time, but at least the minimum. */
+  #needed(need: number): number {
     const { ring } = this.#ports;
     const { replicas } = this.#options;
-    const willing = ring.placement().members
-      .filter(({ id }) => ring.isUsable(id) && !this.#lanes.wasOut(id)).length;
-    return Math.max(copiesMinimum(ring, replicas), Math.min(replicas, willing));
+    const { members } = ring.placement();
+    const willing = members.filter(({ id }) => ring.isUsable(id) && !this.#lanes.wasOut(id)).length;
+    return holdersAwaited({ need, replicas }, { members: members.length, willing });
   }
 
-  #tooFew({ needed, have }: { readonly needed: number; readonly have: number }): SkyringError {
-    const text = `Cannot store file: a block got ${have} of at least ${needed} copies`;
+  #tooFew(
+    { need, needed, have }: Readonly<Record<"need" | "needed" | "have", number>>,
+  ): SkyringError {
+    const pieces = need > 1 ? "shards" : "copies";
+    const text = `Cannot store file: a block got ${have} of at least ${needed} ${pieces}`;
     const full = this.#lanes.fullCount();
     if (full > 0 && have + full >= needed) {
       const data = { needed, have, full };

@@ -5,8 +5,10 @@ import { Buffer } from "node:buffer";
 import { SkyringError } from "../../../shared/base/errors.ts";
 import type { Cid } from "../../../shared/base/ids.ts";
 import { digestOf } from "../../../shared/blocks/cid.ts";
+import { needPossible } from "../../../shared/blocks/push_rule.ts";
 import { orAborted } from "../../platform/work/until_aborted.ts";
 import { hashBlock } from "./block_hash.ts";
+import { shardTakers } from "./place.ts";
 import type { PushPorts } from "./push.ts";
 import { SentCopies } from "./send_copies.ts";
 
@@ -26,12 +28,15 @@ export interface GivenBlock {
 export async function storeBlocks(
   ports: PushPorts,
   blocks: AsyncIterable<GivenBlock>,
-  { replicas, signal }: {
+  { replicas, need = 1, signal }: {
     readonly replicas: number;
+    /** Leaves become shards of this code, if enough members can take them. */
+    readonly need?: number | undefined;
     readonly signal?: AbortSignal | undefined;
   },
 ): Promise<void> {
-  const copies = new SentCopies(ports, { replicas, signal });
+  const possible = needPossible({ need, replicas }, shardTakers(ports.ring).roomy);
+  const copies = new SentCopies(ports, { replicas, need: possible, signal });
   const iterator = blocks[Symbol.asyncIterator]();
   const sendSome = async () => {
     for (;;) {

@@ -7,8 +7,9 @@
 // decoded leaf proves that the value is right.
 
 import { crc32 } from "node:zlib";
+import { needMax } from "../../../../shared/base/code_limits.ts";
 import type { Cid } from "../../../../shared/base/ids.ts";
-import { blockBytesMax } from "../../../../shared/base/limits.ts";
+import { blockBytesMax, chunkBytesLarge } from "../../../../shared/base/limits.ts";
 import { digestOf } from "../../../../shared/blocks/cid.ts";
 import { needOf } from "../../../../shared/blocks/shard_id.ts";
 
@@ -27,6 +28,17 @@ export function valueBytesOf(leafBytes: number, need: number): number {
 /** Bytes that one holder stores for a leaf: a shard, or with a `need` of 1 the leaf itself. */
 export function storedBytesOf(leafBytes: number, need: number): number {
   return need === 1 ? leafBytes : shardHeaderBytes + valueBytesOf(leafBytes, need);
+}
+
+/** The sizes in which a leaf is stored: whole, and as a shard of each code. */
+export function storedSizesOf(leafBytes: number): number[] {
+  return Array.from({ length: needMax }, (_, at) => storedBytesOf(leafBytes, at + 1));
+}
+
+/** Whether a block of this size is a full leaf of a large file, or a shard of one. */
+export function isOfLargeLeaf(bytes: number): boolean {
+  const need = Math.max(1, Math.round(chunkBytesLarge / bytes));
+  return need <= needMax && bytes === storedBytesOf(chunkBytesLarge, need);
 }
 
 /** The point of a shard, 0 to 255. The first bytes of the shard are enough. */

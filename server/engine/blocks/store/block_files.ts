@@ -24,6 +24,8 @@ import type {
   VerifiableStore,
 } from "../../../../shared/blocks/block_store.ts";
 import type { PartStore } from "../leaf_parts.ts";
+import { isShardId } from "../../../../shared/blocks/shard_id.ts";
+import { pointOfShard } from "../shards/shard_format.ts";
 import { type BlockRow, deleteBlock, touchBlocks, verifyBlocks } from "./block_index.ts";
 import { createBlockPaths, keepForInspection } from "./block_paths.ts";
 import { createBlockReader, type ReaderOptions } from "./block_reader.ts";
@@ -149,6 +151,7 @@ function storeOf(parts: Parts): Omit<BlockFiles, "missingAtStart"> {
     },
     has: (cid) => index.find(cid) !== undefined,
     sizeOf: (cid) => index.find(cid)?.bytes,
+    pointOf: (cid) => index.find(cid)?.point,
     remove: (cid) => remove(parts, cid),
     removeUntouched: (cid, touchedBefore) => remove(parts, cid, touchedBefore),
     quarantine: (cid) => quarantine(parts, cid),
@@ -205,6 +208,7 @@ async function put(parts: Parts, block: NewBlock): Promise<PutOutcome> {
 
 async function putInTurn(parts: Parts, block: NewBlock): Promise<PutOutcome> {
   const { cid } = block;
+  let replaces = false;
   if (parts.index.find(cid) !== undefined) {
     // The stored bytes may have gone bad, and the caller counts a copy after this answer.
     const held = await undefinedIf("corrupt", getBytes(parts, cid));
@@ -213,7 +217,10 @@ async function putInTurn(parts: Parts, block: NewBlock): Promise<PutOutcome> {
       await changeRows(parts, [cid], [touchBlocks([cid], at), verifyBlocks([cid], at)]);
       return { ok: true, fresh: false };
     }
-    await putAway(parts, cid, held);
+    // A shard at another point still helps to read its leaf, so it stays until the new one is there.
+    replaces = held !== undefined && isShardId(cid) && matches(cid, held) &&
+      pointOfShard(held) !== pointOfShard(block.bytes);
+    if (!replaces) await putAway(parts, cid, held);
   }
   if (parts.index.isBehind) await undefinedIf("metadata_full", parts.index.enter());
   await parts.space.recover(false);
@@ -221,7 +228,8 @@ async function putInTurn(parts: Parts, block: NewBlock): Promise<PutOutcome> {
   const refusal = parts.space.claim(block.kind, size);
   if (refusal !== undefined) return refusal;
   try {
-    const stored = await parts.writer.write({ ...block, at: parts.now() });
+    const stored = await parts.writer.write({ ...block, at: parts.now(), moved: replaces });
+    if (replaces) await undefinedIf("metadata_full", parts.index.enter());
     return stored ? { ok: true, fresh: true } : await parts.space.noteDiskFull();
   } finally {
     parts.space.release(block.kind, size);

@@ -4,6 +4,8 @@
 //   blocks.place: segment and offset in one number (segment_format.ts); places below the first
 //   segment belong to loose blocks of earlier versions (loose_blocks.ts). It is read as
 //   text, because a JavaScript number cannot hold every place
+//   blocks.kind: 0 a leaf, 1 an inner block, from 2 on a shard at the point kind - 2. So shards need
+//   no other schema, and a folder without them still opens in a release that knows none
 //
 // Invariants: triggers update the sums in the same transaction as the rows, so the sums are exact
 // after any crash. Every record before `indexed.place` has been entered. So a removed block never
@@ -81,6 +83,8 @@ export const blockMigrations: Migrations = {
 export interface BlockRow {
   readonly bytes: number;
   readonly kind: BlockKind;
+  /** Only a shard has one. */
+  readonly point?: number;
   /** Segment and offset, or where a loose block lies. */
   readonly place: bigint;
 }
@@ -103,6 +107,10 @@ export interface BlockEntry extends BlockRow {
 
 const kinds: readonly BlockKind[] = ["leaf", "inner"];
 const kindOf = (number: number): BlockKind => kinds[number] ?? "leaf";
+const pointIn = (number: number): Pick<BlockRow, "point"> =>
+  number < kinds.length ? {} : { point: number - kinds.length };
+const numberOf = ({ kind, point }: BlockRow): number =>
+  point === undefined ? kinds.indexOf(kind) : kinds.length + point;
 
 /** The row of a block, or undefined when the store does not hold it. @throws as Database.read() */
 export function findBlock(database: Database, cid: Cid): BlockRow | undefined {
@@ -111,7 +119,8 @@ export function findBlock(database: Database, cid: Cid): BlockRow | undefined {
     cid,
   );
   if (row === undefined) return undefined;
-  return { bytes: row.bytes, kind: kindOf(row.kind), place: BigInt(row.placeText) };
+  const { bytes, kind, placeText } = row;
+  return { bytes, kind: kindOf(kind), place: BigInt(placeText), ...pointIn(kind) };
 }
 
 /** Sums over all held blocks. @throws as Database.read() */
@@ -155,6 +164,7 @@ export function listBlocks(
     kind: kindOf(row.kind),
     touchedAt: row.touched_at,
     verifiedAt: row.verified_at,
+    ...pointIn(row.kind),
   }));
 }
 
@@ -166,12 +176,26 @@ export function scanCids(database: Database): AsyncGenerator<readonly { readonly
 
 /** Enters a block, or updates the place of a known one. @throws never */
 export function placeBlock(entry: BlockEntry): Statement {
-  const kind = kinds.indexOf(entry.kind);
+  const kind = numberOf(entry);
   return {
     sql: `INSERT INTO blocks VALUES (?, ?, ?, ?, ?, ?) ON CONFLICT (cid) DO UPDATE
       SET place = excluded.place, verified_at = max(verified_at, excluded.verified_at)`,
     params: [entry.cid, entry.bytes, kind, entry.place, entry.touchedAt, entry.verifiedAt],
   };
+}
+
+/** Gives the points of these shards their sums. It must run before their rows are entered. */
+export function countPoints(entries: readonly BlockRow[]): Statement[] {
+  const numbers = new Set(entries.filter(({ point }) => point !== undefined).map(numberOf));
+  const sql = "INSERT INTO block_totals VALUES (?, 1, 0, 0) ON CONFLICT DO NOTHING";
+  return [...numbers].map((number) => ({ sql, params: [number] }));
+}
+
+/** As placeBlock(), where the row may be that of another shard with the same id. */
+export function replaceBlock(entry: BlockEntry): Statement[] {
+  if (entry.point === undefined) return [placeBlock(entry)];
+  const sql = "DELETE FROM blocks WHERE cid = ? AND (kind <> ? OR bytes <> ?)";
+  return [{ sql, params: [entry.cid, numberOf(entry), entry.bytes] }, placeBlock(entry)];
 }
 
 /** Enters a block unless it has a row already. @throws never */

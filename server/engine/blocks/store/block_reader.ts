@@ -2,9 +2,10 @@
 // blocks are read once, so only a second read brings them into the page cache.
 
 import { openSegmentsMax } from "../../../../shared/base/disk_limits.ts";
-import { blockBytesMax, chunkBytesLarge } from "../../../../shared/base/limits.ts";
+import { blockBytesMax } from "../../../../shared/base/limits.ts";
 import { RecentMap } from "../../../../shared/base/recent_map.ts";
 import { DirectReader, type FileRange } from "../../../platform/disk/direct_reader.ts";
+import { isOfLargeLeaf } from "../shards/shard_format.ts";
 import { createDiskPace } from "./disk_pace.ts";
 
 /** So many large blocks are remembered as read or cached: 4 GiB, about what a page cache holds. */
@@ -41,7 +42,7 @@ export function createBlockReader(options: ReaderOptions): BlockReader {
   const cached = new RecentMap<string, true>(cachedMax);
   /** Notes a range as cached. @returns whether it is large, and was not noted before */
   const isNewToCache = ({ path, offset, bytes }: FileRange) => {
-    if (bytes < chunkBytesLarge) return false;
+    if (!isOfLargeLeaf(bytes)) return false;
     const place = `${offset} ${path}`;
     const isNew = cached.get(place) === undefined;
     cached.set(place, true);

@@ -3,20 +3,31 @@
 // verified, so the scrubber reads them first.
 
 import { codecOf } from "../../../../shared/blocks/cid.ts";
+import { isShardId } from "../../../../shared/blocks/shard_id.ts";
+import { readAt } from "../../../platform/disk/durable_file.ts";
+import { pointOfShard, shardHeaderBytes } from "../shards/shard_format.ts";
 import {
   addBlock,
   type BlockEntry,
+  countPoints,
   listSegments,
   markIndexed,
-  placeBlock,
   readIndexed,
   readTotals,
+  replaceBlock,
   usedOf,
 } from "./block_index.ts";
 import { type BlockPaths, openFolders } from "./block_paths.ts";
 import type { Database, Statement } from "../../../platform/disk/database.ts";
 import { adoptLooseFiles, looseFolders } from "./loose_blocks.ts";
-import { type FoundRecord, offsetOf, placeAt, scanRecords, segmentOf } from "./segment_format.ts";
+import {
+  type FoundRecord,
+  offsetOf,
+  placeAt,
+  recordHeaderBytes,
+  scanRecords,
+  segmentOf,
+} from "./segment_format.ts";
 import type { SegmentEnd } from "./segment_writer.ts";
 
 interface Recovery {
@@ -70,18 +81,27 @@ async function enterAgain({ database, paths, now }: Recovery, segment: number): 
   using file = await Deno.open(paths.segment(segment));
   const rows: Statement[] = [];
   for (const record of scanRecords(file, 0)) {
-    rows.push(addBlock(entryOf(record, { segment, at: now() })));
-    if (rows.length === entriesAtOnce) await database.write(rows.splice(0));
+    const entry = entryOf(record, { file, segment, at: now() });
+    rows.push(...countPoints([entry]), addBlock(entry));
+    if (rows.length >= entriesAtOnce) await database.write(rows.splice(0));
   }
   await database.write(rows);
 }
 
 function entryOf(
   { cid, bytes, offset }: FoundRecord,
-  { segment, at }: { readonly segment: number; readonly at: number },
+  { file, segment, at }: {
+    readonly file: Deno.FsFile;
+    readonly segment: number;
+    readonly at: number;
+  },
 ): BlockEntry {
   const kind = codecOf(cid) === "raw" ? "leaf" : "inner";
-  return { cid, kind, bytes, place: placeAt(segment, offset), touchedAt: at, verifiedAt: 0 };
+  const place = placeAt(segment, offset);
+  const shard = isShardId(cid)
+    ? { point: pointOfShard(readAt(file, offset + recordHeaderBytes, shardHeaderBytes)) }
+    : {};
+  return { cid, kind, bytes, place, touchedAt: at, verifiedAt: 0, ...shard };
 }
 
 /**
@@ -99,9 +119,10 @@ async function enterRecords(
   const rows: Statement[] = [];
   const enter = () => database.write([...rows.splice(0), markIndexed(placeAt(segment, end))]);
   for (const record of scanRecords(file, from)) {
-    rows.push(placeBlock(entryOf(record, { segment, at: now() })));
+    const entry = entryOf(record, { file, segment, at: now() });
+    rows.push(...countPoints([entry]), ...replaceBlock(entry));
     end = record.end;
-    if (rows.length === entriesAtOnce) await enter();
+    if (rows.length >= entriesAtOnce) await enter();
   }
   if (rows.length > 0) await enter();
   return end === size ? { segment, end } : { segment: segment + 1, end: 0 };

@@ -15,12 +15,14 @@ import {
   type BlockEntry,
   type BlockRow,
   type BlockTotals,
+  countPoints,
   findBlock,
   listBlocks,
   markIndexed,
   placeBlock,
   readIndexed,
   readTotals,
+  replaceBlock,
   scanCids,
 } from "./block_index.ts";
 
@@ -173,7 +175,8 @@ export class BufferedIndex {
       [count, end] = [count + 1, group.end];
     }
     const isMove = rows.some(({ moved }) => moved);
-    await this.#options.commit([...rows.map(placeBlock), markIndexed(end)], isMove);
+    const placed = rows.flatMap((row) => row.moved ? replaceBlock(row) : placeBlock(row));
+    await this.#options.commit([...countPoints(rows), ...placed, markIndexed(end)], isMove);
     this.#groups.splice(0, count);
     for (const row of rows) if (this.#rows.get(row.cid) === row) this.#rows.take(row.cid);
     if (isMove) this.#totals = undefined; // a loose block may have left the database

@@ -19,7 +19,8 @@ import { crc32 } from "node:zlib";
 import type { Cid } from "../../../../shared/base/ids.ts";
 import { appendBytesMax } from "../../../../shared/base/disk_limits.ts";
 import { blockBytesMax } from "../../../../shared/base/limits.ts";
-import { cidBytes, cidToBytes, parseCidBytes } from "../../../../shared/blocks/cid.ts";
+import { cidBytes, cidToBytes } from "../../../../shared/blocks/cid.ts";
+import { parseBlockId } from "../../../../shared/blocks/shard_id.ts";
 import { readAt } from "../../../platform/disk/durable_file.ts";
 import { matches } from "./verified_store.ts";
 
@@ -103,6 +104,6 @@ export function parseHeader(header: Uint8Array): Pick<FoundRecord, "cid" | "byte
   const bytes = view.getUint32(4);
   if (view.getUint32(0) !== magic || bytes > blockBytesMax) return undefined;
   if (view.getUint32(crcAt) !== crc32(header.subarray(0, crcAt))) return undefined;
-  const parsed = parseCidBytes(header.subarray(8, 8 + cidBytes));
-  return parsed.ok ? { cid: parsed.cid, bytes } : undefined;
+  const cid = parseBlockId(header.subarray(8, 8 + cidBytes));
+  return cid && { cid, bytes };
 }

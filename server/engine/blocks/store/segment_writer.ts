@@ -14,6 +14,8 @@ import { messageOf, SkyringError } from "../../../../shared/base/errors.ts";
 import { appendBytesMax } from "../../../../shared/base/disk_limits.ts";
 import { chunkBytesLarge, KiB, MiB } from "../../../../shared/base/limits.ts";
 import type { NewBlock } from "../../../../shared/blocks/block_store.ts";
+import { isShardId } from "../../../../shared/blocks/shard_id.ts";
+import { isOfLargeLeaf, pointOfShard } from "../shards/shard_format.ts";
 import type { BlockPaths } from "./block_paths.ts";
 import type { BufferedIndex } from "./buffered_index.ts";
 import type { FileRange } from "../../../platform/disk/direct_reader.ts";
@@ -30,6 +32,8 @@ const writeBytesMax = 256 * KiB;
 /** The blocks of a large file come one by one. Some of them wait so long for others. */
 const gatherMs = 30;
 const gatheredBlocks = 4;
+/** A node gets a shard of most leaves of a push, and a copy of fewer. */
+const gatheredShards = 8;
 /** Blocks with less time between them belong to one transfer. */
 const flowMs = 100;
 /** After so many bytes without a pause, blocks bypass the page cache. Smaller files stay in it. */
@@ -56,7 +60,7 @@ export interface WriterOptions extends SegmentEnd {
 
 export interface BlockToWrite extends NewBlock {
   readonly at: number;
-  /** The store holds this block already, and compaction moves it. */
+  /** The store holds this block already, and compaction moves it or another shard replaces it. */
   readonly moved?: boolean;
 }
 
@@ -66,8 +70,8 @@ interface Waiting {
   readonly reject: (error: unknown) => void;
 }
 
-const isLarge = ({ bytes, moved }: BlockToWrite) =>
-  bytes.length >= chunkBytesLarge && moved !== true;
+const isLarge = ({ bytes, moved }: BlockToWrite) => isOfLargeLeaf(bytes.length) && moved !== true;
+const gatheredMax = ({ cid }: BlockToWrite) => isShardId(cid) ? gatheredShards : gatheredBlocks;
 const recordBytes = ({ block }: Waiting) => recordHeaderBytes + block.bytes.length;
 
 /** Appends to the last segment. Call close() only when nothing is being written. */
@@ -107,7 +111,7 @@ export class SegmentWriter {
     if (this.#failed !== undefined) return Promise.reject(this.#failed);
     return new Promise((resolve, reject) => {
       this.#waiting.push({ block, resolve, reject });
-      if (!isLarge(block) || this.#waiting.length >= gatheredBlocks) this.#gathered();
+      if (!isLarge(block) || this.#waiting.length >= gatheredMax(block)) this.#gathered();
       this.#start();
     });
   }
@@ -151,11 +155,12 @@ export class SegmentWriter {
   /** Whether only a few blocks of a large transfer wait: the next ones can share their sync. */
   #mayGather(): boolean {
     const areLarge = this.#waiting.every(({ block }) => isLarge(block));
-    if (this.#waiting.length === 0 || !areLarge) return false;
+    const [first] = this.#waiting;
+    if (first === undefined || !areLarge) return false;
     const now = performance.now();
     const flows = now - this.#largeAt < flowMs;
     this.#largeAt = now;
-    return flows && this.#waiting.length < gatheredBlocks;
+    return flows && this.#waiting.length < gatheredMax(first.block);
   }
 
   #gather(): Promise<void> {
@@ -257,10 +262,11 @@ export class SegmentWriter {
 
   #enter(group: readonly Waiting[], start: bigint): void {
     let place = start;
-    const rows = group.map(({ block: { cid, bytes: { length: bytes }, kind, at, moved } }) => {
+    const rows = group.map(({ block: { cid, bytes: content, kind, at, moved } }) => {
+      const bytes = content.length;
       const row = { cid, kind, bytes, place, touchedAt: at, verifiedAt: at, moved: moved === true };
       place += BigInt(recordHeaderBytes + bytes);
-      return row;
+      return isShardId(cid) ? { ...row, point: pointOfShard(content) } : row;
     });
     this.#options.index.add(rows, place);
     for (const each of group) each.resolve(true);

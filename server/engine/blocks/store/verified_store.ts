@@ -10,7 +10,9 @@ import { hasCode, SkyringError } from "../../../../shared/base/errors.ts";
 import type { Cid } from "../../../../shared/base/ids.ts";
 import type { BlockStore } from "../../../../shared/blocks/block_store.ts";
 import { digestOf } from "../../../../shared/blocks/cid.ts";
+import { isShardId } from "../../../../shared/blocks/shard_id.ts";
 import type { BufferPool } from "../buffer_pool.ts";
+import { isIntactShard } from "../shards/shard_format.ts";
 
 /** Wraps a store; only get() changes. @throws never */
 export function createVerifiedStore<Store extends BlockStore>(store: Store): Store {
@@ -52,7 +54,8 @@ async function read(store: BlockStore, cid: Cid): Promise<Uint8Array | undefined
   }
 }
 
-/** Whether the SHA-256 of bytes is the one in the CID. @throws when the text is no CID */
+/** Whether bytes have the SHA-256 of the CID, or a shard its CRC. @throws on a text that is no id */
 export function matches(cid: Cid, bytes: Uint8Array): boolean {
+  if (isShardId(cid)) return isIntactShard(cid, bytes);
   return createHash("sha256").update(bytes).digest().equals(digestOf(cid));
 }

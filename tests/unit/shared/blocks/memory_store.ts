@@ -8,6 +8,11 @@ import { sha256 } from "../../../../shared/base/hash.ts";
 import type { Cid } from "../../../../shared/base/ids.ts";
 import { fullEndsBelow, metadataBytesMin, metadataShare } from "../../../../shared/base/limits.ts";
 import { digestOf } from "../../../../shared/blocks/cid.ts";
+import { isShardId } from "../../../../shared/blocks/shard_id.ts";
+import {
+  isIntactShard,
+  pointOfShard,
+} from "../../../../server/engine/blocks/shards/shard_format.ts";
 import type {
   BlockKind,
   HeldBlock,
@@ -75,7 +80,7 @@ export function createMemoryStore(options: MemoryStoreOptions): VerifiableStore 
   };
   const quarantine = (cid: Cid) => {
     const bytes = held.get(cid)?.bytes;
-    if (bytes !== undefined && !sameBytes(sha256(bytes), digestOf(cid))) remove(cid);
+    if (bytes !== undefined && !isRight(cid, bytes)) remove(cid);
   };
   const stamp = (cids: readonly Cid[], field: "touchedAt" | "verifiedAt") =>
     Promise.resolve(stampAll({ held, at: now() }, { cids, field }));
@@ -93,6 +98,7 @@ export function createMemoryStore(options: MemoryStoreOptions): VerifiableStore 
     get: (cid) => Promise.resolve(held.get(cid)?.bytes.slice()),
     has: (cid) => held.has(cid),
     sizeOf: (cid) => held.get(cid)?.bytes.length,
+    pointOf: (cid) => pointIn(cid, held.get(cid)).point,
     remove: (cid) => Promise.resolve(remove(cid)),
     removeUntouched: (cid, touchedBefore) => {
       const touchedAt = held.get(cid)?.touchedAt ?? Infinity;
@@ -109,6 +115,14 @@ export function createMemoryStore(options: MemoryStoreOptions): VerifiableStore 
     },
     stop: () => Promise.resolve(),
   };
+}
+
+function isRight(cid: Cid, bytes: Uint8Array): boolean {
+  return isShardId(cid) ? isIntactShard(cid, bytes) : sameBytes(sha256(bytes), digestOf(cid));
+}
+
+function pointIn(cid: Cid, known: Held | undefined): Pick<HeldBlock, "point"> {
+  return known !== undefined && isShardId(cid) ? { point: pointOfShard(known.bytes) } : {};
 }
 
 function sameBytes(one: Uint8Array, other: Uint8Array): boolean {
@@ -145,6 +159,13 @@ function listed(
     const known = held.get(cid);
     if (known === undefined) return [];
     const { kind, touchedAt, verifiedAt } = known;
-    return [{ cid, bytes: known.bytes.length, kind, touchedAt, verifiedAt }];
+    return [{
+      cid,
+      bytes: known.bytes.length,
+      kind,
+      touchedAt,
+      verifiedAt,
+      ...pointIn(cid, known),
+    }];
   });
 }

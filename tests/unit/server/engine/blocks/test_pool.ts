@@ -2,11 +2,13 @@
 // exchange whose peers can be made dead, stalled, lying, slow, busy, full or forgetful. Time is
 // virtual: it moves on when nothing else is going on.
 
-import { createHash } from "node:crypto";
 import { setImmediate } from "node:timers";
 import { asNodeId, type Cid, type NodeId } from "../../../../../shared/base/ids.ts";
 import type { BlockStore } from "../../../../../shared/blocks/block_store.ts";
-import { digestOf } from "../../../../../shared/blocks/cid.ts";
+import { heldIn } from "../../../../../shared/peer/held_blocks.ts";
+import { withPoints } from "../../../../../shared/ring/points.ts";
+import { atOwnPoint } from "../../../../../server/engine/blocks/store/own_point.ts";
+import { matches } from "../../../../../server/engine/blocks/store/verified_store.ts";
 import { createMemoryStore } from "../../../shared/blocks/memory_store.ts";
 import { placement } from "../../../../../shared/ring/placement.ts";
 import type { Clock } from "../../../../../server/platform/work/clock.ts";
@@ -33,6 +35,8 @@ export interface TestNode {
   readonly id: NodeId;
   readonly store: BlockStore;
   manner: Manner;
+  /** Tests may change it, as when a node has joined again. */
+  point?: number | undefined;
   /** Blocks given out, puts asked for, and the most puts taken at once. */
   served: number;
   puts: number;
@@ -91,6 +95,8 @@ export interface TestPool {
 export interface TestPoolOptions {
   readonly nodes: number;
   readonly zones?: number;
+  /** Whether the members have points, so that they can hold shards. */
+  readonly coded?: boolean;
   readonly clock: Clock;
   readonly storeOf?: (at: number) => BlockStore;
 }
@@ -98,22 +104,37 @@ export interface TestPoolOptions {
 /** A pool of nodes that all behave well to begin with. */
 export function createTestPool(options: TestPoolOptions): TestPool {
   const { clock } = options;
-  const nodes = Array.from({ length: options.nodes }, (_, at): TestNode => ({
+  const storeAt = (at: number): BlockStore => {
+    const store = options.storeOf?.(at) ??
+      createMemoryStore({ capacityBytes: 4 * GiB, now: () => clock.now() });
+    return options.coded ? atOwnPoint(store, () => nodes[at]?.point) : store;
+  };
+  const nodes: TestNode[] = Array.from({ length: options.nodes }, (_, at): TestNode => ({
     id: asNodeId(`12D3KooWTestNode${String(at).padStart(3, "0")}`),
-    store: options.storeOf?.(at) ??
-      createMemoryStore({ capacityBytes: 4 * GiB, now: () => clock.now() }),
+    store: storeAt(at),
     manner: "well",
     served: 0,
     puts: 0,
     putsNow: 0,
     putsPeak: 0,
   }));
-  const members = nodes.map((node, at) => ({
+  const plain = nodes.map((node, at) => ({
     id: node.id,
     since: 1,
     capacity: 10 * GiB,
     zone: `zone-${at % (options.zones ?? options.nodes)}`,
   }));
+  if (options.coded) {
+    withPoints(plain).forEach(({ point }, at) => (nodes[at] as TestNode).point = point);
+  }
+  const members = options.coded
+    ? plain.map((member, at) => ({
+      ...member,
+      get point() {
+        return nodes[at]?.point ?? 0;
+      },
+    }))
+    : plain;
   const byId = new Map(nodes.map((node) => [node.id, node]));
   const exchange = createExchange(byId, clock);
   const shares = createTransferShares();
@@ -169,8 +190,7 @@ function createExchange(nodes: ReadonlyMap<NodeId, TestNode>, clock: Clock): Blo
       const bytes = node.manner === "lying" ? held.map((byte) => byte ^ 1) : held;
       node.served++;
       // The door: what does not match is never handed on.
-      const digest = createHash("sha256").update(bytes).digest();
-      return digest.equals(digestOf(cid)) ? { ok: true, bytes } : { ok: false, code: "bad_block" };
+      return matches(cid, bytes) ? { ok: true, bytes } : { ok: false, code: "bad_block" };
     },
     async put(peer, block, options) {
       const node = at(peer);
@@ -190,6 +210,7 @@ function createExchange(nodes: ReadonlyMap<NodeId, TestNode>, clock: Clock): Blo
       const node = at(peer);
       const fault = await reach(node, options);
       if (fault !== undefined) return { ok: false, code: fault };
+      if (options.anyPoint) return { ok: true, held: await heldIn(node.store, cids, options) };
       if (options.lease) await node.store.touch(cids);
       return { ok: true, held: cids.map((cid) => node.store.has(cid)) };
     },
