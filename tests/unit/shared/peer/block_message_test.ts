@@ -43,7 +43,6 @@ Deno.test("every message decodes to what was encoded", () => {
       const put = decodePutHeader(encodePutHeader({ kind: "inner", cid }));
       assert.equal(put?.cid, cid);
       assert.equal(put?.kind, "inner");
-      assert.deepEqual(put?.digest, encodeCid(cid).subarray(4));
     },
   ));
   for (const outcome of ["ok", "full", "busy", "refused"] as const) {

@@ -5,10 +5,12 @@ import { heldIn } from "../../../../shared/peer/held_blocks.ts";
 
 const cids = Array.from({ length: haveCidsMax }, (_, at) => `cid-${at}` as Cid);
 
+const sizeOf = () => undefined;
+
 Deno.test("heldIn() lets other work run between the lookups of a long list", async () => {
   let lookups = 0;
   const store = { has: (cid: Cid) => ++lookups > 0 && cid !== cids[7], touch: async () => {} };
-  const asked = heldIn(store, cids, { lease: false });
+  const asked = heldIn({ ...store, sizeOf }, cids, { lease: false });
   assert(lookups < cids.length / 4, `${lookups} lookups in the first turn`);
   assert.deepEqual(await asked, cids.map((_, at) => at !== 7));
 });
@@ -21,7 +23,9 @@ Deno.test("heldIn() renews leases, and misses a block that was collected before"
     held.delete("cid-2" as Cid);
     await Promise.resolve();
   };
-  const answer = await heldIn({ has: (cid) => held.has(cid), touch }, cids, { lease: true });
+  const answer = await heldIn({ has: (cid) => held.has(cid), sizeOf, touch }, cids, {
+    lease: true,
+  });
   assert.deepEqual(answer, cids.map((cid) => held.has(cid)));
   assert.deepEqual(renewed, cids.slice(0, 300));
 });

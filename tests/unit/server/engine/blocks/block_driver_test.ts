@@ -8,6 +8,9 @@ import { createMemoryStore } from "../../../shared/blocks/memory_store.ts";
 import { blockFrame, encodeCredit } from "../../../../../shared/peer/block_message.ts";
 import { encodeFrame } from "../../../../../shared/peer/frame.ts";
 import { BlockDriver } from "../../../../../server/engine/blocks/block_driver.ts";
+import { storedIdOf } from "../../../../../shared/blocks/shard_id.ts";
+import { encodeShard } from "../../../../../server/engine/blocks/shards/coder.ts";
+import { atOwnPoint } from "../../../../../server/engine/blocks/store/own_point.ts";
 import type { Host } from "../../../../../server/platform/net/host.ts";
 import { makeBlock } from "./made_block.ts";
 import { makeRawPeer, rawDial, record } from "../../platform/net/raw_peer.ts";
@@ -61,6 +64,38 @@ async function withNodes(
     }
   });
 }
+
+Deno.test("shards cross the line by their CRC, and have() can ask for any point", () =>
+  withNodes(async (make) => {
+    let point = 7;
+    const [a, b] = [await make(), await make({ wrap: (store) => atOwnPoint(store, () => point) })];
+    await a.host.dial(addressOf(b.host));
+    const { cid, bytes: leaf } = makeBlock(MiB, 1);
+    const id = storedIdOf(cid, 4);
+    const put = (bytes: Uint8Array) =>
+      a.driver.put(b.host.self, { cid: id, bytes, kind: "leaf" }, options);
+    const shard = encodeShard({ id, leaf }, 7);
+    const damaged = shard.with(99, (shard[99] ?? 0) ^ 1);
+    assert.deepEqual(await put(damaged), { ok: false, code: "refused" });
+    assert.deepEqual(await put(encodeShard({ id, leaf }, 8)), { ok: false, code: "busy" });
+    assert.deepEqual(await put(shard), { ok: true });
+    point = 8;
+    for (const anyPoint of [false, true]) {
+      const answer = await a.driver.have(b.host.self, [id, cid], {
+        ...options,
+        lease: true,
+        anyPoint,
+      });
+      assert.deepEqual(answer, { ok: true, held: [anyPoint, false] });
+    }
+    assert.deepEqual(await a.driver.want(b.host.self, id, options), { ok: true, bytes: shard });
+    point = 7;
+    await b.store.put(id, damaged, "leaf");
+    assert.deepEqual(await a.driver.want(b.host.self, id, options), {
+      ok: false,
+      code: "bad_block",
+    });
+  }));
 
 Deno.test("want() gives the block's bytes, dont_have of others, at every size", () =>
   withNodes(async (make) => {

@@ -18,7 +18,14 @@ Deno.test("linkContent() makes up for copies that are gone or at a dead node", (
     for (const held of store.list(undefined, 1_000)) await store.remove(held.cid);
     pool.node(3).manner = "dead";
     const linked = await linkContent(pool.ports(1), { cid, replicas: 3 });
-    assert.deepEqual(linked, { size, blocks: 3, chunkBytes: 1_048_576, least: 3, zones: 3 });
+    assert.deepEqual(linked, {
+      size,
+      need: 1,
+      blocks: 3,
+      chunkBytes: 1_048_576,
+      least: 3,
+      zones: 3,
+    });
     for (const { store } of pool.nodes) {
       for (const held of store.list(undefined, 1_000)) {
         const living = pool.holdersOf(held.cid).filter(({ manner }) => manner === "well");

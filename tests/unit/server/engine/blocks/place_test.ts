@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import type { NodeId } from "../../../../../shared/base/ids.ts";
 import { cidOfDigest } from "../../../../../shared/blocks/cid.ts";
+import { holdersMinimum } from "../../../../../shared/blocks/push_rule.ts";
 import { slotOfCid } from "../../../../../shared/ring/slot.ts";
 import { hashBlock } from "../../../../../server/engine/blocks/block_hash.ts";
 import {
-  copiesMinimum,
   needsStandIn,
   type RingView,
   standsIn,
@@ -30,9 +30,8 @@ Deno.test("targetsOf() gives live owners first, then every other live node once"
   assert.equal(usableRemotes(ring).length, 4);
 });
 
-Deno.test("copiesMinimum() is two, one in a roster of two, and never above the replicas", () => {
-  const minimum = (nodes: number, replicas: number) =>
-    copiesMinimum(createTestPool({ nodes, clock }).ports(0).ring, replicas);
+Deno.test("holdersMinimum() is two, one in a roster of two, and never above the replicas", () => {
+  const minimum = (nodes: number, replicas: number) => holdersMinimum({ need: 1, replicas }, nodes);
   assert.deepEqual([1, 2, 3, 5].map((nodes) => minimum(nodes, 3)), [1, 1, 2, 2]);
   assert.equal(minimum(5, 1), 1);
 });
