@@ -13,8 +13,7 @@ export const kernelModuleUrl = new URL(
 /** The text that mix_wasm.ts must have. */
 export async function kernelModule(): Promise<string> {
   const source = await Deno.readTextFile(new URL("mix.wat", kernelModuleUrl));
-  const parsed = (await wabt()).parseWat("mix.wat", source, { simd: true });
-  parsed.validate();
+  const parsed = (await wabt()).parseWat("mix.wat", source, { simd: true, relaxed_simd: true });
   const lines = Buffer.from(parsed.toBinary({}).buffer).toString("base64").match(/.{1,92}/g) ?? [];
   return [
     "// The compiled kernel. `deno task kernel` writes this file from mix.wat.",

@@ -42,13 +42,14 @@ export function encodeShards(
   assert(isShardId(id), "only a shard id has shards");
   const polynomial = scratch ??= new Polynomial();
   const rowBytes = valueBytesOf(leaf.length, needOf(id));
-  polynomial.load([leaf], { points: Array.from({ length: needOf(id) }, (_, at) => at), rowBytes });
-  return points.map((point) => {
-    const shard = roomOf(shardHeaderBytes + rowBytes, buffers);
-    shard.set(polynomial.valueAt(point), shardHeaderBytes);
-    sealShard(shard, { id, point, leafBytes: leaf.length });
-    return shard;
+  polynomial.load([leaf], { points: partPoints(needOf(id)), rowBytes });
+  const shards = points.map(() => roomOf(shardHeaderBytes + rowBytes, buffers));
+  polynomial.valuesAt(points, (value, index) => {
+    const shard = shards[index] as Uint8Array;
+    shard.set(value, shardHeaderBytes);
+    sealShard(shard, { id, point: points[index] as number, leafBytes: leaf.length });
   });
+  return shards;
 }
 
 /** The shard of a leaf at one point. */
@@ -90,9 +91,9 @@ function interpolate(shards: readonly Uint8Array[], buffers: Rooms): Uint8Array 
   const rowBytes = valueBytesOf(leafBytes, shards.length);
   polynomial.load(shards.map((shard) => shard.subarray(shardHeaderBytes)), { points, rowBytes });
   const leaf = roomOf(leafBytes, buffers);
-  for (let at = 0; at < leafBytes; at += rowBytes) {
-    leaf.set(polynomial.valueAt(at / rowBytes).subarray(0, leafBytes - at), at);
-  }
+  polynomial.valuesAt(partPoints(Math.ceil(leafBytes / rowBytes)), (value, part) => {
+    leaf.set(value.subarray(0, leafBytes - part * rowBytes), part * rowBytes);
+  });
   return leaf;
 }
 
@@ -102,6 +103,10 @@ function* setsOf<Item>(items: readonly Item[], count: number): Generator<Item[]>
   for (let last = count - 1; last < items.length; last++) {
     for (const set of setsOf(items.slice(0, last), count - 1)) yield [...set, items[last] as Item];
   }
+}
+
+function partPoints(parts: number): number[] {
+  return Array.from({ length: parts }, (_, part) => part);
 }
 
 function roomOf(bytes: number, buffers: Rooms): Uint8Array {

@@ -33,9 +33,10 @@ function assertParity({ data, parity }: { data: string[]; parity: string[] }): v
   const polynomial = new Polynomial();
   const rows = data.map((hex) => Buffer.concat([Buffer.from(hex, "hex")], 64));
   polynomial.load(rows, { points: data.map((_, at) => at), rowBytes: 64 });
-  const made = parity.map(({ length }, at) =>
-    Buffer.from(polynomial.valueAt(data.length + at)).toString("hex").slice(0, length)
-  );
+  const made: string[] = [];
+  polynomial.valuesAt(parity.map((_, at) => data.length + at), (value, at) => {
+    made[at] = Buffer.from(value).toString("hex").slice(0, parity[at]?.length);
+  });
   assert.deepEqual(made, parity);
 }
 
