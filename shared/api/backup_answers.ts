@@ -2,7 +2,7 @@
 
 import * as v from "valibot";
 import { recordJsonSchema } from "../names/record_json.ts";
-import { answer, text } from "./fields.ts";
+import { answer, count, text } from "./fields.ts";
 
 /** A page of records. It may be empty before the last one. */
 export const savedRecordsAnswer = answer(
@@ -20,5 +20,7 @@ export const restoredAnswer = answer(
         reason: v.optional(text),
       }),
     ),
+    /** The largest k of a code that the pool can store now. Earlier releases store only copies. */
+    needMax: v.optional(count),
   }),
 );

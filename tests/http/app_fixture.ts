@@ -188,6 +188,7 @@ export function createFixture(
     own,
     poolRecords: {
       page: () => Promise.resolve({ items: [], next: null }),
+      needMax: () => 1,
       restore: (records) => Promise.resolve(records.map(() => ({ outcome: "present" }))),
     },
     sets: noSets,

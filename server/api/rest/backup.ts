@@ -46,7 +46,8 @@ export function routeBackup(app: App, { poolRecords }: Services): void {
     handle: async ({ req }) => {
       const { items } = await readJson(req.raw, restoreBody, bodyBytesMax);
       const options = { dryRun: req.query("dry-run") === "1", signal: req.raw.signal };
-      return jsonResponse({ items: await poolRecords.restore(items.map(recordOfJson), options) });
+      const outcomes = await poolRecords.restore(items.map(recordOfJson), options);
+      return jsonResponse({ items: outcomes, needMax: poolRecords.needMax() });
     },
   });
 }

@@ -1,5 +1,6 @@
 // `backup --restore`: fills a pool from a backup. It asks which records the pool lacks, sends their
-// blocks, and then the records. So an interrupted restore goes on where it stopped.
+// blocks, and then the records. So an interrupted restore goes on where it stopped. A backup has
+// whole leaves. The pool encodes those of coded files, or keeps copies if it has too few nodes.
 
 import { Buffer } from "node:buffer";
 import { restoredAnswer } from "../../../shared/api/backup_answers.ts";
@@ -25,6 +26,8 @@ import {
   jsonOfRecord,
   lacksContent,
   type SavedRecord,
+  tooFewNodesFor,
+  withNeedUpTo,
   withVersions,
 } from "../../engine/rescue/saved_record.ts";
 import { readIfThere } from "../../platform/disk/durable_file.ts";
@@ -39,9 +42,13 @@ interface Run extends Command {
   readonly blocks: FoundBlocks;
   readonly progress: Progress;
   readonly counts: RecordCounts;
-  /** Blocks that wait for their request, by the copies that they want. */
-  readonly cars: Map<number, { root: Cid; pieces: Uint8Array[]; bytes: number }>;
+  /** Blocks that wait for their request, by the query that names their form. */
+  readonly cars: Map<string, { root: Cid; pieces: Uint8Array[]; bytes: number }>;
   present: number;
+  /** The largest k that the pool can store, by its last answer. */
+  needMax: number;
+  /** Whether some coded file was restored as copies. */
+  hasCopied: boolean;
 }
 
 const carBytes = 16 * 2 ** 20;
@@ -108,7 +115,16 @@ export async function restoreBackup(command: Command, folder: string): Promise<E
   using blocks = new FoundBlocks();
   addBackupBlocks(folder, blocks);
   const progress = startProgress({ ...command, label: "restoring", total: undefined });
-  const run: Run = { ...command, blocks, progress, counts, cars: new Map(), present: 0 };
+  const run: Run = {
+    ...command,
+    blocks,
+    progress,
+    counts,
+    cars: new Map(),
+    present: 0,
+    needMax: 1,
+    hasCopied: false,
+  };
   try {
     // Revoked access keys are among these. They must be known before there is anything to read.
     await restoreOwn(run, ownFileOf(list.path));
@@ -120,6 +136,9 @@ export async function restoreBackup(command: Command, folder: string): Promise<E
   const kept = present === 0 ? "" : `; the pool had ${formatCount(present, "name")} already`;
   const line = `restored ${counts.text()} from the backup of ${timeText(list.at)}${kept}`;
   terminal.report(line, { ...counts.json(), present, at: list.at });
+  if (run.hasCopied) {
+    terminal.remark("some files are stored as copies: this pool cannot store their erasure code");
+  }
   return counts.exitCode("restored");
 }
 
@@ -177,10 +196,12 @@ function* batchesOf(records: Iterable<SavedRecord>): Generator<SavedRecord[]> {
 async function restoreBatch(run: Run, batch: readonly SavedRecord[]): Promise<void> {
   const ready: SavedRecord[] = [];
   for (const record of await post(run, { records: batch, dryRun: true })) {
-    const whole = await sendBlocks(run, record);
+    const fitted = withNeedUpTo(record, run.needMax);
+    run.hasCopied ||= fitted !== record;
+    const whole = await sendBlocks(run, fitted);
     if (whole !== undefined) ready.push(whole);
   }
-  for (const replicas of [...run.cars.keys()]) await sendCar(run, replicas);
+  for (const form of [...run.cars.keys()]) await sendCar(run, form);
   for (const record of await post(run, { records: ready, dryRun: false })) run.counts.add(record);
   run.progress.label(run.counts.text());
 }
@@ -196,7 +217,8 @@ async function post(
     isRepeatable: true,
     quietMs: restoreQuietMs,
   });
-  const { items } = readShape(restoredAnswer, answer);
+  const { items, needMax = 1 } = readShape(restoredAnswer, answer);
+  run.needMax = needMax;
   return records.filter(({ key }, index) => {
     const { outcome = "failed", reason = "the node gave no reason" } = items[index] ?? {};
     if (outcome === "present") run.present++;
@@ -211,7 +233,10 @@ async function sendBlocks(run: Run, record: SavedRecord): Promise<SavedRecord | 
   if (lacksContent(record)) return void run.counts.fail(name, "the backup lacks its value");
   const [present] = deleted ? [] : contentsOf(record);
   const damaged = new Set<Cid>();
-  for (const content of allContentsOf(record)) {
+  const fits = ({ need = 1 }: Content) => need <= run.needMax;
+  const wide = allContentsOf(record).find((content) => !fits(content));
+  if (wide !== undefined) run.counts.fail(name, tooFewNodesFor(wide));
+  for (const content of allContentsOf(record).filter(fits)) {
     const fault = await sendContent(run, content);
     if (fault === undefined) continue;
     if (record.key.kind !== "file" || content.cid === present?.cid) {
@@ -220,16 +245,17 @@ async function sendBlocks(run: Run, record: SavedRecord): Promise<SavedRecord | 
     damaged.add(content.cid);
   }
   if (damaged.size > 0) run.counts.fail(name, "an earlier version is damaged in the backup");
-  const isWhole = ({ cid }: Content) => !damaged.has(cid);
+  const isWhole = (content: Content) => fits(content) && !damaged.has(content.cid);
   return withVersions(record, isWhole, isWhole);
 }
 
 /** @returns why the backup cannot give it, if so */
 async function sendContent(
   run: Run,
-  { cid: root, size, replicas }: Content,
+  { cid: root, size, replicas, need }: Content,
 ): Promise<string | undefined> {
   const { blocks, cars } = run;
+  const form = `replicas=${replicas}${need === undefined ? "" : `&need=${need}`}`;
   const all = blocksOf({ root, size }, (cid) => blocks.require(cid));
   for (;;) {
     let next: { readonly cid: Cid; readonly bytes: Uint8Array };
@@ -242,20 +268,20 @@ async function sendContent(
       throw error;
     }
     const { cid, bytes } = next;
-    const car = cars.get(replicas) ?? { root: cid, pieces: [], bytes: 0 };
-    cars.set(replicas, car);
+    const car = cars.get(form) ?? { root: cid, pieces: [], bytes: 0 };
+    cars.set(form, car);
     car.pieces.push(encodeCarSection(cid, bytes.length), bytes);
     car.bytes += bytes.length;
-    if (car.bytes >= carBytes) await sendCar(run, replicas);
+    if (car.bytes >= carBytes) await sendCar(run, form);
   }
 }
 
-async function sendCar({ client, cars, progress }: Run, replicas: number): Promise<void> {
-  const car = cars.get(replicas);
+async function sendCar({ client, cars, progress }: Run, form: string): Promise<void> {
+  const car = cars.get(form);
   if (car === undefined) return;
-  cars.delete(replicas);
+  cars.delete(form);
   const body = bodyOf(Buffer.concat([encodeCarHeader(car.root), ...car.pieces]));
-  const path = `/api/cars?replicas=${replicas}`;
+  const path = `/api/cars?${form}`;
   await (await client.request("POST", path, { body, isRepeatable: true })).arrayBuffer();
   progress.add(car.bytes);
 }

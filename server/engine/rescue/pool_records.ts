@@ -3,10 +3,13 @@
 //
 // Invariants: a page is refused if it may lack a change. A restored record never replaces a later
 // change, removes no kept version, and is written only when the pool has all its blocks. Its own
-// kept versions come back also below a later change.
+// kept versions come back also below a later change. A record names only the form in which its
+// blocks were confirmed: a pool that is too small for a code gets copies.
 
 import { isRefusal, messageOf, SkyringError } from "../../../shared/base/errors.ts";
+import { needMax } from "../../../shared/base/code_limits.ts";
 import { checkOldName } from "../../../shared/base/name.ts";
+import { erasureFeature } from "../../../shared/base/version.ts";
 import { offeredAt, offeredOver } from "../../../shared/consensus/offer.ts";
 import { hasVersions, type RecordKey, type Value } from "../../../shared/consensus/value.ts";
 import { restoredOver, withHistoryOf } from "../../../shared/names/history_join.ts";
@@ -31,6 +34,8 @@ import {
   isPoolRecord,
   lacksContent,
   type SavedRecord,
+  tooFewNodesFor,
+  withNeedUpTo,
   withVersions,
 } from "./saved_record.ts";
 
@@ -58,6 +63,8 @@ export interface PoolRecords {
   page(query: { readonly after: RecordKey | null; readonly limit: number }): Promise<
     { readonly items: readonly SavedRecord[]; readonly next: RecordKey | null }
   >;
+  /** The largest k of a code that the pool can store now; 1 for copies only. */
+  needMax(): number;
   /** One outcome for each record. @throws {SkyringError} read_only, not_ready */
   restore(
     records: readonly SavedRecord[],
@@ -81,12 +88,14 @@ export function createPoolRecords(ports: PoolRecordsPorts): PoolRecords {
       const next = pastSecrets(entries.at(-1)?.key ?? null);
       return { items: items.flatMap((item) => item ?? []), next };
     },
+    needMax: () => needMaxOf(ports),
     async restore(records, options) {
       await ports.assertReadable();
       ports.assertWritable();
       return await mapConcurrent(records, async (record) => {
         try {
-          const work = () => restore(ports, { record, ...options });
+          const work = () =>
+            restore(ports, { record: withNeedUpTo(record, needMaxOf(ports)), ...options });
           return { outcome: await ports.activity.countPush(work) };
         } catch (error) {
           if (!(error instanceof SkyringError) || !isRefusal(error)) throw error;
@@ -95,6 +104,13 @@ export function createPoolRecords(ports: PoolRecordsPorts): PoolRecords {
       });
     },
   };
+}
+
+/** A push needs k+1 members with free space. They get their points with the first shard. */
+function needMaxOf({ ring }: PoolRecordsPorts): number {
+  const full = ring.fullMembers?.();
+  const takers = ring.placement().members.filter(({ id }) => ring.isUsable(id) && !full?.has(id));
+  return Math.max(1, Math.min(needMax, takers.length - 1));
 }
 
 /** A cursor must neither name a record with a secret, nor let a caller search among them. */
@@ -147,11 +163,7 @@ async function restore(
       withHistoryOf(last, value) !== last;
     return lacksVersions || offeredOver(value, last) !== undefined ? "restored" : "present";
   }
-  for (const { cid, size, replicas } of allContentsOf(record)) {
-    const found = await linkContent(ports, { cid, replicas, signal });
-    if (found.size === size) continue;
-    throw new SkyringError("bad_request", `Cannot restore it: ${cid} has another size`);
-  }
+  await linkAll(ports, { record, signal });
   const now = Math.floor(ports.clock.now());
   for (const name of featuresOfRecord(key, value)) await ports.useFeature(name, signal);
   const outcome = await withPagesOf((page) => readPage(ports, page), async (open) => {
@@ -176,6 +188,27 @@ async function restore(
   }
   await ports.records.decided(key, outcome.value);
   return "restored";
+}
+
+/** Confirms all contents of a record in the forms that it names. */
+async function linkAll(
+  ports: PoolRecordsPorts,
+  { record, signal }: { readonly record: SavedRecord; readonly signal: AbortSignal },
+): Promise<void> {
+  for (const content of allContentsOf(record)) {
+    const { cid, size, replicas, need = 1 } = content;
+    if (need > needMaxOf(ports)) {
+      throw new SkyringError("conflict", `Cannot restore it: ${tooFewNodesFor(content)}`);
+    }
+    if (need > 1) await ports.useFeature(erasureFeature, signal);
+    const found = await linkContent(ports, { cid, replicas, need, signal });
+    if (found.size !== size) {
+      throw new SkyringError("bad_request", `Cannot restore it: ${cid} has another size`);
+    }
+    if (found.need !== need) {
+      throw new SkyringError("conflict", "Cannot restore it: too few nodes take its shards now");
+    }
+  }
 }
 
 function faultOf(record: SavedRecord): string | undefined {

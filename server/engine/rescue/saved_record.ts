@@ -73,6 +73,29 @@ export function allContentsOf(record: SavedRecord): readonly Content[] {
 }
 
 /**
+ * The record for a pool that can store codes up to `needMax`: its versions in wider codes become
+ * copies. Pages of kept versions cannot change, so callers must still look at all its contents.
+ */
+export function withNeedUpTo(record: SavedRecord, needMax: number): SavedRecord {
+  const { key, value } = record;
+  const isWide = ({ need = 1 }: Pick<Content, "need">) => need > needMax;
+  if (key.kind !== "file" || !allContentsOf(record).some(isWide)) return record;
+  const fitted = <Version extends Content>(version: Version): Version =>
+    isWide(version) ? { ...version, need: undefined } : version;
+  const file = decodeFileRecord(value.body);
+  const kept = keptIn(value.body).map((item) => item.kind === "file" ? fitted(item) : item);
+  const versions = versionsIn(value.body).map(fitted);
+  const body = encodeFileRecord(file && fitted(file), versions, kept.map(wireOfItem));
+  return { key, value: { stamp: value.stamp, deleted: value.deleted, body } };
+}
+
+/** Why a pool cannot take a page of kept versions in a code. */
+export function tooFewNodesFor({ need = 1, replicas }: Content): string {
+  return `its oldest versions have the code ${need}+${replicas - 1}, and need ${need + 1} nodes ` +
+    "with free space. Add nodes, and restore again";
+}
+
+/**
  * The record with only some of its earlier versions, and with the kept ones that are whole;
  * undefined for a tombstone without any.
  */
