@@ -13,7 +13,9 @@ export const tabListAnswer = answer(
 export const rareBlocksAnswer = answer(
   "RareBlocks",
   v.object({
-    items: v.array(v.object({ cid, size: bytes, copies: count, wanted: count })),
+    items: v.array(
+      v.object({ cid, size: bytes, copies: count, wanted: count, coded: v.optional(v.boolean()) }),
+    ),
   }),
 );
 

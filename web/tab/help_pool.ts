@@ -35,13 +35,15 @@ export async function helpPool(
       const missing = rare.filter(({ cid }) => !store.has(cid));
       const room = store.roomFor("pool");
       const fitting = missing.filter(({ size }) => size <= room);
+      // No node has a coded leaf to send. The page's node decodes it, if the visitor may read it.
+      const anyWay = fitting.some(({ coded }) => coded);
       let found = 0;
       let full = missing.length > 0 && fitting.length === 0;
       word.coming = fitting.length;
       if (fitting.length > 0) say("");
       await taker.takeAll(fitting.map(({ cid }) => toTake(cid)), {
         signal,
-        anyWay: false,
+        anyWay,
         onEach(_block, taken) {
           word.coming = Math.max(0, word.coming - 1);
           if (taken === "held") found += 1;
@@ -53,7 +55,7 @@ export async function helpPool(
       if (full) say("its storage limit is reached");
       else say("");
       // With an empty list, the node has not looked through its files yet.
-      const content = full || (rare.length > 0 && missing.length === 0);
+      const content = full || (rare.length > 0 && missing.length === 0) || (anyWay && found === 0);
       restMs = content ? contentMs : found === 0 ? againMs : 0;
     } catch (error) {
       if (!signal.aborted) say(messageOf(error));

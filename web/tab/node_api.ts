@@ -35,6 +35,7 @@ const ticketShape = v.object({
 const rareBlock = v.object({
   cid: cidText,
   size: rareBlocksAnswer.entries.items.item.entries.size,
+  coded: rareBlocksAnswer.entries.items.item.entries.coded,
 });
 const rareShape = v.object({ items: v.pipe(v.array(rareBlock), v.maxLength(1_024)) });
 const infoShape = v.object({ cid: cidText, size: fileAnswer.entries.size });
@@ -56,7 +57,7 @@ export interface NodeApi {
   rare(
     ask: { readonly limit: number; readonly seed: number },
     signal: AbortSignal,
-  ): Promise<readonly { readonly cid: Cid; readonly size: number }[]>;
+  ): Promise<readonly v.InferOutput<typeof rareBlock>[]>;
   /** Root and size of a file; undefined when there is none. */
   file(
     name: string,

@@ -1,6 +1,7 @@
 // The blocks that a helping tab should take: those with the fewest copies on living nodes. Each
 // node lists only blocks that it has, so the node with a last copy names it. Tabs that ask within
-// some seconds share one count. Each sends its own seed, so that they choose different blocks.
+// some seconds share one count. Each sends its own seed, so that they choose different blocks. A tab
+// keeps only whole leaves, so a shard is listed as its leaf.
 //
 // Invariants: only copies that members confirmed count, never those of tabs. The cost of a count
 // does not grow with the store or the number of tabs.
@@ -11,8 +12,10 @@ import { createPrng } from "../../../shared/base/prng.ts";
 import { rareBlocksKept, rareScanBlocksMax, rareStaleMs } from "../../../shared/base/tab_limits.ts";
 import type { BlockStore } from "../../../shared/blocks/block_store.ts";
 import { cidOfDigest } from "../../../shared/blocks/cid.ts";
+import { copiesWorth, holdersWanted, needOf, wholeCidOf } from "../../../shared/blocks/shard_id.ts";
 import { slotOfCid } from "../../../shared/ring/slot.ts";
 import { holdersOf, type HoldersPorts } from "../blocks/holders.ts";
+import { shardHeaderBytes } from "../blocks/shards/shard_format.ts";
 
 export interface RarePorts extends HoldersPorts {
   /** Copies that files want of a block; 0 when no file uses it. */
@@ -29,9 +32,11 @@ export interface RareBlock {
   readonly size: number;
   readonly copies: number;
   readonly wanted: number;
+  /** Set if nodes hold only its shards. Then it comes over HTTP. */
+  readonly coded?: boolean;
 }
 
-/** A candidate for the list; `usable` is the number of its owners that answer. */
+/** A candidate for the list; `usable` are the copies of its owners that answer. */
 interface Candidate {
   readonly cid: Cid;
   readonly size: number;
@@ -72,12 +77,14 @@ async function countRarest(ports: RarePorts): Promise<readonly RareBlock[]> {
   candidates.sort((left, right) => left.usable - right.usable);
   const kept = candidates.slice(0, rareBlocksKept);
   const holders = await holdersOf(ports, kept.map(({ cid }) => cid), { lease: false });
-  return kept.map(({ cid, size, wanted }, index) => ({
-    cid,
-    size,
-    wanted,
-    copies: holders[index]?.length ?? 0,
-  }));
+  const rare = new Map<Cid, RareBlock>();
+  for (const [index, { cid: id, size, wanted }] of kept.entries()) {
+    const [cid, copies] = [wholeCidOf(id), copiesWorth(id, holders[index]?.length ?? 0)];
+    // Nobody could give a tab a leaf of which too few shards are left.
+    if (copies === 0 && cid !== id || copies >= (rare.get(cid)?.copies ?? Infinity)) continue;
+    rare.set(cid, { cid, size, wanted, copies, ...cid !== id && { coded: true } });
+  }
+  return [...rare.values()];
 }
 
 /** Referenced blocks from a random place on. At the end of the store it starts again. */
@@ -112,6 +119,9 @@ function judge(
 ): Candidate | undefined {
   const wanted = ports.replicasOf(cid);
   if (wanted === 0) return undefined;
-  const owners = ports.ring.placement().ownersOf(slotOfCid(cid), wanted);
-  return { cid, size, wanted, usable: owners.filter((id) => ports.ring.isUsable(id)).length };
+  const owners = ports.ring.placement().ownersOf(slotOfCid(cid), holdersWanted(cid, wanted));
+  const usable = copiesWorth(cid, owners.filter((id) => ports.ring.isUsable(id)).length);
+  // The padding of a shard makes this a few bytes too many for the last leaf of a file.
+  const leafBytes = needOf(cid) === 1 ? size : (size - shardHeaderBytes) * needOf(cid);
+  return { cid, size: leafBytes, wanted, usable };
 }
