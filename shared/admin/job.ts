@@ -67,6 +67,9 @@ export const planShape = v.pipe(
     freeBytes: whole,
     /** For a change of capacity: bytes that the node would still own. */
     keptBytes: whole,
+    /** k and k+m of the widest code among the shards that are `lost`, or else `below`. */
+    codeNeed: v.exactOptional(whole),
+    codeShards: v.exactOptional(whole),
   }),
   v.readonly(),
 );

@@ -37,6 +37,8 @@ export const planShape = v.object({
   neededBytes: bytes,
   freeBytes: bytes,
   keptBytes: bytes,
+  codeNeed: v.exactOptional(count),
+  codeShards: v.exactOptional(count),
 });
 
 /** Long work of a node. */

@@ -11,6 +11,7 @@
 // An owner whose shard does not count (shard_rule.ts) fetches it, as if it were absent.
 
 import type { BlockKind } from "../blocks/block_store.ts";
+import { copiesOf } from "./shard_rule.ts";
 
 /** What this node knows about one block. */
 export interface BlockFacts {
@@ -41,6 +42,8 @@ export function judgeBlock(facts: BlockFacts): BlockVerdict {
 export interface Sourced<Block, Peer> {
   readonly block: Block;
   readonly holders: readonly Peer[];
+  /** How many of them it takes: k for shards. Without it, one. */
+  readonly need?: number;
 }
 
 /**
@@ -49,8 +52,9 @@ export interface Sourced<Block, Peer> {
 export function rarestFirst<Block, Peer>(
   blocks: readonly Sourced<Block, Peer>[],
 ): Sourced<Block, Peer>[] {
-  return blocks.filter(({ holders }) => holders.length > 0)
-    .sort((one, other) => one.holders.length - other.holders.length);
+  const copies = ({ holders, need = 1 }: Sourced<Block, Peer>) =>
+    copiesOf({ need }, holders.length);
+  return blocks.filter((one) => copies(one) > 0).sort((one, other) => copies(one) - copies(other));
 }
 
 /** The speed of a source in smoothed bytes a second (0 unknown), and its open requests. */

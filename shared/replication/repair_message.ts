@@ -6,8 +6,9 @@
 //   heal    [1, begin]          walk and repair now        -> [1, done, wanted, restored, lost]
 //   pushes  [2]                 what may still be written  -> [2, oldest push, quiet pass: ms ago]
 //   read    [3, after]          read the next blocks back  -> [3, next, read, held, bad]
+//   remake  [4, shard id]       check your shard           -> [4]
 //
-// Nodes of the release before `read` do not answer it.
+// Nodes of the release before `read` answer neither it nor `remake`.
 
 import { encode } from "cborg";
 import * as v from "valibot";
@@ -35,7 +36,9 @@ export type RepairRequest =
   | { readonly kind: "heal"; readonly begin: boolean }
   | { readonly kind: "pushes" }
   /** Reads blocks back for about a second, in the order of their CIDs. null: from the first. */
-  | { readonly kind: "read"; readonly after: Cid | null };
+  | { readonly kind: "read"; readonly after: Cid | null }
+  /** Compares the answerer's shard with the others of its leaf, and replaces a wrong one. */
+  | { readonly kind: "remake"; readonly cid: Cid };
 
 export interface BlockAmount {
   readonly blocks: number;
@@ -72,6 +75,7 @@ export type RepairReply =
   | { readonly kind: "vouched"; readonly mine: readonly boolean[] }
   | { readonly kind: "healing"; readonly state: HealState }
   | { readonly kind: "read"; readonly step: ReadStep }
+  | { readonly kind: "checked" }
   /**
    * `oldestMs`: ms since the oldest running push began, 0 when none runs. `quietMs`: ms since the
    * last quiet pass over the registers began, null without one (settlement.ts).
@@ -119,8 +123,13 @@ const request = v.union([
     v.strictTuple([v.literal(3), v.nullable(cid)]),
     v.transform(([, after]): RepairRequest => ({ kind: "read", after })),
   ),
+  v.pipe(
+    v.strictTuple([v.literal(4), cid]),
+    v.transform(([, id]): RepairRequest => ({ kind: "remake", cid: id })),
+  ),
 ]);
 const reply = v.union([
+  v.pipe(v.strictTuple([v.literal(4)]), v.transform((): RepairReply => ({ kind: "checked" }))),
   v.pipe(
     v.strictTuple([v.literal(3), v.nullable(cid), amount, amount, count]),
     v.transform(([, next, read, held, bad]): RepairReply => ({
@@ -164,6 +173,8 @@ export function encodeRepairRequest(asked: RepairRequest): Uint8Array {
       return encode([2]);
     case "read":
       return encode([3, asked.after && cidToBytes(asked.after)]);
+    case "remake":
+      return encode([4, cidToBytes(asked.cid)]);
   }
 }
 
@@ -181,6 +192,8 @@ export function encodeRepairReply(answer: RepairReply): Uint8Array {
       const { done, wanted, restored, lost } = answer.state;
       return encode([1, done, wanted, restored, lost.slice(0, lostCidsMax).map(cidToBytes)]);
     }
+    case "checked":
+      return encode([4]);
     case "pushing":
       return encode([2, answer.oldestMs, answer.quietMs]);
     case "read": {

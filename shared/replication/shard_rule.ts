@@ -90,10 +90,14 @@ export interface Parting extends Form {
 /**
  * How many other members must hold a block before this node lets go of it. A block without a file
  * (`replicas` 0) may belong to a running push, so it stays readable. But what is left of a deleted
- * or converted file must not keep a pool from shrinking below k members.
+ * or converted file must not keep a pool from shrinking below k members. Only `force` gives up one
+ * of k+m shards. If exactly k are left then, the hand-off has to read them first.
  */
-export function holdersNeeded(block: Parting): number {
+export function holdersNeeded(block: Parting, { force } = { force: false }): number {
   const { need, replicas, mine, stays, others, usable, holders } = block;
+  if (replicas > 0 && need > 1 && !mine) {
+    return force ? Math.min(widthOf(block), Math.max(need + 1, others)) : widthOf(block);
+  }
   if (replicas > 0) return Math.min(widthOf(block) - (mine ? 1 : 0), others);
   if (stays) return 0;
   if (need === 1) return Math.min(1, others);

@@ -200,6 +200,9 @@ export function Plan(
 ) {
   const { kind, node, ring: shape } = view;
   const due = Math.min(view.replicas, plan.remaining);
+  const shards = plan.remaining < (plan.codeShards ?? 0)
+    ? `, ${plan.remaining} of ${plan.codeShards} shards`
+    : "";
   // A stop moves nothing. The plan shows what happens if the node stays away.
   const stops = kind === "stop";
   const moved = stops ? plan.heldBytes : plan.bytes;
@@ -239,7 +242,7 @@ export function Plan(
             ? `${node.name} stores ${formatSize(Math.round(plan.keptBytes + gained))} in ${
               formatSize(bytes)
             }`
-            : `${counted(plan.remaining, "node")}, ${due} of ${view.replicas} copies`}
+            : `${counted(plan.remaining, "node")}, ${due} of ${view.replicas} copies${shards}`}
         </dd>
       </dl>
     </>

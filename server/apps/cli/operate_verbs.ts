@@ -23,6 +23,8 @@ const planSchema = fieldsOf(planShape, [
   "neededBytes",
   "freeBytes",
   "keptBytes",
+  "codeNeed",
+  "codeShards",
 ]);
 
 type Plan = v.InferOutput<typeof planSchema>;
@@ -143,7 +145,8 @@ function withPlan(error: unknown): unknown {
   if (!plan.success) return error;
   const { lost, keptBytes, action } = plan.output;
   const isTooSmall = action === "capacity" && problem?.["needed"] === keptBytes;
-  const advice = lost > 0 || isTooSmall ? "" : "; --force continues with fewer copies";
+  const fewer = plan.output.codeNeed === undefined ? "copies" : "shards";
+  const advice = lost > 0 || isTooSmall ? "" : `; --force continues with fewer ${fewer}`;
   return new CliFailure(exitCodes.notEnough, `${message}${advice}`, { problem });
 }
 
@@ -157,6 +160,10 @@ function rowsOf(plan: Plan): string[][] {
     ["nodes then", String(plan.remaining)],
   ];
   if (plan.action === "capacity") rows.push(["stays here", formatSize(plan.keptBytes)]);
+  if (plan.remaining < (plan.codeShards ?? 0)) {
+    const shards = `${plan.remaining} of ${plan.codeShards}`;
+    rows.push(["shards then", `${shards}, and a read needs ${plan.codeNeed}: add a node`]);
+  }
   if (plan.action === "leave" && plan.remaining < replicasDefault) {
     rows.push(["copies then", `${plan.remaining} of ${replicasDefault}: add a node`]);
   }

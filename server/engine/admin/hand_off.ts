@@ -1,6 +1,7 @@
 // Sends the blocks of this node to their owners under a future roster. In each pass it asks the
 // owners which blocks they have, and sends what they lack. It ends after a whole pass that found
 // nothing missing. If an owner is full or unreachable, the next node clockwise stands in.
+// A shard cannot be passed on: this node gets the leaf, and encodes it for each new holder.
 //
 // A push sends its blocks by send_copies.ts instead. It ends when enough nodes have a block, and
 // leaves out slow ones. A hand-off must reach every owner, however long that takes.
@@ -11,10 +12,15 @@
 import { hasCode, SkyringError } from "../../../shared/base/errors.ts";
 import type { Cid, NodeId } from "../../../shared/base/ids.ts";
 import { handOffAtOnceMax } from "../../../shared/base/limits.ts";
+import { isShardId, needOf } from "../../../shared/blocks/shard_id.ts";
 import { placement } from "../../../shared/ring/placement.ts";
 import type { Member } from "../../../shared/ring/roster.ts";
 import { slotOfCid } from "../../../shared/ring/slot.ts";
 import { forEachConcurrent } from "../../platform/work/semaphore.ts";
+import { fetchBlock } from "../blocks/pull.ts";
+import { decodeLeaf, isShardOf } from "../blocks/shards/coder.ts";
+import { fetchShards, sendBlock } from "../blocks/shards/shard_transfer.ts";
+import { heldForms, leafOfForms } from "../replication/other_forms.ts";
 import {
   type HeldBlocksPorts,
   type PlacedBlock,
@@ -25,7 +31,7 @@ import type { JobReport } from "./jobs.ts";
 export interface HandOffOptions {
   /** Members under the future roster. Each pass asks again. */
   readonly members: () => readonly Member[];
-  /** Whether one verified copy elsewhere is enough when more cannot be made. */
+  /** Whether one verified copy elsewhere, or k shards, are enough when more cannot be made. */
   readonly force: boolean;
   readonly signal: AbortSignal;
   readonly report: (report: JobReport) => void;
@@ -89,7 +95,7 @@ async function onePass(ports: HeldBlocksPorts, pass: Pass): Promise<Tally> {
     verified: 0,
     sent: 0,
   };
-  for await (const page of placedBlocks(ports, { members, signal: pass.signal })) {
+  for await (const page of placedBlocks(ports, { ...pass, members })) {
     await forEachConcurrent(page, handOffAtOnceMax, async (one) => {
       pass.signal.throwIfAborted();
       await handOver(ports, one, { pass, members, tally });
@@ -111,9 +117,10 @@ async function handOver(
   if (!one.mine) {
     const holders = new Set(one.holders);
     const lacking = await sendAll(ports, one, { pass, members, holders, tally });
-    if (lacking || holders.size < one.need) {
+    const isRemains = lacking === "unreadable" && one.parting.replicas === 0;
+    if (!isRemains && (lacking !== false || holders.size < one.need)) {
       tally.short += 1;
-      if (pass.verify && await isVerified(ports, one, [...holders])) tally.verified += 1;
+      if (pass.verify && await isVerified(ports, one, { holders, pass })) tally.verified += 1;
       return;
     }
   }
@@ -123,7 +130,8 @@ async function handOver(
 }
 
 /**
- * Sends a block to owners that lack it, then to stand-ins. @returns whether an owner still lacks it
+ * Sends a block to owners that lack it, then to stand-ins.
+ * @returns whether an owner still lacks it; `unreadable`: too few shards are left to make one
  */
 async function sendAll(
   ports: HeldBlocksPorts,
@@ -134,19 +142,24 @@ async function sendAll(
     readonly holders: Set<NodeId>;
     readonly tally: Tally;
   },
-): Promise<boolean> {
+): Promise<boolean | "unreadable"> {
   const { ring } = ports;
   const missing = one.owners.filter((id) => !holders.has(id));
   const enough = missing.length === 0 && holders.size >= one.need;
   if (enough || members.length === 0) return false;
-  const bytes = await readHere(ports, one.block.cid);
+  const { cid } = one.block;
+  const takes = (id: NodeId) =>
+    id !== ring.self && !holders.has(id) && ring.isUsable(id) && !pass.full.has(id);
+  // To read a coded leaf costs k shards from other nodes, in every pass.
+  if (isShardId(cid) && !members.some(({ id }) => takes(id))) return false;
+  const bytes = await (isShardId(cid) ? readLeaf(ports, one, pass.signal) : readHere(ports, cid));
   if (bytes === "later") return true;
+  if (bytes === "unreadable") return bytes;
   if (bytes === undefined) return false; // trim dropped it: its owners have it
   const send = async (id: NodeId) => {
-    if (!ring.isUsable(id) || pass.full.has(id)) return;
-    const { cid, kind } = one.block;
-    const options = { timeoutMs: putTimeoutMs, signal: pass.signal };
-    const outcome = await ports.exchange.put(id, { cid, bytes, kind }, options);
+    if (!takes(id)) return;
+    const options = { to: id, timeoutMs: putTimeoutMs, signal: pass.signal };
+    const outcome = await sendBlock(ports, { id: cid, leaf: bytes }, options);
     if (outcome.ok) {
       holders.add(id);
       tally.sent += 1;
@@ -155,9 +168,28 @@ async function sendAll(
   for (const id of missing) await send(id);
   for (const id of placement({ members }).walk(slotOfCid(one.block.cid))) {
     if (holders.size >= one.need) break;
-    if (id !== ring.self && !holders.has(id)) await send(id);
+    await send(id);
   }
-  return missing.some((id) => !holders.has(id) && ring.isUsable(id) && !pass.full.has(id));
+  return missing.some(takes);
+}
+
+/** The leaf of a shard, from this node and the other holders. */
+async function readLeaf(
+  ports: HeldBlocksPorts,
+  { block: { cid }, holders }: PlacedBlock,
+  signal: AbortSignal,
+): Promise<Uint8Array | "later" | "unreadable"> {
+  try {
+    if (holders.length + 1 >= needOf(cid)) {
+      return await fetchBlock(ports, cid, { hints: holders, signal });
+    }
+  } catch (error) {
+    if (!hasCode(error, "unavailable", "busy")) throw error;
+  }
+  const [forms = []] = await heldForms(ports, [cid], signal);
+  const found = await leafOfForms(ports, forms, signal);
+  if (found.kind === "leaf") return found.leaf;
+  return found.kind === "later" ? "later" : "unreadable";
 }
 
 /** A bad block is now in quarantine, so the next pass no longer finds it. */
@@ -177,14 +209,34 @@ async function readHere(
 /** Whether a holder can really give the block. The exchange verifies it. */
 async function isVerified(
   ports: HeldBlocksPorts,
-  { block: { cid } }: PlacedBlock,
-  holders: readonly NodeId[],
+  one: PlacedBlock,
+  { holders, pass }: { readonly holders: ReadonlySet<NodeId>; readonly pass: Pass },
 ): Promise<boolean> {
+  const { cid } = one.block;
+  if (isShardId(cid)) return await hasRightShards(ports, one, { holders, pass });
   for (const id of holders) {
     const got = await ports.exchange.want(id, cid, { timeoutMs: putTimeoutMs });
     if (got.ok) return true;
   }
   return false;
+}
+
+/** Whether k holders give right shards. A wrong one is replaced, and counts in the next pass. */
+async function hasRightShards(
+  ports: HeldBlocksPorts,
+  { block: { cid: id }, parting }: PlacedBlock,
+  { holders, pass: { signal } }: { readonly holders: ReadonlySet<NodeId>; readonly pass: Pass },
+): Promise<boolean> {
+  const found = await fetchShards(ports, id, { signal });
+  const given = found.filter(({ holder }) => holders.has(holder));
+  const leaf = decodeLeaf(id, { shards: found.map(({ bytes }) => bytes) });
+  // If all have answered, the leaf is lost with or without this node.
+  if (leaf === undefined) return parting.usable === parting.others && given.length === holders.size;
+  const wrong = given.filter(({ bytes }) => !isShardOf({ id, leaf }, bytes));
+  for (const { holder: to } of wrong) {
+    await sendBlock(ports, { id, leaf }, { to, timeoutMs: putTimeoutMs, signal });
+  }
+  return given.length - wrong.length >= parting.need;
 }
 
 function show(pass: Pass, tally: Tally): void {

@@ -4,6 +4,12 @@
 import { SkyringError } from "../../../shared/base/errors.ts";
 import type { NodeId } from "../../../shared/base/ids.ts";
 import type { MovePlan } from "../../../shared/admin/job.ts";
+import {
+  copiesOf,
+  type Form,
+  riskOfParting,
+  widthOf,
+} from "../../../shared/replication/shard_rule.ts";
 import type { Member } from "../../../shared/ring/roster.ts";
 import {
   type HeldBlocksPorts,
@@ -24,6 +30,9 @@ export interface PlannedAction {
 }
 
 type Counts = { -readonly [Key in keyof MovePlan]: MovePlan[Key] };
+
+/** The widest code among the shards with each risk. */
+type Codes = Partial<Record<"below" | "lost", Form>>;
 
 /** Counts what the action would do. @throws {SkyringError} as placedBlocks() */
 export async function planMoves(ports: MovePlanPorts, planned: PlannedAction): Promise<MovePlan> {
@@ -46,27 +55,38 @@ export async function planMoves(ports: MovePlanPorts, planned: PlannedAction): P
     keptBytes: 0,
   };
   if (action === "capacity") plan.remaining = members.length;
+  const codes: Codes = {};
   for await (const page of placedBlocks(ports, planned)) {
-    for (const one of page) count(plan, one, usable);
+    for (const one of page) count(plan, one, codes);
   }
-  return plan;
+  const code = plan.lost > 0 ? codes.lost : codes.below;
+  return code === undefined ? plan : { ...plan, codeNeed: code.need, codeShards: widthOf(code) };
 }
 
-function count(plan: Counts, one: PlacedBlock, usable: readonly NodeId[]): void {
-  const { block, mine, owners, holders, need } = one;
+function count(plan: Counts, one: PlacedBlock, codes: Codes): void {
+  const { block, mine, owners, holders, need, parting } = one;
   plan.held += 1;
   if (block.kind === "leaf") plan.heldBytes += block.bytes;
   if (plan.action === "stop") {
     if (holders.length < need + (mine ? 1 : 0)) plan.below += 1;
-    if (holders.length === 0) plan.lost += 1;
+    // What is left of a deleted or converted file has too few shards most of the time.
+    const matters = parting.need === 1 || parting.replicas > 0;
+    if (matters && copiesOf(parting, holders.length) === 0) plan.lost += 1;
     return;
   }
   if (plan.action === "capacity" && mine) {
     if (block.kind === "leaf") plan.keptBytes += block.bytes;
     return;
   }
-  if (usable.length < need) plan.below += 1;
-  if (usable.length === 0 && holders.length === 0) plan.lost += 1;
+  const risk = riskOfParting(parting);
+  if (risk !== "none") {
+    plan.below += 1;
+    if (risk === "lost") plan.lost += 1;
+    const known = codes[risk];
+    if (parting.need > 1 && (known === undefined || widthOf(parting) > widthOf(known))) {
+      codes[risk] = parting;
+    }
+  }
   const missing = owners.length === 0
     ? Math.max(0, need - holders.length)
     : owners.filter((id) => !holders.includes(id)).length;
@@ -77,19 +97,19 @@ function count(plan: Counts, one: PlacedBlock, usable: readonly NodeId[]): void 
 
 /**
  * Refuses a plan that would lose blocks, leave too few copies, or not fit on the other nodes. The
- * error's data is the plan. `force` allows everything except the loss of the last copy.
+ * error's data is the plan. `force` allows everything except the loss of the last copy or k shards.
  * @throws {SkyringError} conflict (409), full (507)
  */
 export function assertPlan(plan: MovePlan, { force }: { readonly force: boolean }): void {
   const data = { ...plan };
   const doing = plan.action === "leave" ? "leave" : "shrink";
   if (plan.lost > 0) {
-    const text = `Cannot ${doing}: ${blocks(plan.lost)} would have no copy left`;
+    const text = `Cannot ${doing}: ${lostText(plan)}`;
     throw new SkyringError("conflict", text, { data });
   }
   if (force) return;
   if (plan.below > 0) {
-    const text = `Cannot ${doing}: ${blocks(plan.below)} would have too few copies`;
+    const text = `Cannot ${doing}: ${belowText(plan)}`;
     throw new SkyringError("conflict", text, { data });
   }
   if (plan.neededBytes > plan.freeBytes) {
@@ -98,6 +118,26 @@ export function assertPlan(plan: MovePlan, { force }: { readonly force: boolean 
       data: { ...data, needed: plan.neededBytes, have: plan.freeBytes },
     });
   }
+}
+
+const remedy = "Add a node first, or choose a smaller code or copies with skyring policy";
+
+function lostText({ lost, codeNeed: need, codeShards: shards, remaining }: MovePlan): string {
+  if (need === undefined || shards === undefined) return `${blocks(lost)} would have no copy left`;
+  const files = `files in the code ${need}+${shards - need} would be unreadable`;
+  return remaining < need
+    ? `${files}: they need ${need} nodes, and ${remaining} would be left. ${remedy}`
+    : `${files}: too few other nodes with their shards answer. Start the offline nodes first`;
+}
+
+function belowText({ below, codeNeed: need, codeShards: shards, remaining }: MovePlan): string {
+  if (need === undefined || shards === undefined) {
+    return `${blocks(below)} would have too few copies`;
+  }
+  const files = `files in the code ${need}+${shards - need}`;
+  return remaining < shards
+    ? `${files} need ${shards} nodes, and ${remaining} would be left. ${remedy}`
+    : `${blocks(below)} would have too few copies or shards, among them ${files}`;
 }
 
 function blocks(number: number): string {

@@ -5,6 +5,8 @@
 import type { Cid, NodeId } from "../../../shared/base/ids.ts";
 import { handOffPageBlocks } from "../../../shared/base/limits.ts";
 import type { BlockStore, HeldBlock } from "../../../shared/blocks/block_store.ts";
+import { needOf } from "../../../shared/blocks/shard_id.ts";
+import { holdersNeeded, type Parting, widthOf } from "../../../shared/replication/shard_rule.ts";
 import { placement } from "../../../shared/ring/placement.ts";
 import type { Member } from "../../../shared/ring/roster.ts";
 import { slotOfCid } from "../../../shared/ring/slot.ts";
@@ -20,8 +22,10 @@ export interface PlacedBlock {
   readonly block: HeldBlock;
   /** Whether this node owns it under the given roster. */
   readonly mine: boolean;
-  /** How many copies other nodes should have. */
+  /** How many other nodes should have a copy or a shard. */
   readonly need: number;
+  /** All that the rules of shard_rule.ts ask about it. */
+  readonly parting: Parting;
   /** The other owners under that roster; empty when no file references the block. */
   readonly owners: readonly NodeId[];
   /** Other members of that roster that have just said that they hold it. */
@@ -43,12 +47,16 @@ export function* heldPages(
 
 /**
  * Lists all held blocks in pages, judged under `members`. A block without a file may belong to a
- * running push or a deleted file; it needs one copy elsewhere.
+ * running push or a deleted file; it needs one copy elsewhere, or k shards.
  * @throws {SkyringError} as the store; the signal's reason
  */
 export async function* placedBlocks(
   ports: HeldBlocksPorts,
-  { members, signal }: { readonly members: readonly Member[]; readonly signal: AbortSignal },
+  { members, signal, force = false }: {
+    readonly members: readonly Member[];
+    readonly signal: AbortSignal;
+    readonly force?: boolean;
+  },
 ): AsyncGenerator<readonly PlacedBlock[]> {
   const { store, ring } = ports;
   const placed = members.length === 0 ? undefined : placement({ members });
@@ -56,19 +64,23 @@ export async function* placedBlocks(
   for (const page of heldPages(store, handOffPageBlocks)) {
     signal.throwIfAborted();
     const holders = await holdersOf(ports, page.map(({ cid }) => cid), { lease: false, signal });
+    const usable = [...others].filter((id) => ring.isUsable(id)).length;
+    const pool = { stays: members.length > others.size, others: others.size, usable };
     yield page.map((block, index): PlacedBlock => {
-      const replicas = ports.replicasOf(block.cid);
-      const owners = replicas === 0 || placed === undefined
+      const form = { need: needOf(block.cid), replicas: ports.replicasOf(block.cid) };
+      const owners = form.replicas === 0 || placed === undefined
         ? []
-        : placed.ownersOf(slotOfCid(block.cid), replicas);
+        : placed.ownersOf(slotOfCid(block.cid), widthOf(form));
       const mine = owners.includes(ring.self);
-      const wanted = replicas === 0 ? (members.length > others.size ? 0 : 1) : replicas;
+      const held = (holders[index] ?? []).filter((id) => others.has(id));
+      const parting = { ...form, ...pool, mine, holders: held.length };
       return {
         block,
         mine,
-        need: Math.min(wanted, mine ? wanted - 1 : wanted, others.size),
+        need: holdersNeeded(parting, { force }),
+        parting,
         owners: owners.filter((id) => id !== ring.self),
-        holders: (holders[index] ?? []).filter((id) => others.has(id)),
+        holders: held,
       };
     });
   }

@@ -1,9 +1,11 @@
-// Finds what the pool may lose when dead nodes are given up. This can be blocks that no live member
-// holds, with their files, and slots without a majority of their deciders.
+// Finds what the pool may lose when dead nodes are given up. This can be blocks of which the live
+// members have no copy or fewer than k shards, with their files, and slots without a majority of
+// their deciders.
 
 import { SkyringError } from "../../../shared/base/errors.ts";
 import type { Cid, NodeId } from "../../../shared/base/ids.ts";
 import { haveCidsMax, slotCount } from "../../../shared/base/limits.ts";
+import { copiesWorth, storedIdOf } from "../../../shared/blocks/shard_id.ts";
 import type { CatalogEntry } from "../../../shared/names/catalog_entry.ts";
 import { ownFolders } from "../../../shared/names/own_names.ts";
 import { type Content, contentKinds, contentsOf } from "../../../shared/replication/contents.ts";
@@ -109,9 +111,9 @@ async function hasAny(
   { cids, loadInner }: Pick<LossesPorts, "loadInner"> & { readonly cids: ReadonlySet<Cid> },
 ): Promise<boolean> {
   try {
-    for (const { cid: root, size } of contents) {
+    for (const { cid: root, size, need = 1 } of contents) {
       for await (const { cid } of blocksOf({ root, size }, loadInner)) {
-        if (cids.has(cid)) return true;
+        if (cids.has(storedIdOf(cid, need))) return true;
       }
     }
     return false;
@@ -165,15 +167,17 @@ async function lostBlocks(
   let [checked, lost] = [0, 0];
   let batch: Cid[] = [];
   const flush = async () => {
-    const holders = await holdersOf(ports, batch, { lease: false, signal });
-    lost += holders.filter((ids) => ids.every((id) => gone.has(id))).length;
+    // A shard at a foreign point gives the leaf as well as any other.
+    const holders = await holdersOf(ports, batch, { lease: false, anyPoint: true, signal });
+    const left = holders.map((ids) => ids.filter((id) => !gone.has(id)).length);
+    lost += batch.filter((id, index) => copiesWorth(id, left[index] ?? 0) === 0).length;
     checked += batch.length;
     batch = [];
   };
-  for (const { cid: root, size } of contents) {
+  for (const { cid: root, size, need = 1 } of contents) {
     try {
       for await (const { cid } of blocksOf({ root, size }, ports.loadInner)) {
-        batch.push(cid);
+        batch.push(storedIdOf(cid, need));
         if (batch.length === haveCidsMax) await flush();
       }
     } catch (error) {

@@ -1,8 +1,10 @@
 // Fetches blocks that this node owns and lacks. For a window of wanted blocks, one question asks
 // every usable member which of them it holds. The rarest blocks come first, from several holders at
 // once, and the fastest holder is preferred. A budget limits the speed, and pushes and pulls lower
-// it. If no member has a block, a tab may have it. When nothing of its own is due, the node also
-// fetches blocks for full owners, until there are enough copies.
+// it. For a shard, the node gets the leaf as a pull does, and encodes it at its own point. If too few
+// members have a block, another form of it may be left (other_forms.ts), or a tab may have it. When
+// nothing of its own is due, the node also fetches blocks for full owners, until there are enough
+// copies.
 //
 // Invariants: repair runs only while the node is writable. It fetches each block once, even after
 // failures. The exchange hashes a block before repair stores it.
@@ -17,13 +19,20 @@ import {
   repairFetchesPerPeerMax,
   repairWindowBlocks,
 } from "../../../shared/base/limits.ts";
+import { holdersWanted, isShardId, needOf, wholeCidOf } from "../../../shared/blocks/shard_id.ts";
 import { Budget } from "../../../shared/replication/budget.ts";
 import { busyRepairRate } from "../../../shared/replication/upkeep_rates.ts";
 import { fastestSource, rarestFirst, type Sourced } from "../../../shared/replication/plan.ts";
+import { mayReplace, type SeenShard } from "../../../shared/replication/shard_rule.ts";
+import { slotOfCid } from "../../../shared/ring/slot.ts";
+import { BlockFetcher } from "../blocks/block_fetcher.ts";
 import type { Activity } from "../files/activity.ts";
 import { holdersOf, type HoldersPorts } from "../blocks/holders.ts";
 import type { ExtraCopies } from "../blocks/extra_copies.ts";
-import { needsStandIn } from "../blocks/place.ts";
+import { needsStandIn, pointOf } from "../blocks/place.ts";
+import { blockFor } from "../blocks/shards/shard_transfer.ts";
+import { heldForms, leafOfForms } from "./other_forms.ts";
+import { holdingOf } from "./stored_forms.ts";
 import type { References } from "./references.ts";
 import type { WantedBlock } from "./wanted.ts";
 import { forEachConcurrent, Semaphore } from "../../platform/work/semaphore.ts";
@@ -128,7 +137,7 @@ export class Repair {
   }
 
   async #fetchWindow(blocks: readonly WantedBlock[], signal: AbortSignal): Promise<void> {
-    const { ring, activity, writable } = this.#options;
+    const { ring, store, activity, writable } = this.#options;
     const cids = blocks.map(({ cid }) => cid);
     const holders = await holdersOf(this.#options, cids, { lease: false, signal });
     signal.throwIfAborted();
@@ -137,21 +146,92 @@ export class Repair {
     blocks.forEach((block, index) => {
       const others = (holders[index] ?? []).filter((id) => id !== ring.self);
       if (this.#isNotNeeded(block, others)) return;
-      if (others.length > 0) jobs.push({ block, holders: others });
+      const need = needOf(block.cid);
+      // Only the slow way sees the points of all shards, which the replacement of one needs.
+      const replaces = need > 1 && store.sizeOf(block.cid) !== undefined;
+      if (others.length >= need && !replaces) jobs.push({ block, holders: others, need });
       else if (this.#isMissing(block)) orphans.push(block);
     });
     const places = new Semaphore(() => activity.busy ? repairFetchesBusyMax : repairFetchesMax);
     let room = true;
-    await forEachConcurrent(rarestFirst(jobs), repairFetchesMax, async (job) => {
-      const release = await places.take();
-      try {
-        if (!room || signal.aborted || !writable()) return;
-        if (!await this.#fetch(job, signal)) room = false;
-      } finally {
-        release();
-      }
+    const { extra: _tabs, ...members } = this.#options;
+    const fetcher = new BlockFetcher(members);
+    const stop = () => void fetcher.stop();
+    signal.addEventListener("abort", stop);
+    try {
+      await forEachConcurrent(rarestFirst(jobs), repairFetchesMax, async (job) => {
+        const release = await places.take();
+        try {
+          if (!room || signal.aborted || !writable()) return;
+          const work = isShardId(job.block.cid)
+            ? this.#rebuild(job, { fetcher, orphans, signal })
+            : this.#fetch(job, signal);
+          if (!await work) room = false;
+        } finally {
+          release();
+        }
+      });
+    } finally {
+      signal.removeEventListener("abort", stop);
+      await fetcher.stop();
+    }
+    await this.#rescue(await this.#fromOtherForms(orphans, signal), signal);
+  }
+
+  /** Makes one shard. If its leaf cannot be read, it joins `orphans`. @returns false when full */
+  async #rebuild(
+    { block, holders }: Job,
+    { fetcher, orphans, signal }: {
+      readonly fetcher: BlockFetcher;
+      readonly orphans: WantedBlock[];
+      readonly signal: AbortSignal;
+    },
+  ): Promise<boolean> {
+    if (!this.#isMissing(block)) return true;
+    await this.#awaitBudget(block.bytes * needOf(block.cid), signal);
+    const leaf = await fetcher.get(block.cid, holders).catch((error) => {
+      if (!signal.aborted && !hasCode(error, "unavailable", "busy")) throw error;
     });
-    await this.#rescue(orphans, signal);
+    if (leaf === undefined) {
+      orphans.push(block);
+      return true;
+    }
+    const hadRoom = await this.#keep(block, leaf);
+    this.#options.buffers?.free(leaf);
+    return hadRoom;
+  }
+
+  /** Makes blocks from whatever the members have of their leaves. @returns the others */
+  async #fromOtherForms(
+    blocks: readonly WantedBlock[],
+    signal: AbortSignal,
+  ): Promise<WantedBlock[]> {
+    if (signal.aborted) return [];
+    const forms = await heldForms(this.#options, blocks.map(({ cid }) => cid), signal);
+    const orphans: WantedBlock[] = [];
+    let room = true;
+    await forEachConcurrent(blocks.entries(), repairFetchesBusyMax, async ([index, block]) => {
+      if (!room || signal.aborted || !this.#options.writable() || !this.#isMissing(block)) return;
+      const found = await leafOfForms(this.#options, forms[index] ?? [], signal);
+      if (found.kind === "none") return void orphans.push(block);
+      if (
+        found.kind !== "leaf" || found.from === block.cid && !this.#mayStore(block, found.shards)
+      ) {
+        return this.#failed(block.cid, { lost: false });
+      }
+      await this.#awaitBudget(found.leaf.length, signal);
+      if (!await this.#keep(block, found.leaf)) room = false;
+    });
+    return orphans;
+  }
+
+  /** Whether this node's shard may take the place of one that it has at a foreign point. */
+  #mayStore({ cid, replicas }: WantedBlock, shards: readonly SeenShard<NodeId>[]): boolean {
+    const { ring } = this.#options;
+    if (!shards.some(({ holder }) => holder === ring.self)) return true;
+    const owners = ring.placement().ownersOf(slotOfCid(cid), holdersWanted(cid, replicas));
+    const facts = { need: needOf(cid), shards, owners };
+    return mayReplace(ring.self, { ...facts, pointOf: (id) => pointOf(ring, id) });
   }
 
   /**
@@ -185,8 +265,11 @@ export class Repair {
     try {
       await forEachConcurrent(waiting.entries(), repairFetchesBusyMax, async ([index, next]) => {
         if (!room || signal.aborted || !writable()) return;
-        const others = waiting.slice(index + 1, index + haveCidsMax).map(({ cid }) => cid);
-        const bytes = searching.aborted ? undefined : await search?.get(next.cid, others);
+        const others = waiting.slice(index + 1, index + haveCidsMax)
+          .map(({ cid }) => wholeCidOf(cid));
+        const bytes = searching.aborted
+          ? undefined
+          : await search?.get(wholeCidOf(next.cid), others);
         if (signal.aborted || !this.#isMissing(next)) return;
         if (bytes === undefined) {
           if (!searching.aborted) this.#inVain.add(next.cid);
@@ -203,9 +286,10 @@ export class Repair {
 
   /** Whether the block must still be fetched. If a push has brought it, this is noted. */
   #isMissing({ cid, replicas }: WantedBlock): boolean {
-    const { references, store } = this.#options;
+    const { references } = this.#options;
     if (references.soughtIn(cid) === undefined) return false;
-    if (!store.has(cid)) return true;
+    const { held, uncounted } = holdingOf(this.#options, cid);
+    if (!held || uncounted) return true;
     references.stored(cid, replicas);
     return false;
   }
@@ -274,11 +358,16 @@ export class Repair {
     }
   }
 
-  /** Stores a fetched block. @returns false when the store is full */
-  async #keep(block: WantedBlock, bytes: Uint8Array): Promise<boolean> {
-    const { references, store } = this.#options;
+  /** Stores a whole block, or this node's shard of it. @returns false when the store is full */
+  async #keep(block: WantedBlock, whole: Uint8Array): Promise<boolean> {
+    const { references, store, ring } = this.#options;
     const { cid, kind, replicas } = block;
     const failed = () => this.#failed(cid, { lost: false });
+    const bytes = blockFor(ring, { id: cid, leaf: whole }, ring.self)?.bytes;
+    if (bytes === undefined) {
+      failed(); // this node has no point yet
+      return true;
+    }
     try {
       const outcome = await store.put(cid, bytes, kind);
       if (!outcome.ok) {

@@ -4,7 +4,7 @@
 import { hasCode } from "../../../shared/base/errors.ts";
 import { type Cid, type NodeId } from "../../../shared/base/ids.ts";
 import type { VerifiableStore } from "../../../shared/blocks/block_store.ts";
-import { isBlockId } from "../../../shared/blocks/shard_id.ts";
+import { isBlockId, isShardId, wholeCidOf } from "../../../shared/blocks/shard_id.ts";
 import type { RepairReply, RepairRequest } from "../../../shared/replication/repair_message.ts";
 import { SlotHolds } from "../../../shared/replication/trim_rule.ts";
 import type { Channel } from "../../platform/net/network.ts";
@@ -20,6 +20,7 @@ import { References } from "./references.ts";
 import { Repair, type RepairCounts, type RepairOptions } from "./repair.ts";
 import { createRepairTalk } from "./repair_talk.ts";
 import { Scrub, type ScrubOptions } from "./scrub.ts";
+import { ShardCheck } from "./shard_check.ts";
 import { Trim, type TrimOptions } from "./trim.ts";
 import type { SoughtBlock, WantedView } from "./wanted.ts";
 
@@ -32,7 +33,16 @@ type PartOptions =
   & ScrubOptions
   & TrimOptions;
 /** What the parts give each other. */
-type Inner = "references" | "sweep" | "repair" | "talk" | "holds" | "known" | "ready" | "members";
+type Inner =
+  | "references"
+  | "sweep"
+  | "repair"
+  | "talk"
+  | "holds"
+  | "known"
+  | "ready"
+  | "members"
+  | "undecodable";
 
 /** What the parts need from outside. */
 export interface RepairServiceOptions
@@ -63,7 +73,7 @@ export interface RepairService {
     readonly items: readonly SoughtBlock[];
     readonly next: string | null;
   };
-  /** Asks a member to read its copy of a block back; it gives up a bad copy. Never rejects. */
+  /** Asks a member to read its copy or shard back; it gives up a bad one. Never rejects. */
   check(peer: NodeId, cid: Cid): Promise<unknown>;
   counts(): RepairCounts;
   /** How many copies the blocks have for which this node counts; undefined before it has. */
@@ -95,13 +105,18 @@ export function createRepairService(options: RepairServiceOptions): RepairServic
   const others = () => members().filter((id) => id !== self);
   const rebuilding = () => options.catalog.rebuilding;
   const collector = new Collector({ ...upkeep, others, rebuilding });
-  const heal = new Heal({ ...upkeep, self, members });
-  const scrub = new Scrub(options);
+  const shards = new ShardCheck({ ...options, talk, onWrong: (id, bytes) => lost(id, bytes) });
+  const heal = new Heal({ ...upkeep, self, members, undecodable: shards.undecodable });
+  const scrub = new Scrub({ ...options, checkShards: (id) => shards.scrub(id) });
   const copies = new CopyCounter({ ...options, references, known: () => sweep.known });
   const isWanted = (cid: Cid) => references.wanted.has(cid);
   const bad = new BadBlocks({ ...options, isWanted, now: () => options.clock.now() });
+  const lost = (cid: Cid, bytes: number) => {
+    references.lost(cid, bytes);
+    bad.note(cid);
+  };
   let full = "";
-  talk.answer((asked) => answer(asked, { options, trim, heal, scrub }));
+  talk.answer((asked) => answer(asked, { options, trim, heal, scrub, shards }));
   return {
     view: sweep,
     start: () => {
@@ -122,10 +137,7 @@ export function createRepairService(options: RepairServiceOptions): RepairServic
       // Others stand in for full and missed members now, and may drop copies when these are back.
       sweep.request();
     },
-    lost: (cid, bytes) => {
-      references.lost(cid, bytes);
-      bad.note(cid);
-    },
+    lost,
     report: () => ({ badBlocks: bad.report(), scrub: scrub.report() }),
     checkAll: (run) =>
       checkAllBlocks(run, {
@@ -138,12 +150,14 @@ export function createRepairService(options: RepairServiceOptions): RepairServic
     lostFiles: (limit) => references.wanted.lostFiles(limit),
     wantedPage: (after, limit) => {
       const some = references.wanted.page(after, limit + 1);
-      const items = some.slice(0, limit);
-      return { items, next: some.length > limit ? items.at(-1)?.cid ?? null : null };
+      const items = some.slice(0, limit).map((one) => ({ ...one, cid: wholeCidOf(one.cid) }));
+      return { items, next: some.length > limit ? some[limit - 1]?.cid ?? null : null };
     },
     check: async (peer, cid) => {
       const roster = options.roster();
       if (roster === undefined) return;
+      // A store that fails here fails for its other callers, too.
+      if (isShardId(cid)) return await shards.doubt(peer, cid).catch(() => undefined);
       const { lineage, epoch } = roster;
       await talk.ask(peer, { kind: "vouch", lineage, epoch, blocks: [{ cid, replicas: 1 }] });
     },
@@ -158,11 +172,12 @@ export function createRepairService(options: RepairServiceOptions): RepairServic
 /** Answers another member. */
 async function answer(
   asked: RepairRequest,
-  { options, trim, heal, scrub }: {
+  { options, trim, heal, scrub, shards }: {
     readonly options: RepairServiceOptions;
     readonly trim: Trim;
     readonly heal: Heal;
     readonly scrub: Scrub;
+    readonly shards: ShardCheck;
   },
 ): Promise<RepairReply | undefined> {
   switch (asked.kind) {
@@ -172,6 +187,9 @@ async function answer(
       return heal.answer(asked.begin);
     case "read":
       return { kind: "read", step: await scrub.readAfter(asked.after) };
+    case "remake":
+      await shards.remake(asked.cid);
+      return { kind: "checked" };
     case "pushes": {
       const oldestMs = Math.ceil(options.activity.oldestPushMs());
       // While the catalog is rebuilt, only this node's registers may know some files.

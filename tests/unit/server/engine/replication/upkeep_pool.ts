@@ -54,7 +54,11 @@ export interface UpkeepPool {
   readonly nodes: readonly UpkeepNode[];
   at(index: number): UpkeepNode;
   /** Pushes through a node and enters the file into the catalog of all. */
-  push(name: string, bytes: Uint8Array, options?: { readonly replicas?: number }): Promise<void>;
+  push(
+    name: string,
+    bytes: Uint8Array,
+    options?: { readonly replicas?: number; readonly need?: number },
+  ): Promise<void>;
   remove(name: string, options?: { readonly toTrash: boolean }): void;
   /** Deletes a file as a bucket with versioning does. */
   mark(name: string): void;
@@ -81,14 +85,14 @@ const lineage = asLineage("a".repeat(64));
 export function createUpkeepPool(
   base: Clock,
   nodes = 5,
-  { extra }: { readonly extra?: ExtraCopies } = {},
+  { extra, coded = false }: { readonly extra?: ExtraCopies; readonly coded?: boolean } = {},
 ): UpkeepPool {
   let jumped = 0;
   const clock: Clock = {
     now: () => base.now() + jumped,
     sleep: (ms, signal) => base.sleep(ms, signal),
   };
-  const pool = createTestPool({ nodes, clock });
+  const pool = createTestPool({ nodes, clock, coded });
   const entries = new Map<string, CatalogEntry>();
   const listeners: Parameters<Catalog["onChange"]>[0][] = [];
   const channels = new Map<NodeId, Parameters<Channel["handle"]>[0]>();
@@ -153,11 +157,11 @@ export function createUpkeepPool(
     members,
     jump: (ms) => void (jumped += ms),
     now: () => clock.now(),
-    push: async (name, bytes, { replicas = 3 } = {}) => {
-      const options = { replicas, chunkBytes: 262_144 };
+    push: async (name, bytes, { replicas = 3, need } = {}) => {
+      const options = { replicas, need, chunkBytes: 262_144 };
       const stored = await pushBytes(pool.ports(0), pieces(bytes), options);
       const { root: cid, size, blocks, chunkBytes } = stored;
-      const file = { cid, size, blocks, chunkBytes, replicas, writer: "test" };
+      const file = { cid, size, blocks, chunkBytes, replicas, need, writer: "test" };
       const body = encodeFileRecord(file, past(name, cid));
       enter({ key: fileKey(name), value: valueOf(body, false) });
     },
@@ -311,6 +315,7 @@ function rosterOf(
     since: 1,
     capacity: 10 * GiB,
     zone: `zone-${at}`,
+    ...pool.node(at).point !== undefined && { point: pool.node(at).point ?? 0 },
   }));
   const council = members.slice(0, 1).map(({ id }) => id);
   const founder = pool.node(0).id;
