@@ -20,6 +20,7 @@ const entries = [
   "server/apps/service/main.ts",
   "server/apps/example/main.ts",
   "server/platform/disk/database_worker.ts",
+  "server/platform/disk/check_worker.ts",
   "server/platform/disk/direct_worker.ts",
   "server/engine/thumbnails/thumbnail_worker.ts",
   "server/apps/cli/leaf_worker.ts",
@@ -27,6 +28,7 @@ const entries = [
 /** Files that the program opens, and the commands that it advises. */
 const changes = [
   [/"\.\/database_worker\.ts"/g, '"./platform/disk/database_worker.js"'],
+  [/"\.\/check_worker\.ts"/g, '"./platform/disk/check_worker.js"'],
   [/"\.\/direct_worker\.ts"/g, '"./platform/disk/direct_worker.js"'],
   [/"\.\/thumbnail_worker\.ts"/g, '"./engine/thumbnails/thumbnail_worker.js"'],
   [/"\.\/leaf_worker\.ts"/g, '"./leaf_worker.js"'],

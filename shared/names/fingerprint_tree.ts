@@ -23,6 +23,10 @@ const words = 5; // four for the sum, one for the count
 /** Bytes of an entry's id. */
 export const entryIdBytes = 16;
 
+const treeWords = words * (treeFanout ** (treeDepth + 1) - 1) / (treeFanout - 1);
+/** Bytes of a whole tree. */
+export const treeBytes = 4 * treeWords;
+
 /** A range of points: those whose first `depth` hex digits are `index`. */
 export interface TreeRange {
   readonly depth: number;
@@ -38,13 +42,20 @@ export interface Fingerprint {
 
 /** Fingerprints of all ranges, updated with each entry. About 1.4 MB. */
 export class FingerprintTree {
-  readonly #levels: Uint32Array[];
+  readonly #words = new Uint32Array(treeWords);
+  readonly #levels: Uint32Array[] = [];
 
-  constructor() {
-    this.#levels = Array.from(
-      { length: treeDepth + 1 },
-      (_, depth) => new Uint32Array(treeFanout ** depth * words),
-    );
+  /** @param saved from copyTo(); an empty tree without it */
+  constructor(saved?: Uint8Array) {
+    if (saved !== undefined) new Uint8Array(this.#words.buffer).set(saved);
+    for (let depth = 0, at = 0; depth <= treeDepth; depth++) {
+      this.#levels.push(this.#words.subarray(at, at += treeFanout ** depth * words));
+    }
+  }
+
+  /** Writes its `treeBytes` bytes, in the byte order of this machine. */
+  copyTo(out: Uint8Array): void {
+    out.set(new Uint8Array(this.#words.buffer));
   }
 
   /** Adds an entry by its point (integer below 2^48) and id (16 bytes). */

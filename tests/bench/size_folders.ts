@@ -2,11 +2,11 @@
 // of the time of the bench of size, so the folders can be kept and used again.
 
 import { existsSync } from "node:fs";
-import { cp } from "node:fs/promises";
 import { join } from "node:path";
 import { fetchWithToken as fetch } from "../http/token_fetch.ts";
 import { createFleet, type Fleet } from "./node_fleet.ts";
-import { connectS3, type S3Connection } from "./size_client.ts";
+import { connectLean, type LeanClient } from "./lean_client.ts";
+import { presigned } from "./s3_rates.ts";
 import { inLanes } from "./transfers.ts";
 
 const objectBytes = 1_024;
@@ -25,17 +25,23 @@ export function objectName(at: number): string {
 }
 
 /** Makes a key for a node's S3 front. @returns how to open a connection with it */
-export async function s3Of(url: string): Promise<() => Promise<S3Connection>> {
+export async function s3Of(url: string): Promise<() => Promise<LeanClient>> {
   const headers = { "content-type": "application/json" };
   const made = await fetch(`${url}/api/access`, { method: "POST", headers, body: "{}" });
   if (!made.ok) throw new Error(`Cannot make a key: ${await made.text()}`);
   const key = await made.json();
-  return () => connectS3(url, key);
+  return async () => {
+    const client = await connectLean(url, "");
+    return {
+      ask: (method, path, body) => client.ask(method, presigned(key, { method, url, path }), body),
+      close: () => client.close(),
+    };
+  };
 }
 
 /** Puts the objects with the numbers from `from` to before `to`. */
 export async function putObjects(
-  connect: () => Promise<S3Connection>,
+  connect: () => Promise<LeanClient>,
   { from, to, name }: { from: number; to: number; name: (at: number) => string },
 ): Promise<void> {
   let next = from;
@@ -61,31 +67,41 @@ export async function putObjects(
   });
 }
 
-/** Fills a folder below `kept` for each count that has none, each from the one before it. */
+/**
+ * Fills a folder below `kept` for each count that has none, each from the one before it. A fill
+ * that was broken off goes on.
+ */
 export async function fillFolders(kept: string, counts: readonly number[]): Promise<void> {
-  let from = 0;
-  for (const to of counts) {
-    const folder = join(kept, String(to));
-    if (!existsSync(folder)) {
-      const filling = `${folder}.filling`;
-      if (existsSync(filling)) await Deno.remove(filling, { recursive: true });
-      if (from > 0) await cp(join(kept, String(from)), filling, { recursive: true });
-      const fleet = fleetIn(filling);
-      try {
-        const { url } = await fleet.add();
-        await fleet.untilReady(1);
-        const connect = await s3Of(url);
-        if (from === 0) {
-          const client = await connect();
-          await client.ask("PUT", "/size", new Uint8Array());
-          client.close();
-        }
-        await putObjects(connect, { from, to, name: objectName });
-      } finally {
-        await fleet.stop();
-      }
-      await Deno.rename(filling, folder);
+  for (const [at, count] of counts.entries()) {
+    const folder = join(kept, String(count));
+    if (existsSync(folder)) continue;
+    const filling = `${folder}.filling`;
+    if (at > 0 && !existsSync(filling)) await copyFolder(join(kept, `${counts[at - 1]}`), filling);
+    await fill(filling, count);
+    await Deno.rename(filling, folder);
+  }
+}
+
+/** Copies a stopped node. A node that finds other times on its files reads all rows again. */
+export async function copyFolder(from: string, to: string): Promise<void> {
+  const { success } = await new Deno.Command("cp", { args: ["-a", from, to] }).spawn().status;
+  if (!success) throw new Error(`Cannot copy ${from} to ${to}`);
+}
+
+async function fill(folder: string, to: number): Promise<void> {
+  const fleet = fleetIn(folder);
+  try {
+    const { url } = await fleet.add();
+    await fleet.untilReady(1);
+    const connect = await s3Of(url);
+    const { files } = await (await fetch(`${url}/api/status`)).json();
+    if (files === 0) {
+      const client = await connect();
+      await client.ask("PUT", "/size", new Uint8Array());
+      client.close();
     }
-    from = to;
+    await putObjects(connect, { from: Math.max(0, files - 2 * lanes), to, name: objectName });
+  } finally {
+    await fleet.stop();
   }
 }

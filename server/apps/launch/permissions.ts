@@ -36,7 +36,7 @@ export function nodeRights(paths: {
     ...tuning.length === 0 ? [] : [`--v8-flags=${tuning.join(",")}`],
     "--no-prompt",
     "--allow-net",
-    "--allow-sys=hostname,networkInterfaces,statfs,homedir",
+    "--allow-sys=hostname,networkInterfaces,statfs,homedir,osUptime",
     "--allow-env=SKYRING_*,MINIO_ROOT_USER,MINIO_ROOT_PASSWORD",
     "--ignore-env",
     `--allow-read=${listOf(paths.read)}`,

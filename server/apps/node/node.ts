@@ -11,6 +11,7 @@ import type { ConsensusStatus } from "../../../shared/consensus/consensus_port.t
 import type { Roster } from "../../../shared/ring/roster.ts";
 import { beginningOf, foundsOf, yieldToOtherPool } from "./beginning.ts";
 import { publicUrlOf } from "../launch/config.ts";
+import { afterCheck } from "../../platform/disk/database_check.ts";
 import { disownDatabase } from "../../platform/disk/identity.ts";
 import { isSecretName } from "../../../shared/names/own_names.ts";
 import { isImpliedRecord } from "../../engine/files/folder_marks.ts";
@@ -18,6 +19,7 @@ import { startProviding } from "../../engine/replication/provide.ts";
 import { type RestoredDisk, watchRestoredDisk } from "../../engine/consensus/restored_disk.ts";
 import { type RecordSweep, startRecordSweep } from "../../engine/names/record_sweep.ts";
 import { type SecondContents, startSecondContents } from "../../engine/names/second_contents.ts";
+import { openSweepFile } from "../../engine/names/sweep_file.ts";
 import { startSnapshots } from "../../engine/rescue/snapshots.ts";
 import { copiesKnown } from "../../api/rest/copies_known.ts";
 import type { Features } from "../../engine/membership/features.ts";
@@ -178,7 +180,7 @@ async function makeParts(
     assertWritable: () => assertWritable({ view, network, control, restored }),
     assertClock: () => control.clock.assertRight(),
     clockIsRight,
-    writable: () => view.maintains() && !control.handingOff(),
+    writable: () => view.maintains() && !control.handingOff() && disk.check.hasPassed(),
     quietMs: () => sweeping.records?.quietMs(),
   });
   const view = createNodeView({
@@ -201,7 +203,7 @@ async function makeParts(
     },
     tabs: () => engines.tabs.sketch(),
     leaving: () => control.leaving() !== "no",
-    fault: () => faultOf({ restored, control }),
+    fault: () => faultOf({ restored, control, check: disk.check }),
     http: () => reach.http,
     line: () => reach.line,
   });
@@ -230,6 +232,8 @@ async function startParts(parts: NodeParts, stopping: (() => unknown)[]): Promis
   const { network, engines, workers, config, disk } = parts;
   const { http, host, swim, goodbyes, netmap, consensus } = network;
   connect(parts);
+  const unsaved = (error: unknown) => parts.log.warn("start_not_prepared", { error });
+  stopping.push(() => engines.catalog.close().catch(unsaved));
   stopping.push(() => parts.thumbnails.stop(), () => http.stop());
   const port = await http.start();
   const isSecure = config.tlsCert !== undefined;
@@ -251,6 +255,7 @@ async function startParts(parts: NodeParts, stopping: (() => unknown)[]): Promis
   consensus.start(leaving ? { kind: "leave" } : beginningOf(parts, foundsOf(parts)));
   stopping.push(async () => {
     await consensus.stop();
+    if (!consensus.stuck()) await parts.sweeping.records?.save().catch(unsaved);
     // No key is decided any more, so the last ones reach the catalog and then the other members.
     await engines.catalog.settled();
     engines.sync.stop();
@@ -263,6 +268,7 @@ async function startParts(parts: NodeParts, stopping: (() => unknown)[]): Promis
   await startLine(parts, stopping);
   stopping.push(() => parts.control.stop());
   parts.control.start();
+  disk.check.start(() => consensus.wake());
   stopping.push(every(viewEveryMs, () => refresh(parts)), () => parts.events.stop());
   parts.log.info("node_started", {
     id: disk.identity.id,
@@ -276,7 +282,7 @@ function keepSnapshots({ seat, disk, network, engines, workers, log }: NodeParts
   const members = () => {
     const { member, roster } = network.consensus.status();
     const isWhole = member && sync.synced && offers.done() && !catalog.rebuilding;
-    return isWhole ? roster?.members.length : undefined;
+    return isWhole && disk.check.hasPassed() ? roster?.members.length : undefined;
   };
   const source = { folder: seat.lock.folder, database: disk.database, now: Date.now };
   const takeLast = startSnapshots({ ...source, catalog, workers, members, log });
@@ -295,7 +301,7 @@ async function startLine(parts: NodeParts, stopping: (() => unknown)[]): Promise
 async function startLoops(parts: NodeParts): Promise<void> {
   const { network, engines, workers, config, view } = parts;
   const { host, netmap, consensus } = network;
-  const { database } = parts.disk;
+  const { database, check, runs } = parts.disk;
   const { catalog, offers, records } = engines;
   engines.mesh.start();
   parts.tokenTalk.start(workers);
@@ -316,7 +322,8 @@ async function startLoops(parts: NodeParts): Promise<void> {
   parts.sweeping.records = startRecordSweep({
     database,
     catalog,
-    workers,
+    workers: afterCheck(workers, check),
+    saved: await openSweepFile({ folder: parts.seat.lock.folder, ...runs }),
     ready: () => view.ready().ready && !consensus.stuck(),
     settledIn: () => offers.done() ? settledIn(consensus.status()) : undefined,
     takeWritten: () => consensus.takeWritten(),

@@ -15,6 +15,7 @@ import { requireCurrent } from "../../engine/files/pool.ts";
 import { createOffers, type Offers } from "../../engine/names/offers.ts";
 import { type Operate, Records } from "../../engine/names/records.ts";
 import { createSecondCatalog } from "../../engine/names/second_catalog.ts";
+import { SummaryFile } from "../../engine/names/summary_file.ts";
 import type { Channel } from "../../platform/net/network.ts";
 import type { NodeNetwork } from "./node_network.ts";
 import { timed } from "./node_timings.ts";
@@ -45,7 +46,8 @@ export interface NodeCatalog {
 /** Opens the catalog and connects it. @throws as Catalog.open() */
 export async function makeCatalog(options: EngineParts): Promise<NodeCatalog> {
   const { disk: { database }, network: { host, votes, netmap, reach }, log } = options;
-  const catalog = await Catalog.open({ database, tombstoneAgeMs, now: Date.now });
+  const summaryFile = new SummaryFile({ folder: options.seat.lock.folder, ...options.disk.runs });
+  const catalog = await Catalog.open({ database, tombstoneAgeMs, now: Date.now, summaryFile });
   const channel = host.channel("catalog", catalogChannel);
   const settle = async (makers: readonly NodeId[]) => {
     const names = votes.unlisted(makers, catalog);

@@ -14,6 +14,14 @@ import { capacityAtStart, capacityMigrations } from "../../engine/membership/cap
 import { blockMigrations } from "../../engine/blocks/store/block_index.ts";
 import { catalogMigrations } from "../../engine/names/catalog_table.ts";
 import { type Database, openDatabase } from "../../platform/disk/database.ts";
+import { type DatabaseCheck, openDatabaseCheck } from "../../platform/disk/database_check.ts";
+import {
+  judgeStart,
+  type LastRun,
+  readRunNote,
+  runFactsOf,
+  runName,
+} from "../../platform/disk/last_run.ts";
 import { emptyIfDeparted } from "../../engine/membership/departed.ts";
 import { blocksFolder, freeBytes } from "../../platform/disk/disk_space.ts";
 import { type Identity, readStarts } from "../../platform/disk/identity.ts";
@@ -50,6 +58,9 @@ export interface NodeDisk {
   readonly returns: boolean;
   /** Stops the collector when blocks have lost their names. */
   readonly brake: Brake;
+  readonly check: DatabaseCheck;
+  /** The name of this run, and the run before it if the database is as that one left it. */
+  readonly runs: { readonly run: string; readonly last: LastRun | undefined };
   stop(): Promise<void>;
 }
 
@@ -64,6 +75,18 @@ export interface NodeDiskOptions extends Told {
   /** A write or sync failed, so the node must end. */
   readonly onFailed: (error: SkyringError) => void;
 }
+
+const migrations = [
+  blockMigrations,
+  catalogMigrations,
+  ...consensusMigrations,
+  addressMigrations,
+  startMarkMigrations,
+  goodbyeMigrations,
+  clockMigrations,
+  capacityMigrations,
+  jobMigrations,
+];
 
 /** Share of the disk's free space that a node never offers. */
 const diskReserveShare = 0.05;
@@ -113,27 +136,30 @@ async function renew(options: NodeDiskOptions, damage: SkyringError): Promise<No
 }
 
 async function openFiles(options: NodeDiskOptions): Promise<NodeDisk> {
-  const { folder, onFailed, now } = options;
+  const { folder, now, log } = options;
   const path = join(folder, databaseFile);
   await closeToOthers(folder, path);
+  const [note, facts] = await Promise.all([readRunNote(folder), runFactsOf(folder)]);
+  let check: DatabaseCheck | undefined;
+  const onFailed = (error: SkyringError) => {
+    check?.damaged();
+    options.onFailed(error);
+  };
   const database = await openDatabase({
     path,
-    migrations: [
-      blockMigrations,
-      catalogMigrations,
-      ...consensusMigrations,
-      addressMigrations,
-      startMarkMigrations,
-      goodbyeMigrations,
-      clockMigrations,
-      capacityMigrations,
-      jobMigrations,
-    ],
+    migrations,
     checkAll: options.renew || options.newPool,
+    checksLarge: typeof note === "object" && note.due === "before start" ? "always" : "never",
     onFailed,
   });
   try {
-    const { identity, returns, brake } = await begin(options, database);
+    const { id = "", starts = 0 } = await readStarts(folder) ?? {};
+    const { wasUnclean, wasChecked } = database;
+    const { due, last } = judgeStart(note, { facts, wasUnclean, run: runName(id, starts) });
+    const { identity, returns, brake } = await begin(options, { database, last });
+    const run = runName(identity.id, identity.boot);
+    const checked = { folder, database, run, log, onFailed: options.onFailed };
+    const opened = check = await openDatabaseCheck({ ...checked, due: wasChecked ? "none" : due });
     const root = blocksFolder(folder);
     const buffers = createBufferPool([chunkBytesDefault, chunkBytesLarge].flatMap(storedSizesOf));
     const blocks = await openBlockFiles({
@@ -148,8 +174,10 @@ async function openFiles(options: NodeDiskOptions): Promise<NodeDisk> {
     const stop = async () => {
       await blocks.stop();
       await database.stop();
+      await opened.stopped();
     };
-    return { database, blocks, buffers, identity, returns, brake, stop };
+    const runs = { run, last };
+    return { database, blocks, buffers, identity, returns, brake, check, runs, stop };
   } catch (error) {
     await database.stop();
     throw error;
@@ -159,7 +187,7 @@ async function openFiles(options: NodeDiskOptions): Promise<NodeDisk> {
 /** Counts this start, and prepares a node that has no roster for its old pool or a new one. */
 async function begin(
   options: NodeDiskOptions,
-  database: Database,
+  { database, last }: { readonly database: Database; readonly last: LastRun | undefined },
 ): Promise<Pick<NodeDisk, "identity" | "returns" | "brake">> {
   const { folder, now, log } = options;
   const source = { folder, database, now };
@@ -179,7 +207,8 @@ async function begin(
     log.info("looking_for_pool", { help });
   }
   const isAnother = renewed || await renewalIn(folder) !== undefined;
-  const brake = await openBrake({ ...source, node: identity.id, rebuilt, renewed: isAnother, log });
+  const breaks = { rebuilt, renewed: isAnother, isAsLeft: last !== undefined };
+  const brake = await openBrake({ ...source, ...breaks, node: identity.id, log });
   return { identity, returns, brake };
 }
 

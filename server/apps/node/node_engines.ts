@@ -9,6 +9,7 @@ import { Activity } from "../../engine/files/activity.ts";
 import { assertRoom, assertRoster } from "../../engine/files/readiness.ts";
 import { type Holders, sourcesOf } from "../../engine/blocks/holders.ts";
 import { systemClock } from "../../platform/work/clock.ts";
+import { afterCheck } from "../../platform/disk/database_check.ts";
 import { blocksFolder } from "../../platform/disk/disk_space.ts";
 import { openCheckMark } from "../../engine/replication/check_mark.ts";
 import { startCompactor } from "../../engine/replication/compactor.ts";
@@ -67,7 +68,8 @@ export async function makeEngines(options: EngineParts): Promise<NodeEngines> {
   const named = await makeCatalog(options);
   const { tabs, watched, ports } = makeBlocks(options, () => repair);
   const repair = await makeRepair(options, { named, blocks: { watched, ports }, activity });
-  startCompactor({ blocks: watched, activity, workers, clock: systemClock });
+  const checked = afterCheck(workers, options.disk.check);
+  startCompactor({ blocks: watched, activity, workers: checked, clock: systemClock });
   const joinsUntil = performance.now() + joinMsMax;
   const service = {
     ...ports,

@@ -105,6 +105,7 @@ export async function makeNetwork(options: NodeNetworkOptions): Promise<NodeNetw
     database,
     network: host,
     onFailed: fail,
+    mayVote: options.disk.check.mayVote,
     now: steady.now,
     wallNow: Date.now,
     clockIsRight: options.clockIsRight,

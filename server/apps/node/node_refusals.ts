@@ -2,6 +2,7 @@
 
 import { SkyringError } from "../../../shared/base/errors.ts";
 import type { RestoredDisk } from "../../engine/consensus/restored_disk.ts";
+import type { DatabaseCheck } from "../../platform/disk/database_check.ts";
 import { disownDatabase } from "../../platform/disk/identity.ts";
 import type { NodeControl } from "./node_control.ts";
 import type { NodeNetwork } from "./node_network.ts";
@@ -31,8 +32,15 @@ export function assertWritable({ view, network: { consensus }, control, restored
 
 /** What is wrong with the disk or the clock, so that this node takes no changes. */
 export function faultOf(
-  { restored, control: { clock } }: { restored: RestoredDisk; control: NodeControl },
+  { restored, control: { clock }, check }: {
+    readonly restored: RestoredDisk;
+    readonly control: NodeControl;
+    readonly check: DatabaseCheck;
+  },
 ): Refusal | undefined {
+  if (!check.mayVote()) {
+    return { code: "starting", reason: "this node checks its database after a crash" };
+  }
   const [ofDisk, ofClock] = [restored.fault(), clock.fault()];
   if (ofDisk !== undefined) return { code: "node_read_only", reason: ofDisk };
   if (ofClock === undefined) return undefined;

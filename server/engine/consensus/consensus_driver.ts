@@ -72,6 +72,8 @@ export interface ConsensusDriverOptions {
   /** Seed for the random pauses. */
   readonly seed: number;
   readonly settings?: Partial<ConsensusSettings>;
+  /** While it says no, nothing is decided through this node, and it answers nobody. */
+  readonly mayVote?: () => boolean;
   /** The disk is full, so this node cannot vote. The driver tries again. */
   readonly onNoRoom?: () => void;
   /** A write failed: the node must stop. */
@@ -212,7 +214,9 @@ class Driver implements ConsensusDriver {
     change: Change,
     { deadlineMs = operationDeadlineMs }: { readonly deadlineMs?: number } = {},
   ): Promise<Outcome> {
-    if (this.#ended || this.#outbox.stuck()) return Promise.resolve({ kind: "no_quorum" });
+    if (this.#ended || this.#outbox.stuck() || this.#isHeld()) {
+      return Promise.resolve({ kind: "no_quorum" });
+    }
     if (this.#outbox.full()) return Promise.resolve({ kind: "busy" });
     const id = this.#nextId++;
     const deadlineAt = this.#options.now() + deadlineMs;
@@ -295,7 +299,15 @@ class Driver implements ConsensusDriver {
     this.#endOperations();
   }
 
+  #isHeld(): boolean {
+    return this.#options.mayVote?.() === false;
+  }
+
   #tick(): void {
+    if (this.#isHeld()) {
+      this.#inTouchSince = this.#options.now();
+      return;
+    }
     const { now, wallNow, clockIsRight } = this.#options;
     if (now() >= this.#opinionsAt) this.#tellOpinions();
     this.#input({ kind: "tick", wallMs: clockIsRight() ? wallNow() : null });
@@ -315,7 +327,7 @@ class Driver implements ConsensusDriver {
 
   #receive(from: NodeId, message: ConsensusMessage): void {
     // The disk is slow: a lost message is better than too little memory.
-    if (this.#outbox.full()) return;
+    if (this.#outbox.full() || this.#isHeld()) return;
     const made = ownChange(from, message);
     if (made !== undefined && !stampIsPlausible(made.stamp, this.#options.wallNow())) {
       this.#options.onBadMessage?.(from, `clock off: its stamp ${made.stamp[0]} is far ahead`);
@@ -328,7 +340,7 @@ class Driver implements ConsensusDriver {
   #input(input: ConsensusInput): void {
     if (this.#ended) return;
     this.#inbox.push(input);
-    if (this.#stepping) return;
+    if (this.#stepping || this.#isHeld()) return;
     this.#stepping = true;
     try {
       for (let next = this.#inbox.shift(); next !== undefined; next = this.#inbox.shift()) {

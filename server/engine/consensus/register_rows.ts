@@ -15,7 +15,7 @@ import type {
   RegisterRow,
   RegisterRows,
 } from "../../../shared/consensus/consensus_port.ts";
-import { KeyFilter } from "../../../shared/base/key_filter.ts";
+import { TableFilter } from "../../../shared/base/table_filter.ts";
 import type { AcceptedRow } from "../../../shared/consensus/register_message.ts";
 import { type Ballot, expires, type Value } from "../../../shared/consensus/value.ts";
 import { decodeValue, encodeValue } from "../../../shared/consensus/value_codec.ts";
@@ -66,7 +66,7 @@ interface Overlay {
   /** Committed rows by key. */
   readonly recent: RowCache;
   /** Keys of all rows, staged ones included. */
-  readonly known: KeyFilter;
+  readonly known: TableFilter;
   /** All committed floors. They are few, and each vote on a new key asks for one. */
   floors: Map<Slot, Ballot> | undefined;
   /** The last transaction that changes whole slots: no row is kept before it is committed. */
@@ -76,8 +76,8 @@ interface Overlay {
   endedBy: number | undefined;
 }
 
-/** Keys that one read at the start takes. */
-const keysPerRead = 2_000;
+/** Keys that one read for the filter takes. A vote waits for it. */
+const keysPerRead = 500;
 
 interface StoredRow {
   readonly promised: Uint8Array | null;
@@ -96,7 +96,7 @@ export function createRegisterTable(database: Database): RegisterTable {
     newFloors: new Map(),
     endedBy: undefined,
     recent: new RowCache(),
-    known: knownKeys(database),
+    known: new TableFilter(keyPages(database)),
     floors: undefined,
     sweptBy: 0,
     committed: 0,
@@ -148,20 +148,22 @@ export function createRegisterTable(database: Database): RegisterTable {
   };
 }
 
-/** The keys of all rows on disk. */
-function knownKeys(database: Database): KeyFilter {
-  const known = new KeyFilter();
-  for (const table of ["register_row", "register_stage"]) {
+/** The keys of all rows on disk. Staged rows come first, since they move to the others. */
+function* keyPages(database: Database): Generator<readonly string[]> {
+  let keys: string[] = [];
+  for (const table of ["register_stage", "register_row"]) {
     const sql = `SELECT slot, key FROM ${table} WHERE (slot, key) > (?, ?)
                  ORDER BY slot, key LIMIT ?`;
     let last = { slot: -1, key: new Uint8Array(0) };
-    for (let count = keysPerRead; count === keysPerRead;) {
+    while (true) {
       const rows = database.read<typeof last>(sql, last.slot, last.key, keysPerRead);
-      for (last of rows) known.add(keyText(last.key));
-      count = rows.length;
+      for (last of rows) keys.push(keyText(last.key));
+      if (rows.length < keysPerRead) break;
+      yield keys;
+      keys = [];
     }
   }
-  return known;
+  yield keys;
 }
 
 /** Keeps a committed row in memory. */

@@ -25,6 +25,9 @@ const emptied = [
   "snapshots",
   "renewing",
   "collector.json",
+  "catalog-summary",
+  "sweep.json",
+  "last-run.json",
 ];
 const blockPart = /^(?:segments|quarantine|staging|reserve|checked|\d{6,})$/;
 

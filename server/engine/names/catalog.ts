@@ -14,13 +14,10 @@ import {
   entrySupersedes,
   markOf,
 } from "../../../shared/names/catalog_entry.ts";
-import {
-  FingerprintTree,
-  pointsOfRange,
-  type TreeRange,
-} from "../../../shared/names/fingerprint_tree.ts";
+import { CatalogSummary, type SummaryChange } from "../../../shared/names/catalog_summary.ts";
+import { pointsOfRange, type TreeRange } from "../../../shared/names/fingerprint_tree.ts";
 import { catalogPageEntriesMax } from "../../../shared/base/limits.ts";
-import { KeyFilter } from "../../../shared/base/key_filter.ts";
+import { TableFilter } from "../../../shared/base/table_filter.ts";
 import { ByteCache } from "../../../shared/base/byte_cache.ts";
 import { ByteWriter } from "../../../shared/base/byte_writer.ts";
 import { type JournalMark, withinPage } from "../../../shared/names/catalog_message.ts";
@@ -38,6 +35,7 @@ import {
   type DeletedPage,
   dropEntry,
   endRebuilding,
+  keyPages,
   type LevelPage,
   type LevelRow,
   type NamePage,
@@ -54,12 +52,13 @@ import {
   readNamesOnly,
   readOldTombstones,
   readRebuilding,
+  readSummary,
   readWithVersions,
-  scanMarks,
 } from "./catalog_table.ts";
 import type { Database } from "../../platform/disk/database.ts";
 import { CatalogJournal, type JournalPage } from "./catalog_journal.ts";
 import { type Merge, MergeQueue } from "./merge_queue.ts";
+import type { SummaryFile } from "./summary_file.ts";
 
 /** An entry that became part of the catalog, with its mark. */
 export interface CatalogChange {
@@ -73,6 +72,8 @@ export interface CatalogOptions {
   readonly database: Database;
   readonly tombstoneAgeMs: number;
   readonly now: () => number;
+  /** Without it, each start reads all rows. */
+  readonly summaryFile?: SummaryFile;
 }
 
 const tombstonesDroppedAtOnce = 500;
@@ -82,8 +83,7 @@ const cachedBytesMax = 16 * 2 ** 20;
 /** The catalog of this node. Methods throw as Database.read() and write() do. */
 export class Catalog implements CatalogView {
   readonly #options: CatalogOptions;
-  #tree = new FingerprintTree();
-  #live = new Map<RecordKind, number>();
+  #summary = new CatalogSummary();
   readonly #queue = new MergeQueue((merges) => this.#merge(this.#entriesOf(merges)));
   #cleared = 0;
   #era = 0;
@@ -92,27 +92,28 @@ export class Catalog implements CatalogView {
   readonly #cache = new ByteCache(cachedBytesMax);
   readonly #out = new ByteWriter();
   /** Register keys of all entries. */
-  readonly #known = new KeyFilter();
+  readonly #known: TableFilter;
   readonly #listeners: ((changes: readonly CatalogChange[]) => void)[] = [];
 
   private constructor(options: CatalogOptions) {
     this.#options = options;
+    this.#known = new TableFilter(keyPages(options.database));
   }
 
-  /** Opens the catalog and computes its fingerprints. @throws as Database.read() */
+  /** Opens the catalog, with the summary of the last run if there is one. @throws as its reads */
   static async open(options: CatalogOptions): Promise<Catalog> {
+    const { database, summaryFile } = options;
     const catalog = new Catalog(options);
-    for await (const page of scanMarks(options.database)) {
-      for (const { point, id, ...key } of page) {
-        catalog.#tree.add(point, id);
-        catalog.#known.add(registerKey(key));
-      }
-    }
-    const counts = options.database.read<{ kind: RecordKind; count: number }>(
-      "SELECT kind, count(*) AS count FROM catalog WHERE deleted = 0 GROUP BY kind",
-    );
-    for (const { kind, count } of counts) catalog.#live.set(kind, count);
+    const saved = await summaryFile?.load((mark) => readMarked(database, mark) !== undefined);
+    catalog.#summary = saved ?? await readSummary(database);
+    await catalog.#saveIfDue();
     return catalog;
+  }
+
+  /** Saves the summary for the next start, when all merges have ended. @throws system errors */
+  async close(): Promise<void> {
+    await this.#queue.settled();
+    await this.#queue.inTurn(async () => await this.#options.summaryFile?.close(this.#summary));
   }
 
   /**
@@ -220,11 +221,11 @@ export class Catalog implements CatalogView {
 
   /** Live entries of a kind. */
   count(kind: RecordKind): number {
-    return this.#live.get(kind) ?? 0;
+    return this.#summary.live(kind);
   }
 
   fingerprint(range: TreeRange) {
-    return this.#tree.at(range);
+    return this.#summary.tree.at(range);
   }
 
   marksIn(range: TreeRange): readonly EntryMark[] {
@@ -309,12 +310,12 @@ export class Catalog implements CatalogView {
   clear(): Promise<void> {
     this.#era++;
     return this.#queue.inTurn(async () => {
+      this.#options.summaryFile?.drop();
       await this.#options.database.write([...clearCatalog]);
       this.#cache.clear();
       this.#cleared++;
-      this.#tree = new FingerprintTree();
+      this.#summary = new CatalogSummary();
       this.#journal = new CatalogJournal();
-      this.#live.clear();
     });
   }
 
@@ -327,9 +328,10 @@ export class Catalog implements CatalogView {
         limit: tombstonesDroppedAtOnce,
       });
       if (marks.length === 0) return 0;
-      await this.#options.database.write(marks.map(dropEntry));
+      const rows = marks.map((mark) => ({ ...mark, isAdded: false, live: undefined }));
+      await this.#commit(rows, () => this.#options.database.write(marks.map(dropEntry)));
       this.#cache.clear();
-      for (const { point, id } of marks) this.#tree.remove(point, id);
+      for (const row of rows) this.#summary.apply(row);
       return marks.length;
     });
   }
@@ -344,16 +346,10 @@ export class Catalog implements CatalogView {
     if (changes.length === 0) return changes;
     for (const { entry } of changes) this.#known.add(registerKey(entry.key));
     const statements = changes.map(({ entry, mark }) => putEntry(entry, mark));
-    await this.#options.database.write(statements, { synced: false });
-    for (const { entry, mark, before } of changes) {
-      this.#keep(registerKey(entry.key), entry);
-      if (before !== undefined) {
-        const old = markOf(before);
-        this.#tree.remove(old.point, old.id);
-      }
-      this.#tree.add(mark.point, mark.id);
-      this.#countLive(entry, before);
-    }
+    const rows = changes.flatMap(rowChangesOf);
+    await this.#commit(rows, () => this.#options.database.write(statements, { synced: false }));
+    for (const { entry } of changes) this.#keep(registerKey(entry.key), entry);
+    for (const row of rows) this.#summary.apply(row);
     this.#journal.add(changes.map(({ entry }) => entry.key));
     for (const listener of this.#listeners) listener(changes);
     return changes;
@@ -376,11 +372,25 @@ export class Catalog implements CatalogView {
     return [...changes.values()];
   }
 
-  #countLive(entry: CatalogEntry, before: CatalogEntry | undefined): void {
-    const was = before !== undefined && !before.value.deleted ? 1 : 0;
-    const is = entry.value.deleted ? 0 : 1;
-    this.#live.set(entry.key.kind, this.count(entry.key.kind) + is - was);
+  /** Runs a write that adds and removes these rows. The caller adds them to the summary. */
+  async #commit(rows: readonly SummaryChange[], write: () => Promise<void>): Promise<void> {
+    const { summaryFile } = this.#options;
+    if (summaryFile === undefined) return await write();
+    await this.#saveIfDue();
+    await summaryFile.around(rows, write);
   }
+
+  async #saveIfDue(): Promise<void> {
+    const { summaryFile } = this.#options;
+    if (summaryFile?.isDue(this.#summary)) await summaryFile.save(this.#summary);
+  }
+}
+
+function rowChangesOf({ entry, mark, before }: CatalogChange): SummaryChange[] {
+  const liveKind = ({ key, value }: CatalogEntry) => value.deleted ? undefined : key.kind;
+  const added = { point: mark.point, id: mark.id, isAdded: true, live: liveKind(entry) };
+  if (before === undefined) return [added];
+  return [added, { ...markOf(before), isAdded: false, live: liveKind(before) }];
 }
 
 /** An entry as all catalogs have it. */

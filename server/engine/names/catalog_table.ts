@@ -4,11 +4,15 @@
 // and ranges use the index over (point, id). Rows are stored in key order, in which a new node
 // copies them.
 
+import { setImmediate as turn } from "node:timers/promises";
 import { decode } from "cborg";
 import { encodePlain } from "../../../shared/base/cbor.ts";
 import type { Lineage, Slot } from "../../../shared/base/ids.ts";
 import { slotCount } from "../../../shared/base/limits.ts";
 import type { CatalogEntry, EntryMark } from "../../../shared/names/catalog_entry.ts";
+import { CatalogSummary } from "../../../shared/names/catalog_summary.ts";
+import { entryIdBytes, pointsOfRange, treeFanout } from "../../../shared/names/fingerprint_tree.ts";
+import { registerKey } from "../../../shared/consensus/register_key.ts";
 import { toHex } from "../../../shared/base/hash.ts";
 import {
   type Ballot,
@@ -56,6 +60,10 @@ interface Row {
   readonly body: Uint8Array;
   readonly content?: Uint8Array | null;
 }
+
+const keysPerPage = 500;
+/** After a range with more marks than these, other work gets a turn. */
+const markBytesInTurn = 16_384;
 
 const columns = "kind, name, version, n, stamp_ms, stamp_counter, deleted, recent, body";
 
@@ -293,12 +301,38 @@ export function readMarked(database: Database, mark: EntryMark): CatalogEntry | 
   return row && entryOf(row);
 }
 
-/** All keys with their marks, page by page. The index over the marks has the keys, too. */
-export function scanMarks(database: Database): AsyncGenerator<readonly (EntryMark & RecordKey)[]> {
-  const sql = `SELECT point, id, kind, name FROM catalog WHERE (point, id) > (?, ?)
-    ORDER BY point, id LIMIT ?`;
-  const after = [-1, new Uint8Array(0)];
-  return database.scan(sql, { after, keyOf: ({ point, id }) => [point, id], pageRows: 2_000 });
+/** Adds up all rows. SQLite packs their marks, since an object for each costs ten times more. */
+export async function readSummary(database: Database): Promise<CatalogSummary> {
+  const summary = new CatalogSummary();
+  const sql = `SELECT unhex(group_concat(printf('%04x', point >> 32) || hex(id), '')) AS marks
+    FROM catalog INDEXED BY catalog_point WHERE point >= ? AND point < ?`;
+  for (let index = 0; index < treeFanout ** 2; index++) {
+    const { from, to } = pointsOfRange({ depth: 2, index });
+    const marks = database.readOne<{ marks: Uint8Array | null }>(sql, from, to)?.marks ?? [];
+    for (let at = 0; at < marks.length; at += 2 + entryIdBytes) {
+      // The tree needs only the first 16 bits of a point.
+      const point = ((marks[at] ?? 0) * 256 + (marks[at + 1] ?? 0)) * 2 ** 32;
+      summary.tree.add(point, (marks as Uint8Array).subarray(at + 2, at + 2 + entryIdBytes));
+    }
+    if (marks.length > markBytesInTurn) await turn();
+  }
+  const counts = database.read<{ kind: RecordKind; count: number }>(
+    `SELECT kind, count(*) AS count FROM catalog INDEXED BY catalog_names
+       WHERE deleted = 0 GROUP BY kind`,
+  );
+  for (const { kind, count } of counts) summary.addLive(kind, count);
+  return summary;
+}
+
+/** The register keys of all entries. Each page is read when it is asked for. */
+export function* keyPages(database: Database): Generator<readonly string[]> {
+  const sql =
+    "SELECT kind, name FROM catalog WHERE (kind, name) > (?, ?) ORDER BY kind, name LIMIT ?";
+  let page = database.read<RecordKey>(sql, "", "", keysPerPage);
+  for (let last = page.at(-1); last !== undefined; last = page.at(-1)) {
+    yield page.map(registerKey);
+    page = database.read<RecordKey>(sql, last.kind, last.name, keysPerPage);
+  }
 }
 
 /** Writes an entry over whatever its key holds. */

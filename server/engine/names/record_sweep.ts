@@ -11,7 +11,8 @@
 // A whole pass reads the disk. It ends with the last row that existed at its start, so it also ends
 // while clients add rows faster than it reads. Later passes judge only the rows that were written
 // since, and those that the catalog lacked, because a catalog drops only old tombstones. A whole
-// pass follows a start, an emptied catalog, a handover, and more such rows than the node remembers.
+// pass follows a crash, an emptied catalog, a handover, and more such rows than the node remembers.
+// A stop in order saves these rows for the next start (sweep_file.ts).
 
 import { setImmediate as turn } from "node:timers/promises";
 import { forEachConcurrent } from "../../platform/work/semaphore.ts";
@@ -28,6 +29,7 @@ import {
 } from "../consensus/committed_rows.ts";
 import type { RegisterHead } from "../consensus/written_rows.ts";
 import type { Catalog } from "./catalog.ts";
+import type { SweepFile } from "./sweep_file.ts";
 import { orAborted } from "../../platform/work/until_aborted.ts";
 import type { StepReport, Workers } from "../../platform/work/workers.ts";
 
@@ -46,6 +48,8 @@ export interface RecordSweepOptions {
   readonly takeWritten: () => Promise<Map<string, RegisterHead> | undefined>;
   /** Reads a key through a quorum, and puts the result into the catalog. See Records.read(). */
   readonly read: (key: RecordKey, options: { readonly settle: boolean }) => Promise<unknown>;
+  /** Without it, each start begins with a whole pass. */
+  readonly saved?: SweepFile;
   /** Milliseconds that never go back. */
   readonly now?: () => number;
   /** Milliseconds since the epoch, for stamps. */
@@ -58,11 +62,15 @@ export interface RecordSweep {
    * two. It never throws.
    */
   quietMs(): number | undefined;
+  /** Saves the rows that are left to judge, once the loop and consensus have stopped. */
+  save(): Promise<void>;
 }
 
-/** A whole pass reads 800 rows a second: a million in twenty minutes, for 1 % of a core. */
 const everyMs = 250;
-const pagesPerStep = 4;
+/** The collector waits for a whole pass, so it should take no longer than this. */
+const wholePassMs = 120_000;
+/** From 800 rows a second, for 1 % of a core, to ten times as many. */
+const [pagesPerStepMin, pagesPerStepMax] = [4, 40];
 /** Requests wait while a page is judged, which takes about a millisecond. */
 const pageRows = 50;
 /** The same for rows that lie in memory. */
@@ -90,7 +98,7 @@ export function startRecordSweep(options: RecordSweepOptions): RecordSweep {
     restUntil: 0,
     pass: undefined,
     ended: undefined,
-    before: undefined,
+    before: catalog.rebuilding ? undefined : { cleared: 0, lacked: options.saved?.rows?.slice() },
   };
   const progress = () => `${state.passes} passes over the registers of this node`;
   let quiet: { readonly beganAt: number; readonly endedAt: number } | undefined;
@@ -123,7 +131,25 @@ export function startRecordSweep(options: RecordSweepOptions): RecordSweep {
     return { more: false, progress: progress() };
   };
   options.workers.start({ name: "record sweep", everyMs, step });
-  return { quietMs: () => settledSince === undefined ? undefined : now() - settledSince };
+  return {
+    quietMs: () => settledSince === undefined ? undefined : now() - settledSince,
+    async save() {
+      const { pass, before } = state;
+      const left = (pass ?? before)?.cleared === catalog.cleared
+        ? pass?.rows ?? before?.lacked
+        : undefined;
+      const rows = left && joined(left, await options.takeWritten());
+      if (rows !== undefined) await options.saved?.write(rows);
+    },
+  };
+}
+
+/** The rows of both, each in its last state; undefined if the written ones are not known. */
+function joined(
+  earlier: readonly RegisterHead[],
+  written: Map<string, RegisterHead> | undefined,
+): RegisterHead[] | undefined {
+  return written && [...written.values(), ...earlier.filter(({ key }) => !written.has(key))];
 }
 
 interface State {
@@ -133,7 +159,7 @@ interface State {
   /** The last complete pass, until it is quiet. */
   ended: Pass | undefined;
   /** The last complete pass, until the next one begins. */
-  before: Pass | undefined;
+  before: Pick<Pass, "cleared" | "lacked"> | undefined;
 }
 
 interface Pass {
@@ -166,8 +192,7 @@ async function beginPass(
   // A handover may end during the wait, and `written` does not have its rows.
   const epoch = options.settledIn();
   const written = await orAborted(options.takeWritten(), signal);
-  const rows = lacked && written &&
-    [...written.values(), ...lacked.filter(({ key }) => !written.has(key))];
+  const rows = lacked && joined(lacked, written);
   const last = rows === undefined ? readLastRegisterNumber(options.database) : rows.length;
   return { rows, after: 0, last, open: new Map(), lacked: [], beganAt, cleared, epoch };
 }
@@ -182,6 +207,8 @@ async function readOn(
   },
 ): Promise<boolean> {
   const { database, catalog } = options;
+  const needed = pass.last / pageRows / (wholePassMs / everyMs);
+  const pagesPerStep = Math.min(pagesPerStepMax, Math.max(pagesPerStepMin, needed));
   for (let pages = 0; pages < pagesPerStep; pages++) {
     if (pages > 0) await turn();
     const [due, next] = database.together(() => {

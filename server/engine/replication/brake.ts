@@ -24,6 +24,8 @@ const stateSchema = v.object({
   at: v.number(),
   /** Set when a pool was rebuilt from a damaged or lost database. */
   rebuilt: v.boolean(),
+  /** Set when names were gone without a tombstone. */
+  lost: v.optional(v.boolean()),
 });
 
 type State = v.InferOutput<typeof stateSchema>;
@@ -65,6 +67,8 @@ export interface BrakeOptions {
   readonly rebuilt: boolean;
   /** Whether this start has replaced the node's identity. */
   readonly renewed: boolean;
+  /** Whether the database is as the last run left it. Then no name was lost in between. */
+  readonly isAsLeft?: boolean;
   readonly now: () => number;
   readonly log: Pick<Log, "warn">;
 }
@@ -92,12 +96,21 @@ export async function openBrake(options: BrakeOptions): Promise<Brake> {
     state = { node, lineage: lineage(), records: 0, at: now(), rebuilt: false };
     [hasLostNames, isReleased, waits, saved] = [false, false, undefined, ""];
   };
+  // The collector must go on when the disk is full.
+  const save = () => {
+    writing = writing.then(() => write(path, state))
+      .catch((error) => log.warn("brake_not_saved", { error }));
+  };
   const countNames = () => {
     const times = { fromMs: state.at - stampSlackMs, toMs: state.at + stampSlackMs };
     hasLostNames ||= state.records > 0 &&
       countKeptSince(database, times) < (1 - largeShare) * state.records;
+    if (!hasLostNames || state.lost === true) return;
+    state = { ...state, lost: true };
+    save();
   };
-  countNames();
+  if (options.isAsLeft !== true || state.lost === true) countNames();
+  await writing;
   return {
     doubts,
     countNames,
@@ -123,12 +136,10 @@ export async function openBrake(options: BrakeOptions): Promise<Brake> {
       isReleased = doubts();
     },
     async note(records) {
-      if (doubts() || saved === `${lineage()} ${records}`) return;
+      if (doubts() || saved === `${lineage()} ${records}`) return await writing;
       saved = `${lineage()} ${records}`;
       state = { ...state, lineage: lineage(), records, at: now() };
-      // The collector must go on when the disk is full.
-      writing = writing.then(() => write(path, state))
-        .catch((error) => log.warn("brake_not_saved", { error }));
+      save();
       await writing;
     },
   };

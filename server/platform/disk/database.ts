@@ -39,6 +39,8 @@ export interface DatabaseOptions {
   readonly onFailed?: (error: SkyringError) => void;
   /** Checks the whole file before its use, even if it is large. */
   readonly checkAll?: boolean;
+  /** When a large file gets the quick check before its use. By default after a crash. */
+  readonly checksLarge?: Opening["checksLarge"];
 }
 
 /** The pages of a scan. `sql` takes the values of `after`, then the row limit. */
@@ -76,6 +78,13 @@ export interface Database {
   readonly syncs: SyncTimes;
   /** Whether the last process did not stop cleanly. */
   readonly wasUnclean: boolean;
+  /** Whether all pages were checked before the first use. */
+  readonly wasChecked: boolean;
+  /**
+   * Checks all pages on another thread, while reads and writes go on.
+   * @throws {SkyringError} corrupt, disk_failed, stopped
+   */
+  check(): Promise<void>;
   /** Finishes queued writes, then closes. Never throws. A second call waits for the first. */
   stop(): Promise<void>;
 }
@@ -90,10 +99,11 @@ export async function openDatabase(options: DatabaseOptions): Promise<Database> 
   const worker = new Worker(new URL("./database_worker.ts", import.meta.url), { type: "module" });
   try {
     const memory = new SharedArrayBuffer(commitMemoryBytes);
-    const opened = await openInWorker(worker, { ...options, memory });
+    const checking = new SharedArrayBuffer(4);
+    const opened = await openInWorker(worker, { ...options, memory, checking });
     const reader = new DatabaseSync(options.path, { readOnly: true });
     reader.exec("PRAGMA busy_timeout = 5000; PRAGMA cache_size = -8192; PRAGMA query_only = ON");
-    return assemble({ worker, memory, reader, options, opened });
+    return assemble({ worker, memory, checking, reader, options, opened });
   } catch (thrown) {
     worker.terminate();
     throw thrown instanceof SkyringError ? thrown : errorOf(failureOf(thrown), options.path);
@@ -104,7 +114,7 @@ type Ready = Extract<Opened, { kind: "opened" }>;
 
 function openInWorker(
   worker: Worker,
-  options: DatabaseOptions & Pick<Opening, "memory">,
+  options: DatabaseOptions & Pick<Opening, "memory" | "checking">,
 ): Promise<Ready> {
   return new Promise((resolve, reject) => {
     worker.onerror = (event) => {
@@ -116,21 +126,24 @@ function openInWorker(
       if (answer.kind === "opened") resolve(answer);
       else reject(errorOf(answer.failure, options.path));
     };
-    const { path, migrations, checkAll = false, memory } = options;
+    const { path, migrations, memory, checking } = options;
+    const { checkAll = false, checksLarge = "after a crash" } = options;
+    const checks = { checkAll, checksLarge, checking };
     const features = knownFeatures;
-    worker.postMessage({ path, migrations, features, checkAll, memory } satisfies Opening);
+    worker.postMessage({ path, migrations, features, memory, ...checks } satisfies Opening);
   });
 }
 
 interface Parts {
   readonly worker: Worker;
   readonly memory: SharedArrayBuffer;
+  readonly checking: SharedArrayBuffer;
   readonly reader: DatabaseSync;
   readonly options: DatabaseOptions;
   readonly opened: Ready;
 }
 
-function assemble({ worker, memory, reader, options, opened }: Parts): Database {
+function assemble({ worker, memory, checking, reader, options, opened }: Parts): Database {
   const syncs = new SyncTimes(() => performance.now());
   const queue = new CommitQueue({
     syncs,
@@ -154,6 +167,7 @@ function assemble({ worker, memory, reader, options, opened }: Parts): Database 
   const rows = <Row>(sql: string, params: readonly SqlValue[]): Row[] =>
     run((statement) => statement.all(...params.map(bound)) as Row[], sql);
   let stopping: Promise<void> | undefined;
+  const ended = Promise.withResolvers<"stopped">();
   return {
     write: (statements, how) => queue.write(statements, how),
     read: (sql, ...params) => rows(sql, params),
@@ -171,8 +185,35 @@ function assemble({ worker, memory, reader, options, opened }: Parts): Database 
     sizeBytes: () => queue.sizes(),
     syncs,
     wasUnclean: opened.wasUnclean,
-    stop: () => stopping ??= stopAll({ queue, reader, worker }),
+    wasChecked: opened.wasChecked,
+    check: () => checkAside(options.path, { checking, ended: ended.promise }),
+    stop() {
+      ended.resolve("stopped");
+      return stopping ??= stopAll({ queue, reader, worker });
+    },
   };
+}
+
+async function checkAside(
+  path: string,
+  { checking, ended }: { readonly checking: SharedArrayBuffer; readonly ended: Promise<"stopped"> },
+): Promise<void> {
+  const worker = new Worker(new URL("./check_worker.ts", import.meta.url), { type: "module" });
+  const answer = Promise.withResolvers<Failure | null>();
+  worker.onmessage = ({ data }: MessageEvent<Failure | null>) => answer.resolve(data);
+  worker.onerror = (event) => {
+    event.preventDefault();
+    answer.resolve({ kind: "disk", message: event.message });
+  };
+  Atomics.store(new Int32Array(checking), 0, 1);
+  worker.postMessage(path);
+  const found = await Promise.race([answer.promise, ended]);
+  Atomics.store(new Int32Array(checking), 0, 0);
+  worker.terminate();
+  if (found === "stopped") {
+    throw new SkyringError("stopped", "Cannot check: the database is stopped");
+  }
+  if (found !== null) throw errorOf(found, path);
 }
 
 async function stopAll(

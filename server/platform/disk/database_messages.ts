@@ -31,6 +31,10 @@ export interface Opening {
   readonly features: readonly string[];
   /** Checks the whole file, even if it is large. */
   readonly checkAll: boolean;
+  /** Whether a large file is checked now after a crash, whatever happened, or by the caller. */
+  readonly checksLarge: "after a crash" | "always" | "never";
+  /** Its first 32 bits are 1 while a check reads the file. */
+  readonly checking: SharedArrayBuffer;
   /** For all later questions. */
   readonly memory: SharedArrayBuffer;
 }
@@ -50,7 +54,12 @@ export interface DatabaseSizes {
 
 /** The answer to an Opening. */
 export type Opened =
-  | { readonly kind: "opened"; readonly sizes: DatabaseSizes; readonly wasUnclean: boolean }
+  | {
+    readonly kind: "opened";
+    readonly sizes: DatabaseSizes;
+    readonly wasUnclean: boolean;
+    readonly wasChecked: boolean;
+  }
   | { readonly kind: "refused"; readonly failure: Failure };
 
 /** The answer to a later question. */

@@ -13,6 +13,7 @@ import { DatabaseSync, type SQLInputValue, type StatementSync } from "node:sqlit
 import type { Answer, DatabaseSizes, Failure, Opened, Opening } from "./database_messages.ts";
 import { hasRoomBeside } from "./disk_space.ts";
 import { featureOfMark } from "./feature_marks.ts";
+import { findDamage } from "./page_check.ts";
 import { failureOf, isFailedWrite } from "./sqlite_failure.ts";
 import { type SqlValue, ThreadMemory } from "./thread_memory.ts";
 
@@ -22,7 +23,7 @@ import { type SqlValue, ThreadMemory } from "./thread_memory.ts";
 const walPagesCheckpoint = 3_000;
 /** At this many pages (64 MiB), the checkpoint waits for readers, so that the log can restart. */
 const walPagesMax = 16_384;
-/** A database up to this size is checked at every start (0.3 s), others after a crash only. */
+/** A database up to this size is checked at every start, which takes 0.3 s. */
 const checkBytesMax = 256 * 1024 * 1024;
 
 /** Room may come between a refused write and the probe, but hardly so many times in a row. */
@@ -36,6 +37,7 @@ const uncheckedMax = 256;
 let database: DatabaseSync | undefined;
 let path = "";
 let synced = true;
+let checking: Int32Array = new Int32Array(1);
 /** Failed writes in a row after which the disk had room. */
 const unexplained = { commit: 0, checkpoint: 0 };
 let unchecked = 0;
@@ -88,20 +90,16 @@ function open(message: Opening): Opened {
     PRAGMA wal_autocheckpoint = 0; PRAGMA foreign_keys = ON; PRAGMA temp_store = MEMORY;
     PRAGMA cell_size_check = ON; PRAGMA trusted_schema = OFF; PRAGMA cache_size = -16384;`);
   const isSmall = fileBytes(path) <= checkBytesMax;
-  if (message.checkAll || wasUnclean || isSmall) check(opened, message.checkAll);
+  const { checkAll, checksLarge } = message;
+  const wasChecked = checkAll || isSmall || checksLarge === "always" ||
+    checksLarge === "after a crash" && wasUnclean;
+  const damage = wasChecked ? findDamage(opened, checkAll) : undefined;
+  if (damage !== undefined) throw new Refusal({ kind: "corrupt", message: damage });
+  checking = new Int32Array(message.checking);
   migrate(opened, message);
   checkpoint(opened);
   known = sizes();
-  return { kind: "opened", sizes: known, wasUnclean };
-}
-
-/** Only the slow check finds an index that differs from its table. */
-function check(opened: DatabaseSync, isSlow: boolean): void {
-  const row = opened.prepare(`PRAGMA ${isSlow ? "integrity" : "quick"}_check(1)`).get();
-  const result = row === undefined ? "no answer" : String(Object.values(row)[0]);
-  // The first line only names the database.
-  const message = result.split("\n").at(-1) ?? result;
-  if (result !== "ok") throw new Refusal({ kind: "corrupt", message });
+  return { kind: "opened", sizes: known, wasUnclean, wasChecked };
 }
 
 function migrate(opened: DatabaseSync, { migrations, features }: Opening): void {
@@ -219,7 +217,9 @@ function statementOf(opened: DatabaseSync, text: number): StatementSync {
 function checkpointWhenLong(opened: DatabaseSync): void {
   const pages = logPages(opened);
   if (pages < walPagesCheckpoint) return;
-  checkpoint(opened, pages < walPagesMax ? "PASSIVE" : "TRUNCATE");
+  // A check reads for longer than a commit may wait, so the log grows until it has ended.
+  const waits = pages >= walPagesMax && Atomics.load(checking, 0) === 0;
+  checkpoint(opened, waits ? "TRUNCATE" : "PASSIVE");
 }
 
 /** On a full disk the log keeps its content, and a later commit tries again. */

@@ -16,6 +16,8 @@ import {
   type RecordSweep,
   startRecordSweep,
 } from "../../../../../server/engine/names/record_sweep.ts";
+import { openSweepFile, type SweepFile } from "../../../../../server/engine/names/sweep_file.ts";
+import { inFolder } from "../../../../temp_folder.ts";
 import type { StepReport } from "../../../../../server/platform/work/workers.ts";
 
 const node = asNodeId("n");
@@ -25,7 +27,8 @@ interface Sweep {
   readonly database: Database;
   readonly rows: Map<string, Value>;
   /** Opens the catalog again, as a start does. */
-  open(): Promise<Catalog>;
+  open(saved?: SweepFile): Promise<Catalog>;
+  save(): Promise<void> | undefined;
   /** Runs one pass. Reads of `failing` names find no quorum. */
   pass(failing?: ReadonlySet<string>): Promise<void>;
   /** The epoch in which every slot has its registers. */
@@ -68,12 +71,14 @@ async function withSweep(names: number, use: (sweep: Sweep) => Promise<void>): P
     progress: "",
     quietMs: () => running?.quietMs(),
     wait: (ms) => void (now += ms),
-    async open() {
+    save: () => running?.save(),
+    async open(saved) {
       const opened = await Catalog.open({ database, tombstoneAgeMs: 30 * dayMs, now: Date.now });
       catalog = opened;
       running = startRecordSweep({
         database,
         catalog: opened,
+        ...saved && { saved },
         ready: () => true,
         now: () => now,
         settledIn: () => sweep.settledIn,
@@ -327,3 +332,24 @@ Deno.test("startRecordSweep() ends its passes while rows come faster than it rea
     await sweep.pass();
     assert.equal(sweep.progress, "1 passes over the registers of this node");
   }));
+
+Deno.test("startRecordSweep() goes on where the last run stopped, and only then", () =>
+  inFolder((folder) =>
+    withSweep(3, async (sweep) => {
+      const file = (run: string, last: string) =>
+        openSweepFile({ folder, run, last: { run: last, isSameBoot: false } });
+      await sweep.open(await file("a 1", "a 0"));
+      const write = await afterWholePass(sweep);
+      await write("f0", valueOf(98), { isNoted: false });
+      await write("f1", valueOf(99));
+      await sweep.save();
+
+      const second = await sweep.open(await file("a 2", "a 1"));
+      await sweep.pass();
+      assert.deepEqual([roundOf(second, "f0"), roundOf(second, "f1")], [1, 99], "no whole pass");
+
+      const later = await sweep.open(await file("a 4", "a 3"));
+      await sweep.pass();
+      assert.equal(roundOf(later, "f0"), 98, "another run came in between");
+    })
+  ));

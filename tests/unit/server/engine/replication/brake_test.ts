@@ -59,6 +59,7 @@ Deno.test("the brake doubts after each break of the catalog, and not after delet
       assert.equal(first.judge(found(11)), true, "names are gone without tombstones");
       assert.match(first.waits()?.reason ?? "", /^11 of its 100 blocks .* without a delete$/);
       await first.note(0);
+      assert.equal((await open({ isAsLeft: true })).doubts(), true, "nor does a stop in order");
       const second = await open();
       assert.equal(second.judge(found(100)), true, "a restart ends no doubt");
       assert.equal(second.judge(found(10)), false, "most names are back");

@@ -1,0 +1,55 @@
+// A KeyFilter for the keys of a table, which a start need not wait for. The questions pay for it:
+// every so many of them read one more page of keys. So an idle node reads nothing, and a small
+// table is known at once.
+
+import { KeyFilter } from "./key_filter.ts";
+
+/** A key takes a tenth of the time of a question that goes to the table. */
+const keysPerQuestion = 4;
+/** A filter with more keys takes most others for known. */
+const keysMax = 3_000_000;
+
+/** Knows most keys that a table lacks, once it has read the table. */
+export class TableFilter {
+  readonly #filter = new KeyFilter();
+  #pages: Iterator<readonly string[]> | undefined;
+  #knowsAll = false;
+  #keysRead = 0;
+  /** Keys that were read and that no question has paid for yet. */
+  #debt = 0;
+
+  /**
+   * @param pages all keys that the table has now, each page read when it is asked for. Later keys
+   * come through add(). @throws as `pages`, and so does mayHave()
+   */
+  constructor(pages: Iterator<readonly string[]>) {
+    this.#pages = pages;
+    this.#readPage();
+    this.#readPage();
+  }
+
+  add(key: string): void {
+    this.#filter.add(key);
+  }
+
+  /** Whether the table may have a key. It is false only for keys that it lacks. */
+  mayHave(key: string): boolean {
+    if (this.#knowsAll) return this.#filter.mayHave(key);
+    if ((this.#debt -= keysPerQuestion) <= 0) this.#readPage();
+    return true;
+  }
+
+  #readPage(): void {
+    const pages = this.#pages;
+    this.#pages = undefined; // a generator that has thrown looks like one that has ended
+    const page = pages?.next();
+    if (page === undefined) return;
+    if (page.done === true) {
+      this.#knowsAll = true;
+      return;
+    }
+    for (const key of page.value) this.#filter.add(key);
+    this.#debt = page.value.length;
+    if ((this.#keysRead += page.value.length) <= keysMax) this.#pages = pages;
+  }
+}
