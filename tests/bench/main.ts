@@ -14,11 +14,13 @@ import { checkout, createFleet, type Fleet } from "./node_fleet.ts";
 import { type RawPair, startRawPair } from "./raw_stream.ts";
 import { pullFromFive, pullFromOne } from "./remote_pull.ts";
 import { keyRates } from "./key_rates.ts";
+import { poolSizeCosts } from "./pool_size.ts";
 import { Report } from "./report.ts";
 import { rivals } from "./rivals.ts";
 import { ringCost } from "./ring_cost.ts";
 import { s3Rates } from "./s3_rates.ts";
 import { settledPool } from "./settled_pool.ts";
+import { sizeCosts } from "./size.ts";
 import { storeRates } from "./store_rates.ts";
 import { tabRates } from "./tab_bench.ts";
 import {
@@ -37,6 +39,7 @@ const MB = 1e6;
 const MiB = 2 ** 20;
 const GiB = 2 ** 30;
 const runMsMax = 30 * 60_000;
+const fillMsMax = 4 * runMsMax;
 
 const { values: args } = parseArgs({
   options: {
@@ -52,6 +55,12 @@ const { values: args } = parseArgs({
     /** For settled, ring and rivals: how many nodes. For rivals: where small values go. */
     nodes: { type: "string", default: "5" },
     route: { type: "string", default: "/api/kv" },
+    /** For size: numbers of objects, a folder that keeps them, and seconds of an idle node. */
+    objects: { type: "string", default: "100000,1000000" },
+    keep: { type: "string" },
+    rest: { type: "string", default: "40" },
+    /** For pools: their numbers of nodes. */
+    pools: { type: "string", default: "3,12,25" },
   },
 });
 const chosen = args.only?.split(",");
@@ -59,7 +68,15 @@ const wants = (section: string) =>
   chosen === undefined ? section !== "big" || args.big : chosen.includes(section);
 
 /** Sections that start their own nodes and take minutes. They run only when --only names them. */
-const longParts: Readonly<Record<string, (bench: Bench) => Promise<void>>> = {};
+const longParts: Readonly<Record<string, (bench: Bench) => Promise<void>>> = {
+  size: (bench) =>
+    sizeCosts(bench, {
+      counts: args.objects.split(",").map(Number),
+      kept: args.keep,
+      idleMs: 1_000 * Number(args.rest),
+    }),
+  pools: (bench) => poolSizeCosts(bench, args.pools.split(",").map(Number)),
+};
 
 async function limits({ report, folder, bytes }: Bench): Promise<void> {
   report.add("SHA-256, one thread", hashRate() / MB, "MB/s");
@@ -140,7 +157,7 @@ async function run(): Promise<void> {
 const bound = setTimeout(() => {
   console.error("bench: ended after its time limit");
   Deno.exit(1); // the nodes end with the pipes that this process holds
-}, runMsMax);
+}, chosen?.includes("size") ? fillMsMax : runMsMax);
 await run();
 clearTimeout(bound);
 Deno.exit(0); // libp2p's listener keeps the process alive after its stop

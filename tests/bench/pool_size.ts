@@ -46,7 +46,9 @@ export async function poolSizeCosts(bench: Bench, sizes: readonly number[]): Pro
   } finally {
     await fleet.stop();
   }
-  bench.report.heading(`${1_000 / putEveryMs} puts of 1 KiB a second, through one of so many nodes`);
+  bench.report.heading(
+    `${1_000 / putEveryMs} puts of 1 KiB a second, through one of so many nodes`,
+  );
   for (const [at, [name, unit]] of [...rows, ["idle node", "% of a core"] as const].entries()) {
     const figures = sizes.map((of, one) => ({ of: `${of}:`, value: found[one]?.[at] ?? NaN }));
     bench.report.compare(name, unit, figures);

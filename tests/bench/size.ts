@@ -119,9 +119,9 @@ async function reads(node: FleetNode, count: number): Promise<Figures> {
   const once = (path: string) => cpuMsOf(node, () => ask(node, path));
   return {
     "list of 1,000 names: CPU, ms": lists / listPages,
-    "Files page of the top folder: CPU, ms": await once("/files"),
-    "Files page of all folders: CPU, ms": await once("/files?prefix=size/photos/"),
-    "search without a hit: CPU, ms": await once("/api/files?q=nowhere"),
+    "Files page of the top folder: CPU, ms": await once("/ui/files"),
+    "Files page of all folders: CPU, ms": await once("/ui/files?prefix=size/photos/"),
+    "search without a hit: CPU, ms": await once("/api/files?words=nowhere"),
   };
 }
 

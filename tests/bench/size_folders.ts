@@ -94,14 +94,29 @@ async function fill(folder: string, to: number): Promise<void> {
     const { url } = await fleet.add();
     await fleet.untilReady(1);
     const connect = await s3Of(url);
-    const { files } = await (await fetch(`${url}/api/status`)).json();
+    const files = await countObjects(url, to);
     if (files === 0) {
       const client = await connect();
       await client.ask("PUT", "/size", new Uint8Array());
       client.close();
     }
-    await putObjects(connect, { from: Math.max(0, files - 2 * lanes), to, name: objectName });
+    await putObjects(connect, {
+      from: Math.max(0, files - 2 * folderObjects),
+      to,
+      name: objectName,
+    });
   } finally {
     await fleet.stop();
   }
+}
+
+/** About how many objects a node has, by bisection. The last ones may have gaps. */
+async function countObjects(url: string, most: number): Promise<number> {
+  let [low, high] = [0, most];
+  while (low < high) {
+    const at = Math.floor((low + high) / 2);
+    const { ok } = await fetch(`${url}/api/files/size/${objectName(at)}`, { method: "HEAD" });
+    [low, high] = ok ? [at + 1, high] : [low, at];
+  }
+  return low;
 }
