@@ -16,12 +16,14 @@ export interface FolderRow {
   readonly bytes: number;
   /** When its last file changed. */
   readonly changedAt: number;
+  /** Set when it has too many names to count: then the figures are those of its first ones. */
+  readonly isPartial?: true;
 }
 
 export interface FolderLevel {
   readonly folders: readonly FolderRow[];
   readonly files: readonly NamedFile[];
-  /** False when there were too many names: then the last counts are too low. */
+  /** False when there were too many names: then rows may be missing, or counted in part. */
   readonly isWhole: boolean;
 }
 
@@ -33,6 +35,7 @@ export class LevelCount {
   readonly #prefix: string;
   readonly #folders = new Map<string, { files: number; bytes: number; changedAt: number }>();
   readonly #files: NamedFile[] = [];
+  readonly #partial = new Set<string>();
 
   /** `prefix` is a folder with its slash, or "". */
   constructor(prefix: string) {
@@ -55,8 +58,15 @@ export class LevelCount {
     this.#folders.set(folder, sum);
   }
 
+  /** Notes that the folder of this name has further names, which are not counted. */
+  leaveOpen(name: string): void {
+    this.#partial.add(name.slice(0, name.indexOf("/", this.#prefix.length) + 1));
+  }
+
   result(isWhole: boolean): FolderLevel {
-    const folders = [...this.#folders].map(([prefix, sum]) => ({ prefix, ...sum }));
+    const folders = [...this.#folders].map(([prefix, sum]): FolderRow =>
+      this.#partial.has(prefix) ? { prefix, ...sum, isPartial: true } : { prefix, ...sum }
+    );
     return { folders, files: this.#files, isWhole };
   }
 }

@@ -189,7 +189,8 @@ function Pick({ name }: { readonly name: string }) {
 }
 
 function Folder({ folder, view }: { readonly folder: FolderRow; readonly view: FilesView }) {
-  const { prefix, files, bytes, changedAt } = folder;
+  const { prefix, files, bytes, changedAt, isPartial } = folder;
+  const least = isPartial ? "≥ " : "";
   const name = prefix.slice(view.prefix.length);
   return (
     <tr id={`row-${prefix}`}>
@@ -208,11 +209,11 @@ function Folder({ folder, view }: { readonly folder: FolderRow; readonly view: F
         <span class="copies">{folderCopies(view)}</span>
       </td>
       <td class="hide-s"></td>
-      <td class="num">{formatSize(bytes)}</td>
+      <td class="num">{least + formatSize(bytes)}</td>
       <td class="num">
         <Ago at={changedAt} now={view.now} />
       </td>
-      <td class="num">{counted(files, "file")}</td>
+      <td class="num">{least + counted(files, "file")}</td>
     </tr>
   );
 }

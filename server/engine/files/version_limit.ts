@@ -24,7 +24,7 @@ import type { StepReport, Workers } from "../../platform/work/workers.ts";
 import type { Pool } from "./pool.ts";
 
 export interface VersionLimitOptions {
-  readonly catalog: Pick<Catalog, "page">;
+  readonly catalog: Pick<Catalog, "page" | "onChange">;
   readonly pool: Pick<Pool, "giveUp">;
   readonly workers: Pick<Workers, "start">;
   readonly clock: Clock;
@@ -38,7 +38,7 @@ export interface VersionLimitOptions {
 }
 
 const everyMs = 60_000;
-/** A pool with enough space is looked through at this interval. */
+/** A pool with enough space is looked through at this interval, if versions may take too much. */
 const scanMs = 3_600_000;
 /** How long the space of given up versions may take to come back. */
 const patienceMs = 900_000;
@@ -50,11 +50,22 @@ export function startVersionLimit(options: VersionLimitOptions): void {
   let scannedAt = -Infinity;
   /** Since when this node waits for space; undefined while it is not on duty. */
   let waitsSince: number | undefined;
-  let progress = "not looked yet";
+  /** The bytes of all versions are at most these: what the last scan found, and all new ones. */
+  let bytesMax = Infinity;
+  const progress = () =>
+    bytesMax === Infinity
+      ? "not looked yet"
+      : `at most ${formatSize(bytesMax)} of earlier versions and deleted files`;
+  options.catalog.onChange((changes) => {
+    if (bytesMax === Infinity) return;
+    for (const { entry, before } of changes) {
+      bytesMax += Math.max(0, spareBytesOf(entry) - spareBytesOf(before));
+    }
+  });
 
   const step = async (signal: AbortSignal): Promise<StepReport> => {
     if (!isOnDuty()) {
-      waitsSince = undefined;
+      [waitsSince, bytesMax] = [undefined, Infinity];
       return { more: false, progress: "another member does this" };
     }
     const now = space();
@@ -64,16 +75,21 @@ export function startVersionLimit(options: VersionLimitOptions): void {
       await collect(signal);
       return { more: false, progress: "waits until unused blocks are deleted" };
     }
-    if (!isFull && clock.now() - scannedAt < scanMs) return { more: false, progress };
+    const isDue = clock.now() - scannedAt >= scanMs && bytesMax > share * now.capacity;
+    if (!isFull && !isDue) return { more: false, progress: progress() };
     const ages = new VersionAges();
+    bytesMax = 0;
     await forEachFile(options, signal, ({ value }) => {
       for (const version of spareIn(value.body)) ages.add(version.replacedAt, bytesOf(version));
       return Promise.resolve();
+    }).catch((error) => {
+      bytesMax = Infinity;
+      throw error;
     });
+    bytesMax += ages.total;
     scannedAt = clock.now();
-    progress = `${formatSize(ages.total)} of earlier versions and deleted files`;
     const excess = ages.excessOver(allowedBytes(now, { past: ages.total, share }));
-    if (excess === undefined) return { more: false, progress };
+    if (excess === undefined) return { more: false, progress: progress() };
     waitsSince = clock.now();
     await giveUpOldest(options, signal, excess);
     await collect(signal);
@@ -86,6 +102,11 @@ export function startVersionLimit(options: VersionLimitOptions): void {
 function spareIn(body: Uint8Array): readonly FileVersion[] {
   const kept = new Set(keptIn(body).map((item) => item.kind === "file" && item.cid));
   return versionsIn(body).filter(({ cid }) => !kept.has(cid));
+}
+
+function spareBytesOf(entry: CatalogEntry | undefined): number {
+  const spare = entry?.key.kind === "file" ? spareIn(entry.value.body) : [];
+  return spare.reduce((sum, version) => sum + bytesOf(version), 0);
 }
 
 function bytesOf({ size, replicas }: FileVersion): number {

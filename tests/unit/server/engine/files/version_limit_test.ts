@@ -4,7 +4,8 @@ import assert from "node:assert/strict";
 import { sha256 } from "../../../../../shared/base/hash.ts";
 import { asNodeId } from "../../../../../shared/base/ids.ts";
 import { cidOfDigest } from "../../../../../shared/blocks/cid.ts";
-import type { CatalogEntry } from "../../../../../shared/names/catalog_entry.ts";
+import type { CatalogChange } from "../../../../../server/engine/names/catalog.ts";
+import { type CatalogEntry, markOf } from "../../../../../shared/names/catalog_entry.ts";
 import { encodeFileRecord } from "../../../../../shared/names/file_record.ts";
 import { startVersionLimit } from "../../../../../server/engine/files/version_limit.ts";
 import type { WorkerOptions } from "../../../../../server/platform/work/workers.ts";
@@ -27,14 +28,19 @@ Deno.test("a full pool gives up no more than it needs, and waits until the space
   const gone = new Set<string>();
   const space = { capacity: 100, used: 105 };
   let [now, collected, isAway] = [0, 0, false];
+  let reads = 0;
+  let tell: (changes: readonly CatalogChange[]) => void = () => undefined;
   let step: WorkerOptions["step"] = () => Promise.reject();
   startVersionLimit({
     share: 0.6,
     isOnDuty: () => true,
     space: () => space,
     catalog: {
-      page: ({ after }) =>
-        entries.filter(({ key: { name } }) => name > (after?.name ?? "") && !gone.has(name)),
+      onChange: (listener) => tell = listener,
+      page: ({ after }) => {
+        reads++;
+        return entries.filter(({ key: { name } }) => name > (after?.name ?? "") && !gone.has(name));
+      },
     },
     pool: { giveUp: (name) => Promise.resolve(void gone.add(name)) },
     workers: {
@@ -62,6 +68,12 @@ Deno.test("a full pool gives up no more than it needs, and waits until the space
   await turns(14);
   assert.deepEqual([...gone], ["a", "b"], "their space is not back yet");
   space.used = 85;
+  const readsBefore = reads;
   await turns(200);
-  assert.deepEqual([...gone], ["a", "b"]);
+  assert.deepEqual([[...gone], reads], [["a", "b"], readsBefore], "few versions need no scan");
+  const more = ["f", "g", "h", "i"].map((name, index) => entryOf(name, (9 + index) * minuteMs));
+  entries.push(...more);
+  tell(more.map((entry) => ({ entry, mark: markOf(entry), before: undefined })));
+  await turns(1);
+  assert.deepEqual([...gone], ["a", "b", "c"], "70 bytes are more than the share");
 });
