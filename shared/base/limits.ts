@@ -163,8 +163,10 @@ export const streamWindowBytesMax = 10 * MiB;
 export const socketMessageBytesMax = 1 * MiB;
 /** Size of one that is sent: a block of the default size fits in with its headers. */
 export const socketMessageBytesSent = 512 * KiB;
-/** Bytes of one gossip message: digests only. */
-export const gossipMessageBytesMax = 16 * KiB;
+/** Bytes of one gossip message: a page of names with ordinary records. */
+export const gossipMessageBytesMax = 256 * KiB;
+/** The most members to which a node passes a message of gossip on. */
+export const gossipMeshPeersMax = 6;
 
 /** Roster changes that a proposer keeps for others: a whole roster joining at once. */
 export const rosterChangesMax = 2 * rosterMembersMax;

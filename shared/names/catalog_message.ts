@@ -1,4 +1,4 @@
-// Messages of the catalog protocol `/skyring/<group>/catalog/1.0.0`, and the digest for gossip.
+// Messages of the catalog protocol `/skyring/<group>/catalog/1.0.0`, and the news for gossip.
 // They are CBOR. Every list has a limit, and a wrong message is refused whole.
 //
 //   compare {claims, since}     -> answers {answers, changes, mark, more}: changes since the mark
@@ -9,8 +9,8 @@
 //   settle  {makers}            -> done, once the catalog has all that these members made
 //   offered {key}               -> left {latest}: a record of a pool that ended
 //   any of these                -> refused {lineage}, old {at}
-//   news    {entries}           a notice to each member: what was decided just now
-//   digest  {marks, all}        gossip, or a notice to one peer: new entries, and the fingerprint
+//   news    {entries}           gossip, or a notice to each member: what was decided just now
+//   digest  {marks, all}        a notice to one peer: entries that it lacks, and the fingerprint
 //                               of the whole catalog
 
 import { encode } from "cborg";

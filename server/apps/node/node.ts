@@ -339,6 +339,7 @@ async function startLoops(parts: NodeParts): Promise<void> {
     read: (key) => records.read(key),
   });
   startProviding({
+    isPublic: config.public,
     needed: () => config.public || (netmap.roster()?.members.length ?? 0) > dhtReplication,
     catalog,
     workers,

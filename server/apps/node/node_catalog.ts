@@ -29,6 +29,9 @@ const catalogChannel = {
   overTls: "busy",
 } as const;
 
+/** Nodes before 0.4.0 use the topic "catalog", for fingerprints alone. */
+const newsTopic = "names";
+
 type Settle = CatalogSyncOptions["settle"];
 
 export interface NodeCatalog {
@@ -90,11 +93,12 @@ function makeSync(
     nameOf: netmap.nameOf,
     gossip: {
       publish: (bytes) => {
-        host.gossip.publish("catalog", bytes).catch((error) =>
+        host.gossip.publish(newsTopic, bytes).catch((error) =>
           log.debug("gossip_failed", { error: messageOf(error) })
         );
       },
-      handle: (hear) => host.gossip.subscribe("catalog", (bytes, from) => hear(from, bytes)),
+      handle: (hear) => host.gossip.subscribe(newsTopic, hear),
+      listeners: () => host.gossip.subscribers(newsTopic),
     },
     peers: () => host.connected().filter((id) => netmap.isUsable(id)),
     living: () => netmap.aliveOthers(),

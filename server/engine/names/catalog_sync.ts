@@ -1,9 +1,8 @@
-// Keeps the catalogs of a pool equal. A node sends its new entries to all members, many at a time,
-// so that each of them writes many with one commit. Every few seconds a node also compares its
-// whole catalog with another one. Without differences this costs one small message.
+// Keeps the catalogs of a pool equal. A node tells all members its new entries (catalog_news.ts).
+// Every few seconds it also compares its whole catalog with another one. Without differences this
+// costs one small message.
 //
-//   local change -> news (batched)        -> others: merge
-//                -> fingerprint (gossip)  -> others: compare soon if theirs differs
+//   local change -> news, by notice or gossip -> others: merge
 //   worker       -> compare with one peer -> fetch, copy pages, or tell the peer what it lacks
 
 import type { Lineage, NodeId } from "../../../shared/base/ids.ts";
@@ -25,7 +24,6 @@ import {
   type CatalogRequest,
   decodeCatalogRequest,
   encodeCatalogReply,
-  encodeCatalogRequest,
   withinPage,
 } from "../../../shared/names/catalog_message.ts";
 import {
@@ -36,13 +34,8 @@ import {
 } from "./catalog_table.ts";
 import type { Database } from "../../platform/disk/database.ts";
 import { CatalogComparison, type CatalogComparisonOptions } from "./catalog_comparison.ts";
+import { type CatalogGossip, CatalogNews, newsQueueMax } from "./catalog_news.ts";
 import type { StepReport, Workers } from "../../platform/work/workers.ts";
-
-/** Sends hints to all members. They may be lost. */
-export interface CatalogGossip {
-  publish(bytes: Uint8Array): void;
-  handle(handler: (from: NodeId, bytes: Uint8Array) => void): void;
-}
 
 export interface CatalogSyncOptions extends CatalogComparisonOptions {
   readonly database: Database;
@@ -70,21 +63,15 @@ export interface CatalogSyncOptions extends CatalogComparisonOptions {
 const everyMs = 5_000;
 /** A note of each comparison would wake the disk for ever. Only days matter (T4). */
 const comparedNoteMs = 600_000;
-const newsDelayMs = 60;
-/** Entries that wait to be sent. The next comparison finds further ones. */
-const newsQueueMax = 8_192;
-/** Pause between two fingerprints by gossip. */
-const digestEveryMs = 1_000;
 
 /** Keeps one catalog equal to those of the other members. */
 export class CatalogSync {
   readonly #options: CatalogSyncOptions;
   readonly #comparison: CatalogComparison;
-  #news: CatalogEntry[] = [];
-  #newsTimer: ReturnType<typeof setTimeout> | undefined;
-  #digestTimer: ReturnType<typeof setTimeout> | undefined;
+  readonly #news: CatalogNews;
+  /** Entries from gossip that wait for their commit. */
+  #heard = 0;
   #synced = false;
-  #isStopped = false;
   readonly #startedAt: number;
   #following: Pick<Roster, "lineage"> | undefined;
   #suggested: NodeId | undefined;
@@ -98,6 +85,7 @@ export class CatalogSync {
     this.#startedAt = options.now();
     this.#copied = readCatalogLineage(options.database);
     this.#comparison = new CatalogComparison({ catalog, channel, lineage: () => this.#lineage() });
+    this.#news = new CatalogNews({ ...options, lineage: () => this.#lineage() });
   }
 
   /** Begins to answer and to compare. */
@@ -105,7 +93,8 @@ export class CatalogSync {
     const { channel, gossip, workers } = this.#options;
     await this.#noteAlone();
     channel.handle((from, bytes) => this.#answer(from, bytes));
-    gossip.handle((from, bytes) => this.#hear(from, bytes));
+    // Catalog.failures counts a failed merge, and a comparison brings its entries.
+    gossip.handle((bytes) => void this.#hearNews(bytes).catch(() => undefined));
     const step = (signal: AbortSignal) => this.#step(signal);
     this.#wake = workers.start({ name: "catalog sync", everyMs, step }).wake;
   }
@@ -177,46 +166,25 @@ export class CatalogSync {
 
   /** Sends entries to all others that were decided through this node. */
   announce(entries: readonly CatalogEntry[]): void {
-    if (this.#news.length + entries.length > newsQueueMax) return;
-    this.#news.push(...entries);
-    if (this.#isStopped) return this.#sendNews();
-    this.#newsTimer ??= setTimeout(() => this.#sendNews(), newsDelayMs);
-    this.#digestTimer ??= setTimeout(() => this.#publish(), digestEveryMs);
+    this.#news.add(entries);
   }
 
-  /** Ends the timers: news leave at once from now on. The worker table ends the loop. */
+  /** Ends the timer: news leave at once from now on. The worker table ends the loop. */
   stop(): void {
-    this.#isStopped = true;
-    clearTimeout(this.#digestTimer);
-    this.#hurryNews();
+    this.#news.stop();
   }
 
-  #hurryNews(): void {
-    if (this.#newsTimer === undefined) return;
-    clearTimeout(this.#newsTimer);
-    this.#sendNews();
-  }
-
-  #sendNews(): void {
-    this.#newsTimer = undefined;
-    const lineage = this.#lineage();
-    let waiting: readonly CatalogEntry[] = this.#news;
-    this.#news = [];
-    while (lineage !== undefined && waiting.length > 0) {
-      const entries = withinPage(waiting.slice(0, catalogPageEntriesMax));
-      waiting = waiting.slice(entries.length);
-      const message = encodeCatalogRequest({ lineage, request: { kind: "news", entries } });
-      for (const peer of this.#options.peers()) this.#options.channel.notify(peer, message);
+  /** Takes news that came by gossip, which has no limit for work under way. */
+  async #hearNews(bytes: Uint8Array): Promise<void> {
+    const { lineage, request } = decodeCatalogRequest(bytes) ?? {};
+    if (request?.kind !== "news" || lineage !== this.#lineage() || this.isOld()) return;
+    if (this.#heard + request.entries.length > newsQueueMax) return;
+    this.#heard += request.entries.length;
+    try {
+      await this.#options.catalog.merge(request.entries);
+    } finally {
+      this.#heard -= request.entries.length;
     }
-  }
-
-  #publish(): void {
-    this.#digestTimer = undefined;
-    const lineage = this.#lineage();
-    if (lineage === undefined) return;
-    const all = this.#options.catalog.fingerprint({ depth: 0, index: 0 });
-    const request: CatalogRequest = { kind: "digest", marks: [], all };
-    this.#options.gossip.publish(encodeCatalogRequest({ lineage, request }));
   }
 
   /** Handles a digest: fetches the named entries that this node lacks. */
@@ -359,7 +327,7 @@ export class CatalogSync {
    * would seem to lack them, and finding out takes several round trips. @returns entries taken
    */
   compareWith(peer: NodeId, signal: AbortSignal | undefined): Promise<number> {
-    this.#hurryNews();
+    this.#news.send();
     return this.#comparison.run(peer, signal);
   }
 

@@ -1,8 +1,11 @@
 // Tells the DHT which roots this group has. With --public, this lets peers outside the netmap find
-// them, and /routing answers from it. No pull asks the DHT: the ring says who owns a block. The
-// owners of a root announce it when it is new, and again before its record expires.
+// them, and /routing answers from it. In a large pool, a pull asks the DHT when no owner has a block
+// (dht_holders.ts). The owners of a root announce it when it is new, and again before its record
+// expires.
 
+import { setImmediate as turn } from "node:timers/promises";
 import type { Cid } from "../../../shared/base/ids.ts";
+import { MiB } from "../../../shared/base/limits.ts";
 import { slotOfCid } from "../../../shared/ring/slot.ts";
 import { decodeFileRecord } from "../../../shared/names/file_record.ts";
 import type { Providers } from "../../platform/net/providers.ts";
@@ -18,6 +21,8 @@ export interface ProvideOptions {
   readonly now: () => number;
   /** Whether announcements are needed: in a small group each node answers for itself. */
   readonly needed: () => boolean;
+  /** Whether strangers ask the DHT. Otherwise only the roots of large files are announced. */
+  readonly isPublic: boolean;
 }
 
 const everyMs = 5_000;
@@ -26,12 +31,18 @@ const againMs = 22 * 3_600_000;
 const provideTimeoutMs = 30_000;
 const pageFiles = 100;
 const newRootsMax = 10_000;
+/** Three announcements cost some hundred messages: more than a file of this size costs to store. */
+const announcedBytesMin = 64 * MiB;
 
 /** Starts the loop. */
 export function startProviding(options: ProvideOptions): void {
   const fresh = new Set<Cid>();
   let after: string | undefined;
   let passAt = 0;
+  const rootOf = (body: Uint8Array) => {
+    const file = decodeFileRecord(body);
+    return options.isPublic || (file?.size ?? 0) >= announcedBytesMin ? file?.cid : undefined;
+  };
   const provide = async (cid: Cid, signal: AbortSignal) => {
     const { ring } = options;
     const slot = slotOfCid(cid);
@@ -49,9 +60,10 @@ export function startProviding(options: ProvideOptions): void {
     if (options.now() < passAt) return { more: false, progress: "all roots announced" };
     const page = options.catalog.names("file", { prefix: "", after, limit: pageFiles });
     for (const { value } of page) {
-      const file = decodeFileRecord(value.body);
-      if (file !== undefined) await provide(file.cid, signal);
+      const root = rootOf(value.body);
+      if (root !== undefined) await provide(root, signal);
     }
+    await turn();
     after = page.length === pageFiles ? page.at(-1)?.key.name : undefined;
     if (after === undefined) passAt = options.now() + againMs;
     return { more: after !== undefined, progress: "announcing roots" };
@@ -64,9 +76,9 @@ export function startProviding(options: ProvideOptions): void {
     }
     const files = changes.filter(({ entry }) => entry.key.kind === "file");
     for (const { entry } of files) {
-      const file = decodeFileRecord(entry.value.body);
-      if (file !== undefined && fresh.size < newRootsMax) fresh.add(file.cid);
+      const root = rootOf(entry.value.body);
+      if (root !== undefined && fresh.size < newRootsMax) fresh.add(root);
     }
-    if (files.length > 0) wake();
+    if (fresh.size > 0) wake();
   });
 }

@@ -1,4 +1,4 @@
-// Gossip: sends digests to all subscribers by gossipsub. Messages may be lost, for example before
+// Gossip: sends messages to all subscribers by gossipsub. Messages may be lost, for example before
 // the mesh has formed, so receivers also compare their state by pull. Each group has its own
 // topics, and only members take part.
 
@@ -8,10 +8,12 @@ import { SkyringError } from "../../../shared/base/errors.ts";
 import type { SkyringLibp2p } from "./libp2p_node.ts";
 
 export interface GossipTopics {
-  /** Sends a digest to the topic's subscribers. @throws {SkyringError} too_large */
+  /** Sends a message to the topic's subscribers. @throws {SkyringError} too_large */
   publish(topic: string, message: Uint8Array): Promise<void>;
   /** Subscribes to a topic; `from` is the member that signed the message. */
   subscribe(topic: string, listener: (message: Uint8Array, from: NodeId) => void): void;
+  /** The connected members that have subscribed to a topic. */
+  subscribers(topic: string): readonly NodeId[];
 }
 
 /** The gossip of one group. Subscriptions from before attach() are kept. */
@@ -25,6 +27,7 @@ export function createGossip(
   return {
     attach(node) {
       pubsub = node.services.gossip;
+      node.addEventListener("stop", () => pubsub = undefined);
       for (const name of listeners.keys()) pubsub.subscribe(name);
       pubsub.addEventListener("gossipsub:message", ({ detail: { msg } }) => {
         if (msg.type !== "signed" || msg.data.length > gossipMessageBytesMax) return;
@@ -42,6 +45,8 @@ export function createGossip(
       }
       await pubsub?.publish(fullName(topic), message);
     },
+    subscribers: (topic) =>
+      pubsub?.getSubscribers(fullName(topic)).map((id) => asNodeId(id.toString())) ?? [],
     subscribe(topic, listener) {
       const name = fullName(topic);
       const known = listeners.get(name);

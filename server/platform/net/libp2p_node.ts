@@ -23,7 +23,7 @@ import {
   strangersKnownMax,
 } from "../../../shared/base/connection_limits.ts";
 import {
-  gossipMessageBytesMax,
+  gossipMeshPeersMax,
   MiB,
   streamBufferBytesMax,
   streamsPerConnectionMax,
@@ -228,7 +228,17 @@ const gossipService = gossipsub({
   globalSignaturePolicy: "StrictSign",
   maxInboundStreams: 2,
   maxOutboundStreams: 2,
-  maxInboundDataLength: gossipMessageBytesMax,
+  // One frame has all messages that a peer has missed and asked for.
+  maxInboundDataLength: 4 * MiB,
+  // By default a publisher sends to every subscriber itself.
+  floodPublish: false,
+  // Members are honest, so a thin mesh is enough. Each link of it brings every message once more.
+  D: 3,
+  Dlo: 2,
+  Dhi: gossipMeshPeersMax,
+  Dscore: 2,
+  Dout: 1,
+  Dlazy: 3,
   maxOutboundBufferSize: 4 * MiB,
   maxTopicBytesPerPeer: 64 * 1024,
   tagMeshPeers: false,

@@ -17,10 +17,8 @@ import {
 } from "../../../../../server/engine/names/catalog_table.ts";
 import { openDatabase } from "../../../../../server/platform/disk/database.ts";
 import { Catalog } from "../../../../../server/engine/names/catalog.ts";
-import {
-  type CatalogGossip,
-  CatalogSync,
-} from "../../../../../server/engine/names/catalog_sync.ts";
+import type { CatalogGossip } from "../../../../../server/engine/names/catalog_news.ts";
+import { CatalogSync } from "../../../../../server/engine/names/catalog_sync.ts";
 import { Workers } from "../../../../../server/platform/work/workers.ts";
 import type { Channel, ChannelHandler } from "../../../../../server/platform/net/network.ts";
 
@@ -31,9 +29,11 @@ const all = { depth: 0, index: 0 };
 /** Connects the channels and gossip of several nodes, and counts their messages. */
 export class Wire {
   readonly handlers = new Map<NodeId, ChannelHandler>();
-  readonly hearers = new Map<NodeId, (from: NodeId, bytes: Uint8Array) => void>();
+  readonly hearers = new Map<NodeId, (bytes: Uint8Array) => void>();
   bytes = 0;
   requests = 0;
+  /** Who got a notice. */
+  readonly notified: NodeId[] = [];
 
   channel(self: NodeId): Channel {
     const pass = async (to: NodeId, message: Uint8Array) => {
@@ -48,7 +48,10 @@ export class Wire {
         this.requests += 1;
         return (await pass(to, message)) ?? new Uint8Array(0);
       },
-      notify: (to, message) => void pass(to, message),
+      notify: (to, message) => {
+        this.notified.push(to);
+        void pass(to, message);
+      },
       handle: (handler) => void this.handlers.set(self, handler),
     };
   }
@@ -62,8 +65,9 @@ export class Wire {
 
   gossip(self: NodeId, { deaf }: { deaf: boolean }): CatalogGossip {
     return {
+      listeners: () => [...this.hearers.keys()].filter((id) => id !== self),
       publish: (bytes) => {
-        for (const [to, hear] of this.hearers) if (to !== self) hear(self, bytes);
+        for (const [to, hear] of this.hearers) if (to !== self) hear(bytes);
       },
       handle: (hear) => {
         if (!deaf) this.hearers.set(self, hear);

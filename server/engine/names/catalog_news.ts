@@ -1,0 +1,93 @@
+// Tells the other members the entries that were decided through this node, many at a time, so that
+// each of them writes many with one commit.
+//
+// In a large pool, gossipsub carries them: this node sends to a few members, and those pass them
+// on. In a small pool it would send to each member anyway, and also sign. So there, and for members
+// that do not listen to the topic, news are plain notices.
+//
+// News may be lost. Comparisons find what is missing, and no list relies on news.
+
+import type { Lineage, NodeId } from "../../../shared/base/ids.ts";
+import {
+  catalogPageEntriesMax,
+  gossipMeshPeersMax,
+  gossipMessageBytesMax,
+} from "../../../shared/base/limits.ts";
+import type { CatalogEntry } from "../../../shared/names/catalog_entry.ts";
+import { encodeCatalogRequest, withinPage } from "../../../shared/names/catalog_message.ts";
+import type { Channel } from "../../platform/net/network.ts";
+
+/** The topic of news. */
+export interface CatalogGossip {
+  /** The connected members that listen to it. Nodes before 0.4.0 do not. */
+  listeners(): readonly NodeId[];
+  publish(bytes: Uint8Array): void;
+  handle(handler: (bytes: Uint8Array) => void): void;
+}
+
+export interface CatalogNewsOptions {
+  readonly channel: Pick<Channel, "notify">;
+  readonly gossip: CatalogGossip;
+  /** Other members that are connected and seem alive. */
+  readonly peers: () => readonly NodeId[];
+  /** undefined while this node may not speak of its catalog. */
+  readonly lineage: () => Lineage | undefined;
+}
+
+const delayMs = 60;
+/** Each message of gossip costs every member a check of its signature, so more entries share one. */
+const gossipDelayMs = 250;
+/** Entries that wait to be sent, or to be written. The next comparison finds further ones. */
+export const newsQueueMax = 8_192;
+
+/** The news of one node. No method throws. */
+export class CatalogNews {
+  readonly #options: CatalogNewsOptions;
+  #waiting: CatalogEntry[] = [];
+  #timer: ReturnType<typeof setTimeout> | undefined;
+  #isStopped = false;
+
+  constructor(options: CatalogNewsOptions) {
+    this.#options = options;
+  }
+
+  add(entries: readonly CatalogEntry[]): void {
+    if (this.#waiting.length + entries.length > newsQueueMax) return;
+    this.#waiting.push(...entries);
+    if (this.#isStopped) return this.send();
+    this.#timer ??= setTimeout(
+      () => this.send(),
+      this.#hearers().size > 0 ? gossipDelayMs : delayMs,
+    );
+  }
+
+  /** From now on news leave at once, and as notices: gossip might not leave before the end. */
+  stop(): void {
+    this.#isStopped = true;
+    this.send();
+  }
+
+  /** Sends what waits. */
+  send(): void {
+    const { channel, gossip, peers } = this.#options;
+    clearTimeout(this.#timer);
+    this.#timer = undefined;
+    const lineage = this.#options.lineage();
+    let waiting: readonly CatalogEntry[] = this.#waiting;
+    this.#waiting = [];
+    while (lineage !== undefined && waiting.length > 0) {
+      const entries = withinPage(waiting.slice(0, catalogPageEntriesMax));
+      waiting = waiting.slice(entries.length);
+      const message = encodeCatalogRequest({ lineage, request: { kind: "news", entries } });
+      const hearers = message.length > gossipMessageBytesMax ? new Set() : this.#hearers();
+      if (hearers.size > 0) gossip.publish(message);
+      for (const peer of peers()) if (!hearers.has(peer)) channel.notify(peer, message);
+    }
+  }
+
+  /** The members that get news by gossip. */
+  #hearers(): ReadonlySet<NodeId> {
+    const listeners = this.#isStopped ? [] : this.#options.gossip.listeners();
+    return new Set(listeners.length > gossipMeshPeersMax ? listeners : []);
+  }
+}
