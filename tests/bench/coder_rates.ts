@@ -10,14 +10,14 @@ import { storedIdOf } from "../../shared/blocks/shard_id.ts";
 import { hashBlock } from "../../server/engine/blocks/block_hash.ts";
 import { createBufferPool } from "../../server/engine/blocks/buffer_pool.ts";
 import { encodeShards } from "../../server/engine/blocks/shards/coder.ts";
-import { Polynomial } from "../../server/engine/blocks/shards/polynomial.ts";
+import { Interpolator, type Row } from "../../server/engine/blocks/shards/interpolator.ts";
 import { storedSizesOf, valueBytesOf } from "../../server/engine/blocks/shards/shard_format.ts";
 import type { Report } from "./report.ts";
 
 const codes = [[2, 1], [3, 2], [4, 2], [8, 3]] as const;
 /** More leaves than the processor's own cache holds. */
 const leafCount = 16;
-const [runs, leavesPerRun] = [15, 32];
+const [runs, leavesPerRun] = [31, 16];
 
 const isalSymbols = {
   ec_init_tables: { parameters: ["i32", "i32", "buffer", "buffer"], result: "void" },
@@ -94,24 +94,21 @@ function costsOf(works: readonly ((leaf: number) => unknown)[]): number[] {
   return best;
 }
 
-function byKernel({ from: points, to, rowBytes }: Task): Work {
-  const polynomial = new Polynomial();
-  return (rows, into) => {
-    polynomial.load(rows, { points, rowBytes });
-    polynomial.valuesAt(to, (value, at) => into[at]?.set(value));
-  };
+function byKernel({ from, to }: Task): Work {
+  const interpolator = new Interpolator();
+  return (rows, into) => interpolator.fill(rowsAt(to, into), rowsAt(from, rows));
+}
+
+function rowsAt(points: readonly number[], rows: Rows): Row[] {
+  return rows.map((bytes, at) => ({ point: points[at] ?? NaN, bytes }));
 }
 
 function byIsal({ symbols }: Isal, { from, to, rowBytes }: Task): Work {
   // The values of rows with a single 1 are the weights.
-  const polynomial = new Polynomial();
-  const units = from.map((_, at) => new Uint8Array(64).fill(1, at, at + 1));
-  polynomial.load(units, { points: from, rowBytes: 64 });
-  const weights = new Uint8Array(from.length * to.length);
-  polynomial.valuesAt(
-    to,
-    (value, at) => weights.set(value.subarray(0, from.length), at * from.length),
-  );
+  const units = from.map((_, at) => new Uint8Array(from.length).fill(1, at, at + 1));
+  const values = to.map(() => new Uint8Array(from.length));
+  new Interpolator().fill(rowsAt(to, values), rowsAt(from, units));
+  const weights = Buffer.concat(values);
   const tables = new Uint8Array(32 * weights.length);
   symbols.ec_init_tables(from.length, to.length, weights, tables);
   const pointers = (rows: Rows) =>

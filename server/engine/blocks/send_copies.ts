@@ -220,7 +220,7 @@ export class SentCopies {
     return !this.#lanes.isOut(id) && !this.#ledger.has(row, id);
   }
 
-  /** The shards of the nodes that are tried first. Made together, they load the leaf only once. */
+  /** The shards of the nodes that are tried first. Made together, they read the leaf only once. */
   #firstShards(
     row: number,
     { flight, missing }: { readonly flight: Flight; readonly missing: number },

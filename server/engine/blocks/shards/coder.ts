@@ -10,12 +10,13 @@ import { digestOf } from "../../../../shared/blocks/cid.ts";
 import { isShardId, needOf } from "../../../../shared/blocks/shard_id.ts";
 import { hashBlock } from "../block_hash.ts";
 import type { BufferPool } from "../buffer_pool.ts";
-import { Polynomial } from "./polynomial.ts";
+import { Interpolator, type Row } from "./interpolator.ts";
 import {
   leafBytesOfShard,
   pointOfShard,
   sealShard,
   shardHeaderBytes,
+  storedBytesOf,
   valueBytesOf,
 } from "./shard_format.ts";
 
@@ -32,7 +33,7 @@ export interface CodedLeaf {
 }
 
 /** Only scratch memory, which no call keeps. A node without shards never makes it. */
-let scratch: Polynomial | undefined;
+let scratch: Interpolator | undefined;
 
 /** The shards of a leaf at these points, in their order. */
 export function encodeShards(
@@ -40,15 +41,13 @@ export function encodeShards(
   { points, buffers }: { readonly points: readonly number[]; readonly buffers?: Rooms },
 ): Uint8Array[] {
   assert(isShardId(id), "only a shard id has shards");
-  const polynomial = scratch ??= new Polynomial();
-  const rowBytes = valueBytesOf(leaf.length, needOf(id));
-  polynomial.load([leaf], { points: partPoints(needOf(id)), rowBytes });
-  const shards = points.map(() => roomOf(shardHeaderBytes + rowBytes, buffers));
-  polynomial.valuesAt(points, (value, index) => {
-    const shard = shards[index] as Uint8Array;
-    shard.set(value, shardHeaderBytes);
-    sealShard(shard, { id, point: points[index] as number, leafBytes: leaf.length });
-  });
+  const shardBytes = storedBytesOf(leaf.length, needOf(id));
+  const shards = points.map(() => roomOf(shardBytes, buffers));
+  const rows = shards.map((shard, at) => rowOf(shard, points[at] as number));
+  (scratch ??= new Interpolator()).fill(rows, partsOf(leaf, needOf(id)));
+  for (const [at, shard] of shards.entries()) {
+    sealShard(shard, { id, point: points[at] as number, leafBytes: leaf.length });
+  }
   return shards;
 }
 
@@ -87,13 +86,9 @@ function interpolate(shards: readonly Uint8Array[], buffers: Rooms): Uint8Array 
   const [leafBytes, ...otherSizes] = new Set(shards.map(leafBytesOfShard));
   if (leafBytes === undefined || otherSizes.length > 0) return undefined;
   if (new Set(points).size < points.length) return undefined;
-  const polynomial = scratch ??= new Polynomial();
-  const rowBytes = valueBytesOf(leafBytes, shards.length);
-  polynomial.load(shards.map((shard) => shard.subarray(shardHeaderBytes)), { points, rowBytes });
   const leaf = roomOf(leafBytes, buffers);
-  polynomial.valuesAt(partPoints(Math.ceil(leafBytes / rowBytes)), (value, part) => {
-    leaf.set(value.subarray(0, leafBytes - part * rowBytes), part * rowBytes);
-  });
+  const rows = shards.map((shard) => rowOf(shard, pointOfShard(shard)));
+  (scratch ??= new Interpolator()).fill(partsOf(leaf, shards.length), rows);
   return leaf;
 }
 
@@ -105,8 +100,16 @@ function* setsOf<Item>(items: readonly Item[], count: number): Generator<Item[]>
   }
 }
 
-function partPoints(parts: number): number[] {
-  return Array.from({ length: parts }, (_, part) => part);
+function partsOf(leaf: Uint8Array, need: number): Row[] {
+  const partBytes = valueBytesOf(leaf.length, need);
+  return Array.from({ length: need }, (_, point) => ({
+    point,
+    bytes: leaf.subarray(point * partBytes, (point + 1) * partBytes),
+  }));
+}
+
+function rowOf(shard: Uint8Array, point: number): Row {
+  return { point, bytes: shard.subarray(shardHeaderBytes) };
 }
 
 function roomOf(bytes: number, buffers: Rooms): Uint8Array {

@@ -17,7 +17,7 @@ import { needOf } from "../../../../shared/blocks/shard_id.ts";
 export const shardHeaderBytes = 10;
 
 const [pointAt, needAt, sizeAt] = [4, 5, 6];
-/** The kernel works on so many bytes at a time. */
+/** Values are padded to whole cache lines. */
 const columnBytes = 64;
 
 /** Bytes of the value of each shard of a leaf. */

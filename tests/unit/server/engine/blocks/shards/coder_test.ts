@@ -17,7 +17,7 @@ import {
   encodeShard,
   encodeShards,
 } from "../../../../../../server/engine/blocks/shards/coder.ts";
-import { Polynomial } from "../../../../../../server/engine/blocks/shards/polynomial.ts";
+import { Interpolator } from "../../../../../../server/engine/blocks/shards/interpolator.ts";
 import { isIntactShard } from "../../../../../../server/engine/blocks/shards/shard_format.ts";
 import { testBlock } from "../../../../../contract/block_fixture.ts";
 import { kernelModule, kernelModuleUrl } from "../../../../../gate/kernel.ts";
@@ -30,13 +30,14 @@ function codedLeaf(size: number, need: number) {
 
 /** Checks that the rows at the points from 0 on have this parity at the next points. */
 function assertParity({ data, parity }: { data: string[]; parity: string[] }): void {
-  const polynomial = new Polynomial();
-  const rows = data.map((hex) => Buffer.concat([Buffer.from(hex, "hex")], 64));
-  polynomial.load(rows, { points: data.map((_, at) => at), rowBytes: 64 });
-  const made: string[] = [];
-  polynomial.valuesAt(parity.map((_, at) => data.length + at), (value, at) => {
-    made[at] = Buffer.from(value).toString("hex").slice(0, parity[at]?.length);
-  });
+  const rows = [...data, ...parity].map((hex, point) => ({
+    point,
+    bytes: Buffer.from(hex, "hex"),
+  }));
+  const wanted = rows.splice(data.length);
+  for (const { bytes } of wanted) bytes.fill(0xaa);
+  new Interpolator().fill(wanted, rows);
+  const made = wanted.map(({ bytes }) => bytes.toString("hex"));
   assert.deepEqual(made, parity);
 }
 
