@@ -2,14 +2,14 @@
 // the last byte has come. A wrong one throws there, before anything gets a name.
 
 import { Buffer } from "node:buffer";
-import { createHash } from "node:crypto";
 import { assert } from "../../../shared/base/assert.ts";
 import { nothing } from "../../../shared/base/bytes.ts";
-import { createSum, isSumName, type Sum, type SumName } from "./checksums.ts";
+import { isSumName, type SumKind, type SumName } from "./checksums.ts";
 import { type HeldChunks, unframed } from "./chunk_frames.ts";
 import type { ObjectSum } from "./object_sums.ts";
 import { type S3Code, S3Error } from "./s3_error.ts";
 import { type Claim, headerOf, type Seal, type WireRequest } from "./signature.ts";
+import { sumsHere, type SumThreads } from "./sum_threads.ts";
 
 export interface CheckedBody {
   readonly bytes: AsyncIterable<Uint8Array>;
@@ -25,6 +25,7 @@ interface BodyOptions {
   readonly claim?: Claim | undefined;
   readonly seal?: Seal | undefined;
   readonly held: HeldChunks;
+  readonly threads?: SumThreads | undefined;
   /** The checksum to compute, whatever the client sent. */
   readonly algorithm?: SumName | undefined;
 }
@@ -34,7 +35,7 @@ const sumHeader = /^x-amz-checksum-(?!algorithm$|type$|mode$)(.*)$/;
 /** Prepares the body of a request. @throws {S3Error} when it can already be refused */
 export function checkedBody(
   request: WireRequest & { readonly body: ReadableStream<Uint8Array> | null },
-  { claim, seal, held, algorithm }: BodyOptions,
+  { claim, seal, held, threads, algorithm }: BodyOptions,
 ): CheckedBody {
   const payload = claim?.payload ?? headerOf(request, "x-amz-content-sha256") ?? "";
   const expected = sumsSent(request);
@@ -49,10 +50,12 @@ export function checkedBody(
       if (isSumName(sent) && expected.has(sent)) expected.set(sent, value);
     },
   });
-  const hash = /^[0-9a-f]{64}$/.test(payload) ? createHash("sha256") : undefined;
+  const isHashed = /^[0-9a-f]{64}$/.test(payload);
   const summed = summedBytes(plain, {
     algorithms: [...algorithm === undefined ? [] : [algorithm], ...expected.keys()],
-    also: hash,
+    isHashed,
+    threads,
+    length,
   });
   async function* bytes(): AsyncGenerator<Uint8Array, void, void> {
     let received = 0;
@@ -67,7 +70,7 @@ export function checkedBody(
     for (const [name, value] of expected) {
       if (summed.base64Of(name) !== value) throw wrong(`x-amz-checksum-${name}`);
     }
-    if (hash !== undefined && hash.digest("hex") !== payload) {
+    if (isHashed && Buffer.from(summed.base64Of("sha256"), "base64").toString("hex") !== payload) {
       throw wrong("payload", "XAmzContentSHA256Mismatch");
     }
   }
@@ -77,21 +80,27 @@ export function checkedBody(
 /** Bytes that are summed as they pass. The first algorithm gives their checksum. */
 export function summedBytes(
   source: AsyncIterable<Uint8Array>,
-  { algorithms, also }: {
+  { algorithms, isHashed = false, threads, length }: Pick<BodyOptions, "threads"> & {
     readonly algorithms: readonly SumName[];
-    readonly also?: Sum | undefined;
+    /** Their SHA-256 is needed, whatever their checksum is. */
+    readonly isHashed?: boolean;
+    readonly length?: number | undefined;
   },
-): Omit<CheckedBody, "length"> & { base64Of(name: SumName | "md5"): string } {
-  const sums = new Map<string, Sum>(algorithms.map((name) => [name, createSum(name)]));
-  sums.set("md5", createHash("md5"));
+): Omit<CheckedBody, "length"> & { base64Of(name: SumKind): string } {
+  const kinds = [...new Set<SumKind>([...algorithms, "md5", isHashed ? "sha256" : "md5"])];
   const values = new Map<string, string>();
   async function* bytes(): AsyncGenerator<Uint8Array, void, void> {
-    for await (const piece of source) {
-      also?.update(piece);
-      for (const sum of sums.values()) sum.update(piece);
-      yield piece;
+    const sums = threads?.begin(kinds, length) ?? sumsHere(kinds);
+    let digests: readonly Uint8Array[];
+    try {
+      for await (const piece of source) {
+        await sums.update(piece);
+        yield piece;
+      }
+    } finally {
+      digests = await sums.end();
     }
-    for (const [name, sum] of sums) values.set(name, Buffer.from(sum.digest()).toString("base64"));
+    kinds.forEach((kind, at) => values.set(kind, Buffer.from(digests[at] ?? []).toString("base64")));
   }
   const base64Of = (name: string) => {
     const value = values.get(name);

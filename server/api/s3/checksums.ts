@@ -18,6 +18,9 @@ const makers = {
 
 export type SumName = keyof typeof makers;
 
+/** The checksums, and the hash of an ETag. */
+export type SumKind = SumName | "md5";
+
 /** A running sum. */
 export interface Sum {
   update(bytes: Uint8Array): unknown;
@@ -30,8 +33,8 @@ export function isSumName(name: string): name is SumName {
 }
 
 /** The sum of no bytes yet. @throws never */
-export function createSum(name: SumName): Sum {
-  return makers[name]();
+export function createSum(name: SumKind): Sum {
+  return name === "md5" ? createHash(name) : makers[name]();
 }
 
 /**

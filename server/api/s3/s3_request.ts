@@ -10,6 +10,7 @@ import type { RawRequest } from "../http/raw_request.ts";
 import type { HeldChunks } from "./chunk_frames.ts";
 import { S3Error } from "./s3_error.ts";
 import { type Claim, headerOf, type Seal } from "./signature.ts";
+import type { SumThreads } from "./sum_threads.ts";
 import type { KeyPorts } from "../../engine/buckets/made_keys.ts";
 import type { Accounts } from "../../engine/people/accounts.ts";
 
@@ -50,6 +51,8 @@ export interface S3Ports {
   /** Whether this node hears most of the pool. If not, the others may go on without it. */
   readonly hasMajority: () => boolean;
   readonly held: HeldChunks;
+  /** Without them, all sums are made on the main thread. */
+  readonly threads?: SumThreads | undefined;
   /** The pool of the user who has signed a request with one of their keys. */
   readonly poolOf: (user: NonNullable<AccessRights["user"]>) => Pool;
 }

@@ -129,7 +129,7 @@ async function putPart(request: S3Request, ports: S3Ports): Promise<Response> {
   const algorithm = sumOf(upload)?.algorithm;
   const body = isCopy
     ? await copiedBody(request, { ports, algorithm })
-    : checkedBody(request, { ...request, held: ports.held, algorithm });
+    : checkedBody(request, { ...request, held: ports.held, threads: ports.threads, algorithm });
   const { info } = await ports.own.files.push(body.bytes, {
     name: partName(upload, number),
     chunkBytes: chunkBytesLarge,
