@@ -44,6 +44,7 @@ const requests: readonly (readonly [operation: string, path: string, json?: unkn
   ["GET /api/links", "/api/links"],
   ["PUT /api/files/{name}", "/api/files/c"],
   ["POST /api/versions", "/api/versions?name=c&id=null"],
+  ["POST /api/uploads", "/api/uploads", '{"files":[{"name":"u","size":1}]}\nx'],
   ["POST /api/moves", "/api/moves", { from: "c", to: "b" }],
   ["DELETE /api/files/{name}", "/api/files/b"],
   ["GET /api/trash", "/api/trash"],
@@ -112,7 +113,7 @@ Deno.test("the description says exactly which fields the answers have", async ()
       const answer = await ask(path, {
         method,
         ...(json === undefined ? method === "PUT" ? { body: "x" } : {} : {
-          body: JSON.stringify(json),
+          body: typeof json === "string" ? json : JSON.stringify(json),
           headers: { "content-type": "application/json" },
         }),
       });

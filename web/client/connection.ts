@@ -55,6 +55,8 @@ export interface Ask extends CallOptions {
   readonly isRepeatable?: boolean;
   /** Nodes that have failed this caller. They are asked again only when there is no other. */
   readonly except?: readonly string[];
+  /** How another request for the same change has failed before. */
+  readonly doubt?: SkyringError;
 }
 
 /** Sends requests to a pool. All methods throw SkyringError, or the reason of an abort. */
@@ -154,7 +156,7 @@ function bothOf(one?: AbortSignal, other?: AbortSignal): AbortSignal | undefined
 async function askAny(nodes: Nodes, given: Request): Promise<WholeAnswer> {
   const giveUpAt = performance.now() + (given.patienceMs ?? 10_000);
   const request = withKey(given);
-  let doubt: SkyringError | undefined;
+  let doubt = given.doubt && mayHaveHappened(given.doubt) ? given.doubt : undefined;
   for (;;) {
     let last: Failure | undefined;
     for (const base of nodes.inOrder(request.except)) {
@@ -235,8 +237,12 @@ function isRead({ method }: Request): boolean {
 
 function withKey(request: Request): Request {
   if (isRead(request) || request.method === "POST") return request;
-  const key = toHex(crypto.getRandomValues(new Uint8Array(16)));
-  return { ...request, headers: { "idempotency-key": `"${key}"`, ...request.headers } };
+  return { ...request, headers: { ...newRequestKey(), ...request.headers } };
+}
+
+/** The header by which a change counts once, however often it is sent. */
+export function newRequestKey(): Record<string, string> {
+  return { "idempotency-key": `"${toHex(crypto.getRandomValues(new Uint8Array(16)))}"` };
 }
 
 function mayRepeat({ method, body, isRepeatable }: Request, error: SkyringError): boolean {

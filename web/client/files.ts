@@ -12,7 +12,7 @@ import {
   foldName,
 } from "../../shared/base/name.ts";
 import { dateOf, type FileAttributes, kindOf, modeOf } from "../../shared/names/file_attributes.ts";
-import type { CallOptions, Connection } from "./connection.ts";
+import type { Ask, CallOptions, Connection } from "./connection.ts";
 import { checkedDownload } from "./checked_download.ts";
 import { downloadedBytes, type Part, streamOf } from "./download.ts";
 import type { DecryptWith, EncryptFor } from "./encryption.ts";
@@ -31,6 +31,7 @@ import { pagesOf } from "./pages.ts";
 import { type PastVersions, readVersions } from "./past_files.ts";
 import { bodyOf, bytesIn, type Content, type Progress } from "./sent_body.ts";
 import { Trash } from "./trash.ts";
+import { batchedBytesMax, UploadBatches } from "./upload_batches.ts";
 
 /** A header for some hundred recipients fits. Small files come whole with it. */
 const beginningBytes = 64 * 1024;
@@ -57,6 +58,11 @@ export interface PutOptions extends WriteOptions {
   readonly onProgress?: Progress | undefined;
   /** Encrypts the content here, in the age format. Nodes never see a key. */
   readonly encrypt?: EncryptFor | undefined;
+  /**
+   * Lets bytes of up to 256 KiB share a request with other such calls that wait at the same time,
+   * which is much faster for many files. It does nothing with `encrypt` or `signal`.
+   */
+  readonly batch?: boolean | undefined;
 }
 
 /** Which bytes of a file to get: [start, end), by default all. */
@@ -99,6 +105,7 @@ export interface ListOptions extends CallOptions {
 export class Files {
   readonly #connection: Connection;
   readonly #nameSecret: string | undefined;
+  readonly #batches: UploadBatches;
   /** Files that were deleted lately. */
   readonly trash: Trash;
   /** The versions that buckets with versioning keep. */
@@ -109,6 +116,7 @@ export class Files {
   constructor(connection: Connection, nameSecret?: string) {
     this.#connection = connection;
     this.#nameSecret = nameSecret;
+    this.#batches = new UploadBatches(connection);
     this.trash = new Trash(connection, () => this.#cipher());
     this.kept = new KeptVersions(connection, {
       hide: (name) => this.#hidden(name, checkOldName),
@@ -123,10 +131,15 @@ export class Files {
     const body = encrypt === undefined
       ? plain
       : await (await import("./encryption.ts")).encryptedBody(plain, encrypt);
-    return await this.#write(name, options, {
+    const isBatched = options.batch && content instanceof Uint8Array &&
+      content.length <= batchedBytesMax && encrypt === undefined && options.signal === undefined;
+    const info = await this.#write(name, options, {
       query: { "chunk-size": chunkSize },
       ask: { body, onSent: onProgress },
+      batched: isBatched ? content : undefined,
     });
+    if (isBatched) onProgress?.({ done: content.length, total: content.length });
+    return info;
   }
 
   /** Gives a name to content that the pool has. This also restores deleted files for a while. */
@@ -264,9 +277,11 @@ export class Files {
   async #write(
     name: string,
     { replicas, onlyIf, signal, patienceMs, onWait, mtime, mode }: WriteOptions,
-    { query, ask }: {
+    { query, ask, batched }: {
       readonly query: Readonly<Record<string, string | undefined>>;
       readonly ask: Parameters<Connection["askJson"]>[2];
+      /** The content, if it may share a request. */
+      readonly batched?: Uint8Array | undefined;
     },
   ): Promise<FileInfo> {
     const attributes = { mtime: mtime?.toString(), mode: mode?.toString(8) };
@@ -278,10 +293,16 @@ export class Files {
       ? { "if-none-match": "*" }
       : { "if-match": `"${onlyIf.cid}"` };
     const rules = mode !== undefined && kindOf({ mode }) === "folder" ? checkMark : checkName;
-    const path = `${await this.#path(name, rules)}?${new URLSearchParams(given)}`;
-    const call = { signal, patienceMs, onWait };
-    const { value } = await this.#connection.askJson("PUT", path, { ...ask, ...call, headers });
-    return await this.#infoOf(value);
+    const hidden = await this.#hidden(name, rules);
+    const sendAlone = async (more: Ask) => {
+      const path = `/api/files/${encodeName(hidden)}?${new URLSearchParams(given)}`;
+      const call = { signal, patienceMs, onWait };
+      return (await this.#connection.askJson("PUT", path, { ...ask, ...call, ...more })).value;
+    };
+    const upload = { name: hidden, query: Object.fromEntries(given), headers, sendAlone };
+    return await this.#infoOf(
+      await (batched ? this.#batches.add({ ...upload, bytes: batched }) : sendAlone({ headers })),
+    );
   }
 
   async #getDecrypted(
@@ -325,8 +346,8 @@ export class Files {
     return await this.#names;
   }
 
-  async #path(name: string, rules: typeof checkName = checkOldName): Promise<string> {
-    return `/api/files/${encodeName(await this.#hidden(name, rules))}`;
+  async #path(name: string): Promise<string> {
+    return `/api/files/${encodeName(await this.#hidden(name, checkOldName))}`;
   }
 
   /** The name that nodes know. */

@@ -184,7 +184,15 @@ export async function readJson<Schema extends v.GenericSchema>(
   if (typeOf(request) !== "application/json") {
     throw new SkyringError("bad_request", "Cannot read body: expected application/json");
   }
-  const bytes = await readSmall(request, bytesMax);
+  return parsedJson(await readSmall(request, bytesMax), schema, bytesMax);
+}
+
+/** The same of bytes that were read, of which there may be `bytesMax`. */
+export function parsedJson<Schema extends v.GenericSchema>(
+  bytes: Uint8Array,
+  schema: Schema,
+  bytesMax: number,
+): v.InferOutput<Schema> {
   assertJsonFits(bytes, Math.max(jsonValuesMin, Math.floor(bytesMax / jsonBytesPerValue)));
   const text = new TextDecoder().decode(bytes);
   let value: unknown;

@@ -14,6 +14,7 @@ const forMembers: ReadonlySet<string> = new Set([
   "PUT /api/files/*",
   "PATCH /api/files/*",
   "DELETE /api/files/*",
+  "POST /api/uploads",
   "POST /api/moves",
   "GET /api/trash",
   "POST /api/trash",

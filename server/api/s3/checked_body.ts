@@ -100,7 +100,9 @@ export function summedBytes(
     } finally {
       digests = await sums.end();
     }
-    kinds.forEach((kind, at) => values.set(kind, Buffer.from(digests[at] ?? []).toString("base64")));
+    kinds.forEach((kind, at) =>
+      values.set(kind, Buffer.from(digests[at] ?? []).toString("base64"))
+    );
   }
   const base64Of = (name: string) => {
     const value = values.get(name);

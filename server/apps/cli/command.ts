@@ -64,6 +64,9 @@ const smallAtOnce = 32;
 const smallBytesMax = 1024 * 1024;
 /** How many places a larger file takes of those for small ones. */
 const largePlaces = 4;
+/** So many files of a few kilobytes take one place, if they share requests. */
+const batchedPerPlace = 8;
+const batchedBytes = 32 * 1024;
 /** After this many failures of the pool in a row, a transfer of many files stops. */
 const failuresMax = 20;
 
@@ -88,18 +91,22 @@ export function isFailureOfPool(error: unknown): boolean {
  */
 export async function transferEach<T extends { readonly name: string; readonly size: number }>(
   files: readonly T[],
-  { work, signal, isAlone = files.length === 1 }: {
+  { work, signal, isAlone = files.length === 1, isBatched = false }: {
     readonly work: (file: T) => Promise<void>;
     readonly signal: AbortSignal;
     /** Whether the command has one file only, so that its failure is that of the command. */
     readonly isAlone?: boolean;
+    /** Whether small files share requests. */
+    readonly isBatched?: boolean;
   },
 ): Promise<readonly FailedFile[]> {
   const failed: FailedFile[] = [];
   let inRow = 0;
-  const places = new Semaphore(() => smallAtOnce);
-  await forEachConcurrent(files, smallAtOnce, async (file) => {
-    const leave = await places.take(file.size <= smallBytesMax ? 1 : largePlaces);
+  const parts = isBatched ? batchedPerPlace : 1;
+  const places = new Semaphore(() => smallAtOnce * parts);
+  await forEachConcurrent(files, smallAtOnce * parts, async (file) => {
+    const small = Math.min(parts, Math.ceil((file.size + 1) / batchedBytes));
+    const leave = await places.take(file.size <= smallBytesMax ? small : largePlaces * parts);
     try {
       await work(file);
       inRow = 0;

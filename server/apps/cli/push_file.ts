@@ -1,6 +1,7 @@
 // Sends one file, link or empty folder, or standard input. If the pool is found to have the
 // content, even under another name, it only gets the name.
 
+import { joined } from "../../../shared/base/bytes.ts";
 import { hasCode } from "../../../shared/base/errors.ts";
 import { chunkBytesLarge, MiB } from "../../../shared/base/limits.ts";
 import { kindOf } from "../../../shared/names/file_attributes.ts";
@@ -9,6 +10,7 @@ import type { FileInfo } from "../../../web/client/file_info.ts";
 import type { WriteOptions } from "../../../web/client/files.ts";
 import type { Content } from "../../../web/client/sent_body.ts";
 import type { EncryptFor } from "../../../web/client/skyring_client.ts";
+import { batchedBytesMax } from "../../../web/client/upload_batches.ts";
 import { CliFailure, exitCodes } from "./cli_failure.ts";
 import type { Command } from "./command.ts";
 import {
@@ -51,6 +53,8 @@ export interface PushOptions {
   readonly onGrown?: () => void;
   /** Whether the file was looked at anew just now, because it had changed. */
   readonly isAgain?: boolean;
+  /** Whether a small file may share a request with others. */
+  readonly isBatched?: boolean;
 }
 
 /** Pushes a file as it is now, also if it has changed since it was found. */
@@ -76,9 +80,9 @@ export async function pushLatest(command: Command, options: PushOptions): Promis
  */
 export async function pushFile(
   command: Command,
-  { task, encrypt, progress, onlyIf, onUnsent, onGrown = () => undefined, isAgain = false }:
-    PushOptions,
+  given: PushOptions,
 ): Promise<FileInfo> {
+  const { task, encrypt, progress, onlyIf, onUnsent, onGrown = () => undefined } = given;
   const { args: { flags }, client } = command;
   const { source, name } = task;
   const replicas = flags.get("replicas");
@@ -106,8 +110,11 @@ export async function pushFile(
     }
   }
   let sent = 0;
-  return await client.files.put(name, contentOf(source, { onGrown, mayHaveGrown: isAgain }), {
+  const growth = { onGrown, mayHaveGrown: given.isAgain === true };
+  const batch = given.isBatched && task.size <= batchedBytesMax;
+  return await client.files.put(name, await contentOf(source, { growth, isWhole: batch }), {
     ...options,
+    batch,
     encrypt,
     chunkSize: flags.get("chunk-size"),
     onProgress: (at) => {
@@ -147,11 +154,15 @@ function sendInstead(error: unknown): undefined {
   if (!hasCode(error, "unavailable", "not_found")) throw error;
 }
 
-function contentOf({ local }: Source, growth: Growth): Content {
+async function contentOf(
+  { local }: Source,
+  { growth, isWhole }: { readonly growth: Growth; readonly isWhole: boolean | undefined },
+): Promise<Content> {
   if (local === undefined) return readStdin();
   const kind = kindOf(local);
   if (kind === "folder") return new Uint8Array(0);
   if (kind === "link") return targetOf(local.path);
+  if (isWhole) return joined(await Array.fromAsync(readFile(local, growth)));
   return { size: local.size, stream: () => ReadableStream.from(readFile(local, growth)) };
 }
 

@@ -83,17 +83,19 @@ async function push(command: Command): Promise<void> {
   let failed: readonly FailedFile[] = [];
   let unsent = 0;
   const grown = new Set<string>();
+  const isBatched = tasks.length > 1 && encrypt === undefined;
   const work = async (task: Task) => {
     const onGrown = () => void grown.add(task.name);
     const onUnsent = () => unsent++;
-    const file = await pushLatest(command, { task, encrypt, progress, onUnsent, onGrown });
+    const options = { task, encrypt, progress, onUnsent, onGrown, isBatched };
+    const file = await pushLatest(command, options);
     pushed.push(file);
     progress.label(label(pushed.length));
     if (!terminal.quiet && sources.length === 1) tell(command, progress, file);
   };
   try {
     const isAlone = tasks.length + refused.length === 1;
-    failed = await transferEach(tasks, { work, signal: command.signal, isAlone });
+    failed = await transferEach(tasks, { work, signal: command.signal, isAlone, isBatched });
   } finally {
     progress.end();
     if (skipped.length > 0) {

@@ -25,6 +25,7 @@ import { routeSets } from "../../api/rest/sets.ts";
 import type { Services } from "../../api/rest/services.ts";
 import { routeTabs } from "../../api/rest/tab_api.ts";
 import { routeMoves } from "../../api/rest/moves.ts";
+import { routeUploads } from "../../api/rest/uploads.ts";
 import { routeImports } from "../../api/rest/imports.ts";
 import { routeKeptVersions } from "../../api/rest/kept_versions.ts";
 import { routeTrash } from "../../api/rest/trash.ts";
@@ -53,6 +54,7 @@ function routesOver(services: Services): ReturnType<Routes> {
   routeJobs(app, services);
   routeRing(app, services);
   routeFiles(app, services);
+  routeUploads(app, services);
   routeMoves(app, services);
   routeTrash(app, services);
   routeKeptVersions(app, services);

@@ -1,0 +1,128 @@
+// POST /api/uploads: several small files in one request (shared/api/upload_batch.ts). Each file
+// becomes a request for the handler of PUT /api/files/{name}, so no rule exists twice.
+//
+// Invariant: a body that is broken or short stores nothing. Else each file has a result of its own.
+
+import type { Shaped } from "../../../shared/api/fields.ts";
+import {
+  batchBytesMax,
+  type BatchedFile,
+  batchList,
+  uploadsAnswer,
+} from "../../../shared/api/upload_batch.ts";
+import { SkyringError } from "../../../shared/base/errors.ts";
+import { MiB } from "../../../shared/base/limits.ts";
+import { encodeName } from "../../../shared/base/name.ts";
+import { bucketOf } from "../../../shared/names/bucket_name.ts";
+import { knownSettings } from "../../engine/buckets/settings.ts";
+import { Semaphore } from "../../platform/work/semaphore.ts";
+import { plainHeaders } from "../http/plain_headers.ts";
+import { plainRequest } from "../http/plain_request.ts";
+import { problemResponse } from "../http/problems.ts";
+import { contentLength, parsedJson, readSmall } from "../http/requests.ts";
+import { type JsonResponse, jsonResponse, wholeBodyOf } from "../http/responses.ts";
+import { pushFile } from "./file_push.ts";
+import { type App, bytesType, route } from "./routes.ts";
+import type { Services } from "./services.ts";
+
+type Results = Shaped<typeof uploadsAnswer>;
+type Upload = BatchedFile & { readonly bytes: Uint8Array };
+
+/** The batches of one caller that are in memory. Further ones wait. */
+const heldBytesMax = 16 * MiB;
+const listBytesMax = MiB;
+const newline = 0x0a;
+
+/** Adds the route. */
+export function routeUploads(app: App, services: Services): void {
+  const memory = new Semaphore(() => heldBytesMax);
+  route(app, "POST /api/uploads", {
+    summary: "Stores several small files: a line of JSON that lists them, then their bytes",
+    takes: bytesType,
+    gives: uploadsAnswer,
+    handle: async ({ req: { raw } }) => {
+      const length = Math.min(batchBytesMax, contentLength(raw.headers) ?? Infinity);
+      const release = await memory.take(length);
+      try {
+        return await storeAll(raw, services);
+      } finally {
+        release();
+      }
+    },
+  });
+}
+
+async function storeAll(request: Request, services: Services): Promise<JsonResponse<Results>> {
+  const uploads = uploadsIn(await readSmall(request, batchBytesMax));
+  const lanes = new Map<string, Promise<unknown>>();
+  const results: Promise<Results["items"][number]>[] = [];
+  for (const lane of await Promise.all(uploads.map((one) => laneOf(one, services)))) {
+    const upload = uploads[results.length] as Upload;
+    const store = () => resultOf(upload, { request, services });
+    const result = lanes.get(lane)?.then(store) ?? store();
+    lanes.set(lane, result);
+    results.push(result);
+  }
+  // A bug fails the request, but only when nothing of it runs any more.
+  await Promise.allSettled(results);
+  return jsonResponse({ items: await Promise.all(results) });
+}
+
+/** Files of one lane are stored in order: those of one name, and those that share a quota. */
+async function laneOf({ name }: Upload, { own }: Services): Promise<string> {
+  const bucket = bucketOf(name);
+  const hasQuota = bucket !== undefined && (await knownSettings(own, bucket)).quota !== undefined;
+  return hasQuota ? `${bucket}/` : name.normalize("NFC");
+}
+
+function uploadsIn(body: Uint8Array): Upload[] {
+  const listBytes = body.subarray(0, listBytesMax).indexOf(newline);
+  if (listBytes < 0) {
+    throw new SkyringError("bad_request", "Cannot read body: expected a line of JSON first");
+  }
+  const { files } = parsedJson(body.subarray(0, listBytes), batchList, listBytesMax);
+  let end = listBytes + 1;
+  const uploads = files.map((file) => ({ ...file, bytes: body.subarray(end, end += file.size) }));
+  if (end === body.length) return uploads;
+  const [listed, came] = [end - listBytes - 1, body.length - listBytes - 1];
+  const text = `Cannot read body: its list has ${listed} bytes of files, and ${came} came`;
+  throw new SkyringError("bad_request", text);
+}
+
+async function resultOf(
+  upload: Upload,
+  { request, services }: { readonly request: Request; readonly services: Services },
+): Promise<Results["items"][number]> {
+  let response: Response;
+  try {
+    response = await pushFile(requestOf(upload, request), services.pool);
+  } catch (error) {
+    if (!(error instanceof SkyringError)) throw error;
+    response = problemResponse(error);
+  }
+  const { status } = response;
+  const value = JSON.parse(new TextDecoder().decode(wholeBodyOf(response)));
+  return response.ok ? { status, file: value } : { status, problem: value };
+}
+
+function requestOf({ name, query, headers, bytes }: Upload, batch: Request): Request {
+  if (!name.isWellFormed()) {
+    throw new SkyringError("bad_name", "Cannot use name: it is not Unicode");
+  }
+  const fields = Object.entries(headers).map(([field, value]) => [field.toLowerCase(), value]);
+  const searchParams = new URLSearchParams(query);
+  // The URL parser would resolve `..`, which the rules for names must see and refuse.
+  const pathname = `/api/files/${encodeName(name)}`;
+  const place = { protocol: "http:", host: "batch", pathname, search: "", searchParams };
+  return plainRequest({
+    method: "PUT",
+    target: { ...place, href: `http://batch${pathname}` },
+    headers: plainHeaders({ ...Object.fromEntries(fields), "content-length": `${bytes.length}` }),
+    chunks: bytes.length === 0 ? null : only(bytes),
+    signal: () => batch.signal,
+  });
+}
+
+async function* only(bytes: Uint8Array): AsyncGenerator<Uint8Array> {
+  yield bytes;
+}
