@@ -10,6 +10,18 @@ export function cpuSecondsOf(pid: number): number {
   return (Number(fields[11]) + Number(fields[12])) / ticksPerSecond;
 }
 
+/** A process and all that it has started. */
+export function familyOf(pid: number): number[] {
+  const children = [...Deno.readDirSync(`/proc/${pid}/task`)].flatMap(({ name }) => {
+    try {
+      return Deno.readTextFileSync(`/proc/${pid}/task/${name}/children`).match(/\d+/g) ?? [];
+    } catch {
+      return []; // the thread has ended
+    }
+  });
+  return [pid, ...children.flatMap((child) => familyOf(Number(child)))];
+}
+
 /** Largest resident size of a process so far, in bytes. */
 export function peakBytesOf(pid: number): number {
   return statusBytes(pid, "VmHWM");

@@ -2,7 +2,7 @@
 // the kernel kills it when its parent ends (`setpriv` of util-linux asks for that).
 
 const stopMsMax = 10_000;
-const readyMsMax = 30_000;
+const readyMsMax = 120_000;
 const pollMs = 50;
 
 /** A running process. */
@@ -21,11 +21,15 @@ export async function areInstalled(...programs: readonly string[]): Promise<bool
 /** Starts a program without output. `within`: a program that starts the other, with its options. */
 export function startRival(
   command: readonly string[],
-  { within = [] }: { readonly within?: readonly string[] } = {},
+  { within = [], env = {} }: {
+    readonly within?: readonly string[];
+    readonly env?: Record<string, string>;
+  } = {},
 ): RivalProcess {
   const [program = "", ...args] = [...within, "setpriv", "--pdeathsig", "KILL", ...command];
   const child = new Deno.Command(program, {
     args,
+    env,
     stdin: "null",
     stdout: "null",
     stderr: "null",
@@ -44,7 +48,7 @@ export function startRival(
   };
 }
 
-/** Asks again and again until the answer is yes. @throws Error after 30 seconds */
+/** Asks again and again until the answer is yes. @throws Error after two minutes */
 export async function untilReady(name: string, isReady: () => Promise<boolean>): Promise<void> {
   const deadline = performance.now() + readyMsMax;
   while (!await isReady()) {

@@ -20,7 +20,7 @@ export function bodyOf(bytes: number, salt: number): ReadableStream<Uint8Array> 
 }
 
 /** The pieces of that body, one after the other in the same buffer. */
-function* piecesOf(bytes: number, salt: number): Generator<Uint8Array> {
+export function* piecesOf(bytes: number, salt: number): Generator<Uint8Array> {
   const random = createPrng(salt);
   const piece = new Uint8Array(
     Uint32Array.from({ length: pieceBytes / 4 }, () => random.int(2 ** 32)).buffer,

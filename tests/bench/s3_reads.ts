@@ -1,0 +1,98 @@
+// Reads over S3 by many clients: what each kind needs stored, and rounds in which the stores take
+// turns, so that other work on the machine meets them all.
+
+import { randomBytes } from "node:crypto";
+import { KiB, MiB } from "../../shared/base/limits.ts";
+import { connectS3, type S3Call, type S3Door } from "./s3_client.ts";
+import type { S3Store } from "./s3_stores.ts";
+import { inLanes, newSalt, piecesOf } from "./transfers.ts";
+
+/** A kind of read. Kinds with the same `folder` read the same objects. */
+export interface Read {
+  readonly name: string;
+  readonly folder: string;
+  readonly objects: number;
+  readonly objectBytes: number;
+  readonly method: "GET" | "HEAD";
+  /** The size of a range at a random place. By default the whole object is read. */
+  readonly rangeBytes?: number;
+}
+
+/** What one store did in some rounds. */
+export interface Tally {
+  readonly of: string;
+  readonly perSecond: number;
+  readonly cpuMs: number;
+}
+
+const clients = 32;
+const rounds = 3;
+const rangeBytes = 64 * KiB;
+const small = { folder: "small", objects: 256, objectBytes: 4 * KiB };
+
+/** The kinds. The large ones read far more bytes than a node keeps in memory. */
+export function readsOf(largeBytes: number): Record<"range" | "head" | "get4k" | "get1m", Read> {
+  const large = { folder: "large", objects: 1, objectBytes: largeBytes, rangeBytes };
+  const objects = Math.ceil(largeBytes / 2 / MiB);
+  return {
+    range: { name: "ranges of 64 KiB", method: "GET", ...large },
+    head: { name: "HEAD", method: "HEAD", ...small },
+    get4k: { name: "GET of 4 KiB", method: "GET", ...small },
+    get1m: { name: "GET of 1 MiB", method: "GET", folder: "medium", objects, objectBytes: MiB },
+  };
+}
+
+/** Stores the objects of a kind, each with new content. */
+export async function fill(door: S3Door, { folder, objects, objectBytes }: Read): Promise<void> {
+  await inLanes({ count: objects, lanes: 8 }, async (index) => {
+    using client = await connectS3(door);
+    const pieces = objectBytes > MiB ? piecesOf(objectBytes, newSalt()) : [randomBytes(objectBytes)];
+    const body = { bytes: objectBytes, pieces };
+    await client.ask({ method: "PUT", path: `/bench/${folder}/${index}`, body });
+  });
+}
+
+/** Measures all stores. `first` has their first round, in which caches fill and V8 compiles. */
+export async function inTurns(
+  stores: readonly S3Store[],
+  { read, roundMs }: { readonly read: Read; readonly roundMs: number },
+): Promise<{ readonly first: readonly Tally[]; readonly later: readonly Tally[] }> {
+  const done = stores.map((store) => ({ store, rounds: [] as Round[] }));
+  for (let round = 0; round <= rounds; round++) {
+    const ms = round === 0 ? 2 * roundMs : roundMs;
+    for (const { store, rounds } of done) rounds.push(await roundOf(store, { read, ms }));
+  }
+  return {
+    first: done.map(({ store, rounds }) => tallyOf(store.name, rounds.slice(0, 1))),
+    later: done.map(({ store, rounds }) => tallyOf(store.name, rounds.slice(1))),
+  };
+}
+
+type Round = Readonly<Record<"count" | "seconds" | "cpuSeconds", number>>;
+
+function tallyOf(of: string, rounds: readonly Round[]): Tally {
+  const sum = (field: keyof Round) => rounds.reduce((total, round) => total + round[field], 0);
+  const count = sum("count");
+  return { of, perSecond: count / sum("seconds"), cpuMs: sum("cpuSeconds") * 1_000 / count };
+}
+
+async function roundOf(store: S3Store, { read, ms }: { read: Read; ms: number }): Promise<Round> {
+  const [cpu, until] = [store.cpuSeconds(), performance.now() + ms];
+  let count = 0;
+  const seconds = await inLanes({ count: clients, lanes: clients }, async () => {
+    using client = await connectS3(store.door);
+    while (performance.now() < until) {
+      const bytes = await client.ask(callOf(read, count++));
+      if (bytes === (read.rangeBytes ?? read.objectBytes)) continue;
+      throw new Error(`Cannot measure ${read.name}: ${store.name} sent ${bytes} bytes`);
+    }
+  });
+  return { count, seconds, cpuSeconds: store.cpuSeconds() - cpu };
+}
+
+function callOf({ method, folder, objects, objectBytes, rangeBytes }: Read, index: number): S3Call {
+  const path = `/bench/${folder}/${index % objects}`;
+  if (rangeBytes === undefined) return { method, path };
+  const start = Math.floor(Math.random() * (objectBytes - rangeBytes));
+  return { method, path, lines: `range: bytes=${start}-${start + rangeBytes - 1}\r\n` };
+}

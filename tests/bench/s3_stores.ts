@@ -1,0 +1,177 @@
+// The stores that the bench compares over S3, each started as its makers advise for a small group:
+// three nodes of Skyring, four processes of MinIO (two parts of data, two of parity), and three
+// nodes of Garage. All sync what they write.
+
+import { randomBytes } from "node:crypto";
+import { existsSync } from "node:fs";
+import { join } from "node:path";
+import { freeBasePort, freePort, gatewayPortOf } from "../e2e/free_port.ts";
+import { fetchWithToken, testToken } from "../http/token_fetch.ts";
+import { succeed } from "../release/releases.ts";
+import { checkout } from "./node_fleet.ts";
+import { cpuSecondsOf, familyOf } from "./process_meter.ts";
+import { areInstalled, type RivalProcess, startRival, untilReady } from "./rival_process.ts";
+import { connectS3, region, type S3Door } from "./s3_client.ts";
+
+export type StoreName = "Skyring" | "MinIO" | "Garage";
+
+/** A store that has taken its first write, in the bucket `bench`. */
+export interface S3Store {
+  readonly name: string;
+  readonly door: S3Door;
+  /** Skyring's gateway. */
+  readonly gateway?: S3Door;
+  /** From the start of its first process to that write. */
+  readonly startSeconds: number;
+  /** Processor time of all its processes so far. */
+  cpuSeconds(): number;
+  /** Stops it, and deletes its data. */
+  stop(): Promise<void>;
+}
+
+interface Site {
+  readonly folder: string;
+  readonly key: Omit<S3Door, "port">;
+  readonly start: (command: readonly string[], env?: Record<string, string>) => void;
+}
+
+/** The ports of a store that has all its members. */
+type Ports = Promise<{ readonly port: number; readonly gateway?: number }>;
+
+const starters: Readonly<Record<StoreName, (site: Site) => Ports>> = {
+  Skyring: startSkyring,
+  MinIO: startMinio,
+  Garage: startGarage,
+};
+const capacityGiB = 40;
+
+/** Whether a store can be started here. */
+export function isInstalled(name: StoreName): Promise<boolean> {
+  return areInstalled("setpriv", ...name === "Skyring" ? [] : [name.toLowerCase()]);
+}
+
+/** Starts a new store below a folder. */
+export async function startStore(name: StoreName, below: string): Promise<S3Store> {
+  const folder = await Deno.makeTempDir({ dir: below, prefix: name });
+  // Garage takes only keys of this form.
+  const key = { id: `GK${randomBytes(12).toString("hex")}`, secret: randomBytes(32).toString("hex") };
+  const processes: RivalProcess[] = [];
+  const stop = async () => {
+    await Promise.all(processes.map((process) => process.stop()));
+    await Deno.remove(folder, { recursive: true });
+  };
+  const start: Site["start"] = (command, env = {}) => processes.push(startRival(command, { env }));
+  try {
+    const startMs = performance.now();
+    const { port, gateway } = await starters[name]({ folder, key, start });
+    const door = { ...key, port };
+    await untilReady(name, () => takesWrite(door));
+    const startSeconds = (performance.now() - startMs) / 1_000;
+    const pids = processes.flatMap(({ pid }) => familyOf(pid));
+    const cpuSeconds = () => pids.reduce((sum, pid) => sum + cpuSecondsOf(pid), 0);
+    const more = gateway === undefined ? {} : { gateway: { ...key, port: gateway } };
+    return { name, door, ...more, startSeconds, cpuSeconds, stop };
+  } catch (error) {
+    await stop();
+    throw error;
+  }
+}
+
+async function takesWrite(door: S3Door): Promise<boolean> {
+  const body = { bytes: 65_536, pieces: [randomBytes(65_536)] };
+  const put = async (call: { path: string; body?: typeof body }) => {
+    using client = await connectS3(door);
+    return await client.ask({ method: "PUT", ...call });
+  };
+  // An earlier attempt may have made the bucket.
+  await succeeds(put({ path: "/bench" }));
+  return await succeeds(put({ path: "/bench/first", body }));
+}
+
+function succeeds(work: Promise<unknown>): Promise<boolean> {
+  return work.then(() => true, () => false);
+}
+
+async function startSkyring({ folder, key, start }: Site): Ports {
+  const port = freeBasePort(3);
+  const gateway = gatewayPortOf(port);
+  start([
+    ...[Deno.execPath(), "run", "--quiet", "-A", join(checkout, "server/skyring_main.ts")],
+    ...["cluster", "--nodes", "3", "--base-port", `${port}`, "--gateway-port", `${gateway}`],
+    ...["--capacity", `${capacityGiB}GiB`, "--no-mdns", "--group", `bench-${port}`],
+  ], {
+    SKYRING_HOME: folder,
+    SKYRING_TOKEN: testToken,
+    SKYRING_ACCESS_KEY: key.id,
+    SKYRING_SECRET_KEY: key.secret,
+  });
+  // The first node takes writes alone, but those would have one copy.
+  await untilReady("Skyring", async () => {
+    const status = await fetchWithToken(`http://127.0.0.1:${port}/api/status`)
+      .then((answer) => answer.json()).catch(() => undefined);
+    return status?.roster?.members === 3 && status.ready === true;
+  });
+  return { port, gateway };
+}
+
+function startMinio({ folder, key, start }: Site): Ports {
+  // In a container, MinIO waits for ever for members on loopback.
+  const own = Deno.networkInterfaces()
+    .find(({ family, address }) => family === "IPv4" && !address.startsWith("127."));
+  const host = existsSync("/.dockerenv") && own?.address || "127.0.0.1";
+  const ports = Array.from({ length: 4 }, freePort);
+  const drives = ports.map((port) => `http://${host}:${port}${join(folder, `${port}`)}`);
+  for (const port of ports) {
+    const address = `${host === "127.0.0.1" ? host : ""}:${port}`;
+    start(["minio", "server", "--address", address, ...drives], {
+      HOME: folder,
+      MINIO_ROOT_USER: key.id,
+      MINIO_ROOT_PASSWORD: key.secret,
+      // Else it refuses drives on the system's disk.
+      MINIO_CI_CD: "1",
+      MINIO_UPDATE: "off",
+      MINIO_BROWSER: "off",
+      MINIO_CALLHOME_ENABLE: "off",
+    });
+  }
+  return Promise.resolve({ port: ports[0] ?? 0 });
+}
+
+async function startGarage({ folder, key, start }: Site): Ports {
+  const nodes = ["a", "b", "c"].map((zone) => ({
+    zone,
+    port: freePort(),
+    rpc: `127.0.0.1:${freePort()}`,
+    settings: join(folder, `${zone}.toml`),
+  }));
+  for (const { zone, port, rpc, settings } of nodes) {
+    await Deno.writeTextFile(
+      settings,
+      [
+        `metadata_dir = "${join(folder, zone, "meta")}"`,
+        `data_dir = "${join(folder, zone, "data")}"`,
+        ...['db_engine = "lmdb"', "replication_factor = 3"],
+        ...["data_fsync = true", "metadata_fsync = true"],
+        ...[`rpc_bind_addr = "${rpc}"`, `rpc_public_addr = "${rpc}"`],
+        `rpc_secret = "${key.secret}"`,
+        ...["[s3_api]", `s3_region = "${region}"`, `api_bind_addr = "127.0.0.1:${port}"`],
+      ].join("\n"),
+    );
+    start(["garage", "-c", settings, "server"], { RUST_LOG: "garage=warn" });
+  }
+  const order = async (args: readonly string[], settings = nodes[0]?.settings ?? "") => {
+    let output = "";
+    const run = async () => output = await succeed("garage", ["-c", settings, ...args], {});
+    await untilReady("Garage", () => succeeds(run()));
+    return output.trim();
+  };
+  for (const [at, { zone, settings }] of nodes.entries()) {
+    const id = await order(["node", "id", "-q"], settings);
+    if (at > 0) await order(["node", "connect", id]);
+    await order(["layout", "assign", "-z", zone, "-c", `${capacityGiB}G`, id.slice(0, 16)]);
+  }
+  await order(["layout", "apply", "--version", "1"]);
+  await order(["key", "import", "--yes", key.id, key.secret]);
+  await order(["key", "allow", "--create-bucket", key.id]);
+  return { port: nodes[0]?.port ?? 0 };
+}
