@@ -5,6 +5,8 @@
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { nodeRights } from "../../server/apps/launch/permissions.ts";
+import { quickestOf } from "../../server/apps/launch/program.ts";
+import type { Program } from "../e2e/node_child.ts";
 import { freePort } from "../e2e/free_port.ts";
 import { fetchWithToken as fetch, testToken } from "../http/token_fetch.ts";
 import { cpuSecondsOf, peakBytesOf } from "./process_meter.ts";
@@ -45,6 +47,8 @@ export interface Fleet {
 export function createFleet(options: {
   readonly folder: string;
   readonly group?: string;
+  /** By default this checkout. */
+  readonly program?: Program;
   readonly flags?: readonly string[];
   readonly settings?: readonly string[];
   readonly prepare?: (data: string) => Promise<void>;
@@ -76,6 +80,7 @@ async function startNode(options: {
   readonly flags?: readonly string[];
   readonly settings?: readonly string[];
   readonly prepare?: (data: string) => Promise<void>;
+  readonly program?: Program;
   readonly group: string;
   readonly name: string;
   readonly founder: FleetNode | undefined;
@@ -86,18 +91,19 @@ async function startNode(options: {
   const data = join(folder, group, name);
   await Deno.mkdir(data, { recursive: true });
   await options.prepare?.(data);
-  const rights = nodeRights({ read: [checkout, data], write: [data] });
+  const { checkout: root, entry } = options.program ?? { checkout, entry: "server/main.ts" };
+  const rights = nodeRights({ read: [root, data], write: [data] });
   const startedMs = performance.now();
   let ended = false;
   const child = new Deno.Command(Deno.execPath(), {
     args: [
-      ...["run", "--quiet", "--no-check", ...rights, ...flags, "server/main.ts"],
+      ...["run", "--quiet", "--no-check", ...rights, ...flags, quickestOf(join(root, entry))],
       ...["--name", name, "--data", data, "--port", String(port), "--p2p-port", "0"],
       ...["--group", group, "--no-mdns", "--capacity", options.capacity],
       ...["--log-level", "warn", ...settings],
       ...(founder === undefined ? [] : ["--join", founder.url]),
     ],
-    cwd: checkout,
+    cwd: root,
     env: { SKYRING_SUPERVISED: "1", SKYRING_CWD: data, SKYRING_TOKEN: testToken },
     stdin: "piped",
     stdout: "null",

@@ -74,7 +74,11 @@ function headOf({ port, id, secret }: S3Door, { method, path }: S3Call): string 
   const date = new Date().toISOString().replace(/[-:]|\.\d{3}/g, "");
   const scope = `${date.slice(0, 8)}/${region}/s3/aws4_request`;
   const payload = "UNSIGNED-PAYLOAD";
-  const fields = [`host:127.0.0.1:${port}`, `x-amz-content-sha256:${payload}`, `x-amz-date:${date}`];
+  const fields = [
+    `host:127.0.0.1:${port}`,
+    `x-amz-content-sha256:${payload}`,
+    `x-amz-date:${date}`,
+  ];
   const names = "host;x-amz-content-sha256;x-amz-date";
   const canonical = [method, path, "", ...fields, "", names, payload].join("\n");
   const signed = ["AWS4-HMAC-SHA256", date, scope, hash("sha256", canonical)].join("\n");

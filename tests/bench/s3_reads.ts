@@ -46,7 +46,9 @@ export function readsOf(largeBytes: number): Record<"range" | "head" | "get4k" |
 export async function fill(door: S3Door, { folder, objects, objectBytes }: Read): Promise<void> {
   await inLanes({ count: objects, lanes: 8 }, async (index) => {
     using client = await connectS3(door);
-    const pieces = objectBytes > MiB ? piecesOf(objectBytes, newSalt()) : [randomBytes(objectBytes)];
+    const pieces = objectBytes > MiB
+      ? piecesOf(objectBytes, newSalt())
+      : [randomBytes(objectBytes)];
     const body = { bytes: objectBytes, pieces };
     await client.ask({ method: "PUT", path: `/bench/${folder}/${index}`, body });
   });

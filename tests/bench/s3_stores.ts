@@ -54,7 +54,10 @@ export function isInstalled(name: StoreName): Promise<boolean> {
 export async function startStore(name: StoreName, below: string): Promise<S3Store> {
   const folder = await Deno.makeTempDir({ dir: below, prefix: name });
   // Garage takes only keys of this form.
-  const key = { id: `GK${randomBytes(12).toString("hex")}`, secret: randomBytes(32).toString("hex") };
+  const key = {
+    id: `GK${randomBytes(12).toString("hex")}`,
+    secret: randomBytes(32).toString("hex"),
+  };
   const processes: RivalProcess[] = [];
   const stop = async () => {
     await Promise.all(processes.map((process) => process.stop()));

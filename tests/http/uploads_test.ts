@@ -76,11 +76,17 @@ Deno.test("the client sends batches, and single files when a batch fails", () =>
   withTeam(async ({ endpoint, admin }) => {
     for (const manner of ["whole", "old", "lost"]) {
       const methods: string[] = [];
+      const keys = { listed: [] as unknown[], sent: [] as unknown[] };
       const options = { hostname: "127.0.0.1", port: 0, onListen: () => undefined };
       await using proxy = Deno.serve(options, async (request) => {
         const { method, url, headers } = request;
         const body = await request.bytes();
         methods.push(method);
+        if (method === "PUT") keys.sent.push(headers.get("idempotency-key"));
+        else {
+          const list = JSON.parse(new TextDecoder().decode(body.subarray(0, body.indexOf(10))));
+          for (const file of list.files) keys.listed.push(file.headers["idempotency-key"]);
+        }
         if (method === "POST" && manner === "old") return new Response(null, { status: 404 });
         const target = endpoint + url.replace(/^http:\/\/[^/]*/, "");
         const answer = await fetch(target, { method, headers, body });
@@ -92,12 +98,18 @@ Deno.test("the client sends batches, and single files when a batch fails", () =>
       const { files } = new SkyringClient([url], { token: testToken });
       await admin(`PUT /api/files/${manner}/0`, { body: "taken" });
       const put = (at: number) =>
-        files.put(`${manner}/${at}`, new Uint8Array(at), { batch: true, onlyIf: "absent" })
+        files.put(`${manner}/${at}`, new Uint8Array(at), {
+          batch: true,
+          onlyIf: at === 0 ? "absent" : undefined,
+        })
           .then(({ size }) => size, ({ code }) => code);
       const results = await Promise.all([0, 1, 2, 3].map(put));
       // After a lost answer, nobody can tell whose file has the name.
       const refusal = manner === "lost" ? "outcome_unknown" : "precondition_failed";
       assert.deepEqual(results, [refusal, 1, 2, 3], manner);
       assert.deepEqual(methods, ["POST", ...Array(manner === "whole" ? 0 : 4).fill("PUT")]);
+      // By these, nodes know a file that the batch has stored already.
+      assert.deepEqual(keys.sent.toSorted(), manner === "whole" ? [] : keys.listed.toSorted());
+      assert.equal(new Set(keys.listed).size, 4);
     }
   }));
