@@ -34,9 +34,9 @@ class PlainHeaders implements HeaderMethods {
   }
 
   append(name: string, value: string): void {
-    const before = this.get(name);
-    if (name.toLowerCase() === cookies) this.fields[cookies] = [...this.getSetCookie(), value];
-    else this.set(name, before === null ? value : `${before}, ${value}`);
+    const key = name.toLowerCase();
+    if (key === cookies) this.fields[cookies] = [...this.getSetCookie(), value];
+    else this.fields[key] = Object.hasOwn(this.fields, key) ? `${this.get(key)}, ${value}` : value;
   }
 
   delete(name: string): void {

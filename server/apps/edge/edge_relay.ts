@@ -2,6 +2,7 @@
 
 import { messageOf, SkyringError } from "../../../shared/base/errors.ts";
 import type { KnownNode, NodeSet } from "../gateway/node_set.ts";
+import { plainHeaders } from "../../api/http/plain_headers.ts";
 import { answerHeaders } from "../gateway/passed_headers.ts";
 
 /** A request without its place. */
@@ -49,7 +50,7 @@ export async function askNode(nodes: NodeSet, question: NodeQuestion): Promise<R
       const isEmpty = method === "HEAD" || bodiless.has(answer.status);
       return new Response(isEmpty ? null : answer.body, {
         status: answer.status,
-        headers: answerHeaders(answer.headers),
+        headers: [...plainHeaders(answerHeaders(answer.headers))],
       });
     } catch (error) {
       if (signal.aborted) throw error;

@@ -11,7 +11,7 @@
 // A refusal by a node that is starting or stopping counts as not reached. After a kept
 // connection has broken, the same node may get the request again, over a new one.
 
-import { streamOf } from "../../api/http/responses.ts";
+import { bytesResponse, piecesResponse } from "../../api/http/responses.ts";
 import { messageOf, SkyringError } from "../../../shared/base/errors.ts";
 import { gatewayAnswerBytesMax } from "../../../shared/base/limits.ts";
 import { readSmall, requestKeyHeader } from "../../api/http/requests.ts";
@@ -224,19 +224,19 @@ interface Refusal {
 
 /** Reads a 503 as a whole, with its code. */
 async function refusalOf({ method }: Passage, answer: UpstreamAnswer): Promise<Refusal> {
-  const headers = new Headers(answerHeaders(answer.headers));
-  headers.delete("content-length");
+  const headers = answerHeaders(answer.headers);
   // The bytes of a page are compressed, and pass as they are.
   const bytes = await readSmall({ body: bytesOf(answer.message) }, gatewayAnswerBytesMax)
     .catch((error) => {
-      headers.delete("content-encoding");
+      delete headers["content-encoding"];
       return new TextEncoder().encode(messageOf(error));
     });
   // A node that is still starting answers without a problem document.
   const [, code = "not_ready"] = /(?:"code":"|<Code>)(\w+)/.exec(new TextDecoder().decode(bytes)) ??
     [];
-  const body = method === "HEAD" ? null : new Uint8Array(bytes);
-  return { response: new Response(body, { status: 503, headers }), code };
+  const head = { status: 503, headers };
+  const response = method === "HEAD" ? piecesResponse(null, head) : bytesResponse(bytes, head);
+  return { response, code };
 }
 
 function respond(
@@ -250,26 +250,18 @@ function respond(
   if (method === "HEAD" || bodiless.has(status)) {
     dropAnswer(answer.message);
     leave();
-    return new Response(null, { status, headers });
+    return piecesResponse(null, { status, headers });
   }
   const pin = pinnedBy(passage, answer);
   const bytes = request === undefined || pin === undefined || pin.start === pin.end
     ? bytesOf(answer.message)
     : pinnedDownload({ ...passage, request }, { answer, node, pin });
-  return new Response(streamOf(whileOccupied(bytes, leave)), { status, headers });
+  // Also when the client leaves before anybody has read the bytes.
+  if (answer.message.closed) leave();
+  else answer.message.on("close", leave);
+  return piecesResponse(bytes, { status, headers });
 }
 
 function pinnedBy({ request }: Passage, answer: UpstreamAnswer): Pin | undefined {
   return request?.method === "GET" ? pinOf(request, answer) : undefined;
-}
-
-async function* whileOccupied(
-  bytes: AsyncIterable<Uint8Array>,
-  leave: () => void,
-): AsyncGenerator<Uint8Array> {
-  try {
-    yield* bytes;
-  } finally {
-    leave();
-  }
 }

@@ -14,6 +14,7 @@ import {
 } from "../../api/http/s3_routing.ts";
 import { S3Error } from "../../api/s3/s3_error.ts";
 import { asS3Error, errorAnswer } from "../../api/s3/s3_answers.ts";
+import { plainHeaders } from "../../api/http/plain_headers.ts";
 import { causedBy } from "../../api/http/request_end.ts";
 import { carry, type ForwardOptions } from "./forward.ts";
 import { hopByHop } from "./passed_headers.ts";
@@ -24,25 +25,43 @@ const hostedTarget = /^\/[^?]/;
 
 /** The handler of a gateway. */
 export function createS3Forward(options: ForwardOptions, hosts: S3Hosts): S3Handler {
+  let sealed = { token: "", seal: "" };
+  const sealOfHost = () => {
+    const { token } = options.nodes;
+    if (sealed.token !== token) sealed = { token, seal: hostCheckedSeal({ token }) };
+    return sealed.seal;
+  };
   return async (request) => {
     const { method, target, signal } = request;
     try {
       const headers = passedHeaders(request);
       const hosted = hostedBucket(headers.host, hosts);
       if (isServedHost(headers.host, hosts)) {
-        headers[hostCheckedHeader] = hostCheckedSeal(options.nodes);
+        headers[hostCheckedHeader] = sealOfHost();
       } else if (!isSigned(target, headers.authorization)) {
         throw new S3Error("AccessDenied", "Cannot serve this host: allow it with --allow-host");
       }
       const length = headers["content-length"];
       const source = {
         body: request.body as Request["body"],
-        headers: new Headers(length === undefined ? {} : { "content-length": length }),
+        headers: plainHeaders({ "content-length": length }),
       };
       const safe = ["GET", "HEAD", "OPTIONS"].includes(method);
       const path = target.replace(/^https?:\/\/[^/]*/i, "");
       const spread = safe && (hosted === undefined ? objectTarget : hostedTarget).test(path);
-      const passage = { ...options, method, path, headers, signal, safe, spread, repeatable: true };
+      const { nodes, bodies, log } = options;
+      const passage = {
+        nodes,
+        bodies,
+        log,
+        method,
+        path,
+        headers,
+        signal,
+        safe,
+        spread,
+        repeatable: true,
+      };
       return await carry(source, passage);
     } catch (error) {
       const resource = target.split("?", 1)[0] ?? "";

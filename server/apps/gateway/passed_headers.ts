@@ -6,6 +6,7 @@
 // describes proxies in front of the gateway. gateway_word.ts tells the node what it must know about
 // the visitor.
 
+import { fieldsOf, type HeaderFields } from "../../api/http/plain_headers.ts";
 import { gatewayHeader } from "../../api/rest/gateway_word.ts";
 
 /** Headers of one connection. Source: RFC 9110, 7.6.1 */
@@ -46,9 +47,13 @@ function pathIn(address: string, host: string | null): string {
 }
 
 /** The answer's headers for the client. @throws never */
-export function answerHeaders(headers: Headers): [name: string, value: string][] {
-  const dropped = namedIn(headers);
-  return [...headers].filter(([name]) => !hopByHop.has(name) && !dropped.has(name));
+export function answerHeaders(headers: Headers): HeaderFields {
+  const [dropped, fields] = [namedIn(headers), fieldsOf(headers)];
+  const passed: HeaderFields = {};
+  for (const name in fields) {
+    if (!hopByHop.has(name) && !dropped.has(name)) passed[name] = fields[name];
+  }
+  return passed;
 }
 
 function namedIn(headers: Headers): ReadonlySet<string> {

@@ -9,12 +9,12 @@
 // requests that may be repeated use one.
 
 import { type ClientRequest, type IncomingMessage, request as httpRequest } from "node:http";
+import { urlToHttpOptions } from "node:url";
 import { messageOf } from "../../../shared/base/errors.ts";
 import { gatewayGonePolls, gatewayPollTimeoutMs } from "../../../shared/base/limits.ts";
 import { firstOf } from "../../api/http/adapter.ts";
 import { bodyChunks } from "../../api/http/body_chunks.ts";
 import { plainHeaders } from "../../api/http/plain_headers.ts";
-import { headersAsSent } from "../../api/http/raw_request.ts";
 import { connectToNode } from "../../platform/net/node_socket.ts";
 import { freeBehind } from "../../platform/net/socket_buffers.ts";
 import type { KnownNode } from "./node_set.ts";
@@ -25,6 +25,9 @@ const stallMs = { quiet: gatewayPollTimeoutMs, gone: gatewayGonePolls * gatewayP
 const stallCheckMs = 100;
 /** Since when the reader of an answer waits for the node; no entry while it is busy itself. */
 const waitingSince = new WeakMap<IncomingMessage, number>();
+const places = new WeakMap<KnownNode, ReturnType<typeof urlToHttpOptions>>();
+/** What waits for a signal. A set costs far less than the listeners of the signal itself. */
+const abortActions = new WeakMap<AbortSignal, Set<() => void>>();
 
 /** A body that can be sent again, a body that cannot, or none. */
 export type UpstreamBody =
@@ -77,17 +80,7 @@ export class UpstreamFailure extends Error {
  */
 export function ask(node: KnownNode, options: UpstreamRequest): Promise<UpstreamAnswer> {
   const { body } = options;
-  const consent = body.kind === "stream" ? { expect: "100-continue" } : {};
-  // node:https asks for rights that a gateway does not have.
-  const request = httpRequest(node.base.replace(/^https:/, "http:"), {
-    // As a part of the URL, the path would lose the dot segments that a signature covers.
-    path: options.path,
-    method: options.method,
-    headers: { ...options.headers, ...consent },
-    ...(options.reuses && hasItsLength(options)
-      ? { agent: node.connections }
-      : { createConnection: () => connectToNode(node.base) }),
-  });
+  const request = requestTo(node, options);
   // Deno would repeat a request on a kept connection by itself, and hide that it may have happened.
   const isReused = request.reusedSocket;
   request.reusedSocket = false;
@@ -114,11 +107,34 @@ export function ask(node: KnownNode, options: UpstreamRequest): Promise<Upstream
       message.once("end", () => message.complete = true);
       const status = message.statusCode ?? 502;
       const answer = { status, headers: plainHeaders({}), message };
-      for (const [name, value] of headersAsSent(message)) answer.headers.append(name, value);
+      const { rawHeaders } = message;
+      for (let at = 0; at < rawHeaders.length; at += 2) {
+        answer.headers.append(rawHeaders[at] ?? "", rawHeaders[at + 1] ?? "");
+      }
       follow(message, request, { node, until: options.until.bytes(answer), left: options.signal });
       resolve(answer);
     });
     sendBody(request, { body, progress }).catch(fail);
+  });
+}
+
+/** By node:http alone, since node:https asks for rights that a gateway does not have. */
+function requestTo(node: KnownNode, options: UpstreamRequest): ClientRequest {
+  const { path, method, body } = options;
+  const place = places.get(node) ?? urlToHttpOptions(new URL(node.base.replace(/^https/, "http")));
+  places.set(node, place);
+  const isKept = options.reuses && hasItsLength(options);
+  return httpRequest({
+    hostname: place.hostname,
+    port: place.port,
+    // As a part of a URL, the path would lose the dot segments that a signature covers.
+    path,
+    method,
+    headers: body.kind === "stream"
+      ? { ...options.headers, expect: "100-continue" }
+      : options.headers,
+    agent: isKept ? node.connections : undefined,
+    createConnection: isKept ? undefined : () => connectToNode(node.base),
   });
 }
 
@@ -135,8 +151,17 @@ function hasItsLength({ body, headers }: UpstreamRequest): boolean {
 function onAbort(signals: readonly AbortSignal[], action: (reason: unknown) => void): () => void {
   const abort = () => action(signals.find(({ aborted }) => aborted)?.reason);
   if (signals.some(({ aborted }) => aborted)) abort();
-  else for (const signal of signals) signal.addEventListener("abort", abort);
-  return () => signals.forEach((signal) => signal.removeEventListener("abort", abort));
+  else for (const signal of signals) actionsOf(signal).add(abort);
+  return () => signals.forEach((signal) => abortActions.get(signal)?.delete(abort));
+}
+
+function actionsOf(signal: AbortSignal): Set<() => void> {
+  const known = abortActions.get(signal);
+  if (known !== undefined) return known;
+  const actions = new Set<() => void>();
+  abortActions.set(signal, actions);
+  signal.addEventListener("abort", () => actions.forEach((action) => action()));
+  return actions;
 }
 
 /**
@@ -190,16 +215,19 @@ async function sendBody(
   },
 ): Promise<void> {
   const { body, progress } = given;
+  const reached = connected(request);
+  if (body.kind !== "stream") {
+    request.end(body.kind === "held" ? body.bytes : undefined);
+    await reached;
+    progress.broken = "unanswered";
+    return;
+  }
   let answered = false;
   request.once("response", () => answered = true);
-  const reached = connected(request);
   const consented = firstOf(request, ["continue", "response", "close"]);
-  if (body.kind === "none") request.end();
-  else if (body.kind === "held") request.end(body.bytes);
-  else request.flushHeaders();
+  request.flushHeaders();
   await reached;
-  progress.broken = body.kind === "stream" ? "body_unsent" : "unanswered";
-  if (body.kind !== "stream") return;
+  progress.broken = "body_unsent";
   await consented;
   const reader = body.stream.getReader();
   try {

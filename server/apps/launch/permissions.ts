@@ -29,11 +29,9 @@ export function nodeRights(paths: {
   readonly write: readonly string[];
   readonly chain?: string | undefined;
 }): string[] {
-  const tuning = knownV8Flags([...collectorFlags, compilerFlag]);
   return [
     ...trustOf(paths.chain),
-    // Blocks live for a short time. Frequent collections keep memory small (ARCHITECTURE.md).
-    ...tuning.length === 0 ? [] : [`--v8-flags=${tuning.join(",")}`],
+    ...tuned(),
     "--no-prompt",
     "--allow-net",
     "--allow-sys=hostname,networkInterfaces,statfs,homedir,osUptime",
@@ -52,6 +50,7 @@ export function gatewayRights(paths: {
 }): string[] {
   return [
     ...trustOf(paths.chain),
+    ...tuned(),
     "--no-prompt",
     "--allow-net",
     "--allow-sys=homedir",
@@ -60,6 +59,12 @@ export function gatewayRights(paths: {
     `--allow-read=${listOf(paths.read)}`,
     `--allow-write=${listOf([paths.write])}`,
   ];
+}
+
+/** Blocks live for a short time. Frequent collections keep memory small (ARCHITECTURE.md). */
+function tuned(): string[] {
+  const flags = knownV8Flags([...collectorFlags, compilerFlag]);
+  return flags.length === 0 ? [] : [`--v8-flags=${flags.join(",")}`];
 }
 
 /** Nodes of one pool mostly have the same issuer, so the own chain helps to accept the others. */
