@@ -22,6 +22,7 @@ import { s3Rates } from "./s3_rates.ts";
 import { settledPool } from "./settled_pool.ts";
 import { sizeCosts } from "./size.ts";
 import { storeRates } from "./store_rates.ts";
+import { versus } from "./versus.ts";
 import { tabRates } from "./tab_bench.ts";
 import {
   type Bench,
@@ -61,6 +62,9 @@ const { values: args } = parseArgs({
     rest: { type: "string", default: "40" },
     /** For pools: their numbers of nodes. */
     pools: { type: "string", default: "3,12,25" },
+    /** For versus: which rows, and the length of one round of reads. */
+    rows: { type: "string" },
+    "round-ms": { type: "string", default: "1500" },
   },
 });
 const chosen = args.only?.split(",");
@@ -69,6 +73,8 @@ const wants = (section: string) =>
 
 /** Sections that start their own nodes and take minutes. They run only when --only names them. */
 const longParts: Readonly<Record<string, (bench: Bench) => Promise<void>>> = {
+  versus: (bench) =>
+    versus(bench, { rows: args.rows?.split(","), roundMs: Number(args["round-ms"]) }),
   size: (bench) =>
     sizeCosts(bench, {
       counts: args.objects.split(",").map(Number),

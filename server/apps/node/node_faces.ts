@@ -25,7 +25,7 @@ import { makeTabService } from "./node_tabs.ts";
 import { timingFamilies } from "./node_timings.ts";
 import { version } from "../../../shared/base/version.ts";
 import type { NodeTokens } from "./node_tokens.ts";
-import type { SumThreads } from "../../api/s3/sum_threads.ts";
+import { SumThreads } from "../../api/s3/sum_threads.ts";
 import type { Thumbnails } from "../../engine/thumbnails/thumbnails.ts";
 import type { NodeView } from "./node_view.ts";
 import { isHttpHost } from "../../platform/net/http_address.ts";
@@ -41,7 +41,6 @@ export interface NodeFacesOptions extends CommonParts, NodeTokens {
   readonly events: EventHub;
   readonly history: PoolHistory;
   readonly thumbnails: Thumbnails;
-  readonly sumThreads: SumThreads;
   readonly codes: LoginCodes;
   readonly http: () => string | null;
 }
@@ -140,9 +139,9 @@ function httpConfigOf({ config, seat, tokens }: NodeFacesOptions): Services["con
 
 /** What answers S3 clients. */
 export function makeS3Face(
-  { config, tokens, engines, network, sumThreads }: Pick<
+  { config, tokens, engines, network }: Pick<
     NodeFacesOptions,
-    "config" | "tokens" | "engines" | "network" | "sumThreads"
+    "config" | "tokens" | "engines" | "network"
   >,
 ): S3Handler {
   return createS3Face({
@@ -158,7 +157,7 @@ export function makeS3Face(
         return tokens.others;
       },
     },
-    threads: sumThreads,
+    threads: new SumThreads(),
     rootKey: config.rootKey,
     wanted: engines.wantedBuckets,
     isInStep: () => engines.sync.synced,
