@@ -113,7 +113,7 @@ async function allGone(pids: readonly number[]): Promise<void> {
   await until("all processes gone", () => !pids.some(isAlive));
 }
 
-Deno.test("cluster starts its nodes in order, names their lines, and stops all by SIGTERM", async () => {
+Deno.test("cluster lets its nodes join the first, names their lines, and stops all by SIGTERM", async () => {
   await withCluster(["--nodes", "3"], async (cluster) => {
     const pids = await pidsOf(cluster, 3);
     const { basePort, child } = cluster;
@@ -204,7 +204,7 @@ Deno.test("cluster runs its gateway in another process, which may start no progr
     Deno.kill(first, "SIGKILL");
     await allGone([first]);
     assert.notEqual(await gatewayPid(cluster), first);
-    assert.equal((await manage(cluster, "GET")).body.items.length, 1);
+    assert.equal((await listed(cluster)).length, 1);
   });
 });
 
@@ -270,6 +270,14 @@ async function manage(
   return { status: response.status, body: text === "" ? {} : JSON.parse(text) };
 }
 
+/** The nodes as the gateway lists them, once it does: it starts beside them. */
+function listed(cluster: Running): Promise<Row[]> {
+  return until(
+    "the list of nodes",
+    () => manage(cluster, "GET").then(({ body }) => body.items, () => undefined),
+  );
+}
+
 function stateOf(pid: number): string {
   return /^State:\s+(\w)/m.exec(Deno.readTextFileSync(`/proc/${pid}/status`))?.[1] ?? "";
 }
@@ -278,7 +286,7 @@ Deno.test("cluster nodes are added, paused, resumed, stopped, started and remove
   await withCluster(["--nodes", "2"], async (cluster) => {
     const [first = 0, second = 0] = await pidsOf(cluster, 2);
     const { basePort } = cluster;
-    const { body: { items } } = await manage(cluster, "GET");
+    const items = await listed(cluster);
     assert.deepEqual(items.map(({ name, state, pid, port }) => [name, state, pid, port]), [
       ["node-1", "running", first, basePort],
       ["node-2", "running", second, basePort + 2],
@@ -330,7 +338,12 @@ Deno.test("cluster is managed and found by the command line client, over HTTPS, 
   await Deno.writeTextFile(key, testTls.key);
   const flags = ["--nodes", "2", "--tls-cert", cert, "--tls-key", key];
   await withCluster(flags, async (cluster) => {
-    await until("both nodes", () => /^node-2 \| Skyring node/m.test(cluster.output()));
+    const lines = [
+      /^node-1 \| Skyring node/m,
+      /^node-2 \| Skyring node/m,
+      /^gateway \| dashboard/m,
+    ];
+    await until("all processes", () => lines.every((line) => line.test(cluster.output())));
     const node = join(cluster.folder, `gateway/${cluster.basePort + 60}`);
     const cli = async (...args: string[]) => {
       const { code, stdout, stderr } = await new Deno.Command(Deno.execPath(), {
@@ -350,10 +363,10 @@ Deno.test("cluster is managed and found by the command line client, over HTTPS, 
       const text = (bytes: Uint8Array) => new TextDecoder().decode(bytes);
       return { code, out: text(stdout), err: text(stderr) };
     };
-    const listed = await cli("cluster");
-    assert.equal(listed.code, 0, listed.err);
+    const table = await cli("cluster");
+    assert.equal(table.code, 0, table.err);
     const rows = /^name +state .*\nnode-1 +running .* https:.*\nnode-2 +running .* https:/;
-    assert.match(listed.out, rows);
+    assert.match(table.out, rows);
     assert.match((await cli("cluster", "pause", "node-2")).out, /^node-2 paused\n$/);
     assert.match((await cli("cluster", "resume", "node-2")).out, /^node-2 running\n$/);
     assert.match((await cli("cluster", "add")).out, /^node-3 (running|waiting)\n$/);
@@ -369,6 +382,7 @@ Deno.test("cluster stopped with a paused node ends it, by SIGTERM and by kill -9
   for (const signal of ["SIGTERM", "SIGKILL"] as const) {
     await withCluster(["--nodes", "2"], async (cluster) => {
       const pids = await pidsOf(cluster, 2);
+      await listed(cluster);
       await manage(cluster, "POST", "/node-2/pause");
       // One stopped from outside, too.
       Deno.kill(pids[0] ?? 0, "SIGSTOP");

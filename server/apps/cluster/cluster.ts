@@ -1,6 +1,6 @@
-// Runs several supervised nodes on one machine. Node 0 founds the group, and the others join when
-// it can be reached. Nodes can be added, stopped, started and removed at any time. The cluster ends
-// by itself when all nodes have ended without an order to stop.
+// Runs several supervised nodes on one machine. Node 0 founds the group, and the others join it.
+// Nodes can be added, stopped, started and removed at any time. The cluster ends by itself when all
+// nodes have ended without an order to stop.
 //
 // Invariants: only one node changes at a time. Ports and folders are checked before a node starts,
 // so a refused start leaves nothing behind.
@@ -9,11 +9,12 @@ import { dirname, join } from "node:path";
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { waitFor } from "../../../shared/peer/wait.ts";
 import { removeIfThere } from "../../platform/disk/durable_file.ts";
-import { holderOf, isHeld } from "../../platform/disk/folder_lock.ts";
+import { holderOf, holdersIn, isHeld } from "../../platform/disk/folder_lock.ts";
 import { localUrl } from "../../platform/net/http_address.ts";
 import type { Config } from "../launch/config.ts";
 import { nodeRights } from "../launch/permissions.ts";
 import { homeFolder, partArguments, programFolder } from "../launch/program.ts";
+import { founderVariable } from "../launch/supervisor.ts";
 import {
   clusterNodesMax,
   type ClusterPlan,
@@ -99,12 +100,16 @@ export async function startCluster(
     await removeIfThere(folder, { recursive: true });
   }
   const isNew = await isNewPool(plan);
+  // The first node joins any others that run under data/. It must not take its own for such.
+  const atOnce = (await holdersIn(options.dataRoot)).length === 0 && plan.nodes.length > 1;
+  const environment = { ...options.environment, ...atOnce && { [founderVariable]: "1" } };
   const slots = new Map<string, Slot>();
   const ended = Promise.withResolvers<void>();
   const nodes = () => [...slots.values()].map((slot) => rowOf(slot, options));
   const changed = () => options.onChange(nodes());
   const launch = (planned: PlannedNode, later: boolean) => {
-    const supervised = supervise(planned, { ...options, slots, later, isNew, onProcess: changed });
+    const given = { ...options, environment, slots, later, isNew, onProcess: changed };
+    const supervised = supervise(planned, given);
     const slot: Slot = { planned, supervised, stopped: false };
     slots.set(planned.name, slot);
     void supervised.ended.then(() => {
@@ -116,19 +121,22 @@ export async function startCluster(
     changed();
     return slot;
   };
-  const [founder, ...others] = plan.nodes;
-  if (founder) {
-    const { supervised } = launch(founder, false);
-    if (others.length > 0) await untilReachable(founder, supervised, signal);
+  const stopAll = async () => {
+    await Promise.all([...slots.values()].map(({ supervised }) => supervised.stop()));
+  };
+  const [first] = plan.nodes.slice(0, atOnce ? undefined : 1).map((node) => launch(node, false));
+  if (first && plan.nodes.length > 1) {
+    await untilReachable(first.planned, first.supervised, signal).catch(async (error) => {
+      await stopAll();
+      throw error;
+    });
   }
-  for (const other of others) if (!signal.aborted) launch(other, false);
+  for (const other of plan.nodes.slice(slots.size)) if (!signal.aborted) launch(other, false);
   return {
     ...changesOf({ options, slots, launch, changed }),
     nodes,
     ended: ended.promise,
-    stopAll: async () => {
-      await Promise.all([...slots.values()].map(({ supervised }) => supervised.stop()));
-    },
+    stopAll,
   };
 }
 

@@ -100,7 +100,7 @@ async function runPlanned(
     if (cluster !== undefined) gateway?.tell(nodes);
   };
   try {
-    gateway = await startGatewayChild({
+    const serving = startGatewayChild({
       gateway: {
         config,
         nodes: plan.nodes.map((node) => nodeUrl(config, node)),
@@ -112,8 +112,8 @@ async function runPlanned(
       signal,
       onProcess: changed,
       output,
-    });
-    cluster = await startCluster({
+    }).then((started) => gateway = started);
+    const running = startCluster({
       plan,
       dataRoot,
       userFolder: userFolder(),
@@ -126,9 +126,12 @@ async function runPlanned(
       },
       say,
       onChange: changed,
-    }, signal);
+    }, signal).then((started) => cluster = started);
+    // If one of the two fails, the other must be known before it can be stopped.
+    await Promise.allSettled([serving, running]);
+    const [, { ended }] = await Promise.all([serving, running]);
     changed();
-    await untilAborted(cluster.ended, signal);
+    await untilAborted(ended, signal);
   } finally {
     output.stopping();
     await gateway?.stop();

@@ -104,6 +104,10 @@ export interface NodeSetOptions {
   readonly waits?: { readonly pollMs: number; readonly timeoutMs: number };
 }
 
+/** A gateway that starts with its nodes looks more often at first. */
+const earlyMs = 10_000;
+const earlyPollMs = 250;
+
 const netmapSchema = listOf(fieldsOf(nodeAnswer, ["http", "state"]));
 
 /** Which node a caller wants. */
@@ -121,6 +125,7 @@ export class NodeSet {
   #polling: Promise<void> = Promise.resolve();
   #timer: ReturnType<typeof setTimeout> | undefined;
   #turn = 0;
+  readonly #earlyUntil = performance.now() + earlyMs;
   #isTold = true;
   #token: string;
   #prover: TokenProver;
@@ -263,7 +268,12 @@ export class NodeSet {
     this.#timer = setTimeout(async () => {
       await this.poll();
       if (!this.#stopping.signal.aborted) this.#schedule();
-    }, this.#options.waits?.pollMs ?? gatewayPollMs);
+    }, this.#options.waits?.pollMs ?? (this.#awaitsNodes() ? earlyPollMs : gatewayPollMs));
+  }
+
+  /** Whether it has only just started, and some of its nodes are not ready yet. */
+  #awaitsNodes(): boolean {
+    return performance.now() < this.#earlyUntil && this.all().some(({ ready }) => !ready);
   }
 
   async #round(): Promise<void> {

@@ -22,3 +22,6 @@ export async function supervisorGone(): Promise<void> {
     // A broken pipe ends it as well.
   }
 }
+
+/** Tells a node that the others under data/ were started with it, and wait for its pool. */
+export const founderVariable = "SKYRING_FOUNDER";

@@ -26,6 +26,7 @@ import {
   type SecretName,
   writeSecret,
 } from "../../platform/disk/secret_file.ts";
+import { founderVariable } from "../launch/supervisor.ts";
 import { diskNumberVariable } from "../launch/disk_plan.ts";
 import { machineZone } from "../launch/machine.ts";
 import { PortClaims } from "./port_claims.ts";
@@ -209,7 +210,7 @@ export function openPort(hostname: string, port: number): number | undefined {
 
 /** P2p addresses of the group's nodes under data/. It waits for nodes that started earlier. */
 async function findNeighbours(config: Config, own: FolderInfo): Promise<readonly string[]> {
-  if (!isBesideOthers(config)) return [];
+  if (!isBesideOthers(config) || Deno.env.get(founderVariable) === "1") return [];
   const deadline = performance.now() + neighbourWaitMs;
   while (true) {
     const others = (await holdersIn(config.dataRoot))

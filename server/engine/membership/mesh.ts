@@ -2,8 +2,9 @@
 // group: at the addresses to join, at known addresses, and by mDNS. Consensus decides who belongs.
 
 import type { NodeId } from "../../../shared/base/ids.ts";
-import { messageOf } from "../../../shared/base/errors.ts";
+import { hasCode, messageOf } from "../../../shared/base/errors.ts";
 import { addressesMax, admissionDeadlineMs } from "../../../shared/base/limits.ts";
+import { waitFor } from "../../../shared/peer/wait.ts";
 import type { Database, Migrations, Statement } from "../../platform/disk/database.ts";
 import type { Log } from "../../platform/work/log.ts";
 import type { Network } from "../../platform/net/network.ts";
@@ -28,6 +29,9 @@ export interface MeshOptions {
 
 const everyMs = 2_000;
 const dialTimeoutMs = 5_000;
+/** Nodes that start together listen within moments of each other, so the first dials come sooner. */
+const earlyMs = 2_000;
+const earlyEveryMs = 100;
 /** Steps without a connection before the log gives advice. Other machines may still start. */
 const aloneSteps = 5;
 const aloneAdvice = "No other node of the pool answers. If they run and have new addresses, " +
@@ -39,6 +43,7 @@ export class Mesh {
   readonly #known: Map<NodeId, readonly string[]>;
   readonly #kept = new Map<NodeId, string>();
   #stepsAlone = 0;
+  #earlyUntil = 0;
   #wake: () => void = () => undefined;
 
   constructor(options: MeshOptions) {
@@ -48,6 +53,7 @@ export class Mesh {
 
   /** Begins to dial. The network must have started. */
   start(): void {
+    this.#earlyUntil = performance.now() + earlyMs;
     const step = (signal: AbortSignal) => this.#step(signal);
     this.#wake = this.#options.workers.start({ name: "mesh", everyMs, step }).wake;
   }
@@ -130,7 +136,7 @@ export class Mesh {
     const deadline = AbortSignal.any([signal, AbortSignal.timeout(admissionDeadlineMs)]);
     const tries = targets.map(async (address) => {
       try {
-        await this.#dial(address, deadline);
+        await this.#dialEarly(address, deadline);
       } catch (error) {
         this.#options.log.info("mesh.join_failed", { address, error: messageOf(error) });
         throw error;
@@ -138,6 +144,19 @@ export class Mesh {
     });
     // One connection is enough to learn the others' addresses. Some of these may never answer.
     await Promise.any(tries).catch(() => undefined);
+  }
+
+  /** Dials, and again while nobody listens there and this node has only just started. */
+  async #dialEarly(address: string, signal: AbortSignal): Promise<void> {
+    for (;;) {
+      try {
+        return await this.#dial(address, signal);
+      } catch (error) {
+        if (!hasCode(error, "unreachable") || performance.now() > this.#earlyUntil) throw error;
+        await waitFor(earlyEveryMs, signal);
+        if (signal.aborted || this.#options.network.connected().length > 0) throw error;
+      }
+    }
   }
 
   async #dial(address: string, signal: AbortSignal): Promise<void> {
