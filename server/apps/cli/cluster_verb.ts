@@ -48,7 +48,7 @@ async function cluster(command: Command): Promise<void> {
   terminal.give({ name, state: "removed" });
 }
 
-const planSchema = v.object({ plan: fieldsOf(planShape, ["lost"]) });
+const planSchema = v.object({ plan: fieldsOf(planShape, ["lost", "codeNeed"]) });
 
 /** Asks before a process goes that has the last copy of something. @throws {CliFailure} */
 async function requireCopiesElsewhere(command: Command, name: string): Promise<void> {
@@ -66,8 +66,9 @@ async function requireCopiesElsewhere(command: Command, name: string): Promise<v
 async function missedWithout({ client }: Command, name: string): Promise<string | undefined> {
   const path = `/api/nodes/${encodeURIComponent(name)}/leave?dry-run=1`;
   try {
-    const { plan: { lost } } = readShape(planSchema, await client.json("POST", path));
+    const { plan: { lost, codeNeed } } = readShape(planSchema, await client.json("POST", path));
     if (lost === 0) return undefined;
+    if (codeNeed !== undefined) return "too few shards would be left, so files become unreadable";
     return `it has the only copy of ${formatCount(lost, "block")}, so files become unreadable`;
   } catch (error) {
     if (!(error instanceof SkyringError)) throw error;

@@ -12,6 +12,7 @@
 import { hasCode, SkyringError } from "../../../shared/base/errors.ts";
 import type { Cid, NodeId } from "../../../shared/base/ids.ts";
 import { handOffAtOnceMax } from "../../../shared/base/limits.ts";
+import { formatCount } from "../../../shared/base/units.ts";
 import { isShardId, needOf } from "../../../shared/blocks/shard_id.ts";
 import { placement } from "../../../shared/ring/placement.ts";
 import type { Member } from "../../../shared/ring/roster.ts";
@@ -54,6 +55,8 @@ interface Tally {
   short: number;
   verified: number;
   sent: number;
+  /** The members that must be added, because a code needs more than there are. */
+  lackingNodes: number;
 }
 
 /**
@@ -94,6 +97,7 @@ async function onePass(ports: HeldBlocksPorts, pass: Pass): Promise<Tally> {
     short: 0,
     verified: 0,
     sent: 0,
+    lackingNodes: 0,
   };
   for await (const page of placedBlocks(ports, { ...pass, members })) {
     await forEachConcurrent(page, handOffAtOnceMax, async (one) => {
@@ -120,6 +124,8 @@ async function handOver(
     const isRemains = lacking === "unreadable" && one.parting.replicas === 0;
     if (!isRemains && (lacking !== false || holders.size < one.need)) {
       tally.short += 1;
+      const least = pass.force ? one.parting.need : one.need;
+      tally.lackingNodes = Math.max(tally.lackingNodes, least - one.parting.others);
       if (pass.verify && await isVerified(ports, one, { holders, pass })) tally.verified += 1;
       return;
     }
@@ -241,9 +247,12 @@ async function hasRightShards(
 
 function show(pass: Pass, tally: Tally): void {
   const full = pass.full.size === 0 ? "" : `; ${pass.full.size} nodes are full`;
+  const few = tally.lackingNodes === 0
+    ? ""
+    : `; coded files need ${formatCount(tally.lackingNodes, "more node")}`;
   pass.report({
     state: "running",
-    note: `${tally.safe} of ${tally.held} blocks are safe elsewhere${full}`,
+    note: `${tally.safe} of ${tally.held} blocks are safe elsewhere${full}${few}`,
     blocks: { done: Math.min(tally.safe, tally.held), total: tally.held },
     bytes: { done: Math.min(tally.safeBytes, tally.bytes), total: tally.bytes },
   });

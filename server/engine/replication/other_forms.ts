@@ -36,7 +36,7 @@ const wantTimeoutMs = 15_000;
 export async function heldForms(
   ports: HoldersPorts,
   ids: readonly Cid[],
-  signal: AbortSignal,
+  signal?: AbortSignal,
 ): Promise<HeldForm[][]> {
   if (!hasShards(ports.ring) || ids.length === 0) return ids.map(() => []);
   const forms = ids.map((id) => [...new Set([id, ...formsOf(ports.ring, wholeCidOf(id))])]);
@@ -52,7 +52,7 @@ export async function heldForms(
 export async function leafOfForms(
   ports: HoldersPorts,
   forms: readonly HeldForm[],
-  signal: AbortSignal,
+  signal?: AbortSignal,
 ): Promise<FoundLeaf> {
   let kind: "later" | "none" = "none";
   for (const form of forms) {
@@ -66,7 +66,7 @@ export async function leafOfForms(
 async function decoded(
   ports: HoldersPorts,
   { id, holders }: HeldForm,
-  signal: AbortSignal,
+  signal?: AbortSignal,
 ): Promise<FoundLeaf> {
   const found = await fetchShards(ports, id, { signal });
   const leaf = decodeLeaf(id, { shards: found.map(({ bytes }) => bytes) });
@@ -79,7 +79,7 @@ async function decoded(
 async function copied(
   { ring, store, exchange }: HoldersPorts,
   { id, holders }: HeldForm,
-  signal: AbortSignal,
+  signal?: AbortSignal,
 ): Promise<FoundLeaf> {
   const read = async (holder: NodeId) => {
     if (holder === ring.self) return await undefinedIf("corrupt", getVerified(store, id));

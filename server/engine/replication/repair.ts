@@ -1,10 +1,10 @@
 // Fetches blocks that this node owns and lacks. For a window of wanted blocks, one question asks
 // every usable member which of them it holds. The rarest blocks come first, from several holders at
 // once, and the fastest holder is preferred. A budget limits the speed, and pushes and pulls lower
-// it. For a shard, the node gets the leaf as a pull does, and encodes it at its own point. If too few
-// members have a block, another form of it may be left (other_forms.ts), or a tab may have it. When
-// nothing of its own is due, the node also fetches blocks for full owners, until there are enough
-// copies.
+// it. For a shard, the node gets the leaf as a pull does, and encodes it at its own point. If too
+// few members have a block, another form of it may be left (other_forms.ts), or a tab may have it.
+// When nothing of its own is due, the node also fetches blocks for full owners, until there are
+// enough copies.
 //
 // Invariants: repair runs only while the node is writable. It fetches each block once, even after
 // failures. The exchange hashes a block before repair stores it.

@@ -5,6 +5,7 @@
 // Invariant: a holder gives up its shard only after it has decoded the leaf itself. Repair then
 // makes the shard anew.
 
+import { spareMax } from "../../../shared/base/code_limits.ts";
 import { hasCode } from "../../../shared/base/errors.ts";
 import type { Cid, NodeId } from "../../../shared/base/ids.ts";
 import { lostCidsMax } from "../../../shared/base/limits.ts";
@@ -14,6 +15,7 @@ import type { HoldersPorts } from "../blocks/holders.ts";
 import { decodeLeaf, isShardOf } from "../blocks/shards/coder.ts";
 import { fetchShards } from "../blocks/shards/shard_transfer.ts";
 import { isIntact } from "../blocks/store/verified_store.ts";
+import { heldForms, leafOfForms } from "./other_forms.ts";
 import type { RepairTalk } from "./repair_talk.ts";
 
 export interface ShardCheckOptions extends HoldersPorts {
@@ -91,14 +93,27 @@ export class ShardCheck {
     const { buffers } = this.#options;
     const found = await fetchShards(this.#options, id);
     const shards = found.map(({ bytes }) => bytes);
-    const leaf = decodeLeaf(id, { shards, buffers });
+    const leaf = decodeLeaf(id, { shards, buffers }) ?? await this.#inOtherForm(id);
     const wrong = found.filter(({ bytes }) => leaf && !isShardOf({ id, leaf }, bytes));
     const bytes = shards.reduce((sum, shard) => sum + shard.length, 0);
     if (leaf !== undefined) this.#undecodable.delete(id);
-    else if (shards.length >= needOf(id) && this.#undecodable.size < lostCidsMax) {
-      this.#undecodable.add(id);
-    }
+    else if (shards.length >= needOf(id)) this.#noteUndecodable(id);
     for (const used of leaf === undefined ? shards : [leaf, ...shards]) buffers?.free(used);
     return { wrong: wrong.map(({ holder }) => holder), bytes };
+  }
+
+  /** An upload of the file as copies mends a leaf all of whose shards are wrong. */
+  async #inOtherForm(id: Cid): Promise<Uint8Array | undefined> {
+    const [forms = []] = await heldForms(this.#options, [id]);
+    const found = await leafOfForms(this.#options, forms.filter((form) => form.id !== id));
+    return found.kind === "leaf" ? found.leaf : undefined;
+  }
+
+  /** An owner that is offline may have a right shard. The next check would come only in a week. */
+  #noteUndecodable(id: Cid): void {
+    const { ring } = this.#options;
+    const owners = ring.placement().ownersOf(slotOfCid(id), needOf(id) + spareMax);
+    if (this.#undecodable.size >= lostCidsMax || !owners.every((one) => ring.isUsable(one))) return;
+    this.#undecodable.add(id);
   }
 }

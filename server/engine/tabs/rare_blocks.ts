@@ -1,7 +1,7 @@
 // The blocks that a helping tab should take: those with the fewest copies on living nodes. Each
 // node lists only blocks that it has, so the node with a last copy names it. Tabs that ask within
-// some seconds share one count. Each sends its own seed, so that they choose different blocks. A tab
-// keeps only whole leaves, so a shard is listed as its leaf.
+// some seconds share one count. Each sends its own seed, so that they choose different blocks. A
+// tab keeps only whole leaves, so a shard is listed as its leaf.
 //
 // Invariants: only copies that members confirmed count, never those of tabs. The cost of a count
 // does not grow with the store or the number of tabs.

@@ -11,6 +11,7 @@ import {
   vouchBlocksMax,
 } from "../../../../shared/base/limits.ts";
 import { cidOfDigest } from "../../../../shared/blocks/cid.ts";
+import { storedIdOf } from "../../../../shared/blocks/shard_id.ts";
 import {
   decodeRepairReply,
   decodeRepairRequest,
@@ -31,6 +32,7 @@ const requests: readonly RepairRequest[] = [
   { kind: "heal", begin: true },
   { kind: "heal", begin: false },
   { kind: "pushes" },
+  { kind: "remake", cid: storedIdOf(cid(2), 4) },
 ];
 const lost = Array.from({ length: lostCidsMax }, (_, at) => cid(at % 256));
 const replies: readonly RepairReply[] = [
@@ -39,6 +41,7 @@ const replies: readonly RepairReply[] = [
   { kind: "healing", state: { done: false, wanted: 5, restored: 0, lost: [] } },
   { kind: "healing", state: { done: true, wanted: 2, restored: 9, lost } },
   { kind: "pushing", oldestMs: 0, quietMs: null },
+  { kind: "checked" },
 ];
 
 function isBadMessage(error: unknown): boolean {

@@ -231,6 +231,9 @@ codedTest(
     );
     assert.deepEqual(await rightShards(upkeep.nodes), [3, 6, 6, 6, 6, 6]);
     assert.equal(upkeep.pool.holdersOf(first).length, 6);
+    await upkeep.push("copied", content);
+    await whileRunning(upkeep, upkeep.at(0).service.checkAll(run));
+    assert.deepEqual(await rightShards(upkeep.nodes), each(6));
   },
 );
 

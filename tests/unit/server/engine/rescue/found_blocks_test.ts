@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import { writeItem } from "../../../../../server/apps/cli/rescue_folder.ts";
 import { headerOf } from "../../../../../server/engine/blocks/store/segment_format.ts";
+import { encodeShard } from "../../../../../server/engine/blocks/shards/coder.ts";
 import { FoundBlocks } from "../../../../../server/engine/rescue/found_blocks.ts";
 import {
   noFindings,
@@ -13,6 +14,7 @@ import {
 } from "../../../../../server/engine/rescue/record_file.ts";
 import { sha256 } from "../../../../../shared/base/hash.ts";
 import { cidOfDigest } from "../../../../../shared/blocks/cid.ts";
+import { storedIdOf } from "../../../../../shared/blocks/shard_id.ts";
 import { modeOf } from "../../../../../shared/names/file_attributes.ts";
 import { inFolder } from "../../../../temp_folder.ts";
 
@@ -35,6 +37,28 @@ Deno.test("FoundBlocks loses only the block that damage touches, and uses its ot
       found.addSegment(`${folder}/2`);
       for (const { cid, bytes } of blocks) assert.deepEqual(found.get(cid), bytes);
     }
+  }));
+
+Deno.test("FoundBlocks decodes any k shards, and tries other sets past wrong ones", () =>
+  inFolder(async (folder) => {
+    const { cid, bytes: leaf } = blockOf(Uint8Array.from({ length: 5_001 }, (_, at) => at * at));
+    const id = storedIdOf(cid, 4);
+    const right = (point: number) => encodeShard({ id, leaf }, point);
+    const wrong = (point: number) => encodeShard({ id, leaf: leaf.map((byte) => byte ^ 1) }, point);
+    const read = async (shards: readonly Uint8Array[]) => {
+      await Deno.writeFile(`${folder}/1`, segmentOf(shards.map((bytes) => ({ cid: id, bytes }))));
+      using found = new FoundBlocks();
+      found.addSegment(`${folder}/1`);
+      assert.deepEqual([[...found.cids({ unclaimed: true })], found.has(cid)], [[cid], false]);
+      assert.deepEqual(found.require(cid), leaf);
+      return found.badCopies;
+    };
+    assert.equal(await read([200, 7, 0, 255].map(right)), 0);
+    assert.equal(await read([7, 7, 8, 8, 9, 10].map(right)), 0, "folders and their copies");
+    const rotten = right(1).with(20, 255 - (right(1)[20] ?? 0));
+    assert.equal(await read([rotten, wrong(2), wrong(3), ...[3, 4, 5, 6].map(right)]), 3);
+    await assert.rejects(read([7, 7, 8, 9].map(right)), /only 3 of the 4 shards/);
+    await assert.rejects(read([wrong(2), ...[7, 8, 9].map(right)]), /has wrong shards/);
   }));
 
 Deno.test("readRecordFile() loses only damaged lines, and says so", () =>

@@ -101,3 +101,19 @@ Deno.test("a forged record neither hides a locked version nor takes its blocks",
     }
   });
 });
+
+Deno.test("a pool that is too small for a code restores its files as copies", () =>
+  withBucket({ versioning: "Enabled" }, async (bucket) => {
+    const { save, restore, later } = backupOf(bucket);
+    for (let at = 0; at < 25; at++) await bucket.put(`text ${at}`);
+    const history = historyOf(save().value);
+    const [top, page] = [history[0], history.at(-1)];
+    assert.ok(top?.kind === "file" && page?.kind === "page");
+    const code = { need: 8, replicas: 3 };
+    const coded = [{ cid: top.cid, size: top.size, ...code }];
+    assert.match(await restore(later([top, { ...page, coded }])) ?? "", /8\+2, and need 9 nodes/);
+    const versions = ["one", "two"].map((versionId) => ({ ...top, ...code, versionId }));
+    assert.equal(await restore(later([...versions, ...history])), "restored");
+    assert.equal((await bucket.texts()).length, 27);
+    assert.deepEqual(contentsOf(save()).filter(({ need }) => need !== undefined), []);
+  }));
