@@ -59,7 +59,9 @@ export class FoundBlocks implements Disposable {
       CREATE INDEX copy_cid ON copy (cid);
       CREATE TEMP TABLE claimed (cid TEXT PRIMARY KEY) WITHOUT ROWID; BEGIN`);
     this.#add = this.#database.prepare("INSERT INTO copy VALUES (?, ?, ?, ?, ?, ?)");
-    this.#find = this.#database.prepare("SELECT rowid AS id, * FROM copy WHERE cid = ? ORDER BY need");
+    this.#find = this.#database.prepare(
+      "SELECT rowid AS id, * FROM copy WHERE cid = ? ORDER BY need",
+    );
     this.#drop = this.#database.prepare("DELETE FROM copy WHERE rowid = ?");
     this.#claim = this.#database.prepare("INSERT OR IGNORE INTO claimed VALUES (?)");
   }
@@ -168,7 +170,9 @@ export class FoundBlocks implements Disposable {
     if (need === 1) return "is missing or damaged";
     const rows = all.filter((row) => row["need"] === need);
     const { size } = new Set(rows.map((row) => pointOfShard(this.#bytesOf(row))));
-    return size < need ? `has only ${size} of the ${need} shards that it needs` : "has wrong shards";
+    return size < need
+      ? `has only ${size} of the ${need} shards that it needs`
+      : "has wrong shards";
   }
 
   /** The same for a block that must be there. @throws {SkyringError} unavailable */
