@@ -4,8 +4,8 @@
 //   wanted -> asked of one holder -> (overdue: asked of a second one too) -> ready
 //        \-> failed there -> next holder -> ... -> search everyone -> next -> fail, loudly
 //
-// The shards of a leaf are fetched in the same way, but it takes answers of several holders: so many
-// are asked at once, and one more for each that fails or is late.
+// The shards of a leaf are fetched in the same way, but it takes answers of several holders. So
+// many are asked at once, and one more for each that fails or is late.
 //
 // A slow or absent holder rests for a while. One that sent wrong bytes is banned for the whole
 // pull. A busy one is asked again after a growing pause. Each request has its deadline here, so the

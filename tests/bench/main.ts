@@ -8,6 +8,8 @@ import { join } from "node:path";
 import process from "node:process";
 import { parseArgs } from "node:util";
 import { backupRates, listRates } from "./backup_rates.ts";
+import { coderRates } from "./coder_rates.ts";
+import { erasureCost } from "./erasure_cost.ts";
 import { diskRate, hashRate } from "./machine_rates.ts";
 import { healing } from "./healing.ts";
 import { checkout, createFleet, type Fleet } from "./node_fleet.ts";
@@ -73,6 +75,8 @@ const wants = (section: string) =>
 
 /** Sections that start their own nodes and take minutes. They run only when --only names them. */
 const longParts: Readonly<Record<string, (bench: Bench) => Promise<void>>> = {
+  coder: ({ report }) => Promise.resolve(coderRates(report)),
+  erasure: erasureCost,
   versus: (bench) =>
     versus(bench, { rows: args.rows?.split(","), roundMs: Number(args["round-ms"]) }),
   size: (bench) =>

@@ -49,10 +49,14 @@ interface FileAt {
 /** Stores a file of new content, unless a `salt` names one that was there. @returns seconds */
 export async function pushFile(
   { url, name, bytes, target }: FileAt,
-  { replicas, salt = newSalt() }: { readonly replicas: number; readonly salt?: number },
+  { replicas, need = 1, salt = newSalt() }: {
+    readonly replicas: number;
+    readonly need?: number;
+    readonly salt?: number;
+  },
 ): Promise<number> {
   const startMs = performance.now();
-  const to = target ?? `/api/files/${name}?replicas=${replicas}`;
+  const to = target ?? `/api/files/${name}?replicas=${replicas}${need > 1 ? `&need=${need}` : ""}`;
   using exchange = await openExchange(url, {
     method: "PUT",
     target: to,

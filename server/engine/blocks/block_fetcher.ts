@@ -3,8 +3,8 @@
 // answers and time.
 //
 // A leaf may be stored whole, or as the shards of some code. The fetcher begins with the form that
-// the caller names or that gave the last leaf. A search asks for all forms, and goes on with another
-// one if that has enough holders.
+// the caller names or that gave the last leaf. A search asks for all forms, and goes on with
+// another one if that has enough holders.
 //
 // Invariants: all bytes given out match their CID. This file hashes local blocks, and the exchange
 // hashes remote ones. Every get() settles. After stop() nothing of this pull runs.
@@ -122,7 +122,7 @@ export class BlockFetcher {
   }
 
   /**
-   * Returns a block's bytes; for a shard id, the whole leaf. `hints` are more peers that may have this block.
+   * Returns a block's bytes; for a shard id, the whole leaf. `hints` are more peers to ask.
    * @throws {SkyringError} unavailable, disk_failed, stopped
    */
   async get(cid: Cid, hints: readonly NodeId[] = []): Promise<Uint8Array> {

@@ -1,6 +1,6 @@
 // Parts of leaves, for programs that read small ranges of large files. To check a part, its whole
-// leaf must be hashed once. SHA-256 takes its input in order, so that pass can keep the hash's state
-// after every piece:
+// leaf must be hashed once. SHA-256 takes its input in order, so that pass can keep the hash's
+// state after every piece:
 //
 //   state 0 --piece 0--> state 1 --piece 1--> ... state n, whose digest is the one in the CID
 //

@@ -6,7 +6,7 @@
 
 import type { Cid, NodeId } from "../../../shared/base/ids.ts";
 import { chunkBytesDefault, chunkBytesLarge } from "../../../shared/base/limits.ts";
-import { needPossible } from "../../../shared/blocks/push_rule.ts";
+import { needPossible } from "../../../shared/replication/push_rule.ts";
 import { isShardId, needForSize, storedIdOf, wholeCidOf } from "../../../shared/blocks/shard_id.ts";
 import { orAborted } from "../../platform/work/until_aborted.ts";
 import { BlockFetcher } from "./block_fetcher.ts";
@@ -28,7 +28,7 @@ export interface LinkOptions {
 /** The content found under the CID. `blocks` counts leaves, at least one. */
 export interface LinkedContent extends CopyCount {
   readonly size: number;
-  /** The form that was confirmed. It is 1 for a small file, and when too few members take shards. */
+  /** The form that was confirmed. It is 1 for a small file, or if too few members take shards. */
   readonly need: number;
   readonly blocks: number;
   readonly chunkBytes: number;

@@ -11,7 +11,7 @@ import { SkyringError, undefinedIf } from "../../../shared/base/errors.ts";
 import type { Cid, NodeId } from "../../../shared/base/ids.ts";
 import { haveCidsMax } from "../../../shared/base/limits.ts";
 import { codecOf } from "../../../shared/blocks/cid.ts";
-import { holdersAwaited, holdersMinimum } from "../../../shared/blocks/push_rule.ts";
+import { holdersAwaited, holdersMinimum } from "../../../shared/replication/push_rule.ts";
 import {
   copiesWorth,
   holdersWanted,

@@ -19,7 +19,7 @@ const busyPausesMs = [50, 200, 800] as const;
 export interface ShardPorts extends HoldersPorts {
   /** The same store without its own check, so that each block is checked only once. */
   readonly unchecked?: BlockStore;
-  /** A holder's shard has the right CRC, and is not what the leaf gives. The holder may be this node. */
+  /** A shard with the right CRC is not what its leaf gives. The holder may be this node. */
   readonly onWrongShard?: (holder: NodeId, id: Cid) => void;
 }
 

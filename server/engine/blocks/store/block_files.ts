@@ -217,7 +217,7 @@ async function putInTurn(parts: Parts, block: NewBlock): Promise<PutOutcome> {
       await changeRows(parts, [cid], [touchBlocks([cid], at), verifyBlocks([cid], at)]);
       return { ok: true, fresh: false };
     }
-    // A shard at another point still helps to read its leaf, so it stays until the new one is there.
+    // A shard at another point still helps to read its leaf, so it stays until it is replaced.
     replaces = held !== undefined && isShardId(cid) && matches(cid, held) &&
       pointOfShard(held) !== pointOfShard(block.bytes);
     if (!replaces) await putAway(parts, cid, held);

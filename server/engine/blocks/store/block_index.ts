@@ -4,8 +4,8 @@
 //   blocks.place: segment and offset in one number (segment_format.ts); places below the first
 //   segment belong to loose blocks of earlier versions (loose_blocks.ts). It is read as
 //   text, because a JavaScript number cannot hold every place
-//   blocks.kind: 0 a leaf, 1 an inner block, from 2 on a shard at the point kind - 2. So shards need
-//   no other schema, and a folder without them still opens in a release that knows none
+//   blocks.kind: 0 a leaf, 1 an inner block, from 2 on a shard at the point kind - 2. So shards
+//   need no other schema, and a folder without them opens in a release that knows none
 //
 // Invariants: triggers update the sums in the same transaction as the rows, so the sums are exact
 // after any crash. Every record before `indexed.place` has been entered. So a removed block never

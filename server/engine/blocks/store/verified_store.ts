@@ -54,7 +54,7 @@ async function read(store: BlockStore, cid: Cid): Promise<Uint8Array | undefined
   }
 }
 
-/** Whether bytes have the SHA-256 of the CID, or a shard its CRC. @throws on a text that is no id */
+/** Whether bytes have the SHA-256 of the CID, or a shard its CRC. @throws on a bad id */
 export function matches(cid: Cid, bytes: Uint8Array): boolean {
   if (isShardId(cid)) return isIntactShard(cid, bytes);
   return createHash("sha256").update(bytes).digest().equals(digestOf(cid));

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import type { NodeId } from "../../../../../shared/base/ids.ts";
 import { cidOfDigest } from "../../../../../shared/blocks/cid.ts";
-import { holdersMinimum } from "../../../../../shared/blocks/push_rule.ts";
+import { holdersMinimum } from "../../../../../shared/replication/push_rule.ts";
 import { slotOfCid } from "../../../../../shared/ring/slot.ts";
 import { hashBlock } from "../../../../../server/engine/blocks/block_hash.ts";
 import {

@@ -1,7 +1,7 @@
 // When a push or a link may answer, and in which form it stores. Both keep one loss to spare: two
 // copies, or k+1 shards. Source of k+1: Ceph's `min_size` of erasure-coded pools.
 
-import { type Form, widthOf } from "../replication/shard_rule.ts";
+import { type Form, widthOf } from "./shard_rule.ts";
 
 /** The fewest holders of each block with which a push may succeed. */
 export function holdersMinimum({ need, replicas }: Form, members: number): number {
