@@ -340,12 +340,12 @@ export const repairFetchesPerPeerMax = 12;
 export const repairFetchesBusyMax = 2;
 /** Repair looks for a block that nobody had again after this time, or when a member returns. */
 export const repairRetryMs = 10_000;
-/** Wanted and surplus blocks listed. The next walk finds the rest. */
+/** Wanted and surplus blocks in memory. Others are counted, and listed when there is room. */
 export const wantedBlocksMax = 100_000;
 export const surplusBlocksMax = 100_000;
-/** Changed files that wait for a walk. With more, a node walks all files. */
+/** Changed records that wait in memory. Others are found by their place in the catalog. */
 export const changedFilesMax = 10_000;
-/** How often a node walks all files, to find changes that no event reported. */
+/** How often a node begins to check all references, at most. */
 export const sweepEveryMs = 3_600_000;
 /** How long the pages of a complete set stay: until a later walk has found its list. */
 export const setPagesStayMs = 2 * sweepEveryMs;
@@ -364,8 +364,8 @@ export const repairMessageBytesMax = 64 * KiB;
 export const lostCidsMax = 1_024;
 /** Held blocks read from the index at once by collector and scrubber. */
 export const collectPageBlocks = 500;
-/** Unreferenced blocks whose keep time is running. For others it begins later. */
-export const unreferencedMax = 200_000;
+/** Blocks that one walk of the collector looks for: 36 MiB. More take several walks. */
+export const suspectsMax = 4_000_000;
 /** Time for a decided record to reach every catalog. It also covers small differences of clocks. */
 export const collectGraceMs = 30_000;
 /** Bytes that compaction moves a second, and while transfers run. */

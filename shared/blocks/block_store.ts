@@ -78,8 +78,18 @@ export interface HeldBlock {
   readonly verifiedAt: number;
 }
 
+/** A held block, with a text that only its store understands. */
+export interface BlockAtPlace extends HeldBlock {
+  readonly place: string;
+}
+
 /** A store whose blocks can be scrubbed and collected. */
 export interface VerifiableStore extends BlockStore {
+  /**
+   * Held blocks in the order of the disk, after the `place` of one. A new or moved block comes
+   * after all others, and is listed a moment after its put.
+   */
+  listByPlace(after: string | undefined, limit: number): readonly BlockAtPlace[];
   /** Notes that these blocks were read back now and matched. Durable once resolved. */
   markVerified(cids: readonly Cid[]): Promise<void>;
   /**

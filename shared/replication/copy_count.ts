@@ -68,21 +68,26 @@ export class CopyTally {
   #short = 0;
   #narrow: NarrowCount | undefined;
 
-  /** Adds a block that so many of the pool's `members` hold. */
+  /** Adds one block, or several, that so many of the pool's `members` hold. */
   addHeld(
     form: Form,
-    { tick, holders, members }: Readonly<Record<"tick" | "holders" | "members", number>>,
+    { tick, holders, members, blocks = 1 }:
+      & Readonly<Record<"tick" | "holders" | "members", number>>
+      & { readonly blocks?: number },
   ): void {
-    this.add({ tick, copies: copiesOf(form, holders), wanted: copiesWanted(form, members) });
+    this.add(
+      { tick, copies: copiesOf(form, holders), wanted: copiesWanted(form, members) },
+      blocks,
+    );
     if (form.need === 1 || widthOf(form) <= members) return;
-    this.#narrow = narrowSum(this.#narrow, { blocks: 1, nodes: widthOf(form) });
+    this.#narrow = narrowSum(this.#narrow, { blocks, nodes: widthOf(form) });
   }
 
-  add({ tick, copies, wanted }: CountedBlock): void {
+  add({ tick, copies, wanted }: CountedBlock, blocks = 1): void {
     const row = Math.min(enoughCopies, copies) as 0 | 1 | 2 | 3;
-    this.#blocks[row] += 1;
+    this.#blocks[row] += blocks;
     if (copies >= wanted) return;
-    this.#short += 1;
+    this.#short += blocks;
     this.#ticks[tick] = Math.min(this.#ticks[tick] ?? 0, copies, enoughCopies - 1);
   }
 

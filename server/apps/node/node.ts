@@ -263,6 +263,7 @@ async function startParts(parts: NodeParts, stopping: (() => unknown)[]): Promis
   stopping.push(keepSnapshots(parts), async () => {
     engines.chord.stop();
     await workers.stop();
+    await engines.repair.stop();
   });
   await startLoops(parts);
   await startLine(parts, stopping);

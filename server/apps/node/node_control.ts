@@ -249,7 +249,7 @@ function portsOf(
     clock: systemClock,
     consensus,
     setHandingOff,
-    replicasOf: (cid: Cid) => engines.repair.replicasOf(cid),
+    replicasOf: (cid: Cid) => engines.repair.sureReplicasOf(cid),
     freeOf: (id: NodeId) => {
       const row = rowOf(id);
       return row === undefined ? 0 : Math.max(0, row.capacity - row.used);

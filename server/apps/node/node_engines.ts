@@ -21,6 +21,7 @@ import { createFindContents } from "../../engine/links/kept_contents.ts";
 import type { LinkEngine } from "../../engine/links/link_records.ts";
 import { OwnRecords } from "../../engine/own/own_records.ts";
 import { fetchBlock } from "../../engine/blocks/pull.ts";
+import { referenceFileAt, referenceFileName } from "../../engine/replication/reference_file.ts";
 import { repairChannelLimits } from "../../engine/replication/repair_talk.ts";
 import {
   createRepairService,
@@ -143,6 +144,9 @@ async function makeRepair(
     monotonic: () => performance.now(),
     channel: host.channel("repair", repairChannelLimits),
     checkMark,
+    referenceFile: referenceFileAt(`${options.seat.lock.folder}/${referenceFileName}`),
+    identity: options.disk.identity,
+    log: options.log,
     missingAtStart: watched.missingAtStart,
     lastCheckOf: (id) =>
       id === netmap.self ? checkMark.lastAt() : netmap.profileOf(id)?.report?.scrub?.lastAt ?? null,

@@ -1,7 +1,7 @@
 // Decides which nodes should get a block: first its owners, then stand-ins clockwise on the ring.
 // The roster alone decides the owners; this file also checks which nodes are alive.
 
-import type { Cid, NodeId } from "../../../shared/base/ids.ts";
+import type { Cid, NodeId, Slot } from "../../../shared/base/ids.ts";
 import { copiesWorth, holdersWanted } from "../../../shared/blocks/shard_id.ts";
 import type { Placement } from "../../../shared/ring/placement.ts";
 import { pointOf as pointIn } from "../../../shared/ring/points.ts";
@@ -40,11 +40,15 @@ export function usableRemotes(ring: RingView): NodeId[] {
  * missed. Each such owner gets one stand-in: the nearest other member with free space.
  */
 export function standsIn(ring: RingView, cid: Cid, replicas: number): boolean {
+  return standsInSlot(ring, slotOfCid(cid), holdersWanted(cid, replicas));
+}
+
+/** The same for all blocks of a slot that have `width` owners. */
+export function standsInSlot(ring: RingView, slot: Slot, width: number): boolean {
   const full = ring.fullMembers?.() ?? nobody;
   const missed = ring.missedMembers?.() ?? nobody;
   if (full.size + missed.size === 0) return false;
-  const slot = slotOfCid(cid);
-  const owners = ring.placement().ownersOf(slot, holdersWanted(cid, replicas));
+  const owners = ring.placement().ownersOf(slot, width);
   let short = owners.filter((id) => missed.has(id) || (full.has(id) && ring.isUsable(id))).length;
   if (short === 0 || owners.includes(ring.self)) return false;
   for (const id of ring.placement().walk(slot)) {

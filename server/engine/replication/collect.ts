@@ -1,4 +1,5 @@
-// Removes blocks that no file references.
+// Removes blocks that no file references. The table of references only names the candidates. A walk
+// over the whole catalog, which does not use the table, has the last word (unused_walk.ts).
 //
 //   worker   removes a block that was unreferenced and untouched for `keepMs`
 //   now()    removes unreferenced blocks at once, except those that a running push may need
@@ -9,25 +10,27 @@
 // (trim_rule.ts). A lease renewed meanwhile saves the block in the store itself (removeUntouched).
 // Nothing goes while blocks may have lost their names without a delete (brake.ts).
 
-import { messageOf, SkyringError } from "../../../shared/base/errors.ts";
+import { hasCode, messageOf, SkyringError, undefinedIf } from "../../../shared/base/errors.ts";
 import type { Cid } from "../../../shared/base/ids.ts";
-import { collectPageBlocks, sweepEveryMs, unreferencedMax } from "../../../shared/base/limits.ts";
-import type { HeldBlock, VerifiableStore } from "../../../shared/blocks/block_store.ts";
-import { judgeBlock } from "../../../shared/replication/plan.ts";
+import { collectPageBlocks, sweepEveryMs } from "../../../shared/base/limits.ts";
+import type { VerifiableStore } from "../../../shared/blocks/block_store.ts";
 import type { SlotHolds } from "../../../shared/replication/trim_rule.ts";
+import { collectRestMs } from "../../../shared/replication/upkeep_rates.ts";
 import { slotOfCid } from "../../../shared/ring/slot.ts";
 import type { Clock } from "../../platform/work/clock.ts";
+import type { StepReport, Workers } from "../../platform/work/workers.ts";
 import type { Brake } from "./brake.ts";
-import type { ReferenceSweep, WholeWalk } from "./reference_sweep.ts";
+import { heldPages } from "./held_blocks.ts";
+import { dropUnused, type UnusedBlock } from "./reference_rows.ts";
+import type { ReferenceSweep } from "./reference_sweep.ts";
 import type { References } from "./references.ts";
 import { settledBefore, type SettlementPorts } from "./settlement.ts";
-import type { StepReport, Workers } from "../../platform/work/workers.ts";
-import { heldPages } from "./held_blocks.ts";
+import { type BlockSource, UnusedWalk, type UnusedWalkPorts } from "./unused_walk.ts";
 
-export interface CollectOptions extends SettlementPorts {
+export interface CollectOptions extends SettlementPorts, UnusedWalkPorts {
   readonly store: VerifiableStore;
   readonly references: References;
-  readonly sweep: Pick<ReferenceSweep, "whole" | "request" | "untilWhole" | "outdated">;
+  readonly sweep: Pick<ReferenceSweep, "isFilled" | "caughtUp" | "unknownFiles" | "watchedSince">;
   readonly holds: SlotHolds;
   readonly workers: Pick<Workers, "start">;
   readonly clock: Clock;
@@ -53,19 +56,16 @@ const everyMsMin = 1_000;
 /** Removes unreferenced blocks, in a loop or on demand. */
 export class Collector {
   readonly #options: CollectOptions;
-  /** Unreferenced blocks, and when a walk first found them unreferenced. */
-  readonly #since = new Map<Cid, number>();
-  #pass = -1;
-  /** The last walk that the brake has judged. */
-  #judged = -1;
-  /** All writes before this time are settled. Only this walk or a later one may use it. */
-  #settled: { readonly before: number; readonly pass: number } | undefined;
-  /** The walk that the brake waits for, and the records when it was requested. */
-  #awaited: { readonly pass: number; readonly records: number } | undefined;
+  readonly #walk: UnusedWalk;
+  /** When the loop's last walk ended, and how long the next one waits. */
+  #rest = { from: -Infinity, ms: 0 };
+  /** When the brake last judged a walk with all names, and the records at that time. */
+  #judged: { readonly at: number; readonly records: number } | undefined;
   #total: Collected = { blocks: 0, freedBytes: 0 };
 
   constructor(options: CollectOptions) {
     this.#options = options;
+    this.#walk = new UnusedWalk(options);
   }
 
   start(): void {
@@ -78,8 +78,8 @@ export class Collector {
    * @throws {SkyringError} read_only, unavailable (a member or an inner block is missing), conflict
    * (the brake)
    */
-  async now(signal?: AbortSignal): Promise<Collected> {
-    const { sweep, writable } = this.#options;
+  async now(signal: AbortSignal = new AbortController().signal): Promise<Collected> {
+    const { sweep, writable, brake, references } = this.#options;
     if (!writable()) {
       throw new SkyringError("read_only", "Cannot collect: this node is not writable now", {
         retriable: true,
@@ -90,180 +90,158 @@ export class Collector {
       throw new SkyringError("unavailable", text, { retriable: true });
     }
     const touchedBefore = await settledBefore(this.#options, signal);
-    const walk = await sweep.untilWhole(sweep.request(), signal);
-    if (walk.unknownFiles > 0) {
-      throw new SkyringError(
-        "unavailable",
-        `Cannot collect: inner blocks of ${walk.unknownFiles} files are missing`,
-        { data: { files: walk.unknownFiles }, retriable: true },
-      );
-    }
-    this.#options.brake.countNames();
-    if (await this.#isBraked(walk, signal)) {
-      const text = `Cannot collect: ${this.#options.brake.waits()?.reason}. ` +
+    const isCurrent = await sweep.caughtUp(signal);
+    // On a full disk the table may be unable to follow, and that is when space is needed most.
+    const hasAll = isCurrent && sweep.unknownFiles === 0;
+    if (!hasAll || references.rows.unusedCount() > 0) brake.countNames();
+    const isListed = hasAll && !brake.doubts();
+    if (await this.#isBraked(signal)) {
+      const text = `Cannot collect: ${brake.waits()?.reason}. ` +
         "Copy them out with skyring rescue, or delete them with skyring collect --force";
       throw new SkyringError("conflict", text);
     }
-    await this.#options.brake.note(this.#options.records());
-    return await this.#collect(walk, { touchedBefore, isDue: () => true, signal });
-  }
-
-  #hasAllNames(): boolean {
-    return !this.#options.rebuilding() && this.#options.quietMs() !== undefined;
+    await brake.note(this.#options.records());
+    const source = isListed ? this.#unusedBy(Number.MAX_SAFE_INTEGER) : this.#held();
+    return await this.#collect(source, { touchedBefore, signal });
   }
 
   /** Lets the brake judge a walk, if it has a doubt. */
-  async #isBraked(walk: WholeWalk, signal: AbortSignal | undefined): Promise<boolean> {
-    const { brake, store, references, clock } = this.#options;
+  async #isBraked(signal: AbortSignal): Promise<boolean> {
+    const { brake, store, clock } = this.#options;
     if (!brake.doubts()) return false;
     const [held, unreferenced] = [{ blocks: 0, bytes: 0 }, { blocks: 0, bytes: 0 }];
-    for (const page of heldPages(store, collectPageBlocks)) {
-      for (const { cid, bytes } of page) {
-        const isUsed = judgeBlock(references.factsOf(cid)) !== "unreferenced";
-        for (const sum of isUsed ? [held] : [held, unreferenced]) {
-          sum.blocks++;
-          sum.bytes += bytes;
-        }
-      }
-      await clock.sleep(0, signal);
-      signal?.throwIfAborted();
+    for await (const page of this.#walk.unusedOf(this.#held(), signal)) {
+      unreferenced.blocks += page.length;
+      for (const cid of page) unreferenced.bytes += store.sizeOf(cid) ?? 0;
     }
-    this.#judged = walk.pass;
+    for (const page of heldPages(store, collectPageBlocks)) {
+      held.blocks += page.length;
+      for (const { bytes } of page) held.bytes += bytes;
+      await clock.sleep(0, signal);
+      signal.throwIfAborted();
+    }
     return brake.judge({ held, unreferenced });
   }
 
   /** What the loop does while the brake has a doubt. @returns why it waits, if it still does */
-  async #doubt(whole: WholeWalk, signal: AbortSignal): Promise<string | undefined> {
-    const { brake, sweep, records } = this.#options;
-    if (!this.#hasAllNames()) {
-      this.#awaited = undefined;
+  async #doubt(signal: AbortSignal): Promise<string | undefined> {
+    const { brake, records, clock, quietMs } = this.#options;
+    // Only a walk that began with all names may raise an alarm.
+    if (quietMs() === undefined) {
+      this.#judged = undefined;
       return "waiting until this node has checked all its names";
     }
-    // Only a walk that began with all names may raise an alarm.
-    if (this.#awaited === undefined || this.#awaited.records !== records() && this.#isIdle(whole)) {
-      this.#awaited = { pass: sweep.request(), records: records() };
-    }
-    if (whole.pass >= this.#awaited.pass && whole.pass !== this.#judged) {
-      await this.#isBraked(whole, signal);
+    const judged = this.#judged;
+    const isOutdated = judged?.records !== records() || clock.now() - judged.at >= sweepEveryMs;
+    if (judged === undefined || isOutdated && this.#hasRested()) {
+      const before = { at: clock.now(), records: records() };
+      await this.#withRest(() => this.#isBraked(signal));
+      this.#judged = before;
     }
     if (brake.doubts()) return `waiting because ${brake.waits()?.reason ?? "a walk is not whole"}`;
-    this.#awaited = undefined;
+    this.#judged = undefined;
     return undefined;
   }
 
-  /** Whether a pause has passed since this walk, so that another one may be asked for. */
-  #isIdle(whole: WholeWalk): boolean {
-    const { clock, keepMs } = this.#options;
-    return clock.now() - whole.startedAt > Math.min(sweepEveryMs, keepMs / 24);
-  }
-
   async #step(signal: AbortSignal): Promise<StepReport> {
-    const { sweep, writable, clock, keepMs, brake } = this.#options;
-    const { whole } = sweep;
-    if (!writable() || whole === undefined) return this.#report("waiting for a whole walk");
+    const { sweep, writable, brake, references } = this.#options;
     if (this.#options.rebuilding()) return this.#report("waiting until the catalog is rebuilt");
-    if (whole.unknownFiles > 0) {
-      return this.#report(`inner blocks of ${whole.unknownFiles} files are missing`);
+    if (!writable() || !sweep.isFilled) return this.#report("waiting until all files are known");
+    if (sweep.unknownFiles > 0) {
+      return this.#report(`inner blocks of ${sweep.unknownFiles} files are missing`);
     }
-    const waits = brake.doubts() ? await this.#doubt(whole, signal) : undefined;
-    if (waits !== undefined) return this.#report(waits);
-    await brake.note(this.#options.records());
-    if (whole.pass === this.#pass) return await this.#ask(whole, signal);
-    await this.#noteSince(whole, signal);
-    const settled = this.#settled;
-    if (settled !== undefined && whole.pass >= settled.pass) {
-      const touchedBefore = Math.min(clock.now() - keepMs, settled.before);
-      const isDue = (cid: Cid) => clock.now() - (this.#since.get(cid) ?? Infinity) >= keepMs;
-      this.#settled = undefined;
+    try {
+      const waits = brake.doubts() ? await this.#doubt(signal) : undefined;
+      if (waits !== undefined) return this.#report(waits);
+      await brake.note(this.#options.records());
+      await this.#collectDue(signal);
+      return this.#report(`${references.rows.unusedCount()} unreferenced`);
+    } catch (error) {
+      if (!hasCode(error, "unavailable")) throw error;
+      return this.#report(messageOf(error)); // tried again at the next turn
+    }
+  }
+
+  /** Removes the blocks whose keep time is over. While there are none, nothing is walked. */
+  async #collectDue(signal: AbortSignal): Promise<void> {
+    const { sweep, clock, keepMs, brake, references } = this.#options;
+    const dueBy = clock.now() - keepMs;
+    if (!this.#hasRested() || sweep.watchedSince > dueBy) return;
+    if (references.rows.unusedBy(dueBy, undefined, 1).length === 0) return;
+    const touchedBefore = Math.min(dueBy, await settledBefore(this.#options, signal));
+    await this.#withRest(() => {
       brake.countNames();
-      await this.#collect(whole, { touchedBefore, isDue, signal });
-    }
-    this.#pass = whole.pass;
-    return this.#report(`${this.#since.size} unreferenced`);
+      return this.#collect(this.#unusedBy(dueBy), { touchedBefore, signal });
+    });
   }
 
-  /** Requests the next walk: to remove blocks that are due, or to find unreferenced ones. */
-  async #ask(whole: WholeWalk, signal: AbortSignal): Promise<StepReport> {
-    const { sweep, clock } = this.#options;
-    if (this.#settled === undefined && this.#isDue(clock.now())) {
-      try {
-        const before = await settledBefore(this.#options, signal);
-        this.#settled = { before, pass: sweep.request() };
-      } catch (error) {
-        if (!(error instanceof SkyringError)) throw error;
-        return this.#report(messageOf(error)); // asked again at the next turn
-      }
-    } else if (this.#isIdle(whole) && sweep.outdated) {
-      sweep.request();
-    }
-    return this.#report(`${this.#since.size} unreferenced`);
+  #hasRested(): boolean {
+    return Math.abs(this.#options.clock.now() - this.#rest.from) >= this.#rest.ms;
   }
 
-  /** Whether some block has been unreferenced for the keep time. */
-  #isDue(now: number): boolean {
-    for (const at of this.#since.values()) if (now - at >= this.#options.keepMs) return true;
-    return false;
+  async #withRest(walk: () => Promise<unknown>): Promise<void> {
+    const { clock, monotonic, keepMs } = this.#options;
+    const began = monotonic();
+    await walk().finally(() => {
+      this.#rest = { from: clock.now(), ms: collectRestMs(monotonic() - began, keepMs) };
+    });
   }
 
-  /** Starts the keep time of newly unreferenced blocks, and forgets blocks that are used again. */
-  async #noteSince(walk: WholeWalk, signal: AbortSignal): Promise<void> {
-    const { references, clock } = this.#options;
-    const now = clock.now();
-    let seen = 0;
-    for (const cid of this.#since.keys()) {
-      if (++seen % collectPageBlocks === 0) await clock.sleep(0, signal);
-      if (judgeBlock(references.factsOf(cid)) !== "unreferenced") this.#since.delete(cid);
-    }
-    for (const page of heldPages(this.#options.store, collectPageBlocks)) {
-      for (const held of page) {
-        if (this.#since.size >= unreferencedMax) return;
-        if (!this.#since.has(held.cid) && this.#isUnreferenced(held, walk)) {
-          this.#since.set(held.cid, now);
-        }
-      }
-      await clock.sleep(0, signal);
-      signal.throwIfAborted();
-    }
+  #held(): BlockSource {
+    const { store } = this.#options;
+    return {
+      count: store.use().blocks,
+      pages: () => heldPages(store, collectPageBlocks).map((page) => page.map(({ cid }) => cid)),
+    };
   }
 
-  /** A walk can judge only blocks that were there before it began. */
-  #isUnreferenced({ cid, touchedAt }: HeldBlock, walk: WholeWalk): boolean {
-    return touchedAt < walk.startedAt &&
-      judgeBlock(this.#options.references.factsOf(cid)) === "unreferenced";
+  /** Blocks that the table has had as unused since a time. A block leaves it when a file has it. */
+  #unusedBy(time: number): BlockSource {
+    const { rows } = this.#options.references;
+    const isFree = (cid: Cid) => this.#mayRemove(cid);
+    function* pages(): Generator<Cid[]> {
+      let after: UnusedBlock | undefined;
+      do {
+        const page = rows.unusedBy(time, after, collectPageBlocks);
+        yield page.map(({ cid }) => cid).filter(isFree);
+        after = page[collectPageBlocks - 1];
+      } while (after !== undefined);
+    }
+    return { count: rows.unusedCount(), pages };
   }
 
   async #collect(
-    walk: WholeWalk,
-    rule: {
-      readonly touchedBefore: number;
-      readonly isDue: (cid: Cid) => boolean;
-      readonly signal?: AbortSignal | undefined;
-    },
+    source: BlockSource,
+    { touchedBefore, signal }: { readonly touchedBefore: number; readonly signal: AbortSignal },
   ): Promise<Collected> {
-    const { store, holds, monotonic, clock } = this.#options;
-    const touchedBefore = Math.min(rule.touchedBefore, walk.startedAt);
+    const { store, references, writable, rebuilding, brake } = this.#options;
     let [blocks, freedBytes] = [0, 0];
-    for (const page of heldPages(store, collectPageBlocks)) {
-      for (const held of page) {
-        rule.signal?.throwIfAborted();
-        const { cid, bytes } = held;
-        const due = this.#isUnreferenced(held, walk) && rule.isDue(cid);
-        if (!due || !this.#mayRemove() || holds.isHeld(slotOfCid(cid), monotonic())) continue;
-        if (!await store.removeUntouched(cid, touchedBefore)) continue;
-        this.#since.delete(cid);
-        blocks++;
-        freedBytes += bytes;
-      }
-      await clock.sleep(0, rule.signal);
+    if (brake.doubts()) return { blocks, freedBytes };
+    for await (const unused of this.#walk.unusedOf(source, signal)) {
+      if (!writable() || rebuilding() || brake.doubts()) break;
+      const gone: Cid[] = [];
+      // Removals that begin together share a commit.
+      await Promise.all(
+        unused.filter((cid) => this.#mayRemove(cid)).map(async (cid) => {
+          const bytes = store.sizeOf(cid);
+          if (bytes !== undefined && !await store.removeUntouched(cid, touchedBefore)) return;
+          gone.push(cid);
+          if (bytes === undefined) return;
+          [blocks, freedBytes] = [blocks + 1, freedBytes + bytes];
+          this.#total = {
+            blocks: this.#total.blocks + 1,
+            freedBytes: this.#total.freedBytes + bytes,
+          };
+        }),
+      );
+      await undefinedIf("unavailable", references.commit(gone.map(dropUnused)));
     }
-    const { blocks: all, freedBytes: allBytes } = this.#total;
-    this.#total = { blocks: all + blocks, freedBytes: allBytes + freedBytes };
     return { blocks, freedBytes };
   }
 
-  #mayRemove(): boolean {
-    const { writable, rebuilding, brake } = this.#options;
-    return writable() && !rebuilding() && !brake.doubts();
+  #mayRemove(cid: Cid): boolean {
+    const { holds, monotonic } = this.#options;
+    return !holds.isHeld(slotOfCid(cid), monotonic());
   }
 
   #report(state: string): StepReport {

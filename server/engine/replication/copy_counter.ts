@@ -19,6 +19,7 @@ import type { Roster } from "../../../shared/ring/roster.ts";
 import { slotOfCid } from "../../../shared/ring/slot.ts";
 import { inRingOrder } from "../../../shared/ring/token.ts";
 import { heldBy, type HoldersPorts } from "../blocks/holders.ts";
+import type { SlotTally } from "./reference_rows.ts";
 import type { References } from "./references.ts";
 import { forEachConcurrent } from "../../platform/work/semaphore.ts";
 import type { StepReport, Workers } from "../../platform/work/workers.ts";
@@ -44,8 +45,8 @@ interface Counted extends Form {
 const everyMs = 1_000;
 /** While an owner is away, finding out who counts a block takes up to 50 microseconds. */
 const listedAtOnce = 128;
-/** So many rows of the reference table take half a millisecond. */
-const rowsAtOnce = 16_384;
+/** So many sums of slots take a millisecond. */
+const sumsAtOnce = 1_024;
 /** Counting takes one part of so many of the time: during a repair, people look. */
 const partOf = { calm: 20, short: 4 } as const;
 /**
@@ -125,8 +126,8 @@ export class CopyCounter {
 
   /** What changes whenever this node's own blocks change, or another member loses or gets some. */
   #facts(): string {
-    const { store, references: { wanted, table } } = this.#options;
-    return [store.use().blocks, wanted.size, table.size, ...this.#whole()].join(" ");
+    const { store, references: { missing, commits } } = this.#options;
+    return [store.use().blocks, missing, commits, ...this.#whole()].join(" ");
   }
 
   /** Members that answer and lack nothing. */
@@ -150,21 +151,31 @@ export class CopyCounter {
 
   #isCalm(): boolean {
     const { roster, references } = this.#options;
-    return this.#whole().length === roster()?.members.length && references.wanted.size === 0;
+    return this.#whole().length === roster()?.members.length && references.missing === 0;
   }
 
   /** Each block has a copy at each of its owners. */
   async #countCalm(basis: string): Promise<CopyCount> {
-    const { ring, clock, references } = this.#options;
+    const { ring } = this.#options;
     const placed = ring.placement();
     const members = placed.members.length;
     const tally = new CopyTally();
-    const count = (slot: Slot, form: Form) => {
-      if (placed.ownersOf(slot, 1)[0] !== ring.self) return;
-      tally.addHeld(form, { tick: 0, holders: Math.min(widthOf(form), members), members });
-    };
-    for (const _ of references.table.visit(count, rowsAtOnce)) await clock.sleep(0);
+    for await (const sum of this.#sums((slot) => placed.ownersOf(slot, 1)[0] === ring.self)) {
+      const holders = Math.min(widthOf(sum), members);
+      tally.addHeld(sum, { tick: 0, holders, members, blocks: sum.blocks });
+    }
     return tally.result(basis);
+  }
+
+  /** How many blocks of each form some slots have. */
+  async *#sums(isCounted: (slot: Slot) => boolean): AsyncGenerator<SlotTally> {
+    const { references: { rows }, clock } = this.#options;
+    let page = rows.tallies(undefined, sumsAtOnce);
+    for (;; page = rows.tallies(page.at(-1), sumsAtOnce)) {
+      yield* page.filter(({ slot }) => isCounted(slot));
+      if (page.length < sumsAtOnce) return;
+      await clock.sleep(0);
+    }
   }
 
   async #countAll(basis: string, signal: AbortSignal): Promise<CopyCount | undefined> {
@@ -182,7 +193,23 @@ export class CopyCounter {
       return { ...form, cid, slot, owners, holders: owners.filter((id) => whole.has(id)).length };
     };
     const tally = new CopyTally();
-    for (const page of this.#pages(counted)) {
+    const answering = members.filter(({ id }) => this.#answers(id)).length;
+    const sure: (SlotTally & { readonly holders: number })[] = [];
+    const listed = new Set<Slot>();
+    for await (const sum of this.#sums((slot) => this.#counts(slot))) {
+      const owners = placed.ownersOf(sum.slot, widthOf(sum));
+      const holders = owners.filter((id) => whole.has(id)).length;
+      // Nobody has to be asked if all owners have these blocks, or all members that answer.
+      if (holders === owners.length || holders === answering) sure.push({ ...sum, holders });
+      else listed.add(sum.slot);
+    }
+    for (const { slot, holders, blocks, ...form } of sure) {
+      const tick = ticks.tickOf[slot] ?? 0;
+      if (!listed.has(slot)) {
+        tally.addHeld(form, { tick, holders, blocks, members: members.length });
+      }
+    }
+    for (const page of this.#pages(listed, counted)) {
       signal.throwIfAborted();
       const unsure = ({ owners }: Counted) => owners.filter((id) => !whole.has(id));
       if (!await this.#ask(page, unsure, signal)) return undefined;
@@ -200,16 +227,20 @@ export class CopyCounter {
   }
 
   /**
-   * The blocks that this node counts: first those that it lacks, then those that it holds. An empty
+   * The blocks of these slots: first those that it lacks, then those that it holds. An empty
    * page only gives other work its turn.
    */
-  *#pages(counted: (cid: Cid, slot: Slot, replicas: number) => Counted): Generator<Counted[]> {
+  *#pages(
+    slots: ReadonlySet<Slot>,
+    counted: (cid: Cid, slot: Slot, replicas: number) => Counted,
+  ): Generator<Counted[]> {
+    if (slots.size === 0) return;
     const { references, store } = this.#options;
     const lacked = new Set<Cid>();
     let page: Counted[] = [];
     for (const { cid, replicas } of references.wanted.all()) {
       const slot = slotOfCid(cid);
-      if (store.has(cid) || !this.#counts(slot)) continue;
+      if (store.has(cid) || !slots.has(slot)) continue;
       lacked.add(cid);
       if (page.push(counted(cid, slot, replicas)) < haveCidsMax) continue;
       yield page;
@@ -220,8 +251,9 @@ export class CopyCounter {
       yield [];
       const held = store.list(after, listedAtOnce);
       for (const { cid } of held) {
-        const [slot, replicas] = [slotOfCid(cid), references.table.replicasOf(cid)];
-        if (replicas === 0 || lacked.has(cid) || !this.#counts(slot)) continue;
+        const slot = slotOfCid(cid);
+        const replicas = lacked.has(cid) || !slots.has(slot) ? 0 : references.replicasOf(cid);
+        if (replicas === 0) continue;
         if (page.push(counted(cid, slot, replicas)) < haveCidsMax) continue;
         yield page;
         page = [];

@@ -1,4 +1,4 @@
-// Repairs the whole pool now. The node that starts this asks every node to walk all files, and to
+// Repairs the whole pool now. The node that starts this asks every node to check its references, and to
 // fetch the blocks that it lacks. It follows their progress and reports it. No held block is read:
 // full_check.ts does that.
 // Nodes that do not answer are reported dead. Other nodes replace their blocks only after the
@@ -155,7 +155,7 @@ export class Heal {
     const isStuck = wanted.size > 0 && store.use().full;
     return {
       done: walked && (isStuck || (wanted.size === lost.length && repair.idle)),
-      wanted: wanted.size,
+      wanted: sweep.missing,
       restored: repair.counts.blocks - (mine?.before ?? repair.counts.blocks),
       lost: [...lost, ...wrong],
     };

@@ -1,99 +1,111 @@
-// Walks over all files and sets to find which blocks they reference, and fills References. It reads
-// every record of the catalog through the inner blocks of its contents (contents.ts). The contents
-// of a file are also its earlier versions, and those of a deleted file are the trash. Missing
-// inner blocks are fetched and kept. A whole walk runs after a start, after a roster change, on
-// request, and at long intervals. Between them, only changed records are walked.
+// The loop that keeps the references up to date. Its work follows what has changed: records that
+// the catalog reports, versions whose time is over, slots that moved, and blocks that arrived. A
+// slow check of everything runs beside it (reference_check.ts).
 //
-//   files (walk each) -> held (judge each held block) -> idle (changed files only)
+// A checkpoint saves which state of the catalog the table covers, and which slots are in order. A
+// start reads only what differs from it. If another program ran in between, or the table is new,
+// all of the catalog is compared and all slots are surveyed.
 //
-// While a node rebuilds an emptied catalog, a walk adds references but removes none. Such a walk
-// never counts as whole.
+// Invariant: each change of the catalog is in the table, in `changed`, in a `missed` leaf, or in a
+// range that the comparison has not reached yet.
 
-import { SkyringError } from "../../../shared/base/errors.ts";
+import * as v from "valibot";
+import { SkyringError, undefinedIf } from "../../../shared/base/errors.ts";
 import type { Cid } from "../../../shared/base/ids.ts";
-import { changedFilesMax, sweepEveryMs, wantedBlocksMax } from "../../../shared/base/limits.ts";
-import type { BlockStore } from "../../../shared/blocks/block_store.ts";
-import { compareBallots } from "../../../shared/consensus/ballot.ts";
+import { changedFilesMax, sweepEveryMs } from "../../../shared/base/limits.ts";
+import type { VerifiableStore } from "../../../shared/blocks/block_store.ts";
 import { registerKey } from "../../../shared/consensus/register_key.ts";
-import type { CatalogEntry } from "../../../shared/names/catalog_entry.ts";
-import { expires, type RecordKey } from "../../../shared/consensus/value.ts";
+import { treeDepth } from "../../../shared/names/fingerprint_tree.ts";
 import {
-  type Content,
-  contentKinds,
-  contentsOf,
-  pastContentsOf,
-} from "../../../shared/replication/contents.ts";
-import { namesBlocks } from "../../../shared/names/key_record.ts";
-import { getVerified } from "../blocks/store/verified_store.ts";
+  CoveredRanges,
+  leafCount,
+  leafOfPoint,
+} from "../../../shared/replication/covered_ranges.ts";
+import { checkRestMs } from "../../../shared/replication/upkeep_rates.ts";
+import type { Log } from "../../platform/work/log.ts";
+import type { StepReport, Workers } from "../../platform/work/workers.ts";
 import type { Catalog } from "../names/catalog.ts";
-import type { Clock } from "../../platform/work/clock.ts";
-import { blocksOf } from "../blocks/dag_blocks.ts";
-import { storedBlock } from "./stored_forms.ts";
+import { concernsBlocks } from "./content_walk.ts";
+import { checkPositionSchema, checkStart, checkStep, judgeHeld } from "./reference_check.ts";
+import { type FeedPorts, type MarkedEntry, ReferenceFeed } from "./reference_feed.ts";
+import { save } from "./reference_rows.ts";
 import type { References } from "./references.ts";
 import type { WantedView } from "./wanted.ts";
-import { forEachConcurrent } from "../../platform/work/semaphore.ts";
-import type { StepReport, Workers } from "../../platform/work/workers.ts";
 
-export interface ReferenceSweepOptions {
-  readonly catalog: Pick<Catalog, "page" | "onChange" | "count" | "getAny" | "rebuilding">;
-  readonly store: BlockStore;
+export interface ReferenceSweepOptions extends Omit<FeedPorts, "catalog" | "store"> {
+  readonly catalog: FeedPorts["catalog"] & Pick<Catalog, "page" | "onChange" | "cleared">;
+  readonly store: VerifiableStore;
   readonly references: References;
   readonly workers: Pick<Workers, "start">;
-  readonly clock: Clock;
-  /** How long replaced and deleted files stay, in milliseconds. */
-  readonly keepVersionsMs: number;
+  readonly log: Pick<Log, "warn">;
+  /** This node's id, and the number of this start. Every release counts its starts. */
+  readonly identity: { readonly id: string; readonly boot: number };
+  /** Blocks whose bytes were gone at the start. */
+  readonly missingAtStart?: number;
+  /** How long unused blocks stay, in milliseconds. */
+  readonly keepMs: number;
   /** Whether the node has a roster and has compared its catalog. */
   readonly ready: () => boolean;
-  /** Fetches a missing inner block from any holder and verifies it. */
-  readonly fetchInner: (cid: Cid, signal: AbortSignal) => Promise<Uint8Array>;
 }
 
-/** A whole walk that has ended. */
-export interface WholeWalk {
-  readonly pass: number;
-  /** When it began. The walk says nothing about blocks stored later. */
-  readonly startedAt: number;
-  /** How many files have inner blocks that no node gave. */
-  readonly unknownFiles: number;
-}
+const stateSchema = v.object({
+  node: v.string(),
+  boot: v.number(),
+  keepVersionsMs: v.number(),
+  /** Held blocks up to this place on the disk were judged. */
+  judgedTo: v.nullable(v.string()),
+  /** Nobody knows which blocks were in use before this time. */
+  watchedSince: v.number(),
+  /** The slow check, and when its last round began. */
+  check: v.nullable(checkPositionSchema),
+  checkBeganAt: v.number(),
+});
+
+type State = v.InferOutput<typeof stateSchema>;
 
 const everyMs = 2_000;
-const pageFiles = 32;
-/** Files walked at once. A node that joins fetches the inner blocks of all files. */
-const filesAtOnce = 8;
-const pageHeld = 500;
-/** After so many blocks, other work gets its turn. */
-const blocksPerTurn = 128;
+/** Changes wait so long for others, unless they fill a commit. */
+const gatherMs = 250;
+const recordsAtOnce = 250;
+const rootsAtOnce = 64;
+/** New blocks are judged at this interval. By then most of them have their names. */
+const arrivalsMs = 60_000;
+/** A checkpoint takes 340 KiB. A crash repeats the changes since the last one. */
+const checkpointing = { changes: 2_000, soonestMs: 10_000, latestMs: 600_000 } as const;
 
-type Walking =
-  | { readonly kind: "idle" }
-  | {
-    readonly kind: "files";
-    readonly after: RecordKey | null;
-    readonly walked: number;
-  }
-  | { readonly kind: "held"; readonly after: Cid | undefined; readonly judged: number };
-
-/** Runs the walks, and tells how many blocks are missing or surplus. */
+/** Runs the loop, and tells how many blocks are missing or surplus. */
 export class ReferenceSweep implements WantedView {
   readonly #options: ReferenceSweepOptions;
-  readonly #changed = new Map<string, CatalogEntry>();
-  readonly #unknown = new Map<string, CatalogEntry>();
-  readonly #ended = new Set<(walk: WholeWalk) => void>();
+  readonly #feed: ReferenceFeed;
+  readonly #changed = new Map<string, MarkedEntry>();
+  /** Leaves of the catalog's tree with changes that did not fit. */
+  readonly #missed = new Set<number>();
+  readonly #waiting: ((isCurrent: boolean) => void)[] = [];
   #wake: () => void = () => undefined;
-  #walking: Walking = { kind: "idle" };
-  #pass = 0;
-  #startedAt = 0;
-  /** Whether a whole walk is due, as it always is at the start. */
-  #due = true;
+  #state: State;
+  /** undefined when it is not known what the table covers. */
+  #covered: CoveredRanges | undefined;
+  /** The leaf from which the catalog must still be compared. */
+  #comparedTo = 0;
+  #cleared = 0;
+  /** Whether the comparison began while the catalog was being rebuilt. It then removes nothing. */
+  #isPartial = false;
   #known = false;
-  #outdated = false;
-  /** Whether the last walk ended while the catalog was still being rebuilt. */
-  #partial = false;
-  #whole: WholeWalk | undefined;
+  #hasMoved = false;
+  /** Steps in a row in which the table failed. */
+  #faults = 0;
+  #unsaved = 0;
+  #retriedTo = 0;
+  /** When each kind of work was last done. */
+  readonly #at = { feed: -Infinity, save: -Infinity, arrivals: -Infinity, retry: -Infinity };
+  #checkRests = { from: 0, ms: 0 };
+  /** The numbers of the last check that was requested, that began, and that ended. */
+  readonly #passes = { requested: 0, begun: 0, ended: 0 };
 
   constructor(options: ReferenceSweepOptions) {
     this.#options = options;
+    this.#feed = new ReferenceFeed(options);
+    this.#state = this.#newState();
   }
 
   start(): void {
@@ -101,261 +113,304 @@ export class ReferenceSweep implements WantedView {
     const step = (signal: AbortSignal) => this.#step(signal);
     this.#wake = workers.start({ name: "references", everyMs, step }).wake;
     catalog.onChange((changes) => {
-      for (const { entry, before } of changes) {
-        if (isSmallKey(entry) && (before === undefined || isSmallKey(before))) continue;
-        this.changed(entry);
-        // A page of members only grows.
-        const grows = entry.key.kind === "member" && !entry.value.deleted;
-        if (before !== undefined && !expires(before.value) && !grows) this.#outdated = true;
-      }
+      this.#unsaved += changes.length;
+      for (const { entry, mark } of changes.filter(concernsBlocks)) this.#note({ entry, mark });
     });
   }
 
+  /** Saves a checkpoint and closes the table. Call it after the loop has stopped. Never throws. */
+  async stop(): Promise<void> {
+    const { rows } = this.#options.references;
+    if (rows.isOpen) await undefinedIf("unavailable", this.#save());
+    await rows.close();
+  }
+
   get known(): boolean {
-    return this.#known;
+    return this.#known && this.isFilled;
+  }
+
+  /** Whether the table has all records, but for the last changes. */
+  get isFilled(): boolean {
+    const { references, catalog } = this.#options;
+    return references.rows.isOpen && this.#comparedTo === leafCount && !this.#isPartial &&
+      this.#cleared === catalog.cleared;
   }
 
   get missing(): number {
-    return this.#options.references.wanted.size;
+    return this.#options.references.missing;
   }
 
   get surplus(): number {
     return this.#options.references.surplus;
   }
 
-  /** The last whole walk. */
-  get whole(): WholeWalk | undefined {
-    return this.#whole;
-  }
-
-  /** Whether files were deleted or replaced since the last whole walk began. */
-  get outdated(): boolean {
-    return this.#outdated;
+  /** The last check that was requested and has ended. */
+  get whole(): { readonly pass: number } {
+    return { pass: this.#passes.ended };
   }
 
   /** How many files have inner blocks that no node has given so far. */
   get unknownFiles(): number {
-    return this.#unknown.size;
+    return this.#feed.unknownFiles;
   }
 
-  /** Requests a new whole walk. @returns its pass; `whole.pass` reaches it when the walk ends */
+  /** No block counts as unused since before this time. */
+  get watchedSince(): number {
+    return this.#state.watchedSince;
+  }
+
+  /** As References.replicasOf(). @throws {SkyringError} not_ready while the table is being filled */
+  sureReplicasOf(cid: Cid): number {
+    if (this.isFilled) return this.#options.references.replicasOf(cid);
+    const text = "Cannot move blocks: this node is still checking which blocks the files need";
+    throw new SkyringError("not_ready", text, { retriable: true });
+  }
+
+  /** Requests a check of everything, without rests. @returns what `whole.pass` is at its end */
   request(): number {
-    this.#due = true;
     this.#wake();
-    return this.#pass + 1;
+    return this.#passes.requested = this.#passes.begun + 1;
   }
 
-  /** The owners have changed: judges all lists again and starts a new walk. */
+  /** The owners have changed. */
   rosterChanged(): void {
     this.#known = false;
-    this.#options.references.rosterChanged();
-    this.request();
+    this.standInsChanged();
   }
 
-  /** Notes a new record of a file or set. */
-  changed(entry: CatalogEntry): void {
-    if (!contentKinds.some((kind) => kind === entry.key.kind)) return;
-    const key = registerKey(entry.key);
-    // Blocks that only an earlier version references must not be noted any more.
-    this.#changed.delete(key);
-    this.#unknown.delete(key);
-    if (expires(entry.value)) return;
-    if (this.#changed.size >= changedFilesMax) this.#due = true;
-    else this.#changed.set(key, entry);
+  /** Other members are full or missed now. */
+  standInsChanged(): void {
+    this.#options.references.ringChanged();
+    this.#hasMoved = true;
     this.#wake();
   }
 
-  /** Resolves when a walk of this pass or a later one has ended. @throws the signal's reason */
-  untilWhole(pass: number, signal?: AbortSignal): Promise<WholeWalk> {
-    return new Promise((resolve, reject) => {
-      if (this.#whole !== undefined && this.#whole.pass >= pass) return resolve(this.#whole);
-      const ended = (walk: WholeWalk) => {
-        if (walk.pass < pass) return;
-        this.#ended.delete(ended);
-        signal?.removeEventListener("abort", left);
-        resolve(walk);
-      };
-      const left = () => {
-        this.#ended.delete(ended);
-        reject(signal?.reason);
-      };
-      this.#ended.add(ended);
-      if (signal?.aborted) left();
-      else signal?.addEventListener("abort", left, { once: true });
-    });
+  /** Writes down soon that a block has become missing. */
+  wake(): void {
+    this.#wake();
+  }
+
+  /**
+   * Waits until the table has all changes so far, and lists all unused blocks.
+   * @returns false when it cannot have them now @throws the signal's reason
+   */
+  async caughtUp(signal?: AbortSignal): Promise<boolean> {
+    signal?.throwIfAborted();
+    const { promise, resolve, reject } = Promise.withResolvers<boolean>();
+    const left = () => reject(signal?.reason);
+    signal?.addEventListener("abort", left, { once: true });
+    this.#waiting.push(resolve);
+    this.#wake();
+    return await promise.finally(() => signal?.removeEventListener("abort", left));
+  }
+
+  #note(record: MarkedEntry): void {
+    const key = registerKey(record.entry.key);
+    if (this.#changed.size < changedFilesMax || this.#changed.has(key)) {
+      this.#changed.set(key, record);
+    } else this.#missed.add(leafOfPoint(record.mark.point));
+    this.#wake();
   }
 
   async #step(signal: AbortSignal): Promise<StepReport> {
-    const { ready, clock, catalog } = this.#options;
+    const { ready, references, clock } = this.#options;
     if (!ready()) {
       return { more: false, progress: "waiting for the member list and the list of files" };
     }
-    if (this.#partial && !catalog.rebuilding) this.#due = true;
-    if (this.#due || (this.#walking.kind === "idle" && this.#isStale(clock.now()))) this.#begin();
-    await this.#walkChanged(signal);
-    switch (this.#walking.kind) {
-      case "files":
-        await this.#walkPage(this.#walking, signal);
-        break;
-      case "held":
-        await this.#judgePage(this.#walking);
-        break;
-      case "idle":
-        return { more: false, progress: this.#progress() };
-    }
-    return { more: true, progress: this.#progress() };
-  }
-
-  #begin(): void {
-    this.#due = false;
-    this.#partial = false;
-    this.#outdated = false;
-    this.#pass++;
-    this.#startedAt = this.#options.clock.now();
-    this.#unknown.clear();
-    this.#options.references.beginWalk();
-    this.#walking = { kind: "files", after: null, walked: 0 };
-  }
-
-  #isStale(now: number): boolean {
-    const { wanted } = this.#options.references;
-    if (wanted.overflow && wanted.size < wantedBlocksMax / 2) return true;
-    return now - this.#startedAt >= sweepEveryMs;
-  }
-
-  /** Walks files that have changed, and files whose inner blocks were missing before. */
-  async #walkChanged(signal: AbortSignal): Promise<void> {
-    const entries = [...this.#changed.values()];
-    this.#changed.clear();
-    if (this.#walking.kind === "idle") {
-      entries.push(...this.#unknown.values());
-      this.#unknown.clear();
-    }
-    await this.#walkAll(entries, signal);
-  }
-
-  async #walkPage(
-    at: Extract<Walking, { kind: "files" }>,
-    signal: AbortSignal,
-  ): Promise<void> {
-    const { catalog, references, clock } = this.#options;
-    const pass = this.#pass;
-    const page = catalog.page({ after: at.after, limit: pageFiles });
-    await this.#walkAll(page, signal);
-    await clock.sleep(0, signal);
-    if (this.#due || pass !== this.#pass) return;
-    const walked = at.walked + page.filter(({ value }) => !value.deleted).length;
-    const last = page.at(-1);
-    if (page.length === pageFiles && last !== undefined) {
-      this.#walking = { kind: "files", after: last.key, walked };
-      return;
-    }
-    if (catalog.rebuilding) {
-      this.#partial = true;
-      this.#known = false;
-      this.#walking = { kind: "idle" };
-      return;
-    }
-    references.endWalk();
-    this.#walking = { kind: "held", after: undefined, judged: 0 };
-  }
-
-  async #judgePage(at: Extract<Walking, { kind: "held" }>): Promise<void> {
-    const { store, references, clock } = this.#options;
-    const page = store.list(at.after, pageHeld);
-    for (const { cid } of page) references.rejudge(cid);
-    await clock.sleep(0);
-    const last = page.at(-1);
-    if (page.length === pageHeld && last !== undefined) {
-      this.#walking = { kind: "held", after: last.cid, judged: at.judged + page.length };
-      return;
-    }
-    this.#walking = { kind: "idle" };
-    if (this.#due) return;
-    this.#known = true;
-    const unknownFiles = this.#unknown.size;
-    this.#whole = { pass: this.#pass, startedAt: this.#startedAt, unknownFiles };
-    for (const listener of this.#ended) listener(this.#whole);
-  }
-
-  #walkAll(entries: readonly CatalogEntry[], signal: AbortSignal): Promise<void> {
-    return forEachConcurrent(entries, filesAtOnce, async (entry) => {
-      if (!await this.#walk(entry, signal)) this.#unknown.set(registerKey(entry.key), entry);
-    });
-  }
-
-  /** Walks one record. @returns false when an inner block cannot be fetched now */
-  async #walk(entry: CatalogEntry, signal: AbortSignal): Promise<boolean> {
-    const name = entry.key.kind === "file" ? entry.key.name : null;
+    const waiting = this.#waiting.length;
     try {
-      for (const content of this.#contentsOf(entry)) await this.#walkContent(content, name, signal);
-      return true;
+      if (!references.rows.isOpen) await this.#open();
+      // The old duties must not outlive changes that are judged under the new ones.
+      if (this.#hasMoved) await this.#save();
+      const isBusy = await this.#follow(signal, { isAwaited: waiting > 0 });
+      await references.commit(references.takeStatements(), { synced: true });
+      if (!isBusy) this.#answer(waiting, this.isFilled);
+      const more = await this.#tend(signal, { isBusy }) || isBusy;
+      if (this.#isSaveDue()) await this.#save();
+      this.#faults = 0;
+      if (more) await clock.sleep(0, signal);
+      else if (this.#changed.size > 0) await clock.sleep(gatherMs - this.#since("feed"), signal);
+      return { more: more || this.#changed.size > 0, progress: this.#progress() };
     } catch (error) {
-      signal.throwIfAborted();
-      if (!(error instanceof SkyringError) || error.code === "disk_failed") throw error;
-      // If this version was deleted or replaced meanwhile, its missing blocks do not matter.
-      const now = this.#options.catalog.getAny(entry.key)?.value.version;
-      return now === undefined || compareBallots(now, entry.value.version) !== 0;
+      this.#answer(waiting, false);
+      // Tables that were given up are no failure of the loop, if new ones open.
+      if (signal.aborted || references.rows.isOpen || ++this.#faults > 2) throw error;
+      return { more: true, progress: "making a new table" };
     }
   }
 
-  #contentsOf(entry: CatalogEntry): readonly Content[] {
-    const { clock, keepVersionsMs } = this.#options;
-    const past = pastContentsOf(entry, clock.now() - keepVersionsMs);
-    return [...contentsOf(entry), ...past];
+  #answer(count: number, isCurrent: boolean): void {
+    for (const resolve of this.#waiting.splice(0, count)) resolve(isCurrent);
   }
 
-  async #walkContent(
-    { cid, size, replicas, need = 1 }: Content,
-    name: string | null,
-    signal: AbortSignal,
-  ): Promise<void> {
+  async #open(): Promise<void> {
+    const { references, identity, log, missingAtStart = 0, keepVersionsMs } = this.#options;
+    this.#known = false;
+    this.#comparedTo = 0;
+    const fault = await references.rows.open();
+    if (fault !== undefined) log.warn("references_rebuilt", { error: fault });
+    const text = new TextDecoder().decode(references.rows.saved("state"));
+    const read = v.safeParse(v.pipe(v.string(), v.parseJson(), stateSchema), text);
+    const isOurs = read.success && read.output.node === identity.id &&
+      [identity.boot - 1, identity.boot].includes(read.output.boot);
+    const ranges = isOurs ? references.rows.saved("ranges") : undefined;
+    this.#covered = ranges && new CoveredRanges(ranges);
+    this.#state = isOurs
+      ? { ...read.output, boot: identity.boot, keepVersionsMs }
+      : this.#newState();
+    // Versions whose time was over may count again.
+    if (read.success && read.output.keepVersionsMs < keepVersionsMs) this.request();
+    references.load({ isTrusted: isOurs && missingAtStart === 0 });
+    this.#feed.load();
+    await this.#save();
+  }
+
+  #newState(): State {
+    const { identity: { id: node, boot }, keepVersionsMs, clock } = this.#options;
+    const times = { watchedSince: clock.now(), checkBeganAt: clock.now() };
+    return { node, boot, keepVersionsMs, judgedTo: null, check: null, ...times };
+  }
+
+  /** One step of the work that changes have caused. @returns whether more of it waits */
+  async #follow(signal: AbortSignal, { isAwaited }: { isAwaited: boolean }): Promise<boolean> {
+    const { references, catalog, clock, keepVersionsMs, keepMs } = this.#options;
+    const isBehind = await this.#enterChanged(signal, { isAwaited });
+    if (this.#cleared !== catalog.cleared || this.#isPartial !== catalog.rebuilding) {
+      // The table keeps what it has, and is compared with all of the catalog when that is whole.
+      [this.#cleared, this.#isPartial] = [catalog.cleared, catalog.rebuilding];
+      [this.#comparedTo, this.#covered, this.#known] = [0, undefined, false];
+      references.doubtAll();
+      await this.#save();
+    }
+    if (await this.#compareMissed(signal)) return true;
+    if (this.#comparedTo < leafCount) {
+      const how = { signal, ...this.#covered && { covered: this.#covered } };
+      this.#comparedTo = await this.#feed.compareFrom(this.#comparedTo, how);
+      this.#unsaved++;
+      return true;
+    }
+    if (references.staleSlots > 0) {
+      await references.surveyStale(signal);
+      this.#unsaved++;
+      return true;
+    }
+    if (!this.isFilled) return isBehind;
+    const expired = references.rows.rootsReplacedBy(clock.now() - keepVersionsMs, rootsAtOnce);
+    if (expired.length > 0) await this.#feed.renew(expired, signal);
+    if (!this.#known && references.staleSlots === 0) {
+      this.#known = true;
+      await this.#save();
+    }
+    if (isAwaited || this.#since("arrivals") >= Math.min(arrivalsMs, keepMs / 4)) {
+      const { after, isEnd } = judgeHeld(this.#options, this.#state.judgedTo);
+      this.#state.judgedTo = after;
+      if (!isEnd) return true;
+      this.#at.arrivals = clock.now();
+    }
+    return isBehind || expired.length > 0;
+  }
+
+  /** @returns whether changes had to wait because there were too many */
+  async #enterChanged(signal: AbortSignal, { isAwaited }: { isAwaited: boolean }) {
+    const { size } = this.#changed;
+    if (size === 0 || !isAwaited && size < recordsAtOnce && this.#since("feed") < gatherMs) {
+      return false;
+    }
+    const batch = [...this.#changed.entries().take(recordsAtOnce)];
+    this.#at.feed = this.#options.clock.now();
+    await this.#feed.enter(batch.map(([, record]) => record), { signal });
+    for (const [key, record] of batch) {
+      if (this.#changed.get(key) === record) this.#changed.delete(key);
+    }
+    return size > recordsAtOnce;
+  }
+
+  async #compareMissed(signal: AbortSignal): Promise<boolean> {
+    const leaves = [...this.#missed.values().take(rootsAtOnce)];
+    for (const index of leaves) {
+      this.#missed.delete(index);
+      await this.#feed.compare({ depth: treeDepth, index }, signal).catch((error) => {
+        this.#missed.add(index);
+        throw error;
+      });
+    }
+    return leaves.length > 0;
+  }
+
+  /** One step of the work that no change has caused. @returns whether more of it is due */
+  async #tend(signal: AbortSignal, { isBusy }: { isBusy: boolean }): Promise<boolean> {
     const { references, clock } = this.#options;
-    let blocks = 0;
-    // An inner block is noted after its fetch. Otherwise repair would ask all members for it, too.
-    const load = (inner: Cid) =>
-      this.#load(inner, signal).finally(() =>
-        references.note({ cid: inner, size, kind: "inner" }, { name, replicas })
-      );
-    for await (const block of blocksOf({ root: cid, size }, load)) {
-      if (block.kind === "leaf") references.note(storedBlock(block, need), { name, replicas });
-      if (++blocks % blocksPerTurn > 0) continue;
-      await clock.sleep(0, signal);
-      signal.throwIfAborted();
+    if (await references.refill(signal)) return true;
+    if (this.#feed.unknownFiles > 0 && this.#since("retry") >= everyMs) {
+      const roots = references.rows.partialRoots(this.#retriedTo, rootsAtOnce);
+      await this.#feed.renew(roots, signal);
+      this.#retriedTo = roots[rootsAtOnce - 1]?.root ?? 0;
+      if (this.#retriedTo > 0) return true;
+      this.#at.retry = clock.now();
     }
+    return this.known && await this.#check(signal, { isBusy });
   }
 
-  async #load(cid: Cid, signal: AbortSignal): Promise<Uint8Array> {
-    const { store, fetchInner } = this.#options;
-    const held = await getVerified(store, cid);
-    if (held !== undefined) return held;
-    const bytes = await fetchInner(cid, signal);
-    const outcome = await store.put(cid, bytes, "inner");
-    if (outcome.ok) return bytes;
-    throw new SkyringError(outcome.code, `Cannot keep inner block ${cid}: no room`, {
-      data: { cid, freeBytes: outcome.freeBytes },
-      retriable: true,
+  async #check(signal: AbortSignal, { isBusy }: { isBusy: boolean }): Promise<boolean> {
+    const { clock } = this.#options;
+    const [state, passes, began] = [this.#state, this.#passes, clock.now()];
+    const isDue = state.check === null && Math.abs(began - state.checkBeganAt) >= sweepEveryMs;
+    if (isDue || passes.requested > passes.begun) {
+      [state.check, state.checkBeganAt, passes.begun] = [checkStart, began, passes.requested];
+    }
+    const isUrgent = passes.begun > passes.ended;
+    if (isUrgent) state.check ??= checkStart; // the table was replaced meanwhile
+    const rests = isBusy || Math.abs(began - this.#checkRests.from) < this.#checkRests.ms;
+    if (state.check === null || rests && !isUrgent) return false;
+    state.check = await checkStep({ ...this.#options, feed: this.#feed }, {
+      at: state.check,
+      signal,
     });
+    this.#checkRests = { from: clock.now(), ms: isUrgent ? 0 : checkRestMs(clock.now() - began) };
+    this.#unsaved ||= 1;
+    if (state.check === null) passes.ended = passes.begun;
+    return true;
+  }
+
+  #since(work: "feed" | "save" | "arrivals" | "retry"): number {
+    return Math.abs(this.#options.clock.now() - this.#at[work]);
+  }
+
+  #isSaveDue(): boolean {
+    const { changes, soonestMs, latestMs } = checkpointing;
+    return this.#unsaved > 0 &&
+      this.#since("save") >= (this.#unsaved < changes ? latestMs : soonestMs);
+  }
+
+  async #save(): Promise<void> {
+    const { references, catalog, clock } = this.#options;
+    if (this.isFilled && !catalog.rebuilding) {
+      const changed = this.#changed.values().map(({ mark }) => leafOfPoint(mark.point));
+      (this.#covered ??= new CoveredRanges()).adopt(
+        catalog,
+        new Set([...changed, ...this.#missed]),
+      );
+    }
+    [this.#unsaved, this.#hasMoved, this.#at.save] = [0, false, clock.now()];
+    await references.commit([
+      ...references.checkpoint(),
+      save("ranges", this.#covered?.toBytes()),
+      save("state", new TextEncoder().encode(JSON.stringify(this.#state))),
+    ], { synced: true });
   }
 
   #progress(): string {
-    if (this.#partial) return "walked the known files: the catalog is being rebuilt";
-    const unknown = this.#unknown.size === 0 ? "" : `, ${this.#unknown.size} files unknown`;
-    switch (this.#walking.kind) {
-      case "files": {
-        const { catalog } = this.#options;
-        const all = contentKinds.reduce((sum, kind) => sum + catalog.count(kind), 0);
-        return `${this.#walking.walked} of ${all} records walked${unknown}`;
-      }
-      case "held":
-        return `${this.#walking.judged} held blocks judged${unknown}`;
-      case "idle":
-        return `${this.#options.references.table.size} blocks referenced here${unknown}`;
-    }
+    const { references, catalog } = this.#options;
+    const { unknownFiles, corrected } = this.#feed;
+    const percent = Math.floor(100 * this.#comparedTo / leafCount);
+    const state = catalog.rebuilding
+      ? "waiting until the catalog is rebuilt"
+      : percent < 100
+      ? `${percent} % of the records compared`
+      : references.staleSlots > 0
+      ? `${references.staleSlots} slots to read`
+      : `up to date${this.#state.check === null ? "" : `, checking ${this.#state.check.phase}`}`;
+    return state + (unknownFiles === 0 ? "" : `, ${unknownFiles} files unknown`) +
+      (corrected === 0 ? "" : `, ${corrected} references corrected`);
   }
-}
-
-/** Whether an entry is a key without blocks, of which thousands may change in a second. */
-function isSmallKey(entry: CatalogEntry): boolean {
-  return entry.key.kind === "key" && !namesBlocks(entry.value.body);
 }

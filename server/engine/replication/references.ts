@@ -1,55 +1,101 @@
-// Knows which of this node's blocks the files of the catalog reference. It lists owned blocks that
-// are missing, and blocks that the node holds for others. Repair, trim and collector read it; the
-// walk over the files writes it (reference_sweep.ts).
+// Knows which blocks the files of the catalog reference, and what follows for this node. It lists
+// owned blocks that are missing, blocks that the node holds for others, and blocks that nothing
+// uses. Repair, trim and collector read it; reference_sweep.ts keeps it up to date.
 //
-// Invariant: each verdict comes from judgeBlock(), with the present roster and references. The
-// lists are only hints: callers judge each block again before they act.
+// The lists in memory are limited. A block that does not fit is counted for its slot, and that slot
+// is surveyed again when there is room. So the numbers are complete, and no block is forgotten.
+//
+// Invariants: each verdict comes from judgeBlock(), with the present roster and references. The
+// lists are only hints: callers judge each block again before they act. A slot with a listed or
+// counted block is open on disk, so the next start surveys it.
 
-import type { Cid } from "../../../shared/base/ids.ts";
-import { surplusBlocksMax } from "../../../shared/base/limits.ts";
+import { hasCode } from "../../../shared/base/errors.ts";
+import type { Cid, Slot } from "../../../shared/base/ids.ts";
+import { slotCount, surplusBlocksMax, wantedBlocksMax } from "../../../shared/base/limits.ts";
 import type { BlockKind, BlockStore } from "../../../shared/blocks/block_store.ts";
 import { codecOf } from "../../../shared/blocks/cid.ts";
-import { holdersWanted } from "../../../shared/blocks/shard_id.ts";
+import { holdersWanted, needOf } from "../../../shared/blocks/shard_id.ts";
 import { type BlockFacts, judgeBlock } from "../../../shared/replication/plan.ts";
-import { ReferenceTable } from "../../../shared/replication/reference_table.ts";
 import { slotOfCid } from "../../../shared/ring/slot.ts";
-import type { DagBlock } from "../blocks/dag_blocks.ts";
+import type { Statement } from "../../platform/disk/database.ts";
+import type { Clock } from "../../platform/work/clock.ts";
 import { type RingView, standsIn } from "../blocks/place.ts";
+import type { Catalog } from "../names/catalog.ts";
+import type { ReferenceFile } from "./reference_file.ts";
+import {
+  addUnused,
+  closeSlots,
+  openSlot,
+  ReferenceRows,
+  save,
+  type Use,
+} from "./reference_rows.ts";
+import { SlotDuties } from "./slot_duties.ts";
 import { holdingOf } from "./stored_forms.ts";
-import { type WantedBlock, WantedBlocks } from "./wanted.ts";
+import { Unlisted } from "./unlisted.ts";
+import { WantedBlocks } from "./wanted.ts";
 
 export interface ReferencesPorts {
   readonly store: BlockStore;
   readonly ring: RingView;
+  readonly clock: Clock;
+  readonly catalog: Pick<Catalog, "marked">;
+  readonly referenceFile: ReferenceFile;
+  /** The length of each list in memory, where a test needs short ones. */
+  readonly listedMax?: number;
 }
 
-/** What matters of a file for its blocks. */
-export interface FileUse {
-  /** null for members of sets. */
-  readonly name: string | null;
-  readonly replicas: number;
-}
+const surveyedAtOnce = 500;
+const statementsAtOnce = 3_000;
+const rotateMs = 60_000;
 
-/** The references on this node. Only the store can make a method throw. */
+/** The references on this node. Methods throw as the store and ReferenceRows do. */
 export class References {
-  readonly wanted = new WantedBlocks();
+  readonly rows: ReferenceRows;
+  readonly wanted: WantedBlocks;
   /** Blocks that full owners may lack. They are fetched only while there are too few copies. */
-  readonly stoodFor = new WantedBlocks();
-  readonly table = new ReferenceTable();
+  readonly stoodFor: WantedBlocks;
   readonly #ports: ReferencesPorts;
   readonly #surplus = new Set<Cid>();
+  readonly #unlisted = {
+    wanted: new Unlisted(),
+    stoodFor: new Unlisted(),
+    surplus: new Unlisted(),
+  };
   readonly #wakers: (() => void)[] = [];
-  #surplusOver = 0;
-  /** The number of the present walk, or of the last one. */
-  #pass = 0;
+  /** undefined until the tables were opened. */
+  #duties: SlotDuties | undefined;
+  #openOnDisk = new Set<Slot>();
+  readonly #lostEarly = new Set<Slot>();
+  readonly #statements: Statement[] = [];
+  #commits = 0;
+  #rotatedAt = 0;
 
   constructor(ports: ReferencesPorts) {
     this.#ports = ports;
+    this.rows = new ReferenceRows(ports.referenceFile);
+    this.wanted = new WantedBlocks(ports.listedMax ?? wantedBlocksMax);
+    this.stoodFor = new WantedBlocks(ports.listedMax ?? wantedBlocksMax);
+  }
+
+  /** How many owned blocks this node lacks, including those that do not fit the list. */
+  get missing(): number {
+    return this.wanted.size + this.#unlisted.wanted.total;
   }
 
   /** How many held blocks belong to others, including those that do not fit the list. */
   get surplus(): number {
-    return this.#surplus.size + this.#surplusOver;
+    return this.#surplus.size + this.#unlisted.surplus.total;
+  }
+
+  /** Changes whenever the tables may have changed. */
+  get commits(): number {
+    return this.#commits;
+  }
+
+  /** How many slots wait for a survey. */
+  get staleSlots(): number {
+    return this.#duties?.stale.size ?? slotCount;
   }
 
   /** Sets a function that is called whenever a block becomes wanted. */
@@ -57,38 +103,51 @@ export class References {
     this.#wakers.push(wake);
   }
 
+  /** The most copies that any file with this block wants; 0 when none is known. */
+  replicasOf(cid: Cid): number {
+    return this.rows.isOpen ? this.rows.useOf(cid)?.replicas ?? 0 : 0;
+  }
+
   /** The present facts of a block. `owned` depends on the copies that its files want. */
   factsOf(cid: Cid): BlockFacts {
-    const replicas = this.table.replicasOf(cid);
-    const { held, uncounted } = holdingOf(this.#ports, cid);
-    const owned = replicas > 0 && this.#owns(cid, replicas);
-    return { kind: kindOf(cid), held, uncounted, replicas, owned };
+    return this.#factsAt(cid, this.replicasOf(cid));
   }
 
-  /** Notes that a file has this block. A leaf of a coded file comes under its shard id. */
-  note(block: DagBlock, file: FileUse): void {
-    const { cid, kind } = block;
-    const { held, uncounted } = holdingOf(this.#ports, cid);
-    if (held) this.table.note(cid, file.replicas);
-    const replicas = held ? this.table.replicasOf(cid) : file.replicas;
-    this.#enter({ kind, held, uncounted, replicas, owned: this.#owns(cid, replicas) }, {
-      cid,
-      replicas,
-      file: file.name,
-      // The tree gives the size of a leaf, but not the size of an inner block.
-      bytes: kind === "leaf" ? block.size : 0,
-    });
+  /** Begins with tables that were just opened. Their last checkpoint counts if it `isTrusted`. */
+  load({ isTrusted }: { readonly isTrusted: boolean }): void {
+    const { rows } = this;
+    const saved = isTrusted ? rows.saved("duties") : undefined;
+    const duties = new SlotDuties(this.#ports.ring, { saved, forms: rows.forms() });
+    for (const slot of [...rows.openSlots(), ...this.#lostEarly]) duties.stale.add(slot);
+    this.#duties = duties;
+    this.#openOnDisk = new Set();
+    this.#statements.length = 0;
+    for (const list of [this.wanted, this.stoodFor]) list.retain(() => false);
+    for (const one of [this.#surplus, this.#lostEarly, ...Object.values(this.#unlisted)]) {
+      one.clear();
+    }
+    duties.reconsider();
   }
 
-  /** Judges a held block again: it may be surplus under another roster. */
-  rejudge(cid: Cid): void {
-    if (judgeBlock(this.factsOf(cid)) === "surplus") this.#addSurplus(cid);
-    else this.#surplus.delete(cid);
+  /** Judges a block that a file has, before that use is written. */
+  note(use: Use, file: string | null): void {
+    const { cid, replicas } = use;
+    this.#duties?.noteForm({ need: needOf(cid), replicas });
+    const facts = this.#factsAt(cid, replicas);
+    // Another file may want more copies. That alone can make a held block this node's own.
+    const isSurplus = judgeBlock(facts) === "surplus";
+    const most = isSurplus ? Math.max(replicas, this.replicasOf(cid)) : replicas;
+    this.#enter(most === replicas ? facts : this.#factsAt(cid, most), use, () => file);
+  }
+
+  /** Judges blocks again, after they have come or gone, or have lost a use. */
+  rejudge(cids: readonly Cid[]): void {
+    const uses = this.rows.together(() => cids.map((cid) => this.rows.useOf(cid)));
+    cids.forEach((cid, at) => this.#judge(cid, uses[at]));
   }
 
   /** Notes that a wanted block has arrived, by repair or by a push. */
-  stored(cid: Cid, replicas: number): void {
-    this.table.note(cid, replicas);
+  stored(cid: Cid): void {
     this.wanted.delete(cid);
     this.stoodFor.delete(cid);
   }
@@ -99,23 +158,23 @@ export class References {
     return this.stoodFor.has(cid) ? this.stoodFor : undefined;
   }
 
-  /**
-   * Notes that a held block went to quarantine. It is wanted at once if this node should have it,
-   * and until a later walk finds no file that has it.
-   */
-  lost(cid: Cid, bytes: number): void {
-    const facts = this.factsOf(cid);
-    this.#surplus.delete(cid);
-    this.#enter(facts, { cid, bytes, replicas: facts.replicas, file: null });
+  /** Notes that a held block is gone. It is wanted at once if this node should have it. */
+  lost(cid: Cid): void {
+    try {
+      this.rejudge([cid]);
+    } catch (error) {
+      if (!hasCode(error, "unavailable")) throw error;
+      this.#lostEarly.add(slotOfCid(cid));
+    }
   }
 
-  /** Notes that a surplus block was dropped, or is not surplus after all. */
+  /** Notes that a listed block is not surplus after all. */
   notSurplus(cid: Cid): void {
     this.#surplus.delete(cid);
   }
 
   /** At most `limit` surplus blocks without those in `skip`, in the order they were found. */
-  surplusBlocks(limit: number, skip: ReadonlySet<Cid>): Cid[] {
+  surplusBlocks(limit: number, skip: Pick<ReadonlySet<Cid>, "has">): Cid[] {
     const some: Cid[] = [];
     for (const cid of this.#surplus) {
       if (skip.has(cid)) continue;
@@ -124,62 +183,169 @@ export class References {
     return some;
   }
 
-  /** Removes blocks from the lists that this node no longer owns under the new roster. */
-  rosterChanged(): void {
+  /** Owners or stand-ins have changed: the slots that moved become stale. */
+  ringChanged(): void {
     this.wanted.retain(({ cid, kind, replicas }) => kind === "inner" || this.#owns(cid, replicas));
     this.stoodFor.retain(({ cid, replicas }) => standsIn(this.#ports.ring, cid, replicas));
+    this.#duties?.reconsider();
   }
 
-  /** Starts a walk of all files. */
-  beginWalk(): void {
-    this.#pass++;
-    this.table.beginWalk();
-    this.wanted.beginWalk();
-    this.stoodFor.beginWalk();
+  /** Makes every slot stale. */
+  doubtAll(): void {
+    for (let slot = 0; slot < slotCount; slot++) this.#duties?.stale.add(slot as Slot);
   }
 
-  /** Ends a walk that has seen every file. Held blocks are judged again after it. */
-  endWalk(): void {
-    this.table.endWalk();
-    this.wanted.retain((_block, seen) => seen === this.#pass);
-    this.stoodFor.retain((_block, seen) => seen === this.#pass);
-    this.#surplus.clear();
-    this.#surplusOver = 0;
-  }
-
-  #enter(facts: BlockFacts, block: Omit<WantedBlock, "kind">): void {
-    switch (judgeBlock(facts)) {
-      case "fetch": {
-        this.#seek(this.wanted, { ...block, kind: facts.kind });
-        break;
+  /** Surveys stale slots, until it has read some hundred blocks. */
+  async surveyStale(signal: AbortSignal): Promise<void> {
+    const stale = this.#duties?.stale ?? new Set<Slot>();
+    let [work, empty] = [0, { from: 0, to: 0 }];
+    for (const slot of stale) {
+      stale.delete(slot);
+      // Most slots of a small pool are empty, and one question tells of many.
+      if (slot < empty.from || slot >= empty.to) {
+        empty = { from: slot, to: this.rows.usedSlotFrom(slot) ?? slotCount };
+        work++;
       }
-      case "surplus":
-        this.#addSurplus(block.cid);
-        break;
-      case "keep":
-        this.#surplus.delete(block.cid);
-        this.wanted.delete(block.cid);
-        break;
-      case "none":
-        if (facts.replicas > 0 && standsIn(this.#ports.ring, block.cid, facts.replicas)) {
-          this.#seek(this.stoodFor, { ...block, kind: facts.kind });
-        }
-        break;
-      case "unreferenced":
-        break;
+      if (slot === empty.to) work += await this.survey(slot, signal);
+      else for (const counts of Object.values(this.#unlisted)) counts.take(slot, counts.at(slot));
+      if (work >= surveyedAtOnce) return;
     }
   }
 
-  #seek(list: WantedBlocks, block: WantedBlock): void {
-    const known = list.has(block.cid);
-    list.add(block, this.#pass);
-    if (!known) { for (const wake of this.#wakers) wake(); }
+  /** Surveys a slot with blocks that did not fit a list, if there is room. @returns whether it did */
+  async refill(signal: AbortSignal): Promise<boolean> {
+    const { wanted, stoodFor, surplus } = this.#unlisted;
+    const now = this.#ports.clock.now();
+    if (wanted.total > 0 && Math.abs(now - this.#rotatedAt) >= rotateMs) {
+      // Blocks that nobody has must not keep those out of the list that can be fetched.
+      this.#rotatedAt = now;
+      for (const cid of this.wanted.lost().slice(this.wanted.max / 4)) {
+        this.wanted.delete(cid);
+        wanted.add(slotOfCid(cid));
+      }
+    }
+    const slot = wanted.next(this.wanted) ?? stoodFor.next(this.stoodFor) ??
+      surplus.next({ size: this.#surplus.size, max: this.#surplusMax });
+    if (slot !== undefined) await this.survey(slot, signal);
+    return slot !== undefined;
   }
 
-  #addSurplus(cid: Cid): void {
-    if (this.#surplus.has(cid)) return;
-    if (this.#surplus.size < surplusBlocksMax) this.#surplus.add(cid);
-    else this.#surplusOver++;
+  /** Judges all referenced blocks of a slot. @returns how many it has */
+  async survey(slot: Slot, signal: AbortSignal): Promise<number> {
+    const before = Object.values(this.#unlisted).map((counts) =>
+      [counts, counts.at(slot)] as const
+    );
+    let [blocks, page] = [0, this.rows.usesIn(slot, undefined, surveyedAtOnce)];
+    try {
+      for (;;) {
+        for (const use of page) this.#judge(use.cid, use);
+        blocks += page.length;
+        if (page.length < surveyedAtOnce) break;
+        await this.#ports.clock.sleep(0, signal);
+        signal.throwIfAborted();
+        page = this.rows.usesIn(slot, page.at(-1)?.cid, surveyedAtOnce);
+      }
+    } catch (error) {
+      this.#duties?.stale.add(slot);
+      throw error;
+    }
+    // The old counts go last, so that the node never says for a moment that it lacks nothing.
+    for (const [counts, count] of before) counts.take(slot, count);
+    return blocks;
+  }
+
+  /** What the verdicts so far need written. The caller commits it. */
+  takeStatements(): Statement[] {
+    return this.#statements.splice(0);
+  }
+
+  /** Writes statements in order; a few thousand are one transaction. */
+  async commit(
+    statements: readonly Statement[],
+    how?: { readonly synced: boolean },
+  ): Promise<void> {
+    for (let at = 0; at < statements.length; at += statementsAtOnce) {
+      await this.rows.write(statements.slice(at, at + statementsAtOnce), how);
+      this.#commits++;
+    }
+  }
+
+  /** This part of a checkpoint. Slots that are in order again are closed by it. */
+  checkpoint(): Statement[] {
+    const open = new Set<Slot>(this.#lostEarly);
+    for (const list of [this.wanted, this.stoodFor]) {
+      for (const { cid } of list.all()) open.add(slotOfCid(cid));
+    }
+    for (const cid of this.#surplus) open.add(slotOfCid(cid));
+    for (const counts of Object.values(this.#unlisted)) counts.slots().forEach((s) => open.add(s));
+    this.#openOnDisk = open;
+    return [...this.takeStatements(), save("duties", this.#duties?.toBytes(open)), closeSlots];
+  }
+
+  get #surplusMax(): number {
+    return this.#ports.listedMax ?? surplusBlocksMax;
+  }
+
+  #factsAt(cid: Cid, replicas: number): BlockFacts {
+    const { held, uncounted } = holdingOf(this.#ports, cid);
+    const owned = replicas > 0 && this.#owns(cid, replicas);
+    return { kind: kindOf(cid), held, uncounted, replicas, owned };
+  }
+
+  /** `use` is the one that wants the most copies, so the block leaves all other lists. */
+  #judge(cid: Cid, use: Use | undefined): void {
+    const facts = this.#factsAt(cid, use?.replicas ?? 0);
+    const listed = use && this.#enter(facts, use, () => this.#fileOf(use));
+    for (const list of [this.wanted, this.stoodFor, this.#surplus]) {
+      if (list !== listed) list.delete(cid);
+    }
+    if (listed instanceof WantedBlocks) listed.lower(cid, facts.replicas);
+    if (judgeBlock(facts) !== "unreferenced") return;
+    this.#statements.push(addUnused({ cid, since: this.#ports.clock.now() }));
+  }
+
+  /** @returns the list to which the block belongs */
+  #enter(facts: BlockFacts, use: Use, fileOf: () => string | null) {
+    const { cid, bytes, replicas } = use;
+    const seek = (list: WantedBlocks, unlisted: Unlisted) => {
+      const isNew = !list.has(cid);
+      this.#open(cid);
+      if (isNew && list.size >= list.max) unlisted.add(slotOfCid(cid));
+      else list.add({ cid, kind: facts.kind, replicas, bytes, file: fileOf() });
+      if (isNew) { for (const wake of this.#wakers) wake(); }
+      return list;
+    };
+    switch (judgeBlock(facts)) {
+      case "fetch":
+        return seek(this.wanted, this.#unlisted.wanted);
+      case "surplus":
+        this.#open(cid);
+        if (this.#surplus.size < this.#surplusMax) this.#surplus.add(cid);
+        else if (!this.#surplus.has(cid)) this.#unlisted.surplus.add(slotOfCid(cid));
+        return this.#surplus;
+      case "keep":
+        this.#surplus.delete(cid);
+        this.wanted.delete(cid);
+        return undefined;
+      case "none":
+        if (!standsIn(this.#ports.ring, cid, replicas)) return undefined;
+        return seek(this.stoodFor, this.#unlisted.stoodFor);
+      case "unreferenced":
+        return undefined;
+    }
+  }
+
+  #open(cid: Cid): void {
+    const slot = slotOfCid(cid);
+    if (this.#openOnDisk.has(slot)) return;
+    this.#openOnDisk.add(slot);
+    this.#statements.push(openSlot(slot));
+  }
+
+  #fileOf({ root }: Use): string | null {
+    const mark = this.rows.root(root);
+    const [entry] = mark === undefined ? [] : this.#ports.catalog.marked([mark]);
+    return entry?.key.kind === "file" ? entry.key.name : null;
   }
 
   #owns(cid: Cid, replicas: number): boolean {

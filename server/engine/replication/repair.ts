@@ -241,7 +241,7 @@ export class Repair {
     const { ring, references: { stoodFor, wanted } } = this.#options;
     if (wanted.has(cid) || !stoodFor.has(cid)) return false;
     if (needsStandIn(ring, { cid, replicas, holders })) return false;
-    stoodFor.delete(cid); // the next walk judges it again
+    stoodFor.delete(cid); // judged again when more owners are away
     return true;
   }
 
@@ -285,12 +285,12 @@ export class Repair {
   }
 
   /** Whether the block must still be fetched. If a push has brought it, this is noted. */
-  #isMissing({ cid, replicas }: WantedBlock): boolean {
+  #isMissing({ cid }: WantedBlock): boolean {
     const { references } = this.#options;
     if (references.soughtIn(cid) === undefined) return false;
     const { held, uncounted } = holdingOf(this.#options, cid);
     if (!held || uncounted) return true;
-    references.stored(cid, replicas);
+    references.stored(cid);
     return false;
   }
 
@@ -361,7 +361,7 @@ export class Repair {
   /** Stores a whole block, or this node's shard of it. @returns false when the store is full */
   async #keep(block: WantedBlock, whole: Uint8Array): Promise<boolean> {
     const { references, store, ring } = this.#options;
-    const { cid, kind, replicas } = block;
+    const { cid, kind } = block;
     const failed = () => this.#failed(cid, { lost: false });
     const bytes = blockFor(ring, { id: cid, leaf: whole }, ring.self)?.bytes;
     if (bytes === undefined) {
@@ -374,7 +374,7 @@ export class Repair {
         failed();
         return false;
       }
-      references.stored(cid, replicas);
+      references.stored(cid);
       if (!outcome.fresh) return true;
       const { blocks, bytes: before } = this.#counts;
       this.#counts = { blocks: blocks + 1, bytes: before + bytes.length };
@@ -387,9 +387,9 @@ export class Repair {
   }
 
   #progress(): string {
-    const { wanted } = this.#options.references;
+    const { missing } = this.#options.references;
     const { blocks, bytes } = this.#counts;
-    const left = wanted.size === 0 ? "none wanted" : `${wanted.size} wanted`;
+    const left = missing === 0 ? "none wanted" : `${missing} wanted`;
     return `${left}, ${blocks} blocks (${bytes} bytes) restored`;
   }
 }

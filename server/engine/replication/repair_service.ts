@@ -1,4 +1,4 @@
-// Combines all parts that look after this node's blocks: the references, the walk that fills them,
+// Combines all parts that look after this node's blocks: the references, the loop that fills them,
 // and the loops for repair, trim, collection and scrubbing.
 
 import { hasCode } from "../../../shared/base/errors.ts";
@@ -16,7 +16,7 @@ import { CopyCounter, type CopyCounterOptions } from "./copy_counter.ts";
 import type { CopyCount } from "../../../shared/replication/copy_count.ts";
 import { Heal, type HealLine, type HealOptions } from "./heal.ts";
 import { ReferenceSweep, type ReferenceSweepOptions } from "./reference_sweep.ts";
-import { References } from "./references.ts";
+import { References, type ReferencesPorts } from "./references.ts";
 import { Repair, type RepairCounts, type RepairOptions } from "./repair.ts";
 import { createRepairTalk } from "./repair_talk.ts";
 import { Scrub, type ScrubOptions } from "./scrub.ts";
@@ -28,6 +28,7 @@ type PartOptions =
   & CollectOptions
   & CopyCounterOptions
   & HealOptions
+  & ReferencesPorts
   & ReferenceSweepOptions
   & RepairOptions
   & ScrubOptions
@@ -59,6 +60,8 @@ export interface RepairServiceOptions
 export interface RepairService {
   readonly view: WantedView;
   start(): void;
+  /** Saves what the next start needs. Call it after the loops have stopped. Never rejects. */
+  stop(): Promise<void>;
   /** The roster has changed, and with it the owners. */
   rosterChanged(): void;
   /** A member answers again. */
@@ -80,6 +83,8 @@ export interface RepairService {
   copies(): CopyCount | undefined;
   /** The most copies that any file with this block wants; 0 when none is known. */
   replicasOf(cid: Cid): number;
+  /** The same for a node that gives its blocks away. @throws as ReferenceSweep.sureReplicasOf() */
+  sureReplicasOf(cid: Cid): number;
   /** Fetches what is missing in the whole pool; the last line is the report. */
   heal(signal: AbortSignal): AsyncIterable<HealLine>;
   /** The job in which all members read their blocks back. @throws as checkAllBlocks() */
@@ -105,14 +110,15 @@ export function createRepairService(options: RepairServiceOptions): RepairServic
   const others = () => members().filter((id) => id !== self);
   const rebuilding = () => options.catalog.rebuilding;
   const collector = new Collector({ ...upkeep, others, rebuilding });
-  const shards = new ShardCheck({ ...options, talk, onWrong: (id, bytes) => lost(id, bytes) });
+  const shards = new ShardCheck({ ...options, talk, onWrong: (id) => lost(id) });
   const heal = new Heal({ ...upkeep, self, members, undecodable: shards.undecodable });
   const scrub = new Scrub({ ...options, checkShards: (id) => shards.scrub(id) });
   const copies = new CopyCounter({ ...options, references, known: () => sweep.known });
   const isWanted = (cid: Cid) => references.wanted.has(cid);
   const bad = new BadBlocks({ ...options, isWanted, now: () => options.clock.now() });
-  const lost = (cid: Cid, bytes: number) => {
-    references.lost(cid, bytes);
+  const lost = (cid: Cid) => {
+    references.lost(cid);
+    sweep.wake();
     bad.note(cid);
   };
   let full = "";
@@ -127,6 +133,7 @@ export function createRepairService(options: RepairServiceOptions): RepairServic
       scrub.start();
       copies.start();
     },
+    stop: () => sweep.stop(),
     rosterChanged: () => sweep.rosterChanged(),
     memberBack: () => repair.retry(),
     profilesChanged: () => {
@@ -135,7 +142,7 @@ export function createRepairService(options: RepairServiceOptions): RepairServic
       if (now === full) return;
       full = now;
       // Others stand in for full and missed members now, and may drop copies when these are back.
-      sweep.request();
+      sweep.standInsChanged();
     },
     lost,
     report: () => ({ badBlocks: bad.report(), scrub: scrub.report() }),
@@ -163,7 +170,8 @@ export function createRepairService(options: RepairServiceOptions): RepairServic
     },
     counts: () => repair.counts,
     copies: () => copies.count,
-    replicasOf: (cid) => references.table.replicasOf(cid),
+    replicasOf: (cid) => references.replicasOf(cid),
+    sureReplicasOf: (cid) => sweep.sureReplicasOf(cid),
     heal: (signal) => heal.run(signal),
     collect: (signal) => collector.now(signal),
   };

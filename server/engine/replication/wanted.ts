@@ -1,11 +1,10 @@
-// Lists blocks that this node should hold and lacks. Phase, status and netmap show its numbers. The
-// walk over all files fills the list (references.ts), and repair empties it (repair.ts).
+// Lists blocks that this node should hold and lacks. Phase, status and netmap show its numbers.
+// references.ts fills the list and keeps it within its limit, and repair empties it (repair.ts).
 //
-// Invariants: each block is listed once. When the list is full, `overflow` says so, and the walk is
-// repeated when there is space again. So no block is forgotten.
+// Invariant: each block is listed once.
 
 import type { Cid } from "../../../shared/base/ids.ts";
-import { repairRetryMs, wantedBlocksMax } from "../../../shared/base/limits.ts";
+import { repairRetryMs } from "../../../shared/base/limits.ts";
 import type { BlockKind } from "../../../shared/blocks/block_store.ts";
 
 /** The numbers of missing and surplus blocks. */
@@ -38,8 +37,6 @@ export interface SoughtBlock extends WantedBlock {
 }
 
 interface Entry extends WantedBlock {
-  /** The last walk that found it wanted. */
-  pass: number;
   /** When the last search failed; -Infinity when none has. */
   triedAt: number;
   /** Whether no answering node had it. */
@@ -49,42 +46,35 @@ interface Entry extends WantedBlock {
 /** The list. No method throws. */
 export class WantedBlocks {
   readonly #entries = new Map<Cid, Entry>();
-  readonly #max: number;
-  #overflow = false;
+  /** How many blocks it may have. */
+  readonly max: number;
 
-  constructor(max = wantedBlocksMax) {
-    this.#max = max;
+  constructor(max: number) {
+    this.max = max;
   }
 
   get size(): number {
     return this.#entries.size;
   }
 
-  /** Whether the list was too full for some blocks since the last `beginWalk()`. */
-  get overflow(): boolean {
-    return this.#overflow;
-  }
-
   has(cid: Cid): boolean {
     return this.#entries.has(cid);
   }
 
-  /** Starts a walk, which will name every block that did not fit. */
-  beginWalk(): void {
-    this.#overflow = false;
+  /** Adds a block, or raises its copies. What the search has found out stays. */
+  add(block: WantedBlock): void {
+    const known = this.#entries.get(block.cid);
+    if (known !== undefined && known.replicas > block.replicas) return;
+    const { triedAt, lost } = known ?? { triedAt: -Infinity, lost: false };
+    this.#entries.set(block.cid, { ...block, triedAt, lost });
   }
 
-  add(block: WantedBlock, pass: number): void {
-    const known = this.#entries.get(block.cid);
-    if (known !== undefined) {
-      known.pass = pass;
-      if (known.replicas >= block.replicas) return;
-    } else if (this.#entries.size >= this.#max) {
-      this.#overflow = true;
-      return;
+  /** Notes that no file wants more copies of a block than these. */
+  lower(cid: Cid, replicas: number): void {
+    const known = this.#entries.get(cid);
+    if (known !== undefined && known.replicas > replicas) {
+      this.#entries.set(cid, { ...known, replicas });
     }
-    const { triedAt, lost } = known ?? { triedAt: -Infinity, lost: false };
-    this.#entries.set(block.cid, { ...block, pass, triedAt, lost });
   }
 
   delete(cid: Cid): void {
@@ -92,9 +82,9 @@ export class WantedBlocks {
   }
 
   /** Keeps only the blocks for which `isWanted` returns true. */
-  retain(isWanted: (block: WantedBlock, pass: number) => boolean): void {
+  retain(isWanted: (block: WantedBlock) => boolean): void {
     for (const entry of this.#entries.values()) {
-      if (!isWanted(entry, entry.pass)) this.#entries.delete(entry.cid);
+      if (!isWanted(entry)) this.#entries.delete(entry.cid);
     }
   }
 

@@ -26,7 +26,13 @@ import type {
 import type { PartStore } from "../leaf_parts.ts";
 import { isShardId } from "../../../../shared/blocks/shard_id.ts";
 import { pointOfShard } from "../shards/shard_format.ts";
-import { type BlockRow, deleteBlock, touchBlocks, verifyBlocks } from "./block_index.ts";
+import {
+  type BlockRow,
+  deleteBlock,
+  listBlocksByPlace,
+  touchBlocks,
+  verifyBlocks,
+} from "./block_index.ts";
 import { createBlockPaths, keepForInspection } from "./block_paths.ts";
 import { createBlockReader, type ReaderOptions } from "./block_reader.ts";
 import { recoverBlocks } from "./block_recovery.ts";
@@ -162,6 +168,7 @@ function storeOf(parts: Parts): Omit<BlockFiles, "missingAtStart"> {
       if (cids.length > 0) await changeRows(parts, cids, [verifyBlocks(cids, now())]);
     },
     list: (after, limit) => index.list(after, limit),
+    listByPlace: (after, limit) => listBlocksByPlace(parts.database, { after, limit }),
     noteDiskFull: async () => void await parts.space.noteDiskFull(),
     isDiskFull: () => parts.space.isDiskFull(),
     doubtCache: () => {

@@ -11,7 +11,7 @@
 // after any crash. Every record before `indexed.place` has been entered. So a removed block never
 // counts as new.
 
-import type { BlockKind, HeldBlock } from "../../../../shared/blocks/block_store.ts";
+import type { BlockAtPlace, BlockKind, HeldBlock } from "../../../../shared/blocks/block_store.ts";
 import { blockTimeAheadMsMax } from "../../../../shared/base/disk_limits.ts";
 import { isClockSet } from "../../../../shared/consensus/clock.ts";
 import type { Cid } from "../../../../shared/base/ids.ts";
@@ -140,32 +140,52 @@ export function readTotals(database: Database): BlockTotals {
   return { blocks, leafBytes, innerBytes, smallBytes, smallLeafBytes };
 }
 
+interface HeldRow {
+  readonly cid: Cid;
+  readonly bytes: number;
+  readonly kind: number;
+  readonly touched_at: number;
+  readonly verified_at: number;
+}
+
 /** Blocks after a CID, in text order. @throws as Database.read() */
 export function listBlocks(
   database: Database,
   page: { readonly after: Cid | undefined; readonly limit: number },
 ): readonly HeldBlock[] {
-  interface Row {
-    cid: Cid;
-    bytes: number;
-    kind: number;
-    touched_at: number;
-    verified_at: number;
-  }
-  const rows = database.read<Row>(
+  return database.read<HeldRow>(
     `SELECT cid, bytes, kind, touched_at, verified_at FROM blocks
       WHERE cid > ? ORDER BY cid LIMIT ?`,
     page.after ?? "",
     page.limit,
-  );
-  return rows.map((row) => ({
+  ).map(heldOf);
+}
+
+/** Blocks in the order of the disk. Loose blocks may share a place. @throws as Database.read() */
+export function listBlocksByPlace(
+  database: Database,
+  page: { readonly after: string | undefined; readonly limit: number },
+): readonly BlockAtPlace[] {
+  const [place = "", cid = ""] = page.after?.split(" ") ?? [`${-Number.MAX_SAFE_INTEGER}`];
+  return database.read<HeldRow & { readonly placeText: string }>(
+    `SELECT cid, bytes, kind, touched_at, verified_at, CAST(place AS TEXT) AS placeText
+      FROM blocks INDEXED BY blocks_by_place
+      WHERE (place, cid) > (?, ?) ORDER BY place, cid LIMIT ?`,
+    BigInt(place),
+    cid,
+    page.limit,
+  ).map((row) => ({ ...heldOf(row), place: `${row.placeText} ${row.cid}` }));
+}
+
+function heldOf(row: HeldRow): HeldBlock {
+  return {
     cid: row.cid,
     bytes: row.bytes,
     kind: kindOf(row.kind),
     touchedAt: row.touched_at,
     verifiedAt: row.verified_at,
     ...pointIn(row.kind),
-  }));
+  };
 }
 
 /** All CIDs, page by page. @throws as Database.scan() */

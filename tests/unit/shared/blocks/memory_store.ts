@@ -14,6 +14,7 @@ import {
   pointOfShard,
 } from "../../../../server/engine/blocks/shards/shard_format.ts";
 import type {
+  BlockAtPlace,
   BlockKind,
   HeldBlock,
   PutOutcome,
@@ -33,6 +34,7 @@ export interface MemoryStoreOptions {
 interface Held {
   readonly bytes: Uint8Array;
   readonly kind: BlockKind;
+  readonly place: number;
   touchedAt: number;
   verifiedAt: number;
 }
@@ -43,7 +45,7 @@ export function createMemoryStore(options: MemoryStoreOptions): VerifiableStore 
   const held = new Map<Cid, Held>();
   const heldBytes: Record<BlockKind, number> = { leaf: 0, inner: 0 };
   let capacityBytes = options.capacityBytes;
-  let full = false;
+  let [full, puts] = [false, 0];
 
   const metadataBytesMax = () =>
     options.metadataBytesMax ?? Math.max(metadataBytesMin, metadataShare * capacityBytes);
@@ -74,7 +76,7 @@ export function createMemoryStore(options: MemoryStoreOptions): VerifiableStore 
     if (known !== undefined) remove(cid);
     const refusal = refusalOf(kind, bytes.length);
     if (refusal !== undefined) return refusal;
-    held.set(cid, { bytes: bytes.slice(), kind, touchedAt: at, verifiedAt: at });
+    held.set(cid, { bytes: bytes.slice(), kind, place: ++puts, touchedAt: at, verifiedAt: at });
     heldBytes[kind] += bytes.length;
     return { ok: true, fresh: true };
   };
@@ -109,6 +111,7 @@ export function createMemoryStore(options: MemoryStoreOptions): VerifiableStore 
     touch: (cids) => stamp(cids, "touchedAt"),
     markVerified: (cids) => stamp(cids, "verifiedAt"),
     list: (after, limit) => listed(held, { after, limit }),
+    listByPlace: (after, limit) => listedByPlace(held, { after, limit }),
     use,
     resize: (bytes) => {
       capacityBytes = bytes;
@@ -168,4 +171,18 @@ function listed(
       ...pointIn(cid, known),
     }];
   });
+}
+
+function listedByPlace(
+  held: ReadonlyMap<Cid, Held>,
+  { after = "0", limit }: { readonly after: string | undefined; readonly limit: number },
+): readonly BlockAtPlace[] {
+  return [...held].filter(([, { place }]) => place > Number(after)).slice(0, limit)
+    .map(([cid, known]) => ({
+      ...known,
+      ...pointIn(cid, known),
+      cid,
+      bytes: known.bytes.length,
+      place: `${known.place}`,
+    }));
 }

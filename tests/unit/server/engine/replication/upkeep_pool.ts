@@ -11,7 +11,7 @@ import { asLineage, type Cid, type NodeId } from "../../../../../shared/base/ids
 import { historyOf, recordOfHistory } from "../../../../../shared/names/file_edit.ts";
 import { versionsAfter } from "../../../../../shared/names/file_versions.ts";
 import type { VerifiableStore } from "../../../../../shared/blocks/block_store.ts";
-import { expires, type RecordKey } from "../../../../../shared/consensus/value.ts";
+import type { RecordKey } from "../../../../../shared/consensus/value.ts";
 import type { CatalogEntry } from "../../../../../shared/names/catalog_entry.ts";
 import { placement } from "../../../../../shared/ring/placement.ts";
 import type { Roster } from "../../../../../shared/ring/roster.ts";
@@ -30,6 +30,7 @@ import type { Brake } from "../../../../../server/engine/replication/brake.ts";
 import type { Channel } from "../../../../../server/platform/net/network.ts";
 import { createTestPool, pieces, type TestNode, type TestPool } from "../blocks/test_pool.ts";
 import type { Clock } from "../../../../../server/platform/work/clock.ts";
+import { MemoryCatalog, referencesInMemory } from "./memory_references.ts";
 
 export interface UpkeepNode {
   readonly node: TestNode;
@@ -93,31 +94,13 @@ export function createUpkeepPool(
     sleep: (ms, signal) => base.sleep(ms, signal),
   };
   const pool = createTestPool({ nodes, clock, coded });
-  const entries = new Map<string, CatalogEntry>();
-  const listeners: Parameters<Catalog["onChange"]>[0][] = [];
+  const names = new MemoryCatalog();
+  const { entries } = names;
   const channels = new Map<NodeId, Parameters<Channel["handle"]>[0]>();
   let roster = rosterOf(pool, { epoch: 1, indexes: pool.nodes.map((_, at) => at) });
 
-  let rebuilding = false;
-  const catalog = {
-    get rebuilding() {
-      return rebuilding;
-    },
-    page: ({ after, limit }: { after: RecordKey | null; limit: number }) =>
-      [...entries.values()].filter(({ key }) => after === null || key.name > after.name)
-        .sort((one, other) => one.key.name < other.key.name ? -1 : 1).slice(0, limit),
-    withVersions: (kind: string) =>
-      [...entries.values()].filter(({ key, value }) => key.kind === kind && !expires(value)),
-    count: () => entries.size,
-    getAny: ({ name }: { name: string }) => entries.get(name),
-    onChange: (listener: Parameters<Catalog["onChange"]>[0]) => listeners.push(listener),
-  } as unknown as Catalog;
-  const enter = (entry: CatalogEntry) => {
-    const before = entries.get(entry.key.name);
-    entries.set(entry.key.name, entry);
-    const mark = { point: 0, id: new Uint8Array(16) };
-    for (const listener of listeners) listener([{ entry, mark, before }]);
-  };
+  const catalog = names as unknown as Catalog;
+  const enter = (entry: CatalogEntry) => names.enter(entry);
   const compare = async (peer: NodeId) => {
     const other = made.find(({ node }) => node.id === peer);
     if (other?.compares !== true) {
@@ -178,11 +161,10 @@ export function createUpkeepPool(
       enter({ key: fileKey(name), value: valueOf(body, true) });
     },
     forget: (name) => {
-      const entry = entries.get(name);
-      entries.delete(name);
+      const entry = names.drop(name);
       return () => void (entry !== undefined && enter(entry));
     },
-    setRebuilding: (on) => void (rebuilding = on),
+    setRebuilding: (on) => void (names.rebuilding = on),
     setMembers: (indexes) => {
       roster = rosterOf(pool, { epoch: roster.epoch + 1, indexes });
       for (const { service } of members()) service.rosterChanged();
@@ -247,6 +229,7 @@ function makeNode(
     ...(parts.extra === undefined ? {} : { extra: parts.extra }),
     exchange: base.exchange,
     catalog: parts.catalog,
+    ...referencesInMemory(node.id),
     workers: {
       start: (options) => {
         workers.set(options.name, options);
