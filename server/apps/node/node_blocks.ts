@@ -1,11 +1,13 @@
 // Makes the part of a node that keeps blocks and moves them between this node and its peers.
 
+import { dhtReplication } from "../../../shared/base/connection_limits.ts";
 import type { Cid, NodeId } from "../../../shared/base/ids.ts";
 import { wholeCidOf } from "../../../shared/blocks/shard_id.ts";
 import { pointOf } from "../../../shared/ring/points.ts";
 import { atOwnPoint } from "../../engine/blocks/store/own_point.ts";
 import { createVerifiedStore } from "../../engine/blocks/store/verified_store.ts";
 import { systemClock } from "../../platform/work/clock.ts";
+import { createDhtHolders } from "../../engine/blocks/dht_holders.ts";
 import { createDoubtingExchange } from "../../engine/blocks/doubted_copies.ts";
 import { createExtraCopies } from "../../engine/blocks/extra_copies.ts";
 import {
@@ -77,7 +79,9 @@ export function makeBlocks(options: EngineParts, repair: () => RepairService) {
       repair().check(holder, id).catch((error) => log.warn("shard_check_failed", { error }));
     },
   };
-  return { tabs, watched, ports };
+  const isLarge = () => ring.placement().members.length > dhtReplication;
+  const findHolders = createDhtHolders({ ...ports, providers: host.providers, isLarge });
+  return { tabs, watched, ports: { ...ports, findHolders } };
 }
 
 /** Blocks and nodes for the engines, without the copies of peers that sent wrong bytes. */

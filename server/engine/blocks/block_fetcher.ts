@@ -38,6 +38,7 @@ import {
 import { workIsOver } from "../../../shared/peer/wait.ts";
 import { slotOfCid } from "../../../shared/ring/slot.ts";
 import { hashBlock } from "./block_hash.ts";
+import type { FindHolders } from "./dht_holders.ts";
 import type { ExtraCopies, ExtraSearch } from "./extra_copies.ts";
 import { formsOf, holdersOf, KnownHolders } from "./holders.ts";
 import { pointOfShard } from "./shards/shard_format.ts";
@@ -61,6 +62,8 @@ const typicalBlockBytes = 256 * 1024;
 export interface FetchPorts extends ShardPorts {
   /** Searches for a block that no member gave. */
   readonly extra?: ExtraCopies;
+  /** Asked once in a pull, before all members are. */
+  readonly findHolders?: FindHolders;
 }
 
 export interface FetchOptions {
@@ -108,6 +111,7 @@ export class BlockFetcher {
   readonly #running = new Set<Promise<void>>();
   #need: number | undefined;
   #hasSearched = false;
+  #hasAskedDht = false;
   #nextIndex = 0;
   #wakeAt = Infinity;
 
@@ -291,7 +295,10 @@ export class BlockFetcher {
     const waiting = this.#waiting.get(index);
     if (waiting === undefined) return;
     const { cid } = waiting;
-    const found = await this.#search(cid);
+    const asksDht = !this.#hasAskedDht && !isShardId(cid);
+    this.#hasAskedDht = true;
+    const named = asksDht && await this.#ports.findHolders?.(cid, this.#end.signal) || [];
+    const found = named.length > 0 ? named : await this.#search(cid);
     const isEnough = found.length >= needOf(cid);
     if (!isEnough && await this.#triesOtherForm(index)) return;
     const isOther = (id: NodeId) => id !== this.#ports.ring.self;
