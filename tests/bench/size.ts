@@ -3,6 +3,7 @@
 
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
+import { encodeCursor } from "../../server/api/http/requests.ts";
 import { fetchWithToken as fetch } from "../http/token_fetch.ts";
 import type { Fleet, FleetNode } from "./node_fleet.ts";
 import { cpuSecondsOf, peakBytesOf, residentBytesOf } from "./process_meter.ts";
@@ -35,6 +36,7 @@ export async function sizeCosts(bench: Bench, options: SizeOptions): Promise<voi
   for (const count of counts) {
     // The first start after an upgrade or a fill does some work once, which the folder then keeps.
     const filled = join(kept, String(count));
+    console.log(`  measuring ${count} objects`);
     await running(fleetIn(filled), untilAtRest);
     const copy = join(bench.folder, "measured");
     await copyFolder(filled, copy);
@@ -113,7 +115,7 @@ async function reads(node: FleetNode, count: number): Promise<Figures> {
   const lists = await cpuMsOf(node, async () => {
     for (let page = 0; page < listPages; page++) {
       const after = `size/${objectName(Math.floor(page * (count - 1_000) / listPages))}`;
-      await ask(node, `/api/files?limit=1000&after=${encodeURIComponent(after)}`);
+      await ask(node, `/api/files?limit=1000&copies=0&cursor=${encodeCursor(after)}`);
     }
   });
   const once = (path: string) => cpuMsOf(node, () => ask(node, path));
