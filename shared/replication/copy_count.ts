@@ -107,6 +107,19 @@ export function withSingles(count: CopyCount, values: number): CopyCount {
   return { ...count, blocks: [none, one + values, two, more], short: count.short + values };
 }
 
+/** A member's count in which `leaves` have no copy, although all their shards were counted. */
+export function withUnreadable(count: CopyCount, leaves: number): CopyCount {
+  const blocks: [number, number, number, number] = [...count.blocks];
+  let left = leaves;
+  for (const row of [3, 2, 1] as const) {
+    const moved = Math.min(left, blocks[row]);
+    blocks[row] -= moved;
+    left -= moved;
+  }
+  blocks[0] += leaves;
+  return { ...count, blocks, short: count.short + leaves };
+}
+
 /**
  * The pool's copies; undefined while some member that answers has not counted on this basis.
  * @throws never

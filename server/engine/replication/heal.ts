@@ -23,7 +23,7 @@ export interface HealOptions {
   readonly repair: Repair;
   readonly talk: RepairTalk;
   /** Leaves that have enough shards, but too few right ones (shard_check.ts). */
-  readonly undecodable: ReadonlySet<Cid>;
+  readonly undecodable: () => readonly Cid[];
   readonly clock: Clock;
   /** All members of the roster, this node included. */
   readonly members: () => readonly NodeId[];
@@ -148,7 +148,6 @@ export class Heal {
     const { references, sweep, repair, store, undecodable } = this.#options;
     const { wanted } = references;
     const lost = wanted.lost();
-    const wrong = [...undecodable].filter((id) => references.factsOf(id).replicas > 0);
     const mine = this.#mine;
     const walked = mine !== undefined && (sweep.whole?.pass ?? -1) >= mine.pass;
     // A full node would never get the blocks that it wants.
@@ -157,7 +156,7 @@ export class Heal {
       done: walked && (isStuck || (wanted.size === lost.length && repair.idle)),
       wanted: sweep.missing,
       restored: repair.counts.blocks - (mine?.before ?? repair.counts.blocks),
-      lost: [...lost, ...wrong],
+      lost: [...lost, ...undecodable()],
     };
   }
 

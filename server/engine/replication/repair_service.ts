@@ -13,7 +13,7 @@ import { BadBlocks } from "./bad_blocks.ts";
 import { checkAllBlocks, type CheckRun } from "./full_check.ts";
 import { type Collected, type CollectOptions, Collector } from "./collect.ts";
 import { CopyCounter, type CopyCounterOptions } from "./copy_counter.ts";
-import type { CopyCount } from "../../../shared/replication/copy_count.ts";
+import { type CopyCount, withUnreadable } from "../../../shared/replication/copy_count.ts";
 import { Heal, type HealLine, type HealOptions } from "./heal.ts";
 import { ReferenceSweep, type ReferenceSweepOptions } from "./reference_sweep.ts";
 import { References, type ReferencesPorts } from "./references.ts";
@@ -111,7 +111,8 @@ export function createRepairService(options: RepairServiceOptions): RepairServic
   const rebuilding = () => options.catalog.rebuilding;
   const collector = new Collector({ ...upkeep, others, rebuilding });
   const shards = new ShardCheck({ ...options, talk, onWrong: (id) => lost(id) });
-  const heal = new Heal({ ...upkeep, self, members, undecodable: shards.undecodable });
+  const undecodable = () => [...shards.undecodable].filter((id) => references.replicasOf(id) > 0);
+  const heal = new Heal({ ...upkeep, self, members, undecodable });
   const scrub = new Scrub({ ...options, checkShards: (id) => shards.scrub(id) });
   const copies = new CopyCounter({ ...options, references, known: () => sweep.known });
   const isWanted = (cid: Cid) => references.wanted.has(cid);
@@ -169,7 +170,7 @@ export function createRepairService(options: RepairServiceOptions): RepairServic
       await talk.ask(peer, { kind: "vouch", lineage, epoch, blocks: [{ cid, replicas: 1 }] });
     },
     counts: () => repair.counts,
-    copies: () => copies.count,
+    copies: () => copies.count && withUnreadable(copies.count, undecodable().length),
     replicasOf: (cid) => references.replicasOf(cid),
     sureReplicasOf: (cid) => sweep.sureReplicasOf(cid),
     heal: (signal) => heal.run(signal),

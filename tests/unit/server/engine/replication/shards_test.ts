@@ -231,8 +231,10 @@ codedTest(
     );
     assert.deepEqual(await rightShards(upkeep.nodes), [3, 6, 6, 6, 6, 6]);
     assert.equal(upkeep.pool.holdersOf(first).length, 6);
+    assert.deepEqual((await counted(upkeep, 1))?.blocks, [1, 0, 0, 6]);
     await upkeep.push("copied", content);
     await whileRunning(upkeep, upkeep.at(0).service.checkAll(run));
+    assert.equal((await counted(upkeep, 1))?.blocks[0], 0);
     assert.deepEqual(await rightShards(upkeep.nodes), each(6));
   },
 );
