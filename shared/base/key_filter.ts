@@ -3,7 +3,10 @@
 // Space/Time Trade-offs in Hash Coding with Allowable Errors (1970).
 
 /** 1 MiB. With a million keys, it takes one in fifty of the others for known. */
-const words = 2 ** 18;
+const wordsMin = 2 ** 18;
+/** 32 MiB. */
+const wordsMax = 2 ** 23;
+const keysPerWord = 4;
 const bitsPerKey = 4;
 /**
  * The bits of one key lie in one line of the processor's cache.
@@ -13,7 +16,18 @@ const lineWords = 16;
 
 /** A set of keys that only grows. No method throws. */
 export class KeyFilter {
-  readonly #words = new Uint32Array(words);
+  readonly #words: Uint32Array;
+
+  /** @param keys how many it is made for: it takes a byte or two for each, up to 32 MiB */
+  constructor(keys = 0) {
+    const words = 2 ** Math.ceil(Math.log2(Math.max(wordsMin, keys / keysPerWord)));
+    this.#words = new Uint32Array(Math.min(wordsMax, words));
+  }
+
+  /** With more keys, it takes most others for known. */
+  get keysMax(): number {
+    return 3 * keysPerWord * this.#words.length;
+  }
 
   add(key: string): void {
     this.#visit(key, true);
@@ -33,7 +47,7 @@ export class KeyFilter {
       place = Math.imul(place ^ key.charCodeAt(at), 0x01000193);
       step = Math.imul(step ^ place >>> 15, 0x5bd1e995);
     }
-    const line = (place ^ place >>> 14) * lineWords & words - 1;
+    const line = (place ^ place >>> 14) * lineWords & this.#words.length - 1;
     let isKnown = true;
     for (let count = 0; count < bitsPerKey; count++) {
       step = Math.imul(step ^ step >>> 15, 0x5bd1e995);

@@ -6,12 +6,10 @@ import { KeyFilter } from "./key_filter.ts";
 
 /** A key takes a tenth of the time of a question that goes to the table. */
 const keysPerQuestion = 4;
-/** A filter with more keys takes most others for known. */
-const keysMax = 3_000_000;
 
 /** Knows most keys that a table lacks, once it has read the table. */
 export class TableFilter {
-  readonly #filter = new KeyFilter();
+  readonly #filter: KeyFilter;
   #pages: Iterator<readonly string[]> | undefined;
   #knowsAll = false;
   #keysRead = 0;
@@ -20,9 +18,12 @@ export class TableFilter {
 
   /**
    * @param pages all keys that the table has now, each page read when it is asked for. Later keys
-   * come through add(). @throws as `pages`, and so does mayHave()
+   * come through add().
+   * @param keys about how many there are
+   * @throws as `pages`, and so does mayHave()
    */
-  constructor(pages: Iterator<readonly string[]>) {
+  constructor(pages: Iterator<readonly string[]>, keys = 0) {
+    this.#filter = new KeyFilter(keys);
     this.#pages = pages;
     this.#readPage();
     this.#readPage();
@@ -50,6 +51,6 @@ export class TableFilter {
     }
     for (const key of page.value) this.#filter.add(key);
     this.#debt = page.value.length;
-    if ((this.#keysRead += page.value.length) <= keysMax) this.#pages = pages;
+    if ((this.#keysRead += page.value.length) <= this.#filter.keysMax) this.#pages = pages;
   }
 }

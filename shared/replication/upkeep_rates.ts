@@ -1,13 +1,45 @@
-// Rates of background work in bytes a second. Each grows with the node, so that the work takes the
+// Rates of background work. Each grows with the node, so that the work takes the
 // same number of days on a large disk. Small nodes have a lowest rate, and are done sooner.
 
-import { MiB, scrubAgainMs, sweepEveryMs } from "../base/limits.ts";
+import { KiB, MiB, scrubAgainMs, sweepEveryMs, trimApartMs } from "../base/limits.ts";
 
 const daySeconds = 86_400;
 
 /** The pauses of a round take two thirds of its week. Reading takes the rest. */
 export function scrubRate(heldBytes: number): number {
   return Math.max(4 * MiB, heldBytes / (scrubAgainMs / 1_000 * 2 / 3));
+}
+
+/** Finding and noting a block takes as long as reading so many bytes. */
+const blockCostBytes = 16 * KiB;
+/** The least pause between two steps of the scrubber while uploads and downloads run. */
+const busyPauseMs = 500;
+
+/**
+ * The pause after a step of the scrubber, which has `read` some blocks and `skipped` others.
+ * Passing over all blocks takes at most half a day.
+ */
+export function scrubPauseMs(
+  { bytes, read, skipped }: Readonly<Record<"bytes" | "read" | "skipped", number>>,
+  node: { readonly blocks: number; readonly blockBytes: number; readonly isBusy: boolean },
+): number {
+  const heldCost = node.blockBytes + node.blocks * blockCostBytes;
+  const cost = bytes + read * blockCostBytes;
+  const skipsPerSecond = Math.max(250, node.blocks / (daySeconds / 2));
+  const pauseMs = 1_000 * (cost / scrubRate(heldCost) + skipped / skipsPerSecond);
+  // A large node cannot afford longer pauses: it may be busy all week.
+  return pauseMs + (node.isBusy ? Math.min(busyPauseMs, pauseMs / 8) : 0);
+}
+
+/**
+ * How many batches the next round of trim has. A batch waits seconds for its second answer, so a
+ * node with much to drop asks for several: as many as the owners verify in good time.
+ */
+export function trimBatches(
+  last: { readonly batches: number; readonly askedMs: number; readonly isBusy: boolean },
+): number {
+  if (last.askedMs > trimApartMs) return Math.ceil(last.batches / 2);
+  return Math.min(last.isBusy ? 2 : 16, last.batches + (last.askedMs < trimApartMs / 2 ? 1 : 0));
 }
 
 /** Repair while uploads and downloads run: it fills an empty disk in four days. */

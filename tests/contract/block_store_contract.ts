@@ -221,6 +221,18 @@ function testLeases(test: Test): void {
     assert.deepEqual(stamps(again), [2_000, 2_000]);
   });
 
+  test("listByPlace() goes through the blocks in the order of their puts", async ({ store }) => {
+    const blocks = ["c", "a", "d", "b", "e"].map((seed) => testBlock(seed, 50));
+    for (const block of blocks) await putBlock(store, block);
+    const cids = blocks.map(({ cid }) => cid);
+    await store.markVerified(cids); // which waits for their rows
+    const first = store.listByPlace(undefined, 2);
+    await store.remove(first[1]?.cid ?? assert.fail("a short page"));
+    const rest = store.listByPlace(first[1]?.place, 10);
+    assert.deepEqual([...first, ...rest].map(({ cid }) => cid), cids);
+    assert.deepEqual(store.listByPlace(rest.at(-1)?.place, 10), []);
+  });
+
   test("removeUntouched() spares what was touched, also just before", async (under) => {
     const { store, clock } = under;
     for (const size of [50, 256 * KiB]) {

@@ -42,7 +42,7 @@ export function referenceFileAt(path: string): ReferenceFile {
     open: (migrations) =>
       isInMemory
         ? Promise.resolve(tablesInMemory(migrations))
-        : openDatabase({ path, migrations: [migrations] }),
+        : openDatabase({ path, migrations: [migrations], checksLarge: "never" }),
     async discard(why) {
       if (why === "full") {
         const bytes = (await statIfThere(path))?.size ?? 0;

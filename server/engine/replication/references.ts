@@ -168,11 +168,6 @@ export class References {
     }
   }
 
-  /** Notes that a listed block is not surplus after all. */
-  notSurplus(cid: Cid): void {
-    this.#surplus.delete(cid);
-  }
-
   /** At most `limit` surplus blocks without those in `skip`, in the order they were found. */
   surplusBlocks(limit: number, skip: Pick<ReadonlySet<Cid>, "has">): Cid[] {
     const some: Cid[] = [];
@@ -198,6 +193,7 @@ export class References {
   /** Surveys stale slots, until it has read some hundred blocks. */
   async surveyStale(signal: AbortSignal): Promise<void> {
     const stale = this.#duties?.stale ?? new Set<Slot>();
+    const unlisted = Object.values(this.#unlisted);
     let [work, empty] = [0, { from: 0, to: 0 }];
     for (const slot of stale) {
       stale.delete(slot);
@@ -207,7 +203,7 @@ export class References {
         work++;
       }
       if (slot === empty.to) work += await this.survey(slot, signal);
-      else for (const counts of Object.values(this.#unlisted)) counts.take(slot, counts.at(slot));
+      else for (const counts of unlisted) counts.take(slot, counts.at(slot));
       if (work >= surveyedAtOnce) return;
     }
   }

@@ -1,5 +1,5 @@
 // Reads every block back at a set pace and compares it with its CID. A bad block goes to
-// quarantine, and repair fetches it again. Each round follows the order of the CIDs and skips
+// quarantine, and repair fetches it again. Each round follows the order of the disk and skips
 // recently verified blocks, so a restart does not read them twice. The next round begins when the
 // oldest verification of the last one is due again: every newer block was verified later.
 //
@@ -13,12 +13,13 @@ import {
   chunkBytesDefault,
   collectPageBlocks,
   compactBusyBytesPerSecond,
+  MiB,
   scrubAgainMs,
 } from "../../../shared/base/limits.ts";
 import type { HeldBlock, VerifiableStore } from "../../../shared/blocks/block_store.ts";
 import type { NodeReport } from "../../../shared/membership/node_report.ts";
 import type { ReadStep } from "../../../shared/replication/repair_message.ts";
-import { scrubRate } from "../../../shared/replication/upkeep_rates.ts";
+import { scrubPauseMs } from "../../../shared/replication/upkeep_rates.ts";
 import type { BufferPool } from "../blocks/buffer_pool.ts";
 import { isIntact } from "../blocks/store/verified_store.ts";
 import type { Activity } from "../files/activity.ts";
@@ -39,9 +40,11 @@ export interface ScrubOptions {
 }
 
 const everyMs = 60_000;
-/** After so many blocks, the results are saved and other work gets its turn. */
+/** After so many blocks, other work gets its turn. */
 const stepBlocks = 16;
-const busyPauseMs = 500;
+/** After so many bytes or blocks, the results are saved, and the loop pauses. */
+const stepBytes = 16 * MiB;
+const readBlocksMax = 64;
 /** One step of a full check. Its answer must come well within the time of a request. */
 const readStepMs = 1_000;
 /** A block that nobody has read for this long means that the scrubber does not keep up. */
@@ -50,7 +53,12 @@ const overdueMs = 4 * scrubAgainMs;
 /** The loop that reads blocks back. */
 export class Scrub {
   readonly #options: ScrubOptions;
-  #after: Cid | undefined;
+  /** The place of the last block of this round; undefined before its first. */
+  #after: string | undefined;
+  /** How many blocks this round has yet to see. Those that came after its start lie behind them. */
+  #left = 0;
+  /** A step that reads blocks uses only a few rows. */
+  #pageBlocks = collectPageBlocks;
   #oldest = Infinity;
   /** The oldest verification of any block in the last round, ms since the epoch. */
   #verifiedSince: number | undefined;
@@ -120,18 +128,19 @@ export class Scrub {
     if (this.#after === undefined && this.#isRecent(this.#verifiedSince)) {
       return { more: false, progress: this.#progress() };
     }
-    if (activity.busy) await clock.sleep(busyPauseMs, signal);
-    const page = store.list(this.#after, collectPageBlocks);
+    if (this.#after === undefined) this.#left = store.use().blocks;
+    const page = store.listByPlace(this.#after, this.#pageBlocks);
     const verified: Cid[] = [];
-    let bytes = 0;
+    let [bytes, read, seen] = [0, 0, 0];
     for (const held of page) {
-      if (signal.aborted || verified.length >= stepBlocks) break;
-      this.#after = held.cid;
+      if (signal.aborted || bytes >= stepBytes || read >= readBlocksMax) break;
+      this.#after = held.place;
+      seen++;
       if (this.#isRecent(held.verifiedAt)) {
         this.#oldest = Math.min(this.#oldest, held.verifiedAt);
         continue;
       }
-      bytes += held.bytes;
+      [bytes, read] = [bytes + held.bytes, read + 1];
       this.#oldest = Math.min(this.#oldest, clock.now());
       this.#hasRead = true;
       // A block that a start has entered has no verification, but it is as old as its lease.
@@ -141,11 +150,16 @@ export class Scrub {
       bytes += (await this.#options.checkShards?.(held.cid))?.bytes ?? 0;
     }
     await store.markVerified(verified);
-    const last = page.at(-1)?.cid;
-    const ended = page.length < collectPageBlocks && (last === undefined || this.#after === last);
+    this.#left -= seen;
+    const ended = this.#left <= 0 || page.length < this.#pageBlocks && seen === page.length;
+    this.#pageBlocks = Math.min(collectPageBlocks, 2 * seen + stepBlocks);
     if (ended) await this.#endRound();
     // Even without bytes to wait for, other work gets its turn here.
-    await this.#pace(bytes, signal);
+    const skipped = ended ? 0 : seen - read;
+    await clock.sleep(
+      scrubPauseMs({ bytes, read, skipped }, { ...store.use(), isBusy: activity.busy }),
+      signal,
+    );
     return { more: !ended && !signal.aborted, progress: this.#progress() };
   }
 
@@ -168,11 +182,6 @@ export class Scrub {
     // A round that found only new blocks has checked nothing.
     if (this.#hasRead) await checkMark.note(clock.now());
     this.#hasRead = false;
-  }
-
-  async #pace(bytes: number, signal: AbortSignal): Promise<void> {
-    const { clock, store } = this.#options;
-    await clock.sleep(bytes / scrubRate(store.use().blockBytes) * 1_000, signal);
   }
 
   #progress(): string {

@@ -13,12 +13,14 @@ import { holdersWanted, needOf } from "../../../shared/blocks/shard_id.ts";
 import { judgeBlock } from "../../../shared/replication/plan.ts";
 import { leavesEnough } from "../../../shared/replication/shard_rule.ts";
 import { type SlotHolds, TrimCase, vouch } from "../../../shared/replication/trim_rule.ts";
+import { trimBatches } from "../../../shared/replication/upkeep_rates.ts";
 import type { Roster } from "../../../shared/ring/roster.ts";
 import { slotOfCid } from "../../../shared/ring/slot.ts";
 import type { RepairReply, RepairRequest } from "../../../shared/replication/repair_message.ts";
 import { SkyringError } from "../../../shared/base/errors.ts";
 import type { BufferPool } from "../blocks/buffer_pool.ts";
 import { isIntact } from "../blocks/store/verified_store.ts";
+import type { Activity } from "../files/activity.ts";
 import type { Clock } from "../../platform/work/clock.ts";
 import type { RingView } from "../blocks/place.ts";
 import type { References } from "./references.ts";
@@ -32,6 +34,7 @@ export interface TrimOptions {
   readonly ring: RingView;
   readonly references: References;
   readonly talk: RepairTalk;
+  readonly activity: Pick<Activity, "busy">;
   readonly holds: SlotHolds;
   readonly workers: Pick<Workers, "start">;
   readonly clock: Clock;
@@ -60,6 +63,7 @@ const verifyAtOnce = 4;
 export class Trim {
   readonly #options: TrimOptions;
   readonly #passedOver = new Map<Cid, number>();
+  #batches = 1;
   #dropped = 0;
   #droppedBytes = 0;
 
@@ -111,16 +115,21 @@ export class Trim {
   }
 
   async #step(signal: AbortSignal): Promise<StepReport> {
-    const { references, writable, known } = this.#options;
+    const { references, writable, known, monotonic, activity } = this.#options;
     if (!writable()) return { more: false, progress: "waiting until the node is writable" };
     if (!known()) return { more: false, progress: "waiting until all files are walked" };
     const batch = this.#candidates();
     const before = this.#dropped;
     if (batch.length > 0) {
+      const began = monotonic();
       await this.#askAll(batch, signal);
+      const askedMs = monotonic() - began;
       await this.#options.clock.sleep(trimApartMs + 100, signal);
       await this.#askAll(batch, signal);
-      for (const one of batch) if (!signal.aborted) await this.#drop(one);
+      // Removals that begin together share a commit.
+      if (!signal.aborted) await Promise.all(batch.map((one) => this.#drop(one)));
+      const last = { batches: this.#batches, askedMs, isBusy: activity.busy };
+      this.#batches = references.surplus > 0 ? trimBatches(last) : 1;
     }
     const progress = `${references.surplus} surplus, ${this.#dropped} blocks (` +
       `${this.#droppedBytes} bytes) dropped`;
@@ -136,12 +145,11 @@ export class Trim {
         this.#passedOver.delete(cid);
       }
     }
-    const skip = new Set(this.#passedOver.keys());
     const batch: Candidate[] = [];
-    for (const cid of references.surplusBlocks(vouchBlocksMax, skip)) {
+    for (const cid of references.surplusBlocks(this.#batches * vouchBlocksMax, this.#passedOver)) {
       const facts = references.factsOf(cid);
       if (judgeBlock(facts) !== "surplus") {
-        references.notSurplus(cid);
+        references.rejudge([cid]);
         continue;
       }
       const { replicas } = facts;
@@ -164,10 +172,15 @@ export class Trim {
     const perOwner = new Map<NodeId, Candidate[]>();
     for (const one of batch) {
       if (this.#verdict(one) === "void") continue;
-      for (const owner of one.owners) perOwner.set(owner, [...perOwner.get(owner) ?? [], one]);
+      for (const owner of one.owners) {
+        if (perOwner.get(owner)?.push(one) === undefined) perOwner.set(owner, [one]);
+      }
     }
-    const asking = [...perOwner].map(([owner, some]) => this.#ask(owner, some, signal));
-    await Promise.all(asking);
+    await Promise.all([...perOwner].map(async ([owner, all]) => {
+      for (let at = 0; at < all.length && !signal.aborted; at += vouchBlocksMax) {
+        await this.#ask(owner, all.slice(at, at + vouchBlocksMax), signal);
+      }
+    }));
   }
 
   async #ask(owner: NodeId, some: readonly Candidate[], signal: AbortSignal): Promise<void> {
@@ -200,7 +213,7 @@ export class Trim {
     const may = writable() && this.#verdict(one) === "drop" && this.#mayDrop(cid) &&
       judgeBlock(facts) === "surplus" && facts.replicas <= one.replicas;
     if (may && await store.removeUntouched(cid, clock.now() - trimLeaseMs)) {
-      references.notSurplus(cid);
+      references.lost(cid); // a roster that came during the commit may want it again
       this.#dropped++;
       this.#droppedBytes += bytes;
     } else {

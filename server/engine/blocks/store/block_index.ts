@@ -188,10 +188,15 @@ function heldOf(row: HeldRow): HeldBlock {
   };
 }
 
-/** All CIDs, page by page. @throws as Database.scan() */
-export function scanCids(database: Database): AsyncGenerator<readonly { readonly cid: Cid }[]> {
-  const sql = "SELECT cid FROM blocks WHERE cid > ? ORDER BY cid LIMIT ?";
-  return database.scan(sql, { after: [""], keyOf: ({ cid }) => [cid] });
+/** All CIDs. Each page is read when it is asked for. @throws as Database.read() */
+export function* cidPages(database: Database): Generator<readonly Cid[]> {
+  const sql = "SELECT cid FROM blocks WHERE cid > ? ORDER BY cid LIMIT 500";
+  for (let after = "";;) {
+    const page = database.read<{ cid: Cid }>(sql, after).map(({ cid }) => cid);
+    if (page.length === 0) return;
+    yield page;
+    after = page.at(-1) as Cid;
+  }
 }
 
 /** Enters a block, or updates the place of a known one. @throws never */

@@ -8,13 +8,14 @@
 import { BusyMap } from "../../../../shared/base/busy_map.ts";
 import { newRowsAtOnce, newRowsWaitMs } from "../../../../shared/base/disk_limits.ts";
 import type { Cid } from "../../../../shared/base/ids.ts";
-import { KeyFilter } from "../../../../shared/base/key_filter.ts";
+import { TableFilter } from "../../../../shared/base/table_filter.ts";
 import type { HeldBlock } from "../../../../shared/blocks/block_store.ts";
 import type { Database, Statement } from "../../../platform/disk/database.ts";
 import {
   type BlockEntry,
   type BlockRow,
   type BlockTotals,
+  cidPages,
   countPoints,
   findBlock,
   listBlocks,
@@ -23,7 +24,6 @@ import {
   readIndexed,
   readTotals,
   replaceBlock,
-  scanCids,
 } from "./block_index.ts";
 
 /** The row of a record that is on disk. */
@@ -46,25 +46,22 @@ export interface IndexOptions {
   readonly onError: (error: unknown) => void;
 }
 
-/** With more blocks, the filter gives too many false hits. */
-const filteredBlocksMax = 3_000_000;
+/** A filter is made again when it has taken more new blocks than it began with, and than these. */
+const filterAddsMin = 500_000;
 
 /** The rows of all held blocks. Methods throw as those of the database do. */
 export class BufferedIndex {
   readonly #options: IndexOptions;
   readonly #groups: Group[] = [];
   readonly #rows = new BusyMap<Cid, NewRow>();
-  readonly #known = new KeyFilter();
-  #learning = Promise.resolve();
-  #knowsAll = false;
-  #isStopped = false;
+  /** Lets find() do without the database for most blocks that are not held. Made when needed. */
+  #known: { readonly filter: TableFilter; addsLeft: number } | undefined;
   #entering: Promise<void> | undefined;
   #timer: ReturnType<typeof setTimeout> | undefined;
   #totals: BlockTotals | undefined;
 
   constructor(options: IndexOptions) {
     this.#options = options;
-    void this.reread();
   }
 
   /** Whether so many rows wait that new blocks must wait for enter(). */
@@ -77,7 +74,10 @@ export class BufferedIndex {
     this.#groups.push({ rows, end });
     for (const row of rows) {
       this.#rows.set(row.cid, row);
-      this.#known.add(row.cid);
+      this.#known?.filter.add(row.cid);
+    }
+    if (this.#known !== undefined && (this.#known.addsLeft -= rows.length) < 0) {
+      this.#known = undefined;
     }
     this.#totals &&= withRows(this.#totals, rows);
     if (this.#rows.size >= newRowsAtOnce && this.#entering === undefined) this.#enterAside();
@@ -85,24 +85,23 @@ export class BufferedIndex {
   }
 
   find(cid: Cid): BlockRow | undefined {
-    if (this.#knowsAll && !this.#known.mayHave(cid)) return undefined;
+    if (!this.#filter().mayHave(cid)) return undefined;
     return this.#rows.get(cid) ?? findBlock(this.#options.database, cid);
   }
 
-  /** Call this after other code has added rows to the database. @throws never */
-  reread(): Promise<void> {
-    return this.#learning = this.#learning.then(() => this.#learn()).catch(this.#options.onError);
+  /** Call this after other code has added rows to the database. */
+  reread(): void {
+    [this.#known, this.#totals] = [undefined, undefined];
   }
 
-  /** Reads all CIDs, so that find() needs no database for most blocks that are not held. */
-  async #learn(): Promise<void> {
-    [this.#knowsAll, this.#totals] = [false, undefined];
-    if (readTotals(this.#options.database).blocks > filteredBlocksMax) return;
-    for await (const page of scanCids(this.#options.database)) {
-      if (this.#isStopped) return;
-      for (const { cid } of page) this.#known.add(cid);
-    }
-    this.#knowsAll = true;
+  #filter(): TableFilter {
+    if (this.#known !== undefined) return this.#known.filter;
+    const { blocks } = readTotals(this.#options.database);
+    const filter = new TableFilter(cidPages(this.#options.database), blocks);
+    // The pages may have passed the place of a waiting row before it is committed.
+    for (const { cid } of this.#rows.items()) filter.add(cid);
+    this.#known = { filter, addsLeft: Math.max(filterAddsMin, blocks) };
+    return filter;
   }
 
   /** Blocks after a CID, in text order. */
@@ -144,8 +143,6 @@ export class BufferedIndex {
 
   /** Commits what waits. After a failure, the next start finds those blocks. @throws never */
   async stop(): Promise<void> {
-    this.#isStopped = true;
-    await this.#learning;
     await this.enter().catch(this.#options.onError);
     clearTimeout(this.#timer);
     this.#groups.length = 0;

@@ -11,3 +11,11 @@ Deno.test("KeyFilter knows each added key, and takes few others for known", () =
   const wrong = numbers.filter((at) => filter.mayHave(others(at))).length;
   assert.ok(wrong < numbers.length / 1_000, `${wrong} others`);
 });
+
+Deno.test("KeyFilter grows with the keys that it is made for", () => {
+  for (const keys of [0, 3e6, 2e7]) assert.ok(new KeyFilter(keys).keysMax >= 3 * keys);
+  const filter = new KeyFilter(2e7);
+  const keys = Array.from({ length: 1_000 }, (_, at) => `key ${at}`);
+  for (const key of keys) filter.add(key);
+  assert.ok(keys.every((key) => filter.mayHave(key) && !filter.mayHave(`${key}.`)));
+});
