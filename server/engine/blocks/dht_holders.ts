@@ -1,5 +1,5 @@
 // Asks the DHT for the holders of a block that its owners lack. In a large pool this spares the
-// members a question to all of them. Records may be old, so each provider is asked before it counts.
+// members a question to all of them. Records may be old, so each provider is asked first.
 
 import type { Cid, NodeId } from "../../../shared/base/ids.ts";
 import type { Providers } from "../../platform/net/providers.ts";

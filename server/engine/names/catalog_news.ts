@@ -35,7 +35,7 @@ export interface CatalogNewsOptions {
 }
 
 const delayMs = 60;
-/** Each message of gossip costs every member a check of its signature, so more entries share one. */
+/** Every member checks the signature of each gossip message, so more entries share one. */
 const gossipDelayMs = 250;
 /** Entries that wait to be sent, or to be written. The next comparison finds further ones. */
 export const newsQueueMax = 8_192;

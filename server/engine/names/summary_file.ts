@@ -5,8 +5,8 @@
 //   CRC-32 of the rest of the state | length of the head | head as JSON | state | batches
 //   batch: CRC-32 | length | changes
 //
-// Invariant: the file is absent, or it has every commit of its run. Only its last batch may not have
-// been committed, and the database tells that. A file of any but the last run is not used.
+// Invariant: the file is absent, or it has every commit of its run. Only its last batch may not
+// be committed, and the database tells that. A file of any but the last run is not used.
 
 import { Buffer } from "node:buffer";
 import { appendFileSync, closeSync, ftruncateSync, openSync, rmSync } from "node:fs";

@@ -1,7 +1,7 @@
 // Tells the DHT which roots this group has. With --public, this lets peers outside the netmap find
-// them, and /routing answers from it. In a large pool, a pull asks the DHT when no owner has a block
-// (dht_holders.ts). The owners of a root announce it when it is new, and again before its record
-// expires.
+// them, and /routing answers from it. In a large pool, a pull asks the DHT when no owner has a
+// block (dht_holders.ts). The owners of a root announce it when it is new, and again before its
+// record expires.
 
 import { setImmediate as turn } from "node:timers/promises";
 import type { Cid } from "../../../shared/base/ids.ts";

@@ -11,7 +11,7 @@
 // loss of power can, if the disk has lied about a sync. A copy of a folder in use can, too.
 //
 // Invariant: a check that was due stays due until it has passed, however the runs end. Releases
-// that do not know this file count their starts and change the database's time, so they are noticed.
+// that do not know this file count their starts and change the database's time, which shows.
 
 import { join } from "node:path";
 import * as v from "valibot";
