@@ -94,6 +94,16 @@ export class FingerprintTree {
   }
 }
 
+/** The fingerprint of these entries. */
+export function fingerprintOf(marks: readonly { readonly id: Uint8Array }[]): Fingerprint {
+  const sum = new Uint8Array(entryIdBytes);
+  const view = new DataView(sum.buffer);
+  for (let at = 0; at < entryIdBytes; at += 4) {
+    view.setUint32(at, marks.reduce((all, { id }) => all + wordOf(id, at) | 0, 0), true);
+  }
+  return { count: marks.length, sum };
+}
+
 /** Four bytes as a number, the lowest first. A DataView would give each id a buffer of its own. */
 function wordOf(id: Uint8Array, at: number): number {
   return (id[at] ?? 0) | (id[at + 1] ?? 0) << 8 | (id[at + 2] ?? 0) << 16 | (id[at + 3] ?? 0) << 24;

@@ -15,7 +15,13 @@ import {
   markOf,
 } from "../../../shared/names/catalog_entry.ts";
 import { CatalogSummary, type SummaryChange } from "../../../shared/names/catalog_summary.ts";
-import { pointsOfRange, type TreeRange } from "../../../shared/names/fingerprint_tree.ts";
+import {
+  fingerprintOf,
+  pointsOfRange,
+  sameFingerprint,
+  treeFanout,
+  type TreeRange,
+} from "../../../shared/names/fingerprint_tree.ts";
 import { catalogPageEntriesMax } from "../../../shared/base/limits.ts";
 import { TableFilter } from "../../../shared/base/table_filter.ts";
 import { ByteCache } from "../../../shared/base/byte_cache.ts";
@@ -76,6 +82,8 @@ export interface CatalogOptions {
   readonly summaryFile?: SummaryFile;
 }
 
+/** A range of this depth has 250 of a million rows. */
+const auditDepth = 3;
 const tombstonesDroppedAtOnce = 500;
 /** Entries kept in memory, in bytes. One change of a key looks it up several times. */
 const cachedBytesMax = 16 * 2 ** 20;
@@ -85,6 +93,8 @@ export class Catalog implements CatalogView {
   readonly #options: CatalogOptions;
   #summary = new CatalogSummary();
   readonly #queue = new MergeQueue((merges) => this.#merge(this.#entriesOf(merges)));
+  /** Ranges of a saved summary that audit() has not compared yet. */
+  #unaudited = 0;
   #cleared = 0;
   #era = 0;
   #journal = new CatalogJournal();
@@ -106,8 +116,24 @@ export class Catalog implements CatalogView {
     const catalog = new Catalog(options);
     const saved = await summaryFile?.load((mark) => readMarked(database, mark) !== undefined);
     catalog.#summary = saved ?? await readSummary(database);
+    catalog.#unaudited = saved === undefined ? 0 : treeFanout ** auditDepth;
     await catalog.#saveIfDue();
     return catalog;
+  }
+
+  /**
+   * Compares one more range of a saved summary with the rows. They differ if a disk has lost writes
+   * while its machine went on. Then all rows are read again.
+   */
+  async audit(): Promise<void> {
+    if (this.#unaudited === 0) return;
+    const range = { depth: auditDepth, index: --this.#unaudited };
+    await this.#queue.inTurn(async () => {
+      if (sameFingerprint(fingerprintOf(this.marksIn(range)), this.fingerprint(range))) return;
+      this.#options.summaryFile?.drop();
+      this.#summary = await readSummary(this.#options.database);
+      this.#unaudited = 0;
+    });
   }
 
   /** Saves the summary for the next start, when all merges have ended. @throws system errors */

@@ -281,6 +281,7 @@ export class CatalogSync {
       return { more: false, progress: "waits: its catalog is old, and most members do not answer" };
     }
     if (now() - this.#startedAt >= tombstoneRestMs) await catalog.dropOldTombstones();
+    await catalog.audit();
     const suggested = this.#suggested;
     this.#suggested = undefined;
     const order = prng.shuffle(peers());

@@ -104,3 +104,19 @@ Deno.test("SummaryFile is not used when it is damaged, or its catalog was emptie
     await catalog.clear();
     assert.equal(await next(killed), "not used");
   }));
+
+Deno.test("audit() finds a change that a saved summary lacks, and keeps a right one", () =>
+  afterChanges(async ({ folder, database, catalog }) => {
+    await catalog.close();
+    const last = { run: "a 1", isSameBoot: false };
+    const summaryFile = new SummaryFile({ folder, run: "a 2", last, entriesMin: 5 });
+    const next = await Catalog.open({ database, summaryFile, tombstoneAgeMs: 1e9, now: Date.now });
+    const marks = next.page({ after: null, limit: 100 }).map(markOf);
+    const lost = marks.toSorted((one, other) => other.point - one.point)[2];
+    assert.ok(lost !== undefined);
+    await database.write([dropEntry(lost)]);
+    let audits = 0;
+    for (; next.count("file") === 50 && audits < 4_096; audits++) await next.audit();
+    assert.deepEqual([next.count("file"), audits], [49, 4_096 - Math.floor(lost.point / 2 ** 36)]);
+    await next.close();
+  }));
