@@ -8,6 +8,10 @@ const content = {
   size: bytes,
   blocks: count,
   chunkBytes: bytes,
+  need: v.pipe(
+    v.optional(count),
+    v.description("The k of its erasure code k+m; absent for copies"),
+  ),
   mtime: v.optional(v.number()),
   mode: v.optional(count),
   by: v.pipe(v.optional(text), v.description("The user who stored it")),

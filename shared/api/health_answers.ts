@@ -29,7 +29,13 @@ export const healthAnswer = answer(
     problems: v.array(problemAnswer),
     accepted: v.array(problemAnswer),
     expelled: nodes,
-    room: v.object({ used: bytes, free: bytes, copies: count, limitedBy: v.nullable(text) }),
+    room: v.object({
+      used: bytes,
+      free: bytes,
+      copies: count,
+      need: v.optional(count),
+      limitedBy: v.nullable(text),
+    }),
     blocksShort: v.nullable(count),
   }),
 );

@@ -2,6 +2,7 @@
 
 import { capital, counted, percent, whole } from "../base/words.ts";
 import { zoneWithMajority } from "../consensus/council_zones.ts";
+import { nodesOfForm } from "../policies/form.ts";
 import { shareOf } from "./layout.ts";
 import { type Problem, problem } from "./problem.ts";
 import { isFull } from "./room.ts";
@@ -24,7 +25,12 @@ function unavailable(pool: Survey): Problem[] {
     nodes,
     files,
     message: none > 0
-      ? `Some files cannot be read: no node that answers has ${counted(none, "block")} of them.`
+      ? pool.hasShards
+        ? `Some files cannot be read: for ${
+          counted(none, "block")
+        } of them, the nodes that answer ` +
+          "have no copy and too few shards."
+        : `Some files cannot be read: no node that answers has ${counted(none, "block")} of them.`
       : `Some files may be unreadable: for ${percent(shareOf(uncovered))} of all blocks, every ` +
         "node that should hold them is offline.",
     action: nodes.length > 0
@@ -38,7 +44,8 @@ function missing(pool: Survey): Problem[] {
   const fetching = present.filter((node) => node.blocks.wanted > 0 && !isFull(node));
   const wanted = fetching.reduce((sum, { blocks }) => sum + blocks.wanted, 0);
   const fetch = `${namesOf(fetching)} ${verbFor(fetching, ["fetches", "fetch"])} ` +
-    counted(wanted, "copy");
+    counted(wanted, pool.hasShards ? "block" : "copy");
+  const parts = pool.hasShards ? "copies or shards" : "copies";
   if (copies === undefined) {
     // Without a majority, a node may not get as far as counting.
     if (pool.lacksQuorum) return [];
@@ -50,13 +57,15 @@ function missing(pool: Survey): Problem[] {
   const short = copies.short - copies.blocks[0];
   if (short <= 0) {
     if (wanted === 0 || copies.short > 0) return [];
-    const action = "Wait. Every block keeps all its copies while they move.";
+    const action = `Wait. Every block keeps all its ${parts} while they move.`;
     return [problem("moving_copies", { nodes: fetching, message: `${fetch}.`, action })];
   }
   const full = present.filter(isFull);
-  const isBlocked = full.length > 0 && present.length - full.length < pool.replicas;
+  const widest = Math.max(pool.replicas, ...pool.codes.map(nodesOfForm));
+  const isBlocked = full.length > 0 && present.length - full.length < widest;
   const last = Math.min(short, copies.blocks[1]);
-  const worst = last === 0 ? "" : last === short ? ": only one" : `, and ${whole(last)} only one`;
+  const bare = pool.hasShards ? "none to spare" : "only one";
+  const worst = last === 0 ? "" : last === short ? `: ${bare}` : `, and ${whole(last)} ${bare}`;
   const [nodes, action] = isBlocked
     ? [full, `Repair has no space on ${namesOf(full)}. Add space or a node, or delete files.`]
     : away.length > 0
@@ -65,7 +74,7 @@ function missing(pool: Survey): Problem[] {
     ? [fetching, `Wait for the repair: ${fetch}.`]
     : [[], "Wait for the repair, or start it now with `skyring heal`."];
   const have = short === 1 ? "has" : "have";
-  const message = `${counted(short, "block")} ${have} too few copies${worst}.`;
+  const message = `${counted(short, "block")} ${have} too few ${parts}${worst}.`;
   return [problem("copies_missing", { nodes, message, action })];
 }
 
@@ -77,14 +86,19 @@ export function designProblems(pool: Survey): Problem[] {
   return [...fewCopies(pool), ...lost, ...neededZones(pool).filter((one) => !isTold(one))];
 }
 
-const orAccept = "To keep the pool as it is, run `skyring health --accept`.";
+/** The end of the advice for a problem of design. */
+export const orAccept = "To keep the pool as it is, run `skyring health --accept`.";
 
 function fewCopies(pool: Survey): Problem[] {
   const { members, replicas } = pool;
   if (members.length >= replicas && replicas > 1) return [];
   const more = counted(Math.max(1, replicas - members.length), "more node");
   const action = replicas === 1
-    ? `Start the nodes with a higher --replicas. ${orAccept}`
+    ? `${
+      pool.hasShards
+        ? "Choose more copies with `skyring policy`"
+        : "Start the nodes with a higher --replicas"
+    }. ${orAccept}`
     : `Add ${more}; \`skyring invite\` helps with that. ${orAccept}`;
   const elder = elderWords(pool);
   const message = members.length === 1
@@ -158,9 +172,13 @@ export function wellSummary(pool: Survey, accepted: readonly Problem[]): string 
   const least = pool.copies?.blocks.findIndex((count) => count > 0) ?? -1;
   const stored = least < 0
     ? "Nothing is stored yet."
+    : pool.hasShards
+    ? "Every block has all its copies or shards."
     : `Every block has ${least >= 3 ? "3" : "all its"} copies.`;
   if (accepted.length > 0) return stored;
-  if (least === 1) return `${stored} Some files were stored with only one.`;
+  if (least === 1) {
+    return `${stored} Some files were stored with only one${pool.hasShards ? " copy" : ""}.`;
+  }
   const elder = elderWords(pool);
   return elder === undefined ? `${stored} Any one node can be off.` : `${stored} But ${elder}.`;
 }

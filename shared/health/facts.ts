@@ -5,6 +5,7 @@ import { asLineage, asNodeId } from "../base/ids.ts";
 import { replicasDefault } from "../base/limits.ts";
 import type { Acceptance, NodeReport } from "../membership/node_report.ts";
 import type { NodeSnapshot, StatusSnapshot } from "../membership/status.ts";
+import type { Form } from "../policies/form.ts";
 import type { Roster } from "../ring/roster.ts";
 import { type Layout, layoutOf } from "./layout.ts";
 import type { NamedNode } from "./problem.ts";
@@ -40,6 +41,12 @@ export interface ExpelledNode extends NamedNode {
   readonly epoch: number;
 }
 
+/** An erasure code that policies name, and its placement. The pool's own has the folder "". */
+export interface CodeFacts extends Form {
+  readonly folders: readonly string[];
+  readonly layout: Layout;
+}
+
 /** The pool as one node knows it. */
 export interface PoolFacts {
   /** Milliseconds since the epoch. */
@@ -54,8 +61,11 @@ export interface PoolFacts {
   readonly layout: Layout;
   /** The part of all names, 0 to 1, whose changes are refused, and the nodes that they need. */
   readonly undecided: { readonly share: number; readonly waitsFor: readonly NamedNode[] };
-  /** The copies that a file should have. */
+  /** The copies that a file should have. With a code for the pool, those of its small files. */
   readonly replicas: number;
+  readonly codes: readonly CodeFacts[];
+  /** Whether blocks may be stored as shards. */
+  readonly hasShards: boolean;
   readonly expelled: readonly ExpelledNode[];
   /** Peers with which this node has a connection, members or not. */
   readonly connected: readonly string[];
@@ -87,6 +97,8 @@ export function factsOfSnapshots(
       waitsFor: given.members.filter(({ name }) => status.undecided.waitsFor.includes(name)),
     },
     replicas: replicasDefault,
+    codes: [],
+    hasShards: false,
     expelled: [],
     connected: [],
     acceptance: undefined,

@@ -6,6 +6,7 @@
 // deciders, and the members have counted all copies of every block. What is not known is a problem.
 
 import { isEpochAccepted, isPoolAccepted } from "./acceptance.ts";
+import { codeZoneProblems, narrowProblems } from "./code_problems.ts";
 import { copyProblems, designProblems, wellSummary } from "./copy_problems.ts";
 import type { PoolFacts } from "./facts.ts";
 import { singleRelays } from "./link_problems.ts";
@@ -20,11 +21,14 @@ export function healthOf(facts: PoolFacts): HealthReport {
   const pool = surveyOf(facts);
   const room = roomOf(facts);
   const isKnown = facts.settled && facts.roster !== undefined;
-  const design = isKnown ? [...designProblems(pool), ...singleRelays(pool)] : [];
+  const design = isKnown
+    ? [...designProblems(pool), ...codeZoneProblems(pool), ...singleRelays(pool)]
+    : [];
   const accepted = isPoolAccepted(facts) ? design : [];
   const found = !isKnown ? [starting(facts)] : [
     ...memberProblems(pool),
     ...copyProblems(pool),
+    ...narrowProblems(pool),
     ...nodeProblems(pool, room),
     ...design.filter((one) => !accepted.includes(one)),
   ];

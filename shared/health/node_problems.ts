@@ -3,6 +3,7 @@
 
 import { formatDuration, formatSize } from "../base/units.ts";
 import { capital, counted, listed, percent, sinceText } from "../base/words.ts";
+import { formWords } from "../policies/form.ts";
 import type { MemberFacts } from "./facts.ts";
 import { type Problem, problem, type ProblemCode, type Room } from "./problem.ts";
 import { isFull } from "./room.ts";
@@ -163,7 +164,9 @@ function space({ present, members, replicas }: Survey, room: Room): Problem[] {
   const [small] = nodes;
   const message = small === undefined
     ? "More than 90 % of the pool's space are used."
-    : `There is no room for more files with ${counted(room.copies, "copy")}: ${small.name} holds ` +
+    : `There is no room for more files with ${
+      formWords({ need: room.need, replicas: room.copies })
+    }: ${small.name} holds ` +
       `${formatSize(small.used)} of ${formatSize(small.capacity)}, and limits the pool.`;
   return [problem("space_low", { nodes, message, action })];
 }

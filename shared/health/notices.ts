@@ -146,6 +146,7 @@ const poolCodes: ReadonlySet<string> = new Set([
   "version_differs",
   "few_copies",
   "single_zone",
+  "zone_breaks_code",
   "zone_needed",
   "single_relay",
 ]);

@@ -31,6 +31,7 @@ export const problemKinds = {
   disk_full: { severity: "warning", title: "Disk full" },
   node_full: { severity: "warning", title: "Node full" },
   copies_missing: { severity: "warning", title: "Copies missing" },
+  code_too_wide: { severity: "warning", title: "Too few nodes for the code" },
   bad_blocks: { severity: "warning", title: "Damaged blocks" },
   space_low: { severity: "warning", title: "Little space" },
   metadata_low: { severity: "warning", title: "Little space for metadata" },
@@ -43,6 +44,7 @@ export const problemKinds = {
   version_differs: { severity: "warning", title: "Versions differ" },
   few_copies: { severity: "warning", title: "Few copies" },
   single_zone: { severity: "warning", title: "Copies in one place" },
+  zone_breaks_code: { severity: "warning", title: "Shards in one place" },
   zone_needed: { severity: "warning", title: "Depends on one machine" },
   single_relay: { severity: "warning", title: "One relay" },
   starting: { severity: "info", title: "Starting" },
@@ -84,6 +86,8 @@ export interface Room {
   readonly free: number;
   /** The copies that a new file gets within that room. */
   readonly copies: number;
+  /** The k of the code k+m that a new file gets instead; m is `copies` - 1. */
+  readonly need?: number;
   /** The node that is full first, if much of the others' space is of no use then. */
   readonly limitedBy: string | null;
 }
@@ -117,7 +121,9 @@ export function problem(
 
 /** Whether the problem is how the pool was built, and not something that broke. */
 export function isByDesign(code: string): boolean {
-  return ["few_copies", "single_zone", "zone_needed", "single_relay"].includes(code);
+  return ["few_copies", "single_zone", "zone_breaks_code", "zone_needed", "single_relay"].includes(
+    code,
+  );
 }
 
 /** Whether the owner can accept this problem, and keep the pool as it is. */

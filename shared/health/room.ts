@@ -1,7 +1,7 @@
-// How much more a pool can store. Nodes fill at the pace that the placement gives them. When one is
-// full, stand-ins take its copies, until fewer nodes have space than a file has copies.
+// How much more a pool can store, in the form that a file gets where no folder has a policy.
 
-import { fairCopies } from "../ring/spread.ts";
+import { costOfForm } from "../policies/form.ts";
+import { fillingOf } from "../policies/room.ts";
 import type { MemberFacts, PoolFacts } from "./facts.ts";
 import type { Room } from "./problem.ts";
 
@@ -12,32 +12,29 @@ const strandedShareMax = 0.2;
 
 /** The room of the members that answer. */
 export function roomOf(
-  { members, layout, replicas }: Pick<PoolFacts, "members" | "layout" | "replicas">,
+  { members, layout, replicas, codes }: Pick<
+    PoolFacts,
+    "members" | "layout" | "replicas" | "codes"
+  >,
 ): Room {
   const alive = members.filter(({ state }) => state === "alive");
-  const copies = Math.min(replicas, Math.max(1, alive.length));
+  const pools = codes.find(({ folders }) => folders.includes(""));
+  // Without a shard to spare, new files are stored as copies.
+  const code = pools && alive.length > pools.need ? pools : undefined;
+  const need = code?.need ?? 1;
+  const form = { need, replicas: Math.min(replicas, Math.max(1, alive.length - need + 1)) };
+  const { loads } = code?.layout ?? layout;
   const nodes = alive.map((node) => {
-    return { name: node.name, load: layout.loads.get(node.id) ?? 0, free: freeOf(node) };
-  }).sort((one, other) => one.free - other.free);
-  const freeOfAll = sum(nodes.map(({ free }) => free));
-  let open = nodes.filter(({ free }) => free > 0);
-  let last = nodes[0];
-  let free = 0;
-  while (open.length >= copies) {
-    const paces = fairCopies(open.map(({ load }) => load + Number.EPSILON), copies);
-    const lasts = open.map((node, index) => node.free / (paces[index] ?? 1));
-    const step = Math.min(...lasts);
-    last = open[lasts.indexOf(step)];
-    for (const [index, node] of open.entries()) node.free -= step * (paces[index] ?? 1);
-    open = open.filter((node) => node !== last);
-    free += step;
-  }
-  const isLimited = sum(open.map((node) => node.free)) > freeOfAll * strandedShareMax;
+    return { name: node.name, load: loads.get(node.id) ?? 0, free: freeOf(node) };
+  });
+  const { bytes, last, stranded } = fillingOf(nodes, form);
+  const isLimited = stranded > sum(nodes.map(({ free }) => free)) * strandedShareMax;
   return {
-    used: Math.floor(sum(alive.map(({ used }) => used)) / copies),
-    free: Math.max(0, Math.round(free)),
-    copies,
-    limitedBy: isLimited ? last?.name ?? null : null,
+    used: Math.floor(sum(alive.map(({ used }) => used)) / costOfForm(form)),
+    free: Math.max(0, Math.round(bytes)),
+    copies: form.replicas,
+    ...code && { need },
+    limitedBy: isLimited ? last ?? null : null,
   };
 }
 

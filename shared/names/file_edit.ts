@@ -13,16 +13,17 @@ import { keptIn, type KeptItem, wireOfItem } from "./kept_list.ts";
 /** What an edit writes. */
 export type Edited = Omit<Written, "stamp">;
 
-/** A record with some parts changed. It gets a new stamp, so its file gets the old one as dates. */
+/** A record with some parts changed. Without `keepsTime`, the old stamp gives its dates. */
 export function edited(
   { deleted, body, stamp: [changedAt] }: Written,
-  { file = decodeFileRecord(body), versions = versionsIn(body), kept = keptIn(body) }: {
+  { file = decodeFileRecord(body), versions = versionsIn(body), kept = keptIn(body), keepsTime }: {
     readonly file?: FileRecord | undefined;
     readonly versions?: readonly FileVersion[];
     readonly kept?: readonly KeptItem[];
+    readonly keepsTime?: boolean;
   },
 ): Edited {
-  const dated = file && withDates(file, changedAt);
+  const dated = keepsTime ? file : file && withDates(file, changedAt);
   return { deleted, body: encodeFileRecord(dated, versions, kept.map(wireOfItem)) };
 }
 

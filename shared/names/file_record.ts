@@ -60,10 +60,18 @@ export interface VersionLock {
   readonly legalHold?: boolean | undefined;
 }
 
+/** A request chose another form than that of the policy, or than was stored (policy.ts). */
+export interface FormChoice {
+  /** The `setAt` of the policy that held then, or 0 without one. The choice ends with it. */
+  readonly despite: number;
+  readonly need: number;
+}
+
 /** A file as its record describes it. */
 export interface FileRecord extends FileContent, FileLabels, VersionLock {
   /** Its id in a bucket with versions. Without one, it is the version `null`. */
   readonly versionId?: string | undefined;
+  readonly choice?: FormChoice | undefined;
   /** Name of the node that took the write. */
   readonly writer: string;
   /** SHA-256 of the whole content as hex, if the push knew it (RFC 9530 Repr-Digest). */
@@ -95,10 +103,12 @@ interface WireFile {
   readonly l?: unknown;
   readonly g?: boolean;
   readonly u?: string;
+  readonly x?: unknown;
 }
 
 const whole = v.pipe(v.number(), v.safeInteger(), v.minValue(0));
 const retention = v.tuple([v.picklist(retentionModes), whole]);
+const choice = v.tuple([whole, v.pipe(whole, v.minValue(1), v.maxValue(needMax))]);
 // deno-fmt-ignore
 const versionSchema = v.tuple([
   v.string(), whole, whole, whole, whole, whole, whole,
@@ -152,6 +162,7 @@ export function wireOfFile(file: FileRecord): WireFile {
     ...(file.retention && { l: [file.retention.mode, file.retention.until] }),
     ...(file.legalHold === undefined ? {} : { g: file.legalHold }),
     ...(file.by === undefined ? {} : { u: file.by }),
+    ...(file.choice && { x: [file.choice.despite, file.choice.need] }),
   };
 }
 
@@ -163,7 +174,7 @@ export function decodeFileRecord(body: Uint8Array): FileRecord | undefined {
 /** The version in stored fields; undefined when they are none. */
 export function fileOfWire(read: unknown): FileRecord | undefined {
   if (!isFile(read)) return undefined;
-  const { c, s, b, k, r, n, w, d, t, m, e, h, a, i, l, g, u } = read;
+  const { c, s, b, k, r, n, w, d, t, m, e, h, a, i, l, g, u, x } = read;
   const lock = l === undefined ? undefined : v.parse(retention, l);
   return {
     cid: c,
@@ -182,6 +193,7 @@ export function fileOfWire(read: unknown): FileRecord | undefined {
     ...(lock && { retention: { mode: lock[0], until: lock[1] } }),
     ...(g === undefined ? {} : { legalHold: g }),
     ...(isText(u, 64) && { by: u }),
+    ...(x !== undefined && v.is(choice, x) && { choice: { despite: x[0], need: x[1] } }),
   };
 }
 

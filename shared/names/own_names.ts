@@ -23,6 +23,9 @@ export const accountFolder = `${ownFolders.secret}people/` as const;
 /** The folder of the records of links. */
 export const linkFolder = `${ownFolders.records}links/` as const;
 
+/** The folder of the records of storage policies. */
+export const policyFolder = `${ownFolders.records}policies/` as const;
+
 /** The header in which a record has its value, as JSON. */
 export const valueHeader = "skyring-value";
 

@@ -2,10 +2,18 @@
 // way into a pool: a first write, the restore of a backup, and the offers of a pool that has ended.
 
 import * as v from "valibot";
+import { erasureFeature } from "../base/version.ts";
 import { hasVersions, type RecordKey, type Value } from "../consensus/value.ts";
 import { decodeFileRecord, type FileLabels, versionsIn } from "./file_record.ts";
 import { keptIn } from "./kept_list.ts";
-import { accountFolder, isOwnName, isSecretName, linkFolder, valueHeader } from "./own_names.ts";
+import {
+  accountFolder,
+  isOwnName,
+  isSecretName,
+  linkFolder,
+  policyFolder,
+  valueHeader,
+} from "./own_names.ts";
 
 /** The only links that a node of 0.1.0 serves as they are meant. */
 const plainLink = v.pipe(
@@ -24,7 +32,7 @@ export function featuresOfRecord(key: RecordKey, { body }: Pick<Value, "body">):
   return [
     ...isOwnName(key.name) ? featuresOfOwnRecord(key.name, decodeFileRecord(body)?.headers) : [],
     ...hasVersions(body) ? ["versions"] : [],
-    ...namesCode(body) ? ["erasure"] : [],
+    ...namesCode(body) ? [erasureFeature] : [],
   ];
 }
 
@@ -47,6 +55,7 @@ export function featuresOfOwnRecord(
   return [
     ...isSecretName(name) ? ["secrets"] : [],
     ...name.startsWith(accountFolder) ? ["accounts"] : [],
+    ...name.startsWith(policyFolder) ? [erasureFeature] : [],
     ...link !== undefined && !v.is(plainLink, link) ? ["links"] : [],
   ];
 }

@@ -43,6 +43,7 @@ const pages = [
   ["links", "/ui/links"],
   ["people", "/ui/people"],
   ["buckets", "/ui/buckets"],
+  ["policies", "/ui/policies"],
   ["access", "/ui/access"],
   ["ring", "/ui/ring?key=notes%2Fhello.md"],
   ["wanted", "/ui/wanted"],

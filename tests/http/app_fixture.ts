@@ -16,6 +16,7 @@ import { asCid, asNodeId } from "../../shared/base/ids.ts";
 import { SkyringError } from "../../shared/base/errors.ts";
 import { createRequestEnd } from "../../server/api/http/request_end.ts";
 import { createKeyPool } from "../unit/server/engine/keys/key_pool.ts";
+import { createFakePolicies } from "./fake_policies.ts";
 import { createFakeActions, healLines } from "./fake_actions.ts";
 import { memoryLinks } from "./memory_links.ts";
 import { createMemoryPool, type MemoryPool } from "./memory_pool.ts";
@@ -226,6 +227,7 @@ export function createFixture(
     shareKey: () => new Uint8Array(32).fill(7),
     accessKeys: () => [new Uint8Array(32).fill(8)],
     nodeActions: createFakeActions(),
+    policies: createFakePolicies(),
     lookup,
     heal: healLines,
     thumbnails: { of: () => Promise.resolve(undefined) },

@@ -174,7 +174,10 @@ function writes(
     setReplicas: (name, replicas) =>
       attempt(() => {
         const old = need(name);
-        const info = { ...old, replicas: { ...old.replicas, wanted: replicas } };
+        const info = {
+          ...old,
+          replicas: { ...old.replicas, wanted: replicas ?? old.replicas.wanted },
+        };
         files.set(name, info);
         return info;
       }),

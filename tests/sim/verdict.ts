@@ -60,6 +60,8 @@ function reportOf(world: World, node: SimNode): HealthReport | undefined {
     layout: { soleDecider: undefined, owners: [], deciders: [], loads: new Map() },
     undecided: { share: 0, waitsFor: [] },
     replicas: 3,
+    codes: [],
+    hasShards: false,
     expelled: expelledIn(node.machine.history(), () => undefined)
       .map((one) => ({ ...one, name: one.id })),
     connected: [],

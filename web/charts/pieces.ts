@@ -18,8 +18,10 @@ export interface Piece {
 }
 
 export interface PiecesOptions {
-  /** Copies wanted, 1 to 9. */
+  /** Copies or shards wanted, 1 to 12. */
   readonly replicas: number;
+  /** How many of them give a block. By default 1. */
+  readonly need?: number;
   readonly label: string;
   readonly size?: "small" | "large";
   /** The used part of the width, 0 to 1, which compares the sizes of files. */
@@ -35,7 +37,7 @@ type Fill = "held" | "wanted" | "risk" | "surplus";
 
 /** The bar as SVG; `pieces` has at least one. @throws never */
 export function pieces(cells: readonly Piece[], options: PiecesOptions): string {
-  const { replicas, seams = 0 } = options;
+  const { replicas, need = 1, seams = 0 } = options;
   const count = cells.length;
   const gap = replicas > 1 ? Math.min(1, 2 / replicas) : 0;
   const lane = (height - gap * (replicas - 1)) / replicas;
@@ -44,12 +46,12 @@ export function pieces(cells: readonly Piece[], options: PiecesOptions): string 
   for (let index = 0; index < replicas; index++) {
     const y = top + height - (index + 1) * lane - index * gap;
     track += boxPath(0, y, [count, lane]);
-    paint(cells.map((cell) => laneFill(cell, { index, replicas })), (fill, x, width) => {
+    paint(cells.map((cell) => laneFill(cell, { index, replicas, need })), (fill, x, width) => {
       if (fill === "wanted") fills.wanted += boxPath(x, y + lane * .3, [width, lane * .4]);
       else fills[fill] += boxPath(x, y, [width, lane]);
     });
   }
-  paint(cells.map(({ copies }) => copies === 0 ? "risk" : ""), (_, x, width) => {
+  paint(cells.map(({ copies }) => copies < need ? "risk" : ""), (_, x, width) => {
     fills.risk += boxPath(x, top, [width, 1.3]) + boxPath(x, top + height - 1.3, [width, 1.3]);
   });
   paint(cells.map(({ extra }) => extra === true ? "surplus" : ""), (_, x, width) => {
@@ -66,9 +68,11 @@ export function pieces(cells: readonly Piece[], options: PiecesOptions): string 
 
 function laneFill(
   cell: Piece,
-  lane: { readonly index: number; readonly replicas: number },
+  lane: { readonly index: number; readonly replicas: number; readonly need: number },
 ): Fill | "" {
-  if (lane.index < cell.copies) return cell.copies === 1 && lane.replicas > 1 ? "risk" : "held";
+  if (lane.index < cell.copies) {
+    return cell.copies <= lane.need && lane.replicas > 1 ? "risk" : "held";
+  }
   return lane.index < cell.copies + (cell.coming ?? 0) ? "wanted" : "";
 }
 

@@ -1,9 +1,9 @@
 // Copies as small bars, one for each wanted copy, filled from the left.
 
-/** `copies` of `wanted`, both whole numbers. A last copy has the colour of risk. */
-export function pips(copies: number, wanted: number): string {
+/** `copies` of `wanted`, both whole numbers. The last `need` have the colour of risk. */
+export function pips(copies: number, wanted: number, need = 1): string {
   const width = wanted * 5 - 1;
-  const fill = copies < 2 && wanted > 1 ? "p-risk" : "p-held";
+  const fill = copies <= need && wanted > 1 ? "p-risk" : "p-held";
   const boxes = Array.from({ length: wanted }, (_, index) => {
     const x = index * 5;
     return index < copies

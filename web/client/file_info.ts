@@ -17,6 +17,7 @@ const knownShape = v.object({
     "by",
     "mtime",
     "mode",
+    "need",
   ]).entries,
   cid: checkedCid,
   chunkBytes: v.optional(fileAnswer.entries.chunkBytes),
@@ -39,6 +40,8 @@ export interface KnownFile extends FileAttributes {
   readonly blocks: number;
   /** Bytes of each block but the last. Old nodes do not say it. */
   readonly chunkBytes?: number | undefined;
+  /** The k of its erasure code k+m; m is `replicas.wanted` - 1. Absent for whole copies. */
+  readonly need?: number | undefined;
   /** When the pool got this version, in ms since the epoch. */
   readonly modifiedAt: number;
   /** The node that took the file. */

@@ -40,6 +40,8 @@ const beginningBytes = 64 * 1024;
 export interface WriteOptions extends CallOptions, FileAttributes {
   /** Copies of each block, 1 to 9. Default: the pool's own number, normally 3. */
   readonly replicas?: number | undefined;
+  /** The k of a code k+m, with `replicas` as m+1; 1 for whole copies. Default: the policy's. */
+  readonly need?: number | undefined;
   /** True refuses to replace a file. A CID replaces only that version. */
   readonly onlyIf?: "absent" | { readonly cid: string } | undefined;
 }
@@ -48,6 +50,8 @@ export interface WriteOptions extends CallOptions, FileAttributes {
 export interface LinkOptions extends WriteOptions {
   /** The old name of a file that is renamed: its earlier versions get the new name, too. */
   readonly formerly?: string | undefined;
+  /** The name of a file with this content. Its copies or shards serve the new name too. */
+  readonly like?: string | undefined;
 }
 
 /** How a file is stored. */
@@ -146,7 +150,8 @@ export class Files {
   async link(name: string, cid: string, options: LinkOptions = {}): Promise<FileInfo> {
     const { formerly } = options;
     const old = formerly && await this.#hidden(formerly, checkOldName);
-    return await this.#write(name, options, { query: { from: cid, formerly: old }, ask: {} });
+    const like = options.like && await this.#hidden(options.like, checkOldName);
+    return await this.#write(name, options, { query: { from: cid, formerly: old, like }, ask: {} });
   }
 
   /** Opens a file and resolves before its content has come. */
@@ -266,9 +271,13 @@ export class Files {
     await this.#connection.ask("DELETE", path, { ...call, headers });
   }
 
-  /** Changes how many copies a file has, 1 to 9. */
-  async setReplicas(name: string, count: number, options: CallOptions = {}): Promise<FileInfo> {
-    const json = { replicas: count };
+  /** Changes how many copies a file has, 1 to 9. With `need`, it converts the file first. */
+  async setReplicas(
+    name: string,
+    count: number,
+    { need, ...options }: CallOptions & Pick<WriteOptions, "need"> = {},
+  ): Promise<FileInfo> {
+    const json = { replicas: count, need };
     const path = await this.#path(name);
     const { value } = await this.#connection.askJson("PATCH", path, { ...options, json });
     return await this.#infoOf(value);
@@ -276,7 +285,7 @@ export class Files {
 
   async #write(
     name: string,
-    { replicas, onlyIf, signal, patienceMs, onWait, mtime, mode }: WriteOptions,
+    { replicas, need, onlyIf, signal, patienceMs, onWait, mtime, mode }: WriteOptions,
     { query, ask, batched }: {
       readonly query: Readonly<Record<string, string | undefined>>;
       readonly ask: Parameters<Connection["askJson"]>[2];
@@ -285,7 +294,8 @@ export class Files {
     },
   ): Promise<FileInfo> {
     const attributes = { mtime: mtime?.toString(), mode: mode?.toString(8) };
-    const given = Object.entries({ ...query, ...attributes, replicas: replicas?.toString() })
+    const form = { replicas: replicas?.toString(), need: need?.toString() };
+    const given = Object.entries({ ...query, ...attributes, ...form })
       .filter((entry): entry is [string, string] => entry[1] !== undefined);
     const headers: Record<string, string> = onlyIf === undefined
       ? {}

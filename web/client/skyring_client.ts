@@ -17,6 +17,7 @@ import { Keys } from "./keys.ts";
 import { Links } from "./links.ts";
 import { Nodes } from "./nodes.ts";
 import { pagesOf } from "./pages.ts";
+import { Policies } from "./policies.ts";
 import { memoryStore, type SetStore } from "./set_store.ts";
 import { Sets } from "./sets.ts";
 
@@ -29,6 +30,7 @@ export type { KeptVersion, KeptVersions, Retention } from "./kept_versions.ts";
 export type { KeyInfo, Keys, KeyValue } from "./keys.ts";
 export type { LinkInfo, LinkOptions, Links } from "./links.ts";
 export type { NodeInfo, Nodes, NodeStatus } from "./nodes.ts";
+export type { Policies, PolicyChange, PolicyInfo, PolicyOptions } from "./policies.ts";
 export { fileStore } from "./file_store.ts";
 export { browserStore, memoryStore, type SetRoot, type SetStore } from "./set_store.ts";
 export type { SetInfo, Sets } from "./sets.ts";
@@ -49,6 +51,7 @@ export class SkyringClient {
   readonly links: Links;
   readonly sets: Sets;
   readonly nodes: Nodes;
+  readonly policies: Policies;
   readonly #connection: Connection;
 
   /** `urls` are nodes or gateways. The first one that answers is used until it fails. */
@@ -59,6 +62,7 @@ export class SkyringClient {
     this.sets = new Sets(this.#connection, options.store ?? memoryStore());
     this.links = new Links(this.#connection, options.nameSecret !== undefined);
     this.nodes = new Nodes(this.#connection);
+    this.policies = new Policies(this.#connection);
   }
 
   /** The address in use. */

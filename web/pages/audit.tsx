@@ -23,6 +23,8 @@ const deeds: Readonly<Record<string, string>> = {
   "key.create": "created a key of",
   "key.revoke": "revoked a key of",
   "token.change": "changed the admin token",
+  "policy.set": "set the storage policy",
+  "policy.unset": "unset the storage policy",
   "node.invite": "created an invite for a node",
   "node.leave": "ordered to leave:",
   "node.stop": "stopped the node",

@@ -7,6 +7,7 @@ import { publicLevels } from "../../shared/buckets/policy.ts";
 import { publicWords, settingsLine } from "./bucket_words.ts";
 import { Head, Page, type PageProps } from "./frame.tsx";
 import { versionsHref } from "./kept_versions.tsx";
+import { policiesHref } from "./policies.tsx";
 import { Table } from "./table.tsx";
 import { counted } from "./words.ts";
 
@@ -68,6 +69,7 @@ export function BucketPage({ view, frame }: PageProps<BucketView & { readonly us
           Show files
         </a>
         {versioning !== null && <a class="btn" href={versionsHref(`${name}/`)}>Show versions</a>}
+        <a class="btn" href={policiesHref(`${name}/`)}>Copies or erasure code…</a>
       </div>
       <Setting name={name} what="access">
         <label class="field grow">

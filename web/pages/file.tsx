@@ -6,6 +6,7 @@ import { formatBinarySize, formatSize } from "../../shared/base/units.ts";
 import { dag, dagLevels } from "../charts/dag.ts";
 import { Head, Live, Page, type PageProps } from "./frame.tsx";
 import { editHref } from "./edit.tsx";
+import { holdersFor } from "./file_holders.ts";
 import { FileSheets } from "./file_sheets.tsx";
 import { bytesHref, downloadHref, Folders } from "./file_list.tsx";
 import { Ago, Command, MaybeOld, MediaPreview, Picture, Refusal, Section } from "./picture.tsx";
@@ -135,19 +136,26 @@ export function FileGone({ name }: { readonly name: string }) {
 
 function fileSentence({ file, pieces, nodes, copiesKnown, whole: along }: FileView): string {
   const name = file.name.slice(file.name.lastIndexOf("/") + 1);
-  const due = Math.min(file.replicas.wanted, Math.max(1, nodes.size));
+  const holding = holdersFor(file, nodes.size);
+  const { due, need, wanted, noun, nouns, code } = holding;
   const copies = pieces.map(({ holders }) => holders.length);
-  const none = copies.filter((count) => count === 0).length;
+  const none = copies.filter((count) => count < need).length;
   const short = copies.filter((count) => count < due).length;
   const shown = whole(pieces.length);
   const scope = pieces.length === file.blocks
     ? `its ${shown}`
-    : along?.some((count) => count < due) === false && along.length > 0
+    : along?.some((count) => holding.of(count) < due) === false && along.length > 0
     ? `its ${whole(file.blocks)}`
     : `the ${shown} shown`;
   const isOnly = file.blocks === 1;
   if (!copiesKnown && (none > 0 || short > 0)) {
-    return `${name}: the number of copies is not known yet.`;
+    return `${name}: the number of ${nouns} is not known yet.`;
+  }
+  if (none > 0 && code !== undefined) {
+    const where = isOnly ? "" : ` of ${whole(none)} of ${scope} blocks`;
+    return `${name} cannot be read${
+      isOnly ? "" : " completely"
+    }: fewer than ${need} shards${where} answer.`;
   }
   if (none > 0) {
     return isOnly
@@ -156,18 +164,16 @@ function fileSentence({ file, pieces, nodes, copiesKnown, whole: along }: FileVi
   }
   if (short > 0) {
     return isOnly
-      ? `${name} can be read everywhere. It has ${copies[0]} of ${counted(due, "copy")}.`
+      ? `${name} can be read everywhere. It has ${copies[0]} of ${counted(due, noun)}.`
       : `${name} can be read everywhere. ${whole(short)} of ${scope} blocks ` +
-        `${short === 1 ? "has" : "have"} too few copies.`;
+        `${short === 1 ? "has" : "have"} too few ${nouns}.`;
   }
   const each = isOnly ? "It has" : `All of ${scope} blocks have`;
-  const few = due < file.replicas.wanted
-    ? ` ${file.replicas.wanted} are asked for: add ${counted(file.replicas.wanted - due, "node")}.`
-    : "";
+  const few = due < wanted ? ` ${wanted} are asked for: add ${counted(wanted - due, "node")}.` : "";
   const isOneMachine = due > 1 && file.replicas.zones <= 1;
-  return `${name} ${due === 1 || isOneMachine ? "can be read" : "is safe"}. ${each} ${
-    due === 1 ? "a copy" : `${due} copies`
-  }${isOneMachine ? ", all on one computer" : ""}.${few}`;
+  return `${name} ${due === need || isOneMachine ? "can be read" : "is safe"}. ${each} ${
+    due === 1 ? "a copy" : `${due} ${nouns}`
+  }${isOneMachine ? `, ${code ? "too many of them" : "all"} on one computer` : ""}.${few}`;
 }
 
 function ContentLinks({ view }: { readonly view: FileView }) {
@@ -210,6 +216,7 @@ function Preview({ view: { file: { name }, preview, markdown } }: { readonly vie
 
 function About({ view }: { readonly view: FileView }) {
   const { file, nodes } = view;
+  const { need, wanted, code } = holdersFor(file, nodes.size);
   return (
     <Section id="about" title="About" look="">
       <dl class="kv">
@@ -217,11 +224,15 @@ function About({ view }: { readonly view: FileView }) {
         <dd>
           {formatSize(file.size)} ({counted(file.size, "byte")})
         </dd>
-        <dt>Copies</dt>
+        {code !== undefined && (
+          <>
+            <dt>Code</dt>
+            <dd>{code}: any {need} shards give a block</dd>
+          </>
+        )}
+        <dt>{code === undefined ? "Copies" : "Shards"}</dt>
         <dd>
-          {file.replicas.wanted} wanted; {view.copiesKnown
-            ? `at least ${file.replicas.least} exist, in ${counted(file.replicas.zones, "zone")}`
-            : "the number is not known yet"}
+          {wanted} wanted; {view.copiesKnown ? existWords(file) : "the number is not known yet"}
         </dd>
         {file.mtime !== undefined && (
           <>
@@ -248,6 +259,11 @@ function About({ view }: { readonly view: FileView }) {
   );
 }
 
+function existWords({ need, replicas: { least, zones } }: FileView["file"]): string {
+  if (need === undefined) return `at least ${least} exist, in ${counted(zones, "zone")}`;
+  return least === 0 ? `some blocks have fewer than ${need}` : `at least ${least + need - 1} exist`;
+}
+
 /** The levels of a balanced DAG over `leaves`, such as `1 root, 10 inner blocks, 1,573 leaves`. */
 export function treeWords(leaves: number, links: number): string {
   if (leaves <= 1) return "one block, which is the root";
@@ -262,7 +278,7 @@ export function treeWords(leaves: number, links: number): string {
 /** The DAG of a file with several blocks, as a picture and in words. */
 function DagPart({ view }: { readonly view: FileView }) {
   const { file, from, links, pieces, nodes } = view;
-  const replicas = Math.min(file.replicas.wanted, Math.max(1, nodes.size));
+  const { due, need } = holdersFor(file, nodes.size);
   const shape = { leaves: file.blocks, links };
   const words = levelWords(dagLevels(shape));
   return (
@@ -270,9 +286,9 @@ function DagPart({ view }: { readonly view: FileView }) {
       <Picture
         svg={dag({
           ...shape,
-          replicas,
+          replicas: due - need + 1,
           from,
-          copies: pieces.map(({ holders }) => holders.length),
+          copies: pieces.map(({ holders }) => Math.max(0, holders.length - need + 1)),
           label: `The file's tree: ${words}`,
         })}
       />

@@ -9,6 +9,7 @@ import { formatSize } from "../../shared/base/units.ts";
 import { versionMarkOf } from "../../shared/thumbnails/thumbnail_rules.ts";
 import type { FilesLook, FilesView } from "./files_view.ts";
 import { Icon, PhotoGrid, Tile } from "./photo_grid.tsx";
+import { holdersFor } from "./file_holders.ts";
 import { Ago, Picture } from "./picture.tsx";
 import type { FileRow } from "./pool_view.ts";
 import { type Column, Table } from "./table.tsx";
@@ -234,11 +235,6 @@ function folderCopies({ copies, copiesKnown, nodes }: FilesView) {
   return copies.least > 0 ? `${copies.least} or more` : "see inside";
 }
 
-/** The possible number of copies: not more than there are nodes. */
-function dueOf(file: FileRow, nodes: number): number {
-  return Math.min(file.replicas.wanted, Math.max(1, nodes));
-}
-
 function Row(
   { file, pieces: along, largest, view }: {
     readonly file: FileRow;
@@ -251,9 +247,10 @@ function Row(
   const cut = file.name.lastIndexOf("/") + 1;
   // Inside a folder, the list shows names without the folder.
   const shownFrom = view.level === null ? 0 : view.prefix.lastIndexOf("/") + 1;
-  const due = dueOf(file, view.nodes);
-  const least = Math.min(file.replicas.least, due);
-  const tone = least >= due ? "" : least <= 1 ? "is-risk tone" : "is-wanted tone";
+  const holders = holdersFor(file, view.nodes);
+  const { due, need, code } = holders;
+  const least = Math.min(holders.of(file.replicas.least), due);
+  const tone = least >= due ? "" : least <= need ? "is-risk tone" : "is-wanted tone";
   return (
     <tr id={`row-${file.name}`}>
       <Pick name={file.name} />
@@ -267,9 +264,9 @@ function Row(
       <td>
         {view.copiesKnown
           ? (
-            <span class={`copies ${tone}`}>
-              <Picture svg={pips(least, due)} />
-              {least} of {due}
+            <span class={`copies ${tone}`} title={code && `Shards of the erasure code ${code}`}>
+              <Picture svg={pips(least, due, need)} />
+              {least === 0 && need > 1 ? `under ${need}` : least} of {due}
             </span>
           )
           : <span class="quiet nowrap">not known yet</span>}
@@ -277,12 +274,13 @@ function Row(
       <td class="hide-s bars">
         {view.copiesKnown && along.length > 0 && (
           <Picture
-            svg={pieces(along.map((copies) => ({ copies: Math.min(copies, due) })), {
+            svg={pieces(along.map((copies) => ({ copies: Math.min(holders.of(copies), due) })), {
               replicas: due,
+              need,
               size: "small",
               // The square root, because beside one large file all others would be dots.
               part: Math.max(.04, Math.sqrt(file.size / largest)),
-              label: piecesLabel(file, along),
+              label: piecesLabel(file, along.map(holders.of)),
             })}
           />
         )}
@@ -311,5 +309,6 @@ export function bytesHref(name: string): string {
 function piecesLabel(file: FileRow, along: readonly number[]): string {
   const [least, most] = [Math.min(...along), Math.max(...along)];
   const copies = least === most ? String(least) : `${least} to ${most}`;
-  return `${counted(file.blocks, "block")}, ${copies} ${most === 1 ? "copy" : "copies"} each`;
+  const noun = file.need !== undefined ? "shards" : most === 1 ? "copy" : "copies";
+  return `${counted(file.blocks, "block")}, ${copies} ${noun} each`;
 }

@@ -2,6 +2,7 @@
 // command, and ends with a button that names the action.
 
 import { formatSize } from "../../shared/base/units.ts";
+import { formText } from "../../shared/policies/form.ts";
 import type { FileRow } from "./pool_view.ts";
 import { Sheet } from "./sheet.tsx";
 import { cliCommand } from "./words.ts";
@@ -9,6 +10,7 @@ import { cliCommand } from "./words.ts";
 /** All sheets of a file. */
 export function FileSheets({ file, nodes }: { readonly file: FileRow; readonly nodes: number }) {
   const given = { name: file.name, cid: file.cid };
+  const form = formText({ need: file.need, replicas: file.replicas.wanted });
   return (
     <>
       <Sheet
@@ -37,22 +39,21 @@ export function FileSheets({ file, nodes }: { readonly file: FileRow; readonly n
         id="copies"
         action="/ui/file/copies"
         title="How many copies?"
-        says={`Each copy is on a different node, if possible in a different zone; ` +
+        says={`Each copy or shard is on a different node, if possible in a different zone; ` +
           `there ${nodes === 1 ? "is 1 node" : `are ${nodes} nodes`} now.`}
         given={given}
         deed="Change"
-        command={cliCommand("copies", [file.name, String(file.replicas.wanted)])}
+        command={cliCommand("copies", [file.name, form])}
       >
         <label class="field">
-          <span>Copies of each block</span>
+          <span>Copies of each block, or a code such as 4+2</span>
           <input
             class="input"
-            type="number"
             name="replicas"
-            min={1}
-            max={9}
+            pattern="[1-9]|[2-8]\+[1-4]"
+            title="1 to 9 copies, or a code from 2+1 to 8+4"
             required
-            value={String(file.replicas.wanted)}
+            value={form}
           />
         </label>
       </Sheet>

@@ -20,6 +20,7 @@ const pages = [
   { page: "people", href: "/ui/people", name: "People", group: "People" },
   { page: "audit", href: "/ui/audit", name: "Audit log", group: "People" },
   { page: "nodes", href: "/ui/nodes", name: "Nodes", group: "Nodes" },
+  { page: "policies", href: "/ui/policies", name: "Storage policies", group: "Nodes" },
   { page: "ring", href: "/ui/ring", name: "Ring", group: "Nodes" },
   { page: "peers", href: "/ui/peers", name: "Peers", group: "Nodes" },
   { page: "jobs", href: "/ui/jobs", name: "Jobs", group: "Activity" },

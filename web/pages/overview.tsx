@@ -1,6 +1,8 @@
 // The overview: the health of the pool in one sentence, the ring, and the facts behind it. Polls
 // keep all of it up to date.
 
+import { formWords } from "../../shared/policies/form.ts";
+import type { PolicyPlan } from "../../shared/policies/plan.ts";
 import { bar } from "../charts/bar.ts";
 import { pips } from "../charts/pips.ts";
 import { ring } from "../charts/ring.ts";
@@ -13,6 +15,7 @@ import { Frame, type FrameView, Live } from "./frame.tsx";
 import { freshMs, type Headline, tabsOf, takesChanges, wantedOf } from "./health.ts";
 import { centreOf, LastHour, PastRing } from "./last_hour.tsx";
 import { answers, nodeHref } from "./node_sign.ts";
+import { CodeHint } from "./policies.tsx";
 import { Command, Glyph, Legend, Picture, Section } from "./picture.tsx";
 import type { CopiesView, PoolView, RingSummary } from "./pool_view.ts";
 import { cliCommand, counted, sinceText, sizeOf, whole } from "./words.ts";
@@ -24,6 +27,8 @@ interface Overview {
   readonly headline: Headline;
   /** The ring some minutes ago, which stands in the place of the present one. */
   readonly past: { readonly ago: number; readonly ring: RingSummary } | null;
+  /** What the pool would gain by an erasure code, if that is much. */
+  readonly gain?: Pick<PolicyPlan, "before" | "after"> | undefined;
 }
 
 /** The whole page. */
@@ -58,7 +63,7 @@ function FirstSteps({ view }: Pick<Overview, "view">) {
 }
 
 /** The part that a poll replaces. */
-export function OverviewPart({ view, headline, past }: Overview) {
+export function OverviewPart({ view, headline, past, gain }: Overview) {
   return (
     <>
       <section class="sky">
@@ -93,7 +98,7 @@ export function OverviewPart({ view, headline, past }: Overview) {
             <LastHour view={view} ago={past?.ago ?? 0} />
           </div>
           <div class="sky-facts facts">
-            <CapacityFact view={view} />
+            <CapacityFact view={view} gain={gain} />
             {view.ring !== null && <CopiesFact view={view} copies={view.ring.copies} />}
             <RepairFact view={view} />
           </div>
@@ -162,7 +167,7 @@ function EmptyRing() {
   );
 }
 
-function CapacityFact({ view }: Pick<Overview, "view">) {
+function CapacityFact({ view, gain }: Pick<Overview, "view" | "gain">) {
   const { nodes, status, health: { room } } = view;
   const limit = room.limitedBy === null ? "" : ` ${room.limitedBy} limits it.`;
   const total = nodes.reduce((sum, { capacity }) => sum + capacity, 0);
@@ -184,9 +189,12 @@ function CapacityFact({ view }: Pick<Overview, "view">) {
       <p>
         {view.files === null ? "" : `${counted(view.files, "file")} stored. `}
         {takesChanges(status)
-          ? `Room for ${formatSize(room.free)} more, with ${counted(room.copies, "copy")}.${limit}`
+          ? `Room for ${formatSize(room.free)} more, with ${
+            formWords({ need: room.need, replicas: room.copies })
+          }.${limit}`
           : "Nothing can be stored now."}
       </p>
+      {gain !== undefined && <CodeHint gain={gain} />}
     </section>
   );
 }
@@ -239,6 +247,12 @@ function CopiesFact({ view, copies }: {
           );
         })}
       </dl>
+      {view.health.room.need !== undefined && (
+        <p>
+          {counted(view.health.room.need, "shard")}{" "}
+          count as one copy, and each further one as another.
+        </p>
+      )}
       <Tabs count={tabsOf(view.nodes)} />
     </section>
   );

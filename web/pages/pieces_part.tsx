@@ -4,6 +4,7 @@
 import { pieces as piecesBar } from "../charts/pieces.ts";
 import { row, type RowCell } from "../charts/row.ts";
 import { formatBinarySize, formatSize } from "../../shared/base/units.ts";
+import { type Holders, holdersFor } from "./file_holders.ts";
 import type { FileView } from "./file_view.ts";
 import { Legend, Picture, Section } from "./picture.tsx";
 import type { PieceRow } from "./pool_view.ts";
@@ -15,11 +16,12 @@ const blocksListed = 100;
 /** The bar and the holders: the part that a poll replaces. */
 export function Pieces({ view }: { readonly view: FileView }) {
   const { file, pieces } = view;
-  const due = Math.min(file.replicas.wanted, Math.max(1, view.nodes.size));
+  const holders = holdersFor(file, view.nodes.size);
+  const { due, need, wanted, noun, nouns, code } = holders;
   const cells = pieces.map((piece) => ({
     copies: Math.min(due, piece.holders.length),
     coming: comingOf(piece, view),
-    extra: piece.holders.length > file.replicas.wanted,
+    extra: piece.holders.length > wanted,
   }));
   return (
     <>
@@ -29,16 +31,17 @@ export function Pieces({ view }: { readonly view: FileView }) {
         small={`${counted(file.blocks, "block")} of ${
           formatBinarySize(file.chunkBytes)
         } in order, ` +
-          "one lane per copy"}
+          `one lane per ${noun}${code === undefined ? "" : `; any ${need} give a block (${code})`}`}
         look=""
       >
-        {view.whole !== null && <WholeBar view={view} sections={view.whole} due={due} />}
+        {view.whole !== null && <WholeBar view={view} sections={view.whole} holders={holders} />}
         {cells.length > 0 && (
           <Picture
             svg={piecesBar(cells, {
               replicas: due,
+              need,
               size: "large",
-              label: barLabel(cells, due),
+              label: barLabel(cells, holders),
               seams: cells.length > view.links ? view.links : 0,
             })}
           />
@@ -46,10 +49,12 @@ export function Pieces({ view }: { readonly view: FileView }) {
         <Axis view={view} />
         <Legend
           items={[
-            [{ key: "whole" }, "all copies"],
-            [{ key: "coming" }, "a copy on its way"],
-            ...(due > 1 ? [[{ key: "risk" }, "one copy left"] as const] : []),
-            [{ key: "lost" }, "no copy found"],
+            [{ key: "whole" }, `all ${nouns}`],
+            [{ key: "coming" }, `a ${noun} on its way`],
+            ...(due > 1
+              ? [[{ key: "risk" }, code ? "no shard to spare" : "one copy left"] as const]
+              : []),
+            [{ key: "lost" }, code ? "too few shards" : "no copy found"],
             [{ key: "extra" }, "more than wanted"],
           ]}
         />
@@ -60,33 +65,33 @@ export function Pieces({ view }: { readonly view: FileView }) {
         title="Nodes that hold it"
         small="one line per node, blocks in the same order"
       >
-        <Holders view={view} />
+        <HolderRows view={view} />
       </Section>
     </>
   );
 }
 
 /** All blocks of a large file, in sections that are as bad as their worst block. */
-function WholeBar({ view, sections, due }: {
+function WholeBar({ view, sections, holders }: {
   readonly view: FileView;
   readonly sections: readonly number[];
-  readonly due: number;
+  readonly holders: Holders;
 }) {
   const { file, from, pieces } = view;
-  const cells = sections.map((copies) => ({ copies: Math.min(due, copies) }));
-  const least = Math.min(...sections);
+  const { due, need, noun, nouns, code } = holders;
+  const cells = sections.map((copies) => ({ copies: Math.min(due, holders.of(copies)) }));
+  const least = holders.of(Math.min(...sections));
+  const none = code ? "too few shards" : "no copy";
   const words = sections.length === 0
-    ? "The copies of the whole file are being counted."
+    ? `The ${nouns} of the whole file are being counted.`
     : `The whole file, ${formatSize(file.size)}: ` + (least >= due
-      ? "every block has all its copies."
-      : `its weakest block has ${
-        least === 0 ? "no copy" : `${least} of ${counted(due, "copy")}`
-      }. ` +
+      ? `every block has all its ${nouns}.`
+      : `its weakest block has ${least === 0 ? none : `${least} of ${counted(due, noun)}`}. ` +
         "Each section is as bad as its worst block.");
   return (
     <>
       {cells.length > 0 && (
-        <Picture svg={piecesBar(cells, { replicas: due, size: "large", label: words })} />
+        <Picture svg={piecesBar(cells, { replicas: due, need, size: "large", label: words })} />
       )}
       <p class="caption block-end">{words}</p>
       <h3>Blocks {whole(from + 1)} to {whole(from + pieces.length)}</h3>
@@ -112,12 +117,12 @@ function comingOf(piece: PieceRow, { nodes }: FileView): number {
 
 function barLabel(
   cells: readonly { readonly copies: number; readonly extra: boolean }[],
-  due: number,
+  { due, nouns }: Holders,
 ): string {
   const counts = new Map<number, number>();
   for (const { copies } of cells) counts.set(copies, (counts.get(copies) ?? 0) + 1);
   const said = [...counts].sort(([left], [right]) => right - left)
-    .map(([copies, count]) => `${whole(count)} have ${copies} of ${due} copies`);
+    .map(([copies, count]) => `${whole(count)} have ${copies} of ${due} ${nouns}`);
   const extra = cells.filter((cell) => cell.extra).length;
   const more = extra > 0 ? `; ${whole(extra)} have more than wanted` : "";
   return `${counted(cells.length, "block")}: ${said.join(", ")}${more}`;
@@ -150,7 +155,7 @@ function Windows({ view }: { readonly view: FileView }) {
   );
 }
 
-function Holders({ view }: { readonly view: FileView }) {
+function HolderRows({ view }: { readonly view: FileView }) {
   const { pieces, nodes } = view;
   const sides = sidesOf(pieces);
   const rows = [...nodes].filter(([id]) => sides.has(id))

@@ -100,6 +100,8 @@ export interface FileRow {
   readonly blocks: number;
   readonly chunkBytes: number;
   readonly replicas: { readonly wanted: number; readonly least: number; readonly zones: number };
+  /** The k of its erasure code. `replicas` counts in copies also then. */
+  readonly need?: number | undefined;
   readonly modifiedAt: number;
   /** When it last changed on the disk that it came from; absent when the push did not say. */
   readonly mtime?: number | undefined;

@@ -3,6 +3,7 @@
 
 import type { Child } from "hono/jsx";
 import { qrCharactersMax, qrCode } from "../charts/qr_code.ts";
+import { holdersFor } from "./file_holders.ts";
 import type { ShareLink } from "./file_view.ts";
 import { Command, Glyph, OnlyHere, Picture } from "./picture.tsx";
 import type { FileRow } from "./pool_view.ts";
@@ -126,13 +127,13 @@ export function ShareGone() {
 
 /** Whether enough copies exist to share the link. */
 export function ShareState({ file, nodes, copiesKnown }: SharedFile) {
-  const due = Math.min(file.replicas.wanted, Math.max(1, nodes));
-  const { least } = file.replicas;
+  const holders = holdersFor(file, nodes);
+  const [{ due, nouns }, least] = [holders, holders.of(file.replicas.least)];
   if (least >= due && due > 1) {
     return (
       <p class="line is-held">
         <Glyph sign="seeding" />
-        Ready to share: {due} of {due} copies
+        Ready to share: {due} of {due} {nouns}
       </p>
     );
   }
@@ -155,7 +156,7 @@ export function ShareState({ file, nodes, copiesKnown }: SharedFile) {
   return (
     <p class="line is-wanted">
       <Glyph sign="fetching" />
-      {least === 0 ? "Not readable yet" : "The link works"}; {least} of {due} copies so far
+      {least === 0 ? "Not readable yet" : "The link works"}; {least} of {due} {nouns} so far
     </p>
   );
 }

@@ -258,7 +258,9 @@
       const { least, zones } = answer?.replicas ?? {};
       say(
         upload,
-        `stored, ${plural(least, "copy", "copies")} in ${plural(zones, "zone", "zones")}`,
+        answer?.need
+          ? `stored, ${least + answer.need - 1} shards of each block`
+          : `stored, ${plural(least, "copy", "copies")} in ${plural(zones, "zone", "zones")}`,
       );
       link(upload);
     } else if (request.status === 412) {

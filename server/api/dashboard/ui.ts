@@ -28,6 +28,7 @@ import { routeOrders } from "./ui_orders.ts";
 import { routeWanted } from "./ui_wanted.ts";
 import { failure, routePages, type Ui } from "./ui_pages.ts";
 import { routePicked } from "./ui_picked.ts";
+import { routePolicyPages } from "./ui_policies.ts";
 import { routePreview } from "./ui_preview.ts";
 import { routeRingPicture } from "./ui_ring_picture.ts";
 import { routeSetPages } from "./ui_sets.ts";
@@ -64,6 +65,7 @@ export function routeUi(
   routeAccountPage(pages, ui);
   routeAccessPage(pages, ui);
   routeBucketPages(pages, ui);
+  routePolicyPages(pages, ui);
   routeActions(pages, ui);
   routePicked(pages, ui);
   routeEdit(pages, ui);

@@ -6,13 +6,13 @@ import { isRefusal, SkyringError } from "../../../shared/base/errors.ts";
 import type { StatusSnapshot } from "../../../shared/membership/status.ts";
 import { isLoopback } from "../../platform/net/loopback.ts";
 import { type Cid } from "../../../shared/base/ids.ts";
-import { replicasMax } from "../../../shared/base/limits.ts";
+import { parseForm } from "../../../shared/policies/form.ts";
 import { FilePage } from "../../../web/pages/file.tsx";
 import { NodesPage } from "../../../web/pages/nodes.tsx";
 import { fileHref } from "../../../web/pages/words.ts";
 import { ShareBox } from "../../../web/pages/share_box.tsx";
 import { copyAll, moveAll, orRefusal } from "../../engine/files/moves.ts";
-import { parseCid, queryInteger } from "../http/requests.ts";
+import { parseCid } from "../http/requests.ts";
 import type { App } from "../rest/routes.ts";
 import { isSecure } from "../http/auth.ts";
 import { seeOther, uiResponse } from "./ui_answer.ts";
@@ -85,9 +85,8 @@ function routeFileForms(app: App, ui: Ui): void {
     });
   }
   deed("/ui/file/copies", async ({ name, fields, signal }) => {
-    const text = fields.get("replicas") ?? "";
-    const replicas = queryInteger(text, { name: "copies", min: 1, max: replicasMax });
-    await pool.setReplicas(name, replicas, { signal });
+    const { need, replicas } = parseForm(fields.get("replicas") ?? "");
+    await pool.setReplicas(name, replicas, { need, signal });
     return fileHref(name);
   });
   deed("/ui/file/delete", async ({ name, cid, signal }) => {

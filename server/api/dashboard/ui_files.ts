@@ -55,7 +55,7 @@ export function createFileViews(services: Services, views: Views): FileViews {
 
   /** One part of the block map. */
   function windowOf(info: FileInfo, from: number): Promise<PieceRow[]> {
-    const key = `${info.cid} ${info.replicas.wanted} ${from} ${info.name}`;
+    const key = `${info.cid} ${info.need}+${info.replicas.wanted} ${from} ${info.name}`;
     return windows(key, () => readWindow(pool, info.name, from));
   }
 

@@ -46,8 +46,9 @@ export function routePages(app: App, ui: Ui): void {
     const asked = new URL(request.url).searchParams.get("minute") ?? String(lastMinute);
     const ago = lastMinute - queryInteger(asked, { name: "minute", min: 0, max: lastMinute });
     const ring = ago === 0 ? undefined : views.ringAt(ago);
+    const gain = services.policies.known().suggestion;
     const past = ring === undefined ? null : { ago, ring };
-    return { view, headline: steady(headlineOf(view), view.now), past };
+    return { view, headline: steady(headlineOf(view), view.now), past, gain };
   };
   route(app, "GET /", {
     summary: "The dashboard",

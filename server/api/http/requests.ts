@@ -35,6 +35,11 @@ export function decodeSegments(url: string, skip: number): readonly string[] {
   throw new SkyringError("bad_name", "Cannot use name: a segment holds an encoded slash");
 }
 
+/** The rest of a path, not checked as a name. @throws {SkyringError} bad_request */
+export function textFromPath(url: string, skip: number): string {
+  return plainSegments(url, skip).join("/");
+}
+
 function plainSegments(url: string, skip: number): string[] {
   // The URL is checked already (target.ts), and the parser is slow. Its first parts name the host.
   return (url.split(/[?#]/, 1)[0] ?? "").split("/").slice(skip + 3).map(decodeSegment);
@@ -69,7 +74,7 @@ export function newNameFromPath(
 }
 
 function checkedFromPath(url: string, skip: number, rules: typeof checkName): string {
-  const check = rules(plainSegments(url, skip).join("/"));
+  const check = rules(textFromPath(url, skip));
   if (check.ok) return check.name;
   const data = { fault: check.fault, limit: nameBytesMax };
   throw new SkyringError("bad_name", check.message, { data });

@@ -5,6 +5,7 @@ import type { Cid } from "../../../shared/base/ids.ts";
 import { formatSize } from "../../../shared/base/units.ts";
 import { PoolHistory } from "../../../shared/membership/pool_history.ts";
 import { type Caller, may } from "../../../shared/people/rights.ts";
+import { formWords } from "../../../shared/policies/form.ts";
 import type { OrderOptions } from "../../engine/admin/node_actions.ts";
 import { audit, type Deed } from "../../engine/people/audit.ts";
 import { forAdmins, guardedPool } from "../../engine/people/guarded_pool.ts";
@@ -36,6 +37,7 @@ export function servicesOf(node: Services, caller: Caller): Services {
     sets: closed(node.sets, "use file sets"),
     poolRecords: closed(node.poolRecords, "read a backup"),
     nodeActions: { ...closed(node.nodeActions, "give orders"), jobs: () => [] },
+    policies: { ...node.policies, change: () => Promise.reject(forAdmins("change a policy")) },
     invite: () => Promise.reject(forAdmins("invite a node")),
     changeToken: () => Promise.reject(forAdmins("change the token")),
   };
@@ -61,8 +63,10 @@ function fileEvents(hub: EventHub, caller: Caller): EventHub {
   };
 }
 
-function audited(services: Services): Pick<Services, "nodeActions" | "invite" | "changeToken"> {
-  const { nodeActions: actions, invite, changeToken } = services;
+function audited(
+  services: Services,
+): Pick<Services, "nodeActions" | "policies" | "invite" | "changeToken"> {
+  const { nodeActions: actions, policies, invite, changeToken } = services;
   const noted = async <Result>(work: Promise<Result>, deed: Deed): Promise<Result> => {
     const result = await work;
     await audit(services, deed);
@@ -87,6 +91,16 @@ function audited(services: Services): Pick<Services, "nodeActions" | "invite" | 
   return {
     invite: () => noted(invite(), { action: "node.invite", subject: "" }),
     changeToken: (token) => noted(changeToken(token), { action: "token.change", subject: "" }),
+    policies: {
+      ...policies,
+      change(folder, order) {
+        const { form, dryRun, force } = order;
+        const work = policies.change(folder, order);
+        const detail = [form && formWords(form), force && "by force"].filter(Boolean).join(", ");
+        const action = form === undefined ? "policy.unset" : "policy.set";
+        return dryRun ? work : noted(work, { action, subject: folder, detail });
+      },
+    },
     nodeActions: {
       ...actions,
       leave: plain("leave"),

@@ -2,6 +2,7 @@
 // each. PUT /api/files/{name}?from= then gives them names. At most one block is read ahead.
 
 import { CarBlockIterator } from "@ipld/car/iterator";
+import { needMax } from "../../../shared/base/code_limits.ts";
 import { messageOf, SkyringError } from "../../../shared/base/errors.ts";
 import { blockBytesMax, replicasMax } from "../../../shared/base/limits.ts";
 import { whole } from "../../../shared/api/fields.ts";
@@ -10,7 +11,7 @@ import { contentLength, parseCid } from "../http/requests.ts";
 import { streamOf } from "../http/responses.ts";
 import { chunksOf } from "../http/plain_request.ts";
 import { filesOfCar, type FoundFile } from "./car_files.ts";
-import { replicasIn } from "./file_push.ts";
+import { needIn, replicasIn } from "./file_push.ts";
 import { type App, route } from "./routes.ts";
 import type { Services } from "./services.ts";
 
@@ -18,18 +19,20 @@ import type { Services } from "./services.ts";
 export function routeCars(app: App, { pool }: Services): void {
   route(app, "POST /api/cars", {
     summary: "Stores the blocks of a CAR, and lists the files in it",
-    query: { replicas: whole(1, replicasMax) },
+    query: { replicas: whole(1, replicasMax), need: whole(1, needMax) },
     takes: "application/vnd.ipld.car",
     answers: "application/x-ndjson",
     handle: async (context) => {
       const request = context.req.raw;
       const { signal } = request;
-      const replicas = replicasIn(new URL(request.url).searchParams);
+      const query = new URL(request.url).searchParams;
+      const [replicas, need] = [replicasIn(query), needIn(query)];
       const { roots, blocks } = await readCar(chunksOf(request));
       await pool.storeBlocks(blocks, {
         signal,
         contentLength: contentLength(request.headers),
         replicas,
+        need,
       });
       const lines = linesOf(await filesOfCar(roots, (cid) => pool.block(cid, signal)));
       return new Response(streamOf(lines), { headers: { "content-type": "application/x-ndjson" } });

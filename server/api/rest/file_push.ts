@@ -1,6 +1,7 @@
 // PUT /api/files/{name}: stores the body as a file. With ?from= it gives a name to content that the
 // pool already has.
 
+import { needMax } from "../../../shared/base/code_limits.ts";
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { chunkBytesDefault, chunkBytesLarge, replicasMax } from "../../../shared/base/limits.ts";
 import { encodeName } from "../../../shared/base/name.ts";
@@ -10,7 +11,14 @@ import {
   modeMax,
   mtimeMax,
 } from "../../../shared/names/file_attributes.ts";
-import type { FileInfo, Pool, PushOptions, PushResult } from "../../engine/files/pool.ts";
+import {
+  type FileInfo,
+  formOfFile,
+  openIfThere,
+  type Pool,
+  type PushOptions,
+  type PushResult,
+} from "../../engine/files/pool.ts";
 import { etagOf, writeCondition } from "../http/conditions.ts";
 import { requestDigests } from "../http/digests.ts";
 import {
@@ -42,7 +50,10 @@ export async function pushFile(request: Request, pool: Pool): Promise<JsonRespon
       throw new SkyringError("bad_request", "Cannot take a body together with from");
     }
     const formerly = query.get("formerly") ?? undefined;
-    return answerOf(await pool.link(parseCid(from), { ...options, formerly }));
+    const [cid, other] = [parseCid(from), query.get("like")];
+    const source = other === null ? undefined : await openIfThere(other, pool);
+    const like = source?.info.cid === cid ? formOfFile(source.info) : undefined;
+    return answerOf(await pool.link(cid, { ...options, formerly, like }));
   }
   if (request.headers.has("content-range")) {
     throw new SkyringError("bad_request", "Cannot store a part of a file: Content-Range was given");
@@ -70,6 +81,7 @@ function pushOptions(
     name: newNameFromPath(request.url, { skip: pathSkip, isMark }),
     ...callerOf(request),
     replicas: replicasIn(query),
+    need: needIn(query),
     chunkBytes,
     condition: writeCondition(request.headers),
     ...attributes,
@@ -81,6 +93,12 @@ export function replicasIn(query: URLSearchParams): number | undefined {
   const text = query.get("replicas");
   if (text === null) return undefined;
   return queryInteger(text, { name: "replicas", min: 1, max: replicasMax });
+}
+
+/** The k of a code, or 1; undefined when the policy decides. @throws {SkyringError} bad_setting */
+export function needIn(query: URLSearchParams): number | undefined {
+  const text = query.get("need");
+  return text === null ? undefined : queryInteger(text, { name: "need", min: 1, max: needMax });
 }
 
 /** `mtime` in ms since the epoch, and `mode` in octal digits. @throws {SkyringError} bad_setting */

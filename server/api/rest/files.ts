@@ -2,6 +2,8 @@
 // file_pull.ts, lists and views in file_views.ts.
 
 import * as v from "valibot";
+import { needMax } from "../../../shared/base/code_limits.ts";
+import { SkyringError } from "../../../shared/base/errors.ts";
 import { nameBytesMax, namesAtOnceMax, replicasMax } from "../../../shared/base/limits.ts";
 import { allowed, checkOldName } from "../../../shared/base/name.ts";
 import { fileAnswer, fileListAnswer, foundFilesAnswer } from "../../../shared/api/file_answers.ts";
@@ -20,7 +22,8 @@ import { thumbnailResponse } from "./thumbnail.ts";
 
 /** The body of PATCH. */
 const patchBody = v.strictObject({
-  replicas: v.pipe(v.number(), v.integer(), v.minValue(1), v.maxValue(replicasMax)),
+  replicas: v.optional(whole(1, replicasMax)),
+  need: v.optional(whole(1, needMax)),
 });
 
 /** The body of POST: names to find. */
@@ -58,9 +61,11 @@ export function routeFiles(app: App, services: Services): void {
     summary: "Stores a file, or names content that the pool has",
     query: {
       replicas: whole(1, replicasMax),
+      need: whole(1, needMax),
       "chunk-size": v.picklist(["256KiB", "1MiB"]),
       from: text,
       formerly: text,
+      like: text,
       mtime: text,
       mode: text,
     },
@@ -110,13 +115,16 @@ export function routeFiles(app: App, services: Services): void {
     },
   });
   route(app, "PATCH /api/files/*", {
-    summary: "Changes how many copies a file has",
+    summary: "Changes how many copies a file has, or its erasure code",
     body: patchBody,
     gives: fileAnswer,
     handle: async (context) => {
       const name = nameFromPath(context.req.url, filePathSkip);
-      const { replicas } = await readJson(context.req.raw, patchBody);
-      const info = await pool.setReplicas(name, replicas, callerOf(context.req.raw));
+      const { replicas, need } = await readJson(context.req.raw, patchBody);
+      if ((replicas ?? need) === undefined) {
+        throw new SkyringError("bad_request", "Cannot change file: expected replicas or need");
+      }
+      const info = await pool.setReplicas(name, replicas, { ...callerOf(context.req.raw), need });
       return jsonResponse(info, { headers: { etag: etagOf(info.cid) } });
     },
   });

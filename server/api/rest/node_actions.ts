@@ -91,7 +91,8 @@ function nodeOf(url: string): Parameters<NodeActions["leave"]>[0] {
   return decodeSegments(url, 2)[0] ?? "";
 }
 
-function optionsOf(url: string): OrderOptions {
+/** `dry-run` and `force` of an order. @throws {SkyringError} bad_setting */
+export function optionsOf(url: string): OrderOptions {
   const query = new URL(url).searchParams;
   return { dryRun: flagOf(query, "dry-run"), force: flagOf(query, "force") };
 }

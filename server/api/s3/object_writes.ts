@@ -109,7 +109,7 @@ async function copyObject(request: S3Request, ports: S3Ports): Promise<Response>
   };
   const { info } = await ports.pool.link(source.cid, {
     name,
-    replicas: source.replicas.wanted,
+    like: { need: source.need, replicas: source.replicas.wanted },
     lock: lockIn(request, ports.now()),
     ...callerOf(request),
     condition: changeCondition(request),

@@ -132,6 +132,7 @@ async function putPart(request: S3Request, ports: S3Ports): Promise<Response> {
     : checkedBody(request, { ...request, held: ports.held, threads: ports.threads, algorithm });
   const { info } = await ports.own.files.push(body.bytes, {
     name: partName(upload, number),
+    partOf: nameOf(request),
     chunkBytes: chunkBytesLarge,
     ...callerOf(request),
     contentLength: body.length,

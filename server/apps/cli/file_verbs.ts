@@ -9,6 +9,8 @@ import type { Doubts, FileInfo } from "../../../web/client/file_info.ts";
 import { CliFailure, type ExitCode, exitCodes, misuse } from "./cli_failure.ts";
 import { forEachConcurrent } from "../../platform/work/semaphore.ts";
 import { changesAtOnce, type Command, operandsMax, type Verb } from "./command.ts";
+import { holdersOfFile } from "../../../shared/policies/form.ts";
+import { codeOf, formIn, holdersText } from "./file_form.ts";
 import { startProgress } from "./progress.ts";
 import { agrees, someOf } from "./question.ts";
 import {
@@ -20,8 +22,6 @@ import {
   statFile,
 } from "./remote_file.ts";
 import { type Terminal, timeText } from "./terminal.ts";
-import * as v from "valibot";
-import { replicasMax } from "../../../shared/base/limits.ts";
 
 /** `rm` asks before it removes more files than this. */
 const askedFrom = 100;
@@ -52,7 +52,8 @@ async function ls(command: Command): Promise<void> {
   for await (const file of client.files.list(prefix, { words, onDoubts })) files.push(file);
   const rows = files.map((file) => [
     formatSize(file.size),
-    `${doubts.copiesUnknown ? "?" : file.replicas.least}/${file.replicas.wanted}`,
+    `${doubts.copiesUnknown ? "?" : holdersOfFile(file).least}/${holdersOfFile(file).wanted}` +
+    (file.need === undefined ? "" : ` (${codeOf(file)})`),
     dateText(file),
     file.name,
   ]);
@@ -91,7 +92,17 @@ async function stat(command: Command): Promise<void> {
     ["cid", file.cid],
     ["size", sizeInFull(file.size)],
     ["blocks", String(file.blocks)],
-    ["copies", copiesUnknown ? `not known yet, of ${wanted}` : copies],
+    ...file.need === undefined
+      ? [["copies", copiesUnknown ? `not known yet, of ${wanted}` : copies]]
+      : [
+        ["code", `${codeOf(file)}: any ${file.need} shards give a block`],
+        [
+          "shards",
+          `${copiesUnknown ? "not known yet," : holdersOfFile(file).least} of ${
+            holdersOfFile(file).wanted
+          }`,
+        ],
+      ],
     ["modified", dateText(file)],
     ["writer", file.writer],
     ...file.by === undefined ? [] : [["by", file.by]],
@@ -249,7 +260,8 @@ async function cp(command: Command): Promise<void> {
   if (from === to) throw misuse("Cannot copy a file onto itself");
   const file = await statFile(command.client, from);
   const { cid, replicas, mode } = file;
-  return await name(command, { cid, to, replicas: replicas.wanted, mtime: dateOf(file), mode });
+  const form = { replicas: replicas.wanted, like: from };
+  return await name(command, { cid, to, ...form, mtime: dateOf(file), mode });
 }
 
 /** The verb `link`. */
@@ -275,6 +287,7 @@ async function name(
     readonly cid: string;
     readonly to: string;
     readonly replicas?: number;
+    readonly like?: string;
   },
 ): Promise<void> {
   const file = await client.files.link(to, cid, {
@@ -290,6 +303,7 @@ export const copiesVerb: Verb = {
   group: "Files",
   usage: "copies NAME COUNT",
   help: "changes how many copies a file has",
+  details: "COUNT may also be an erasure code such as 4+2. For a folder, see policy.",
   examples: ["copies photo.jpg 5"],
   operands: [2, 2],
   run: copies,
@@ -297,18 +311,18 @@ export const copiesVerb: Verb = {
 
 async function copies({ args, client, terminal }: Command): Promise<void> {
   const [text = "", count = ""] = args.operands;
-  const wanted = v.safeParse(
-    v.pipe(v.string(), v.regex(/^\d$/), v.transform(Number), v.minValue(1)),
-    count,
-  );
-  if (!wanted.success) {
-    throw misuse(`Cannot use ${count}: copies are 1 to ${replicasMax}`);
-  }
-  const file = await client.files.setReplicas(checkedName(text), wanted.output);
-  const { least } = file.replicas;
-  terminal.report(`${text}: ${file.replicas.wanted} copies wanted, ${least} now`, file);
+  const [name, form] = [checkedName(text), formIn(count)];
+  // Nodes that know no codes refuse `need`.
+  const isCoded = form.need > 1 || (await statFile(client, name)).need !== undefined;
+  const file = await client.files.setReplicas(name, form.replicas, isCoded ? form : {});
+  const { least, wanted } = file.replicas;
+  const state = file.need === undefined
+    ? `${wanted} copies wanted, ${least} now`
+    : holdersText(file);
+  terminal.report(`${text}: ${state}`, file);
+  if (form.need > 1 && file.need === undefined) terminal.remark("a file under 1 MiB stays copies");
   const nodes = terminal.quiet ? Infinity : (await client.nodes.list()).length;
-  if (nodes < wanted.output) {
+  if (nodes < wanted) {
     terminal.remark(`the pool has only ${nodes} nodes: more copies follow when others join`);
   }
 }

@@ -7,7 +7,7 @@ import { nodeAnswer, statusAnswer } from "../../../shared/api/node_answers.ts";
 import { allFieldsOf, fieldsOf, type Shaped } from "../../../shared/api/fields.ts";
 import { hasCode } from "../../../shared/base/errors.ts";
 import { formatSize } from "../../../shared/base/units.ts";
-import { counted } from "../../../shared/base/words.ts";
+import { formWords } from "../../../shared/policies/form.ts";
 import { factsOfSnapshots, type MemberFacts } from "../../../shared/health/facts.ts";
 import { healthOf } from "../../../shared/health/health.ts";
 import { isFault } from "../../../shared/health/problem.ts";
@@ -44,12 +44,12 @@ async function health(command: Command): Promise<ExitCode> {
   }
   const isChange = flags.has("accept") || flags.has("unaccept");
   const report = isChange ? await accept(command, flags.has("accept")) : await readHealth(command);
-  const { free, copies, limitedBy } = report.room;
+  const { free, copies, need, limitedBy } = report.room;
   const limit = limitedBy === null ? "" : `; ${limitedBy} limits it`;
   const rows = [
     ...healthRows(report),
     ...report.accepted.map(({ message }) => ["accepted", message]),
-    ["room", `${formatSize(free)} more with ${counted(copies, "copy")}${limit}`],
+    ["room", `${formatSize(free)} more with ${formWords({ need, replicas: copies })}${limit}`],
   ];
   for (const line of tableLines(rows)) terminal.say(line);
   terminal.give(report);

@@ -113,7 +113,8 @@ export async function awaitJob(
         bar = startProgress({ label: job.what, total, terminal, now });
         bar.skip(shown);
       }
-      (bar ?? progress).label(printable(bar === undefined ? job.note : job.what));
+      const showsNote = bar === undefined || job.state === "waiting";
+      (bar ?? progress).label(printable(showsNote ? job.note : job.what));
       bar?.add(Math.max(0, job.bytes.done - shown));
       shown = Math.max(shown, job.bytes.done);
       await waitFor(pollMs, signal);
@@ -123,7 +124,8 @@ export async function awaitJob(
   }
 }
 
-function endOf({ terminal }: Command, job: Job): void {
+/** Says how a job has ended. @throws {CliFailure} unless it succeeded */
+export function endOf({ terminal }: Command, job: Job): void {
   if (job.state === "done") {
     if (!terminal.quiet) terminal.say(`${job.what}: ${job.note}`);
     return;

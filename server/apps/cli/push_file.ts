@@ -12,6 +12,7 @@ import type { Content } from "../../../web/client/sent_body.ts";
 import type { EncryptFor } from "../../../web/client/skyring_client.ts";
 import { batchedBytesMax } from "../../../web/client/upload_batches.ts";
 import { CliFailure, exitCodes } from "./cli_failure.ts";
+import { formOfFlags } from "./file_form.ts";
 import type { Command } from "./command.ts";
 import {
   ChangedMeanwhile,
@@ -85,12 +86,11 @@ export async function pushFile(
   const { task, encrypt, progress, onlyIf, onUnsent, onGrown = () => undefined } = given;
   const { args: { flags }, client } = command;
   const { source, name } = task;
-  const replicas = flags.get("replicas");
   const options = {
     patienceMs,
     mtime: source.local?.mtime,
     mode: source.local?.mode,
-    replicas: replicas === undefined ? undefined : Number(replicas),
+    ...formOfFlags(flags),
     onlyIf: flags.has("no-overwrite") ? "absent" as const : onlyIf,
     onWait: ({ message }: Error) => progress.wait(printable(`${name} waits: ${message}`)),
   };

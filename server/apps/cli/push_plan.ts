@@ -54,7 +54,9 @@ export async function planPush(
     const likeness = file && await likenessOf(command, source, file);
     if (file === undefined) tasks.set(source, { ...taskOf(source), deed: "send" });
     else if (likeness === "other") others.push(source);
-    else if (likeness === "same" && sources.length > 1 && !flags.has("replicas")) same++;
+    else if (
+      likeness === "same" && sources.length > 1 && !flags.has("replicas") && !flags.has("code")
+    ) same++;
     else if (flags.has("encrypt")) {
       // Nobody can see for whom a file is encrypted, and "pushed" must mean: for these keys.
       if (flags.has("skip-existing")) others.push(source);

@@ -17,6 +17,7 @@ import {
   transferEach,
   type Verb,
 } from "./command.ts";
+import { holdersText } from "./file_form.ts";
 import { excludeHelp, ignoreRulesOf } from "./ignore_rules.ts";
 import { entryOf, infoAt, reasonOf } from "./local_entry.ts";
 import { readTree } from "./local_tree.ts";
@@ -39,6 +40,7 @@ export const pushVerb: Verb = {
     "recursive": "switch",
     "as": "value",
     "replicas": "value",
+    "code": "value",
     "chunk-size": "value",
     "no-overwrite": "switch",
     "force": "switch",
@@ -52,6 +54,7 @@ export const pushVerb: Verb = {
     "--force": "replaces files that differ, without asking",
     "--skip-existing": "leaves files that differ as they are in the pool",
     "--replicas N": "keeps this many copies instead of the pool's default",
+    "--code K+M": "stores in this erasure code, or with none as copies, whatever the policy says",
     "--no-overwrite": "fails if the name exists, also if another writer has just made it",
     "--chunk-size SIZE": "cuts files into blocks of 256KiB or 1MiB; this changes their CIDs",
     "--encrypt": "encrypts with a passphrase before the upload",
@@ -148,10 +151,9 @@ function tellAll(
 
 function tell(command: Command, progress: Progress, file: FileInfo): void {
   progress.end();
-  const { least, wanted } = file.replicas;
   command.terminal.say(
     `${command.args.verb}ed ${file.name}  ${formatSize(file.size)}  ` +
-      `${least} of ${wanted} copies  ${file.cid}`,
+      `${holdersText(file)}  ${file.cid}`,
   );
 }
 

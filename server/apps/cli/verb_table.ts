@@ -29,6 +29,7 @@ import {
   workersVerb,
 } from "./node_verbs.ts";
 import { forgetVerb, leaveVerb, resizeVerb, stopVerb } from "./operate_verbs.ts";
+import { policyVerb } from "./policy_verb.ts";
 import { pullVerb } from "./pull_verb.ts";
 import { pushVerb } from "./push_verb.ts";
 import { setVerb } from "./set_verb.ts";
@@ -64,6 +65,7 @@ export const verbs: Readonly<Record<string, Verb>> = byName([
   stopVerb,
   forgetVerb,
   resizeVerb,
+  policyVerb,
   jobsVerb,
   collectVerb,
   backupVerb,

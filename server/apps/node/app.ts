@@ -32,6 +32,7 @@ import { routeTrash } from "../../api/rest/trash.ts";
 import { routeBackup } from "../../api/rest/backup.ts";
 import { routeOwnRecords } from "../../api/rest/own_records.ts";
 import { routeBuckets } from "../../api/rest/buckets.ts";
+import { routePolicies } from "../../api/rest/policies.ts";
 import { routeAccess } from "../../api/rest/access.ts";
 import { routeToken } from "../../api/rest/token.ts";
 import { routeInvitation } from "../../api/dashboard/ui_account.ts";
@@ -70,6 +71,7 @@ function routesOver(services: Services): ReturnType<Routes> {
   routePeople(app, services);
   routeCallers(app, services);
   routeBuckets(app, services);
+  routePolicies(app, services);
   routeToken(app, services);
   routeOwnRecords(app, services);
   routeBackup(app, services);

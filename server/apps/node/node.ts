@@ -13,6 +13,7 @@ import { beginningOf, foundsOf, yieldToOtherPool } from "./beginning.ts";
 import { publicUrlOf } from "../launch/config.ts";
 import { afterCheck } from "../../platform/disk/database_check.ts";
 import { disownDatabase } from "../../platform/disk/identity.ts";
+import { isConversion } from "../../../shared/policies/conversion.ts";
 import { isSecretName } from "../../../shared/names/own_names.ts";
 import { isImpliedRecord } from "../../engine/files/folder_marks.ts";
 import { startProviding } from "../../engine/replication/provide.ts";
@@ -391,8 +392,9 @@ function connect(parts: NodeParts): void {
     events.publish("member", { id: event.id, state: event.state });
   });
   engines.catalog.onChange((changes) => {
-    for (const { entry: { key, value } } of changes) {
+    for (const { entry: { key, value }, before } of changes) {
       if (key.kind !== "file" || isSecretName(key.name)) continue;
+      if (isConversion(before?.value, value)) continue;
       if (isImpliedRecord({ name: key.name, body: value.body })) continue;
       const by = parts.network.features.isOn("accounts") ? changedBy(value) : undefined;
       const change = { name: key.name, deleted: value.deleted, by };

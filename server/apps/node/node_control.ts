@@ -30,6 +30,8 @@ import type { EventHub } from "../../api/rest/event_hub.ts";
 import type { CommonParts } from "./engine_parts.ts";
 import { possibleCapacity } from "./node_disk.ts";
 import type { NodeEngines } from "./node_engines.ts";
+import type { Policies } from "../../engine/policies/policy_service.ts";
+import { makePolicies } from "./node_policies.ts";
 import { startAccountWork } from "../../engine/people/account_work.ts";
 
 export interface NodeControlOptions extends CommonParts {
@@ -45,6 +47,7 @@ export interface NodeControlOptions extends CommonParts {
 
 export interface NodeControl {
   readonly actions: NodeActions;
+  readonly policies: Policies;
   readonly clock: ClockWatch;
   /** Whether this node leaves, and whether it can still stay. */
   leaving(): "no" | "begun" | "proposed";
@@ -94,15 +97,7 @@ export function makeControl(options: NodeControlOptions): NodeControl {
     resize: ports.resize,
     stop: () => void setTimeout(options.end, answerFirstMs),
   });
-  jobs.register("collect", (run) =>
-    collectAll(run, {
-      self,
-      control,
-      peers: () => options.network.netmap.aliveOthers(),
-      collect: (signal) => engines.repair.collect(signal),
-      release: options.disk.brake.release,
-    }));
-  jobs.register("heal", (run) => engines.repair.checkAll(run));
+  registerPoolJobs(options, { jobs, control });
   const changed = (job: JobSnapshot) => {
     events.publish("job", { ...job });
     if (job.kind === "leave" && job.state === "done") void farewell(options, control, job);
@@ -123,10 +118,12 @@ export function makeControl(options: NodeControlOptions): NodeControl {
     nameOf: (id) => options.network.netmap.nameOf(id),
     isOnlyRelay: (id) => isOnlyRelay(options.health.report(), id),
   });
+  const policies = policiesOf(options, { jobs, actions });
   const clock = makeClock(options, control);
   reportFacts(options, clock);
   return {
     actions,
+    policies,
     clock,
     leaving: () => local.leaving(),
     handingOff: () => state.handingOff,
@@ -136,10 +133,27 @@ export function makeControl(options: NodeControlOptions): NodeControl {
       jobs.resume();
       limitVersions(options, actions);
       workOnBuckets(options);
+      policies.start();
       startGrowth(ports.resize, options.workers);
     },
     stop: () => jobs.stop(),
   };
+}
+
+function registerPoolJobs(
+  options: NodeControlOptions,
+  { jobs, control }: { readonly jobs: Jobs; readonly control: Control },
+): void {
+  const { engines, network: { self } } = options;
+  jobs.register("collect", (run) =>
+    collectAll(run, {
+      self,
+      control,
+      peers: () => options.network.netmap.aliveOthers(),
+      collect: (signal) => engines.repair.collect(signal),
+      release: options.disk.brake.release,
+    }));
+  jobs.register("heal", (run) => engines.repair.checkAll(run));
 }
 
 /** Tells the pool about this node's blocks, disk and clock. */
@@ -177,6 +191,19 @@ function isOnDuty({ network: { self, netmap, consensus } }: NodeControlOptions):
   return member && !readOnly && roster?.members.find(({ id }) => netmap.isUsable(id))?.id === self;
 }
 
+function policiesOf(
+  options: NodeControlOptions,
+  { jobs, actions }: { readonly jobs: Jobs; readonly actions: NodeActions },
+): ReturnType<typeof makePolicies> {
+  return makePolicies({
+    ...options,
+    jobs,
+    actions,
+    isOnDuty: () => isOnDuty(options),
+    collect: (signal) => collectNow(actions, signal),
+  });
+}
+
 function workOnBuckets(options: NodeControlOptions): void {
   const { engines: { pool, own, catalog, sync, wantedBuckets: wanted }, workers, network } =
     options;
@@ -201,18 +228,21 @@ function limitVersions(options: NodeControlOptions, actions: NodeActions): void 
     share: config.versionsShare,
     isOnDuty: () => isOnDuty(options),
     space: () => poolSpaceOf(nodes().filter(({ state }) => state === "alive"), config.replicas),
-    collect: async (signal) => {
-      let job = await actions.collect();
-      while (!jobEnded(job)) {
-        await systemClock.sleep(jobPollMs, signal);
-        signal.throwIfAborted();
-        job = await actions.job(job.id);
-      }
-      if (job.state !== "done") {
-        throw new SkyringError("unavailable", job.error?.detail ?? "Cannot collect");
-      }
-    },
+    collect: (signal) => collectNow(actions, signal),
   });
+}
+
+/** Removes unused blocks on all nodes. @throws {SkyringError} unavailable */
+async function collectNow(actions: NodeActions, signal: AbortSignal): Promise<void> {
+  let job = await actions.collect();
+  while (!jobEnded(job)) {
+    await systemClock.sleep(jobPollMs, signal);
+    signal.throwIfAborted();
+    job = await actions.job(job.id);
+  }
+  if (job.state !== "done") {
+    throw new SkyringError("unavailable", job.error?.detail ?? "Cannot collect");
+  }
 }
 
 /** Half of the time that an HTTP request may stay silent; the council needs the rest. */

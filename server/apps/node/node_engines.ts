@@ -20,6 +20,8 @@ import { createPool } from "../../engine/files/pool_service.ts";
 import { createFindContents } from "../../engine/links/kept_contents.ts";
 import type { LinkEngine } from "../../engine/links/link_records.ts";
 import { OwnRecords } from "../../engine/own/own_records.ts";
+import { Converter } from "../../engine/policies/converter.ts";
+import { type KnownPolicies, knownPolicies } from "../../engine/policies/policy_table.ts";
 import { fetchBlock } from "../../engine/blocks/pull.ts";
 import { referenceFileAt, referenceFileName } from "../../engine/replication/reference_file.ts";
 import { repairChannelLimits } from "../../engine/replication/repair_talk.ts";
@@ -49,6 +51,8 @@ export interface NodeEngines extends NodeCatalog {
   readonly repair: RepairService;
   readonly pool: Pool;
   readonly own: OwnRecords;
+  readonly policies: KnownPolicies;
+  readonly converter: Converter;
   readonly wantedBuckets: WantedBuckets;
   readonly accounts: Accounts;
   readonly links: LinkEngine;
@@ -72,20 +76,23 @@ export async function makeEngines(options: EngineParts): Promise<NodeEngines> {
   const checked = afterCheck(workers, options.disk.check);
   startCompactor({ blocks: watched, activity, workers: checked, clock: systemClock });
   const joinsUntil = performance.now() + joinMsMax;
+  const useFeature = (name: string, signal: AbortSignal) => network.features.use(name, signal);
+  const policies = knownPolicies({ catalog: named.catalog, useFeature });
   const service = {
     ...ports,
     ...named,
     activity,
     replicas: config.replicas,
+    policyReplicas: () => policies.policyFor("")?.replicas,
     assertReadable: () => assertRoster(network.netmap, joinsUntil),
     assertWritable: options.assertWritable,
     assertRoom: (contentLength: number | undefined) =>
       assertRoom(contentLength ?? 0, { use: options.disk.blocks.use(), netmap: network.netmap }),
   };
-  const useFeature = (name: string, signal: AbortSignal) => network.features.use(name, signal);
   const { lockMsMax } = config;
   const files = {
     ...service,
+    policies,
     buckets: createBucketRules({ catalog: named.catalog, own: () => own, useFeature, lockMsMax }),
     nodeName: options.seat.name,
     sleptMs: network.sleptMs,
@@ -111,6 +118,8 @@ export async function makeEngines(options: EngineParts): Promise<NodeEngines> {
     chord: makeRing(options),
     pool,
     own,
+    policies,
+    converter: new Converter(files),
     wantedBuckets: wantedBuckets(config.buckets, { pool, own, now: Date.now, isWritable }),
     accounts: makeAccounts(options, { ...named, own }),
     links: { useFeature, findContents: createFindContents({ ...files, kept: own.files.kept }) },

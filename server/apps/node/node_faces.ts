@@ -108,6 +108,7 @@ export function makeApp(options: NodeFacesOptions): App {
     accessKeys: () => network.accessKeys(),
     rootKey: config.rootKey,
     nodeActions: options.control.actions,
+    policies: options.control.policies,
     lookup: (key, cid) => options.control.lookup(key, cid),
     heal: (signal) => engines.repair.heal(signal),
     providers: (cid, signal) =>

@@ -34,6 +34,7 @@ export function makeHealth(parts: HealthParts): NodeHealth {
     now: Date.now,
     name: seat.name,
     replicas: config.replicas,
+    policies: engines.policies.table,
     file: network.healthFile,
     history: () => network.consensus.history(),
     isCut: (id) => network.reach.isCut(id) || !network.host.streams.reachable(id),

@@ -1,6 +1,7 @@
 // The block map of a file, page by page: which block is where.
 
 import type { Cid } from "../../../shared/base/ids.ts";
+import { holdersWanted, storedIdOf } from "../../../shared/blocks/shard_id.ts";
 import type { FileRecord } from "../../../shared/names/file_record.ts";
 import { slotOfCid } from "../../../shared/ring/slot.ts";
 import { type DagBlock, piecesOf } from "../blocks/dag_blocks.ts";
@@ -22,11 +23,12 @@ export async function blockRows(
 ): Promise<{ items: readonly BlockRow[]; next: number | null }> {
   const { file } = page;
   const { leaves, isLast } = await leavesOf(page);
-  const holders = await holdersOf(ports, leaves.map(({ cid }) => cid), { lease: false });
+  const idOf = (cid: Cid) => storedIdOf(cid, file.need ?? 1);
+  const holders = await holdersOf(ports, leaves.map(({ cid }) => idOf(cid)), { lease: false });
   const placement = ports.ring.placement();
   const items = leaves.map(({ cid, size }, index): BlockRow => {
-    const owners = placement.ownersOf(slotOfCid(cid), file.replicas);
-    const held = ports.store.has(cid);
+    const owners = placement.ownersOf(slotOfCid(cid), holdersWanted(idOf(cid), file.replicas));
+    const held = ports.store.has(idOf(cid));
     const state = held ? "held" : owners.includes(ports.ring.self) ? "wanted" : "off";
     return {
       index: page.after + 1 + index,

@@ -3,7 +3,6 @@
 // its counts renewed behind it; a file with too few copies is soon counted again.
 
 import { SkyringError } from "../../../shared/base/errors.ts";
-import type { Cid } from "../../../shared/base/ids.ts";
 import { countedFilesMax } from "../../../shared/base/limits.ts";
 import { RecentMap } from "../../../shared/base/recent_map.ts";
 import type { FileRecord } from "../../../shared/names/file_record.ts";
@@ -32,7 +31,7 @@ interface Counted {
 /** Counts that are at most 30 seconds old. @throws {SkyringError} when this node stops meanwhile */
 export function createCopyCounts(ports: HoldersPorts & FetchPorts): CopyCounts {
   const { ring, clock } = ports;
-  const known = new RecentMap<Cid, Counted>(countedFilesMax);
+  const known = new RecentMap<string, Counted>(countedFilesMax);
   let answering = "";
   let renewing = false;
 
@@ -40,14 +39,14 @@ export function createCopyCounts(ports: HoldersPorts & FetchPorts): CopyCounts {
     ring.placement().members.flatMap(({ id }) => ring.isUsable(id) ? [id] : []).join();
 
   const count = async (files: readonly FileRecord[]) => {
-    const found = new Map<Cid, FileCopies>();
+    const found = new Map<string, FileCopies>();
     const [at, asked] = [clock.now(), answering];
     const counted = files.length === 0 ? [] : await countFiles(ports, files);
     for (const [index, copies] of (counted ?? []).entries()) {
-      const { cid } = files[index] as FileRecord;
-      found.set(cid, copies);
+      const key = keyOf(files[index] as FileRecord);
+      found.set(key, copies);
       if (asked !== answering) continue; // other members answer now
-      known.set(cid, { copies, at });
+      known.set(key, { copies, at });
     }
     return found;
   };
@@ -66,14 +65,20 @@ export function createCopyCounts(ports: HoldersPorts & FetchPorts): CopyCounts {
     answering = present;
     const members = ring.placement().members.length;
     const now = clock.now();
-    const remembered = files.map(({ cid, replicas }) => {
-      const count = known.get(cid);
-      const thin = (count?.copies.least ?? 0) < Math.min(replicas, members);
+    const remembered = files.map((file) => {
+      const count = known.get(keyOf(file));
+      const thin =
+        (count?.copies.least ?? 0) < Math.min(file.replicas, members + 1 - (file.need ?? 1));
       const tooOld = now - (count?.at ?? -Infinity) >= (thin ? thinTooOldMs : tooOldMs);
       return tooOld ? undefined : count;
     });
     const found = await count(files.filter((_, index) => remembered[index] === undefined));
     renew(files.filter((_, index) => now - (remembered[index]?.at ?? now) >= renewMs));
-    return files.map(({ cid }, index) => remembered[index]?.copies ?? found.get(cid));
+    return files.map((file, index) => remembered[index]?.copies ?? found.get(keyOf(file)));
   };
+}
+
+/** The same content may be stored in two forms. */
+function keyOf({ cid, need }: FileRecord): string {
+  return need === undefined ? cid : `${cid} ${need}`;
 }

@@ -2,7 +2,9 @@
 // It walks the DAGs here, because every node has the inner blocks, and asks each member once.
 
 import { SkyringError } from "../../../shared/base/errors.ts";
-import type { Cid, NodeId } from "../../../shared/base/ids.ts";
+import type { Cid } from "../../../shared/base/ids.ts";
+import { needOf, storedIdOf } from "../../../shared/blocks/shard_id.ts";
+import { copiesOf } from "../../../shared/replication/shard_rule.ts";
 import { piecesOf } from "../blocks/dag_blocks.ts";
 import type { FileRecord } from "../../../shared/names/file_record.ts";
 import { type CopyCount, holdersOf, type HoldersPorts, weakest } from "../blocks/holders.ts";
@@ -38,7 +40,7 @@ export async function countFiles(
   const loadInner = (cid: Cid) => fetchBlock(ports, cid);
   const cids: Cid[] = [];
   const spans: Span[] = [];
-  for (const { cid: root, size } of files) {
+  for (const { cid: root, size, need = 1 } of files) {
     const from = cids.length;
     const leaves: number[] = [];
     try {
@@ -46,7 +48,7 @@ export async function countFiles(
         // The block count in a record may be wrong, so the limit is checked again here.
         if (cids.length >= blocksMax) return undefined;
         if (kind === "leaf") leaves.push(cids.length);
-        cids.push(cid);
+        cids.push(storedIdOf(cid, need));
       }
     } catch (error) {
       // If nobody has an inner block, the file has no complete copy. The count shows that.
@@ -57,17 +59,19 @@ export async function countFiles(
     spans.push({ from, to: cids.length, leaves });
   }
   const holders = await holdersOf(ports, cids, { lease: false });
+  const copiesAt = (place: number) =>
+    copiesOf({ need: needOf(cids[place] as Cid) }, holders[place]?.length ?? 0);
   return spans.map(({ from, to, leaves }) => ({
-    ...weakest(ports, holders.slice(from, to)),
-    pieces: inShort(leaves.map((place) => holders[place] ?? [])),
+    ...weakest(ports, holders.slice(from, to), cids.slice(from, to).map(needOf)),
+    pieces: inShort(leaves.map(copiesAt)),
   }));
 }
 
-function inShort(leaves: readonly (readonly NodeId[])[]): PiecesInShort {
+function inShort(leaves: readonly number[]): PiecesInShort {
   const stretches = Math.min(stretchesMax, leaves.length);
   return Array.from({ length: stretches }, (_, index) => {
     const from = Math.floor(index * leaves.length / stretches);
     const to = Math.floor((index + 1) * leaves.length / stretches);
-    return Math.min(...leaves.slice(from, to).map(({ length }) => length));
+    return Math.min(...leaves.slice(from, to));
   });
 }

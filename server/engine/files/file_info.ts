@@ -5,6 +5,7 @@ import { codecOf } from "../../../shared/blocks/cid.ts";
 import type { Value } from "../../../shared/consensus/value.ts";
 import { knownAttributes } from "../../../shared/names/file_attributes.ts";
 import { decodeFileRecord, type FileRecord } from "../../../shared/names/file_record.ts";
+import { nodesOfForm } from "../../../shared/policies/form.ts";
 import { slotOfCid } from "../../../shared/ring/slot.ts";
 import { type CopyCount, type HoldersPorts, weakest } from "../blocks/holders.ts";
 import { isImplied } from "./folder_marks.ts";
@@ -13,8 +14,8 @@ import { conditionHolds, type FileInfo, type KnownFile, type WriteCondition } fr
 /** Counts usable owners of the root, as an estimate of the file's copies. @throws never */
 export function ownersUsable(ports: Pick<HoldersPorts, "ring">, file: FileRecord): CopyCount {
   const { ring } = ports;
-  const owners = ring.placement().ownersOf(slotOfCid(file.cid), file.replicas);
-  return weakest(ports, [owners.filter((id) => ring.isUsable(id))]);
+  const owners = ring.placement().ownersOf(slotOfCid(file.cid), nodesOfForm(file));
+  return weakest(ports, [owners.filter((id) => ring.isUsable(id))], [file.need ?? 1]);
 }
 
 /** The file in a register's value. @throws {SkyringError} not_found */

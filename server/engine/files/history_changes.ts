@@ -115,19 +115,22 @@ export class Histories {
    * Moves older versions into pages if the record has grown. If that fails, the record just stays
    * larger. `isLazy` leaves a few unfolded pages, since their other versions often go next.
    */
-  async fold(name: string, { isLazy = false } = {}): Promise<void> {
+  async fold(name: string, { isLazy = false, keepsTime = false } = {}): Promise<void> {
     const body = this.#ports.catalog.getAny(fileKey(name))?.value.body;
     if (body === undefined || !hasVersions(body)) return;
     if (isLazy && body.length < unfoldedBytesMax) return;
     const running = this.#folding.get(name) ??
-      this.#fold(name, body).finally(() => this.#folding.delete(name));
+      this.#fold(name, { body, keepsTime }).finally(() => this.#folding.delete(name));
     this.#folding.set(name, running);
     await running.catch((error) => {
       if (!isRefusal(error)) throw error;
     });
   }
 
-  async #fold(name: string, body: Uint8Array): Promise<void> {
+  async #fold(
+    name: string,
+    { body, keepsTime }: { readonly body: Uint8Array; readonly keepsTime: boolean },
+  ): Promise<void> {
     const kept = keptIn(body);
     for (const { items, pages: lists } of await this.withPages((open) => foldsOf(kept, open))) {
       await this.#ports.activity.countPush(async () => {
@@ -136,9 +139,10 @@ export class Histories {
         const edit: HistoryEdit = (last) => {
           const before = last === undefined ? [] : keptIn(last.body);
           const after = folded(before, { items, pages });
-          return last === undefined || after === before ? undefined : edited(last, { kept: after });
+          if (last === undefined || after === before) return undefined;
+          return edited(last, { kept: after, keepsTime });
         };
-        await this.change(name, { edit });
+        await this.change(name, { edit, keepsTime });
       });
     }
   }

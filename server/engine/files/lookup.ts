@@ -4,14 +4,16 @@
 
 import { toHex } from "../../../shared/base/hash.ts";
 import type { Cid, NodeId } from "../../../shared/base/ids.ts";
-import { decidersMax } from "../../../shared/base/limits.ts";
+import { decidersMax, replicasMax } from "../../../shared/base/limits.ts";
 import { decodeFileRecord, fileKey } from "../../../shared/names/file_record.ts";
 import { isSecretName } from "../../../shared/names/own_names.ts";
 import { digestOf } from "../../../shared/blocks/cid.ts";
+import { holdersWanted, needOf, shardIdsOf, storedIdOf } from "../../../shared/blocks/shard_id.ts";
+import type { Formed } from "../../../shared/policies/form.ts";
 import type { Found, Hop } from "../../../shared/chord/find_owner.ts";
 import { digestOfKey, slotOfPosition } from "../../../shared/ring/slot.ts";
 import type { Catalog } from "../names/catalog.ts";
-import { holdersOf, type HoldersPorts } from "../blocks/holders.ts";
+import { type HoldersPorts, sourcesOf } from "../blocks/holders.ts";
 
 /** A slot and its owners, in order. */
 export interface PlaceInRing {
@@ -55,24 +57,30 @@ export async function lookup(
   { key, cid }: { readonly key: string; readonly cid: Cid | undefined },
 ): Promise<Lookup> {
   if (cid !== undefined) {
-    const content = await contentPlace(ports, cid, ports.replicasOf(cid) || ports.replicas);
+    const content = await contentPlace(ports, { cid, ...formOfBlock(ports, cid) });
     return { ...content, key, kind: "block", content };
   }
   const record = fileKey(key);
   const body = isSecretName(key) ? undefined : ports.catalog.get(record)?.value.body;
   const file = body === undefined ? undefined : decodeFileRecord(body);
-  const content = file === undefined ? null : await contentPlace(ports, file.cid, file.replicas);
+  const content = file === undefined ? null : await contentPlace(ports, file);
   const place = await placeOf(ports, digestOfKey(record), decidersMax);
   return { key, kind: "file", ...place, content };
 }
 
+/** The form in which files use a block, as far as this node knows. */
+function formOfBlock({ replicasOf, replicas }: LookupPorts, cid: Cid): Formed {
+  const id = [cid, ...shardIdsOf(cid)].find((one) => replicasOf(one) > 0);
+  return id === undefined ? { replicas } : { need: needOf(id), replicas: replicasOf(id) };
+}
+
 async function contentPlace(
   ports: LookupPorts,
-  cid: Cid,
-  replicas: number,
+  { cid, replicas, need = 1 }: Formed & { readonly cid: Cid },
 ): Promise<ContentPlace> {
-  const [holders = []] = ports.hasRoster() ? await holdersOf(ports, [cid], { lease: false }) : [];
-  return { cid, replicas, ...await placeOf(ports, digestOf(cid), replicas), holders };
+  const [holders = []] = ports.hasRoster() ? await sourcesOf(ports, [cid]) : [];
+  const owners = holdersWanted(storedIdOf(cid, need), replicas);
+  return { cid, replicas, ...await placeOf(ports, digestOf(cid), owners), holders };
 }
 
 async function placeOf(
@@ -84,7 +92,7 @@ async function placeOf(
   const { keepers, hops, owner } = await findOwner(position);
   const slot = slotOfPosition(position);
   // While the ring is broken, the roster still says who owns what.
-  const known = keepers.length === 0 && hasRoster()
+  const known = (keepers.length === 0 || replicas > replicasMax) && hasRoster()
     ? ring.placement().ownersOf(slot, replicas)
     : keepers;
   return { slot, owners: known.slice(0, replicas), path: hops, node: owner?.peer ?? null };

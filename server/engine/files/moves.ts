@@ -23,6 +23,7 @@ import {
   conditionHolds,
   type FileInfo,
   filePages,
+  formOfFile,
   type KnownFile,
   openIfThere,
   type Pool,
@@ -288,7 +289,7 @@ async function link(
   await pool.link(file.cid, {
     name: to,
     ...order.caller,
-    replicas: file.replicas.wanted,
+    like: formOfFile(file),
     chunkBytes: file.chunkBytes,
     mtime: dateOf(file),
     mode: file.mode,

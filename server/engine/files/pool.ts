@@ -8,6 +8,7 @@ import type { GivenBlock } from "../blocks/store_blocks.ts";
 import type { FileAttributes } from "../../../shared/names/file_attributes.ts";
 import type { FolderLevel } from "../../../shared/names/folder_level.ts";
 import type { FileLabels, FileVersion, VersionLock } from "../../../shared/names/file_record.ts";
+import type { Formed } from "../../../shared/policies/form.ts";
 import type { VersioningSettings } from "../../../shared/buckets/versioning.ts";
 
 const entriesAtOnce = 1_000;
@@ -44,6 +45,11 @@ export type HeaderEdit = (
   headers: Readonly<Record<string, string>>,
 ) => Readonly<Record<string, string>> | undefined;
 
+/** The form in which a file is stored. */
+export function formOfFile({ need, replicas }: Pick<FileInfo, "need" | "replicas">): Formed {
+  return { need, replicas: replicas.wanted };
+}
+
 /** When the pool got a version, in ms since the epoch. A change of its headers does not move it. */
 export function writtenAtOf(file: Pick<FileInfo, "writtenAt" | "modifiedAt">): number {
   return file.writtenAt ?? file.modifiedAt;
@@ -63,6 +69,8 @@ export function requireCurrent({ name, stale }: Pick<FileInfo, "name" | "stale">
 export interface ChangePorts {
   /** The number of copies of a block, unless the caller says otherwise. */
   readonly replicas: number;
+  /** The copies that the pool's policy gives to new sets and keys instead, if it has one. */
+  readonly policyReplicas?: () => number | undefined;
   /** Waits a moment for the first roster. Throws not_ready without one. */
   readonly assertReadable: () => Promise<void>;
   /** Throws read_only or not_ready when this node cannot write now. */
@@ -85,6 +93,10 @@ export interface ChangeCaller {
 export interface PushOptions extends ChangeCaller, FileAttributes, ContentOptions {
   readonly name: string;
   readonly replicas?: number | undefined;
+  /** The k of a code k+m, with `replicas` as m+1; 1 for whole copies. By default the policy's. */
+  readonly need?: number | undefined;
+  /** The name that a part of an upload is for. The part gets that name's form. */
+  readonly partOf?: string | undefined;
   readonly condition?: WriteCondition | undefined;
   /** Called when the whole content has come. */
   readonly labels?: () => FileLabels;
@@ -125,6 +137,8 @@ export function conditionHolds(
 export interface LinkOptions extends Omit<PushOptions, "contentLength" | "digests"> {
   /** The old name of a file that is renamed: its date and earlier versions come along. */
   readonly formerly?: string | undefined;
+  /** The form that the content has under another name. It keeps that, so no byte moves. */
+  readonly like?: Formed | undefined;
 }
 
 /** What the catalog knows about a name. Nobody counts copies for it. */
@@ -381,7 +395,9 @@ export interface Pool {
   /** Stores blocks that come with their CIDs. link() can then name the files in them. */
   storeBlocks(
     blocks: AsyncIterable<GivenBlock>,
-    options: Pick<PushOptions, "signal" | "replicas"> & { contentLength: number | undefined },
+    options: Pick<PushOptions, "signal" | "replicas" | "need"> & {
+      contentLength: number | undefined;
+    },
   ): Promise<void>;
   /** Gives a name to content that the pool already has (`?from=`): copy, rename, restore. */
   link(cid: Cid, options: LinkOptions): Promise<PushResult>;
@@ -399,7 +415,12 @@ export interface Pool {
   remove(name: string, options?: RemoveOptions): Promise<Removal>;
   /** The versions that buckets keep. */
   readonly kept: KeptVersions;
-  setReplicas(name: string, replicas: number, caller?: ChangeCaller): Promise<FileInfo>;
+  /** Gives a file more or fewer copies, or with `need` another form. That may take long. */
+  setReplicas(
+    name: string,
+    replicas: number | undefined,
+    caller?: ChangeCaller & Pick<PushOptions, "need">,
+  ): Promise<FileInfo>;
   /**
    * Changes the headers of a file; its content stays, and its date unless `mtime` is given. `edit`
    * may run several times, and refuses by returning undefined.

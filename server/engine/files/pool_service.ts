@@ -16,7 +16,8 @@ import {
   versionsIn,
 } from "../../../shared/names/file_record.ts";
 import { knownAttributes } from "../../../shared/names/file_attributes.ts";
-import { edited } from "../../../shared/names/file_edit.ts";
+import { needOf, storedIdOf } from "../../../shared/blocks/shard_id.ts";
+import { checkedForm } from "../../../shared/policies/form.ts";
 import { hasVersions, type Value } from "../../../shared/consensus/value.ts";
 import type { Catalog } from "../names/catalog.ts";
 import { holdersOf, weakest } from "../blocks/holders.ts";
@@ -27,7 +28,8 @@ import { withTrashSize } from "./trash.ts";
 import { blockRows } from "./block_rows.ts";
 import { createFileHeaders } from "./file_headers.ts";
 import { fileOf, infoOf, ownersUsable } from "./file_info.ts";
-import { assertFreeToUse, changeRecord, readRecord } from "./file_records.ts";
+import { changeForm, formFor, type FormRules, prepare } from "./file_forms.ts";
+import { assertFreeToUse, readRecord } from "./file_records.ts";
 import { createFileRemoval } from "./file_removal.ts";
 import { createFileLists } from "./file_lists.ts";
 import type { FreshCatalog } from "../names/fresh_page.ts";
@@ -39,8 +41,7 @@ import { createPastFiles, type PastFilesPorts } from "./past_files.ts";
 import { fetchBlock, type OpenDag, openDag, type PullPorts } from "../blocks/pull.ts";
 import { storeBlocks } from "../blocks/store_blocks.ts";
 import { pushBytes } from "../blocks/push.ts";
-import type { RecordEdit, Records } from "../names/records.ts";
-import { changeOf } from "../names/request_mark.ts";
+import type { Records } from "../names/records.ts";
 import { assertMayHold, writeFile } from "./file_writes.ts";
 import { Histories } from "./history_changes.ts";
 import {
@@ -59,6 +60,7 @@ export interface PoolPorts
   readonly records: Pick<Records, "read" | "change" | "assertDecidable">;
   readonly catalog: Catalog;
   readonly buckets: BucketRules;
+  readonly policies: FormRules;
   /** The name of this node, which becomes the writer of files pushed here. */
   readonly nodeName: string;
   /** How long this process has slept since its start, in milliseconds. */
@@ -74,22 +76,17 @@ export function createPool(given: PoolPorts): Pool {
   const histories = new Histories(given);
   const ports = { ...given, histories };
   const loadInner = (cid: Cid) => fetchBlock(ports, cid);
-  /** New content gets as many copies as the file had, if the caller names no other number. */
-  const copiesFor = ({ name, formerly = name, replicas }: LinkOptions): number => {
-    const known = ports.catalog.get(fileKey(formerly))?.value;
-    const file = known && !known.deleted ? decodeFileRecord(known.body) : undefined;
-    return replicas ?? file?.replicas ?? ports.replicas;
-  };
-
   const read = (name: string, versionId?: string) => readVersion(ports, { name, versionId });
 
   const countOf = async (file: FileRecord) => {
     const holders: (readonly NodeId[])[] = [];
+    const needs: number[] = [];
     for await (const batch of batchesOf(blocksOf({ root: file.cid, size: file.size }, loadInner))) {
-      const cids = batch.map(({ cid }) => cid);
-      holders.push(...await holdersOf(ports, cids, { lease: false }));
+      const ids = batch.map(({ cid }) => storedIdOf(cid, file.need ?? 1));
+      holders.push(...await holdersOf(ports, ids, { lease: false }));
+      needs.push(...ids.map(needOf));
     }
-    return weakest(ports, holders);
+    return weakest(ports, holders, needs);
   };
 
   /** @returns the room in the bucket's quota, if it has one */
@@ -108,11 +105,12 @@ export function createPool(given: PoolPorts): Pool {
   const link = async (cid: Cid, options: LinkOptions, isCounted = false): Promise<PushResult> => {
     const sleptMs = ports.sleptMs();
     const room = await refuseEarly(options);
-    const replicas = copiesFor(options);
+    const form = await formFor(ports, { ...options, cid });
     const { formerly, signal } = options;
-    const { size, blocks, chunkBytes, ...copies } = await linkContent(ports, {
+    const { size, need, blocks, chunkBytes, ...copies } = await linkContent(ports, {
       cid,
-      replicas,
+      replicas: form.replicas,
+      need: form.need,
       signal,
     });
     if (!isCounted) assertFits(room, size);
@@ -124,7 +122,7 @@ export function createPool(given: PoolPorts): Pool {
       size,
       blocks,
       chunkBytes,
-      replicas,
+      ...form.fieldsOf({ need, size }),
       writer: ports.nodeName,
       etag,
       headers,
@@ -148,10 +146,11 @@ export function createPool(given: PoolPorts): Pool {
     const room = await refuseEarly(options);
     assertFits(room, options.contentLength ?? 0);
     ports.assertRoom(options.contentLength);
-    const replicas = copiesFor(options);
+    const form = await formFor(ports, options);
     const { contentLength, digests, signal } = options;
     const stored = await pushBytes(ports, room === undefined ? body : within(room, body), {
-      replicas,
+      replicas: form.replicas,
+      need: form.need,
       chunkBytes: options.chunkBytes,
       contentLength,
       digests,
@@ -163,7 +162,7 @@ export function createPool(given: PoolPorts): Pool {
       size: stored.size,
       blocks: stored.blocks,
       chunkBytes: stored.chunkBytes,
-      replicas,
+      ...form.fieldsOf(stored),
       writer: ports.nodeName,
       ...knownAttributes(options),
       ...(sha256 === undefined ? {} : { sha256: toHex(sha256) }),
@@ -184,7 +183,7 @@ export function createPool(given: PoolPorts): Pool {
       await refuseEarly(options);
       assert(first !== undefined, "a file is joined from one part at least");
       const { signal } = options;
-      const replicas = copiesFor(options);
+      const { replicas } = await formFor(ports, options);
       const parts = [first, ...others] as const;
       return await ports.activity.countPush(async () =>
         await link(await joinContent(ports, { parts, replicas, signal }), options, true)
@@ -202,11 +201,14 @@ export function createPool(given: PoolPorts): Pool {
       }
     },
 
-    async storeBlocks(blocks, { replicas = ports.replicas, contentLength, signal }) {
+    async storeBlocks(blocks, { replicas = ports.replicas, need, contentLength, signal }) {
       await ports.assertReadable();
       ports.assertWritable();
       ports.assertRoom(contentLength);
-      await ports.activity.countPush(() => storeBlocks(ports, blocks, { replicas, signal }));
+      if (need !== undefined && need > 1) {
+        await prepare(ports, checkedForm({ need, replicas }), { need, signal });
+      }
+      await ports.activity.countPush(() => storeBlocks(ports, blocks, { replicas, need, signal }));
     },
 
     async open(name, { versionId } = {}) {
@@ -235,13 +237,8 @@ export function createPool(given: PoolPorts): Pool {
     },
 
     async setReplicas(name, replicas, caller = {}) {
-      const edit: RecordEdit = (current) => {
-        const file = current && decodeFileRecord(current.body);
-        return current && file && edited(current, { file: { ...file, replicas } });
-      };
-      const change = changeOf(caller, `copies ${replicas}`);
-      const written = await changeRecord(ports, { name, edit, ...change });
-      const { file, value } = fileOf(name, written.value);
+      const change = () => changeForm(ports, { ...caller, name, replicas });
+      const { file, value } = fileOf(name, await ports.activity.countPush(change));
       return infoOf(name, { file, value, stale: false, copies: await countOf(file) });
     },
 
@@ -303,14 +300,14 @@ async function readVersion(
 /** The bytes of a file, opened when they are needed. */
 function contentOf(
   ports: PoolPorts,
-  { file: { cid, replicas }, startedAt, dag }: {
+  { file: { cid, replicas, need = 1 }, startedAt, dag }: {
     readonly file: FileRecord;
     readonly startedAt: number;
     readonly dag?: OpenDag;
   },
 ): Pick<OpenFile, "load" | "read"> {
   const opened = async (signal?: AbortSignal) =>
-    dag ??= await openDag(ports, cid, { replicas, signal });
+    dag ??= await openDag(ports, cid, { replicas, need, signal });
   return {
     load: async (signal) => void await opened(signal),
     async *read(range, signal) {

@@ -5,7 +5,14 @@ import { hasCode, SkyringError } from "../../../shared/base/errors.ts";
 import { formatSize } from "../../../shared/base/units.ts";
 import { labelsOfContent } from "../../../shared/names/file_versions.ts";
 import { forEachConcurrent } from "../../platform/work/semaphore.ts";
-import type { ChangeCaller, DeletedFile, FileInfo, Pool, TrashCursor } from "./pool.ts";
+import {
+  type ChangeCaller,
+  type DeletedFile,
+  type FileInfo,
+  formOfFile,
+  type Pool,
+  type TrashCursor,
+} from "./pool.ts";
 
 interface TrashOrder {
   readonly prefix: string;
@@ -31,9 +38,9 @@ export function restoreFiles(
   pool: Pick<Pool, "deleted" | "link">,
   order: TrashOrder,
 ): Promise<TrashChange> {
-  return changeEach(pool, order, async ({ cid, name, replicas, chunkBytes }) => {
+  return changeEach(pool, order, async ({ cid, name, chunkBytes }) => {
     const condition = { kind: "absent" } as const;
-    await pool.link(cid, { name, replicas, chunkBytes, condition, signal: order.signal });
+    await pool.link(cid, { name, chunkBytes, condition, signal: order.signal });
   });
 }
 
@@ -46,9 +53,9 @@ export async function restoreVersion(
   },
 ): Promise<FileInfo> {
   const { info: old } = await pool.open(name, { versionId });
-  const { cid, mtime, mode, replicas: { wanted: replicas } } = old;
+  const [{ cid, mtime, mode }, like] = [old, formOfFile(old)];
   const labels = () => labelsOfContent(old);
-  return (await pool.link(cid, { name, replicas, mtime, mode, labels, request, signal })).info;
+  return (await pool.link(cid, { name, like, mtime, mode, labels, request, signal })).info;
 }
 
 /** Gives up deleted files. Their blocks become unused. @throws {SkyringError} as Pool.giveUp() */

@@ -18,6 +18,7 @@ import {
 import type { RecordKey } from "../../../shared/consensus/value.ts";
 import type { CatalogEntry } from "../../../shared/names/catalog_entry.ts";
 import { formatSize } from "../../../shared/base/units.ts";
+import { costOfForm } from "../../../shared/policies/form.ts";
 import type { Catalog } from "../names/catalog.ts";
 import type { Clock } from "../../platform/work/clock.ts";
 import type { StepReport, Workers } from "../../platform/work/workers.ts";
@@ -109,8 +110,8 @@ function spareBytesOf(entry: CatalogEntry | undefined): number {
   return spare.reduce((sum, version) => sum + bytesOf(version), 0);
 }
 
-function bytesOf({ size, replicas }: FileVersion): number {
-  return size * replicas;
+function bytesOf(version: FileVersion): number {
+  return version.size * costOfForm(version);
 }
 
 async function giveUpOldest(

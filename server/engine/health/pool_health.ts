@@ -9,11 +9,14 @@ import {
   presentAcceptance,
 } from "../../../shared/health/acceptance.ts";
 import { expelledIn } from "../../../shared/health/expelled.ts";
-import type { PoolFacts } from "../../../shared/health/facts.ts";
+import type { CodeFacts, PoolFacts } from "../../../shared/health/facts.ts";
 import { healthOf } from "../../../shared/health/health.ts";
 import { type Layout, layoutOf } from "../../../shared/health/layout.ts";
 import type { HealthReport } from "../../../shared/health/problem.ts";
 import { type NodeReport, reportedNodesMax } from "../../../shared/membership/node_report.ts";
+import { formText, nodesOfForm, parseForm } from "../../../shared/policies/form.ts";
+import type { PolicyTable } from "../../../shared/policies/policy.ts";
+import { hasPoints } from "../../../shared/ring/points.ts";
 import type { Roster } from "../../../shared/ring/roster.ts";
 import type { StepReport, Workers } from "../../platform/work/workers.ts";
 import type { Netmap } from "../membership/netmap.ts";
@@ -41,6 +44,7 @@ export interface PoolHealthPorts {
   readonly workers: Pick<Workers, "start" | "snapshot">;
   readonly name: string;
   readonly replicas: number;
+  readonly policies: () => PolicyTable;
   /** Whether a member does not answer this node, whatever others hear. */
   readonly isCut: (id: NodeId) => boolean;
   readonly own: () => Pick<
@@ -62,7 +66,7 @@ const saveAgainMs = 60_000;
 /** Follows the pool. */
 export class HealthWatch implements PoolHealth {
   readonly #ports: PoolHealthPorts;
-  readonly #layouts = new WeakMap<Roster, Layout>();
+  readonly #layouts = new WeakMap<Roster, Map<number, Layout>>();
   #cutSince = new Map<NodeId, number>();
   #saveFrom = -Infinity;
 
@@ -102,7 +106,8 @@ export class HealthWatch implements PoolHealth {
   }
 
   #facts(): PoolFacts {
-    const { netmap, history, file, replicas } = this.#ports;
+    const { netmap, history, file, policies } = this.#ports;
+    const { replicas } = policies().get("") ?? this.#ports;
     const roster = netmap.roster();
     const members = netmap.snapshot().map((row) => {
       const { ready, report } = netmap.profileOf(asNodeId(row.id)) ?? {};
@@ -119,18 +124,30 @@ export class HealthWatch implements PoolHealth {
       roster,
       members,
       replicas,
-      layout: this.#layoutOf(roster),
+      layout: this.#layoutOf(roster, replicas),
+      codes: this.#codesOf(roster),
+      hasShards: roster !== undefined && hasPoints(roster),
       expelled: expelled.filter(({ id }) => id !== netmap.self)
         .map(({ id, epoch }) => ({ id, epoch, name: netmap.nameOf(asNodeId(id)) })),
       acceptance: this.#acceptance(),
     };
   }
 
-  #layoutOf(roster: Roster | undefined): Layout {
-    if (roster === undefined) return layoutOf({ members: [] }, this.#ports.replicas);
-    const layout = this.#layouts.get(roster) ?? layoutOf(roster, this.#ports.replicas);
-    this.#layouts.set(roster, layout);
+  #layoutOf(roster: Roster | undefined, owners: number): Layout {
+    if (roster === undefined) return layoutOf({ members: [] }, owners);
+    const known = this.#layouts.get(roster) ?? new Map<number, Layout>();
+    const layout = known.get(owners) ?? layoutOf(roster, owners);
+    this.#layouts.set(roster, known.set(owners, layout));
     return layout;
+  }
+
+  #codesOf(roster: Roster | undefined): CodeFacts[] {
+    const coded = [...this.#ports.policies().values()].filter(({ need }) => need > 1);
+    return [...Map.groupBy(coded, formText)].map(([text, policies]) => {
+      const code = parseForm(text);
+      const folders = policies.map(({ folder }) => folder).sort();
+      return { ...code, folders, layout: this.#layoutOf(roster, nodesOfForm(code)) };
+    });
   }
 
   #acceptance(): HealthMemory["acceptance"] {

@@ -187,7 +187,7 @@ async function store(
     readonly signal: AbortSignal | undefined;
   },
 ): Promise<Omit<Written, "stamp">> {
-  const { replicas } = ports;
+  const replicas = ports.policyReplicas?.() ?? ports.replicas;
   const size = bytes.length;
   const deciders = ports.members() < decidersMax ? 1 : decidersMax;
   if (size <= registerContentBytesMax && replicas <= deciders) {

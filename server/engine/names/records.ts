@@ -77,6 +77,8 @@ export interface ChangeOptions {
   readonly sleptMs?: number | undefined;
   /** What the change may do about locked versions of a file. By default nothing. */
   readonly lock?: LockRights | undefined;
+  /** For a change that clients must not see. Only the counter of the record's stamp goes on. */
+  readonly keepsTime?: boolean | undefined;
 }
 
 /**
@@ -183,7 +185,7 @@ export class Records {
   async change(
     key: RecordKey,
     edit: RecordEdit,
-    { mark, signal, lock, sleptMs = this.#options.sleptMs() }: ChangeOptions = {},
+    { mark, signal, lock, keepsTime, sleptMs = this.#options.sleptMs() }: ChangeOptions = {},
   ): Promise<RecordWrite> {
     this.#options.assertClock?.();
     if (this.#awaitedFor(key).length > 0) await this.assertDecidable(key);
@@ -198,7 +200,7 @@ export class Records {
         assertLocksKept({ ...lock, name: key.name, before: current, after: next, now });
       }
       before = live(current);
-      return { ...next, stamp };
+      return { ...next, stamp: keepsTime && current ? stampBeside(current.stamp) : stamp };
     };
     const { era } = this.#options.catalog;
     const change = { kind: "edit", edit: apply, request: mark } as const;
@@ -299,6 +301,10 @@ export class Records {
       this.#reserving = undefined;
     }
   }
+}
+
+function stampBeside([wallMs, counter]: Stamp): Stamp {
+  return [wallMs, counter + 1];
 }
 
 function live(value: Value | undefined): Value | undefined {

@@ -104,7 +104,8 @@ export class SetUploads {
 
   /** The set, which is created if it does not exist. */
   async #begin(id: string, count: number): Promise<SetRecord> {
-    const { registers, replicas } = this.#ports;
+    const { registers, policyReplicas } = this.#ports;
+    const replicas = policyReplicas?.() ?? this.#ports.replicas;
     const { record, stale } = await registers.read(id, { count, replicas });
     if (stale) {
       const text = `Cannot tell the present state of set ${id}: too few of its owners answered`;

@@ -27,6 +27,7 @@ const pages = [
   "/ui/people",
   "/ui/audit",
   "/ui/buckets",
+  "/ui/policies",
   "/ui/access",
   "/ui/ring",
   "/ui/wanted",

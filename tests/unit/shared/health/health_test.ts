@@ -13,7 +13,7 @@ import { healthOf } from "../../../../shared/health/health.ts";
 import { problemCodes, problemKinds } from "../../../../shared/health/problem.ts";
 import type { NodeReport } from "../../../../shared/membership/node_report.ts";
 import type { Phase } from "../../../../shared/membership/phase.ts";
-import { type Changes, MiB, named, now, poolOf } from "./sample_pool.ts";
+import { type Changes, MiB, named, now, poolOf, withCode } from "./sample_pool.ts";
 
 const three = "home attic desk";
 const dead = { state: "dead", lastSeenAt: now - 18_000 } as const;
@@ -166,6 +166,12 @@ const table: readonly (readonly [PoolFacts, string, string])[] = [
     desk({ arriving: 9, report: { handoverStuck: { since: now - 120_000 } } }),
     "handover_stuck",
     "desk has made no progress in taking over its names for 2 min",
+  ],
+  [withCode(poolOf(three), "2+2"), "code_too_wide", "The pool's code 2+2 needs 4 nodes"],
+  [
+    withCode(poolOf("a b c d e", { of: { b: { zone: "a" } } }), "4+1"),
+    "zone_breaks_code zone_needed",
+    "Zone a has more than 1 shard",
   ],
   [desk({ arriving: 9 }), "handover", "desk is taking over names"],
   [

@@ -4,6 +4,7 @@
 import { asLineage, asNodeId } from "../../../../shared/base/ids.ts";
 import type { MemberFacts, PoolFacts } from "../../../../shared/health/facts.ts";
 import { type Layout, layoutOf } from "../../../../shared/health/layout.ts";
+import { nodesOfForm, parseForm } from "../../../../shared/policies/form.ts";
 import { copyBasis, type CopyCount } from "../../../../shared/replication/copy_count.ts";
 
 export const now = 1_700_000_000_000;
@@ -21,6 +22,14 @@ export type Changes = Partial<PoolFacts> & {
   readonly of?: Readonly<Record<string, Partial<MemberFacts>>>;
   readonly count?: Pick<CopyCount, "blocks" | "short"> | null;
 };
+
+/** The same pool with a policy for a folder, or for the pool itself. */
+export function withCode(facts: PoolFacts, code: string, folder = ""): PoolFacts {
+  const members = facts.members.map((one, since) => ({ ...one, id: asNodeId(one.id), since }));
+  const form = parseForm(code);
+  const codes = [{ ...form, folders: [folder], layout: layoutOf({ members }, nodesOfForm(form)) }];
+  return { ...facts, codes, hasShards: true };
+}
 
 /** The pool of these names, the eldest first, as that one sees it. */
 export function poolOf(names: string, { of = {}, count, ...rest }: Changes = {}): PoolFacts {
@@ -66,6 +75,8 @@ export function poolOf(names: string, { of = {}, count, ...rest }: Changes = {})
     layout,
     undecided: { share: 0, waitsFor: [] },
     replicas,
+    codes: [],
+    hasShards: false,
     expelled: [],
     connected: [],
     acceptance: undefined,

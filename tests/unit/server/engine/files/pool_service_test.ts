@@ -96,6 +96,7 @@ Deno.test("push() keeps a file's number of copies, and the register judges its c
       ...createTestPool({ nodes: 1, clock }).ports(0),
       records,
       buckets: { settingsFor: () => ({}), roomFor: () => undefined },
+      policies: { policyFor: () => undefined },
       catalog: { get: () => ({ key, value }), getAny: () => ({ key, value }) },
       nodeName: "a",
       activity: new Activity(() => 0),

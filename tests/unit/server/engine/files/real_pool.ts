@@ -9,6 +9,7 @@ import { OwnRecords } from "../../../../../server/engine/own/own_records.ts";
 import { Activity } from "../../../../../server/engine/files/activity.ts";
 import { createPool, type PoolPorts } from "../../../../../server/engine/files/pool_service.ts";
 import type { Catalog } from "../../../../../server/engine/names/catalog.ts";
+import { knownPolicies } from "../../../../../server/engine/policies/policy_table.ts";
 import { systemClock } from "../../../../../server/platform/work/clock.ts";
 import { createTestPool } from "../blocks/test_pool.ts";
 import { openNode, Wire } from "../names/catalog_nodes.ts";
@@ -28,6 +29,7 @@ export async function withPoolPorts(
     });
     const ports: PoolPorts & { readonly activity: Activity } = {
       buckets,
+      policies: knownPolicies({ catalog, useFeature: () => Promise.resolve() }),
       ...createTestPool({ nodes: 1, clock: systemClock }).ports(0),
       catalog,
       records: recordsOf(catalog, now),
@@ -59,13 +61,13 @@ function recordsOf(catalog: Catalog, now: () => number): PoolPorts["records"] {
       const last = registers.get(key.name);
       return Promise.resolve({ value: live(last), last, stale: false, requests: [] });
     },
-    change: async (key, edit, { lock } = {}) => {
+    change: async (key, edit, { lock, keepsTime } = {}) => {
       const last = registers.get(key.name);
       const written = edit(live(last), last);
       if (written === undefined) return { ok: false, value: live(last) };
       assertLocksKept({ ...lock, name: key.name, before: last, after: written, now: now() });
       const version = [1, ++round, asNodeId("a"), 1] as const;
-      const stamp = [now(), round] as const;
+      const stamp = [keepsTime && last ? last.stamp[0] : now(), round] as const;
       const value = { ...written, version, n: round, stamp, recent: [version] };
       registers.set(key.name, value);
       await catalog.merge([{ key, value }]);

@@ -1,0 +1,87 @@
+// Connects the policies to a node: their orders, the job that converts, and the loop on duty.
+
+import { asNodeId } from "../../../shared/base/ids.ts";
+import { erasureFeature } from "../../../shared/base/version.ts";
+import type { NodeSnapshot } from "../../../shared/membership/status.ts";
+import type { Form } from "../../../shared/policies/form.ts";
+import { fillingOf } from "../../../shared/policies/room.ts";
+import type { Jobs } from "../../engine/admin/jobs.ts";
+import type { NodeActions } from "../../engine/admin/node_actions.ts";
+import { Batches } from "../../engine/policies/batches.ts";
+import { conversionKind, runConversion } from "../../engine/policies/conversion_job.ts";
+import { ConversionLoop } from "../../engine/policies/conversion_loop.ts";
+import {
+  createPolicies,
+  type Policies,
+  takeOverConversions,
+} from "../../engine/policies/policy_service.ts";
+import { PolicyStore } from "../../engine/policies/policy_store.ts";
+import { systemClock } from "../../platform/work/clock.ts";
+import type { CommonParts } from "./engine_parts.ts";
+import type { NodeEngines } from "./node_engines.ts";
+
+interface PolicyParts extends CommonParts {
+  readonly engines: NodeEngines;
+  readonly nodes: () => readonly NodeSnapshot[];
+  readonly jobs: Jobs;
+  readonly actions: Pick<NodeActions, "job">;
+  readonly isOnDuty: () => boolean;
+  readonly collect: (signal: AbortSignal) => Promise<void>;
+}
+
+const everyMs = 2_000;
+
+/** The orders about policies. `start` starts the loops. */
+export function makePolicies(parts: PolicyParts): Policies & { start(): void } {
+  const { engines, network: { self, netmap, features }, jobs, workers, log } = parts;
+  const takers = () =>
+    parts.nodes().filter(({ state }) => state === "alive").map((node) => {
+      const free = node.phase.phase === "full" ? 0 : Math.max(0, node.capacity - node.used);
+      return { name: node.name, load: node.capacity, free };
+    });
+  const roomFor = (form: Form) => {
+    const copies = Math.min(form.replicas, netmap.roster()?.members.length ?? 1);
+    return fillingOf(takers(), form.need === 1 ? { need: 1, replicas: copies } : form).bytes;
+  };
+  const nameOf = (id: string) => netmap.nameOf(asNodeId(id));
+  const ports = {
+    self,
+    nameOf,
+    jobs,
+    catalog: engines.catalog,
+    policies: engines.policies,
+    converter: engines.converter,
+    store: new PolicyStore(engines.own),
+    batches: new Batches({ roomFor, collect: parts.collect, clock: systemClock }),
+    replicas: parts.config.replicas,
+    clock: systemClock,
+    now: Date.now,
+    fresh: () => engines.freshCatalog(),
+    job: (id: string) => parts.actions.job(id),
+    cancel: (id: string) =>
+      void jobs.cancel(id).catch((error) => log.warn("job_failed", { id, error })),
+    isGone: (id: string) => ["dead", "left", undefined].includes(netmap.stateOf(asNodeId(id))),
+    isOnDuty: () => features.isOn(erasureFeature) && parts.isOnDuty() && engines.sync.synced,
+    members: () => {
+      const all = netmap.roster()?.members ?? [];
+      return { all: all.length, usable: all.filter(({ id }) => netmap.isUsable(id)).length };
+    },
+    pool: () => {
+      const members = netmap.roster()?.members;
+      const freeBytes = takers().reduce((sum, { free }) => sum + free, 0);
+      return members && { members, nameOf, freeBytes };
+    },
+  };
+  jobs.register(conversionKind, (run) => runConversion(run, ports));
+  return {
+    ...createPolicies(ports),
+    start() {
+      const loop = new ConversionLoop(ports);
+      const step = async (signal: AbortSignal) => {
+        if (ports.isOnDuty()) await takeOverConversions(ports);
+        return await loop.step(signal);
+      };
+      workers.start({ name: "conversion", everyMs, step });
+    },
+  };
+}

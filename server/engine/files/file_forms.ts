@@ -1,0 +1,139 @@
+// Whether a file is stored as copies or in a code. All writes of the pool ask here, so the rule of
+// shared/policies/policy.ts holds through every API.
+
+import { SkyringError } from "../../../shared/base/errors.ts";
+import type { Cid } from "../../../shared/base/ids.ts";
+import type { Value } from "../../../shared/consensus/value.ts";
+import { edited } from "../../../shared/names/file_edit.ts";
+import { decodeFileRecord, fileKey, versionsIn } from "../../../shared/names/file_record.ts";
+import { keptIn } from "../../../shared/names/kept_list.ts";
+import { isFormWhole } from "../../../shared/policies/conversion.ts";
+import {
+  assertMembersFor,
+  type Form,
+  formForSize,
+  formText,
+  formWords,
+} from "../../../shared/policies/form.ts";
+import {
+  type Chosen,
+  formOfWrite,
+  type PolicyForm,
+  storedForm,
+} from "../../../shared/policies/policy.ts";
+import { linkContent } from "../blocks/link.ts";
+import type { PullPorts } from "../blocks/pull.ts";
+import type { Catalog } from "../names/catalog.ts";
+import type { RecordEdit } from "../names/records.ts";
+import { changeOf } from "../names/request_mark.ts";
+import { conditionFailed, fileOf } from "./file_info.ts";
+import { changeRecord, type FileRecordsPorts, readRecord } from "./file_records.ts";
+import type { ChangeCaller, LinkOptions } from "./pool.ts";
+
+/** What policies ask of the pool. */
+export interface FormRules {
+  policyFor(name: string): PolicyForm | undefined;
+  /** Call it before the first shard. @throws {SkyringError} as Features.use() */
+  useCodes(signal: AbortSignal | undefined): Promise<void>;
+}
+
+export interface FormPorts extends PullPorts {
+  readonly catalog: Pick<Catalog, "getAny">;
+  readonly policies: FormRules;
+  readonly replicas: number;
+}
+
+/** The form that a write is to have. */
+export interface WriteForm extends Form {
+  /** The fields of its record, from what was really stored. */
+  fieldsOf(stored: { readonly need: number; readonly size: number }): Chosen;
+}
+
+type Asked = Pick<LinkOptions, "need" | "replicas" | "signal">;
+
+/**
+ * Applies the rule to a write. `cid` is that of content which the pool has already.
+ * @throws {SkyringError} bad_setting; conflict: too few members, or one of an older release
+ */
+export async function formFor(
+  ports: FormPorts,
+  write: Asked & Pick<LinkOptions, "name" | "formerly" | "like" | "partOf"> & {
+    readonly cid?: Cid;
+  },
+): Promise<WriteForm> {
+  const { name, formerly = name, partOf, cid } = write;
+  const known = ports.catalog.getAny(fileKey(partOf ?? formerly))?.value;
+  const policy = ports.policies.policyFor(partOf ?? name);
+  const wanted = formOfWrite({
+    asked: write,
+    source: (cid && known && contentIn(known, cid)) ?? write.like,
+    policy,
+    replaced: known && !known.deleted ? decodeFileRecord(known.body) : undefined,
+    usualReplicas: ports.replicas,
+  });
+  if (wanted.need > 1) await prepare(ports, wanted, write);
+  return { ...wanted, fieldsOf: (stored) => storedForm(wanted, { ...stored, policy }) };
+}
+
+/** Makes the pool ready for a code. One that a request names must fit the pool. */
+export async function prepare(ports: FormPorts, code: Form, asked: Asked): Promise<void> {
+  if (asked.need !== undefined) assertMembersFor(code, ports.ring.placement().members.length);
+  await ports.policies.useCodes(asked.signal);
+}
+
+function contentIn({ body, deleted }: Value, cid: Cid): Chosen | undefined {
+  const file = deleted ? undefined : decodeFileRecord(body);
+  if (file?.cid === cid) return file;
+  const kept = keptIn(body).filter((item) => item.kind === "file");
+  return [...kept, ...versionsIn(body)].find((one) => one.cid === cid);
+}
+
+/**
+ * Stores a content in a form, beside the one that it has. Call it within a counted push.
+ * @throws {SkyringError} too_few_copies unless every block has all its holders; as linkContent()
+ */
+export async function storeInForm(
+  ports: PullPorts,
+  { cid, to, signal }: {
+    readonly cid: Cid;
+    readonly to: Form;
+    readonly signal?: AbortSignal | undefined;
+  },
+): Promise<void> {
+  const { need, least } = await linkContent(ports, { cid, ...to, signal });
+  if (isFormWhole(to, { need, least, members: ports.ring.placement().members.length })) return;
+  const text = `Cannot convert to ${formWords(to)} now: too few nodes answer and have space`;
+  throw new SkyringError("too_few_copies", text, { retriable: true });
+}
+
+/**
+ * Gives one file another form. More or fewer holders follow by repair and trim, but another k is
+ * stored first. Call it within a counted push. @returns the new record
+ * @throws {SkyringError} precondition_failed if the file was replaced meanwhile; as storeInForm()
+ */
+export async function changeForm(
+  ports: FormPorts & FileRecordsPorts,
+  { name, ...asked }: Asked & ChangeCaller & { readonly name: string },
+): Promise<Value | undefined> {
+  const { file } = fileOf(name, (await readRecord(ports, name)).value);
+  const policy = ports.policies.policyFor(name);
+  const wanted = formOfWrite({ asked, source: file, policy, usualReplicas: ports.replicas });
+  const to = formForSize(wanted, file.size);
+  if (wanted.need > 1) await prepare(ports, wanted, asked);
+  if (to.need !== (file.need ?? 1)) {
+    ports.assertWritable();
+    await storeInForm(ports, { cid: file.cid, to, signal: asked.signal });
+  }
+  const fields = storedForm(wanted, { need: to.need, size: file.size, policy });
+  const edit: RecordEdit = (current) => {
+    const now = current && decodeFileRecord(current.body);
+    if (current === undefined || now === undefined) return undefined;
+    const isStored = (now.need ?? 1) === to.need ||
+      now.cid === file.cid && now.need === file.need;
+    return isStored ? edited(current, { file: { ...now, ...fields } }) : undefined;
+  };
+  const change = changeOf(asked, `copies ${formText(wanted)}`);
+  const written = await changeRecord(ports, { name, edit, ...change });
+  if (!written.ok && written.value !== undefined) throw conditionFailed(name, written.value);
+  return written.value;
+}

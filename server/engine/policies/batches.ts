@@ -1,0 +1,76 @@
+// Keeps conversions within the free room. A content lies in the pool twice until its old form is
+// collected, and people convert when the pool is nearly full. So conversions run in batches of
+// about a third of the free room, with a collection after each. Uploads keep the rest.
+
+import { SkyringError } from "../../../shared/base/errors.ts";
+import { formatSize } from "../../../shared/base/units.ts";
+import type { Conversion } from "../../../shared/policies/conversion.ts";
+import { type Form, formWords } from "../../../shared/policies/form.ts";
+import type { Clock } from "../../platform/work/clock.ts";
+
+export interface BatchPorts {
+  /** Bytes of files that still fit in a form, as the members last said. */
+  readonly roomFor: (form: Form) => number;
+  /** Removes unused blocks on all nodes. Rejects when a member does not answer. */
+  readonly collect: (signal: AbortSignal) => Promise<void>;
+  readonly clock: Clock;
+}
+
+/** Members tell their used space within this time. */
+const toldMs = 3_000;
+/** Blocks that were used lately outlast a collection, so a later one may free more. */
+const collectAgainMs = 30_000;
+
+/** The batches of one node. */
+export class Batches {
+  readonly #ports: BatchPorts;
+  /** Bytes of files whose conversion has begun since the last collection, or runs still. */
+  #begun = 0;
+  #running = 0;
+  #collectedAt = -Infinity;
+  #collecting: Promise<void> | undefined;
+
+  constructor(ports: BatchPorts) {
+    this.#ports = ports;
+  }
+
+  /** Runs a conversion once there is room for it. @throws {SkyringError} full; as collect() */
+  async run(
+    { size, to }: Pick<Conversion, "size" | "to">,
+    { work, signal }: { readonly work: () => Promise<void>; readonly signal: AbortSignal },
+  ): Promise<void> {
+    const { roomFor, clock } = this.#ports;
+    await this.#collecting;
+    const mayFree = this.#begun > this.#running ||
+      clock.now() - this.#collectedAt >= collectAgainMs;
+    // The room may not show this batch yet, so it counts twice.
+    if (2 * this.#begun + size > roomFor(to) && mayFree) await this.collect(signal);
+    const room = roomFor(to) - this.#running;
+    if (size > room) {
+      const text = `Cannot store ${formatSize(size)} as ${formWords(to)} beside the old form: ` +
+        `there is room for ${formatSize(Math.max(0, room))}`;
+      throw new SkyringError("full", text);
+    }
+    this.#begun += size;
+    this.#running += size;
+    try {
+      await work();
+    } finally {
+      this.#running -= size;
+    }
+  }
+
+  /** Removes the old forms. @throws {SkyringError} unavailable; the signal's reason */
+  collect(signal: AbortSignal): Promise<void> {
+    return this.#collecting ??= this.#collect(signal).finally(() => this.#collecting = undefined);
+  }
+
+  async #collect(signal: AbortSignal): Promise<void> {
+    const { collect, clock } = this.#ports;
+    const ended = this.#begun - this.#running;
+    await collect(signal);
+    this.#begun -= ended;
+    await clock.sleep(toldMs, signal);
+    this.#collectedAt = clock.now();
+  }
+}

@@ -1,0 +1,250 @@
+// The job that gives the stored files of a folder the form of its policy. It keeps no place: the
+// records say what is left, so after a restart, or on another node, it just begins again. It ends
+// when a pass over a fresh catalog finds nothing.
+//
+// The policy's record says whose job counts. Two jobs at once do no harm but waste work.
+
+import { isRefusal, SkyringError } from "../../../shared/base/errors.ts";
+import { counted, whole } from "../../../shared/base/words.ts";
+import type { CatalogEntry } from "../../../shared/names/catalog_entry.ts";
+import type { Conversion } from "../../../shared/policies/conversion.ts";
+import { policiesAbove, type Policy, policyFor } from "../../../shared/policies/policy.ts";
+import { forEachConcurrent } from "../../platform/work/semaphore.ts";
+import type { JobRun } from "../admin/jobs.ts";
+import { convertName, namesAtOnce, pagesBelow, type WorkPorts } from "./conversion_work.ts";
+import type { PolicyStore } from "./policy_store.ts";
+import type { KnownPolicies } from "./policy_table.ts";
+
+export interface ConversionJobPorts extends WorkPorts {
+  readonly self: string;
+  readonly nameOf: (node: string) => string;
+  readonly policies: Pick<KnownPolicies, "table">;
+  readonly store: Pick<PolicyStore, "get" | "change" | "finish">;
+  /** Brings the changes of all members into the catalog. @returns whether all answered */
+  readonly fresh: () => Promise<boolean>;
+  /** Aborts the job's signal at once. */
+  readonly cancel: (job: string) => void;
+}
+
+/** The kind of the job. Its params are `folder` and the policy's `setAt`. */
+export const conversionKind = "convert";
+
+const pauseMsMin = 1_000;
+const pauseMsMax = 30_000;
+/** Passes without progress in a pool that is well, after which the job fails. */
+const stallsMax = 5;
+
+/** Contents, their leaves and their bytes. */
+type Amount = [files: number, blocks: number, bytes: number];
+
+/** Runs the job. @throws {SkyringError} why some files cannot be converted */
+export async function runConversion(run: JobRun, ports: ConversionJobPorts): Promise<void> {
+  await new ConversionRun(run, ports).run();
+}
+
+class ConversionRun {
+  readonly #run: JobRun;
+  readonly #ports: ConversionJobPorts;
+  readonly #folder: string;
+  #total: Amount | undefined;
+  #done: Amount = [0, 0, 0];
+  #stalls = 0;
+
+  constructor(run: JobRun, ports: ConversionJobPorts) {
+    this.#run = run;
+    this.#ports = ports;
+    this.#folder = String(run.params["folder"]);
+  }
+
+  async run(): Promise<void> {
+    const { signal } = this.#run;
+    for (let pauseMs = pauseMsMin;; pauseMs = Math.min(pauseMsMax, pauseMs * 2)) {
+      const before = this.#done[0];
+      const why = await this.#turn();
+      if (why === undefined) return;
+      if (this.#done[0] > before) pauseMs = pauseMsMin;
+      this.#run.report({ state: "waiting", note: `${this.#progress()}. ${why}` });
+      await this.#ports.clock.sleep(pauseMs, signal);
+      signal.throwIfAborted();
+    }
+  }
+
+  /** Does all that can be done now. @returns what it waits for; undefined at the end */
+  async #turn(): Promise<string | undefined> {
+    const { store, nameOf } = this.#ports;
+    let left: Left | undefined;
+    try {
+      const conversion = await this.#claim();
+      if (conversion === null) return void this.#run.report({ note: "The files are converted" });
+      if (conversion.job !== this.#run.id) return `${nameOf(conversion.node)} goes on with them`;
+      await this.#count();
+      left = await this.#passes();
+      if (left === undefined) {
+        const isFreed = await this.#freeOldForms();
+        await store.finish(this.#folder, (policy) => this.#isMine(policy));
+        const later = isFreed ? "" : "; their old form is removed later";
+        const [files] = this.#done;
+        const note = files === 0
+          ? "No file had to be converted"
+          : `Converted ${counted(files, "file")}`;
+        return void this.#run.report({ note: note + later });
+      }
+    } catch (error) {
+      this.#run.signal.throwIfAborted();
+      if (!isRefusal(error)) throw error;
+      return error.message;
+    }
+    return this.#whyLeft(left);
+  }
+
+  /** Nodes and space may come back, so the job waits for them without an end. */
+  #whyLeft({ name, names, error }: Left): string {
+    const { all, usable } = this.#ports.members();
+    const isPoolShort = usable < all || ["full", "too_few_copies"].includes(error.code);
+    this.#stalls = isPoolShort ? 0 : this.#stalls + 1;
+    if (isPoolShort) return error.message;
+    const others = names > 1 ? ` and ${counted(names - 1, "other file")}` : "";
+    const text = `Cannot convert ${name}${others}: ${error.message.replace(/^Cannot/, "cannot")}`;
+    if (this.#stalls < stallsMax) return text;
+    throw new SkyringError(error.code, text, { cause: error });
+  }
+
+  #isMine(policy: Policy | undefined): boolean {
+    return policy?.setAt === this.#run.params["setAt"] && policy?.conversion?.job === this.#run.id;
+  }
+
+  /** Enters this job in the policy's record, if it waits for one of this node. */
+  async #claim(): Promise<Policy["conversion"]> {
+    const { store, self, cancel } = this.#ports;
+    const { id, params, signal } = this.#run;
+    const isOpen = (policy: Policy | undefined) =>
+      policy?.setAt === params["setAt"] && policy?.conversion?.node === self &&
+      policy.conversion.job === null;
+    let policy = await store.get(this.#folder);
+    if (isOpen(policy)) {
+      await store.change(
+        this.#folder,
+        (now) =>
+          isOpen(now) && now.conversion
+            ? { ...now, conversion: { ...now.conversion, job: id } }
+            : now,
+      );
+      policy = await store.get(this.#folder);
+    }
+    if (policy && (policy.setAt !== params["setAt"] || policy.conversion?.isStopped)) cancel(id);
+    signal.throwIfAborted();
+    return policy?.conversion ?? null;
+  }
+
+  /** The mark has the whole work of the first run, so that a restart keeps the progress. */
+  async #count(): Promise<void> {
+    if (this.#total !== undefined) return;
+    this.#run.report({ state: "running", note: "Counting the files" });
+    await this.#ports.fresh();
+    let left: Amount = [0, 0, 0];
+    for await (const page of this.#pages()) {
+      for (const { pending } of page) left = pending.reduce(plus, left);
+    }
+    const { mark } = this.#run;
+    if (mark === "") await this.#run.setMark(left.join(), { final: false });
+    else {this.#done = mark.split(",").map((all, at) =>
+        Math.max(0, +all - (left[at] ?? 0))
+      ) as Amount;}
+    this.#total = left.map((count, at) => count + (this.#done[at] ?? 0)) as Amount;
+    this.#report();
+  }
+
+  /** Repeats passes while they convert something. @returns what the last one has left */
+  async #passes(): Promise<Left | undefined> {
+    const { signal } = this.#run;
+    const onDone = (one: Conversion) => {
+      this.#done = plus(this.#done, one);
+      this.#stalls = 0;
+      this.#report();
+    };
+    for (;;) {
+      const before = this.#done[0];
+      let left: Left | undefined;
+      await this.#ports.fresh();
+      for await (const page of this.#pages()) {
+        await forEachConcurrent(page, namesAtOnce, async ({ name }) => {
+          if (!this.#isMine(this.#ports.policies.table().get(this.#folder))) return;
+          const error = await convertName(this.#ports, { name, signal, onDone });
+          if (error !== undefined) left = { name, error, ...left, names: (left?.names ?? 0) + 1 };
+        });
+        if (this.#isMine(this.#ports.policies.table().get(this.#folder))) continue;
+        throw new SkyringError("conflict", "The policy has changed");
+      }
+      if (this.#done[0] === before) return left;
+    }
+  }
+
+  /** The names that have work. Those with a page that cannot be read are among them. */
+  async *#pages(): AsyncGenerator<readonly Named[]> {
+    const { converter, policies } = this.#ports;
+    const isBelow = ({ key: { name } }: CatalogEntry) => {
+      const table = policies.table();
+      return policiesAbove(table, name)[0]?.folder === this.#folder ||
+        policyFor(table, name)?.folder === this.#folder;
+    };
+    const walk = { folder: this.#folder, signal: this.#run.signal };
+    for await (const page of pagesBelow(this.#ports, walk)) {
+      const found: Named[] = [];
+      for (const { key: { name }, value } of page.filter(isBelow)) {
+        const pending = await converter.pending(name, { value }).catch((error) => {
+          if (!isRefusal(error)) throw error;
+        });
+        if (pending?.length !== 0) found.push({ name, pending: pending ?? [] });
+      }
+      yield found;
+    }
+  }
+
+  /** Without this, the collector would keep the old forms for `--keep`. */
+  async #freeOldForms(): Promise<boolean> {
+    if (this.#done[0] === 0) return true;
+    this.#run.report({ state: "running", note: `${this.#progress()}. Removing the old form` });
+    try {
+      await this.#ports.batches.collect(this.#run.signal);
+      return true;
+    } catch (error) {
+      this.#run.signal.throwIfAborted();
+      if (!isRefusal(error)) throw error;
+      return false;
+    }
+  }
+
+  #progress(): string {
+    const [[done], [total = 0] = []] = [this.#done, this.#total];
+    return `${whole(done)} of ${counted(Math.max(done, total), "file")} converted`;
+  }
+
+  #report(): void {
+    const amount = (at: 1 | 2) => {
+      const done = this.#done[at];
+      return { done, total: Math.max(done, this.#total?.[at] ?? 0) };
+    };
+    this.#run.report({
+      state: "running",
+      note: this.#progress(),
+      blocks: amount(1),
+      bytes: amount(2),
+    });
+  }
+}
+
+interface Named {
+  readonly name: string;
+  readonly pending: readonly Conversion[];
+}
+
+/** How many names a pass could not convert, and the first of them. */
+interface Left {
+  readonly names: number;
+  readonly name: string;
+  readonly error: SkyringError;
+}
+
+function plus([files, blocks, bytes]: Amount, one: Conversion): Amount {
+  return [files + 1, blocks + one.blocks, bytes + one.size];
+}

@@ -1,0 +1,78 @@
+// Converts the contents of one name. shared/policies/conversion.ts makes the decisions.
+//
+// Invariant: the new form is whole before the record names it, and all that time the work counts as
+// a push, so the collector leaves both forms. A node that dies at any moment leaves a record with
+// one whole form. The record keeps its time, so clients see no change.
+
+import { fileKey } from "../../../shared/names/file_record.ts";
+import { keptIn } from "../../../shared/names/kept_list.ts";
+import type { Value } from "../../../shared/consensus/value.ts";
+import {
+  type Conversion,
+  type ConversionRule,
+  conversionsIn,
+  converted,
+} from "../../../shared/policies/conversion.ts";
+import { type FormPorts, storeInForm } from "../files/file_forms.ts";
+import { Histories, type HistoryEdit, type HistoryPorts } from "../files/history_changes.ts";
+
+export interface ConverterPorts extends HistoryPorts, Pick<FormPorts, "policies"> {
+  readonly keepVersionsMs: number;
+  /** Wall time in milliseconds. */
+  readonly now: () => number;
+}
+
+/** Methods throw as those of Pool. */
+export class Converter {
+  readonly #ports: ConverterPorts;
+  readonly #histories: Histories;
+
+  constructor(ports: ConverterPorts) {
+    this.#ports = ports;
+    this.#histories = new Histories(ports);
+  }
+
+  /** What the contents of a name are judged by now. */
+  ruleFor(name: string): ConversionRule {
+    const { policies, keepVersionsMs, ring } = this.#ports;
+    const now = this.#ports.now();
+    const members = ring.placement().members.length;
+    return { policy: policies.policyFor(name), now, keptSince: now - keepVersionsMs, members };
+  }
+
+  /** What is to convert under a name, by default as the catalog and the policies are now. */
+  async pending(
+    name: string,
+    { value = this.#ports.catalog.getAny(fileKey(name))?.value, rule = this.ruleFor(name) }: {
+      readonly value?: Value | undefined;
+      readonly rule?: ConversionRule;
+    } = {},
+  ): Promise<readonly Conversion[]> {
+    if (value === undefined) return [];
+    return await this.#histories.withPages((open) => conversionsIn(value, { rule, open }));
+  }
+
+  /** Converts one content. It does nothing to a record that no longer has it. */
+  async convert(name: string, { cid, to }: Conversion, signal: AbortSignal): Promise<void> {
+    const [ports, histories] = [this.#ports, this.#histories];
+    ports.assertWritable();
+    if (to.need > 1) await ports.policies.useCodes(signal);
+    let hasPages = false;
+    const edit: HistoryEdit = (last, open) => {
+      hasPages = last !== undefined && keptIn(last.body).some(({ kind }) => kind === "page");
+      return last && converted(last, { cid, to, rule: this.ruleFor(name), open });
+    };
+    await ports.activity.countPush(async () => {
+      await storeInForm(ports, { cid, to, signal });
+      // Each change unfolds one page at most.
+      while ((await histories.change(name, { edit, signal, keepsTime: true })).ok && hasPages) {
+        await histories.fold(name, { isLazy: true, keepsTime: true });
+      }
+    });
+  }
+
+  /** Puts versions back into pages after the last conversion of a name. */
+  async finish(name: string): Promise<void> {
+    await this.#histories.fold(name, { keepsTime: true });
+  }
+}

@@ -1,0 +1,75 @@
+// The answers about storage policies.
+
+import * as v from "valibot";
+import { needMax } from "../base/code_limits.ts";
+import { replicasMax } from "../base/limits.ts";
+import { answer, bytes, count, listOf, share, text, texts, time, whole } from "./fields.ts";
+import { startedJobAnswer } from "./job_answers.ts";
+
+const form = {
+  need: v.pipe(count, v.description("The k of a code k+m; 1 for whole copies")),
+  replicas: v.pipe(count, v.description("The copies, or m+1")),
+};
+const folder = v.pipe(text, v.description("It ends with a slash, or is empty for the pool"));
+
+/** The body that sets a policy. */
+export const policyBody = v.strictObject({
+  need: v.optional(whole(1, needMax)),
+  replicas: whole(1, replicasMax),
+});
+
+const outlook = v.object({
+  ...form,
+  cost: v.pipe(v.number(), v.description("Bytes on disks for each byte of a file")),
+  room: v.pipe(count, v.description("Bytes of files until the first node is full")),
+  limitedBy: v.nullable(text),
+  nodesMayFail: count,
+  zones: v.pipe(
+    v.array(v.object({ zone: text, lost: share })),
+    v.description("The part of all blocks that is lost with each zone"),
+  ),
+});
+
+const plan = v.object({
+  folder,
+  before: outlook,
+  after: outlook,
+  stored: v.pipe(
+    v.object({
+      files: count,
+      bytes,
+      diskBefore: bytes,
+      diskAfter: bytes,
+      weakened: count,
+      isComplete: v.boolean(),
+    }),
+    v.description("The files and versions that are converted"),
+  ),
+  warnings: v.pipe(texts, v.description("With any of these, the change needs force")),
+});
+
+/** All policies. */
+export const policyListAnswer = answer(
+  "PolicyList",
+  v.object({
+    ...listOf(v.object({
+      folder,
+      ...form,
+      setAt: time,
+      isUnset: v.pipe(v.boolean(), v.description("It goes once its files are converted")),
+      state: v.picklist(["converting", "stopped", "done"]),
+      job: v.nullable(text),
+    })).entries,
+    usual: v.pipe(v.object(form), v.description("What files get without a policy")),
+    suggestion: v.nullable(v.object({ before: outlook, after: outlook })),
+  }),
+);
+
+/** The answer to a dry run. */
+export const policyPlanShape = v.object({ plan });
+
+/** The plan of a change, and unless it was a dry run, its job. */
+export const policyChangeAnswer = answer(
+  "PolicyChange",
+  v.union([v.object({ ...startedJobAnswer.entries, plan }), policyPlanShape]),
+);

@@ -1,0 +1,76 @@
+// Problems of erasure codes that no repair can end: a pool that has fewer members than a code has
+// shards, and a zone that has more shards of a block than the code can lose.
+
+import { capital, counted, listed, percent } from "../base/words.ts";
+import { formText, nodesOfForm } from "../policies/form.ts";
+import { orAccept } from "./copy_problems.ts";
+import type { CodeFacts } from "./facts.ts";
+import { shareOf } from "./layout.ts";
+import { type Problem, problem } from "./problem.ts";
+import type { Survey } from "./survey.ts";
+
+/** Folders in one sentence. */
+const namedMax = 3;
+
+/** Codes of policies or of single files for which the pool has become too small. */
+export function narrowProblems({ codes, members, copies }: Survey): Problem[] {
+  const [widest] = codes.filter((code) => nodesOfForm(code) > members.length)
+    .sort((one, other) => nodesOfForm(other) - nodesOfForm(one));
+  const narrow = copies?.narrow;
+  const needed = Math.max(widest ? nodesOfForm(widest) : 0, narrow?.nodes ?? 0);
+  if (needed <= members.length) return [];
+  const add = `Add ${counted(needed - members.length, "more node")}`;
+  if (widest === undefined) {
+    return [problem("code_too_wide", {
+      message:
+        `The code of ${counted(narrow?.blocks ?? 0, "block")} needs ${needed} nodes, and the ` +
+        `pool has ${members.length}: they bear fewer failures than they should.`,
+      action: `${add}, or convert the files with \`skyring policy\`.`,
+    })];
+  }
+  const spare = members.length - widest.need;
+  const state = spare < 0
+    ? "its files cannot be read"
+    : spare === 0
+    ? "its files are lost if any node fails, and new ones are stored as copies"
+    : `its files bear the loss of only ${counted(spare, "node")}`;
+  return [problem("code_too_wide", {
+    message: `${capital(titleOf(widest))} needs ${nodesOfForm(widest)} nodes, and the pool has ` +
+      `${members.length}: ${state}.`,
+    action: spare < 0
+      ? "Start the nodes that were removed again, with their disks."
+      : `${add}, or choose a smaller code with \`skyring policy\`.`,
+  })];
+}
+
+/** Zones whose loss leaves fewer than k shards of some blocks. */
+export function codeZoneProblems({ codes, members }: Survey): Problem[] {
+  const zones = Map.groupBy(members, ({ zone }) => zone);
+  // Other problems say enough of a single zone, and of a pool that is too small.
+  const fitting = codes.filter((code) => zones.size > 1 && nodesOfForm(code) <= members.length);
+  return [...zones].flatMap(([zone, nodes]) => {
+    const ids = new Set(nodes.map(({ id }) => id));
+    const [worst] = fitting.map((code) => {
+      const lost = code.layout.owners.filter((group) =>
+        group.nodes.filter((id) => ids.has(id)).length >= code.replicas
+      );
+      return { code, share: shareOf(lost) };
+    }).sort((one, other) => other.share - one.share);
+    if (worst === undefined || worst.share === 0) return [];
+    return [problem("zone_breaks_code", {
+      nodes,
+      message: `Zone ${zone} has more than ${counted(worst.code.replicas - 1, "shard")} of ` +
+        `${percent(worst.share)} of the blocks in ${titleOf(worst.code)}: if it fails, their ` +
+        "files are lost.",
+      action: `Add nodes outside of zone ${zone}, or choose another code with ` +
+        `\`skyring policy\`. ${orAccept}`,
+    })];
+  });
+}
+
+function titleOf(code: CodeFacts): string {
+  const { folders } = code;
+  if (folders.includes("")) return `the pool's code ${formText(code)}`;
+  const named = folders.length > namedMax ? [...folders.slice(0, namedMax), "others"] : folders;
+  return `the code ${formText(code)} of ${listed(named)}`;
+}

@@ -1,0 +1,147 @@
+// The decisions of a conversion: which contents of a record do not have the form that they should,
+// when their new form is safe, and what the record then becomes.
+//
+// Invariants: only `need` and `replicas` of a content change. A record gets a form only for the CID
+// whose blocks were confirmed in it. A locked version never bears fewer losses than before.
+
+import { equals } from "uint8arrays/equals";
+import type { Cid } from "../base/ids.ts";
+import type { Value, Written } from "../consensus/value.ts";
+import type { Edited } from "../names/file_edit.ts";
+import {
+  decodeFileRecord,
+  encodeFileRecord,
+  type FileContent,
+  type VersionLock,
+  versionsIn,
+} from "../names/file_record.ts";
+import { keptIn, type KeptItem, type OpenPage, wireOfItem } from "../names/kept_list.ts";
+import { isLocked } from "../names/object_lock.ts";
+import { type Form, formForSize, formOf, isForm, isSameForm, nodesOfForm } from "./form.ts";
+import { type Chosen, chosenForm, type PolicyForm } from "./policy.ts";
+
+/** What the contents of one name are judged by. Times in ms since the epoch. */
+export interface ConversionRule {
+  readonly policy: PolicyForm | undefined;
+  readonly now: number;
+  /** Earlier versions that were replaced until then have lost their blocks. */
+  readonly keptSince: number;
+  /** The members of the roster. */
+  readonly members: number;
+}
+
+/** A content, and the form that it is to get. */
+export interface Conversion extends Pick<FileContent, "cid" | "size" | "blocks"> {
+  readonly from: Form;
+  readonly to: Form;
+}
+
+type Version = FileContent & VersionLock & Chosen & { readonly replacedAt?: number };
+
+/** A record, or a tombstone. */
+type Stored = Pick<Written, "deleted" | "body">;
+
+/** The form that a version is to get; undefined if it stays as it is. */
+export function targetOf(version: Version, rule: ConversionRule): Form | undefined {
+  const wanted = chosenForm(version, rule.policy) ?? rule.policy;
+  if (wanted === undefined || version.size === 0) return undefined;
+  if ((version.replacedAt ?? Infinity) <= rule.keptSince) return undefined;
+  let target = formForSize(formOf(wanted), version.size);
+  if (!isForm(target)) return undefined;
+  if (target.replicas < version.replicas && isLocked(version, rule.now)) {
+    target = { ...target, replicas: version.replicas };
+    if (!isForm(target) || nodesOfForm(target) > rule.members) return undefined;
+  }
+  return isSameForm(version, target) ? undefined : target;
+}
+
+/** All that is still to convert in a record, each content once. @throws what `open` throws */
+export function conversionsIn(
+  { deleted, body }: Stored,
+  { rule, open }: { readonly rule: ConversionRule; readonly open: OpenPage },
+): readonly Conversion[] {
+  const file = deleted ? undefined : decodeFileRecord(body);
+  const kept = keptIn(body).flatMap((item) => item.kind === "page" ? open(item) : [item]);
+  const versions = [
+    ...file ? [file] : [],
+    ...kept.filter((item) => item.kind === "file"),
+    ...versionsIn(body),
+  ];
+  const found = new Map<string, Conversion>();
+  for (const version of versions) {
+    const [to, { cid, size, blocks }] = [targetOf(version, rule), version];
+    if (to === undefined) continue;
+    found.set(`${cid} ${to.need} ${to.replicas}`, { cid, size, blocks, from: formOf(version), to });
+  }
+  return [...found.values()];
+}
+
+/**
+ * Whether the old form may go. A push is content with one spare shard, but a conversion must not
+ * leave a file weaker than its form promises. `least` counts in copies.
+ */
+export function isFormWhole(
+  to: Form,
+  { need, least, members }: {
+    readonly need: number;
+    readonly least: number;
+    readonly members: number;
+  },
+): boolean {
+  return need === to.need && least >= (need === 1 ? Math.min(to.replicas, members) : to.replicas);
+}
+
+/**
+ * The record in which the versions with this content have their new form; undefined if none wants
+ * it. Of the pages that have such a version, one is unfolded, so that the record stays small.
+ * @throws what `open` throws
+ */
+export function converted(
+  { deleted, body }: Stored,
+  { cid, to, rule, open }: {
+    readonly cid: Cid;
+    readonly to: Form;
+    readonly rule: ConversionRule;
+    readonly open: OpenPage;
+  },
+): Edited | undefined {
+  const isIt = (version: Version) => {
+    const target = version.cid === cid ? targetOf(version, rule) : undefined;
+    return target !== undefined && isSameForm(target, to);
+  };
+  const isKept = (item: KeptItem) => item.kind === "file" && isIt(item);
+  const [file, earlier, listed] = [decodeFileRecord(body), versionsIn(body), keptIn(body)];
+  const page = listed.find((item) => item.kind === "page" && open(item).some(isKept));
+  const kept = listed.flatMap((item): readonly KeptItem[] =>
+    item === page && item.kind === "page" ? open(item) : [item]
+  );
+  const isFile = !deleted && file !== undefined && isIt(file);
+  if (!isFile && !earlier.some(isIt) && !kept.some(isKept)) return undefined;
+  const changed = <One extends Version>(version: One): One => {
+    if (!isIt(version)) return version;
+    const choice = rule.policy && chosenForm(version, rule.policy) && version.choice;
+    return { ...version, replicas: to.replicas, need: to.need === 1 ? undefined : to.need, choice };
+  };
+  const items = kept.map((item) => wireOfItem(item.kind === "file" ? changed(item) : item));
+  return {
+    deleted,
+    body: encodeFileRecord(isFile ? changed(file) : file, earlier.map(changed), items),
+  };
+}
+
+/** Whether a change was a conversion's. That keeps the record's time, and is no news to anybody. */
+export function isConversion(before: Value | undefined, after: Value): boolean {
+  if (before?.stamp[0] !== after.stamp[0] || before.deleted !== after.deleted) return false;
+  return equals(withoutForms(before.body), withoutForms(after.body));
+}
+
+/** Pages come and go in a conversion, so only the newest kept version is compared. */
+function withoutForms(body: Uint8Array): Uint8Array {
+  const plain = { replicas: 1, need: undefined, choice: undefined };
+  const [file, [newest]] = [decodeFileRecord(body), keptIn(body)];
+  return encodeFileRecord(
+    file && { ...file, ...plain },
+    versionsIn(body).map((one) => ({ ...one, ...plain })),
+    newest?.kind === "marker" ? [wireOfItem(newest)] : [],
+  );
+}

@@ -1,0 +1,35 @@
+// Policies of a pool of six equal nodes in three zones, for tests of routes, verbs and pages.
+
+import type { Policies } from "../../server/engine/policies/policy_service.ts";
+import { asNodeId } from "../../shared/base/ids.ts";
+import { formOf } from "../../shared/policies/form.ts";
+import { outlookOf, planOf } from "../../shared/policies/plan.ts";
+import { type Policy, policyFolderOf } from "../../shared/policies/policy.ts";
+import { job } from "./fake_actions.ts";
+
+const members = Array.from({ length: 6 }, (_, at) => {
+  return { id: asNodeId(`node-${at + 1}`), since: 1, capacity: 1e12, zone: `zone-${at % 3}` };
+});
+const usual = { need: 1, replicas: 3 };
+const stored = { files: 0, bytes: 0, diskBefore: 0, diskAfter: 0, weakened: 0, isComplete: true };
+
+/** They remember what is set, and convert nothing. */
+export function createFakePolicies(): Policies {
+  const table = new Map<string, Policy>();
+  const known = () => ({ items: [...table.values()], usual, suggestion: undefined });
+  return {
+    known,
+    list: () => Promise.resolve(known()),
+    outlooks: (forms) =>
+      forms.slice(0, 3).map((form) => outlookOf({ members, nameOf: String }, form)),
+    change(text, { form, dryRun }) {
+      const folder = policyFolderOf(text);
+      const [from, to] = [formOf(table.get(folder) ?? usual), form ?? usual];
+      const plan = planOf({ members, nameOf: String }, { folder, from, to, stored, freeBytes: 0 });
+      if (dryRun) return Promise.resolve({ plan });
+      if (form === undefined) table.delete(folder);
+      else table.set(folder, { ...form, folder, setAt: 1, isUnset: false, conversion: null });
+      return Promise.resolve({ plan, job });
+    },
+  };
+}

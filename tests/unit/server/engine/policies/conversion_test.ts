@@ -1,0 +1,196 @@
+import assert from "node:assert/strict";
+import { bucketRecords } from "../../../../../shared/buckets/bucket_settings.ts";
+import { fileKey } from "../../../../../shared/names/file_record.ts";
+import { keptIn } from "../../../../../shared/names/kept_list.ts";
+import { isConversion } from "../../../../../shared/policies/conversion.ts";
+import { formText } from "../../../../../shared/policies/form.ts";
+import { contentsOf } from "../../../../../shared/replication/contents.ts";
+import { moveAll } from "../../../../../server/engine/files/moves.ts";
+import { formOfFile } from "../../../../../server/engine/files/pool.ts";
+import { restoreFiles } from "../../../../../server/engine/files/trash.ts";
+import { Batches } from "../../../../../server/engine/policies/batches.ts";
+import { ConversionLoop } from "../../../../../server/engine/policies/conversion_loop.ts";
+import { takeOverConversions } from "../../../../../server/engine/policies/policy_service.ts";
+import { MiB, type PolicyPool, withPolicyPool } from "./policy_pool.ts";
+
+const { signal } = new AbortController();
+
+async function formsOf({ pool }: PolicyPool, names: string): Promise<string> {
+  const files = await Promise.all(names.split(" ").map((name) => pool.stat(name)));
+  return files.map((file) => formText(formOfFile(file))).join(" ");
+}
+
+async function runDry(loop: ConversionLoop): Promise<void> {
+  while ((await loop.step(signal)).more);
+}
+
+function setManner({ nodes }: PolicyPool, count: number, manner: "dead" | "well"): void {
+  for (const node of nodes.slice(-count)) node.manner = manner;
+}
+
+Deno.test("a policy converts stored files, the trash too, and back, and clients see no change", () =>
+  withPolicyPool(async (test) => {
+    const { pool, put, order, run, clock, ports } = test;
+    await put("in/a", { seed: 2 });
+    await Promise.all([put("in/a"), put("in/gone"), put("in/small", { size: 9 }), put("out")]);
+    await pool.remove("in/gone");
+    const seen = async () => {
+      const all = [
+        await pool.stat("in/a"),
+        await pool.versions("in/a"),
+        await pool.deleted({ limit: 9 }),
+      ];
+      return JSON.stringify(all, (key, value) => key === "need" ? undefined : value);
+    };
+    const before = await seen();
+    const news: string[] = [];
+    ports.catalog.onChange((changes) => {
+      const real = changes.filter(({ entry, before }) => !isConversion(before?.value, entry.value));
+      news.push(
+        ...real.map(({ entry }) => entry.key.name).filter((name) => name.startsWith("in/")),
+      );
+    });
+    clock.time += 5_000;
+    const { plan } = await order("in", "4+2");
+    assert.deepEqual([plan.stored.files, plan.stored.diskAfter], [3, 4.5 * MiB]);
+    assert.equal((await run()).at(-1)?.note, "Converted 3 files");
+    assert.equal(await formsOf(test, "in/a in/small out"), "4+2 3 3");
+    assert.equal((await pool.versions("in/a")).items[0]?.need, 4);
+    assert.deepEqual([await seen(), news], [before, []]);
+    await restoreFiles(pool, { prefix: "in/", limit: 9, signal });
+    assert.equal(await formsOf(test, "in/gone"), "4+2");
+
+    await assert.rejects(order("in", undefined, { force: false }), /holds less/);
+    await order("in", undefined);
+    await run();
+    assert.equal(await formsOf(test, "in/a in/gone"), "3 3");
+    assert.deepEqual(test.policies.known().items, []);
+  }));
+
+Deno.test("kept versions are converted inside their pages, and locked ones stay as safe", () =>
+  withPolicyPool(async ({ pool, own, put, order, run, clock, ports }) => {
+    const settings = { versioning: "Enabled", lock: {} } as const;
+    await own.change(bucketRecords, { id: "box", edit: () => settings });
+    const retention = { mode: "COMPLIANCE", until: clock.time + 1e6 } as const;
+    const locked = await put("box/a", { lock: { retention } });
+    const free = await put("box/a", { seed: 2 });
+    for (let seed = 3; seed < 25; seed++) await put("box/a", { seed, size: 20 });
+    const listed = async () =>
+      JSON.stringify(
+        await pool.kept.list({ prefix: "box/", limit: 99 }),
+        (key, value) => key === "need" ? undefined : value,
+      );
+    const before = await listed();
+    await order("box", "2+1");
+    await run();
+    assert.equal(await listed(), before);
+    const formOf = async ({ versionId }: typeof free) =>
+      formText(formOfFile((await pool.open("box/a", { versionId })).info));
+    assert.deepEqual([await formOf(locked), await formOf(free)], ["2+2", "2+1"]);
+    const entry = ports.catalog.get(fileKey("box/a"));
+    assert.ok(entry && keptIn(entry.value.body).some(({ kind }) => kind === "page"));
+    const coded = contentsOf(entry).filter(({ need }) => need !== undefined);
+    assert.deepEqual(coded.map(({ size, need, replicas }) => [size, need, replicas]), [[
+      2 * MiB,
+      2,
+      3,
+    ]]);
+  }));
+
+Deno.test("a record changes only for the same content, and only when all its shards are stored", () =>
+  withPolicyPool(async (test) => {
+    const { put, order, ports: { converter } } = test;
+    await put("a");
+    await order("", "4+2");
+    const [pending] = await converter.pending("a");
+    assert.ok(pending);
+    setManner(test, 1, "dead");
+    await assert.rejects(converter.convert("a", pending, signal), { code: "too_few_copies" });
+    assert.equal(await formsOf(test, "a"), "3");
+    setManner(test, 1, "well");
+    await put("a", { seed: 2, need: 1 });
+    await converter.convert("a", pending, signal);
+    assert.equal(await formsOf(test, "a"), "3");
+  }));
+
+Deno.test("a job waits for missing nodes, and is taken over when its own is gone", () =>
+  withPolicyPool(async (test) => {
+    const { put, order, run, hooks, ports, jobs } = test;
+    await put("a");
+    await order("", "4+2");
+    await takeOverConversions(ports);
+    assert.equal(jobs.size, 1);
+    hooks.gone = "here";
+    await takeOverConversions(ports);
+    assert.equal(jobs.size, 2);
+    setManner(test, 1, "dead");
+    hooks.onWait = () => setManner(test, 1, "well");
+    const waits = (await run()).filter(({ state }) => state === "waiting");
+    assert.match(waits[0]?.note ?? "", /^0 of 1 file converted.* needs 6 nodes, and 5 are online$/);
+    assert.equal(await formsOf(test, "a"), "4+2");
+    assert.equal((await run("0")).at(-1)?.note, "The files are converted");
+  }));
+
+Deno.test("the loop converts moved files and fall-backs, leaves chosen ones, and walks once", () =>
+  withPolicyPool(async (test) => {
+    const { pool, put, order, run, ports } = test;
+    await order("in", "4+2");
+    await run();
+    let pages = 0;
+    const { catalog } = ports;
+    const loop = new ConversionLoop({
+      ...ports,
+      catalog: {
+        getAny: (key) => catalog.getAny(key),
+        onChange: (listener) => catalog.onChange(listener),
+        page: (options) => (pages++, catalog.page(options)),
+      },
+    });
+    await runDry(loop);
+    await Promise.all([put("out"), put("in/own", { replicas: 2 })]);
+    const pairs = [{ from: "out", to: "in/moved" }, { from: "in/own", to: "in/chosen" }];
+    await moveAll(pool, { pairs, onTaken: "refuse", caller: {} });
+    setManner(test, 2, "dead");
+    await Promise.all([put("in/late", { seed: 2 }), put("asked", { seed: 2, need: 4 })]);
+    await runDry(loop);
+    const names = "in/moved in/chosen in/late asked";
+    assert.equal(await formsOf(test, names), "3 2 3 3");
+    setManner(test, 2, "well");
+    await runDry(loop);
+    assert.equal(await formsOf(test, names), "4+2 2 4+2 4+2");
+    assert.equal(pages, 1);
+  }));
+
+Deno.test("setReplicas() converts one file, and a code that the pool is too small for is refused", () =>
+  withPolicyPool(async (test) => {
+    const { pool, put, order } = test;
+    await put("a");
+    const coded = await pool.setReplicas("a", 3, { need: 4 });
+    assert.deepEqual([coded.need, coded.replicas.least], [4, 3]);
+    setManner(test, 2, "dead");
+    const { items } = await pool.list({ prefix: "a", after: undefined, limit: 1 });
+    assert.deepEqual([items[0]?.replicas.least, (await pool.stat("a")).replicas.least], [1, 1]);
+    setManner(test, 2, "well");
+    assert.equal((await pool.setReplicas("a", 2)).need, undefined);
+    const tooWide = { code: "conflict", message: /needs 7 nodes, and the pool has 6/ };
+    await assert.rejects(pool.setReplicas("a", 3, { need: 5 }), tooWide);
+    await assert.rejects(put("b", { need: 5 }), tooWide);
+    await assert.rejects(order("", "5+2"), tooWide);
+  }));
+
+Deno.test("Batches collects before the pool is full, and refuses what can never fit", async () => {
+  const to = { need: 4, replicas: 3 };
+  let [room, unused, least, time] = [10, 0, 10, 0];
+  const batches = new Batches({
+    roomFor: () => room,
+    collect: () => Promise.resolve(void ([room, unused] = [room + unused, 0])),
+    clock: { now: () => time++, sleep: () => Promise.resolve() },
+  });
+  const work = () => {
+    [room, unused, least] = [room - 1, unused + 2, Math.min(least, room - 1)];
+    return Promise.resolve();
+  };
+  for (let file = 0; file < 100; file++) await batches.run({ size: 1, to }, { work, signal });
+  assert.ok(least >= 5, `${least}`);
+  await assert.rejects(batches.run({ size: 999, to }, { work, signal }), { code: "full" });
+});

@@ -1,0 +1,43 @@
+import assert from "node:assert/strict";
+import { healthOf } from "../../../../shared/health/health.ts";
+import { type Changes, MiB, poolOf, withCode } from "./sample_pool.ts";
+
+function reportOf(
+  names: string,
+  { code = "4+2", folder = "", ...changes }: Changes & { code?: string; folder?: string } = {},
+) {
+  return healthOf(withCode(poolOf(names, changes), code, folder));
+}
+
+Deno.test("a pool with a code is well, and has the room of that code", () => {
+  const { status, summary, room } = reportOf("a b c d e f");
+  assert.deepEqual([status, summary], [
+    "ok",
+    "Every block has all its copies or shards. Any one node can be off.",
+  ]);
+  assert.deepEqual(room, { used: 0, free: 4 * 270 * MiB, copies: 3, need: 4, limitedBy: null });
+  assert.equal(reportOf("a b c d e f", { folder: "films/" }).room.need, undefined);
+});
+
+Deno.test("a pool with fewer members than its code has shards says what that costs", () => {
+  const [problem] = reportOf("a b c d e", { folder: "films/" }).problems;
+  assert.deepEqual([problem?.code, problem?.message], [
+    "code_too_wide",
+    "The code 4+2 of films/ needs 6 nodes, and the pool has 5: its files bear the loss of only 1 node.",
+  ]);
+  const { summary, room } = reportOf("a b c d");
+  assert.match(summary, /lost if any node fails, and new ones are stored as copies/);
+  assert.equal(room.need, undefined);
+});
+
+Deno.test("a zone with more shards than the code can lose is a problem", () => {
+  const zone = { zone: "cellar" };
+  const codesOf = (code: string) =>
+    reportOf("a b c d e f", { code, of: { a: zone, b: zone } }).problems
+      .filter(({ code }) => code === "zone_breaks_code").map(({ message }) => message);
+  assert.deepEqual(codesOf("4+2"), []);
+  assert.deepEqual(codesOf("5+1"), [
+    "Zone cellar has more than 1 shard of 100 % of the blocks in the pool's code 5+1: if it " +
+    "fails, their files are lost.",
+  ]);
+});

@@ -1,0 +1,84 @@
+// Storage policies: whether the files of the pool or of a folder are copies, or shards of a code.
+
+import { allFieldsOf, fieldsOf } from "../../shared/api/fields.ts";
+import { startedJobAnswer } from "../../shared/api/job_answers.ts";
+import { policyListAnswer, policyPlanShape } from "../../shared/api/policy_answers.ts";
+import { allowed, checkName, encodeName } from "../../shared/base/name.ts";
+import { type Form, parseForm } from "../../shared/policies/form.ts";
+import type { PolicyPlan } from "../../shared/policies/plan.ts";
+import { readShape } from "./answer_shape.ts";
+import type { CallOptions, Connection } from "./connection.ts";
+
+const listShape = fieldsOf(policyListAnswer, ["items"]);
+const planShape = allFieldsOf(policyPlanShape);
+const jobShape = fieldsOf(startedJobAnswer, ["job"]);
+
+/** The policy of a folder. The code k+m has `need` k and `replicas` m+1; copies have `need` 1. */
+export interface PolicyInfo extends Form {
+  /** It ends with a slash, or is "" for the pool. */
+  readonly folder: string;
+  /** It goes once its files are converted. */
+  readonly isUnset: boolean;
+  readonly state: "converting" | "stopped" | "done";
+  /** The job that converts the stored files. */
+  readonly job: string | null;
+}
+
+/** How a policy is changed. */
+export interface PolicyOptions extends CallOptions {
+  /** Gives the plan, and changes nothing. */
+  readonly dryRun?: boolean | undefined;
+  /** Goes on although the plan has warnings. */
+  readonly force?: boolean | undefined;
+}
+
+/** What a change means, and the job that converts; a dry run has none. */
+export interface PolicyChange {
+  readonly plan: PolicyPlan;
+  readonly job: string | null;
+}
+
+/** The policies of a pool. All methods throw SkyringError, or the reason of an abort. */
+export class Policies {
+  readonly #connection: Connection;
+
+  constructor(connection: Connection) {
+    this.#connection = connection;
+  }
+
+  /** All policies, in the order of their folders. */
+  async list(options: CallOptions = {}): Promise<readonly PolicyInfo[]> {
+    const { value } = await this.#connection.askJson("GET", "/api/policies", options);
+    return readShape(listShape, value).items;
+  }
+
+  /** Sets "4+2" or "3" for a folder, or for the pool with "". Stored files are converted. */
+  async set(folder: string, form: string, options: PolicyOptions = {}): Promise<PolicyChange> {
+    return await this.#change(folder, { ...options, form: parseForm(form) });
+  }
+
+  /** Removes a policy. The files are converted to the one above it, or to the usual copies. */
+  unset(folder: string, options: PolicyOptions = {}): Promise<PolicyChange> {
+    return this.#change(folder, options);
+  }
+
+  async #change(
+    folder: string,
+    { form, dryRun, force, ...call }: PolicyOptions & { readonly form?: Form },
+  ): Promise<PolicyChange> {
+    const query = new URLSearchParams({
+      ...dryRun && { "dry-run": "1" },
+      ...force && { force: "1" },
+    });
+    // A URL would drop the segments of `a/..`, and so name the pool.
+    const checked = folder === "" || folder === "/"
+      ? ""
+      : allowed(checkName(folder.replace(/\/$/, "")));
+    const path = `/api/policies${checked && `/${encodeName(checked)}`}?${query}`;
+    const { value } = form === undefined
+      ? await this.#connection.askJson("DELETE", path, call)
+      : await this.#connection.askJson("PUT", path, { ...call, json: form });
+    const { plan } = readShape(planShape, value);
+    return { plan, job: dryRun ? null : readShape(jobShape, value).job };
+  }
+}
