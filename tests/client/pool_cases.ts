@@ -37,6 +37,24 @@ export const poolCases: readonly ClientTest[] = [
     },
   },
   {
+    name: "client plans, sets and unsets a storage policy",
+    run: async ({ lib, url, token }) => {
+      const { policies } = new lib.SkyringClient(url, { token });
+      const { plan, job } = await policies.set("a b/c/", "4+2", { dryRun: true });
+      same([plan.folder, plan.after.cost, job, await policies.list()], ["a b/c/", 1.5, null, []]);
+      same(typeof (await policies.set("a b/c", "4+2")).job, "string");
+      same((await policies.list()).map((one) => [one.folder, one.need, one.replicas]), [[
+        "a b/c/",
+        4,
+        3,
+      ]]);
+      await policies.unset("a b/c");
+      same(await policies.list(), []);
+      same(await codeOf(policies.set("a/..", "3")), "bad_name");
+      same(await codeOf(policies.set("", "4+9")), "bad_setting");
+    },
+  },
+  {
     name: "client finds files, their versions and the trash",
     run: async ({ lib, url, token }) => {
       const { files } = new lib.SkyringClient(url, { token });

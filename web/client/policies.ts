@@ -3,6 +3,7 @@
 import { allFieldsOf, fieldsOf } from "../../shared/api/fields.ts";
 import { startedJobAnswer } from "../../shared/api/job_answers.ts";
 import { policyListAnswer, policyPlanShape } from "../../shared/api/policy_answers.ts";
+import { SkyringError } from "../../shared/base/errors.ts";
 import { allowed, checkName, encodeName } from "../../shared/base/name.ts";
 import { type Form, parseForm } from "../../shared/policies/form.ts";
 import type { PolicyPlan } from "../../shared/policies/plan.ts";
@@ -41,9 +42,11 @@ export interface PolicyChange {
 /** The policies of a pool. All methods throw SkyringError, or the reason of an abort. */
 export class Policies {
   readonly #connection: Connection;
+  readonly #hidesNames: boolean;
 
-  constructor(connection: Connection) {
+  constructor(connection: Connection, hidesNames: boolean) {
     this.#connection = connection;
+    this.#hidesNames = hidesNames;
   }
 
   /** All policies, in the order of their folders. */
@@ -74,6 +77,10 @@ export class Policies {
     const checked = folder === "" || folder === "/"
       ? ""
       : allowed(checkName(folder.replace(/\/$/, "")));
+    if (checked !== "" && this.#hidesNames) {
+      const text = "Cannot use the policy of a folder: nodes do not know this client's names";
+      throw new SkyringError("bad_request", text);
+    }
     const path = `/api/policies${checked && `/${encodeName(checked)}`}?${query}`;
     const { value } = form === undefined
       ? await this.#connection.askJson("DELETE", path, call)

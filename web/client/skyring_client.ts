@@ -62,7 +62,7 @@ export class SkyringClient {
     this.sets = new Sets(this.#connection, options.store ?? memoryStore());
     this.links = new Links(this.#connection, options.nameSecret !== undefined);
     this.nodes = new Nodes(this.#connection);
-    this.policies = new Policies(this.#connection);
+    this.policies = new Policies(this.#connection, options.nameSecret !== undefined);
   }
 
   /** The address in use. */

@@ -24,6 +24,7 @@ import { lossesOf } from "../../engine/replication/losses.ts";
 import { createNodeActions, type NodeActions } from "../../engine/admin/node_actions.ts";
 import { fetchBlock } from "../../engine/blocks/pull.ts";
 import { poolSpaceOf } from "../../../shared/names/version_ages.ts";
+import { nodesOfForm } from "../../../shared/policies/form.ts";
 import { startBucketWork } from "../../engine/buckets/bucket_work.ts";
 import { startVersionLimit } from "../../engine/files/version_limit.ts";
 import type { EventHub } from "../../api/rest/event_hub.ts";
@@ -227,7 +228,10 @@ function limitVersions(options: NodeControlOptions, actions: NodeActions): void 
     clock: systemClock,
     share: config.versionsShare,
     isOnDuty: () => isOnDuty(options),
-    space: () => poolSpaceOf(nodes().filter(({ state }) => state === "alive"), config.replicas),
+    space: () => {
+      const holders = nodesOfForm(engines.policies.policyFor("") ?? config);
+      return poolSpaceOf(nodes().filter(({ state }) => state === "alive"), holders);
+    },
     collect: (signal) => collectNow(actions, signal),
   });
 }
