@@ -24,7 +24,7 @@ const rows = [
 
 /** Adds the rows for pools of these sizes, which rise. */
 export async function poolSizeCosts(bench: Bench, sizes: readonly number[]): Promise<void> {
-  const fleet = createFleet(bench);
+  const fleet = createFleet({ ...bench, settings: ["--grace", "1h"] });
   const found: number[][] = [];
   try {
     const writer = await fleet.add();
@@ -45,7 +45,15 @@ export async function poolSizeCosts(bench: Bench, sizes: readonly number[]): Pro
     }
   } finally {
     await fleet.stop();
+    // The largest pool may be too much for the machine, and the others are still of use.
+    addRows(bench, { sizes: sizes.slice(0, found.length), found });
   }
+}
+
+function addRows(
+  bench: Bench,
+  { sizes, found }: { readonly sizes: readonly number[]; readonly found: readonly number[][] },
+): void {
   bench.report.heading(
     `${1_000 / putEveryMs} puts of 1 KiB a second, through one of so many nodes`,
   );
