@@ -66,3 +66,16 @@ export function expiryOf(
     .filter(({ at }) => at < Infinity)
     .sort((one, other) => one.at - other.at)[0];
 }
+
+/**
+ * Whether to read a bucket again after a walk that began `at` a time. That is every hour, and less
+ * often where a walk takes long. Days end at midnight, so each day has a walk soon after it.
+ */
+export function isExpiryDue(
+  last: { readonly at: number; readonly tookMs: number },
+  now: number,
+): boolean {
+  const sinceMs = Math.abs(now - last.at);
+  const isNextDay = Math.floor(now / dayMs) !== Math.floor(last.at / dayMs);
+  return sinceMs >= dayMs / 24 && (isNextDay || sinceMs >= 500 * last.tookMs);
+}

@@ -3,6 +3,7 @@
 
 import { isRefusal } from "../../../shared/base/errors.ts";
 import { bucketRecords } from "../../../shared/buckets/bucket_settings.ts";
+import { isExpiryDue } from "../../../shared/buckets/lifecycle.ts";
 import {
   type NodeReport,
   reportedKeyCharactersMax,
@@ -27,7 +28,6 @@ export interface BucketWorkOptions extends ExpiryPorts {
 
 /** New rules are applied so soon. */
 const lookMs = 10_000;
-const walkMs = 3_600_000;
 const createMs = 1_000;
 
 /** Starts the loops. */
@@ -45,7 +45,10 @@ export function startBucketWork(options: BucketWorkOptions): void {
 
 function createExpiry(options: BucketWorkOptions): (signal: AbortSignal) => Promise<StepReport> {
   const { own, now } = options;
-  const walked = new Map<string, { readonly rules: string; readonly at: number }>();
+  const walked = new Map<
+    string,
+    { readonly rules: string; readonly at: number; readonly tookMs: number }
+  >();
   let ended = 0;
   return async (signal) => {
     if (!options.isOnDuty()) return { more: false, progress: "another member does this" };
@@ -54,10 +57,11 @@ function createExpiry(options: BucketWorkOptions): (signal: AbortSignal) => Prom
       if (lifecycle === undefined && trashDays === undefined) continue;
       const rules = JSON.stringify([lifecycle, trashDays]);
       const last = walked.get(bucket);
-      if (last?.rules === rules && Math.abs(now() - last.at) < walkMs) continue;
+      if (last?.rules === rules && !isExpiryDue(last, now())) continue;
       try {
+        const began = now();
         ended += await expireIn(options, { bucket, signal });
-        walked.set(bucket, { rules, at: now() });
+        walked.set(bucket, { rules, at: began, tookMs: now() - began });
       } catch (error) {
         failures.push(error); // One bucket must not hold up the others.
       }
