@@ -1,7 +1,7 @@
 // How many copies the blocks of a pool have, as its members count them. For each slot, the first
 // owner that answers counts the blocks and asks who holds them. Its profile tells the result, so
-// every node can add up the pool. Shards count as in shard_rule.ts. Counts are added only if they have the same basis: the same
-// roster, and the same members that do not answer.
+// every node can add up the pool. Shards count as in shard_rule.ts. Counts are added only if they
+// have the same basis: the same roster, and the same members that do not answer.
 //
 //   ticks   "" while no block lacks a copy, else two bits for each of the ring's ticks, as hex:
 //           3 for enough copies, 2 for too few, 1 for the last one, 0 for none

@@ -9,7 +9,7 @@ export interface BadBlocksOptions {
   /** Whether this node should have a block and lacks it. */
   readonly isWanted: (cid: Cid) => boolean;
   readonly now: () => number;
-  /** Blocks whose bytes were gone at the start. The walk over all files finds out which. */
+  /** Blocks whose bytes were gone at the start. The survey of all slots finds out which. */
   readonly missingAtStart?: number | undefined;
 }
 

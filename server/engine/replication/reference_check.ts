@@ -79,6 +79,6 @@ export function judgeHeld(
   after: string | null,
 ): { readonly after: string | null; readonly isEnd: boolean } {
   const page = store.listByPlace(after ?? undefined, pageBlocks);
-  if (page.length > 0) references.rejudge(page.map(({ cid }) => cid));
+  if (page.length > 0) references.rejudgeHeld(page.map(({ cid }) => cid));
   return { after: page.at(-1)?.place ?? after, isEnd: page.length < pageBlocks };
 }

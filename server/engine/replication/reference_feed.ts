@@ -101,10 +101,7 @@ export class ReferenceFeed {
     const { rows } = this.#ports.references;
     const work = newWork({ signal, checks });
     const found = rows.together(() =>
-      records.map((record) => {
-        const { point } = record.mark;
-        return { record, roots: rows.rootsIn({ from: point, to: point + 1 }) };
-      })
+      records.map((record) => ({ record, roots: rows.rootsAt(record.mark.point) }))
     );
     const unneeded: Root[] = [];
     await forEachConcurrent(found, recordsAtOnce, async ({ record, roots }) => {

@@ -14,7 +14,7 @@ import type { Cid, Slot } from "../../../shared/base/ids.ts";
 import { slotCount, surplusBlocksMax, wantedBlocksMax } from "../../../shared/base/limits.ts";
 import type { BlockKind, BlockStore } from "../../../shared/blocks/block_store.ts";
 import { codecOf } from "../../../shared/blocks/cid.ts";
-import { holdersWanted, needOf } from "../../../shared/blocks/shard_id.ts";
+import { holdersWanted, isShardId, needOf } from "../../../shared/blocks/shard_id.ts";
 import { type BlockFacts, judgeBlock } from "../../../shared/replication/plan.ts";
 import { slotOfCid } from "../../../shared/ring/slot.ts";
 import type { Statement } from "../../platform/disk/database.ts";
@@ -144,6 +144,16 @@ export class References {
   rejudge(cids: readonly Cid[]): void {
     const uses = this.rows.together(() => cids.map((cid) => this.rows.useOf(cid)));
     cids.forEach((cid, at) => this.#judge(cid, uses[at]));
+  }
+
+  /** Judges blocks that the store has just listed. Most of them need no second look there. */
+  rejudgeHeld(cids: readonly Cid[]): void {
+    const uses = this.rows.together(() => cids.map((cid) => this.rows.useOf(cid)));
+    cids.forEach((cid, at) => {
+      const use = uses[at];
+      const isKept = use !== undefined && !isShardId(cid) && this.#owns(cid, use.replicas);
+      if (!isKept || this.wanted.has(cid)) this.#judge(cid, use);
+    });
   }
 
   /** Notes that a wanted block has arrived, by repair or by a push. */
