@@ -52,7 +52,7 @@ export function checkRestMs(stepMs: number): number {
   return Math.min(500 * stepMs, 60_000);
 }
 
-/** The rest after a walk of the collector. It adds little to the keep time, or to the node's work. */
+/** The rest after a walk of the collector. It adds little to the keep time, or to the load. */
 export function collectRestMs(walkMs: number, keepMs: number): number {
   return Math.max(Math.min(sweepEveryMs, keepMs / 24), Math.min(50 * walkMs, keepMs));
 }

@@ -54,7 +54,7 @@ export function makeBlocks(options: EngineParts, repair: () => RepairService) {
   });
   const watching = watchLosses(blocks, (cid, bytes) => {
     log.warn("block_quarantined", { cid, bytes });
-    repair().lost(cid, bytes);
+    repair().lost(cid);
   });
   const watched = atOwnPoint(watching, ownPoint);
   if (blocks.missingAtStart > 0) {

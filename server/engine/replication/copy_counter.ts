@@ -211,6 +211,8 @@ export class CopyCounter {
     }
     for (const page of this.#pages(listed, counted)) {
       signal.throwIfAborted();
+      // A member that has just started says a moment later that it lacks nothing.
+      if (this.#isCalm()) return await this.#countCalm(basis);
       const unsure = ({ owners }: Counted) => owners.filter((id) => !whole.has(id));
       if (!await this.#ask(page, unsure, signal)) return undefined;
       const few = page.filter(({ holders, owners }) => holders < owners.length);

@@ -1,6 +1,6 @@
-// Repairs the whole pool now. The node that starts this asks every node to check its references, and to
-// fetch the blocks that it lacks. It follows their progress and reports it. No held block is read:
-// full_check.ts does that.
+// Repairs the whole pool now. The node that starts this asks every node to check its references,
+// and to fetch the blocks that it lacks. It follows their progress and reports it. No held block is
+// read: full_check.ts does that.
 // Nodes that do not answer are reported dead. Other nodes replace their blocks only after the
 // roster expels them (--grace), so a healing right after a death does not include that.
 

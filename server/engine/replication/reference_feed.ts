@@ -33,7 +33,7 @@ import {
   walkContent,
   type WalkPorts,
 } from "./content_walk.ts";
-import { addUse, dropRoot, dropUse, putRoot, type Root } from "./reference_rows.ts";
+import { addUnused, addUse, dropRoot, dropUse, putRoot, type Root } from "./reference_rows.ts";
 import type { References } from "./references.ts";
 
 export interface FeedPorts extends WalkPorts {
@@ -234,7 +234,7 @@ export class ReferenceFeed {
 
   /** Drops roots with their uses, and commits the rest of the work. */
   async #finish(unneeded: readonly Root[], work: Work): Promise<void> {
-    const { references: { rows } } = this.#ports;
+    const { references: { rows }, store, clock } = this.#ports;
     // A root that is not whole may still get uses from this work.
     if (unneeded.length > 0) await this.#commit(work);
     for (const root of unneeded) {
@@ -242,6 +242,9 @@ export class ReferenceFeed {
       if (page.length === statementsAtOnce) work.statements.push(putRoot({ ...root, isWhole: 0 }));
       for (;;) {
         work.statements.push(...page.map(dropUse));
+        // In the same commit, so that no crash leaves a block that nobody knows as unused.
+        const held = page.filter(({ cid }) => store.sizeOf(cid) !== undefined);
+        work.statements.push(...held.map(({ cid }) => addUnused({ cid, since: clock.now() })));
         work.dropped.push(...page.map(({ cid }) => cid));
         if (page.length < statementsAtOnce) break;
         await this.#commit(work);

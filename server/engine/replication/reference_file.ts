@@ -37,12 +37,16 @@ const pageBytes = 4_096;
 
 /** The file at a path. It is not opened yet. */
 export function referenceFileAt(path: string): ReferenceFile {
-  let isInMemory = false;
+  let [isInMemory, isNew] = [false, false];
   return {
-    open: (migrations) =>
-      isInMemory
-        ? Promise.resolve(tablesInMemory(migrations))
-        : openDatabase({ path, migrations: [migrations], checksLarge: "never" }),
+    async open(migrations) {
+      if (isInMemory) return tablesInMemory(migrations);
+      const opening = openFile(path, migrations);
+      // A full disk refuses a new file in more ways than SQLite calls "full".
+      const tables = await (isNew ? opening.catch(() => tablesInMemory(migrations)) : opening);
+      isNew = false;
+      return tables;
+    },
     async discard(why) {
       if (why === "full") {
         const bytes = (await statIfThere(path))?.size ?? 0;
@@ -52,9 +56,15 @@ export function referenceFileAt(path: string): ReferenceFile {
       }
       // The log goes first: a crash in between must not leave it beside a new file.
       for (const ending of ["-wal", "-shm", ""]) await removeIfThere(path + ending);
-      return true;
+      return isNew = true;
     },
   };
+}
+
+/** Only this user may read it, since a CID opens its block. SQLite gives its log the same mode. */
+async function openFile(path: string, migrations: Migrations): Promise<Tables> {
+  (await Deno.open(path, { write: true, create: true, mode: 0o600 })).close();
+  return await openDatabase({ path, migrations: [migrations], isDerived: true });
 }
 
 /** Empty tables in the memory of this thread. */

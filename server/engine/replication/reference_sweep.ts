@@ -159,7 +159,7 @@ export class ReferenceSweep implements WantedView {
     return this.#state.watchedSince;
   }
 
-  /** As References.replicasOf(). @throws {SkyringError} not_ready while the table is being filled */
+  /** As References.replicasOf(). @throws {SkyringError} not_ready until the table is filled */
   sureReplicasOf(cid: Cid): number {
     if (this.isFilled) return this.#options.references.replicasOf(cid);
     const text = "Cannot move blocks: this node is still checking which blocks the files need";
@@ -274,14 +274,17 @@ export class ReferenceSweep implements WantedView {
   /** One step of the work that changes have caused. @returns whether more of it waits */
   async #follow(signal: AbortSignal, { isAwaited }: { isAwaited: boolean }): Promise<boolean> {
     const { references, catalog, clock, keepVersionsMs, keepMs } = this.#options;
-    const isBehind = await this.#enterChanged(signal, { isAwaited });
     if (this.#cleared !== catalog.cleared || this.#isPartial !== catalog.rebuilding) {
       // The table keeps what it has, and is compared with all of the catalog when that is whole.
       [this.#cleared, this.#isPartial] = [catalog.cleared, catalog.rebuilding];
       [this.#comparedTo, this.#covered, this.#known] = [0, undefined, false];
+      // Changes that wait may be of records that are gone.
+      for (const { mark } of this.#changed.values()) this.#missed.add(leafOfPoint(mark.point));
+      this.#changed.clear();
       references.doubtAll();
       await this.#save();
     }
+    const isBehind = await this.#enterChanged(signal, { isAwaited });
     if (await this.#compareMissed(signal)) return true;
     if (this.#comparedTo < leafCount) {
       const how = { signal, ...this.#covered && { covered: this.#covered } };

@@ -218,7 +218,7 @@ export class References {
     }
   }
 
-  /** Surveys a slot with blocks that did not fit a list, if there is room. @returns whether it did */
+  /** Surveys a slot whose blocks did not fit a list, if there is room. @returns whether it did */
   async refill(signal: AbortSignal): Promise<boolean> {
     const { wanted, stoodFor, surplus } = this.#unlisted;
     const now = this.#ports.clock.now();

@@ -69,7 +69,7 @@ export interface RepairService {
   /** Call it often: other members may be full or missed now. */
   profilesChanged(): void;
   /** A held block was quarantined. */
-  lost(cid: Cid, bytes: number): void;
+  lost(cid: Cid): void;
   /** Some files with a block that this node wants and has found nowhere. */
   lostFiles(limit: number): readonly string[];
   wantedPage(after: string | undefined, limit: number): {

@@ -21,7 +21,7 @@ import type { RepairTalk } from "./repair_talk.ts";
 export interface ShardCheckOptions extends HoldersPorts {
   readonly talk: RepairTalk;
   /** This node has removed a wrong shard. */
-  readonly onWrong: (id: Cid, bytes: number) => void;
+  readonly onWrong: (id: Cid) => void;
 }
 
 /** What one check found: wrong shards, and the bytes that it has fetched. */
@@ -71,8 +71,7 @@ export class ShardCheck {
     try {
       if (!await isIntact(this.#options, id)) return;
       if (!(await this.#compare(id)).wrong.includes(ring.self)) return;
-      const bytes = store.sizeOf(id) ?? 0;
-      if (await store.remove(id)) onWrong(id, bytes);
+      if (await store.remove(id)) onWrong(id);
     } catch (error) {
       if (!hasCode(error, "corrupt")) throw error; // otherwise it is in quarantine
     } finally {

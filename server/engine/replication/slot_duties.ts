@@ -1,7 +1,7 @@
-// Knows which slots must be surveyed again. A node's duty in a slot is whether it owns blocks there,
-// or stands in for an owner, at each number of holders that files ask for. A slot is stale when that
-// has changed since its last survey. So a new roster reads only the slots that moved, and a start
-// only those that were not in order at the last checkpoint.
+// Knows which slots must be surveyed again. A node's duty in a slot is whether it owns blocks
+// there, or stands in for an owner, at each number of holders that files ask for. A slot is stale
+// when that has changed since its last survey. So a new roster reads only the slots that moved, and
+// a start only those that were not in order at the last checkpoint.
 //
 //   duty   settled u1 | unused u7 | stands in, by width u12 | owns, by width u12
 

@@ -41,6 +41,8 @@ export interface DatabaseOptions {
   readonly checkAll?: boolean;
   /** When a large file gets the quick check before its use. By default after a crash. */
   readonly checksLarge?: Opening["checksLarge"];
+  /** For a file that can be made again: it is never checked, and has a quarter of the cache. */
+  readonly isDerived?: boolean;
 }
 
 /** The pages of a scan. `sql` takes the values of `after`, then the row limit. */
@@ -102,7 +104,8 @@ export async function openDatabase(options: DatabaseOptions): Promise<Database> 
     const checking = new SharedArrayBuffer(4);
     const opened = await openInWorker(worker, { ...options, memory, checking });
     const reader = new DatabaseSync(options.path, { readOnly: true });
-    reader.exec("PRAGMA busy_timeout = 5000; PRAGMA cache_size = -8192; PRAGMA query_only = ON");
+    reader.exec("PRAGMA busy_timeout = 5000; PRAGMA query_only = ON");
+    reader.exec(`PRAGMA cache_size = ${options.isDerived ? -2_048 : -8_192}`);
     return assemble({ worker, memory, checking, reader, options, opened });
   } catch (thrown) {
     worker.terminate();
@@ -127,8 +130,8 @@ function openInWorker(
       else reject(errorOf(answer.failure, options.path));
     };
     const { path, migrations, memory, checking } = options;
-    const { checkAll = false, checksLarge = "after a crash" } = options;
-    const checks = { checkAll, checksLarge, checking };
+    const { checkAll = false, checksLarge = "after a crash", isDerived = false } = options;
+    const checks = { checkAll, checksLarge, checking, isDerived };
     const features = knownFeatures;
     worker.postMessage({ path, migrations, features, memory, ...checks } satisfies Opening);
   });

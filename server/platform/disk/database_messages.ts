@@ -33,6 +33,8 @@ export interface Opening {
   readonly checkAll: boolean;
   /** Whether a large file is checked now after a crash, whatever happened, or by the caller. */
   readonly checksLarge: "after a crash" | "always" | "never";
+  /** See DatabaseOptions. */
+  readonly isDerived: boolean;
   /** Its first 32 bits are 1 while a check reads the file. */
   readonly checking: SharedArrayBuffer;
   /** For all later questions. */

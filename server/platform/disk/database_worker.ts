@@ -88,11 +88,12 @@ function open(message: Opening): Opened {
     PRAGMA page_size = 4096; PRAGMA busy_timeout = 5000; PRAGMA journal_mode = WAL;
     PRAGMA synchronous = FULL;
     PRAGMA wal_autocheckpoint = 0; PRAGMA foreign_keys = ON; PRAGMA temp_store = MEMORY;
-    PRAGMA cell_size_check = ON; PRAGMA trusted_schema = OFF; PRAGMA cache_size = -16384;`);
+    PRAGMA cell_size_check = ON; PRAGMA trusted_schema = OFF;
+    PRAGMA cache_size = ${message.isDerived ? -4_096 : -16_384};`);
   const isSmall = fileBytes(path) <= checkBytesMax;
   const { checkAll, checksLarge } = message;
-  const wasChecked = checkAll || isSmall || checksLarge === "always" ||
-    checksLarge === "after a crash" && wasUnclean;
+  const wasChecked = !message.isDerived && (checkAll || isSmall || checksLarge === "always" ||
+    checksLarge === "after a crash" && wasUnclean);
   const damage = wasChecked ? findDamage(opened, checkAll) : undefined;
   if (damage !== undefined) throw new Refusal({ kind: "corrupt", message: damage });
   checking = new Int32Array(message.checking);

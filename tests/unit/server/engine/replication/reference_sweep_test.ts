@@ -246,6 +246,15 @@ Deno.test("References find changes that came faster than they were entered", asy
   assertKnowsAll(world, "afterwards");
 });
 
+Deno.test("References forget a waiting change when the catalog is emptied", async () => {
+  const world = await settledWorld(1);
+  world.write("a", world.content([5], copied));
+  world.catalog.drop("a");
+  world.catalog.cleared++;
+  await world.run();
+  assertKnowsAll(world, "afterwards");
+});
+
 Deno.test("A damaged file of references is made again", async () => {
   const folder = await Deno.makeTempDir();
   const path = join(folder, "references.db");
@@ -256,6 +265,7 @@ Deno.test("A damaged file of references is made again", async () => {
     world.start();
     await world.run();
     assertKnowsAll(world, "afterwards");
+    assert.equal(((await Deno.stat(path)).mode ?? 0) & 0o077, 0);
   } finally {
     await world.node.sweep.stop();
     await Deno.remove(folder, { recursive: true });

@@ -205,9 +205,7 @@ function makeNode(
   const { pool, node, clock, roster, channels } = parts;
   const workers = new Map<string, WorkerOptions>();
   const activity = new Activity(() => clock.now());
-  const store = watchLosses(node.store as VerifiableStore, (cid, bytes) => {
-    service.lost(cid, bytes);
-  });
+  const store = watchLosses(node.store as VerifiableStore, (cid) => service.lost(cid));
   const base = pool.ports(parts.at);
   const { ring, cutFrom } = ringOf(parts);
   const state = {

@@ -26,11 +26,11 @@ function tabsOf() {
 async function lose(upkeep: UpkeepPool): Promise<Map<Cid, Uint8Array>> {
   const lost = new Map<Cid, Uint8Array>();
   for (const { node, service } of upkeep.nodes) {
-    for (const { cid, kind, bytes } of node.store.list(undefined, 10_000)) {
+    for (const { cid, kind } of node.store.list(undefined, 10_000)) {
       if (kind !== "leaf") continue;
       lost.set(cid, await node.store.get(cid) ?? new Uint8Array(0));
       await node.store.remove(cid);
-      service.lost(cid, bytes);
+      service.lost(cid);
     }
   }
   return lost;
