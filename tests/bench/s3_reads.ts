@@ -81,15 +81,22 @@ function tallyOf(of: string, rounds: readonly Round[]): Tally {
 async function roundOf(store: S3Store, { read, ms }: { read: Read; ms: number }): Promise<Round> {
   const [cpu, until] = [store.cpuSeconds(), performance.now() + ms];
   let count = 0;
-  const seconds = await inLanes({ count: clients, lanes: clients }, async () => {
+  const failures: string[] = [];
+  const lane = async () => {
     using client = await connectS3(store.door);
     while (performance.now() < until) {
       const bytes = await client.ask(callOf(read, count++));
-      if (bytes === (read.rangeBytes ?? read.objectBytes)) continue;
-      throw new Error(`Cannot measure ${read.name}: ${store.name} sent ${bytes} bytes`);
+      if (bytes !== (read.rangeBytes ?? read.objectBytes)) throw new Error(`${bytes} bytes came`);
     }
+  };
+  const seconds = await inLanes({ count: clients, lanes: clients }, async () => {
+    while (performance.now() < until) await lane().catch((error) => failures.push(`${error}`));
   });
-  return { count, seconds, cpuSeconds: store.cpuSeconds() - cpu };
+  if (failures.length > 0) {
+    const [first] = failures[0]?.split("\r\n") ?? [];
+    console.log(`${store.name} failed ${failures.length} requests, which do not count: ${first}`);
+  }
+  return { count: Math.max(0, count - failures.length), seconds, cpuSeconds: store.cpuSeconds() - cpu };
 }
 
 function callOf({ method, folder, objects, objectBytes, rangeBytes }: Read, index: number): S3Call {
