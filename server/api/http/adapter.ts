@@ -7,7 +7,7 @@
 // Invariants: one IncomingMessage gets exactly one answer. When the client leaves, the request's
 // signal aborts and the answer's body is cancelled.
 
-import type { ClientRequest, IncomingMessage, ServerResponse } from "node:http";
+import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Socket } from "node:net";
 import { setImmediate as turn } from "node:timers/promises";
 import { SkyringError } from "../../../shared/base/errors.ts";
@@ -255,8 +255,8 @@ async function pump(
 }
 
 /** Resolves with the first of these events. @throws never */
-export function firstOf(
-  source: ServerResponse | ClientRequest,
+function firstOf(
+  source: ServerResponse,
   events: readonly string[],
 ): Promise<void> {
   return new Promise((resolve) => {

@@ -24,8 +24,6 @@ import { loadBlock, pinnedDownload } from "./pinned_download.ts";
 import { type Pin, pinOf } from "./resumed_body.ts";
 import {
   ask,
-  bytesOf,
-  dropAnswer,
   type UpstreamAnswer,
   type UpstreamBody,
   UpstreamFailure,
@@ -127,7 +125,7 @@ async function askInTurn(passage: Carried): Promise<Response> {
       const answer = await askNode(passage, { node, reuses });
       if (safe) await refuseOther(passage, answer);
       if (silent !== undefined && answer.status >= 300) {
-        answer.message.destroy();
+        answer.body.drop();
         leave();
         break;
       }
@@ -165,7 +163,7 @@ async function refuseOther(passage: Passage, answer: UpstreamAnswer): Promise<vo
   try {
     isTaken = await mayBeAnswer(request, answer, (cid) => loadBlock({ ...passage, request }, cid));
   } finally {
-    if (!isTaken) answer.message.destroy();
+    if (!isTaken) answer.body.drop();
   }
   if (isTaken) return;
   throw new UpstreamFailure("unanswered", new Error("it sent other content"));
@@ -226,7 +224,7 @@ interface Refusal {
 async function refusalOf({ method }: Passage, answer: UpstreamAnswer): Promise<Refusal> {
   const headers = answerHeaders(answer.headers);
   // The bytes of a page are compressed, and pass as they are.
-  const bytes = await readSmall({ body: bytesOf(answer.message) }, gatewayAnswerBytesMax)
+  const bytes = await readSmall({ body: answer.body }, gatewayAnswerBytesMax)
     .catch((error) => {
       delete headers["content-encoding"];
       return new TextEncoder().encode(messageOf(error));
@@ -248,17 +246,15 @@ function respond(
   const headers = answerHeaders(answer.headers);
   const { status } = answer;
   if (method === "HEAD" || bodiless.has(status)) {
-    dropAnswer(answer.message);
+    answer.body.drop();
     leave();
     return piecesResponse(null, { status, headers });
   }
   const pin = pinnedBy(passage, answer);
   const bytes = request === undefined || pin === undefined || pin.start === pin.end
-    ? bytesOf(answer.message)
+    ? answer.body
     : pinnedDownload({ ...passage, request }, { answer, node, pin });
-  // Also when the client leaves before anybody has read the bytes.
-  if (answer.message.closed) leave();
-  else answer.message.on("close", leave);
+  answer.body.onEnd(leave);
   return piecesResponse(bytes, { status, headers });
 }
 

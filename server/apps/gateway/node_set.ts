@@ -14,7 +14,6 @@
 // loopback address counts only if a node on loopback tells it, because on another machine it means
 // that machine.
 
-import type { Agent } from "node:http";
 import * as v from "valibot";
 import { messageOf } from "../../../shared/base/errors.ts";
 import { sha256Text, toHex } from "../../../shared/base/hash.ts";
@@ -36,8 +35,8 @@ import { unreachable } from "../../../web/client/answer_error.ts";
 import { nodeAnswer } from "../../../shared/api/node_answers.ts";
 import { fieldsOf, listOf } from "../../../shared/api/fields.ts";
 import { isLoopback } from "../../platform/net/loopback.ts";
-import { keptConnections } from "../../platform/net/node_socket.ts";
 import type { Log } from "../../platform/work/log.ts";
+import { NodeConnections } from "./node_connections.ts";
 
 /** One node as the gateway sees it. */
 export interface KnownNode {
@@ -56,7 +55,7 @@ export interface KnownNode {
   /** Aborts when it has not answered for a while; replaced when it answers again. */
   readonly gone: AbortSignal;
   /** Connections that wait for the next request. */
-  readonly connections: Agent;
+  readonly connections: NodeConnections;
 }
 
 interface Entry {
@@ -79,7 +78,7 @@ interface Entry {
   leaving: AbortController;
   readonly quiet: AbortSignal;
   readonly gone: AbortSignal;
-  readonly connections: Agent;
+  readonly connections: NodeConnections;
 }
 
 /** How a gateway follows a change of the pool's token. */
@@ -177,7 +176,7 @@ export class NodeSet {
     this.#stopping.abort();
     for (const entry of this.#entries.values()) {
       this.#giveUp(entry);
-      entry.connections.destroy();
+      entry.connections.stop();
     }
     await this.#polling;
   }
@@ -251,7 +250,7 @@ export class NodeSet {
       trusted: given && this.#options.trustGiven,
       proof: "none",
       isDoubted: false,
-      connections: keptConnections(base),
+      connections: new NodeConnections(base),
       silence: new AbortController(),
       leaving: new AbortController(),
       get quiet() {

@@ -12,7 +12,7 @@ import type { Log } from "../../platform/work/log.ts";
 import type { KnownNode, NodeSet } from "./node_set.ts";
 import { requestHeaders } from "./passed_headers.ts";
 import { isRest, type Pin, restHeaders, resumedBytes } from "./resumed_body.ts";
-import { ask, bytesOf, type UpstreamAnswer, UpstreamFailure } from "./upstream.ts";
+import { ask, type UpstreamAnswer, UpstreamFailure } from "./upstream.ts";
 
 interface Download {
   readonly request: Request;
@@ -77,7 +77,7 @@ async function askRest(
     });
     if (isRest(answer, pin, at)) return answer;
     log.warn("gateway_rest_refused", { node: node.base, status: answer.status });
-    answer.message.destroy();
+    answer.body.drop();
   } catch (error) {
     log.warn("gateway_node_failed", { node: node.base, error: messageOf(error) });
     nodes.failed(node);
@@ -107,7 +107,7 @@ export async function loadBlock(
         until: { headers: "quiet", bytes: () => "quiet" },
         signal: request.signal,
       });
-      const bytes = await readSmall({ body: bytesOf(answer.message) }, blockBytesMax);
+      const bytes = await readSmall({ body: answer.body }, blockBytesMax);
       const isRight = answer.status === 200 &&
         equalInConstantTime(hashBlock(bytes), digestOf(cid));
       if (isRight) return bytes;

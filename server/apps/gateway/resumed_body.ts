@@ -20,7 +20,7 @@ import {
 import { parseCid } from "../../../shared/blocks/cid.ts";
 import { formatOf } from "../../api/rest/ipfs.ts";
 import { hashPieces } from "../../engine/blocks/block_hash.ts";
-import { bytesOf, type UpstreamAnswer } from "./upstream.ts";
+import type { UpstreamAnswer } from "./upstream.ts";
 
 /** Bytes [start, end) of a content of `total` bytes. */
 export interface Pin extends Omit<CheckedPart, "cid" | "shows"> {
@@ -159,7 +159,7 @@ export async function* resumedBytes(
 /** The bytes from `at` on. An answer with the whole content begins before. */
 async function* restIn(answer: UpstreamAnswer, at: number): AsyncGenerator<Uint8Array> {
   let skipped = answer.status === 200 ? at : 0;
-  for await (const bytes of bytesOf(answer.message)) {
+  for await (const bytes of answer.body) {
     const rest = bytes.subarray(skipped);
     skipped -= bytes.length - rest.length;
     if (rest.length > 0) yield rest;

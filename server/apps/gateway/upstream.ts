@@ -1,6 +1,7 @@
-// One request to one node over node:http. Unlike fetch, it announces the length of a stream, and
-// tells whether the node was reached and whether the whole body was sent. That decides which
-// requests may be repeated at another node.
+// One request to one node. Unlike fetch, it announces the length of a stream, and tells whether the
+// node was reached and whether the whole body was sent. That decides which requests may be repeated
+// at another node. The client of node:http could do that too, but takes as long for a small file as
+// the node does.
 //
 // A stream starts only after the node has consented (Expect: 100-continue). So a refusal comes
 // before the body, and the client gets the reason.
@@ -8,24 +9,20 @@
 // A kept connection may have been closed just now, which looks like a broken request. So only
 // requests that may be repeated use one.
 
-import { type ClientRequest, type IncomingMessage, request as httpRequest } from "node:http";
-import { urlToHttpOptions } from "node:url";
+import type { Buffer } from "node:buffer";
+import { validateHeaderName, validateHeaderValue } from "node:http";
+import { assert } from "../../../shared/base/assert.ts";
 import { messageOf } from "../../../shared/base/errors.ts";
 import { gatewayGonePolls, gatewayPollTimeoutMs } from "../../../shared/base/limits.ts";
-import { firstOf } from "../../api/http/adapter.ts";
-import { bodyChunks } from "../../api/http/body_chunks.ts";
-import { plainHeaders } from "../../api/http/plain_headers.ts";
-import { connectToNode } from "../../platform/net/node_socket.ts";
-import { freeBehind } from "../../platform/net/socket_buffers.ts";
+import { adoptPiece, freeBehind } from "../../platform/net/socket_buffers.ts";
+import { AnswerBody } from "./answer_body.ts";
+import { AnswerParser, type AnswerParts } from "./answer_parser.ts";
+import type { ConnectionUser, NodeConnection } from "./node_connections.ts";
 import type { KnownNode } from "./node_set.ts";
 
-const timerMsMax = 2 ** 31 - 1;
 /** How long a body may stand still once its node misses polls: as long as those polls take. */
 const stallMs = { quiet: gatewayPollTimeoutMs, gone: gatewayGonePolls * gatewayPollTimeoutMs };
 const stallCheckMs = 100;
-/** Since when the reader of an answer waits for the node; no entry while it is busy itself. */
-const waitingSince = new WeakMap<IncomingMessage, number>();
-const places = new WeakMap<KnownNode, ReturnType<typeof urlToHttpOptions>>();
 /** What waits for a signal. A set costs far less than the listeners of the signal itself. */
 const abortActions = new WeakMap<AbortSignal, Set<() => void>>();
 
@@ -54,7 +51,7 @@ export interface UpstreamRequest {
 export interface UpstreamAnswer {
   readonly status: number;
   readonly headers: Headers;
-  readonly message: IncomingMessage;
+  readonly body: AnswerBody;
 }
 
 /** How far a broken request came at most. */
@@ -78,64 +75,169 @@ export class UpstreamFailure extends Error {
  * Sends a request and resolves with the answer's headers. `until` says how long it waits: as long
  * as the node answers polls, or shorter. @throws {UpstreamFailure}
  */
-export function ask(node: KnownNode, options: UpstreamRequest): Promise<UpstreamAnswer> {
-  const { body } = options;
-  const request = requestTo(node, options);
-  // Deno would repeat a request on a kept connection by itself, and hide that it may have happened.
-  const isReused = request.reusedSocket;
-  request.reusedSocket = false;
-  const progress: { broken: Broken } = { broken: "not_reached" };
-  return new Promise((resolve, reject) => {
-    const fail = (cause: unknown, isStale = false) => {
-      finish();
-      request.destroy();
-      reject(new UpstreamFailure(progress.broken, cause, isStale));
-    };
-    const broke = (cause?: Error) => fail(cause ?? new Error("it closed the connection"), isReused);
-    let unwatch = (): void => undefined;
-    const finish = () => {
-      unwatch();
-      request.off("close", broke);
-    };
-    request.on("error", broke);
-    request.on("close", broke);
-    unwatch = onAbort([options.signal, node[options.until.headers]], fail);
-    if (request.destroyed) return;
-    request.on("response", (message: IncomingMessage) => {
-      finish();
-      // Deno 2.5 never sets it, so every body would count as cut off.
-      message.once("end", () => message.complete = true);
-      const status = message.statusCode ?? 502;
-      const answer = { status, headers: plainHeaders({}), message };
-      const { rawHeaders } = message;
-      for (let at = 0; at < rawHeaders.length; at += 2) {
-        answer.headers.append(rawHeaders[at] ?? "", rawHeaders[at + 1] ?? "");
-      }
-      follow(message, request, { node, until: options.until.bytes(answer), left: options.signal });
-      resolve(answer);
-    });
-    sendBody(request, { body, progress }).catch(fail);
-  });
+export function ask(node: KnownNode, request: UpstreamRequest): Promise<UpstreamAnswer> {
+  return new Exchange(node, request).answer.promise;
 }
 
-/** By node:http alone, since node:https asks for rights that a gateway does not have. */
-function requestTo(node: KnownNode, options: UpstreamRequest): ClientRequest {
-  const { path, method, body } = options;
-  const place = places.get(node) ?? urlToHttpOptions(new URL(node.base.replace(/^https/, "http")));
-  places.set(node, place);
-  const isKept = options.reuses && hasItsLength(options);
-  return httpRequest({
-    hostname: place.hostname,
-    port: place.port,
-    // As a part of a URL, the path would lose the dot segments that a signature covers.
-    path,
-    method,
-    headers: body.kind === "stream"
-      ? { ...options.headers, expect: "100-continue" }
-      : options.headers,
-    agent: isKept ? node.connections : undefined,
-    createConnection: isKept ? undefined : () => connectToNode(node.base),
-  });
+class Exchange implements ConnectionUser, AnswerParts {
+  readonly answer = Promise.withResolvers<UpstreamAnswer>();
+  readonly #node: KnownNode;
+  readonly #request: UpstreamRequest;
+  readonly #isKept: boolean;
+  readonly #parser: AnswerParser;
+  readonly #connection: NodeConnection;
+  #unwatch = (): void => undefined;
+  #broken: Broken = "not_reached";
+  #hasConsent = false;
+  /** It has the head of its answer, or has failed. */
+  #isSettled = false;
+  #answered: UpstreamAnswer | undefined;
+  /** Ends the wait of a stream for its socket. */
+  #wake = (): void => undefined;
+
+  constructor(node: KnownNode, request: UpstreamRequest) {
+    const { body, signal, until } = request;
+    this.#node = node;
+    this.#request = request;
+    this.#isKept = request.reuses && hasItsLength(request);
+    this.#parser = new AnswerParser(request.method, this);
+    const head = headOf(request, { host: node.connections.host, isKept: this.#isKept });
+    this.#connection = node.connections.take(this, { reuses: this.#isKept });
+    const { socket, idleSince } = this.#connection;
+    if (idleSince !== undefined) this.reached();
+    this.#unwatch = onAbort([signal, node[until.headers]], (reason) => this.#fail(reason));
+    if (this.#isSettled) return;
+    socket.cork();
+    socket.write(head, "latin1");
+    if (body.kind === "held") socket.write(body.bytes);
+    socket.uncork();
+  }
+
+  reached(): void {
+    this.#broken = this.#request.body.kind === "stream" ? "body_unsent" : "unanswered";
+  }
+
+  take(bytes: Buffer): void {
+    const hadHead = this.#isSettled;
+    try {
+      this.#parser.take(bytes);
+    } catch (error) {
+      return this.#fail(error);
+    }
+    const answered = this.#answered;
+    if (answered === undefined) return;
+    if (this.#parser.isDone) {
+      // Bytes that are not sent yet would be taken for the next request.
+      const isClean = this.#parser.mayKeep && this.#connection.socket.writableLength === 0;
+      if (this.#isKept && isClean) this.#node.connections.keep(this.#connection);
+      else this.#cut();
+      answered.body.end();
+    } else if (!hadHead) {
+      const { until, signal } = this.#request;
+      follow(answered.body, { node: this.#node, until: until.bytes(answered), left: signal });
+    }
+  }
+
+  ended(error: Error | undefined): void {
+    if (error === undefined && this.#parser.mayEnd) this.#answered?.body.end();
+    const isStale = this.#connection.idleSince !== undefined;
+    this.#fail(error ?? new Error("it closed the connection"), isStale);
+  }
+
+  consent(): void {
+    const { body } = this.#request;
+    if (body.kind !== "stream" || this.#hasConsent) return;
+    this.#hasConsent = true;
+    this.#send(body.stream).catch((error) => this.#isSettled || this.#fail(error));
+  }
+
+  head(status: number, headers: Headers): void {
+    const { socket } = this.#connection;
+    const body = new AnswerBody({
+      pause: () => socket.pause(),
+      resume: () => socket.resume(),
+      cut: () => this.#cut(),
+    });
+    this.#settle();
+    this.answer.resolve(this.#answered = { status, headers, body });
+  }
+
+  piece(bytes: Uint8Array): void {
+    adoptPiece(bytes);
+    this.#answered?.body.add(bytes);
+  }
+
+  #settle(): void {
+    if (this.#isSettled) return;
+    this.#isSettled = true;
+    this.#unwatch();
+    this.#wake();
+    const { body } = this.#request;
+    // If the node was not reached, another one may get the stream.
+    if (body.kind !== "stream" || this.#hasConsent || this.#broken === "not_reached") return;
+    body.stream.cancel().catch(() => undefined); // nobody needs its bytes
+  }
+
+  #fail(cause: unknown, isStale = false): void {
+    this.#cut();
+    if (this.#isSettled) return this.#answered?.body.end(messageOf(cause));
+    this.#settle();
+    this.answer.reject(new UpstreamFailure(this.#broken, cause, isStale));
+  }
+
+  #cut(): void {
+    this.#connection.user = undefined;
+    this.#connection.socket.destroy();
+  }
+
+  async #send(stream: ReadableStream<Uint8Array>): Promise<void> {
+    const { socket } = this.#connection;
+    const isChunked = this.#request.headers["content-length"] === undefined;
+    const reader = stream.getReader();
+    socket.on("drain", () => this.#wake());
+    try {
+      for (;;) {
+        const { done, value } = await reader.read();
+        if (this.#isSettled) return;
+        if (done) break;
+        if (value.length === 0) continue;
+        socket.cork();
+        if (isChunked) socket.write(`${value.length.toString(16)}\r\n`);
+        socket.write(value, (error) => error ?? freeBehind(value));
+        if (isChunked) socket.write("\r\n");
+        socket.uncork();
+        if (socket.writableNeedDrain) await new Promise<void>((resolve) => this.#wake = resolve);
+        if (this.#isSettled) return;
+      }
+      this.#broken = "unanswered";
+      if (isChunked) socket.write("0\r\n\r\n");
+    } finally {
+      reader.cancel().catch(() => undefined); // the error is already known
+    }
+  }
+}
+
+/** @throws {TypeError} when a header could end its line */
+function headOf(
+  { method, path, headers, body }: UpstreamRequest,
+  { host, isKept }: { readonly host: string; readonly isKept: boolean },
+): string {
+  assert(/^[\w-]+$/.test(method) && /^[\x21-\xff]*$/.test(path), "a parser has read the request");
+  let head = `${method} ${path || "/"} HTTP/1.1\r\n`;
+  if (headers["host"] === undefined) head += `host: ${host}\r\n`;
+  for (const name in headers) {
+    const value = headers[name] ?? "";
+    validateHeaderName(name);
+    validateHeaderValue(name, value);
+    head += `${name}: ${value}\r\n`;
+  }
+  if (body.kind === "stream") head += "expect: 100-continue\r\n";
+  if (headers["content-length"] === undefined) {
+    if (body.kind === "stream") head += "transfer-encoding: chunked\r\n";
+    else if (body.kind === "held") head += `content-length: ${body.bytes.length}\r\n`;
+    else if (/^(PUT|POST|PATCH)$/.test(method)) head += "content-length: 0\r\n";
+  }
+  return isKept ? `${head}\r\n` : `${head}connection: close\r\n\r\n`;
 }
 
 /** With another length, the node would take the next client's request for a part of this body. */
@@ -169,106 +271,27 @@ function actionsOf(signal: AbortSignal): Set<() => void> {
  * either. Polls alone prove nothing: a download that fills the line makes them late.
  */
 function follow(
-  message: IncomingMessage,
-  request: ClientRequest,
+  body: AnswerBody,
   { node, until, left }: {
     readonly node: KnownNode;
     readonly until: "quiet" | "gone";
     readonly left: AbortSignal;
   },
 ): void {
-  message.on("error", () => request.destroy()); // its reader gets the error
-  const abort = () => {
-    message.destroy(new Error("Cannot go on: the node is gone"));
-    request.destroy();
-  };
   let timer: ReturnType<typeof setTimeout> | undefined;
   let unwatch = (): void => undefined;
   const lookSoon = () => void (timer = setTimeout(look, stallCheckMs));
   const look = () => {
     unwatch();
-    const waitedMs = performance.now() - (waitingSince.get(message) ?? Infinity);
     if (!node[until].aborted) unwatch = onAbort([node[until]], lookSoon);
-    else if (waitedMs >= stallMs[until]) abort();
-    else if (!message.complete && !message.destroyed) lookSoon();
+    else if (body.waitedMs >= stallMs[until]) body.drop("the node is gone");
+    else lookSoon();
   };
   look();
-  const unlisten = onAbort([left], abort);
-  message.once("close", () => {
+  const unlisten = onAbort([left], () => body.drop("its client has left"));
+  body.onEnd(() => {
     clearTimeout(timer);
     unwatch();
     unlisten();
   });
-}
-
-/** Ends the use of an answer. If all of it has come, its connection is kept. @throws never */
-export function dropAnswer(message: IncomingMessage): void {
-  if (message.complete) message.resume();
-  else message.destroy();
-}
-
-async function sendBody(
-  request: ClientRequest,
-  given: {
-    readonly body: UpstreamBody;
-    readonly progress: { broken: Broken };
-  },
-): Promise<void> {
-  const { body, progress } = given;
-  const reached = connected(request);
-  if (body.kind !== "stream") {
-    request.end(body.kind === "held" ? body.bytes : undefined);
-    await reached;
-    progress.broken = "unanswered";
-    return;
-  }
-  let answered = false;
-  request.once("response", () => answered = true);
-  const consented = firstOf(request, ["continue", "response", "close"]);
-  request.flushHeaders();
-  await reached;
-  progress.broken = "body_unsent";
-  await consented;
-  const reader = body.stream.getReader();
-  try {
-    while (!answered && !request.destroyed) {
-      const { done, value } = await reader.read();
-      if (done) {
-        progress.broken = "unanswered";
-        request.end();
-        return;
-      }
-      const written = (error?: Error | null) => {
-        if (!error) freeBehind(value);
-      };
-      if (!request.write(value, written)) await firstOf(request, ["drain", "response", "close"]);
-    }
-  } finally {
-    reader.cancel().catch(() => undefined); // the error is already known
-  }
-}
-
-function connected(request: ClientRequest): Promise<void> {
-  return new Promise((resolve) => {
-    request.once("close", resolve);
-    request.once("socket", (socket) => {
-      if (!socket.connecting) resolve();
-      else socket.once("connect", () => resolve());
-    });
-  });
-}
-
-/** The bytes of a body, read on demand. @throws {SkyringError} short_body */
-export async function* bytesOf(message: IncomingMessage): AsyncGenerator<Uint8Array> {
-  try {
-    waitingSince.set(message, performance.now());
-    // follow() ends a silent answer.
-    for await (const chunk of bodyChunks(message, { bodyWindowMs: timerMsMax })) {
-      waitingSince.delete(message);
-      yield chunk;
-      waitingSince.set(message, performance.now());
-    }
-  } finally {
-    dropAnswer(message);
-  }
 }
