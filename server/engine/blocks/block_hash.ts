@@ -5,6 +5,7 @@
 import { createHash } from "node:crypto";
 import { KiB, MiB } from "../../../shared/base/limits.ts";
 import type { BlockHash } from "../../../shared/peer/block_hash.ts";
+import { Semaphore } from "../../platform/work/semaphore.ts";
 
 /** Smaller blocks are hashed sooner than another thread wakes up. */
 const asideBytesMin = 256 * KiB;
@@ -12,6 +13,8 @@ const asideBytesMin = 256 * KiB;
 const slowMsMin = 1.8;
 /** The fastest of so many blocks counts, since other processes may interrupt some. */
 const timedMax = 16;
+/** Each holds a copy of its block. */
+const asideMax = 4;
 
 /** As hashBlock(), but on another thread where that is worth it. */
 export type BlockHasher = (bytes: Uint8Array) => Uint8Array | Promise<Uint8Array>;
@@ -19,12 +22,20 @@ export type BlockHasher = (bytes: Uint8Array) => Uint8Array | Promise<Uint8Array
 /** A hasher that measures this processor with its first large blocks. `now` in milliseconds. */
 export function createBlockHasher(now: () => number): BlockHasher {
   let [timed, fastestMs] = [0, Infinity];
+  const places = new Semaphore(() => asideMax);
+  const hashAside = async (bytes: Uint8Array) => {
+    const release = await places.take();
+    try {
+      return new Uint8Array(
+        await crypto.subtle.digest("SHA-256", bytes as Uint8Array<ArrayBuffer>),
+      );
+    } finally {
+      release();
+    }
+  };
   return (bytes) => {
     if (bytes.length < asideBytesMin || fastestMs < slowMsMin) return hashBlock(bytes);
-    if (timed >= timedMax) {
-      return crypto.subtle.digest("SHA-256", bytes as Uint8Array<ArrayBuffer>)
-        .then((digest) => new Uint8Array(digest));
-    }
+    if (timed >= timedMax) return hashAside(bytes);
     const startedAt = now();
     const digest = hashBlock(bytes);
     timed++;
