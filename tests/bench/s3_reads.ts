@@ -96,7 +96,11 @@ async function roundOf(store: S3Store, { read, ms }: { read: Read; ms: number })
     const [first] = failures[0]?.split("\r\n") ?? [];
     console.log(`${store.name} failed ${failures.length} requests, which do not count: ${first}`);
   }
-  return { count: Math.max(0, count - failures.length), seconds, cpuSeconds: store.cpuSeconds() - cpu };
+  return {
+    count: Math.max(0, count - failures.length),
+    seconds,
+    cpuSeconds: store.cpuSeconds() - cpu,
+  };
 }
 
 function callOf({ method, folder, objects, objectBytes, rangeBytes }: Read, index: number): S3Call {

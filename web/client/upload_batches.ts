@@ -1,8 +1,8 @@
 // Sends small uploads that wait at the same moment in one request (shared/api/upload_batch.ts).
 //
 // A batch is only a shortcut. If it fails, or a node could not store one of its files for now, each
-// such file goes by a request of its own, which knows how to wait and to ask other nodes. It has the
-// same idempotency key there, so a file that the batch did store is not stored again.
+// such file goes by a request of its own, which knows how to wait and to ask other nodes. It has
+// the same idempotency key there, so a file that the batch did store is not stored again.
 
 import * as v from "valibot";
 import { type BatchedFile, batchFilesMax } from "../../shared/api/upload_batch.ts";

@@ -273,8 +273,8 @@ export function signingKey(secret: string, scope: string): Uint8Array {
 }
 
 /**
- * HMAC-SHA256 as hex, with a signing key. `text` is Latin-1, as headers are. Two plain hashes take a
- * third of the time of createHmac(), which was a twentieth of a HEAD. Source: RFC 2104, 2
+ * HMAC-SHA256 as hex, with a signing key. `text` is Latin-1, as headers are. Two plain hashes take
+ * less time than createHmac(), and every request needs this. Source: RFC 2104, 2
  */
 export function sign(key: Uint8Array, text: string): string {
   const inner = padded(key, { pad: 0x36, room: text.length });

@@ -1,6 +1,6 @@
 // The sums of large bodies, on other threads. MD5 and the hash that a signature covers take as long
-// as all else that the main thread does for an upload. A body's bytes are gathered in a few buffers,
-// which go to one thread and come back. The threads end when they have been idle for a while.
+// as all else that the main thread does for an upload. A body's bytes are gathered in a few
+// buffers, which go to one thread and come back. A thread ends when it has been idle for a while.
 
 import { KiB, MiB } from "../../../shared/base/limits.ts";
 import { createSum, type SumKind } from "./checksums.ts";

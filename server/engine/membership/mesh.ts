@@ -29,7 +29,7 @@ export interface MeshOptions {
 
 const everyMs = 2_000;
 const dialTimeoutMs = 5_000;
-/** Nodes that start together listen within moments of each other, so the first dials come sooner. */
+/** Nodes that start together listen within moments of each other, so first dials come sooner. */
 const earlyMs = 2_000;
 const earlyEveryMs = 100;
 /** Steps without a connection before the log gives advice. Other machines may still start. */
