@@ -18,7 +18,7 @@ export interface Formed {
   readonly replicas: number;
 }
 
-const expected = `expected 1 to ${replicasMax} copies, or a code such as 4+2 with ` +
+const expected = `expected from 1 to ${replicasMax} copies, or a code such as 4+2 with ` +
   `${needMin} to ${needMax} before the plus and 1 to ${spareMax} after it`;
 
 /** The form alone. */

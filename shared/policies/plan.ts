@@ -7,6 +7,7 @@ import { counted, listed } from "../base/words.ts";
 import { allSlots, placement } from "../ring/placement.ts";
 import type { Member } from "../ring/roster.ts";
 import { costOfForm, type Form, formWords, isForm, nodesOfForm } from "./form.ts";
+import { whyFull } from "./room.ts";
 
 /** A pool in which all files have one form. */
 export interface Outlook extends Form {
@@ -116,9 +117,11 @@ export function planOf(
     readonly from: Form;
     readonly to: Form;
     readonly freeBytes: number;
+    /** The names of members that take no blocks. */
+    readonly full?: readonly string[];
   },
 ): PolicyPlan {
-  const { folder, stored, freeBytes } = change;
+  const { folder, stored, freeBytes, full = [] } = change;
   const [before, after] = [outlookOf(pool, change.from), outlookOf(pool, change.to)];
   const warnings = [...lessRoom(before, after), ...lessSafety(before, after)];
   const growth = stored.diskAfter - stored.diskBefore;
@@ -127,6 +130,8 @@ export function planOf(
       `The stored files need ${formatSize(growth)} more, and only ${formatSize(freeBytes)} is free`,
     );
   }
+  const blocked = whyFull(change.to, { members: pool.members.length, full });
+  if (blocked && stored.files > 0) warnings.push(`The conversion cannot begin: ${blocked}`);
   if (stored.weakened > 0 && after.nodesMayFail >= before.nodesMayFail) {
     warnings.push(
       `${counted(stored.weakened, "file")} would survive the loss of fewer nodes than now`,

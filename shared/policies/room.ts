@@ -2,6 +2,8 @@
 // gives them. When one is full, stand-ins take its part, until fewer nodes have space than the form
 // needs.
 
+import { fullEndsBelow } from "../base/limits.ts";
+import { listed, percent } from "../base/words.ts";
 import { fairCopies } from "../ring/spread.ts";
 import { type Form, nodesOfForm } from "./form.ts";
 
@@ -18,6 +20,21 @@ export interface Filling {
   readonly bytes: number;
   readonly last: string | undefined;
   readonly stranded: number;
+}
+
+/** Why nothing can be stored in a form, if full members are the reason. */
+export function whyFull(
+  form: Form,
+  { members, full }: { readonly members: number; readonly full: readonly string[] },
+): string | undefined {
+  if (full.length === 0 || members - full.length >= Math.min(members, nodesOfForm(form))) {
+    return undefined;
+  }
+  const named = listed(full.length > 3 ? [...full.slice(0, 3), "others"] : full);
+  return `${named} ${
+    full.length === 1 ? "is" : "are"
+  } full. Empty the trash, delete files or offer ` +
+    `more space, until under ${percent(fullEndsBelow)} is used there`;
 }
 
 /** Fills the nodes. */

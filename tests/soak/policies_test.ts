@@ -39,44 +39,6 @@ async function assertContent(client: SkyringClient, name: string, wanted: Uint8A
   assert.equal(Buffer.compare(read, wanted), 0, name);
 }
 
-Deno.test("a nearly full pool is converted in batches, and clients see no change", async () => {
-  await NodePool.with({ nodes: 4, flags: ["--capacity=24MiB"] }, async (pool) => {
-    const client = clientOf(pool.node(0));
-    const names = Array.from({ length: 28 }, (_, at) => `films/${at}`);
-    for (const [at, name] of names.entries()) await client.files.put(name, bytesOf(at, MiB));
-    await until("a pool that is 85 % full", async () => await usedIn(client) > 0.85 * 96 * MiB);
-    const before = await Array.fromAsync(client.files.list("films/"));
-    const events: string[] = [];
-    const listening = new AbortController();
-    const listener = (async () => {
-      for await (const { kind, data } of client.events({ signal: listening.signal })) {
-        if (kind === "file" && String(data["name"]).startsWith("films/")) events.push(kind);
-      }
-    })().catch(() => undefined);
-
-    // The new form is 56 MiB, and 12 MiB are free.
-    const { plan, job } = await client.policies.set("", "2+2");
-    assert.deepEqual([plan.stored.files, plan.stored.diskAfter], [28, 56 * MiB]);
-    await converted(client);
-    listening.abort();
-    await listener;
-    await until(
-      "the job's end",
-      async () => (await client.json("GET", `/api/jobs/${job}`))["state"] === "done",
-    );
-    assert.deepEqual(events, []);
-    assert.deepEqual(
-      (await Array.fromAsync(client.files.list("films/"))).map((file) => ({
-        ...file,
-        replicas: 0,
-      })),
-      before.map((file) => ({ ...file, need: 2, replicas: 0 })),
-    );
-    await until("twice the files' bytes", async () => await usedIn(client) < 57 * MiB);
-    for (const [at, name] of names.entries()) await assertContent(client, name, bytesOf(at, MiB));
-  });
-});
-
 Deno.test("every API follows a policy, and conversions outlive their nodes", async (test) => {
   await NodePool.with({ nodes: 5 }, async (pool) => {
     const client = clientOf(pool.node(0));
@@ -142,5 +104,46 @@ Deno.test("every API follows a policy, and conversions outlive their nodes", asy
         await assertContent(client, `many/${at}`, bytesOf(10 + at, MiB));
       }
     });
+  });
+});
+
+Deno.test("a nearly full pool is converted in batches, and clients see no change", async () => {
+  await NodePool.with({ nodes: 4, flags: ["--capacity=24MiB"] }, async (pool) => {
+    const client = clientOf(pool.node(0));
+    const names = Array.from({ length: 26 }, (_, at) => `films/${at}`);
+    for (const [at, name] of names.entries()) {
+      // Small blocks spread evenly, so that no node is entirely full.
+      await client.files.put(name, bytesOf(at, MiB), { chunkSize: "256KiB" });
+    }
+    await until("a pool that is 80 % full", async () => await usedIn(client) > 0.8 * 96 * MiB);
+    const before = await Array.fromAsync(client.files.list("films/"));
+    const events: string[] = [];
+    const listening = new AbortController();
+    const listener = (async () => {
+      for await (const { kind, data } of client.events({ signal: listening.signal })) {
+        if (kind === "file" && String(data["name"]).startsWith("films/")) events.push(kind);
+      }
+    })().catch(() => undefined);
+
+    // The new form is 52 MiB, and 18 MiB are free.
+    const { plan, job } = await client.policies.set("", "2+2");
+    assert.deepEqual([plan.stored.files, plan.stored.diskAfter], [26, 52 * MiB]);
+    await converted(client);
+    listening.abort();
+    await listener;
+    await until(
+      "the job's end",
+      async () => (await client.json("GET", `/api/jobs/${job}`))["state"] === "done",
+    );
+    assert.deepEqual(events, []);
+    assert.deepEqual(
+      (await Array.fromAsync(client.files.list("films/"))).map((file) => ({
+        ...file,
+        replicas: 0,
+      })),
+      before.map((file) => ({ ...file, need: 2, replicas: 0 })),
+    );
+    await until("twice the files' bytes", async () => await usedIn(client) < 53 * MiB);
+    for (const [at, name] of names.entries()) await assertContent(client, name, bytesOf(at, MiB));
   });
 });

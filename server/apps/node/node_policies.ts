@@ -4,7 +4,7 @@ import { asNodeId } from "../../../shared/base/ids.ts";
 import { erasureFeature } from "../../../shared/base/version.ts";
 import type { NodeSnapshot } from "../../../shared/membership/status.ts";
 import type { Form } from "../../../shared/policies/form.ts";
-import { fillingOf } from "../../../shared/policies/room.ts";
+import { fillingOf, whyFull } from "../../../shared/policies/room.ts";
 import type { Jobs } from "../../engine/admin/jobs.ts";
 import type { NodeActions } from "../../engine/admin/node_actions.ts";
 import { Batches } from "../../engine/policies/batches.ts";
@@ -43,6 +43,7 @@ export function makePolicies(parts: PolicyParts): Policies & { start(): void } {
     const copies = Math.min(form.replicas, netmap.roster()?.members.length ?? 1);
     return fillingOf(takers(), form.need === 1 ? { need: 1, replicas: copies } : form).bytes;
   };
+  const full = () => takers().filter(({ free }) => free === 0).map(({ name }) => name);
   const nameOf = (id: string) => netmap.nameOf(asNodeId(id));
   const ports = {
     self,
@@ -52,7 +53,12 @@ export function makePolicies(parts: PolicyParts): Policies & { start(): void } {
     policies: engines.policies,
     converter: engines.converter,
     store: new PolicyStore(engines.own),
-    batches: new Batches({ roomFor, collect: parts.collect, clock: systemClock }),
+    batches: new Batches({
+      roomFor,
+      whyFull: (form) => whyFull(form, { members: takers().length, full: full() }),
+      collect: parts.collect,
+      clock: systemClock,
+    }),
     replicas: parts.config.replicas,
     clock: systemClock,
     now: Date.now,
@@ -69,7 +75,7 @@ export function makePolicies(parts: PolicyParts): Policies & { start(): void } {
     pool: () => {
       const members = netmap.roster()?.members;
       const freeBytes = takers().reduce((sum, { free }) => sum + free, 0);
-      return members && { members, nameOf, freeBytes };
+      return members && { members, nameOf, freeBytes, full: full() };
     },
   };
   jobs.register(conversionKind, (run) => runConversion(run, ports));

@@ -11,6 +11,8 @@ import type { Clock } from "../../platform/work/clock.ts";
 export interface BatchPorts {
   /** Bytes of files that still fit in a form, as the members last said. */
   readonly roomFor: (form: Form) => number;
+  /** Why there is no such room at all, if full members are the reason. */
+  readonly whyFull?: (form: Form) => string | undefined;
   /** Removes unused blocks on all nodes. Rejects when a member does not answer. */
   readonly collect: (signal: AbortSignal) => Promise<void>;
   readonly clock: Clock;
@@ -39,7 +41,7 @@ export class Batches {
     { size, to }: Pick<Conversion, "size" | "to">,
     { work, signal }: { readonly work: () => Promise<void>; readonly signal: AbortSignal },
   ): Promise<void> {
-    const { roomFor, clock } = this.#ports;
+    const { roomFor, whyFull, clock } = this.#ports;
     await this.#collecting;
     const mayFree = this.#begun > this.#running ||
       clock.now() - this.#collectedAt >= collectAgainMs;
@@ -48,7 +50,7 @@ export class Batches {
     const room = roomFor(to) - this.#running;
     if (size > room) {
       const text = `Cannot store ${formatSize(size)} as ${formWords(to)} beside the old form: ` +
-        `there is room for ${formatSize(Math.max(0, room))}`;
+        (whyFull?.(to) ?? `there is room for ${formatSize(Math.max(0, room))}`);
       throw new SkyringError("full", text);
     }
     this.#begun += size;

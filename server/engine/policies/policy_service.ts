@@ -44,7 +44,9 @@ export interface PolicyPorts extends Pick<WorkPorts, "catalog" | "converter" | "
   /** The node's --replicas. */
   readonly replicas: number;
   /** undefined before this node has joined. */
-  readonly pool: () => PlannedPool & { readonly freeBytes: number } | undefined;
+  readonly pool: () =>
+    | PlannedPool & { readonly freeBytes: number; readonly full: readonly string[] }
+    | undefined;
   readonly fresh: () => Promise<boolean>;
   readonly jobs: Pick<Jobs, "start">;
   /** A job of any node. @throws {SkyringError} not_found */
@@ -163,8 +165,8 @@ async function planFor(
   }
   const formIn = (table: PolicyTable) => formOf(policyFor(table, folder) ?? usual);
   const stored = await storedBelow(ports, { folder, table: after, signal });
-  const { freeBytes } = pool;
-  return planOf(pool, { folder, from: formIn(before), to: formIn(after), stored, freeBytes });
+  const { freeBytes, full } = pool;
+  return planOf(pool, { folder, from: formIn(before), to: formIn(after), stored, freeBytes, full });
 }
 
 /** What would be converted below a folder under these policies. */

@@ -62,6 +62,14 @@ Deno.test("planOf() warns of less room and less safety, and of nothing else", ()
   assert.match(warningsOf(equal, "3 to 3", { ...none, diskAfter: 2_000 }).join(), /need 2.*more/);
 });
 
+Deno.test("planOf() says that a full node stops a conversion that needs every node", () => {
+  const change = { folder: "", from: parseForm("3"), stored: { ...none, files: 1 }, freeBytes: 1 };
+  const warningsFor = (to: string) =>
+    planOf(equal, { ...change, to: parseForm(to), full: ["attic"] }).warnings;
+  assert.match(warningsFor("4+2").join(), /^The conversion cannot begin: attic is full/);
+  assert.deepEqual(warningsFor("3+2"), []);
+});
+
 Deno.test("suggestionFor() names a code only if it gains much and costs no safety", () => {
   const suggested = (pool: typeof equal) => {
     const after = suggestionFor(pool, parseForm("3"))?.after;

@@ -57,7 +57,7 @@ function policyPoolOver(single: Ports, clock: { time: number }) {
       clock: quick,
     }),
     members: () => ({ all: 6, usable: members.filter(({ id }) => files.ring.isUsable(id)).length }),
-    pool: () => ({ members, nameOf: String, freeBytes: Infinity }),
+    pool: () => ({ members, nameOf: String, freeBytes: Infinity, full: [] }),
     fresh: () => Promise.resolve(true),
     isOnDuty: () => true,
     isGone: (node: string) => node === hooks.gone,
