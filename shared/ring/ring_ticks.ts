@@ -23,10 +23,9 @@ export function placeTicks(
   firstOwnerOf: (slot: number) => string | undefined,
 ): TickPlaces {
   const indexOf = new Map(owners.map((id, index) => [id, index]));
-  const first = Int32Array.from(
-    { length: slotCount },
-    (_, slot) => indexOf.get(firstOwnerOf(slot) ?? "") ?? -1,
-  );
+  // map() takes a fraction of the time of from(), and a pool that repairs counts every second.
+  const first = new Int32Array(slotCount)
+    .map((_, slot) => indexOf.get(firstOwnerOf(slot) ?? "") ?? -1);
   const slots = owners.map(() => 0);
   for (const index of first) if (index >= 0) slots[index] = (slots[index] ?? 0) + 1;
   const counts = allot(slots, ringTicks);
@@ -34,7 +33,8 @@ export function placeTicks(
     counts.slice(0, index).reduce((sum, count) => sum + count, 0)
   );
   const seen = owners.map(() => 0);
-  const tickOf = Uint16Array.from(first, (index) => {
+  const tickOf = new Uint16Array(slotCount).map((_, slot) => {
+    const index = first[slot] ?? -1;
     if (index < 0) return 0;
     const nth = seen[index] ?? 0;
     seen[index] = nth + 1;
