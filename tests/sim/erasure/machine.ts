@@ -1,0 +1,259 @@
+// A simulated machine, and its process: the engines of the product, connected as in
+// server/apps/node/. Only the disk, the network and consensus are simulated.
+
+import type { Cid, NodeId } from "../../../shared/base/ids.ts";
+import { tombstoneAgeMs } from "../../../shared/base/limits.ts";
+import { has } from "../../../shared/consensus/roster_change.ts";
+import { waitFor } from "../../../shared/peer/wait.ts";
+import { pointOf } from "../../../shared/ring/points.ts";
+import type { Roster } from "../../../shared/ring/roster.ts";
+import { createTimings } from "../../../server/apps/node/node_timings.ts";
+import { jobMigrations } from "../../../server/engine/admin/jobs.ts";
+import { BlockDriver } from "../../../server/engine/blocks/block_driver.ts";
+import { fetchBlock } from "../../../server/engine/blocks/pull.ts";
+import { SlowNodes } from "../../../server/engine/blocks/slow_nodes.ts";
+import { atOwnPoint } from "../../../server/engine/blocks/store/own_point.ts";
+import { createVerifiedStore } from "../../../server/engine/blocks/store/verified_store.ts";
+import { createTransferShares } from "../../../server/engine/blocks/transfer_shares.ts";
+import { createBucketRules } from "../../../server/engine/buckets/bucket_rules.ts";
+import { Activity } from "../../../server/engine/files/activity.ts";
+import type { Pool } from "../../../server/engine/files/pool.ts";
+import { createPool } from "../../../server/engine/files/pool_service.ts";
+import { Catalog } from "../../../server/engine/names/catalog.ts";
+import { catalogMigrations } from "../../../server/engine/names/catalog_table.ts";
+import { OwnRecords } from "../../../server/engine/own/own_records.ts";
+import { Converter } from "../../../server/engine/policies/converter.ts";
+import { knownPolicies } from "../../../server/engine/policies/policy_table.ts";
+import type { Brake } from "../../../server/engine/replication/brake.ts";
+import type { ReferenceFile } from "../../../server/engine/replication/reference_file.ts";
+import {
+  createRepairService,
+  type RepairService,
+  watchLosses,
+} from "../../../server/engine/replication/repair_service.ts";
+import type { Database } from "../../../server/platform/disk/database.ts";
+import { systemClock } from "../../../server/platform/work/clock.ts";
+import { Workers } from "../../../server/platform/work/workers.ts";
+import { referenceFileInMemory } from "../../unit/server/engine/replication/memory_references.ts";
+import { Disk } from "./disk.ts";
+import { createMemoryDatabase, untilKilled } from "./memory_database.ts";
+import { type Orders, ordersOf } from "./orders.ts";
+import { netmapOf, recordsOf, type SimNetmap } from "./views.ts";
+import type { Socket } from "./wire.ts";
+import type { World } from "./world.ts";
+
+/** No run loses a database, so the collector never has to wait for names. */
+const idleBrake: Brake = {
+  countNames: () => undefined,
+  waits: () => undefined,
+  release: () => undefined,
+  note: () => Promise.resolve(),
+  doubts: () => false,
+  judge: () => false,
+};
+
+/** A node with its disks. */
+export interface Machine {
+  readonly id: NodeId;
+  readonly disk: Disk;
+  readonly database: Database;
+  readonly references: ReferenceFile;
+  boot: number;
+  /** Undefined while it is dead. */
+  process: Process | undefined;
+  diedAt: number;
+}
+
+/** The engines of one start. */
+export interface Engines {
+  readonly netmap: SimNetmap;
+  readonly catalog: Catalog;
+  readonly blocks: ReturnType<typeof blocksOf>;
+  readonly repair: RepairService;
+  readonly pool: Pool;
+  readonly own: OwnRecords;
+  readonly policies: ReturnType<typeof knownPolicies>;
+  readonly converter: Converter;
+  readonly workers: Workers;
+  readonly killed: AbortSignal;
+  readonly state: { handsOff: boolean };
+  /** Brings all decided records into the catalog. */
+  catchUp(): Promise<boolean>;
+}
+
+/** One start of a machine. */
+export interface Process extends Engines {
+  readonly orders: Orders;
+  adopt(roster: Roster): void;
+  kill(): void;
+}
+
+/** A new node in the pool, with an empty disk or with the blocks of a former node. */
+export async function addMachine(world: World, disk = new Disk(world.judge)): Promise<Machine> {
+  const database = createMemoryDatabase([catalogMigrations, jobMigrations]);
+  const references = referenceFileInMemory();
+  const machine = {
+    id: world.newId(),
+    disk,
+    database,
+    references,
+    boot: 0,
+    process: undefined,
+    diedAt: 0,
+  };
+  world.machines.add(machine);
+  await start(world, machine);
+  return machine;
+}
+
+/** Starts a dead machine. If it is no member, it joins. */
+export async function start(world: World, machine: Machine): Promise<void> {
+  const { id: self } = machine;
+  world.note("start", self);
+  machine.boot += 1;
+  if (world.roster === undefined || !has(world.roster, self)) world.join(self);
+  let { roster } = world;
+  const killing = new AbortController();
+  const socket = world.wire.open(self);
+  const netmap = netmapOf(world, { self, roster: () => roster });
+  const engines = await enginesOf(world, { machine, socket, netmap, killed: killing.signal });
+  const orders = ordersOf(world, { machine, engines });
+  machine.process = {
+    ...engines,
+    orders,
+    adopt(next) {
+      if (next.epoch <= roster.epoch) return;
+      roster = next;
+      engines.repair.rosterChanged();
+    },
+    kill() {
+      [machine.process, machine.diedAt] = [undefined, performance.now()];
+      killing.abort();
+      socket.close();
+      engines.blocks.exchange.stop();
+      // Steps that wait for the disk or a register never end.
+      void engines.workers.stop();
+      void orders.jobs.stop();
+    },
+  };
+  machine.process.adopt(world.roster);
+  await engines.catchUp();
+  engines.repair.start();
+  // To count all the time would be a third of a run's work.
+  engines.workers.setPaused("copies", true);
+  orders.start();
+  world.tellAll(({ repair }) => repair.memberBack());
+}
+
+interface Parts {
+  readonly machine: Machine;
+  readonly socket: Socket;
+  readonly netmap: SimNetmap;
+  readonly killed: AbortSignal;
+}
+
+async function enginesOf(world: World, parts: Parts): Promise<Engines> {
+  const { machine: { id: self }, netmap, killed } = parts;
+  const database = untilKilled(parts.machine.database, killed);
+  const catalog = await Catalog.open({ database, tombstoneAgeMs, now: Date.now });
+  const workers = new Workers((name, error) => world.failed(`${name} of ${self}`, error));
+  const activity = new Activity(() => performance.now());
+  const blocks = blocksOf(world, { ...parts, repair: () => repair });
+  const state = { handsOff: false };
+  const catchUp = async () => {
+    await waitFor(world.wire.delay());
+    if (!killed.aborted) await catalog.merge([...world.registers.values()]);
+    return true;
+  };
+  const common = { ...blocks, catalog, activity, keepVersionsMs: 0 };
+  const repair = repairOf({ ...parts, common, workers, state, catchUp });
+  const useFeature = () => Promise.resolve();
+  const policies = knownPolicies({ catalog, useFeature });
+  const files = {
+    ...common,
+    policies,
+    records: recordsOf(world, { self, catalog, killed }),
+    buckets: createBucketRules({ catalog, own: () => own, useFeature, lockMsMax: 0 }),
+    nodeName: self,
+    replicas: 3,
+    now: Date.now,
+    timings: createTimings(),
+    freshCatalog: catchUp,
+    sleptMs: () => 0,
+    assertRoom: () => undefined,
+    assertWritable: () => undefined,
+    assertReadable: () => Promise.resolve(),
+  };
+  const own: OwnRecords = new OwnRecords(createPool({ ...files, isOwn: true }));
+  const [pool, converter] = [createPool(files), new Converter(files)];
+  const engines = { netmap, catalog, blocks, repair, pool, own, policies, converter };
+  return { ...engines, workers, killed, state, catchUp };
+}
+
+function blocksOf(
+  world: World,
+  { machine, socket, netmap, killed, repair }: Parts & { readonly repair: () => RepairService },
+) {
+  const disk = machine.disk.open(killed);
+  const ownPoint = () => pointOf(netmap.roster(), machine.id);
+  const { streams } = socket;
+  const store = atOwnPoint(disk, ownPoint);
+  const watched = atOwnPoint(
+    watchLosses(disk, (cid, bytes) => repair().lost(cid, bytes)),
+    ownPoint,
+  );
+  return {
+    ring: netmap,
+    store: createVerifiedStore(watched),
+    unchecked: watched,
+    exchange: new BlockDriver({ streams, store, group: "sim", public: false }),
+    clock: systemClock,
+    shares: createTransferShares(),
+    slow: new SlowNodes(),
+    onWrongShard: (holder: NodeId, id: Cid) => {
+      world.note("wrong shard found", `${id} at ${holder}`);
+      repair().check(holder, id).catch((error) => world.failed("check", error));
+    },
+  };
+}
+
+function repairOf(
+  { machine, killed, netmap, socket, common, workers, state, catchUp }:
+    & Parts
+    & Pick<Engines, "workers" | "state" | "catchUp">
+    & {
+      readonly common: Engines["blocks"] & {
+        readonly catalog: Catalog;
+        readonly activity: Activity;
+        readonly keepVersionsMs: number;
+      };
+    },
+): RepairService {
+  let checkedAt: number | null = null;
+  return createRepairService({
+    ...netmap,
+    ...common,
+    store: common.unchecked,
+    workers,
+    channel: socket.channel,
+    identity: machine,
+    log: { warn: () => undefined },
+    referenceFile: {
+      ...machine.references,
+      open: async (tables) => untilKilled(await machine.references.open(tables), killed),
+    },
+    brake: idleBrake,
+    records: () => common.catalog.count("file"),
+    keepMs: 40_000,
+    bytesPerSecond: Infinity,
+    monotonic: () => performance.now(),
+    checkMark: { lastAt: () => checkedAt, note: (at) => Promise.resolve(void (checkedAt = at)) },
+    lastCheckOf: () => checkedAt,
+    compareWith: catchUp,
+    compare: () => void catchUp(),
+    synced: () => true,
+    quietMs: () => 0,
+    writable: () => has(netmap.roster(), netmap.self) && !state.handsOff,
+    fetchInner: (cid, signal) => fetchBlock(common, cid, { signal }),
+  });
+}
