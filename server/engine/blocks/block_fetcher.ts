@@ -88,8 +88,12 @@ interface Sought {
 interface Waiting extends Sought {
   /** Its CID, or the id of its shards. */
   readonly cid: Cid;
-  /** What has arrived: the block, or shards at different points. */
+  /** What has arrived from others: the block, or shards at different points. */
   readonly arrived: HeldShard[];
+  /** This node's shard, which is read meanwhile. */
+  readonly own:
+    | { readonly point: number; readonly read: Promise<HeldShard | undefined> }
+    | undefined;
 }
 
 type Faults = Extract<FetchOutput, { kind: "fail" }>["faults"];
@@ -133,6 +137,11 @@ export class BlockFetcher {
     return await this.#local(wholeCidOf(cid)) ?? await this.#remote(cid, hints);
   }
 
+  /** Whether the leaves come as shards, as far as that is known. */
+  get isCoded(): boolean {
+    return (this.#need ?? 1) > 1;
+  }
+
   /** Ends all requests; open get() calls fail with `stopped`. */
   async stop(): Promise<void> {
     this.#end.abort(workIsOver);
@@ -174,17 +183,15 @@ export class BlockFetcher {
     sought: Sought,
     { id, hints }: { readonly id: Cid; readonly hints: readonly NodeId[] },
   ): void {
+    if (this.#end.signal.aborted) return sought.reject(this.#end.signal.reason);
     sought.tried.push(id);
-    const want = (own?: HeldShard) => {
-      if (this.#end.signal.aborted) return sought.reject(this.#end.signal.reason);
-      const index = this.#nextIndex++;
-      const arrived = own === undefined ? [] : [own];
-      this.#waiting.set(index, { ...sought, cid: id, arrived });
-      const answers = needOf(id) - arrived.length;
-      this.#step({ kind: "want", index, answers, holders: this.#holdersOf(id, hints) });
-    };
-    if (!isShardId(id)) want();
-    else this.#run(ownShard(this.#ports, id).then(want, sought.reject));
+    const point = isShardId(id) ? this.#ports.store.pointOf(id) : undefined;
+    const own = point === undefined ? undefined : { point, read: ownShard(this.#ports, id) };
+    const index = this.#nextIndex++;
+    this.#waiting.set(index, { ...sought, cid: id, arrived: [], own });
+    if (own !== undefined) this.#run(own.read.then(() => undefined));
+    const answers = needOf(id) - (own === undefined ? 0 : 1);
+    this.#step({ kind: "want", index, answers, holders: this.#holdersOf(id, hints) });
   }
 
   /** Owners first, then members that helped before, then hints. */
@@ -277,7 +284,8 @@ export class BlockFetcher {
     else this.#give(index, first.bytes);
   }
 
-  async #decode(index: number, { cid: id, arrived: shards }: Waiting): Promise<void> {
+  async #decode(index: number, { cid: id, arrived, own }: Waiting): Promise<void> {
+    const shards = [await own?.read, ...arrived].filter((shard) => shard !== undefined);
     const { leaf, wrong } = await leafFrom(this.#ports, { id, shards, signal: this.#end.signal });
     for (const holder of wrong) this.#wrong.add(holder);
     if (leaf === undefined) await this.#lastResort(index, { bad_block: 1 });
@@ -365,8 +373,9 @@ export class BlockFetcher {
 }
 
 /** A member that joined again may have the same shard as another one. */
-function isNews({ arrived }: Waiting, bytes: Uint8Array): boolean {
-  return arrived.every((other) => pointOfShard(other.bytes) !== pointOfShard(bytes));
+function isNews({ arrived, own }: Waiting, bytes: Uint8Array): boolean {
+  const point = pointOfShard(bytes);
+  return point !== own?.point && arrived.every((other) => pointOfShard(other.bytes) !== point);
 }
 
 function equal(one: Uint8Array, other: Uint8Array): boolean {

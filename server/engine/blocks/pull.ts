@@ -18,6 +18,9 @@ import { isSmallPart, type LeafParts } from "./leaf_parts.ts";
 import type { TransferShare, TransferShares } from "./transfer_shares.ts";
 import { orAborted } from "../../platform/work/until_aborted.ts";
 
+/** The window of a coded file is filled again when only this share of it is in flight. */
+const codedRefillShare = 5 / 8;
+
 /** What pulls need. */
 export interface PullPorts extends FetchPorts {
   readonly shares: TransferShares;
@@ -167,9 +170,11 @@ function fill(
   reading: Reading,
   { ahead, share }: { readonly ahead: Ahead; readonly share: TransferShare },
 ): void {
+  const { parts } = ahead;
+  const windowBytes = Math.min(pullWindowBytes, share.windowBytes());
+  // Each coded leaf needs several holders. Leaves that start together share their messages.
+  if (reading.fetcher.isCoded && ahead.inFlightBytes > codedRefillShare * windowBytes) return;
   while (ahead.inner === undefined && !ahead.ended) {
-    const { parts } = ahead;
-    const windowBytes = Math.min(pullWindowBytes, share.windowBytes());
     const full = parts.length >= pullWindowBlocks || ahead.inFlightBytes >= windowBytes;
     if (parts.length > 0 && full) return;
     start(reading, ahead, reading.walk.next());

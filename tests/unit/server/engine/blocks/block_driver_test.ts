@@ -5,7 +5,7 @@ import { asNodeId, type NodeId } from "../../../../../shared/base/ids.ts";
 import { KiB, MiB } from "../../../../../shared/base/limits.ts";
 import type { BlockStore } from "../../../../../shared/blocks/block_store.ts";
 import { createMemoryStore } from "../../../shared/blocks/memory_store.ts";
-import { blockFrame, encodeCredit } from "../../../../../shared/peer/block_message.ts";
+import { blockFrame, encodeCid, encodeCredit } from "../../../../../shared/peer/block_message.ts";
 import { encodeFrame } from "../../../../../shared/peer/frame.ts";
 import { BlockDriver } from "../../../../../server/engine/blocks/block_driver.ts";
 import { storedIdOf } from "../../../../../shared/blocks/shard_id.ts";
@@ -292,6 +292,11 @@ Deno.test("a stranger of a public node gets blocks by CID and can put nothing", 
       );
       await until(() => seen.bytes().length === 9 + block.bytes.length, { what: "the block" });
       assert.deepEqual(seen.bytes().subarray(9), block.bytes);
+      // Shard ids are for members only.
+      const payload = encodeCid(storedIdOf(block.cid, 4));
+      stream.send(encodeFrame({ kind: blockFrame.want, id: 5, payload }));
+      await seen.ended;
+      assert.equal(seen.bytes().length, 9 + block.bytes.length);
     } finally {
       await peer.stop();
     }

@@ -55,6 +55,17 @@ Deno.test("a coded file is read with any two holders out, by its record and by i
     }
   }));
 
+Deno.test("a pull goes on when its own shard is damaged, which goes to quarantine", () =>
+  withCodedPool(6, async (pool) => {
+    const { root } = await pool.push();
+    const { store } = pool.node(0);
+    for (const id of pool.shardIds()) {
+      await store.put(id, (await store.get(id) ?? content).fill(0, 50, 90), "leaf");
+    }
+    isContent(await pool.pull(0, root, fourTwo));
+    assert.deepEqual([store.use().blockBytes, pool.reported], [0, []]);
+  }));
+
 Deno.test("a late holder of a shard costs a pull a moment, not its time-out", () =>
   withCodedPool(6, async (pool) => {
     const { root } = await pool.push();
