@@ -72,6 +72,22 @@ Deno.test("a batch that is broken stores nothing", () =>
     assert.deepEqual((await admin("GET /api/files")).json.items, []);
   }));
 
+Deno.test("batched uploads wait for a pool that is down only once", async () => {
+  const options = { hostname: "127.0.0.1", port: 0, onListen: () => undefined };
+  await using node = Deno.serve(options, async (request) => {
+    await request.bytes();
+    return new Response(null, { status: 503, headers: { "retry-after": "0.1" } });
+  });
+  const { files } = new SkyringClient([`http://127.0.0.1:${node.addr.port}`]);
+  const waited = new Set<number>();
+  const codes = await Promise.all(Array.from({ length: 40 }, (_, at) => {
+    const wish = { batch: true, patienceMs: 500, onWait: () => void waited.add(at) };
+    return files.put(`${at}`, new Uint8Array(1), wish).catch(({ code }) => code);
+  }));
+  assert.deepEqual(codes, Array(40).fill("unavailable"));
+  assert.deepEqual([...waited].filter((at) => at >= 32), []);
+});
+
 Deno.test("the client sends batches, and single files when a batch fails", () =>
   withTeam(async ({ endpoint, admin }) => {
     for (const manner of ["whole", "old", "lost"]) {

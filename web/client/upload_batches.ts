@@ -36,7 +36,7 @@ const resultsShape = v.object({
 export interface SmallUpload extends Omit<BatchedFile, "size"> {
   readonly bytes: Uint8Array;
   /** Sends it by a request of its own, and gives the answer's JSON. */
-  readonly sendAlone: (ask: Pick<Ask, "headers" | "doubt">) => Promise<unknown>;
+  readonly sendAlone: (ask: Pick<Ask, "headers" | "doubt" | "patienceMs">) => Promise<unknown>;
 }
 
 interface Waiting extends SmallUpload {
@@ -53,6 +53,8 @@ export class UploadBatches {
   #runningSingles = 0;
   #timer: ReturnType<typeof setTimeout> | undefined;
   #pausedUntil = 0;
+  /** A single upload has waited for the pool in vain. Those behind it do not wait again. */
+  #isPoolDown = false;
 
   constructor(connection: Connection) {
     this.#connection = connection;
@@ -124,13 +126,21 @@ export class UploadBatches {
 
   #sendAlone({ sendAlone, headers, resolve, reject }: Waiting, failure: unknown): void {
     const doubt = failure instanceof SkyringError ? { doubt: failure } : {};
-    this.#singles.push(() => sendAlone({ headers, ...doubt }).then(resolve, reject));
+    this.#singles.push(async () => {
+      try {
+        resolve(await sendAlone({ headers, ...doubt, ...this.#isPoolDown && { patienceMs: 0 } }));
+        this.#isPoolDown = false;
+      } catch (error) {
+        this.#isPoolDown ||= error instanceof SkyringError && error.retriable;
+        reject(error);
+      }
+    });
     if (this.#runningSingles < singlesMax) void this.#runSingles();
   }
 
   async #runSingles(): Promise<void> {
     this.#runningSingles++;
     for (let send = this.#singles.shift(); send; send = this.#singles.shift()) await send();
-    this.#runningSingles--;
+    if (--this.#runningSingles === 0) this.#isPoolDown = false;
   }
 }
