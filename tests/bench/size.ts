@@ -135,15 +135,15 @@ async function putMs(node: FleetNode): Promise<number> {
   return await cpuMsOf(node, () => putObjects(connect, { from: warmPuts, to, name })) / puts;
 }
 
-/** Waits until the record sweep has ended a pass, and no loop has worked for some seconds. */
+/** Waits until the record sweep has ended a pass, and only the scrubber has worked lately. */
 async function untilAtRest({ url }: FleetNode): Promise<void> {
   const deadline = performance.now() + restMsMax;
   for (let calm = 0; calm < 5; await pause(1_000)) {
     if (performance.now() > deadline) throw new Error("Cannot measure: the node is still busy");
     const status = await (await fetch(`${url}/api/status`)).json();
-    const workers: { state: string; progress: string }[] = status.workers;
-    const isBusy = workers.some(({ state, progress }) =>
-      state === "running" || /^0 passes|check of the database/.test(progress)
+    const workers: { name: string; state: string; progress: string }[] = status.workers;
+    const isBusy = workers.some(({ name, state, progress }) =>
+      state === "running" && name !== "scrubber" || /^0 passes|^waiting until all/.test(progress)
     );
     calm = isBusy ? 0 : calm + 1;
   }

@@ -55,7 +55,7 @@ export function startVersionLimit(options: VersionLimitOptions): void {
   let bytesMax = Infinity;
   const progress = () =>
     bytesMax === Infinity
-      ? "not looked yet"
+      ? "no need to count earlier versions so far"
       : `at most ${formatSize(bytesMax)} of earlier versions and deleted files`;
   options.catalog.onChange((changes) => {
     if (bytesMax === Infinity) return;
@@ -76,7 +76,9 @@ export function startVersionLimit(options: VersionLimitOptions): void {
       await collect(signal);
       return { more: false, progress: "waits until unused blocks are deleted" };
     }
-    const isDue = clock.now() - scannedAt >= scanMs && bytesMax > share * now.capacity;
+    // Versions take no more space than all blocks do, which spares most starts the scan.
+    const mayExceed = Math.min(bytesMax, now.used) > share * now.capacity;
+    const isDue = mayExceed && clock.now() - scannedAt >= scanMs;
     if (!isFull && !isDue) return { more: false, progress: progress() };
     const ages = new VersionAges();
     bytesMax = 0;
