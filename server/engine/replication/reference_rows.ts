@@ -359,6 +359,11 @@ export function dropUnused(cid: Cid): Statement {
   return { sql: "DELETE FROM unused WHERE block = ?", params: [cidToBytes(cid)] };
 }
 
+/** Moves keep times back that began in the future, by a clock that was ahead. */
+export function unusedNoLaterThan(now: number): Statement {
+  return { sql: "UPDATE unused SET since = ?1 WHERE since > ?1", params: [Math.ceil(now)] };
+}
+
 /** Makes the next start survey a slot. */
 export function openSlot(slot: Slot): Statement {
   return { sql: "INSERT OR IGNORE INTO open_slots VALUES (?)", params: [slot] };

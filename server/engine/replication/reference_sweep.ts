@@ -28,7 +28,7 @@ import type { Catalog } from "../names/catalog.ts";
 import { concernsBlocks } from "./content_walk.ts";
 import { checkPositionSchema, checkStart, checkStep, judgeHeld } from "./reference_check.ts";
 import { type FeedPorts, type MarkedEntry, ReferenceFeed } from "./reference_feed.ts";
-import { save } from "./reference_rows.ts";
+import { save, unusedNoLaterThan } from "./reference_rows.ts";
 import type { References } from "./references.ts";
 import type { WantedView } from "./wanted.ts";
 
@@ -64,8 +64,8 @@ const stateSchema = v.object({
 type State = v.InferOutput<typeof stateSchema>;
 
 const everyMs = 2_000;
-/** Changes wait so long for others, unless they fill a commit. */
-const gatherMs = 250;
+/** Changes wait for others, unless they fill a commit. They wait longer after a `busy` batch. */
+const gathering = { ms: 250, busyMs: 1_500, busyRecords: 10 } as const;
 const recordsAtOnce = 250;
 const rootsAtOnce = 64;
 /** New blocks are judged at this interval. By then most of them have their names. */
@@ -96,6 +96,7 @@ export class ReferenceSweep implements WantedView {
   #faults = 0;
   #unsaved = 0;
   #retriedTo = 0;
+  #lastBatch = 0;
   /** When each kind of work was last done. */
   readonly #at = { feed: -Infinity, save: -Infinity, arrivals: -Infinity, retry: -Infinity };
   #checkRests = { from: 0, ms: 0 };
@@ -229,7 +230,9 @@ export class ReferenceSweep implements WantedView {
       if (this.#isSaveDue()) await this.#save();
       this.#faults = 0;
       if (more) await clock.sleep(0, signal);
-      else if (this.#changed.size > 0) await clock.sleep(gatherMs - this.#since("feed"), signal);
+      else if (this.#changed.size > 0) {
+        await clock.sleep(Math.min(gathering.ms, this.#gatherMs()), signal);
+      }
       return { more: more || this.#changed.size > 0, progress: this.#progress() };
     } catch (error) {
       this.#answer(waiting, false);
@@ -262,6 +265,10 @@ export class ReferenceSweep implements WantedView {
     if (read.success && read.output.keepVersionsMs < keepVersionsMs) this.request();
     references.load({ isTrusted: isOurs && missingAtStart === 0 });
     this.#feed.load();
+    // A node starts again when its clock is set far back.
+    const now = this.#options.clock.now();
+    this.#state.watchedSince = Math.min(this.#state.watchedSince, now);
+    await references.commit([unusedNoLaterThan(now)]);
     await this.#save();
   }
 
@@ -316,11 +323,11 @@ export class ReferenceSweep implements WantedView {
   /** @returns whether changes had to wait because there were too many */
   async #enterChanged(signal: AbortSignal, { isAwaited }: { isAwaited: boolean }) {
     const { size } = this.#changed;
-    if (size === 0 || !isAwaited && size < recordsAtOnce && this.#since("feed") < gatherMs) {
+    if (size === 0 || !isAwaited && size < recordsAtOnce && this.#gatherMs() > 0) {
       return false;
     }
     const batch = [...this.#changed.entries().take(recordsAtOnce)];
-    this.#at.feed = this.#options.clock.now();
+    [this.#at.feed, this.#lastBatch] = [this.#options.clock.now(), batch.length];
     await this.#feed.enter(batch.map(([, record]) => record), { signal });
     for (const [key, record] of batch) {
       if (this.#changed.get(key) === record) this.#changed.delete(key);
@@ -377,6 +384,12 @@ export class ReferenceSweep implements WantedView {
 
   #since(work: "feed" | "save" | "arrivals" | "retry"): number {
     return Math.abs(this.#options.clock.now() - this.#at[work]);
+  }
+
+  /** How much longer changes wait for others. */
+  #gatherMs(): number {
+    const ms = this.#lastBatch < gathering.busyRecords ? gathering.ms : gathering.busyMs;
+    return Math.max(0, ms - this.#since("feed"));
   }
 
   #isSaveDue(): boolean {

@@ -202,6 +202,22 @@ Deno.test("Collector walks nothing without a due block, and a restart keeps the 
   assert.equal(world.store.use().blocks, 0);
 });
 
+Deno.test("Collector goes on after a clock that was years ahead", async () => {
+  const world = await settledWorld(0);
+  await world.hold(world.blocksOf(world.content([1], copied)));
+  world.now += 1e11;
+  world.boot++;
+  world.start();
+  await world.run();
+  assert.equal(world.node.references.rows.unusedCount(), 1);
+  world.now -= 1e11;
+  world.start();
+  await world.run();
+  world.now += 1.1 * hour;
+  await world.run("collector");
+  assert.equal(world.store.use().blocks, 0);
+});
+
 Deno.test("A file whose inner block nobody gives stops the collector until it is replaced", async () => {
   const world = await settledWorld(0);
   await world.hold(world.blocksOf(world.content([2], copied)));
