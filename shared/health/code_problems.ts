@@ -29,15 +29,17 @@ export function narrowProblems({ codes, members, copies }: Survey): Problem[] {
     })];
   }
   const spare = members.length - widest.need;
-  const state = spare < 0
-    ? "its files cannot be read"
-    : spare === 0
-    ? "its files are lost if any node fails, and new ones are stored as copies"
-    : `its files bear the loss of only ${counted(spare, "node")}`;
+  // A policy may be all that there is, as after the restore of a backup into a small pool.
+  const stored = narrow === undefined
+    ? ""
+    : `its files ${spare < 0 ? "cannot be read" : "are lost if any node fails"}, and `;
+  const state = spare > 0
+    ? `its files bear the loss of only ${counted(spare, "node")}`
+    : `${stored}new files are stored as copies`;
   return [problem("code_too_wide", {
     message: `${capital(titleOf(widest))} needs ${nodesOfForm(widest)} nodes, and the pool has ` +
       `${members.length}: ${state}.`,
-    action: spare < 0
+    action: spare < 0 && narrow !== undefined
       ? "Start the nodes that were removed again, with their disks."
       : `${add}, or choose a smaller code with \`skyring policy\`.`,
   })];

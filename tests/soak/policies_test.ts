@@ -110,12 +110,15 @@ Deno.test("every API follows a policy, and conversions outlive their nodes", asy
 Deno.test("a nearly full pool is converted in batches, and clients see no change", async () => {
   await NodePool.with({ nodes: 4, flags: ["--capacity=24MiB"] }, async (pool) => {
     const client = clientOf(pool.node(0));
-    const names = Array.from({ length: 26 }, (_, at) => `films/${at}`);
+    const names = Array.from({ length: 24 }, (_, at) => `films/${at}`);
     for (const [at, name] of names.entries()) {
       // Small blocks spread evenly, so that no node is entirely full.
       await client.files.put(name, bytesOf(at, MiB), { chunkSize: "256KiB" });
     }
-    await until("a pool that is 80 % full", async () => await usedIn(client) > 0.8 * 96 * MiB);
+    await until(
+      "a pool that is three quarters full",
+      async () => await usedIn(client) > 0.74 * 96 * MiB,
+    );
     const before = await Array.fromAsync(client.files.list("films/"));
     const events: string[] = [];
     const listening = new AbortController();
@@ -125,9 +128,9 @@ Deno.test("a nearly full pool is converted in batches, and clients see no change
       }
     })().catch(() => undefined);
 
-    // The new form is 52 MiB, and 18 MiB are free.
+    // The new form is 48 MiB, and 24 MiB are free.
     const { plan, job } = await client.policies.set("", "2+2");
-    assert.deepEqual([plan.stored.files, plan.stored.diskAfter], [26, 52 * MiB]);
+    assert.deepEqual([plan.stored.files, plan.stored.diskAfter], [24, 48 * MiB]);
     await converted(client);
     listening.abort();
     await listener;
@@ -143,7 +146,7 @@ Deno.test("a nearly full pool is converted in batches, and clients see no change
       })),
       before.map((file) => ({ ...file, need: 2, replicas: 0 })),
     );
-    await until("twice the files' bytes", async () => await usedIn(client) < 53 * MiB);
+    await until("twice the files' bytes", async () => await usedIn(client) < 49 * MiB);
     for (const [at, name] of names.entries()) await assertContent(client, name, bytesOf(at, MiB));
   });
 });

@@ -12,10 +12,14 @@ import { counted } from "./words.ts";
 export const lastMinute = 59;
 
 /** The copies of the weakest block of the pool. */
-export function centreOf(copies: CopiesView | null): string[] {
+export function centreOf(copies: CopiesView | null, { isCoded = false } = {}): string[] {
   if (copies === null) return ["…", "counting copies"];
   const least = copies.blocks.findIndex((blocks) => blocks > 0);
   if (least < 0) return ["empty", "no blocks yet"];
+  if (isCoded) {
+    if (least === 0) return ["too few", "for the weakest block"];
+    return [`${least - 1} spare`, least === 3 ? "for every block" : "for the weakest block"];
+  }
   const words = least === 0 ? "no copy" : counted(least, "copy");
   return [words, least === 3 ? "of every block" : "of the weakest block"];
 }

@@ -138,7 +138,7 @@ function RingPicture(
         // Blocks of which no owner answers are not counted.
         centre: shape.uncovered > 0
           ? ["0 or more", "of the weakest block"]
-          : centreOf(shape.copies),
+          : centreOf(shape.copies, { isCoded: view.health.room.need !== undefined }),
         hrefOf: (arc) => nodeHref(arc, view.nodes),
       })}
     />

@@ -81,10 +81,14 @@ export function PoliciesPage({ view, frame }: PageProps<PoliciesPageView>) {
           <button type="submit" class="btn btn-main">Show the plan</button>
         </form>
       </Section>
-      <Section id="choices" title="What this pool would hold" small="with all files in one form">
+      <Section
+        id="choices"
+        title="What this pool would hold"
+        small="with all files in one form, and what may fail"
+      >
         <Table
           label="Forms"
-          columns={["Stored as", ["Holds", "num"], "Nodes that may fail", "Zone that may fail"]}
+          columns={["Stored as", ["Holds", "num"], "Nodes", "Zone"]}
         >
           {choices.map((one) => (
             <tr>
@@ -97,7 +101,7 @@ export function PoliciesPage({ view, frame }: PageProps<PoliciesPageView>) {
             </tr>
           ))}
         </Table>
-        <p class="caption">
+        <p class="caption block-s">
           The code K+M cuts each block into K+M shards on as many nodes, and any K of them give the
           block. Files under 1 MiB stay M+1 copies. A download costs more processor time, and a
           repair more traffic, than with copies.
@@ -196,7 +200,9 @@ export function PlanPage({ view: { plan, form }, frame }: PageProps<PlanView>) {
           ))}
         </Table>
         {folder !== "" && (
-          <p class="caption">The figures are those of a pool in which all files are stored so.</p>
+          <p class="caption block-s">
+            The figures are those of a pool in which all files are stored so.
+          </p>
         )}
       </div>
       <form method="post" action="/ui/policies" class="stack block-s">

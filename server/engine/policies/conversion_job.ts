@@ -11,7 +11,13 @@ import type { Conversion } from "../../../shared/policies/conversion.ts";
 import { policiesAbove, type Policy, policyFor } from "../../../shared/policies/policy.ts";
 import { forEachConcurrent } from "../../platform/work/semaphore.ts";
 import type { JobRun } from "../admin/jobs.ts";
-import { convertName, namesAtOnce, pagesBelow, type WorkPorts } from "./conversion_work.ts";
+import {
+  convertName,
+  lackOfNodes,
+  namesAtOnce,
+  pagesBelow,
+  type WorkPorts,
+} from "./conversion_work.ts";
 import type { PolicyStore } from "./policy_store.ts";
 import type { KnownPolicies } from "./policy_table.ts";
 
@@ -30,9 +36,10 @@ export interface ConversionJobPorts extends WorkPorts {
 export const conversionKind = "convert";
 
 const pauseMsMin = 1_000;
-const pauseMsMax = 30_000;
+const pauseMsMax = 10_000;
+const restMsMax = 300_000;
 /** Passes without progress in a pool that is well, after which the job fails. */
-const stallsMax = 5;
+const stallsMax = 6;
 
 /** Contents, their leaves and their bytes. */
 type Amount = [files: number, blocks: number, bytes: number];
@@ -49,6 +56,7 @@ class ConversionRun {
   #total: Amount | undefined;
   #done: Amount = [0, 0, 0];
   #stalls = 0;
+  #hasLeft = false;
 
   constructor(run: JobRun, ports: ConversionJobPorts) {
     this.#run = run;
@@ -57,14 +65,16 @@ class ConversionRun {
   }
 
   async run(): Promise<void> {
-    const { signal } = this.#run;
+    const [{ signal }, { clock }] = [this.#run, this.#ports];
     for (let pauseMs = pauseMsMin;; pauseMs = Math.min(pauseMsMax, pauseMs * 2)) {
-      const before = this.#done[0];
+      const [before, startedAt] = [this.#done[0], clock.now()];
       const why = await this.#turn();
       if (why === undefined) return;
       if (this.#done[0] > before) pauseMs = pauseMsMin;
       this.#run.report({ state: "waiting", note: `${this.#progress()}. ${why}` });
-      await this.#ports.clock.sleep(pauseMs, signal);
+      // A pass over millions of names that converts nothing must not follow the last one at once.
+      const wastedMs = this.#done[0] > before ? 0 : clock.now() - startedAt;
+      await clock.sleep(Math.max(pauseMs, Math.min(restMsMax, 4 * wastedMs)), signal);
       signal.throwIfAborted();
     }
   }
@@ -77,8 +87,11 @@ class ConversionRun {
       const conversion = await this.#claim();
       if (conversion === null) return void this.#run.report({ note: "The files are converted" });
       if (conversion.job !== this.#run.id) return `${nameOf(conversion.node)} goes on with them`;
+      const lack = this.#hasLeft ? this.#lackOfNodes() : undefined;
+      if (lack !== undefined) return lack.message;
       await this.#count();
       left = await this.#passes();
+      this.#hasLeft = left !== undefined;
       if (left === undefined) {
         const isFreed = await this.#freeOldForms();
         await store.finish(this.#folder, (policy) => this.#isMine(policy));
@@ -107,6 +120,11 @@ class ConversionRun {
     const text = `Cannot convert ${name}${others}: ${error.message.replace(/^Cannot/, "cannot")}`;
     if (this.#stalls < stallsMax) return text;
     throw new SkyringError(error.code, text, { cause: error });
+  }
+
+  #lackOfNodes(): SkyringError | undefined {
+    const policy = policyFor(this.#ports.policies.table(), this.#folder);
+    return policy && lackOfNodes(this.#ports, policy);
   }
 
   #isMine(policy: Policy | undefined): boolean {

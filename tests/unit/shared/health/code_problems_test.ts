@@ -25,8 +25,10 @@ Deno.test("a pool with fewer members than its code has shards says what that cos
     "code_too_wide",
     "The code 4+2 of films/ needs 6 nodes, and the pool has 5: its files bear the loss of only 1 node.",
   ]);
-  const { summary, room } = reportOf("a b c d");
-  assert.match(summary, /lost if any node fails, and new ones are stored as copies/);
+  assert.match(reportOf("a b c").summary, /has 3: new files are stored as copies/);
+  const count = { blocks: [0, 10, 0, 0], short: 0, narrow: { blocks: 10, nodes: 6 } } as const;
+  const { summary, room } = reportOf("a b c d", { count });
+  assert.match(summary, /lost if any node fails, and new files are stored as copies/);
   assert.equal(room.need, undefined);
 });
 

@@ -1,4 +1,6 @@
 import assert from "node:assert/strict";
+import { Buffer } from "node:buffer";
+import { storedIdOf } from "../../../../../shared/blocks/shard_id.ts";
 import { bucketRecords } from "../../../../../shared/buckets/bucket_settings.ts";
 import { fileKey } from "../../../../../shared/names/file_record.ts";
 import { keptIn } from "../../../../../shared/names/kept_list.ts";
@@ -11,6 +13,7 @@ import { restoreFiles } from "../../../../../server/engine/files/trash.ts";
 import { Batches } from "../../../../../server/engine/policies/batches.ts";
 import { ConversionLoop } from "../../../../../server/engine/policies/conversion_loop.ts";
 import { takeOverConversions } from "../../../../../server/engine/policies/policy_service.ts";
+import { bytesOf } from "../../../../e2e/content.ts";
 import { MiB, type PolicyPool, withPolicyPool } from "./policy_pool.ts";
 
 const { signal } = new AbortController();
@@ -129,6 +132,38 @@ Deno.test("a job waits for missing nodes, and is taken over when its own is gone
     assert.match(waits[0]?.note ?? "", /^0 of 1 file converted.* needs 6 nodes, and 5 are online$/);
     assert.equal(await formsOf(test, "a"), "4+2");
     assert.equal((await run("0")).at(-1)?.note, "The files are converted");
+  }));
+
+Deno.test("a cancelled job stays so, and a job fails with the name of an unreadable file", () =>
+  withPolicyPool(async (test) => {
+    const { put, order, run, ports, jobs, policies, nodes } = test;
+    const [{ cid }] = await Promise.all([put("lost"), put("well", { seed: 2 })]);
+    const { job } = await order("", "4+2");
+    assert.ok(job);
+    await ports.store.change("", (policy) => ({
+      ...policy,
+      conversion: policy.conversion && { ...policy.conversion, job: job.id },
+    }));
+    jobs.set(job.id, { params: {}, snapshot: { ...job, state: "cancelled" } });
+    await takeOverConversions(ports);
+    assert.deepEqual([jobs.size, policies.known().items[0]?.conversion?.isStopped], [1, true]);
+
+    for (const { store } of nodes) await store.remove(cid);
+    await order("", "4+2");
+    await assert.rejects(run(), /Cannot convert lost: /);
+    assert.equal(await formsOf(test, "well"), "4+2");
+  }));
+
+Deno.test("a download that began before a conversion goes on when the old form is gone", () =>
+  withPolicyPool(async ({ pool, put, nodes }) => {
+    for (const [need, next] of [[4, 1], [1, 4], [4, 2]] as const) {
+      const { cid } = await put("a", { need });
+      const opened = await pool.open("a");
+      await pool.setReplicas("a", 3, { need: next });
+      for (const { store } of nodes) await store.remove(storedIdOf(cid, need));
+      const read = await Array.fromAsync(opened.read({ start: 0, end: MiB }));
+      assert.equal(Buffer.compare(Buffer.concat(read), bytesOf(1, MiB)), 0);
+    }
   }));
 
 Deno.test("the loop converts moved files and fall-backs, leaves chosen ones, and walks once", () =>
