@@ -199,7 +199,7 @@ function blocksOf(
   const { streams } = socket;
   const store = atOwnPoint(disk, ownPoint);
   const watched = atOwnPoint(
-    watchLosses(disk, (cid, bytes) => repair().lost(cid, bytes)),
+    watchLosses(disk, (cid) => repair().lost(cid)),
     ownPoint,
   );
   return {
