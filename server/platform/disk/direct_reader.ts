@@ -9,6 +9,12 @@ import { alignedMemory, hasDirectIo, pageBytes, wholePages } from "./direct_io.t
 /** The disk has the next request while one is answered. Each needs its own buffer. */
 const readsAtOnce = 3;
 
+/** A file that is open for as long as reads of it run or wait. */
+interface SharedFile {
+  readonly opened: Promise<number>;
+  readers: number;
+}
+
 /** What to read. */
 export interface FileRange {
   readonly path: string;
@@ -21,6 +27,10 @@ export class DirectReader {
   readonly #bufferBytes: number;
   readonly #places = new Semaphore(() => readsAtOnce);
   readonly #buffers: Uint8Array[] = [];
+  /** Reads of shards come in groups, and to open the file costs as much as to read one. */
+  readonly #files = new Map<string, SharedFile>();
+  readonly #open = promisify(open);
+  readonly #read = promisify(read);
   #isSupported = hasDirectIo;
 
   /** @param bytesMax the most bytes of one range */
@@ -31,16 +41,39 @@ export class DirectReader {
   /** Copies a range into `room`. @returns false when it cannot be read in this way @throws never */
   async read(range: FileRange, room: Uint8Array): Promise<boolean> {
     if (!this.#isSupported) return false;
-    const release = await this.#places.take();
-    const buffer = this.#buffers.pop() ?? alignedMemory(this.#bufferBytes, { isShared: false });
+    const { path } = range;
+    const file = this.#files.get(path) ??
+      { opened: this.#open(path, constants.O_RDONLY | constants.O_DIRECT), readers: 0 };
+    this.#files.set(path, file);
+    file.readers++;
+    let handle: number | undefined;
     try {
-      if (buffer === undefined) this.#isSupported = false;
-      const bytes = buffer && await readInto(buffer, range);
-      if (bytes !== undefined) room.set(bytes);
-      return bytes !== undefined;
+      handle = await file.opened;
+      return await this.#readInto(room, { ...range, handle });
     } catch (thrown) {
       if (Reflect.get(Object(thrown), "code") === "EINVAL") this.#isSupported = false;
       return false;
+    } finally {
+      if (--file.readers === 0) {
+        this.#files.delete(path);
+        if (handle !== undefined) closeQuietly(handle);
+      }
+    }
+  }
+
+  async #readInto(
+    room: Uint8Array,
+    { handle, offset, bytes }: FileRange & { readonly handle: number },
+  ): Promise<boolean> {
+    const release = await this.#places.take();
+    const buffer = this.#buffers.pop() ?? alignedMemory(this.#bufferBytes, { isShared: false });
+    try {
+      if (buffer === undefined) return this.#isSupported = false;
+      const start = offset % pageBytes;
+      const end = start + bytes;
+      const { bytesRead } = await this.#read(handle, buffer, 0, wholePages(end), offset - start);
+      if (bytesRead >= end) room.set(buffer.subarray(start, end));
+      return bytesRead >= end;
     } finally {
       if (buffer !== undefined) this.#buffers.push(buffer);
       release();
@@ -48,14 +81,10 @@ export class DirectReader {
   }
 }
 
-async function readInto(buffer: Uint8Array, { path, offset, bytes }: FileRange) {
-  const start = offset % pageBytes;
-  const end = start + bytes;
-  const file = await promisify(open)(path, constants.O_RDONLY | constants.O_DIRECT);
+function closeQuietly(handle: number): void {
   try {
-    const { bytesRead } = await promisify(read)(file, buffer, 0, wholePages(end), offset - start);
-    return bytesRead < end ? undefined : buffer.subarray(start, end);
-  } finally {
-    closeSync(file);
+    closeSync(handle);
+  } catch {
+    // Nothing was written, so nothing is lost.
   }
 }
