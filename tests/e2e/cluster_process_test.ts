@@ -104,7 +104,8 @@ async function pidsOf({ basePort }: Running, count: number): Promise<number[]> {
 function gatewayPid({ basePort, folder }: Running): Promise<number> {
   const port = basePort + 60;
   return until(`gateway on ${port}`, async () => {
-    const pid = Number(await Deno.readTextFile(join(folder, `gateway/${port}/lock`)));
+    const lock = join(folder, `gateway/${port}/lock`);
+    const pid = Number(await Deno.readTextFile(lock).catch(() => "0"));
     return isAlive(pid) && await answersIn(port, 1_000) ? pid : undefined;
   });
 }
@@ -115,7 +116,7 @@ async function allGone(pids: readonly number[]): Promise<void> {
 
 Deno.test("cluster lets its nodes join the first, names their lines, and stops all by SIGTERM", async () => {
   await withCluster(["--nodes", "3"], async (cluster) => {
-    const pids = await pidsOf(cluster, 3);
+    const pids = [...await pidsOf(cluster, 3), await gatewayPid(cluster)];
     const { basePort, child } = cluster;
     assert.deepEqual((await ask(basePort))?.join, []);
     for (const port of [basePort + 2, basePort + 4]) {
