@@ -42,6 +42,7 @@ export async function sizeCosts(bench: Bench, options: SizeOptions): Promise<voi
     await copyFolder(filled, copy);
     found.push(await measure(() => fleetIn(copy, bench.flags), { ...options, count, copy }));
     await Deno.remove(copy, { recursive: true });
+    console.log(`  ${JSON.stringify(found.at(-1), (_, one) => one.toFixed?.(2) ?? one)}`);
   }
   bench.report.heading("one node with so many objects of 1 KiB");
   for (const row of Object.keys(found[0] ?? {}) as (keyof Figures)[]) {
