@@ -31,7 +31,7 @@ const policyShape = v.pipe(
     setAt: whole,
     /** It was unset, and stays until its files are converted. Policies above it come first. */
     isUnset: v.boolean(),
-    /** Which node converts the stored files, since when and in which job; null when that is done. */
+    /** Which node converts the stored files, since when and in which job; null after that. */
     conversion: v.nullable(v.object({
       node: v.string(),
       since: whole,

@@ -15,7 +15,7 @@ Deno.test("routes and pages plan, refuse and set a policy, and files say their c
         method,
         ...json && { headers, body: JSON.stringify(json) },
       });
-      return { status: answer.status, ...{ value: await answer.json() } };
+      return { status: answer.status, value: await answer.json() };
     };
     const code = { need: 4, replicas: 3 };
     const refusals: readonly (readonly [string, object | undefined, number])[] = [
