@@ -9,7 +9,7 @@ import { freeBasePort, freePort, gatewayPortOf } from "../e2e/free_port.ts";
 import { fetchWithToken, testToken } from "../http/token_fetch.ts";
 import { succeed } from "../release/releases.ts";
 import { checkout } from "./node_fleet.ts";
-import { cpuSecondsOf, familyOf } from "./process_meter.ts";
+import { cpuSecondsOf, familyOf, peakBytesOf } from "./process_meter.ts";
 import { areInstalled, type RivalProcess, startRival, untilReady } from "./rival_process.ts";
 import { connectS3, region, type S3Door } from "./s3_client.ts";
 
@@ -25,6 +25,8 @@ export interface S3Store {
   readonly startSeconds: number;
   /** Processor time of all its processes so far. */
   cpuSeconds(): number;
+  /** The most memory that one of its processes has had. */
+  peakBytes(): number;
   /** Stops it, and deletes its data. */
   stop(): Promise<void>;
 }
@@ -72,8 +74,9 @@ export async function startStore(name: StoreName, below: string): Promise<S3Stor
     const startSeconds = (performance.now() - startMs) / 1_000;
     const pids = processes.flatMap(({ pid }) => familyOf(pid));
     const cpuSeconds = () => pids.reduce((sum, pid) => sum + cpuSecondsOf(pid), 0);
+    const peakBytes = () => Math.max(...pids.map(peakBytesOf));
     const more = gateway === undefined ? {} : { gateway: { ...key, port: gateway } };
-    return { name, door, ...more, startSeconds, cpuSeconds, stop };
+    return { name, door, ...more, startSeconds, cpuSeconds, peakBytes, stop };
   } catch (error) {
     await stop();
     throw error;

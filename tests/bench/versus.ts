@@ -57,6 +57,8 @@ export async function versus(bench: Bench, options: VersusOptions): Promise<void
     }
     await reads(bench, { ...options, rows, stores });
     if (rows.includes("put")) await puts(bench, stores.filter(({ name }) => isIn("put", name)));
+    const peaks = stores.map(({ name, peakBytes }) => ({ of: name, value: peakBytes() / MiB }));
+    if (peaks.length > 0) report.compare("peak of the largest process", "MiB", peaks);
   } finally {
     await Promise.all(stores.map((store) => store.stop()));
   }

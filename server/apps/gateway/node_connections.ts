@@ -87,7 +87,8 @@ export class NodeConnections {
   }
 
   #endIdle(): void {
-    const leftMs = () => (this.#idle[0]?.idleSince ?? Infinity) + idleMs - performance.now();
+    const now = performance.now();
+    const leftMs = () => (this.#idle[0]?.idleSince ?? Infinity) + idleMs - now;
     while (leftMs() <= 0) this.#idle.shift()?.socket.destroy();
     this.#timer = this.#idle.length === 0 ? undefined : setTimeout(() => this.#endIdle(), leftMs());
   }
