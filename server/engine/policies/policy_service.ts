@@ -45,7 +45,7 @@ export interface PolicyPorts extends Pick<WorkPorts, "catalog" | "converter" | "
   readonly replicas: number;
   /** undefined before this node has joined. */
   readonly pool: () =>
-    | PlannedPool & { readonly freeBytes: number; readonly full: readonly string[] }
+    | PlannedPool & { readonly freeBytes: number; readonly full?: readonly string[] }
     | undefined;
   readonly fresh: () => Promise<boolean>;
   readonly jobs: Pick<Jobs, "start">;
@@ -165,7 +165,7 @@ async function planFor(
   }
   const formIn = (table: PolicyTable) => formOf(policyFor(table, folder) ?? usual);
   const stored = await storedBelow(ports, { folder, table: after, signal });
-  const { freeBytes, full } = pool;
+  const { freeBytes, full = [] } = pool;
   return planOf(pool, { folder, from: formIn(before), to: formIn(after), stored, freeBytes, full });
 }
 
