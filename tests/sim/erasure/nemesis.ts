@@ -20,7 +20,10 @@ export const forms: readonly Form[] = [
 const [membersMin, membersMax] = [7, 9];
 
 /** Makes faults until `stop`. When it resolves, every machine runs and is a member. */
-export async function torment(world: World, stop: AbortSignal): Promise<void> {
+export async function torment(
+  world: World,
+  { write, stop }: { readonly write: () => Promise<void>; readonly stop: AbortSignal },
+): Promise<void> {
   const every = async (meanMs: number, ...faults: readonly ((world: World) => unknown)[]) => {
     for (;;) {
       await waitFor(world.prng.between(0, 2 * meanMs), stop);
@@ -28,11 +31,13 @@ export async function torment(world: World, stop: AbortSignal): Promise<void> {
       await world.prng.pick(faults)?.(world);
     }
   };
+  await outage(world, write);
   await Promise.all([
     every(12_000, killAny),
     every(20_000, convert),
     every(8_000, damageShard),
-    every(12_000, join, leave, leave, resize, expelForAWhile, renew, loseDisk),
+    every(90_000, () => outage(world, write)),
+    every(12_000, join, join, leave, leave, resize, expelForAWhile, renew, loseDisk),
   ]);
 }
 
@@ -85,8 +90,26 @@ async function killFor(
   await start(world, machine);
 }
 
+/** So many nodes die that k or k+1 are left, and a client writes. */
+async function outage(world: World, write: () => Promise<void>): Promise<void> {
+  const { prng } = world;
+  const running = prng.shuffle(world.running());
+  const left = (running[0]?.policies.policyFor("d/a")?.need ?? 1) + (prng.chance(0.7) ? 0 : 1);
+  world.note("outage", `${left} are left`);
+  const back = running.slice(left).map(({ netmap }) =>
+    killFor(world, { machine: world.machineOf(netmap.self), ms: prng.between(8_000, 15_000) })
+  );
+  // Within the first seconds, the others still take them for alive.
+  await waitFor(prng.chance(0.7) ? 5_000 : 0);
+  await Promise.all([write(), ...back]);
+}
+
+/** A new node may be slow to fetch its blocks. Former owners must keep theirs meanwhile. */
 async function join(world: World): Promise<void> {
-  if (world.machines.size < membersMax) await addMachine(world);
+  if (world.machines.size >= membersMax) return;
+  const { process } = await addMachine(world);
+  process?.workers.setPaused("repair", true);
+  setTimeout(() => process?.workers.setPaused("repair", false), world.prng.between(0, 60_000));
 }
 
 async function leave(world: World): Promise<void> {

@@ -55,6 +55,7 @@ async function fill(world: World, clients: Clients): Promise<void> {
   await waitFor(3_000);
   await setPolicy(world, world.prng.pick(forms) as Form);
   await Promise.all(clients.names.map((name) => clients.change(name)));
+  await waitFor(3_000);
 }
 
 async function suffer(world: World, clients: Clients): Promise<void> {
@@ -64,8 +65,10 @@ async function suffer(world: World, clients: Clients): Promise<void> {
       await clients.count(world.prng.pick(clients.names) as string);
     }
   };
-  const work = clients.names.map((name) => clients.work(name, stop));
-  await Promise.all([torment(world, stop), count(), ...work]);
+  const [inOutages = "", ...others] = clients.names;
+  const work = others.map((name) => clients.work(name, stop));
+  const write = () => clients.change(inOutages);
+  await Promise.all([torment(world, { write, stop }), count(), ...work]);
 }
 
 /** Invariant 8: a conversion goes on after a kill. That one form stays whole is 2 and 4. */
