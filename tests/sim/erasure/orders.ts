@@ -125,6 +125,6 @@ function conversionPorts(world: World, { engines, jobs }: Parts & { readonly job
     isGone: (node: string) => !usable().some(({ id }) => id === node),
     isOnDuty: () => usable()[0]?.id === self,
     members: () => ({ all: roster().members.length, usable: usable().length }),
-    pool: () => ({ members: roster().members, nameOf, freeBytes: roomBytes }),
+    pool: () => ({ members: roster().members, nameOf, freeBytes: roomBytes, full: [] }),
   };
 }
