@@ -2,12 +2,14 @@
 // whose deciding majority is gone.
 
 import assert from "node:assert/strict";
+import { encodeShard } from "../../../../../server/engine/blocks/shards/coder.ts";
 import { lossesOf, type LossesPorts } from "../../../../../server/engine/replication/losses.ts";
 import { SkyringError } from "../../../../../shared/base/errors.ts";
 import { sha256 } from "../../../../../shared/base/hash.ts";
 import { asLineage, type NodeId } from "../../../../../shared/base/ids.ts";
 import { slotCount } from "../../../../../shared/base/limits.ts";
 import { cidOfDigest } from "../../../../../shared/blocks/cid.ts";
+import { storedIdOf } from "../../../../../shared/blocks/shard_id.ts";
 import type { CatalogEntry } from "../../../../../shared/names/catalog_entry.ts";
 import { encodeFileRecord, fileKey } from "../../../../../shared/names/file_record.ts";
 import type { Roster } from "../../../../../shared/ring/roster.ts";
@@ -16,13 +18,14 @@ import { createTestPool, inVirtualTime, testBytes } from "../blocks/test_pool.ts
 const bytesOf = (seed: number) => testBytes(1_000, seed);
 const cidOf = (seed: number) => cidOfDigest(sha256(bytesOf(seed)), "raw");
 
-function entryOf(seed: number): CatalogEntry {
+function entryOf(seed: number, need?: number): CatalogEntry {
   const body = encodeFileRecord({
     cid: cidOf(seed),
     size: 1_000,
     blocks: 1,
     chunkBytes: 262_144,
     replicas: 2,
+    need,
     writer: "node-1",
   });
   const version = [1, 1, "12D3KooWA" as NodeId, 1] as const;
@@ -89,4 +92,28 @@ Deno.test("lossesOf() names files that nobody else holds, and slots without a ma
     assert.equal(after.slotsUndecided, two.slotsUndecided, "the next roster hides nothing");
     const broken = await look([2, 3], AbortSignal.abort());
     assert.deepEqual([broken.complete, broken.blocksLost], [false, 0], "in doubt nothing is lost");
+  }));
+
+Deno.test("lossesOf() names a coded file once fewer than k shards are left, at any points", () =>
+  inVirtualTime(async (clock) => {
+    const pool = createTestPool({ nodes: 4, clock, coded: true });
+    const [id, leaf] = [storedIdOf(cidOf(1), 3), bytesOf(1)];
+    for (const { store, point = 0 } of pool.nodes) {
+      await store.put(id, encodeShard({ id, leaf }, point), "leaf");
+    }
+    pool.node(0).point = undefined;
+    const withVersions = (kind: string) => kind === "file" ? [entryOf(1, 3)] : [];
+    const ports: LossesPorts = {
+      ...pool.ports(0),
+      catalog: { withVersions } as unknown as LossesPorts["catalog"],
+      alive: () => [],
+      nameOf: (id) => id,
+      loadInner: () => assert.fail("it has no inner block"),
+    };
+    const lostWithout = async (...indexes: readonly number[]) => {
+      const gone = new Set(indexes.map((at) => pool.node(at).id));
+      return (await lossesOf(ports, { rosters: [], gone, signal: new AbortController().signal }))
+        .files;
+    };
+    assert.deepEqual([await lostWithout(3), await lostWithout(2, 3)], [[], ["file-1"]]);
   }));
