@@ -61,11 +61,15 @@ async function untilSettled(
   node: NodeChild,
   { members, times }: { readonly members: number; readonly times: number },
 ): Promise<void> {
-  let last = "";
+  let [last, looks] = ["", 0];
   await until(`${members} members to hold ${times} times the files`, async () => {
     const items: { used: number; phase: { phase: string } }[] =
       (await node.json("/api/nodes")).items;
     const held = items.reduce((sum, { used }) => sum + used, 0) / fileBytes;
+    // On a slow machine, an upload may begin as copies. They go when the collector may take them.
+    if (held > 1.01 * times && ++looks % 20 === 0) {
+      await (await node.request("/api/collect", { method: "POST" })).body?.cancel();
+    }
     last = `${held} times; ${JSON.stringify(items.map(({ phase }) => phase))}`;
     return items.length === members && Math.abs(held / times - 1) < 0.01 &&
       items.every(({ phase }) => phase.phase === "seeding");
@@ -175,7 +179,7 @@ Deno.test("coded files come back from k folders, from a backup, and without any 
       const { items = [] } = await (await first.request("/api/files")).json();
       return items.length === files.size;
     }, { everyMs: 500 });
-    await verb(first, "heal");
+    assert.doesNotMatch(await verb(first, "heal"), /worker_stopped/);
     await untilSettled(first, whole);
     for (const node of pool.nodes.slice(need)) await node.kill();
     await assertFiles(first);

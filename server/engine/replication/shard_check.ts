@@ -10,6 +10,7 @@ import { hasCode } from "../../../shared/base/errors.ts";
 import type { Cid, NodeId } from "../../../shared/base/ids.ts";
 import { lostCidsMax } from "../../../shared/base/limits.ts";
 import { isShardId, needOf } from "../../../shared/blocks/shard_id.ts";
+import type { Roster } from "../../../shared/ring/roster.ts";
 import { slotOfCid } from "../../../shared/ring/slot.ts";
 import type { HoldersPorts } from "../blocks/holders.ts";
 import { decodeLeaf, isShardOf } from "../blocks/shards/coder.ts";
@@ -20,6 +21,8 @@ import type { RepairTalk } from "./repair_talk.ts";
 
 export interface ShardCheckOptions extends HoldersPorts {
   readonly talk: RepairTalk;
+  /** Undefined on a renewed node until it has joined. Its scrubber runs before that. */
+  readonly roster: () => Roster | undefined;
   /** This node has removed a wrong shard. */
   readonly onWrong: (id: Cid) => void;
 }
@@ -81,7 +84,8 @@ export class ShardCheck {
 
   /** Whether this node is the first owner that answers. A full one may lack the shard. */
   #checks(id: Cid): boolean {
-    const { ring } = this.#options;
+    const { ring, roster } = this.#options;
+    if (roster() === undefined) return false;
     const owners = ring.placement().ownersOf(slotOfCid(id), needOf(id))
       .filter((one) => ring.isUsable(one));
     const full = ring.fullMembers?.();
