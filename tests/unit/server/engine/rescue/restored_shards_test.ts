@@ -1,0 +1,52 @@
+// A coded file of a backup, restored into a pool that can store its code.
+
+import assert from "node:assert/strict";
+import { storeBlocks } from "../../../../../server/engine/blocks/store_blocks.ts";
+import {
+  createPoolRecords,
+  type PoolRecordsPorts,
+} from "../../../../../server/engine/rescue/pool_records.ts";
+import { sha256 } from "../../../../../shared/base/hash.ts";
+import { MiB } from "../../../../../shared/base/limits.ts";
+import { cidOfDigest } from "../../../../../shared/blocks/cid.ts";
+import { storedIdOf } from "../../../../../shared/blocks/shard_id.ts";
+import {
+  decodeFileRecord,
+  encodeFileRecord,
+  fileKey,
+} from "../../../../../shared/names/file_record.ts";
+import { createTestPool, inVirtualTime, testBytes } from "../blocks/test_pool.ts";
+
+Deno.test("a restore stores a coded file as shards, and never as copies", () =>
+  inVirtualTime(async (clock) => {
+    const pool = createTestPool({ nodes: 6, clock, coded: true });
+    const bytes = testBytes(MiB);
+    const cid = cidOfDigest(sha256(bytes), "raw");
+    const code = { need: 4, replicas: 3 };
+    const needs: unknown[] = [];
+    const records = createPoolRecords(
+      {
+        ...pool.ports(0),
+        assertReadable: () => Promise.resolve(),
+        assertWritable: () => undefined,
+        useFeature: () => Promise.resolve(),
+        activity: { countPush: (work) => work() },
+        records: { read: () => assert.fail("not read"), decided: () => undefined },
+        offers: {
+          operate: (_key, change) => {
+            const value = change.kind === "edit" ? change.edit(undefined) : undefined;
+            needs.push(value && decodeFileRecord(value.body)?.need);
+            return Promise.resolve({ kind: "failed", value: undefined });
+          },
+        },
+      } satisfies Partial<PoolRecordsPorts> as unknown as PoolRecordsPorts,
+    );
+    assert.equal(records.needMax(), 5);
+    await storeBlocks(pool.ports(0), ReadableStream.from([{ cid, bytes }]), code);
+    const file = { cid, size: MiB, blocks: 1, chunkBytes: MiB, writer: "test", ...code };
+    const value = { stamp: [1, 0] as const, deleted: false, body: encodeFileRecord(file) };
+    const { signal } = new AbortController();
+    await records.restore([{ key: fileKey("a"), value }], { dryRun: false, signal });
+    assert.deepEqual(needs, [4]);
+    assert.deepEqual([storedIdOf(cid, 4), cid].map((id) => pool.holdersOf(id).length), [6, 0]);
+  }));
