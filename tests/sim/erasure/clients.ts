@@ -10,7 +10,7 @@ import { hashBlock } from "../../../server/engine/blocks/block_hash.ts";
 import { holdersOf } from "../../../server/engine/blocks/holders.ts";
 import type { OpenFile } from "../../../server/engine/files/pool.ts";
 import { gathered, pieces, testBytes } from "../../unit/server/engine/blocks/test_pool.ts";
-import type { Process } from "./machine.ts";
+import type { Process } from "./process.ts";
 import type { World } from "./world.ts";
 
 /** The size of a deleted file. */

@@ -1,4 +1,4 @@
-// Loads the simulator of erasure coding from a copy of the source with a ring of 512 slots, and with
+// Loads the simulator of erasure coding from a copy of the source with a ring of 512 slots, and
 // leaves an eighth as large. At full size a run would spend its time on owners and hashes.
 
 import { loadBroken, type Patch } from "../broken_copy.ts";

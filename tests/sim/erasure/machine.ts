@@ -6,7 +6,6 @@ import { tombstoneAgeMs } from "../../../shared/base/limits.ts";
 import { has } from "../../../shared/consensus/roster_change.ts";
 import { waitFor } from "../../../shared/peer/wait.ts";
 import { pointOf } from "../../../shared/ring/points.ts";
-import type { Roster } from "../../../shared/ring/roster.ts";
 import { createTimings } from "../../../server/apps/node/node_timings.ts";
 import { jobMigrations } from "../../../server/engine/admin/jobs.ts";
 import { BlockDriver } from "../../../server/engine/blocks/block_driver.ts";
@@ -17,7 +16,6 @@ import { createVerifiedStore } from "../../../server/engine/blocks/store/verifie
 import { createTransferShares } from "../../../server/engine/blocks/transfer_shares.ts";
 import { createBucketRules } from "../../../server/engine/buckets/bucket_rules.ts";
 import { Activity } from "../../../server/engine/files/activity.ts";
-import type { Pool } from "../../../server/engine/files/pool.ts";
 import { createPool } from "../../../server/engine/files/pool_service.ts";
 import { Catalog } from "../../../server/engine/names/catalog.ts";
 import { catalogMigrations } from "../../../server/engine/names/catalog_table.ts";
@@ -25,20 +23,19 @@ import { OwnRecords } from "../../../server/engine/own/own_records.ts";
 import { Converter } from "../../../server/engine/policies/converter.ts";
 import { knownPolicies } from "../../../server/engine/policies/policy_table.ts";
 import type { Brake } from "../../../server/engine/replication/brake.ts";
-import type { ReferenceFile } from "../../../server/engine/replication/reference_file.ts";
 import {
   createRepairService,
   type RepairService,
   watchLosses,
 } from "../../../server/engine/replication/repair_service.ts";
-import type { Database } from "../../../server/platform/disk/database.ts";
 import { systemClock } from "../../../server/platform/work/clock.ts";
 import { Workers } from "../../../server/platform/work/workers.ts";
 import { referenceFileInMemory } from "../../unit/server/engine/replication/memory_references.ts";
 import { Disk } from "./disk.ts";
 import { createMemoryDatabase, untilKilled } from "./memory_database.ts";
-import { type Orders, ordersOf } from "./orders.ts";
-import { netmapOf, recordsOf, type SimNetmap } from "./views.ts";
+import { ordersOf } from "./orders.ts";
+import type { Engines, Machine, SimNetmap } from "./process.ts";
+import { netmapOf, recordsOf } from "./views.ts";
 import type { Socket } from "./wire.ts";
 import type { World } from "./world.ts";
 
@@ -51,42 +48,6 @@ const idleBrake: Brake = {
   doubts: () => false,
   judge: () => false,
 };
-
-/** A node with its disks. */
-export interface Machine {
-  readonly id: NodeId;
-  readonly disk: Disk;
-  readonly database: Database;
-  readonly references: ReferenceFile;
-  boot: number;
-  /** Undefined while it is dead. */
-  process: Process | undefined;
-  diedAt: number;
-}
-
-/** The engines of one start. */
-export interface Engines {
-  readonly netmap: SimNetmap;
-  readonly catalog: Catalog;
-  readonly blocks: ReturnType<typeof blocksOf>;
-  readonly repair: RepairService;
-  readonly pool: Pool;
-  readonly own: OwnRecords;
-  readonly policies: ReturnType<typeof knownPolicies>;
-  readonly converter: Converter;
-  readonly workers: Workers;
-  readonly killed: AbortSignal;
-  readonly state: { handsOff: boolean };
-  /** Brings all decided records into the catalog. */
-  catchUp(): Promise<boolean>;
-}
-
-/** One start of a machine. */
-export interface Process extends Engines {
-  readonly orders: Orders;
-  adopt(roster: Roster): void;
-  kill(): void;
-}
 
 /** A new node in the pool, with an empty disk or with the blocks of a former node. */
 export async function addMachine(world: World, disk = new Disk(world.judge)): Promise<Machine> {

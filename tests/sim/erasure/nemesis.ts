@@ -5,7 +5,8 @@ import { GiB } from "../../../shared/base/limits.ts";
 import { isShardId, needOf } from "../../../shared/blocks/shard_id.ts";
 import { waitFor } from "../../../shared/peer/wait.ts";
 import type { Form } from "../../../shared/policies/form.ts";
-import { addMachine, type Machine, start } from "./machine.ts";
+import { addMachine, start } from "./machine.ts";
+import type { Machine } from "./process.ts";
 import type { World } from "./world.ts";
 
 /** Three copies, 4+2, 2+1 and 3+2. */

@@ -12,21 +12,13 @@ import { conversionKind, runConversion } from "../../../server/engine/policies/c
 import { ConversionLoop } from "../../../server/engine/policies/conversion_loop.ts";
 import {
   createPolicies,
-  type Policies,
   takeOverConversions,
 } from "../../../server/engine/policies/policy_service.ts";
 import { PolicyStore } from "../../../server/engine/policies/policy_store.ts";
 import { systemClock as clock } from "../../../server/platform/work/clock.ts";
-import type { Engines, Machine } from "./machine.ts";
 import { untilKilled } from "./memory_database.ts";
+import type { Engines, Machine, Orders } from "./process.ts";
 import type { World } from "./world.ts";
-
-/** What an operator can order at a process. */
-export interface Orders {
-  readonly jobs: Jobs;
-  readonly policies: Policies;
-  start(): void;
-}
 
 /** No run fills a disk. */
 const roomBytes = 1_000 * GiB;
@@ -115,7 +107,14 @@ function conversionPorts(world: World, { engines, jobs }: Parts & { readonly job
   };
   const nameOf = (id: string) => id;
   return {
-    ...{ self, nameOf, jobs, job, catalog, policies, converter, clock },
+    self,
+    nameOf,
+    jobs,
+    job,
+    catalog,
+    policies,
+    converter,
+    clock,
     store: new PolicyStore(own),
     batches: new Batches({ roomFor: () => roomBytes, collect, clock }),
     replicas: 3,

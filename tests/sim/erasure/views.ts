@@ -7,19 +7,13 @@ import { waitFor } from "../../../shared/peer/wait.ts";
 import { placement } from "../../../shared/ring/placement.ts";
 import type { Roster } from "../../../shared/ring/roster.ts";
 import type { PoolPorts } from "../../../server/engine/files/pool_service.ts";
-import type { Netmap } from "../../../server/engine/membership/netmap.ts";
 import type { Catalog } from "../../../server/engine/names/catalog.ts";
+import type { SimNetmap } from "./process.ts";
 import type { World } from "./world.ts";
 
 /** Others believe for so long that a dead node answers. */
 const suspectMs = 4_000;
 const missedMs = 30_000;
-
-/** The part of a netmap that the engines of blocks use. */
-export type SimNetmap =
-  & Pick<Netmap, "self" | "placement" | "isUsable" | "missedMembers" | "fullMembers">
-  & Pick<Netmap, "stateOf" | "lacksNothing" | "nameOf">
-  & { readonly roster: () => Roster };
 
 /** The netmap of a process under the roster that it has adopted. */
 export function netmapOf(

@@ -13,7 +13,7 @@ import type { Roster } from "../../../shared/ring/roster.ts";
 import { withCrowdedHash } from "../points.ts";
 import { capacityBytes, type Disk } from "./disk.ts";
 import { Judge } from "./judge.ts";
-import type { Machine, Process } from "./machine.ts";
+import type { Machine, Process } from "./process.ts";
 import { Wire } from "./wire.ts";
 
 /** Everything of one run. */
