@@ -49,7 +49,7 @@ export async function fetchShards(
 }
 
 /**
- * The leaf from k shards. If one of them is wrong or missing, it fetches all shards and tries other sets.
+ * The leaf from k shards. If one is wrong or missing, it fetches all and tries other sets.
  * @returns the holders of wrong shards, too; no leaf if no set gives it
  */
 export async function leafFrom(
