@@ -45,6 +45,8 @@ Deno.test("every API follows a policy, and conversions outlive their nodes", asy
     const needOf = async (name: string) => (await client.files.info(name)).need;
     await client.json("PUT", "/api/buckets/box", { json: {} });
     await client.policies.set("box", "2+2");
+    // A list brings the policy to its node. Without it, the first upload there could be copies.
+    for (const node of pool.nodes) assert.equal((await clientOf(node).policies.list()).length, 1);
 
     await test.step("S3 parts are stored once, and WebDAV gets shards too", async () => {
       const key = await client.json("POST", "/api/access", { json: {} });
@@ -69,7 +71,8 @@ Deno.test("every API follows a policy, and conversions outlive their nodes", asy
         .text();
       assert.deepEqual([await needOf("box/parts"), await needOf("box/drive")], [2, 2]);
       await until("the bytes of all shards", async () => await usedIn(client) >= 22 * MiB);
-      assert.ok(await usedIn(client) < 23 * MiB);
+      // The shard of a stand-in is trimmed soon. Parts in another form would stay for --keep.
+      await until("no other bytes", async () => await usedIn(client) < 23 * MiB);
     });
 
     await test.step("a moved file is converted, and one that a request chose is not", async () => {
@@ -126,7 +129,9 @@ Deno.test("a nearly full pool is converted in batches, and clients see no change
       for await (const { kind, data } of client.events({ signal: listening.signal })) {
         if (kind === "file" && String(data["name"]).startsWith("films/")) events.push(kind);
       }
-    })().catch(() => undefined);
+    })().catch((error) => {
+      if (!listening.signal.aborted) events.push(String(error));
+    });
 
     // The new form is 48 MiB, and 24 MiB are free.
     const { plan, job } = await client.policies.set("", "2+2");
