@@ -266,7 +266,9 @@ export class BlockFetcher {
         waiting.arrived.push({ holder: fetch.peer, bytes: outcome.bytes });
         this.#step({ kind: "done", request });
       } else {
-        this.#step({ kind: "failed", request, fault: outcome.ok ? "dont_have" : outcome.code });
+        // A damaged shard bans nobody: each later leaf needs k holders, and may need this one.
+        const isUseless = outcome.ok || outcome.code === "bad_block" && isShardId(waiting.cid);
+        this.#step({ kind: "failed", request, fault: isUseless ? "dont_have" : outcome.code });
       }
     } catch (cause) {
       // A cancelled request may fail, and nobody waits for it any more.

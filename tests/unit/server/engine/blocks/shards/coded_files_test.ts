@@ -10,7 +10,7 @@ import { joinContent } from "../../../../../../server/engine/blocks/join.ts";
 import { linkContent } from "../../../../../../server/engine/blocks/link.ts";
 import { fetchBlock, openDag } from "../../../../../../server/engine/blocks/pull.ts";
 import { sendBlock } from "../../../../../../server/engine/blocks/shards/shard_transfer.ts";
-import { createTestPool, gathered, inVirtualTime, type Manner } from "../test_pool.ts";
+import { createTestPool, gathered, inVirtualTime, type Manner, testBytes } from "../test_pool.ts";
 import { type CodedPool, content, falsify, fourTwo, withCodedPool } from "./coded_pool.ts";
 
 const isContent = (bytes: Uint8Array) => assert.equal(Buffer.compare(bytes, content), 0);
@@ -64,6 +64,18 @@ Deno.test("a pull goes on when its own shard is damaged, which goes to quarantin
     }
     isContent(await pool.pull(0, root, fourTwo));
     assert.deepEqual([store.use().blockBytes, pool.reported], [0, []]);
+  }));
+
+Deno.test("a damaged shard of one leaf does not keep its holder from giving the next ones", () =>
+  withCodedPool(6, async (pool) => {
+    const { root } = await pool.push(fourTwo, testBytes(12 * MiB));
+    // Each leaf has exactly four sound shards, and each other node has some damaged ones.
+    for (const [at, id] of pool.shardIds().entries()) {
+      for (const { store } of [pool.node(1 + at % 5), pool.node(1 + (at + 1) % 5)]) {
+        await store.put(id, (await store.get(id) ?? content).fill(0, 50, 90), "leaf");
+      }
+    }
+    assert.equal(Buffer.compare(await pool.pull(0, root, fourTwo), testBytes(12 * MiB)), 0);
   }));
 
 Deno.test("a late holder of a shard costs a pull a moment, not its time-out", () =>
