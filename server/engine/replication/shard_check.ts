@@ -6,7 +6,7 @@
 // makes the shard anew.
 
 import { spareMax } from "../../../shared/base/code_limits.ts";
-import { hasCode } from "../../../shared/base/errors.ts";
+import { undefinedIf } from "../../../shared/base/errors.ts";
 import type { Cid, NodeId } from "../../../shared/base/ids.ts";
 import { lostCidsMax } from "../../../shared/base/limits.ts";
 import { isShardId, needOf } from "../../../shared/blocks/shard_id.ts";
@@ -69,23 +69,26 @@ export class ShardCheck {
   /** Gives up this node's shard if it is damaged or wrong. @throws as the store */
   async remake(id: Cid): Promise<void> {
     const { store, ring, onWrong } = this.#options;
-    if (!isShardId(id) || this.#remaking.has(id) || this.#remaking.size >= remakesMax) return;
+    // Always read it back: an asker that gets the damaged bytes again takes this node for a liar.
+    if (!isShardId(id) || !await undefinedIf("corrupt", isIntact(this.#options, id))) return;
+    if (this.#remaking.has(id) || this.#remaking.size >= remakesMax) return;
     this.#remaking.add(id);
     try {
-      if (!await isIntact(this.#options, id)) return;
       if (!(await this.#compare(id)).wrong.includes(ring.self)) return;
       if (await store.remove(id)) onWrong(id);
-    } catch (error) {
-      if (!hasCode(error, "corrupt")) throw error; // otherwise it is in quarantine
     } finally {
       this.#remaking.delete(id);
     }
   }
 
-  /** Whether this node is the first owner that answers. A full one may lack the shard. */
+  /**
+   * Whether this node is the first owner that answers; a full one may lack the shard. A node that
+   * calls a leaf undecodable checks it too, since no other node's check takes that back.
+   */
   #checks(id: Cid): boolean {
     const { ring, roster } = this.#options;
     if (roster() === undefined) return false;
+    if (this.#undecodable.has(id)) return true;
     const owners = ring.placement().ownersOf(slotOfCid(id), needOf(id))
       .filter((one) => ring.isUsable(one));
     const full = ring.fullMembers?.();
