@@ -8,6 +8,7 @@ import { isRefusal, SkyringError } from "../../../shared/base/errors.ts";
 import type { Cid } from "../../../shared/base/ids.ts";
 import { formatCount } from "../../../shared/base/units.ts";
 import { encodeCarHeader, encodeCarSection } from "../../../shared/blocks/car.ts";
+import { decodeList, type Version, type VersionPage } from "../../../shared/names/kept_list.ts";
 import { restoredAtOnceMax } from "../../../shared/names/record_json.ts";
 import { type Content, contentsOf } from "../../../shared/replication/contents.ts";
 import { readShape } from "../../../web/client/answer_shape.ts";
@@ -29,6 +30,7 @@ import {
   tooFewNodesFor,
   withNeedUpTo,
   withVersions,
+  withWidePagesOpened,
 } from "../../engine/rescue/saved_record.ts";
 import { readIfThere } from "../../platform/disk/durable_file.ts";
 import { addBackupBlocks, isBackup, ownFileOf } from "./backup_folder.ts";
@@ -196,14 +198,29 @@ function* batchesOf(records: Iterable<SavedRecord>): Generator<SavedRecord[]> {
 async function restoreBatch(run: Run, batch: readonly SavedRecord[]): Promise<void> {
   const ready: SavedRecord[] = [];
   for (const record of await post(run, { records: batch, dryRun: true })) {
-    const fitted = withNeedUpTo(record, run.needMax);
+    const { needMax, blocks } = run;
+    const opened = withWidePagesOpened(record, { needMax, read: (page) => readPage(blocks, page) });
+    const fitted = withNeedUpTo(opened, needMax);
     run.hasCopied ||= fitted !== record;
     const whole = await sendBlocks(run, fitted);
     if (whole !== undefined) ready.push(whole);
   }
   for (const form of [...run.cars.keys()]) await sendCar(run, form);
-  for (const record of await post(run, { records: ready, dryRun: false })) run.counts.add(record);
+  // Opened pages may have made the records too large for one request.
+  for (const records of batchesOf(ready)) {
+    for (const record of await post(run, { records, dryRun: false })) run.counts.add(record);
+  }
   run.progress.label(run.counts.text());
+}
+
+/** The versions in a page; undefined if the backup cannot give them. */
+function readPage(blocks: FoundBlocks, page: VersionPage): readonly Version[] | undefined {
+  try {
+    return decodeList(Buffer.concat([...blocks.read(page.list)]), page);
+  } catch (error) {
+    if (error instanceof SkyringError) return undefined;
+    throw error;
+  }
 }
 
 /** @returns the records that were restored, or would be */

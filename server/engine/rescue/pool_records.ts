@@ -7,7 +7,7 @@
 // blocks were confirmed: a pool that is too small for a code gets copies.
 
 import { isRefusal, messageOf, SkyringError } from "../../../shared/base/errors.ts";
-import { needMax } from "../../../shared/base/code_limits.ts";
+import { needMax, spareMax } from "../../../shared/base/code_limits.ts";
 import { checkOldName } from "../../../shared/base/name.ts";
 import { erasureFeature } from "../../../shared/base/version.ts";
 import { offeredAt, offeredOver } from "../../../shared/consensus/offer.ts";
@@ -215,6 +215,10 @@ function faultOf(record: SavedRecord): string | undefined {
   const { key: { kind, name }, value } = record;
   if (isPoolRecord(record.key)) return "the name belongs to the pool itself";
   if (!hasSoundBody(record)) return `it is no record of a ${kind}`;
+  // The ring has no owners for it, so every node would fail at its blocks.
+  if (allContentsOf(record).some(({ need = 1, replicas }) => need > 1 && replicas > spareMax + 1)) {
+    return `no code has more than ${spareMax} spare shards`;
+  }
   if (kind === "key") return keyFault(name);
   if (kind === "member") {
     return ownerOfPage(name) && isPage(value.body) ? undefined : "it is no page of a set";

@@ -3,6 +3,7 @@
 // vote nor replace a later change.
 
 import { Buffer } from "node:buffer";
+import { valueBytesMax } from "../../../shared/base/limits.ts";
 import type { OfferedValue } from "../../../shared/consensus/offer.ts";
 import type { RecordKey } from "../../../shared/consensus/value.ts";
 import {
@@ -11,7 +12,13 @@ import {
   type FileVersion,
   versionsIn,
 } from "../../../shared/names/file_record.ts";
-import { keptIn, wireOfItem } from "../../../shared/names/kept_list.ts";
+import {
+  keptIn,
+  type KeptItem,
+  type Version,
+  type VersionPage,
+  wireOfItem,
+} from "../../../shared/names/kept_list.ts";
 import { decodeKeyRecord } from "../../../shared/names/key_record.ts";
 import { isOwnRecord } from "../../../shared/names/own_names.ts";
 import type { RecordJson } from "../../../shared/names/record_json.ts";
@@ -22,6 +29,9 @@ import {
   pastContentsOf,
 } from "../../../shared/replication/contents.ts";
 import { decodeSetRecord } from "../../../shared/sets/set_record.ts";
+
+/** Half of what a value may have. The pool's own versions of the name may join them. */
+const openedBytesMax = valueBytesMax / 2;
 
 /** A name with its value. */
 export interface SavedRecord {
@@ -87,6 +97,31 @@ export function withNeedUpTo(record: SavedRecord, needMax: number): SavedRecord 
   const versions = versionsIn(value.body).map(fitted);
   const body = encodeFileRecord(file && fitted(file), versions, kept.map(wireOfItem));
   return { key, value: { stamp: value.stamp, deleted: value.deleted, body } };
+}
+
+/**
+ * The record with the versions of its pages in their place, where they have a code above `needMax`.
+ * withNeedUpTo() can then change them. A page stays if it cannot be read, or if the record is full.
+ */
+export function withWidePagesOpened(
+  record: SavedRecord,
+  { needMax, read }: {
+    readonly needMax: number;
+    readonly read: (page: VersionPage) => readonly Version[] | undefined;
+  },
+): SavedRecord {
+  const { key, value: { stamp, deleted, body } } = record;
+  if (key.kind !== "file") return record;
+  let bytes = body.length;
+  const kept = keptIn(body).flatMap<KeptItem>((item) => {
+    if (item.kind !== "page" || !item.coded?.some(({ need }) => need > needMax)) return item;
+    const versions = bytes + item.list.size <= openedBytesMax ? read(item) : undefined;
+    if (versions !== undefined) bytes += item.list.size;
+    return versions ?? item;
+  });
+  if (bytes === body.length) return record;
+  const opened = encodeFileRecord(decodeFileRecord(body), versionsIn(body), kept.map(wireOfItem));
+  return { key, value: { stamp, deleted, body: opened } };
 }
 
 /** Why a pool cannot take a page of kept versions in a code. */

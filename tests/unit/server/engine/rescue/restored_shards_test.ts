@@ -47,6 +47,10 @@ Deno.test("a restore stores a coded file as shards, and never as copies", () =>
     const value = { stamp: [1, 0] as const, deleted: false, body: encodeFileRecord(file) };
     const { signal } = new AbortController();
     await records.restore([{ key: fileKey("a"), value }], { dryRun: false, signal });
+    const wide = { ...value, body: encodeFileRecord({ ...file, need: 5, replicas: 9 }) };
+    const options = { dryRun: false, signal };
+    const [refused] = await records.restore([{ key: fileKey("b"), value: wide }], options);
+    assert.match(refused?.reason ?? "", /more than 4 spare shards/);
     assert.deepEqual(needs, [4]);
     assert.deepEqual([storedIdOf(cid, 4), cid].map((id) => pool.holdersOf(id).length), [6, 0]);
   }));

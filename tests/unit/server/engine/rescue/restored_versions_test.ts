@@ -7,8 +7,12 @@ import { fileKey } from "../../../../../shared/names/file_record.ts";
 import type { KeptItem } from "../../../../../shared/names/kept_list.ts";
 import { contentsOf } from "../../../../../shared/replication/contents.ts";
 import { blocksOf } from "../../../../../server/engine/blocks/dag_blocks.ts";
+import { readPage } from "../../../../../server/engine/files/history_changes.ts";
 import { createPoolRecords } from "../../../../../server/engine/rescue/pool_records.ts";
-import type { SavedRecord } from "../../../../../server/engine/rescue/saved_record.ts";
+import {
+  type SavedRecord,
+  withWidePagesOpened,
+} from "../../../../../server/engine/rescue/saved_record.ts";
 import { type Bucket, withBucket } from "../files/versioned_bucket.ts";
 
 const key = fileKey("box/a");
@@ -116,4 +120,27 @@ Deno.test("a pool that is too small for a code restores its files as copies", ()
     assert.equal(await restore(later([...versions, ...history])), "restored");
     assert.equal((await bucket.texts()).length, 27);
     assert.deepEqual(contentsOf(save()).filter(({ need }) => need !== undefined), []);
+  }));
+
+Deno.test("a pool that is too small for a code gets the versions of an opened page", () =>
+  withBucket({ versioning: "Enabled" }, async (bucket) => {
+    const { save, restore, later } = backupOf(bucket);
+    for (let at = 0; at < 25; at++) await bucket.put(`text ${at}`);
+    const history = historyOf(save().value);
+    const [top, page] = [history[0], history.at(-1)];
+    assert.ok(top?.kind === "file" && page?.kind === "page");
+    const code = { need: 8, replicas: 3 };
+    const lost = { ...top, ...code, versionId: "lost" };
+    const versions = [...await readPage(bucket.ports, page), lost];
+    const wide = { ...page, coded: [{ cid: top.cid, size: top.size, ...code }] };
+    const opened = (item: KeptItem, needMax = 7) => {
+      const record = later([...history.slice(0, -1), item]);
+      return withWidePagesOpened(record, { needMax, read: () => versions });
+    };
+    const huge = { ...wide, list: { ...wide.list, size: 2 ** 19 } };
+    for (const closed of [opened(wide, 8), opened(huge)]) {
+      assert.equal(historyOf(closed.value).at(-1)?.kind, "page");
+    }
+    assert.equal(await restore(opened(wide)), "restored");
+    assert.equal((await bucket.texts()).length, 26);
   }));
