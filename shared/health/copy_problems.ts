@@ -13,9 +13,14 @@ export function copyProblems(pool: Survey): Problem[] {
   return [...unavailable(pool), ...missing(pool)];
 }
 
+/** Shards at foreign points count for nothing, but downloads and repair use them. */
+function unreadableBlocks({ copies }: Survey): number {
+  return (copies?.blocks[0] ?? 0) - (copies?.foreign ?? 0);
+}
+
 function unavailable(pool: Survey): Problem[] {
-  const { copies, away, layout, unreadableFiles: files } = pool;
-  const none = copies?.blocks[0] ?? 0;
+  const { away, layout, unreadableFiles: files } = pool;
+  const none = unreadableBlocks(pool);
   const isAway = new Set(away.map(({ id }) => id));
   // Nobody counts the blocks of which no owner answers.
   const uncovered = layout.owners.filter(({ nodes }) => nodes.every((id) => isAway.has(id)));
@@ -54,7 +59,7 @@ function missing(pool: Survey): Problem[] {
       action: "Wait. In a large pool this takes some minutes.",
     })];
   }
-  const short = copies.short - copies.blocks[0];
+  const short = copies.short - unreadableBlocks(pool);
   if (short <= 0) {
     if (wanted === 0 || copies.short > 0) return [];
     const action = `Wait. Every block keeps all its ${parts} while they move.`;
@@ -63,7 +68,7 @@ function missing(pool: Survey): Problem[] {
   const full = present.filter(isFull);
   const widest = Math.max(pool.replicas, ...pool.codes.map(nodesOfForm));
   const isBlocked = full.length > 0 && present.length - full.length < widest;
-  const last = Math.min(short, copies.blocks[1]);
+  const last = Math.min(short, copies.blocks[1] + (copies.foreign ?? 0));
   const bare = pool.hasShards ? "none to spare" : "only one";
   const worst = last === 0 ? "" : last === short ? `: ${bare}` : `, and ${whole(last)} ${bare}`;
   const [nodes, action] = isBlocked

@@ -183,6 +183,7 @@ const profileShape = v.object({
     short: count,
     ticks: v.pipe(v.string(), v.regex(/^(?:[0-9a-f]{256})?$/)),
     narrow: v.exactOptional(v.object({ blocks: count, nodes: count })),
+    foreign: v.exactOptional(count),
   })),
 });
 

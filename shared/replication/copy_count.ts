@@ -29,6 +29,8 @@ export interface CopyCount {
   readonly short: number;
   readonly ticks: string;
   readonly narrow?: NarrowCount;
+  /** Leaves among those without a copy that have k shards with the ones at foreign points. */
+  readonly foreign?: number;
 }
 
 /** The counts of all members together. */
@@ -38,6 +40,7 @@ export interface PoolCopies {
   /** The state of each tick of the ring, 0 to 3 as above. */
   readonly ticks: Uint8Array;
   readonly narrow?: NarrowCount;
+  readonly foreign?: number;
 }
 
 /** One counted block. `wanted` copies are as many as its files ask for and the members can hold. */
@@ -67,6 +70,7 @@ export class CopyTally {
   readonly #ticks = new Uint8Array(ringTicks).fill(enoughCopies);
   #short = 0;
   #narrow: NarrowCount | undefined;
+  #foreign = 0;
 
   /** Adds one block, or several, that so many of the pool's `members` hold. */
   addHeld(
@@ -91,10 +95,16 @@ export class CopyTally {
     this.#ticks[tick] = Math.min(this.#ticks[tick] ?? 0, copies, enoughCopies - 1);
   }
 
+  /** Notes that so many of the added leaves have k shards only with those at foreign points. */
+  noteForeign(leaves: number): void {
+    this.#foreign += leaves;
+  }
+
   result(basis: string): CopyCount {
     const ticks = this.#short === 0 ? "" : toHex(packed(this.#ticks));
     const narrow = this.#narrow && { narrow: this.#narrow };
-    return { basis, blocks: [...this.#blocks], short: this.#short, ticks, ...narrow };
+    const foreign = this.#foreign > 0 && { foreign: this.#foreign };
+    return { basis, blocks: [...this.#blocks], short: this.#short, ticks, ...narrow, ...foreign };
   }
 }
 
@@ -130,18 +140,19 @@ export function poolCopies(
 ): PoolCopies | undefined {
   const blocks: [number, number, number, number] = [0, 0, 0, 0];
   const ticks = new Uint8Array(ringTicks).fill(enoughCopies);
-  let short = 0;
+  let [short, foreign] = [0, 0];
   let narrow: NarrowCount | undefined;
   for (const count of counts) {
     if (count?.basis !== basis) return undefined;
     for (const row of [0, 1, 2, 3] as const) blocks[row] += count.blocks[row];
     short += count.short;
+    foreign += count.foreign ?? 0;
     if (count.narrow !== undefined) narrow = narrowSum(narrow, count.narrow);
     for (let tick = 0; tick < ringTicks && count.ticks !== ""; tick++) {
       ticks[tick] = Math.min(ticks[tick] ?? 0, tickIn(count.ticks, tick));
     }
   }
-  return { blocks, short, ticks, ...narrow && { narrow } };
+  return { blocks, short, ticks, ...narrow && { narrow }, ...foreign > 0 && { foreign } };
 }
 
 function narrowSum(sum: NarrowCount | undefined, { blocks, nodes }: NarrowCount): NarrowCount {

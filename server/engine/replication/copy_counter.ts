@@ -18,7 +18,7 @@ import { placeTicks } from "../../../shared/ring/ring_ticks.ts";
 import type { Roster } from "../../../shared/ring/roster.ts";
 import { slotOfCid } from "../../../shared/ring/slot.ts";
 import { inRingOrder } from "../../../shared/ring/token.ts";
-import { heldBy, type HoldersPorts } from "../blocks/holders.ts";
+import { heldBy, type HoldersPorts, type HoldersQuery } from "../blocks/holders.ts";
 import type { SlotTally } from "./reference_rows.ts";
 import type { References } from "./references.ts";
 import { forEachConcurrent } from "../../platform/work/semaphore.ts";
@@ -214,11 +214,12 @@ export class CopyCounter {
       // A member that has just started says a moment later that it lacks nothing.
       if (this.#isCalm()) return await this.#countCalm(basis);
       const unsure = ({ owners }: Counted) => owners.filter((id) => !whole.has(id));
-      if (!await this.#ask(page, unsure, signal)) return undefined;
+      if (!await this.#ask(page, unsure, { signal })) return undefined;
       const few = page.filter(({ holders, owners }) => holders < owners.length);
       const others = ({ owners }: Counted) =>
         members.map(({ id }) => id).filter((id) => !owners.includes(id));
-      if (!await this.#ask(few, others, signal)) return undefined;
+      if (!await this.#ask(few, others, { signal })) return undefined;
+      tally.noteForeign(await this.#foreignIn(page, signal));
       for (const block of page) {
         const tick = ticks.tickOf[block.slot] ?? 0;
         tally.addHeld(block, { tick, holders: block.holders, members: members.length });
@@ -274,11 +275,25 @@ export class CopyCounter {
     return false;
   }
 
+  /**
+   * How many of these leaves have k shards only with those at foreign points, as after a renewal.
+   * They count no copy, since two such shards may be the same. Repair finds out if they are.
+   */
+  async #foreignIn(page: readonly Counted[], signal: AbortSignal): Promise<number> {
+    const { ring, references: { wanted } } = this.#options;
+    const bare = page.filter(({ cid, need, holders }) => {
+      return need > 1 && holders < need && !wanted.isLost(cid);
+    }).map((leaf) => ({ ...leaf, holders: 0 }));
+    const members = ring.placement().members.map(({ id }) => id);
+    await this.#ask(bare, () => members, { anyPoint: true, signal });
+    return bare.filter(({ need, holders }) => holders >= need).length;
+  }
+
   /** Adds the copies of the peers of each block. @returns false if one did not answer */
   async #ask(
     blocks: readonly Counted[],
     peersOf: (block: Counted) => readonly NodeId[],
-    signal: AbortSignal,
+    query: Pick<HoldersQuery, "anyPoint" | "signal">,
   ): Promise<boolean> {
     const { ring } = this.#options;
     const asked = new Map<NodeId, Counted[]>();
@@ -295,7 +310,7 @@ export class CopyCounter {
     await forEachConcurrent(asked, repairFetchesBusyMax, async ([peer, some]) => {
       if (!isWhole) return;
       const cids = some.map(({ cid }) => cid);
-      const held = await heldBy(this.#options, { peer, cids, lease: false, signal });
+      const held = await heldBy(this.#options, { ...query, peer, cids, lease: false });
       isWhole &&= held !== undefined;
       some.forEach((block, index) => block.holders += held?.[index] === true ? 1 : 0);
     });

@@ -116,6 +116,11 @@ export class WantedBlocks {
     for (const entry of this.#entries.values()) entry.triedAt = -Infinity;
   }
 
+  /** Whether no answering node had this block. */
+  isLost(cid: Cid): boolean {
+    return this.#entries.get(cid)?.lost === true;
+  }
+
   /** Blocks that no answering node had. */
   lost(): Cid[] {
     return [...this.#entries.values()].filter(({ lost }) => lost).map(({ cid }) => cid);

@@ -43,3 +43,11 @@ Deno.test("a zone with more shards than the code can lose is a problem", () => {
     "fails, their files are lost.",
   ]);
 });
+
+Deno.test("leaves whose shards have foreign points are short, and not unreadable", () => {
+  const problemsOf = (foreign: number) =>
+    reportOf("a b c d e f", { count: { blocks: [10, 0, 0, 0], short: 10, foreign } }).problems
+      .map(({ code }) => code);
+  assert.deepEqual(problemsOf(10), ["copies_missing"]);
+  assert.deepEqual(problemsOf(9), ["blocks_unavailable", "copies_missing"]);
+});
