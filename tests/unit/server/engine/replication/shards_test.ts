@@ -5,6 +5,12 @@ import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import { handOff } from "../../../../../server/engine/admin/hand_off.ts";
 import { assertPlan, planMoves } from "../../../../../server/engine/admin/move_plan.ts";
+import {
+  planResize,
+  type ResizePorts,
+  runResize,
+} from "../../../../../server/engine/admin/resize.ts";
+import type { JobRun } from "../../../../../server/engine/admin/jobs.ts";
 import { encodeShard } from "../../../../../server/engine/blocks/shards/coder.ts";
 import type { HealReport } from "../../../../../server/engine/replication/heal.ts";
 import { RareBlocks } from "../../../../../server/engine/tabs/rare_blocks.ts";
@@ -14,6 +20,7 @@ import { MiB } from "../../../../../shared/base/limits.ts";
 import { cidOfDigest } from "../../../../../shared/blocks/cid.ts";
 import { isShardId, storedIdOf, wholeCidOf } from "../../../../../shared/blocks/shard_id.ts";
 import { copyBasis, poolCopies } from "../../../../../shared/replication/copy_count.ts";
+import { placement } from "../../../../../shared/ring/placement.ts";
 import { inVirtualTime, testBytes } from "../blocks/test_pool.ts";
 import { createUpkeepPool, type UpkeepNode, type UpkeepPool, whileRunning } from "./upkeep_pool.ts";
 
@@ -96,8 +103,9 @@ codedTest("CopyCounter counts k shards as the last copy", { nodes: 6 }, async (u
   assert.deepEqual((await counted(upkeep, 1))?.blocks, [0, 0, 0, 7]);
   for (const [at, row] of [[5, 2], [4, 1], [3, 0]] as const) {
     upkeep.at(at).node.manner = "dead";
-    const { blocks, short = 0 } = await counted(upkeep, 1) ?? {};
+    const { blocks, short = 0, foreign } = await counted(upkeep, 1) ?? {};
     assert.ok((blocks?.[row] ?? 0) >= ids.length && short >= ids.length, `${blocks}`);
+    assert.equal(foreign, undefined);
   }
 });
 
@@ -151,7 +159,8 @@ codedTest(
     upkeep.nodes.forEach(({ node }, at) => node.point = at < 2 ? points[1 - at] : free[at]);
     upkeep.setMembers([0, 1, 2, 3, 4, 5]);
     await upkeep.runAll("references");
-    assert.equal((await counted(upkeep, 2))?.blocks[0], ids.length);
+    const { blocks, foreign } = await counted(upkeep, 2) ?? {};
+    assert.deepEqual([blocks?.[0], foreign], [ids.length, ids.length]);
     upkeep.jump(2 * 3_600_000);
     const collected = upkeep.at(0).service.collect();
     const isOver = collected.then(() => true);
@@ -286,3 +295,49 @@ codedTest(
     await leaving.handOff(false);
   },
 );
+
+codedTest("A doubted shard is read back, however many wait", { nodes: 6 }, async (upkeep) => {
+  const { store, service, node } = upkeep.at(0);
+  upkeep.at(5).node.manner = "slow";
+  const earlier = service.check(node.id, first);
+  await upkeep.pool.clock.sleep(100);
+  await store.put(first, (await store.get(first) ?? content).fill(0, 50, 90), "leaf");
+  await upkeep.at(1).service.check(node.id, first);
+  assert.equal(store.has(first), false);
+  await earlier;
+});
+
+codedTest("A node that shrinks gives its shards away first", { nodes: 7 }, async (upkeep) => {
+  const { store, service } = upkeep.at(0);
+  const base = upkeep.pool.ports(0);
+  const bytes = 1_000;
+  const whenProposed: number[][] = [];
+  const consensus = {
+    roster: upkeep.roster,
+    status: () => ({ roster: upkeep.roster(), member: true, readOnly: false }),
+    propose: () => upkeep.setCapacity(0, bytes),
+  };
+  const ports: ResizePorts = {
+    ...base,
+    ring: { ...base.ring, placement: () => placement(upkeep.roster()) },
+    consensus: consensus as unknown as ResizePorts["consensus"],
+    replicasOf: service.replicasOf,
+    freeOf: () => 2 ** 30,
+    possible: () => 2 ** 30,
+    referencesKnown: () => service.view.known,
+    setHandingOff: (on) => void (upkeep.at(0).writable = !on),
+    keep: async () => void whenProposed.push(await rightShards(upkeep.nodes.slice(1))),
+  };
+  const plan = await planResize(ports, MiB, signal);
+  assertPlan(plan, { force: false });
+  assert.ok(plan.heldBytes > bytes && plan.neededBytes === plan.heldBytes);
+  const run = { signal, params: { bytes }, report: () => undefined, setMark: () => undefined };
+  const isOver = runResize(ports, run as unknown as JobRun).then(() => true);
+  for (let round = 0; !await Promise.race([isOver, upkeep.pool.clock.sleep(1_000)]); round++) {
+    assert.ok(round < 20, "the job ends");
+    upkeep.jump(61_000);
+    await upkeep.runAll("references", "trim");
+  }
+  assert.deepEqual([whenProposed, store.use().blockBytes], [[each(6)], 0]);
+  assert.deepEqual(await rightShards(upkeep.nodes), each(6));
+});

@@ -71,6 +71,9 @@ export interface UpkeepPool {
   setRebuilding(on: boolean): void;
   /** Members of the roster from now on: another epoch. */
   setMembers(indexes: readonly number[]): void;
+  /** Another epoch, in which a member has this capacity. */
+  setCapacity(index: number, capacity: number): void;
+  roster(): Roster;
   /** Runs a loop on every member that behaves well. */
   runAll(...workers: readonly string[]): Promise<void>;
   members(): readonly UpkeepNode[];
@@ -169,6 +172,11 @@ export function createUpkeepPool(
       roster = rosterOf(pool, { epoch: roster.epoch + 1, indexes });
       for (const { service } of members()) service.rosterChanged();
     },
+    setCapacity: (index, capacity) => {
+      roster = withCapacity(roster, { id: pool.node(index).id, capacity });
+      for (const { service } of members()) service.rosterChanged();
+    },
+    roster: () => roster,
     runAll: async (...workers) => {
       for (const worker of workers) {
         for (const one of members()) if (one.node.manner === "well") await one.run(worker);
@@ -302,6 +310,11 @@ function rosterOf(
   const founder = pool.node(0).id;
   const made = { placement: 1, foundedAt: 1, founder, salt: "0" };
   return { ...made, lineage, epoch, members, council, lost: [] };
+}
+
+function withCapacity(roster: Roster, { id, capacity }: { id: NodeId; capacity: number }): Roster {
+  const members = roster.members.map((one) => one.id === id ? { ...one, capacity } : one);
+  return { ...roster, epoch: roster.epoch + 1, members };
 }
 
 /** The loops of all members turn until the work has ended. */
