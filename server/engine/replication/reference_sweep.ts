@@ -224,6 +224,7 @@ export class ReferenceSweep implements WantedView {
       // The old duties must not outlive changes that are judged under the new ones.
       if (this.#hasMoved) await this.#save();
       const isBusy = await this.#follow(signal, { isAwaited: waiting > 0 });
+      references.entered();
       await references.commit(references.takeStatements(), { synced: true });
       if (!isBusy) this.#answer(waiting, this.isFilled);
       const more = await this.#tend(signal, { isBusy }) || isBusy;

@@ -48,6 +48,7 @@ export interface ReferencesPorts {
 const surveyedAtOnce = 500;
 const statementsAtOnce = 3_000;
 const rotateMs = 60_000;
+const judgedEarlyMax = 10_000;
 
 /** The references on this node. Methods throw as the store and ReferenceRows do. */
 export class References {
@@ -67,6 +68,8 @@ export class References {
   #duties: SlotDuties | undefined;
   #openOnDisk = new Set<Slot>();
   readonly #lostEarly = new Set<Slot>();
+  /** Blocks that were judged beside uses that wait for their commit; undefined if none wait. */
+  #judgedEarly: Set<Cid> | undefined;
   readonly #statements: Statement[] = [];
   #commits = 0;
   #rotatedAt = 0;
@@ -132,6 +135,7 @@ export class References {
   /** Judges a block that a file has, before that use is written. */
   note(use: Use, file: string | null): void {
     const { cid, replicas } = use;
+    this.#judgedEarly ??= new Set();
     this.#duties?.noteForm({ need: needOf(cid), replicas });
     const facts = this.#factsAt(cid, replicas);
     // Another file may want more copies. That alone can make a held block this node's own.
@@ -140,7 +144,13 @@ export class References {
     this.#enter(most === replicas ? facts : this.#factsAt(cid, most), use, () => file);
   }
 
-  /** Judges blocks again, after they have come or gone, or have lost a use. */
+  /** All noted uses are in the table now, so verdicts that came before them are made again. */
+  entered(): void {
+    if (this.#judgedEarly?.size) this.rejudge([...this.#judgedEarly]);
+    this.#judgedEarly = undefined;
+  }
+
+  /** Judges blocks again that have lost a use. Other loops than the sweep call recheck(). */
   rejudge(cids: readonly Cid[]): void {
     const uses = this.rows.together(() => cids.map((cid) => this.rows.useOf(cid)));
     cids.forEach((cid, at) => this.#judge(cid, uses[at]));
@@ -170,6 +180,13 @@ export class References {
 
   /** Notes that a held block is gone. It is wanted at once if this node should have it. */
   lost(cid: Cid): void {
+    this.recheck(cid);
+  }
+
+  /** Judges a block now, and again if the table does not have all noted uses yet. */
+  recheck(cid: Cid): void {
+    if ((this.#judgedEarly?.size ?? 0) < judgedEarlyMax) this.#judgedEarly?.add(cid);
+    else this.#duties?.stale.add(slotOfCid(cid));
     try {
       this.rejudge([cid]);
     } catch (error) {

@@ -149,7 +149,7 @@ export class Trim {
     for (const cid of references.surplusBlocks(this.#batches * vouchBlocksMax, this.#passedOver)) {
       const facts = references.factsOf(cid);
       if (judgeBlock(facts) !== "surplus") {
-        references.rejudge([cid]);
+        references.recheck(cid);
         continue;
       }
       const { replicas } = facts;

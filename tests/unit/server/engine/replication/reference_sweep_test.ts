@@ -177,6 +177,37 @@ Deno.test("Collector spares a block whose file gets a name that its walk has pas
   assert.ok(world.catalog.entries.has("a"));
 });
 
+Deno.test("A block that is lost before its reference is committed counts as missing", async () => {
+  const world = await settledWorld(0);
+  const content = world.content(range(0, 300), { replicas: 5 });
+  const [, first] = world.blocksOf(content) as [Cid, Cid];
+  await world.hold(world.blocksOf(content));
+  world.write("a", content);
+  const { references } = world.node;
+  const note = references.note.bind(references);
+  references.note = (use, file) => {
+    note(use, file);
+    if (use.cid === first) void world.store.remove(first).then(() => references.lost(first));
+  };
+  await world.run();
+  assert.deepEqual([...references.wanted.all()].map(({ cid }) => cid), [first]);
+  assertKnowsAll(world, "afterwards");
+});
+
+Deno.test("A block that gets a name while the collector removes it counts as missing", async () => {
+  const world = await settledWorld(0);
+  const content = world.content([1], { replicas: 5 });
+  await world.hold([content.cid]);
+  const { removeUntouched } = world.store;
+  world.store.removeUntouched = async (cid, before) => {
+    world.write("a", content);
+    await world.run();
+    return await removeUntouched(cid, before);
+  };
+  assert.equal(await world.collect(), 1);
+  assert.equal(world.node.sweep.missing, 1);
+});
+
 Deno.test("Collector frees space while the table cannot be written", async () => {
   const world = await settledWorld(20);
   const { blocks } = world.store.use();
