@@ -116,7 +116,9 @@ export function judgeStart(
   // A machine without a battery begins at the same time after each start, so its clock goes back.
   const isSameBoot = note.bootAt !== null && facts.bootAt !== null && note.at <= facts.at &&
     Math.abs(note.bootAt - facts.bootAt) <= bootSlackMs && note.file === facts.file;
-  const ofStop = !wasUnclean ? "none" : isSameBoot ? "beside work" : "before votes";
+  // Whatever opens the database after a crash removes its log, also a start that is refused.
+  const hasStopped = !wasUnclean && note.stoppedAs !== undefined;
+  const ofStop = hasStopped ? "none" : isSameBoot ? "beside work" : "before votes";
   const due = checks.indexOf(note.due) > checks.indexOf(ofStop) ? note.due : ofStop;
   const isAsLeft = wasUnclean ? isSameBoot : note.stoppedAs === facts.stoppedAs;
   return { due, last: isAsLeft && note.run === run ? { run, isSameBoot } : undefined };

@@ -26,7 +26,8 @@ Deno.test("judgeStart() trusts only a database that is as the last run left it",
   assert.deepEqual(judged({ ...stopped, bootAt: 0 }, false), ["none", false]);
   assert.deepEqual(judged({ ...stopped, stoppedAs: "4096 4" }, false), ["none", undefined]);
   assert.deepEqual(judged(stopped, false, "a 8"), ["none", undefined], "an earlier release ran");
-  assert.deepEqual(judged(running, false), ["none", undefined], "the log was lost");
+  assert.deepEqual(judged(running, false), ["beside work", undefined], "the log is gone");
+  assert.deepEqual(judged({ ...running, bootAt: 0 }, false), ["before votes", undefined]);
   assert.deepEqual(judged(running, true), ["beside work", true]);
   assert.deepEqual(judged(running, true, "a 8"), ["beside work", undefined]);
   for (const other of [{ bootAt: 0 }, { bootAt: null }, { file: "1 9 3" }, { at: 95_000 }]) {
