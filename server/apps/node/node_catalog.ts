@@ -50,7 +50,9 @@ export interface NodeCatalog {
 export async function makeCatalog(options: EngineParts): Promise<NodeCatalog> {
   const { disk: { database }, network: { host, votes, netmap, reach }, log } = options;
   const summaryFile = new SummaryFile({ folder: options.seat.lock.folder, ...options.disk.runs });
-  const catalog = await Catalog.open({ database, tombstoneAgeMs, now: Date.now, summaryFile });
+  // The brake must count before it takes the lower number of names for the usual one.
+  const saved = { summaryFile, onRowsDiffer: options.disk.brake.countNames };
+  const catalog = await Catalog.open({ database, tombstoneAgeMs, now: Date.now, ...saved });
   const channel = host.channel("catalog", catalogChannel);
   const settle = async (makers: readonly NodeId[]) => {
     const names = votes.unlisted(makers, catalog);

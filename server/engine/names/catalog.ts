@@ -80,6 +80,8 @@ export interface CatalogOptions {
   readonly now: () => number;
   /** Without it, each start reads all rows. */
   readonly summaryFile?: SummaryFile;
+  /** Called when audit() finds that the rows differ, before the counts follow them. */
+  readonly onRowsDiffer?: () => void;
 }
 
 /** A range of this depth has 250 of a million rows. */
@@ -130,6 +132,7 @@ export class Catalog implements CatalogView {
     const range = { depth: auditDepth, index: --this.#unaudited };
     await this.#queue.inTurn(async () => {
       if (sameFingerprint(fingerprintOf(this.marksIn(range)), this.fingerprint(range))) return;
+      this.#options.onRowsDiffer?.();
       this.#options.summaryFile?.drop();
       this.#summary = await readSummary(this.#options.database);
       this.#unaudited = 0;

@@ -110,7 +110,9 @@ Deno.test("audit() finds a change that a saved summary lacks, and keeps a right 
     await catalog.close();
     const last = { run: "a 1", isSameBoot: false };
     const summaryFile = new SummaryFile({ folder, run: "a 2", last, entriesMin: 5 });
-    const next = await Catalog.open({ database, summaryFile, tombstoneAgeMs: 1e9, now: Date.now });
+    const told: number[] = [];
+    const saved = { summaryFile, onRowsDiffer: (): void => void told.push(next.count("file")) };
+    const next = await Catalog.open({ database, tombstoneAgeMs: 1e9, now: Date.now, ...saved });
     const marks = next.page({ after: null, limit: 100 }).map(markOf);
     const lost = marks.toSorted((one, other) => other.point - one.point)[2];
     assert.ok(lost !== undefined);
@@ -118,5 +120,6 @@ Deno.test("audit() finds a change that a saved summary lacks, and keeps a right 
     let audits = 0;
     for (; next.count("file") === 50 && audits < 4_096; audits++) await next.audit();
     assert.deepEqual([next.count("file"), audits], [49, 4_096 - Math.floor(lost.point / 2 ** 36)]);
+    assert.deepEqual(told, [50]);
     await next.close();
   }));
