@@ -308,6 +308,8 @@ export class BlockFetcher {
     const asksDht = !this.#hasAskedDht && !isShardId(cid);
     this.#hasAskedDht = true;
     const named = asksDht && await this.#ports.findHolders?.(cid, this.#end.signal) || [];
+    // The DHT's holder may fail, too. Then the last resort asks all members for this id.
+    if (named.length > 0) waiting.tried.splice(waiting.tried.indexOf(cid), 1);
     const found = named.length > 0 ? named : await this.#search(cid);
     const isEnough = found.length >= needOf(cid);
     if (!isEnough && await this.#triesOtherForm(index)) return;

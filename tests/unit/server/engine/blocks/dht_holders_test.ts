@@ -37,4 +37,6 @@ Deno.test("fetchBlock() asks the DHT before all members, and believes no old rec
     };
     assert.equal(await askedWith([former.id, holder.id]), 2);
     assert.equal(await askedWith([former.id]), 8);
+    await former.store.put(cid, testBytes(999), "leaf");
+    assert.equal(await askedWith([former.id]), 8, "the DHT's holder has a bad copy");
   }));
