@@ -20,6 +20,8 @@ export interface ConverterPorts extends HistoryPorts, Pick<FormPorts, "policies"
   readonly keepVersionsMs: number;
   /** Wall time in milliseconds. */
   readonly now: () => number;
+  /** How long this process has slept since its start, in milliseconds. */
+  readonly sleptMs: () => number;
 }
 
 /** Methods throw as those of Pool. */
@@ -55,6 +57,8 @@ export class Converter {
   /** Converts one content. It does nothing to a record that no longer has it. */
   async convert(name: string, { cid, to }: Conversion, signal: AbortSignal): Promise<void> {
     const [ports, histories] = [this.#ports, this.#histories];
+    // The age of a push leaves sleep out, so after a sleep the collector may take the new form.
+    const change = { signal, sleptMs: ports.sleptMs(), keepsTime: true };
     ports.assertWritable();
     if (to.need > 1) await ports.policies.useCodes(signal);
     let hasPages = false;
@@ -65,7 +69,7 @@ export class Converter {
     await ports.activity.countPush(async () => {
       await storeInForm(ports, { cid, to, signal });
       // Each change unfolds one page at most.
-      while ((await histories.change(name, { edit, signal, keepsTime: true })).ok && hasPages) {
+      while ((await histories.change(name, { edit, ...change })).ok && hasPages) {
         await histories.fold(name, { isLazy: true, keepsTime: true });
       }
     });
