@@ -41,6 +41,11 @@ export function costOfForm(form: Formed): number {
   return nodesOfForm(form) / (form.need ?? 1);
 }
 
+/** Whether a change only lets holders go. It stores nothing, so it needs no room. */
+export function isThinner(from: Form, to: Form): boolean {
+  return from.need === to.need && to.replicas < from.replicas;
+}
+
 /** The form that a file of this size gets where `form` is wanted. */
 export function formForSize(form: Form, size: number): Form {
   return size < codedBytesMin ? { need: 1, replicas: form.replicas } : form;

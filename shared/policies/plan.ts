@@ -6,7 +6,7 @@ import { formatSize } from "../base/units.ts";
 import { counted, listed } from "../base/words.ts";
 import { allSlots, placement } from "../ring/placement.ts";
 import type { Member } from "../ring/roster.ts";
-import { costOfForm, type Form, formWords, isForm, nodesOfForm } from "./form.ts";
+import { costOfForm, type Form, formWords, isForm, isThinner, nodesOfForm } from "./form.ts";
 import { whyFull } from "./room.ts";
 
 /** A pool in which all files have one form. */
@@ -131,7 +131,9 @@ export function planOf(
     );
   }
   const blocked = whyFull(change.to, { members: pool.members.length, full });
-  if (blocked && stored.files > 0) warnings.push(`The conversion cannot begin: ${blocked}`);
+  if (blocked && stored.files > 0 && !isThinner(change.from, change.to)) {
+    warnings.push(`The conversion cannot begin: ${blocked}`);
+  }
   if (stored.weakened > 0 && after.nodesMayFail >= before.nodesMayFail) {
     warnings.push(
       `${counted(stored.weakened, "file")} would survive the loss of fewer nodes than now`,

@@ -6,7 +6,7 @@ import type { CatalogEntry } from "../../../shared/names/catalog_entry.ts";
 import { fileKey } from "../../../shared/names/file_record.ts";
 import { isOwnName } from "../../../shared/names/own_names.ts";
 import type { Conversion } from "../../../shared/policies/conversion.ts";
-import { type Form, formWords, nodesOfForm } from "../../../shared/policies/form.ts";
+import { type Form, formWords, isThinner, nodesOfForm } from "../../../shared/policies/form.ts";
 import type { Clock } from "../../platform/work/clock.ts";
 import type { Catalog } from "../names/catalog.ts";
 import type { Batches } from "./batches.ts";
@@ -85,7 +85,8 @@ export async function convertName(
       await tried(async () => {
         const lack = lackOfNodes(ports, one.to);
         if (lack !== undefined) throw lack;
-        await batches.run(one, { work: () => converter.convert(name, one, signal), signal });
+        const work = () => converter.convert(name, one, signal);
+        await (isThinner(one.from, one.to) ? work() : batches.run(one, { work, signal }));
         onDone(one);
       });
     }
