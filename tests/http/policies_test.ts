@@ -1,9 +1,16 @@
 // Policies and codes through the API and the dashboard, over the real engine.
 
 import assert from "node:assert/strict";
+import { Buffer } from "node:buffer";
+import type { Cid } from "../../shared/base/ids.ts";
+import { storedIdOf } from "../../shared/blocks/shard_id.ts";
+import { createPool } from "../../server/engine/files/pool_service.ts";
+import { guardedPool } from "../../server/engine/people/guarded_pool.ts";
 import { bytesOf } from "../e2e/content.ts";
+import { createTestPool, pieces } from "../unit/server/engine/blocks/test_pool.ts";
 import { MiB, withPolicyPool } from "../unit/server/engine/policies/policy_pool.ts";
-import { createFixture } from "./app_fixture.ts";
+import { createFixture, now } from "./app_fixture.ts";
+import { s3Client } from "./s3_client.ts";
 
 Deno.test("routes and pages plan, refuse and set a policy, and files say their code", () =>
   withPolicyPool(async ({ pool, own, policies }) => {
@@ -47,4 +54,86 @@ Deno.test("routes and pages plan, refuse and set a policy, and files say their c
     assert.equal((await send("PATCH /api/files/b", { need: 1 })).value.need, undefined);
     const { value: map } = await send("GET /api/files/in/a?view=blocks");
     assert.deepEqual([map.items[0].owners.length, map.items[0].holders.length], [6, 6]);
+  }));
+
+Deno.test("S3, the drive, upload links and imports store the policy's form, and no other", () =>
+  withPolicyPool(async ({ pool, own, policies, order, nodes }) => {
+    const fixture = createFixture({}, { pool, own, policies });
+    const send = async (request: string, init: Parameters<typeof fixture.ask>[1] = {}) => {
+      const [method = "", path = ""] = request.split(" ");
+      const answer = await fixture.ask(path, { method, ...init });
+      const text = await answer.text();
+      assert.ok(answer.ok, `${request}: ${text}`);
+      return text;
+    };
+    const s3 = await s3Client(fixture);
+    await s3("PUT", "/box");
+    await order("box", "4+2");
+    const contents = new Map<string, string>();
+    const bodyOf = (name: string, size = MiB) => {
+      contents.set(name, `${name}`.repeat(size).slice(0, size));
+      return contents.get(name) ?? "";
+    };
+
+    await s3("PUT", "/box/put", { body: bodyOf("put") });
+    await s3("PUT", "/box/copy", { headers: { "x-amz-copy-source": "/box/put" } });
+    contents.set("copy", bodyOf("put"));
+    const [, id] =
+      /<UploadId>(.*)<\/UploadId>/.exec((await s3("POST", "/box/parts?uploads")).text) ??
+        [];
+    const parts = bodyOf("parts", 5 * MiB);
+    const first = await s3("PUT", `/box/parts?partNumber=1&uploadId=${id}`, { body: parts });
+    const second = await s3("PUT", `/box/parts?partNumber=2&uploadId=${id}`, {
+      headers: { "x-amz-copy-source": "/box/put" },
+    });
+    contents.set("parts", parts + bodyOf("put"));
+    const listed = [first.headers.get("etag"), /<ETag>(.*)<\/ETag>/.exec(second.text)?.[1]]
+      .map((tag, at) => `<Part><PartNumber>${at + 1}</PartNumber><ETag>${tag}</ETag></Part>`);
+    const body = `<CompleteMultipartUpload>${listed.join("")}</CompleteMultipartUpload>`;
+    assert.match((await s3("POST", `/box/parts?uploadId=${id}`, { body })).text, /-2/);
+
+    await send("PUT /dav/box/old", { body: bodyOf("drive") });
+    await send("MOVE /dav/box/old", { headers: { destination: "/dav/box/drive" } });
+    const wish = { kind: "upload", names: ["box/"], bytesMax: 2 * MiB, expires: now + 60_000 };
+    const { url } = JSON.parse(
+      await send("POST /api/links", {
+        headers: { "content-type": "application/json" },
+        body: JSON.stringify(wish),
+      }),
+    );
+    await send(`PUT ${url}given`, { body: bodyOf("given") });
+    const imported = Buffer.from(
+      JSON.stringify({ name: "box/imported", versionId: "null", writtenAt: 1 }),
+    );
+    await send("PUT /api/imports", {
+      headers: { "skyring-imported": imported.toString("base64url") },
+      body: bodyOf("imported"),
+    });
+
+    for (const [name, content] of contents) {
+      const { need, replicas } = await pool.stat(`box/${name}`);
+      assert.deepEqual([name, need, replicas.wanted, replicas.least], [name, 4, 3, 3]);
+      const { items } = JSON.parse(await send(`GET /api/files/box/${name}?view=blocks`));
+      for (const { cid } of items.filter(({ cid }: { cid: Cid }) => storedIdOf(cid, 4) !== cid)) {
+        for (const { store } of nodes) assert.equal(await store.has(cid), false, name);
+      }
+      assert.ok((await s3("GET", `/box/${name}`)).text === content, name);
+    }
+  }));
+
+Deno.test("a member can use a code only after an admin has switched the feature on", () =>
+  withPolicyPool(async ({ pool, files }) => {
+    const grants = [{ folder: "ann/", access: "write" }] as const;
+    const caller = { name: "ann", role: "member", grants, maySeed: false, mayWrite: true } as const;
+    const plain = createTestPool({ nodes: 6, clock: files.clock }).ports(0);
+    const policies = { ...files.policies, useCodes: () => assert.fail("it was switched on") };
+    const before = guardedPool(createPool({ ...files, ...plain, policies }), caller).pool;
+    const name = "ann/a";
+    const { info: { cid } } = await before.push(pieces(bytesOf(1, 9)), { name });
+    const refusal = { code: "forbidden", message: /only admins can switch on erasure coding/ };
+    await assert.rejects(before.push(pieces(bytesOf(1, 9)), { name, need: 4 }), refusal);
+    await assert.rejects(before.link(cid, { name, need: 4 }), refusal);
+    await assert.rejects(before.setReplicas(name, 3, { need: 4 }), refusal);
+    const after = guardedPool(pool, caller).pool;
+    assert.equal((await after.push(pieces(bytesOf(1, MiB)), { name, need: 4 })).info.need, 4);
   }));

@@ -22,6 +22,7 @@ import {
   storedForm,
 } from "../../../shared/policies/policy.ts";
 import { linkContent } from "../blocks/link.ts";
+import { hasShards } from "../blocks/place.ts";
 import type { PullPorts } from "../blocks/pull.ts";
 import type { Catalog } from "../names/catalog.ts";
 import type { RecordEdit } from "../names/records.ts";
@@ -49,11 +50,12 @@ export interface WriteForm extends Form {
   fieldsOf(stored: { readonly need: number; readonly size: number }): Chosen;
 }
 
-type Asked = Pick<LinkOptions, "need" | "replicas" | "signal">;
+type Asked = Pick<LinkOptions, "need" | "replicas" | "signal" | "isMember">;
 
 /**
  * Applies the rule to a write. `cid` is that of content which the pool has already.
- * @throws {SkyringError} bad_setting; conflict: too few members, or one of an older release
+ * @throws {SkyringError} bad_setting; conflict: too few members, or one of an older release;
+ * forbidden: a member asks for the pool's first code
  */
 export async function formFor(
   ports: FormPorts,
@@ -78,6 +80,11 @@ export async function formFor(
 /** Makes the pool ready for a code. One that a request names must fit the pool. */
 export async function prepare(ports: FormPorts, code: Form, asked: Asked): Promise<void> {
   if (asked.need !== undefined) assertMembersFor(code, ports.ring.placement().members.length);
+  // The feature cannot be switched off again.
+  if (asked.need !== undefined && asked.isMember && !hasShards(ports.ring)) {
+    const text = `Cannot use ${formText(code)}: only admins can switch on erasure coding`;
+    throw new SkyringError("forbidden", text);
+  }
   await ports.policies.useCodes(asked.signal);
 }
 
@@ -112,9 +119,10 @@ export async function storeInForm(
  * @throws {SkyringError} precondition_failed if the file was replaced meanwhile; as storeInForm()
  */
 export async function changeForm(
-  ports: FormPorts & FileRecordsPorts,
+  ports: FormPorts & FileRecordsPorts & { readonly sleptMs: () => number },
   { name, ...asked }: Asked & ChangeCaller & { readonly name: string },
 ): Promise<Value | undefined> {
+  const sleptMs = ports.sleptMs();
   const { file } = fileOf(name, (await readRecord(ports, name)).value);
   const policy = ports.policies.policyFor(name);
   const wanted = formOfWrite({ asked, source: file, policy, usualReplicas: ports.replicas });
@@ -132,7 +140,7 @@ export async function changeForm(
       now.cid === file.cid && now.need === file.need;
     return isStored ? edited(current, { file: { ...now, ...fields } }) : undefined;
   };
-  const change = changeOf(asked, `copies ${formText(wanted)}`);
+  const change = changeOf({ ...asked, sleptMs }, `copies ${formText(wanted)}`);
   const written = await changeRecord(ports, { name, edit, ...change });
   if (!written.ok && written.value !== undefined) throw conditionFailed(name, written.value);
   return written.value;

@@ -84,6 +84,8 @@ export interface ChangeCaller {
   /** The user who asks, and what they may read. Their pool sets both (people/guarded_pool.ts). */
   readonly by?: string | undefined;
   readonly mayRead?: (name: string) => boolean;
+  /** True for a user who is no admin. */
+  readonly isMember?: boolean | undefined;
   /** Stays the same when a client repeats a change, through any node, so that it counts once. */
   readonly request?: string | undefined;
   /** Aborts when the client has disconnected. After that, nothing changes. */

@@ -51,13 +51,15 @@ type Changes = Pick<
 type Reads = Omit<Pool, keyof Changes | "kept">;
 
 function signed(pool: Pool, caller: Caller): Pool {
-  const mark = { by: caller.name, mayRead: (name: string) => may(caller, "read", name) };
+  const isMember = caller.role !== "admin";
+  const mark = { by: caller.name, isMember, mayRead: (name: string) => may(caller, "read", name) };
   return {
     ...pool,
     push: (body, options) => pool.push(body, { ...options, ...mark }),
     link: (cid, options) => pool.link(cid, { ...options, ...mark }),
     join: (parts, options) => pool.join(parts, { ...options, ...mark }),
     remove: (name, options) => pool.remove(name, { ...options, ...mark }),
+    setReplicas: (name, count, options) => pool.setReplicas(name, count, { ...options, isMember }),
   };
 }
 

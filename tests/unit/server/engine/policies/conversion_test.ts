@@ -9,9 +9,12 @@ import { formText } from "../../../../../shared/policies/form.ts";
 import { contentsOf } from "../../../../../shared/replication/contents.ts";
 import { moveAll } from "../../../../../server/engine/files/moves.ts";
 import { formOfFile } from "../../../../../server/engine/files/pool.ts";
+import { createPool } from "../../../../../server/engine/files/pool_service.ts";
 import { restoreFiles } from "../../../../../server/engine/files/trash.ts";
 import { Batches } from "../../../../../server/engine/policies/batches.ts";
 import { ConversionLoop } from "../../../../../server/engine/policies/conversion_loop.ts";
+import { convertName } from "../../../../../server/engine/policies/conversion_work.ts";
+import { Converter } from "../../../../../server/engine/policies/converter.ts";
 import { takeOverConversions } from "../../../../../server/engine/policies/policy_service.ts";
 import { bytesOf } from "../../../../e2e/content.ts";
 import { MiB, type PolicyPool, withPolicyPool } from "./policy_pool.ts";
@@ -114,6 +117,45 @@ Deno.test("a record changes only for the same content, and only when all its sha
     await put("a", { seed: 2, need: 1 });
     await converter.convert("a", pending, signal);
     assert.equal(await formsOf(test, "a"), "3");
+  }));
+
+Deno.test("a sleep while the new form is stored counts against the change of the record", () =>
+  withPolicyPool(async ({ put, order, files }) => {
+    await put("a");
+    await order("", "4+2");
+    let slept = 0;
+    const since: unknown[] = [];
+    const ports: typeof files = {
+      ...files,
+      sleptMs: () => slept,
+      assertWritable: () => void (slept += 60_000),
+      records: {
+        ...files.records,
+        change: (key, edit, options) => {
+          since.push(options?.sleptMs);
+          return files.records.change(key, edit, options);
+        },
+      },
+    };
+    const converter = new Converter(ports);
+    for (const one of await converter.pending("a")) await converter.convert("a", one, signal);
+    slept = 1;
+    await createPool(ports).setReplicas("a", 3, { need: 2 });
+    assert.deepEqual(since, [0, 1]);
+  }));
+
+Deno.test("a full pool can get fewer copies, but no code", () =>
+  withPolicyPool(async (test) => {
+    const { put, order, ports } = test;
+    await put("a");
+    const batches = new Batches({ ...ports, roomFor: () => 0, collect: () => Promise.resolve() });
+    const convertTo = async (form: string) => {
+      await order("", form);
+      const work = { name: "a", signal, onDone: () => undefined };
+      return [(await convertName({ ...ports, batches }, work))?.code, await formsOf(test, "a")];
+    };
+    assert.deepEqual(await convertTo("4+2"), ["full", "3"]);
+    assert.deepEqual(await convertTo("2"), [undefined, "2"]);
   }));
 
 Deno.test("a job waits for missing nodes, and is taken over when its own is gone", () =>

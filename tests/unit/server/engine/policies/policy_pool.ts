@@ -99,5 +99,18 @@ function policyPoolOver(single: Ports, clock: { time: number }) {
     clock.time++;
     return (await pool.push(pieces(bytesOf(seed, size)), { name, ...options })).info;
   };
-  return { pool, own, ports, policies, jobs, hooks, clock, nodes: blocks.nodes, run, order, put };
+  return {
+    pool,
+    own,
+    files,
+    ports,
+    policies,
+    jobs,
+    hooks,
+    clock,
+    nodes: blocks.nodes,
+    run,
+    order,
+    put,
+  };
 }
