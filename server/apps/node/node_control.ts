@@ -4,7 +4,7 @@
 import { isOnlyRelay } from "../../../shared/health/link_problems.ts";
 import type { PoolHealth } from "../../engine/health/pool_health.ts";
 import { SkyringError } from "../../../shared/base/errors.ts";
-import type { Cid, NodeId } from "../../../shared/base/ids.ts";
+import { asNodeId, type Cid, type NodeId } from "../../../shared/base/ids.ts";
 import { httpIdleTimeoutMs } from "../../../shared/base/limits.ts";
 import { lookRowsMax, type NodeLook } from "../../../shared/admin/control_message.ts";
 import { jobEnded, type JobSnapshot } from "../../../shared/admin/job.ts";
@@ -31,6 +31,7 @@ import type { EventHub } from "../../api/rest/event_hub.ts";
 import type { CommonParts } from "./engine_parts.ts";
 import { possibleCapacity } from "./node_disk.ts";
 import type { NodeEngines } from "./node_engines.ts";
+import { takesRoom } from "../../engine/policies/conversion_job.ts";
 import type { Policies } from "../../engine/policies/policy_service.ts";
 import { makePolicies } from "./node_policies.ts";
 import { startAccountWork } from "../../engine/people/account_work.ts";
@@ -227,6 +228,10 @@ function limitVersions(options: NodeControlOptions, actions: NodeActions): void 
     workers,
     clock: systemClock,
     share: config.versionsShare,
+    isConverting: () =>
+      actions.jobs().some((job) =>
+        takesRoom(job, Date.now()) && options.network.netmap.isUsable(asNodeId(job.node))
+      ),
     isOnDuty: () => isOnDuty(options),
     space: () => {
       const holders = nodesOfForm(engines.policies.policyFor("") ?? config);

@@ -3,8 +3,8 @@
 // agree.
 //
 // Invariant: it gives up no more than needed. The space of a version comes back only some minutes
-// later (settlement.ts), and until then the pool looks as full as before. So after each change, and
-// when this node takes over, it only collects for a while.
+// later (settlement.ts), and until then the pool looks as full as before. So after each change,
+// after a conversion, and when this node takes over, it only collects for a while.
 
 import { type FileVersion, versionsIn } from "../../../shared/names/file_record.ts";
 import { keptIn } from "../../../shared/names/kept_list.ts";
@@ -32,6 +32,8 @@ export interface VersionLimitOptions {
   /** Whether this node does the work, and not another member. */
   readonly isOnDuty: () => boolean;
   readonly space: () => PoolSpace;
+  /** Whether files lie in the pool in two forms for now. */
+  readonly isConverting: () => boolean;
   /** The share of the pool's capacity, from 0 to 1. */
   readonly share: number;
   /** Removes unused blocks on all nodes. Rejects when a member does not answer. */
@@ -71,7 +73,7 @@ export function startVersionLimit(options: VersionLimitOptions): void {
     }
     const now = space();
     const isFull = now.used > fullShare * now.capacity;
-    waitsSince ??= clock.now();
+    if (waitsSince === undefined || options.isConverting()) waitsSince = clock.now();
     if (isFull && clock.now() - waitsSince < patienceMs) {
       await collect(signal);
       return { more: false, progress: "waits until unused blocks are deleted" };

@@ -4,6 +4,7 @@
 //
 // The policy's record says whose job counts. Two jobs at once do no harm but waste work.
 
+import { jobEnded, type JobSnapshot } from "../../../shared/admin/job.ts";
 import { isRefusal, SkyringError } from "../../../shared/base/errors.ts";
 import { counted, whole } from "../../../shared/base/words.ts";
 import type { CatalogEntry } from "../../../shared/names/catalog_entry.ts";
@@ -40,6 +41,15 @@ const pauseMsMax = 10_000;
 const restMsMax = 300_000;
 /** Passes without progress in a pool that is well, after which the job fails. */
 const stallsMax = 6;
+
+/** A young job that waits mostly waits until its first old forms can be collected. */
+const youngMs = 900_000;
+
+/** Whether a job takes room that it will give back. One that waits for long has none to give. */
+export function takesRoom(job: JobSnapshot, now: number): boolean {
+  if (job.kind !== conversionKind || jobEnded(job)) return false;
+  return job.state === "running" || job.bytes.done > 0 && now - job.startedAt < youngMs;
+}
 
 /** Contents, their leaves and their bytes. */
 type Amount = [files: number, blocks: number, bytes: number];

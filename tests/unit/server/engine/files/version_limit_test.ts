@@ -27,7 +27,7 @@ Deno.test("a full pool gives up no more than it needs, and waits until the space
   );
   const gone = new Set<string>();
   const space = { capacity: 100, used: 105 };
-  let [now, collected, isAway] = [0, 0, false];
+  let [now, collected, isAway, isConverting] = [0, 0, false, false];
   let reads = 0;
   let tell: (changes: readonly CatalogChange[]) => void = () => undefined;
   let step: WorkerOptions["step"] = () => Promise.reject();
@@ -35,6 +35,7 @@ Deno.test("a full pool gives up no more than it needs, and waits until the space
     share: 0.6,
     isOnDuty: () => true,
     space: () => space,
+    isConverting: () => isConverting,
     catalog: {
       onChange: (listener) => tell = listener,
       page: ({ after }) => {
@@ -76,4 +77,12 @@ Deno.test("a full pool gives up no more than it needs, and waits until the space
   tell(more.map((entry) => ({ entry, mark: markOf(entry), before: undefined })));
   await turns(1);
   assert.deepEqual([...gone], ["a", "b", "c"], "70 bytes are more than the share");
+  await turns(20);
+  [space.used, isConverting] = [95, true];
+  await turns(30);
+  isConverting = false;
+  await turns(14);
+  assert.deepEqual([...gone], ["a", "b", "c"], "the room of a conversion comes back by itself");
+  await turns(1);
+  assert.deepEqual([...gone], ["a", "b", "c", "d"]);
 });
