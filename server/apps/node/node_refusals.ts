@@ -18,7 +18,8 @@ export function assertWritable({ view, network: { consensus }, control, restored
   readonly restored: RestoredDisk;
 }): void {
   if (consensus.stuck()) {
-    const text = "Cannot change files: the disk of this node is full";
+    const text = "Cannot change files: the disk of this node is full. Free space on it, " +
+      "or move its data folder to a larger one";
     throw new SkyringError("metadata_full", text, { retriable: true });
   }
   const may = view.writable();
