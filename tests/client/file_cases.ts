@@ -33,7 +33,7 @@ export const fileCases: readonly ClientTest[] = [
       const options = { batch: true, onlyIf: "absent" } as const;
       const put = (size: number) => files.put(`batch/${size}`, madeBytes(size), options);
       const [code, ...stored] = await Promise.all([codeOf(put(0)), put(1), put(70_000)]);
-      same([code, ...stored.map(({ size }) => size)], ["precondition_failed", 1, 70_000]);
+      same([code, ...stored.map(({ size }) => size)], ["exists", 1, 70_000]);
       same(await (await files.get("batch/70000")).bytes(), madeBytes(70_000));
       for (const size of [0, 1, 70_000]) await files.delete(`batch/${size}`);
     },
