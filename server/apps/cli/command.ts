@@ -91,21 +91,22 @@ export function isFailureOfPool(error: unknown): boolean {
  */
 export async function transferEach<T extends { readonly name: string; readonly size: number }>(
   files: readonly T[],
-  { work, signal, isAlone = files.length === 1, isBatched = false }: {
+  { work, signal, isAlone = files.length === 1, isBatched }: {
     readonly work: (file: T) => Promise<void>;
     readonly signal: AbortSignal;
     /** Whether the command has one file only, so that its failure is that of the command. */
     readonly isAlone?: boolean;
-    /** Whether small files share requests. */
-    readonly isBatched?: boolean;
+    /** Whether a file shares a request with others, if it is small. */
+    readonly isBatched?: (file: T) => boolean;
   },
 ): Promise<readonly FailedFile[]> {
   const failed: FailedFile[] = [];
   let inRow = 0;
-  const parts = isBatched ? batchedPerPlace : 1;
+  const parts = isBatched === undefined ? 1 : batchedPerPlace;
   const places = new Semaphore(() => smallAtOnce * parts);
   await forEachConcurrent(files, smallAtOnce * parts, async (file) => {
-    const small = Math.min(parts, Math.ceil((file.size + 1) / batchedBytes));
+    const share = isBatched?.(file) ? Math.ceil((file.size + 1) / batchedBytes) : parts;
+    const small = Math.min(parts, share);
     const leave = await places.take(file.size <= smallBytesMax ? small : largePlaces * parts);
     try {
       await work(file);

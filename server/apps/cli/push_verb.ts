@@ -86,11 +86,12 @@ async function push(command: Command): Promise<void> {
   let failed: readonly FailedFile[] = [];
   let unsent = 0;
   const grown = new Set<string>();
-  const isBatched = tasks.length > 1 && encrypt === undefined;
+  const isBatched = ({ deed }: Task) =>
+    deed === "send" && tasks.length > 1 && encrypt === undefined;
   const work = async (task: Task) => {
     const onGrown = () => void grown.add(task.name);
     const onUnsent = () => unsent++;
-    const options = { task, encrypt, progress, onUnsent, onGrown, isBatched };
+    const options = { task, encrypt, progress, onUnsent, onGrown, isBatched: isBatched(task) };
     const file = await pushLatest(command, options);
     pushed.push(file);
     progress.label(label(pushed.length));
