@@ -1,7 +1,11 @@
 // Several files in one request: the route, and the client library with nodes that lack or break it.
 
 import assert from "node:assert/strict";
+import { setImmediate as turn } from "node:timers/promises";
+import { SkyringError } from "../../shared/base/errors.ts";
+import { connect } from "../../web/client/connection.ts";
 import { SkyringClient } from "../../web/client/skyring_client.ts";
+import { UploadBatches } from "../../web/client/upload_batches.ts";
 import { type Ask, withTeam } from "./team.ts";
 import { testToken } from "./token_fetch.ts";
 
@@ -86,6 +90,29 @@ Deno.test("batched uploads wait for a pool that is down only once", async () => 
   }));
   assert.deepEqual(codes, Array(40).fill("unavailable"));
   assert.deepEqual([...waited].filter((at) => at >= 32), []);
+});
+
+Deno.test("batched uploads wait for a silent pool only once, but not one for another", async () => {
+  const silence = new SkyringError("timeout", "Cannot go on: silent", { retriable: true });
+  const askJson = () => Promise.reject(silence);
+  const run = async (isSilent: (at: number) => boolean) => {
+    const batches = new UploadBatches({ ...connect(["http://127.0.0.1:1"], {}), askJson });
+    let sent = 0;
+    const codes = await Promise.all(Array.from({ length: 200 }, (_, at) => {
+      const sendAlone = async () => {
+        sent++;
+        await turn();
+        if (!isSilent(at)) return "stored";
+        await turn();
+        throw silence;
+      };
+      const upload = { name: `${at}`, query: {}, headers: {}, bytes: new Uint8Array(1), sendAlone };
+      return batches.add(upload).catch(({ code }) => code);
+    }));
+    return { sent, failed: codes.filter((code) => code === "timeout").length };
+  };
+  assert.deepEqual(await run(() => true), { sent: 32, failed: 200 });
+  assert.deepEqual(await run((at) => at === 0), { sent: 200, failed: 1 });
 });
 
 Deno.test("the client sends batches, and single files when a batch fails", () =>

@@ -44,17 +44,24 @@ interface Waiting extends SmallUpload {
   readonly reject: (error: unknown) => void;
 }
 
+interface Single {
+  readonly send: () => Promise<void>;
+  readonly reject: (error: unknown) => void;
+}
+
 /** The batches of one connection. */
 export class UploadBatches {
   readonly #connection: Connection;
   readonly #waiting: Waiting[] = [];
-  readonly #singles: (() => Promise<void>)[] = [];
+  readonly #singles: Single[] = [];
   #running = 0;
   #runningSingles = 0;
   #timer: ReturnType<typeof setTimeout> | undefined;
   #pausedUntil = 0;
   /** A single upload has waited for the pool in vain. Those behind it do not wait again. */
   #isPoolDown = false;
+  /** How many single uploads have ended otherwise than by silence. */
+  #answers = 0;
 
   constructor(connection: Connection) {
     this.#connection = connection;
@@ -126,21 +133,34 @@ export class UploadBatches {
 
   #sendAlone({ sendAlone, headers, resolve, reject }: Waiting, failure: unknown): void {
     const doubt = failure instanceof SkyringError ? { doubt: failure } : {};
-    this.#singles.push(async () => {
+    const send = async () => {
+      const answers = this.#answers;
       try {
         resolve(await sendAlone({ headers, ...doubt, ...this.#isPoolDown && { patienceMs: 0 } }));
         this.#isPoolDown = false;
+        this.#answers++;
       } catch (error) {
         this.#isPoolDown ||= error instanceof SkyringError && error.retriable;
         reject(error);
+        if (!isSilence(error)) this.#answers++;
+        else if (this.#answers === answers) {
+          // Nothing has answered in all that time. Each further group would wait as long again.
+          this.#singles.splice(0).forEach((one) => one.reject(error));
+        }
       }
-    });
+    };
+    this.#singles.push({ send, reject });
     if (this.#runningSingles < singlesMax) void this.#runSingles();
   }
 
   async #runSingles(): Promise<void> {
     this.#runningSingles++;
-    for (let send = this.#singles.shift(); send; send = this.#singles.shift()) await send();
+    for (let one = this.#singles.shift(); one; one = this.#singles.shift()) await one.send();
     if (--this.#runningSingles === 0) this.#isPoolDown = false;
   }
+}
+
+/** A timeout with a status is an answer, of a node or a proxy. */
+function isSilence(error: unknown): boolean {
+  return error instanceof SkyringError && error.code === "timeout" && !("status" in error.data);
 }
