@@ -137,6 +137,7 @@ export async function makeNetwork(options: NodeNetworkOptions): Promise<NodeNetw
   const accessKeys = rememberedAccessKeys(keys, lineage);
   const features = new Features({
     consensus,
+    placing: netmap.roster,
     members: netmap.snapshot,
     marked: () => markedFeatures(database),
     clock: systemClock,

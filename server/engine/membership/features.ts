@@ -6,11 +6,14 @@
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { operationDeadlineMs } from "../../../shared/base/limits.ts";
 import type { NodeSnapshot } from "../../../shared/membership/status.ts";
+import type { Roster } from "../../../shared/ring/roster.ts";
 import type { Clock } from "../../platform/work/clock.ts";
 import type { ConsensusDriver } from "../consensus/consensus_driver.ts";
 
 export interface FeaturePorts {
   readonly consensus: Pick<ConsensusDriver, "roster" | "propose">;
+  /** The roster by which blocks are placed. It follows that of consensus after a commit. */
+  readonly placing: () => Roster | undefined;
   /** A row for each member, with the last profile that this node knows of it. */
   readonly members: () => readonly Pick<
     NodeSnapshot,
@@ -34,7 +37,7 @@ export class Features {
 
   /** Whether the pool has switched a feature on. */
   isOn(name: string): boolean {
-    return this.#ports.consensus.roster()?.features?.some((one) => one.name === name) ?? false;
+    return hasFeature(this.#ports.consensus.roster(), name);
   }
 
   /**
@@ -55,6 +58,10 @@ export class Features {
         const text = `Cannot switch on ${name} now: too few nodes answered in time`;
         throw new SkyringError("outcome_unknown", text, { retriable: true });
       }
+      await clock.sleep(lookMs, signal);
+    }
+    // Else the first coded upload would find no points, and store copies.
+    while (!hasFeature(this.#ports.placing(), name) && clock.now() < deadlineAt) {
       await clock.sleep(lookMs, signal);
     }
   }
@@ -100,4 +107,8 @@ export class Features {
     const upgrade = lacking.map((row) => row.name);
     return new SkyringError("conflict", text, { data: { feature: name, upgrade } });
   }
+}
+
+function hasFeature(roster: Roster | undefined, name: string): boolean {
+  return roster?.features?.some((one) => one.name === name) ?? false;
 }
