@@ -115,12 +115,12 @@ export function PoliciesPage({ view, frame }: PageProps<PoliciesPageView>) {
 export function PoliciesPart({ view }: { readonly view: PoliciesView }) {
   const { items, usual, jobs, now } = view;
   const pools = items.find(({ folder }) => folder === "");
-  const others = items.some(({ folder }) => folder !== "");
+  const others = items.some((one) => formWords(one) !== formWords(pools ?? usual));
   return (
     <>
       <Head
         title={`Files are stored as ${formWords(pools ?? usual)}${
-          others ? ", except in these folders" : ""
+          others ? ", except in some folders" : ""
         }.`}
         says="A policy says whether files are whole copies or the shards of an erasure code. It holds for every way of uploading, and stored files are converted."
       />

@@ -48,7 +48,7 @@ function policy(command: Command): Promise<void> {
     if (second !== undefined) throw misuse(`Cannot use ${second} together with --unset`);
     return change(command, { folder: first ?? "", form: undefined });
   }
-  const isForm = second === undefined && /^[\d+]+$/.test(first ?? "");
+  const isForm = second === undefined && /^(\d+|[\d\s]*\+[\d\s+]*)$/.test(first ?? "");
   const [folder, form] = isForm ? ["", first] : [first, second];
   if (form === undefined) {
     const flag = ["dry-run", "force", "detach"].find((one) => flags.has(one));
