@@ -102,6 +102,10 @@ export function missingIn(later: unknown, earlier: unknown, path = ""): string[]
   if (typeof later !== "object" || later === null) return [path];
   return Object.entries(earlier).flatMap(([key, value]) => {
     const isProse = prose.has(key) && !path.endsWith("/properties");
+    // A request may demand less than it did. What it demands must have been demanded before.
+    if (key === "required" && Array.isArray(value) && path.includes("/requestBody/")) {
+      return missingIn(value, Reflect.get(later, key) ?? [], `${path}/newly required`);
+    }
     return isProse ? [] : missingIn(Reflect.get(later, key), value, `${path}/${key}`);
   });
 }
