@@ -132,7 +132,9 @@ Deno.test("openNodeDisk() refuses blocks without a database, and changes nothing
     const alone = { hasOthers: false };
     await Deno.writeFile(join(folder, "skyring.db"), new Uint8Array(0));
     await assert.rejects(open(folder, alone), /1 file of blocks, an identity, but no database/);
-    for (const name of ["skyring.db", "identity"]) await Deno.remove(join(folder, name));
+    for (const name of ["skyring.db", "identity", "last-run.json"]) {
+      await Deno.remove(join(folder, name));
+    }
     await assert.rejects(open(folder, alone), /but no database.*--renew.*skyring rescue/s);
     await assert.rejects(open(folder, { ...alone, renew: true }), /--new-pool/);
     assert.deepEqual([...Deno.readDirSync(folder)].map(({ name }) => name), ["blocks"]);
