@@ -1,13 +1,14 @@
 // What the gate runs: the checks, the quick tests by group, and each file of tests with real
-// processes by itself. It finds all tests by their names, but for the long campaigns of tests/soak.
+// processes by itself. It finds all tests by their names, but for those of long_tests.ts.
 
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { type Job, runJobs, runTests } from "./jobs.ts";
+import { longTests } from "./long_tests.ts";
 import { remedyOf } from "./needs.ts";
 import type { TestReport } from "./test_report.ts";
 
-const types: Job = { name: "types", check: ["check", "--quiet", "."] };
+const types: Job = { name: "types", check: ["check", "--quiet", "server", "shared", "web"] };
 const checks: readonly Job[] = [
   { name: "lint", check: ["lint", "--quiet"] },
   { name: "format", check: ["fmt", "--check", "--quiet"] },
@@ -38,8 +39,8 @@ const longest = [
   "tests/release/upgrade_test.ts",
   "tests/browser/dashboard_test.ts",
   "tests/browser/tab_test.ts",
-  "tests/e2e/record_pool_test.ts",
-  "tests/e2e/transfer_pool_test.ts",
+  "tests/e2e/documents_test.ts",
+  "tests/release/stored_data_test.ts",
   "tests/e2e/repair_test.ts",
   "tests/e2e/return_test.ts",
   "tests/sim/profiles_test.ts",
@@ -82,7 +83,8 @@ export function explainSkipped(report: TestReport): string[] {
 
 async function runAllTests(before: readonly Job[]): Promise<TestReport> {
   await makeBundle();
-  const files = testFiles("tests").filter((path) => !path.startsWith("tests/soak/"));
+  const isLong = (path: string) => longTests.some((long) => path.startsWith(long));
+  const files = testFiles("tests").filter((path) => !isLong(path));
   const waits = (path: string) => /^tests\/(browser|e2e|release)\//.test(path);
   return await runJobs({
     computing: longestFirst([...before, ...jobsOf(files.filter((path) => !waits(path)))]),

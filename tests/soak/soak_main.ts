@@ -5,6 +5,7 @@
 //   deno task soak PATH ...     only these tests, at soak size
 
 import { fileURLToPath } from "node:url";
+import { longTests } from "../gate/long_tests.ts";
 
 const sizes: Readonly<Record<string, string>> = {
   SKYRING_E2E_NODES: "12",
@@ -14,15 +15,9 @@ const sizes: Readonly<Record<string, string>> = {
   SKYRING_E2E_STORMS: "10",
   SKYRING_E2E_LARGE_MIB: "5120",
 };
-const suites = [
-  "tests/e2e/record_pool_test.ts",
-  "tests/e2e/transfer_pool_test.ts",
-  "tests/e2e/cut_test.ts",
-  "tests/soak",
-];
 
 const { code } = await new Deno.Command(Deno.execPath(), {
-  args: ["test", "--no-prompt", "-A", "--no-check", ...(Deno.args.length ? Deno.args : suites)],
+  args: ["test", "--no-prompt", "-A", "--no-check", ...(Deno.args.length ? Deno.args : longTests)],
   cwd: fileURLToPath(new URL("../..", import.meta.url)),
   env: { ...sizes, ...Deno.env.toObject() },
   stdin: "null",

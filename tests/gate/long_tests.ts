@@ -1,0 +1,11 @@
+// Which tests `deno task soak` runs in the place of the gate, which must stay short.
+
+/** Files and folders, from the root of the checkout. Each takes minutes on two slow cores. */
+export const longTests: readonly string[] = [
+  "tests/e2e/record_pool_test.ts",
+  "tests/e2e/transfer_pool_test.ts",
+  "tests/e2e/cut_test.ts",
+  "tests/e2e/discovery_test.ts",
+  "tests/sim/mutants_test.ts",
+  "tests/soak/",
+];
