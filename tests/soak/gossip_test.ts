@@ -13,7 +13,7 @@ Deno.test({
   ...needing(["git"], "news alone bring names to eight nodes and to one of the last release"),
   async fn() {
     const old = await programOf(lastRelease);
-    await NodePool.with({ nodes: 8, flags: ["--grace=10min"] }, async (pool) => {
+    await NodePool.with({ nodes: 8, flags: ["--grace=10m"] }, async (pool) => {
       const earlier = pool.add();
       earlier.program = old;
       await earlier.start();
