@@ -61,7 +61,7 @@ export function encodeCid(cid: Cid): Uint8Array {
   return cidToBytes(cid);
 }
 
-/** A CID or shard id from its 36 bytes; undefined when they are not valid. @throws never */
+/** A CID or shard id from its 36 bytes; undefined when they are not valid. */
 export function decodeCid(bytes: Uint8Array): Cid | undefined {
   return parseBlockId(bytes);
 }

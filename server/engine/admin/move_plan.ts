@@ -69,7 +69,7 @@ function count(plan: Counts, one: PlacedBlock, codes: Codes): void {
   if (block.kind === "leaf") plan.heldBytes += block.bytes;
   if (plan.action === "stop") {
     if (holders.length < need + (mine ? 1 : 0)) plan.below += 1;
-    // What is left of a deleted or converted file has too few shards most of the time.
+    // A leaf that no file needs often has too few shards, and is no loss.
     const matters = parting.need === 1 || parting.replicas > 0;
     if (matters && copiesOf(parting, holders.length) === 0) plan.lost += 1;
     return;

@@ -1,5 +1,4 @@
-// What the job of a policy and the loop for later changes have in common: the walk over names, and
-// the conversion of one name.
+// Walks over names and converts each, for the job of a policy and the loop for later changes.
 
 import { isRefusal, SkyringError } from "../../../shared/base/errors.ts";
 import type { CatalogEntry } from "../../../shared/names/catalog_entry.ts";

@@ -99,7 +99,7 @@ export function createPolicies(ports: PolicyPorts): Policies {
   const known = (): PolicyList => {
     const [table, pool] = [ports.policies.table(), ports.pool()];
     const items = [...table.values()].sort((one, other) => one.folder < other.folder ? -1 : 1);
-    // Who has set a policy has seen the plan.
+    // An admin who has set a policy has seen the plan, and needs no suggestion.
     const suggestion = pool && table.size === 0 ? suggestionFor(pool, usual) : undefined;
     return { items, usual, suggestion };
   };

@@ -199,7 +199,7 @@ export class CopyCounter {
     for await (const sum of this.#sums((slot) => this.#counts(slot))) {
       const owners = placed.ownersOf(sum.slot, widthOf(sum));
       const holders = owners.filter((id) => whole.has(id)).length;
-      // Nobody has to be asked if all owners have these blocks, or all members that answer.
+      // This node asks nobody if all owners, or all members that answer, have these blocks.
       if (holders === owners.length || holders === answering) sure.push({ ...sum, holders });
       else listed.add(sum.slot);
     }

@@ -65,7 +65,7 @@ export class SlotDuties {
     const dutyOf = this.#dutiesAt(this.#widths);
     for (const slot of allSlots()) {
       const duty = dutyOf(slot);
-      // What a stand-in has to fetch also depends on how many owners are away.
+      // A stand-in reads its slots each time, since its duty depends on how many owners are away.
       const hasMoved = ((duty ^ this.#dutyAt(slot)) & this.#widths) !== 0 || duty >> ownersMax > 0;
       if (isAll || hasMoved) this.#stale.add(slot);
       this.#duties[slot] = duty;
