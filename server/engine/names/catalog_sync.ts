@@ -277,6 +277,8 @@ export class CatalogSync {
     const { catalog, peers, prng, now } = this.#options;
     if (this.#following !== undefined) await this.follow(this.#following);
     await this.#noteAlone();
+    // A machine may sleep for weeks during a step. What it has then is as old as the step's start.
+    const beganAt = now();
     if (!await this.renewOld(signal)) {
       return { more: false, progress: "waits: its catalog is old, and most members do not answer" };
     }
@@ -293,7 +295,7 @@ export class CatalogSync {
       if (took === undefined) continue;
       this.#synced = true;
       // Members that are cut off from the council may all lack the same deletions.
-      if (this.#options.inTouch()) await this.#noteCompared(comparedNoteMs);
+      if (this.#options.inTouch()) await this.#noteCompared(beganAt, comparedNoteMs);
       const name = this.#options.nameOf(peer);
       return { more: false, progress: `compared with ${name}, ${took} entries taken` };
     }
@@ -344,17 +346,18 @@ export class CatalogSync {
 
   /** The only member has the newest catalog. This notes it from time to time. */
   async #noteAlone(): Promise<void> {
-    if (this.#options.alone()) await this.#noteCompared(catalogStaleMsMax / 15);
+    const { alone, now } = this.#options;
+    if (alone()) await this.#noteCompared(now(), catalogStaleMsMax / 15);
   }
 
   /**
    * Notes the time of a comparison, unless the last note is younger than `everyMs`. A note from the
    * future is replaced: the clock was wrong then, and the catalog would never count as old.
    */
-  async #noteCompared(everyMs: number): Promise<void> {
+  async #noteCompared(at: number, everyMs: number): Promise<void> {
     const { database, now } = this.#options;
-    const age = now() - (readComparedAt(database) ?? 0);
-    if (age < 0 || age >= everyMs) await database.write([putComparedAt(now())]);
+    const last = readComparedAt(database) ?? 0;
+    if (last > now() || at - last >= everyMs) await database.write([putComparedAt(at)]);
   }
 }
 

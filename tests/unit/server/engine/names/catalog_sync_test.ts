@@ -168,17 +168,20 @@ Deno.test("a catalog that was not compared for too long brings no deleted name b
   const peersOf = (other: string) => cut.on ? [] : [other];
   // Nodes that run all the time, on both sides of a long cut.
   const b = await openNode("b", { wire, peers: () => peersOf("a"), now, deaf: true });
-  const a = await openNode("a", { wire, peers: () => peersOf("b"), now, deaf: true });
+  const inTouch = () => !cut.on;
+  const a = await openNode("a", { wire, peers: () => peersOf("b"), now, deaf: true, inTouch });
   try {
     await b.catalog.merge([entry("gone", 1), entry("kept", 1)]);
     a.sync.wake();
-    await until(() => a.catalog.count("file") === 2);
+    await until(() => a.catalog.count("file") === 2 && a.comparedAt() === time.at);
     cut.on = true;
     await b.catalog.merge([entry("gone", 2, true)]);
     time.at += 31 * dayMs;
     await b.catalog.dropOldTombstones();
     assert.equal(b.catalog.getAny({ kind: "file", name: "gone" }), undefined);
     // Only the old catalog still has the name, and its tombstone is gone: nobody may take it.
+    a.sync.wake();
+    await until(() => /its catalog is old/.test(a.workers.snapshot()[0]?.progress ?? ""));
     const asked = await wire.ask("b", "a", b.catalog);
     const reply = asked && decodeCatalogReply(asked);
     assert.equal(reply?.kind, "old", "a stale node gives nothing to anybody");
@@ -189,6 +192,28 @@ Deno.test("a catalog that was not compared for too long brings no deleted name b
     assert.equal(b.catalog.getAny({ kind: "file", name: "gone" }), undefined);
     assert.equal(a.catalog.getAny({ kind: "file", name: "gone" }), undefined);
     assert.ok(a.catalog.rebuilding, "until its registers have been compared");
+  } finally {
+    await Promise.all([a.stop(), b.stop()]);
+  }
+});
+
+Deno.test("a comparison during which the machine slept for a month does not count as recent", async () => {
+  const wire = new Wire();
+  const began = Date.now();
+  const time = { at: began };
+  const b = await openNode("b", { wire, peers: [] });
+  const a = await openNode("a", { wire, peers: ["b"], now: () => time.at, start: false });
+  try {
+    const answer = wire.handlers.get(asNodeId("b"));
+    wire.handlers.set(asNodeId("b"), async (from, bytes) => {
+      const reply = await answer?.(from, bytes);
+      time.at = began + 31 * 86_400_000;
+      a.workers.setPaused("catalog sync", true);
+      return reply;
+    });
+    await a.sync.start();
+    await until(() => a.comparedAt() > 0);
+    assert.deepEqual([a.comparedAt(), a.sync.isOld()], [began, true]);
   } finally {
     await Promise.all([a.stop(), b.stop()]);
   }
