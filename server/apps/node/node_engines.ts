@@ -6,6 +6,7 @@ import type { BlockStore } from "../../../shared/blocks/block_store.ts";
 import { contentKinds } from "../../../shared/replication/contents.ts";
 import { createPoolRecords, type PoolRecords } from "../../engine/rescue/pool_records.ts";
 import { Activity } from "../../engine/files/activity.ts";
+import { Imports } from "../../engine/files/imports.ts";
 import { assertRoom, assertRoster } from "../../engine/files/readiness.ts";
 import { type Holders, sourcesOf } from "../../engine/blocks/holders.ts";
 import { systemClock } from "../../platform/work/clock.ts";
@@ -69,7 +70,7 @@ const joinMsMax = 10_000;
 /** Makes the engines. @throws as Catalog.open() */
 export async function makeEngines(options: EngineParts): Promise<NodeEngines> {
   const { config, network, workers, writable } = options;
-  const activity = new Activity(() => performance.now());
+  const activity = await makeActivity(options);
   const named = await makeCatalog(options);
   const { tabs, watched, ports } = makeBlocks(options, () => repair);
   const repair = await makeRepair(options, { named, blocks: { watched, ports }, activity });
@@ -128,6 +129,11 @@ export async function makeEngines(options: EngineParts): Promise<NodeEngines> {
     keys: createKeys({ ...service, members }),
     holdersOf: (cids) => sourcesOf(ports, cids),
   };
+}
+
+async function makeActivity({ config: { keepMs }, seat }: EngineParts): Promise<Activity> {
+  const mark = await openCheckMark(`${blocksFolder(seat.lock.folder)}/imported`);
+  return new Activity(() => performance.now(), new Imports({ now: Date.now, keepMs, mark }));
 }
 
 async function makeRepair(

@@ -1,17 +1,22 @@
 // Counts running pushes and pulls on this node. Repair is slow while there are any. The collector
 // never removes blocks that a running push has stored.
 
+import { Imports } from "./imports.ts";
+
 /** A pull counts as running for this long after its last byte. */
 const readLingerMs = 500;
 
 /** Running pushes and pulls. No method throws. */
 export class Activity {
+  /** Pushes that take several requests. */
+  readonly imports: Imports;
   readonly #now: () => number;
   readonly #pushes = new Set<{ readonly startedAt: number }>();
   #lastReadAt = -Infinity;
 
   /** @param now ms of a clock that does not go back */
-  constructor(now: () => number) {
+  constructor(now: () => number, imports: Imports = new Imports({ now, keepMs: Infinity })) {
+    this.imports = imports;
     this.#now = now;
   }
 
@@ -42,11 +47,11 @@ export class Activity {
     this.#lastReadAt = this.#now();
   }
 
-  /** Milliseconds since the oldest running push began; 0 when there is none. */
+  /** Milliseconds since the oldest running push or import began; 0 when there is none. */
   oldestPushMs(): number {
     let oldest = this.#now();
     for (const { startedAt } of this.#pushes) oldest = Math.min(oldest, startedAt);
-    return this.#now() - oldest;
+    return Math.max(this.#now() - oldest, this.imports.ageMs());
   }
 }
 

@@ -66,7 +66,7 @@ export interface PoolPorts
   /** How long this process has slept since its start, in milliseconds. */
   readonly sleptMs: () => number;
   readonly freshCatalog: FreshCatalog;
-  readonly activity: Pick<Activity, "countPush" | "readOn">;
+  readonly activity: Pick<Activity, "countPush" | "readOn" | "imports">;
   /** Gets the times of work that succeeds. */
   readonly timings: Readonly<Record<"push" | "pull" | "first_byte", Durations>>;
 }
@@ -177,7 +177,11 @@ export function createPool(given: PoolPorts): Pool {
     ports.activity.countPush(() => push(body, options));
 
   return {
-    link: (cid, options) => ports.activity.countPush(() => link(cid, options)),
+    link(cid, options) {
+      const work = () => ports.activity.countPush(() => link(cid, options));
+      const hasName = (options.formerly ?? options.like) !== undefined;
+      return hasName ? work() : ports.activity.imports.name(work);
+    },
 
     async join([first, ...others], options) {
       await refuseEarly(options);
@@ -208,7 +212,8 @@ export function createPool(given: PoolPorts): Pool {
       if (need !== undefined && need > 1) {
         await prepare(ports, checkedForm({ need, replicas }), { need, signal });
       }
-      await ports.activity.countPush(() => storeBlocks(ports, blocks, { replicas, need, signal }));
+      const work = () => storeBlocks(ports, blocks, { replicas, need, signal });
+      await ports.activity.imports.store(() => ports.activity.countPush(work));
     },
 
     async open(name, { versionId } = {}) {

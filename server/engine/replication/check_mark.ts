@@ -1,12 +1,12 @@
-// Remembers over restarts when this node last ended a check of all its blocks.
+// Remembers a time over restarts, such as when this node last ended a check of all its blocks.
 
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { readIfThere, writeDurably } from "../../platform/disk/durable_file.ts";
 
 export interface CheckMark {
-  /** Milliseconds since the epoch; null when no check has ended yet. */
+  /** Milliseconds since the epoch; null before the first note. */
   lastAt(): number | null;
-  /** Notes the end of a check. If the disk refuses, the time is known until the next start. */
+  /** Notes a time. If the disk refuses, the time is known until the next start. */
   note(at: number): Promise<void>;
 }
 

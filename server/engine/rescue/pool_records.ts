@@ -44,7 +44,7 @@ export interface PoolRecordsPorts extends PullPorts {
   readonly freshCatalog: FreshCatalog;
   readonly records: Pick<Records, "read" | "decided">;
   readonly offers: Pick<Offers, "operate">;
-  readonly activity: Pick<Activity, "countPush">;
+  readonly activity: Pick<Activity, "countPush" | "imports">;
   readonly keepVersionsMs: number;
   readonly assertReadable: () => Promise<void>;
   readonly assertWritable: () => void;
@@ -96,7 +96,8 @@ export function createPoolRecords(ports: PoolRecordsPorts): PoolRecords {
         try {
           const work = () =>
             restore(ports, { record: withNeedUpTo(record, needMaxOf(ports)), ...options });
-          return { outcome: await ports.activity.countPush(work) };
+          const { activity } = ports;
+          return { outcome: await activity.imports.name(() => activity.countPush(work)) };
         } catch (error) {
           if (!(error instanceof SkyringError) || !isRefusal(error)) throw error;
           return { outcome: "failed", reason: messageOf(error) };

@@ -7,6 +7,7 @@ import { pageOf, type SetMember } from "../../../../../shared/sets/member_page.t
 import { listBlocks } from "../../../../../shared/sets/set_list.ts";
 import { encodeSetRecord, pageKey, setKey } from "../../../../../shared/sets/set_record.ts";
 import { smallMember, storeBlocks } from "../../../../../server/engine/sets/member_store.ts";
+import { importSilenceMsMax } from "../../../../../server/engine/files/imports.ts";
 import type { GivenBlock } from "../../../../../server/engine/blocks/store_blocks.ts";
 import { inVirtualTime, testBytes } from "../blocks/test_pool.ts";
 import { createUpkeepPool, type UpkeepNode, type UpkeepPool, whileRunning } from "./upkeep_pool.ts";
@@ -95,6 +96,18 @@ Deno.test("Collector spares what was touched since a push began that runs on its
     const collect = () => whileRunning(upkeep, node.service.collect());
     assert.equal((await collect()).blocks, 0);
     end();
+    assert.equal((await collect()).blocks, held);
+  }));
+
+Deno.test("Collector spares the blocks of an import on another node between its requests", () =>
+  inVirtualTime(async (clock) => {
+    const upkeep = createUpkeepPool(clock);
+    const node = upkeep.at(0);
+    const held = await upkeep.at(2).activity.imports.store(() => leaveUnreferenced(upkeep, node));
+    const collect = () => whileRunning(upkeep, node.service.collect());
+    upkeep.jump(importSilenceMsMax / 2);
+    assert.equal((await collect()).blocks, 0);
+    upkeep.jump(importSilenceMsMax);
     assert.equal((await collect()).blocks, held);
   }));
 

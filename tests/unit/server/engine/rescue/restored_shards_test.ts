@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import { storeBlocks } from "../../../../../server/engine/blocks/store_blocks.ts";
+import { Activity } from "../../../../../server/engine/files/activity.ts";
 import {
   createPoolRecords,
   type PoolRecordsPorts,
@@ -24,13 +25,15 @@ Deno.test("a restore stores a coded file as shards, and never as copies", () =>
     const cid = cidOfDigest(sha256(bytes), "raw");
     const code = { need: 4, replicas: 3 };
     const needs: unknown[] = [];
+    let time = 0;
+    const activity = new Activity(() => time);
     const records = createPoolRecords(
       {
         ...pool.ports(0),
         assertReadable: () => Promise.resolve(),
         assertWritable: () => undefined,
         useFeature: () => Promise.resolve(),
-        activity: { countPush: (work) => work() },
+        activity,
         records: { read: () => assert.fail("not read"), decided: () => undefined },
         offers: {
           operate: (_key, change) => {
@@ -42,11 +45,16 @@ Deno.test("a restore stores a coded file as shards, and never as copies", () =>
       } satisfies Partial<PoolRecordsPorts> as unknown as PoolRecordsPorts,
     );
     assert.equal(records.needMax(), 5);
-    await storeBlocks(pool.ports(0), ReadableStream.from([{ cid, bytes }]), code);
+    await activity.imports.store(() =>
+      storeBlocks(pool.ports(0), ReadableStream.from([{ cid, bytes }]), code)
+    );
+    time += 600_000;
     const file = { cid, size: MiB, blocks: 1, chunkBytes: MiB, writer: "test", ...code };
     const value = { stamp: [1, 0] as const, deleted: false, body: encodeFileRecord(file) };
     const { signal } = new AbortController();
     await records.restore([{ key: fileKey("a"), value }], { dryRun: false, signal });
+    time += 600_000;
+    assert.equal(activity.oldestPushMs(), time, "the blocks of later records must stay");
     const wide = { ...value, body: encodeFileRecord({ ...file, need: 5, replicas: 9 }) };
     const options = { dryRun: false, signal };
     const [refused] = await records.restore([{ key: fileKey("b"), value: wide }], options);
