@@ -46,6 +46,7 @@ const plan = v.object({
     v.description("The files and versions that are converted"),
   ),
   warnings: v.pipe(texts, v.description("With any of these, the change needs force")),
+  notes: v.pipe(texts, v.description("What else to know before the change")),
 });
 
 /** All policies. */

@@ -44,6 +44,8 @@ export interface PolicyPlan {
   readonly stored: StoredFiles;
   /** What gets worse. With any of these, the change needs force. */
   readonly warnings: readonly string[];
+  /** What else the operator should know. */
+  readonly notes: readonly string[];
 }
 
 /** The members of a roster, and what people call them. */
@@ -60,6 +62,9 @@ const roomSlack = 0.02;
 const gainMin = 1.3;
 /** Wider codes gain little more, and each repair reads k shards. */
 const suggestedNeeds = [2, 3, 4];
+
+const firstPolicyNote = "The first policy switches on the feature erasure for good. Nodes older " +
+  "than 0.4.0 can then not join, and the pool cannot go back to such a release";
 
 const zoneLosses = new WeakMap<readonly Member[], Map<string, Outlook["zones"]>>();
 
@@ -119,11 +124,17 @@ export function planOf(
     readonly freeBytes: number;
     /** The names of members that take no blocks. */
     readonly full?: readonly string[];
+    readonly isUnset?: boolean;
+    /** Whether the folder has no files. */
+    readonly isEmpty?: boolean;
+    /** Whether the change switches the feature `erasure` on. */
+    readonly isFirst?: boolean;
   },
 ): PolicyPlan {
-  const { folder, stored, freeBytes, full = [] } = change;
+  const { folder, stored, freeBytes, full = [], isUnset, isEmpty, isFirst } = change;
   const [before, after] = [outlookOf(pool, change.from), outlookOf(pool, change.to)];
-  const warnings = [...lessRoom(before, after), ...lessSafety(before, after)];
+  const takesNoRoom = isUnset && isEmpty;
+  const warnings = [...takesNoRoom ? [] : lessRoom(before, after), ...lessSafety(before, after)];
   const growth = stored.diskAfter - stored.diskBefore;
   if (growth > freeBytes) {
     warnings.push(
@@ -139,7 +150,14 @@ export function planOf(
       `${counted(stored.weakened, "file")} would survive the loss of fewer nodes than now`,
     );
   }
-  return { folder, before, after, stored, warnings };
+  const notes = [
+    // Its name may be mistyped.
+    ...isEmpty && !isUnset && folder !== ""
+      ? [`The folder ${folder} has no files yet. The policy is for those that come`]
+      : [],
+    ...isFirst ? [firstPolicyNote] : [],
+  ];
+  return { folder, before, after, stored, warnings, notes };
 }
 
 function lessRoom(before: Outlook, after: Outlook): string[] {

@@ -2,7 +2,11 @@
 
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
-import type { Cid } from "../../shared/base/ids.ts";
+import { CarBlockIterator } from "@ipld/car";
+import { importer } from "ipfs-unixfs-importer";
+import { fixedSize } from "ipfs-unixfs-importer/chunker";
+import { asCid, type Cid } from "../../shared/base/ids.ts";
+import { encodeCarHeader, encodeCarSection } from "../../shared/blocks/car.ts";
 import { storedIdOf } from "../../shared/blocks/shard_id.ts";
 import { createPool } from "../../server/engine/files/pool_service.ts";
 import { guardedPool } from "../../server/engine/people/guarded_pool.ts";
@@ -44,6 +48,7 @@ Deno.test("routes and pages plan, refuse and set a policy, and files say their c
     assert.match(await (await ask("/")).text(), /With the erasure code 4\+2, this pool would hold/);
     const plan = await (await ask("/ui/policies/plan?folder=in&form=2")).text();
     assert.match(plan, /Only 1 node may fail instead of 2.*name="force"/);
+    assert.match(plan, /in\/ has no files yet.*feature erasure for good/);
     const body = new URLSearchParams({ folder: "in", form: "4+2" });
     assert.equal((await ask("/ui/policies", { method: "POST", body })).status, 303);
 
@@ -136,4 +141,49 @@ Deno.test("a member can use a code only after an admin has switched the feature 
     await assert.rejects(before.setReplicas(name, 3, { need: 4 }), refusal);
     const after = guardedPool(pool, caller).pool;
     assert.equal((await after.push(pieces(bytesOf(1, MiB)), { name, need: 4 })).info.need, 4);
+  }));
+
+Deno.test("CARs of another program are imported under a policy, and exported block for block", () =>
+  withPolicyPool(async ({ pool, own, policies, order, nodes, files, clock }) => {
+    const { ask } = createFixture({}, { pool, own, policies });
+    await order("", "4+2");
+    const began = clock.time;
+    for (const rawLeaves of [true, false]) {
+      // The last leaf has fewer bytes than the code has parts.
+      const content = bytesOf(rawLeaves ? 1 : 2, MiB + 3);
+      const blocks = new Map<Cid, Uint8Array>();
+      const store = {
+        put: (cid: object, bytes: Uint8Array) => (blocks.set(asCid(`${cid}`), bytes), cid),
+      } as unknown as Parameters<typeof importer>[1];
+      const options = {
+        cidVersion: 1,
+        rawLeaves,
+        chunker: fixedSize({ chunkSize: MiB / 2 }),
+      } as const;
+      const [file] = await Array.fromAsync(importer([{ content }], store, options));
+      const root = asCid(`${file?.cid}`);
+      const sections = [...blocks].flatMap((
+        [cid, bytes],
+      ) => [encodeCarSection(cid, bytes.length), bytes]);
+      const body = Buffer.concat([encodeCarHeader(root), ...sections]);
+      const listed = await (await ask("/api/cars", { method: "POST", body })).json();
+      assert.deepEqual(listed, { path: "", cid: root });
+
+      clock.time += 600_000;
+      const named = await (await ask(`/api/files/a?from=${root}`, { method: "PUT" })).json();
+      assert.deepEqual([named.need, named.replicas.least], [4, 3]);
+      clock.time += 600_000;
+      assert.equal(files.activity.oldestPushMs(), clock.time - began, "other files may follow");
+
+      const coded = [...blocks.keys()].filter((cid) => storedIdOf(cid, 4) !== cid);
+      assert.equal(coded.length, rawLeaves ? 3 : 0);
+      for (const cid of coded) for (const { store } of nodes) await store.remove(cid);
+      assert.ok(Buffer.from(await (await ask("/api/files/a")).bytes()).equals(content));
+      const car = await (await ask(`/ipfs/${root}?format=car`)).bytes();
+      for await (const { cid, bytes } of await CarBlockIterator.fromBytes(car)) {
+        assert.ok(Buffer.from(bytes).equals(blocks.get(asCid(`${cid}`)) ?? assert.fail()));
+        blocks.delete(asCid(`${cid}`));
+      }
+      assert.equal(blocks.size, 0);
+    }
   }));

@@ -172,7 +172,7 @@ function Row({ policy }: { readonly policy: Policy }) {
 
 /** The plan of a change, with the button that makes it. */
 export function PlanPage({ view: { plan, form }, frame }: PageProps<PlanView>) {
-  const { folder, after, warnings } = plan;
+  const { folder, after, warnings, notes } = plan;
   const isRisky = warnings.length > 0;
   const words = [...folder === "" ? [] : [folder], form === undefined ? "--unset" : formText(form)];
   return (
@@ -187,6 +187,11 @@ export function PlanPage({ view: { plan, form }, frame }: PageProps<PlanView>) {
           <p>
             <b>{text}.</b>
           </p>
+        </Notice>
+      ))}
+      {notes.map((text) => (
+        <Notice sign="fetching" tone="wanted">
+          <p>{text}.</p>
         </Notice>
       ))}
       <div class="block-s">

@@ -102,6 +102,7 @@ async function change(
     const rows = [[placeWords(plan.folder), "now", "afterwards"], ...planRows(plan)];
     for (const line of [...tableLines(rows), "", storedWords(plan)]) terminal.say(line);
   }
+  for (const note of plan.notes) terminal.remark(`${note}.`);
   for (const warning of plan.warnings) terminal.warn(`${warning}.`);
   if (isDry) return terminal.give({ plan });
   const force = flags.has("force") ||

@@ -7,13 +7,13 @@ import { SkyringError } from "../../../shared/base/errors.ts";
 import { asNodeId, type Cid, type NodeId } from "../../../shared/base/ids.ts";
 import { httpIdleTimeoutMs } from "../../../shared/base/limits.ts";
 import { lookRowsMax, type NodeLook } from "../../../shared/admin/control_message.ts";
-import { jobEnded, type JobSnapshot } from "../../../shared/admin/job.ts";
+import type { JobSnapshot } from "../../../shared/admin/job.ts";
 import type { NodeSnapshot } from "../../../shared/membership/status.ts";
 import { capacityAtStart, putCapacity } from "../../engine/membership/capacity_row.ts";
 import { markDeparted } from "../../engine/membership/departed.ts";
 import { systemClock } from "../../platform/work/clock.ts";
 import { ClockWatch } from "../../engine/consensus/clock_watch.ts";
-import { collectAll } from "../../engine/admin/collect_job.ts";
+import { collectAll, type CollectPorts } from "../../engine/admin/collect_job.ts";
 import { Control, controlChannelLimits } from "../../engine/admin/control.ts";
 import { Jobs } from "../../engine/admin/jobs.ts";
 import type { LeavePorts } from "../../engine/admin/leave.ts";
@@ -61,9 +61,11 @@ export interface NodeControl {
   stop(): Promise<void>;
 }
 
+/** Removes unused blocks on all nodes, as a step of other work. @throws as collectAll() */
+type Collect = (signal: AbortSignal) => Promise<void>;
+
 const askMs = 2_000;
 const answerFirstMs = 150;
-const jobPollMs = 1_000;
 
 /** The control of a node, not started. @throws {SkyringError} corrupt */
 export function makeControl(options: NodeControlOptions): NodeControl {
@@ -99,7 +101,10 @@ export function makeControl(options: NodeControlOptions): NodeControl {
     resize: ports.resize,
     stop: () => void setTimeout(options.end, answerFirstMs),
   });
-  registerPoolJobs(options, { jobs, control });
+  const collecting = collectPorts(options, control);
+  const collect: Collect = (signal) => collectAll({ signal }, collecting);
+  jobs.register("collect", (run) => collectAll(run, collecting));
+  jobs.register("heal", (run) => engines.repair.checkAll(run));
   const changed = (job: JobSnapshot) => {
     events.publish("job", { ...job });
     if (job.kind === "leave" && job.state === "done") void farewell(options, control, job);
@@ -120,7 +125,7 @@ export function makeControl(options: NodeControlOptions): NodeControl {
     nameOf: (id) => options.network.netmap.nameOf(id),
     isOnlyRelay: (id) => isOnlyRelay(options.health.report(), id),
   });
-  const policies = policiesOf(options, { jobs, actions });
+  const policies = policiesOf(options, { jobs, actions, collect });
   const clock = makeClock(options, control);
   reportFacts(options, clock);
   return {
@@ -133,7 +138,7 @@ export function makeControl(options: NodeControlOptions): NodeControl {
     start: () => {
       clock.start();
       jobs.resume();
-      limitVersions(options, actions);
+      limitVersions(options, { actions, collect });
       workOnBuckets(options);
       policies.start();
       startGrowth(ports.resize, options.workers);
@@ -142,20 +147,18 @@ export function makeControl(options: NodeControlOptions): NodeControl {
   };
 }
 
-function registerPoolJobs(
-  options: NodeControlOptions,
-  { jobs, control }: { readonly jobs: Jobs; readonly control: Control },
-): void {
-  const { engines, network: { self } } = options;
-  jobs.register("collect", (run) =>
-    collectAll(run, {
-      self,
-      control,
-      peers: () => options.network.netmap.aliveOthers(),
-      collect: (signal) => engines.repair.collect(signal),
-      release: options.disk.brake.release,
-    }));
-  jobs.register("heal", (run) => engines.repair.checkAll(run));
+function collectPorts(options: NodeControlOptions, control: Control): CollectPorts {
+  const { engines, network: { self, netmap } } = options;
+  return {
+    self,
+    control,
+    peers: () => netmap.aliveOthers(),
+    lacksMember: () => netmap.roster()?.members.some(({ id }) => !netmap.isUsable(id)) ?? true,
+    nameOf: netmap.nameOf,
+    collect: (signal) => engines.repair.collect(signal),
+    release: options.disk.brake.release,
+    clock: systemClock,
+  };
 }
 
 /** Tells the pool about this node's blocks, disk and clock. */
@@ -195,15 +198,9 @@ function isOnDuty({ network: { self, netmap, consensus } }: NodeControlOptions):
 
 function policiesOf(
   options: NodeControlOptions,
-  { jobs, actions }: { readonly jobs: Jobs; readonly actions: NodeActions },
+  parts: { readonly jobs: Jobs; readonly actions: NodeActions; readonly collect: Collect },
 ): ReturnType<typeof makePolicies> {
-  return makePolicies({
-    ...options,
-    jobs,
-    actions,
-    isOnDuty: () => isOnDuty(options),
-    collect: (signal) => collectNow(actions, signal),
-  });
+  return makePolicies({ ...options, ...parts, isOnDuty: () => isOnDuty(options) });
 }
 
 function workOnBuckets(options: NodeControlOptions): void {
@@ -220,7 +217,10 @@ function workOnBuckets(options: NodeControlOptions): void {
   startAccountWork({ ...common, accounts: options.engines.accounts });
 }
 
-function limitVersions(options: NodeControlOptions, actions: NodeActions): void {
+function limitVersions(
+  options: NodeControlOptions,
+  { actions, collect }: { readonly actions: NodeActions; readonly collect: Collect },
+): void {
   const { config, engines, workers, nodes } = options;
   startVersionLimit({
     catalog: engines.catalog,
@@ -237,21 +237,8 @@ function limitVersions(options: NodeControlOptions, actions: NodeActions): void 
       const holders = nodesOfForm(engines.policies.policyFor("") ?? config);
       return poolSpaceOf(nodes().filter(({ state }) => state === "alive"), holders);
     },
-    collect: (signal) => collectNow(actions, signal),
+    collect,
   });
-}
-
-/** Removes unused blocks on all nodes. @throws {SkyringError} unavailable */
-async function collectNow(actions: NodeActions, signal: AbortSignal): Promise<void> {
-  let job = await actions.collect();
-  while (!jobEnded(job)) {
-    await systemClock.sleep(jobPollMs, signal);
-    signal.throwIfAborted();
-    job = await actions.job(job.id);
-  }
-  if (job.state !== "done") {
-    throw new SkyringError("unavailable", job.error?.detail ?? "Cannot collect");
-  }
 }
 
 /** Half of the time that an HTTP request may stay silent; the council needs the rest. */

@@ -8,7 +8,7 @@ import { fillingOf, whyFull } from "../../../shared/policies/room.ts";
 import type { Jobs } from "../../engine/admin/jobs.ts";
 import type { NodeActions } from "../../engine/admin/node_actions.ts";
 import { Batches } from "../../engine/policies/batches.ts";
-import { conversionKind, runConversion } from "../../engine/policies/conversion_job.ts";
+import { registerConversions } from "../../engine/policies/conversion_job.ts";
 import { ConversionLoop } from "../../engine/policies/conversion_loop.ts";
 import {
   createPolicies,
@@ -67,6 +67,7 @@ export function makePolicies(parts: PolicyParts): Policies & { start(): void } {
     cancel: (id: string) =>
       void jobs.cancel(id).catch((error) => log.warn("job_failed", { id, error })),
     isGone: (id: string) => ["dead", "left", undefined].includes(netmap.stateOf(asNodeId(id))),
+    hasErasure: () => features.isOn(erasureFeature),
     isOnDuty: () => features.isOn(erasureFeature) && parts.isOnDuty() && engines.sync.synced,
     members: () => {
       const all = netmap.roster()?.members ?? [];
@@ -78,7 +79,7 @@ export function makePolicies(parts: PolicyParts): Policies & { start(): void } {
       return members && { members, nameOf, freeBytes, full: full() };
     },
   };
-  jobs.register(conversionKind, (run) => runConversion(run, ports));
+  registerConversions(jobs, ports);
   return {
     ...createPolicies(ports),
     start() {

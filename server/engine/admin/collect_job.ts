@@ -1,65 +1,117 @@
-// The job that collects in the whole pool: this node and every member that answers remove their
-// unreferenced blocks now. After a restart the job begins again and finds less to do.
+// Collects in the whole pool: this node and every member that answers remove their unreferenced
+// blocks now. It is a job of its own, or a step of other work. After a restart the job begins again
+// and finds less to do.
+//
+// A node refuses for some seconds after each start and each join, until all members have checked
+// their metadata (settlement.ts). Such a refusal is waited out.
 
-import { messageOf, SkyringError, undefinedIf } from "../../../shared/base/errors.ts";
+import { hasCode, messageOf, SkyringError, undefinedIf } from "../../../shared/base/errors.ts";
 import type { NodeId } from "../../../shared/base/ids.ts";
+import { counted } from "../../../shared/base/words.ts";
+import type { Clock } from "../../platform/work/clock.ts";
 import type { Control } from "./control.ts";
 import type { JobRun } from "./jobs.ts";
 
 export interface CollectPorts {
   readonly self: NodeId;
-  readonly control: Control;
+  readonly control: Pick<Control, "ask">;
   /** Members that can be asked, without this node. */
   readonly peers: () => readonly NodeId[];
-  readonly collect: (
-    signal: AbortSignal,
-  ) => Promise<{ readonly blocks: number; readonly freedBytes: number }>;
+  /** Whether a member is offline. Then no node collects, however long it waits. */
+  readonly lacksMember: () => boolean;
+  readonly nameOf: (id: NodeId) => string;
+  readonly collect: (signal: AbortSignal) => Promise<Collected>;
   /** Releases the brake of this node's collector. */
   readonly release: () => void;
+  readonly clock: Clock;
 }
+
+interface Collected {
+  readonly blocks: number;
+  readonly freedBytes: number;
+}
+
+/** Without `params` and `report`, it is a step of other work. */
+type CollectRun = Pick<JobRun, "signal"> & Partial<Pick<JobRun, "params" | "report">>;
 
 /** The limit is long, because a member walks all its files first. */
 const collectMsMax = 600_000;
+/** Enough for the check of a million names after a start (record_sweep.ts). */
+const patienceMs = 150_000;
+const pauseMs = 2_000;
 
-/** Runs the job. @throws {SkyringError} the first refusal, once all members have answered */
-export async function collectAll(run: JobRun, ports: CollectPorts): Promise<void> {
-  const { signal } = run;
-  const peers = ports.peers();
+/** Collects on all nodes. @throws {SkyringError} the first refusal, once all have answered */
+export async function collectAll(run: CollectRun, ports: CollectPorts): Promise<void> {
+  const [{ signal }, { clock }] = [run, ports];
+  const nodes = [ports.self, ...ports.peers()];
   const freed = { nodes: 0, blocks: 0, bytes: 0 };
-  const add = (done: { readonly blocks: number; readonly freedBytes: number }) => {
+  const add = (done: Collected) => {
     freed.nodes += 1;
     freed.blocks += done.blocks;
     freed.bytes += done.freedBytes;
-    run.report({
+    run.report?.({
+      state: "running",
       note: `${freed.blocks} blocks (${freed.bytes} bytes) removed on ${freed.nodes} of ` +
-        `${peers.length + 1} nodes`,
+        `${nodes.length} nodes`,
       blocks: { done: freed.blocks, total: freed.blocks },
       bytes: { done: freed.bytes, total: freed.bytes },
     });
   };
-  const isForced = run.params["force"] === true;
-  if (isForced) ports.release();
-  const work = [
-    ports.collect(signal).then(add),
-    ...peers.map(async (peer) => {
-      const options = { timeoutMs: collectMsMax, signal };
-      // A node of version 0.1.0 has no brake, and does not know the order.
-      if (isForced) {
-        await undefinedIf("bad_message", ports.control.ask(peer, { kind: "release" }, options));
+  // Errors of the network know only ids.
+  const reasonOf = (error: unknown) =>
+    nodes.reduce((text, id) => text.replaceAll(id, () => ports.nameOf(id)), messageOf(error))
+      .replace(/^Cannot collect: /, "");
+  const isForced = run.params?.["force"] === true;
+  const until = clock.now() + patienceMs;
+  const failures: { readonly node: NodeId; readonly error: unknown }[] = [];
+  await Promise.all(nodes.map(async (node) => {
+    while (!signal.aborted) {
+      try {
+        return add(await collectOn(node, { ports, isForced, signal }));
+      } catch (error) {
+        const mayWait = isPassing(error) && !ports.lacksMember() && clock.now() < until;
+        if (!mayWait) return void failures.push({ node, error });
+        run.report?.({ state: "waiting", note: `Waiting, because ${reasonOf(error)}` });
+        await clock.sleep(pauseMs, signal);
       }
-      const reply = await ports.control.ask(peer, { kind: "collect" }, options);
-      if (reply.kind === "collected") add(reply);
-    }),
-  ];
-  const failures = (await Promise.allSettled(work))
-    .flatMap((one) => one.status === "rejected" ? [one.reason] : []);
+    }
+  }));
   signal.throwIfAborted();
   const [first] = failures;
   if (first === undefined) return;
-  const code = first instanceof SkyringError ? first.code : "internal";
+  const { node, error } = first;
+  const others = failures.length > 1 ? ` and ${counted(failures.length - 1, "other node")}` : "";
   throw new SkyringError(
-    code,
-    `Cannot collect on ${failures.length} of ${peers.length + 1} nodes: ${messageOf(first)}`,
-    { cause: first },
+    error instanceof SkyringError ? error.code : "internal",
+    `Cannot collect on ${ports.nameOf(node)}${others}: ${reasonOf(error)}`,
+    { cause: error },
   );
+}
+
+async function collectOn(
+  node: NodeId,
+  { ports, isForced, signal }: {
+    readonly ports: CollectPorts;
+    readonly isForced: boolean;
+    readonly signal: AbortSignal;
+  },
+): Promise<Collected> {
+  if (node === ports.self) {
+    if (isForced) ports.release();
+    return await ports.collect(signal);
+  }
+  const options = { timeoutMs: collectMsMax, signal };
+  // A node of version 0.1.0 has no brake, and does not know the order.
+  if (isForced) {
+    await undefinedIf("bad_message", ports.control.ask(node, { kind: "release" }, options));
+  }
+  const reply = await ports.control.ask(node, { kind: "collect" }, options);
+  if (reply.kind === "collected") return reply;
+  throw new SkyringError("bad_message", `Cannot read answer: unexpected ${reply.kind}`);
+}
+
+/** A refusal that names a damaged file stays, and each try would walk all files again. */
+function isPassing(error: unknown): boolean {
+  return hasCode(error, "unavailable", "read_only", "busy", "unreachable") &&
+    !("name" in error.data);
 }

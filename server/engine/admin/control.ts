@@ -6,7 +6,11 @@
 
 import { messageOf, SkyringError } from "../../../shared/base/errors.ts";
 import type { NodeId } from "../../../shared/base/ids.ts";
-import { controlMessageBytesMax, jobsToldMax } from "../../../shared/base/limits.ts";
+import {
+  controlJobsMax,
+  controlMessageBytesMax,
+  jobsToldMax,
+} from "../../../shared/base/limits.ts";
 import type { JobSnapshot } from "../../../shared/admin/job.ts";
 import {
   type ControlReply,
@@ -138,7 +142,9 @@ export class Control {
       case "jobs":
         return {
           kind: "jobs",
-          jobs: jobs().filter(({ id }) => request.id === null || id === request.id),
+          jobs: jobs().filter(({ id }) => request.id === null || id === request.id).slice(
+            -controlJobsMax,
+          ),
         };
       case "collect":
         return this.#options.collect().then((done) => ({ kind: "collected", ...done }));

@@ -79,6 +79,7 @@ const paramsShape = v.record(v.string(), v.union([v.string(), v.number(), v.bool
 export class Jobs {
   readonly #options: JobsOptions;
   readonly #runners = new Map<string, JobRunner>();
+  readonly #ownLimits = new Map<string, number>();
   readonly #jobs = new Map<string, Job>();
   #stopping = false;
 
@@ -97,8 +98,13 @@ export class Jobs {
     }
   }
 
-  /** Sets the runner for one kind of job. */
-  register(kind: string, runner: JobRunner): void {
+  /** Sets the runner for one kind of job. With its own limit, a kind takes no place of others. */
+  register(
+    kind: string,
+    runner: JobRunner,
+    { runningMax }: { readonly runningMax?: number } = {},
+  ): void {
+    if (runningMax !== undefined) this.#ownLimits.set(kind, runningMax);
     this.#runners.set(kind, runner);
   }
 
@@ -113,10 +119,15 @@ export class Jobs {
     { what, params = {} }: { readonly what: string; readonly params?: JobParams },
   ): Promise<JobSnapshot> {
     if (this.#stopping) throw new SkyringError("stopped", `Cannot begin ${kind}: node is stopping`);
-    const running = this.unfinished().length;
-    if (running >= jobsRunningMax) {
+    const ownLimit = this.#ownLimits.get(kind);
+    const limit = ownLimit ?? jobsRunningMax;
+    const running =
+      this.unfinished().filter(({ snapshot }) =>
+        ownLimit === undefined ? !this.#ownLimits.has(snapshot.kind) : snapshot.kind === kind
+      ).length;
+    if (running >= limit) {
       throw new SkyringError("busy", `Cannot begin ${kind}: ${running} jobs are under way`, {
-        data: { limit: jobsRunningMax },
+        data: { limit },
         retriable: true,
       });
     }

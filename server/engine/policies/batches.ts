@@ -7,6 +7,7 @@ import { formatSize } from "../../../shared/base/units.ts";
 import type { Conversion } from "../../../shared/policies/conversion.ts";
 import { type Form, formWords } from "../../../shared/policies/form.ts";
 import type { Clock } from "../../platform/work/clock.ts";
+import { orAborted } from "../../platform/work/until_aborted.ts";
 
 export interface BatchPorts {
   /** Bytes of files that still fit in a form, as the members last said. */
@@ -30,7 +31,7 @@ export class Batches {
   #begun = 0;
   #running = 0;
   #collectedAt = -Infinity;
-  #collecting: Promise<void> | undefined;
+  #collecting: { readonly done: Promise<void>; readonly signal: AbortSignal } | undefined;
 
   constructor(ports: BatchPorts) {
     this.#ports = ports;
@@ -42,11 +43,11 @@ export class Batches {
     { work, signal }: { readonly work: () => Promise<void>; readonly signal: AbortSignal },
   ): Promise<void> {
     const { roomFor, whyFull, clock } = this.#ports;
-    await this.#collecting;
+    if (this.#collecting !== undefined) await this.#share(signal);
     const mayFree = this.#begun > this.#running ||
       clock.now() - this.#collectedAt >= collectAgainMs;
     // The room may not show this batch yet, so it counts twice.
-    if (2 * this.#begun + size > roomFor(to) && mayFree) await this.collect(signal);
+    if (2 * this.#begun + size > roomFor(to) && mayFree) await this.#share(signal);
     const room = roomFor(to) - this.#running;
     if (size > room) {
       const text = `Cannot store ${formatSize(size)} as ${formWords(to)} beside the old form: ` +
@@ -63,8 +64,25 @@ export class Batches {
   }
 
   /** Removes the old forms. @throws {SkyringError} unavailable; the signal's reason */
-  collect(signal: AbortSignal): Promise<void> {
-    return this.#collecting ??= this.#collect(signal).finally(() => this.#collecting = undefined);
+  async collect(signal: AbortSignal): Promise<void> {
+    // One that is under way may have begun before the caller's last conversion.
+    await orAborted(this.#collecting?.done.catch(() => undefined) ?? Promise.resolve(), signal);
+    await this.#share(signal);
+  }
+
+  /** Joins a collection, or begins one. If its caller is cancelled, the others begin again. */
+  async #share(signal: AbortSignal): Promise<void> {
+    for (;;) {
+      const shared = this.#collecting ??= {
+        signal,
+        done: this.#collect(signal).finally(() => this.#collecting = undefined),
+      };
+      try {
+        return await orAborted(shared.done, signal);
+      } catch (error) {
+        if (signal.aborted || !shared.signal.aborted) throw error;
+      }
+    }
   }
 
   async #collect(signal: AbortSignal): Promise<void> {

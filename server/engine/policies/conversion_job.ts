@@ -9,9 +9,15 @@ import { isRefusal, SkyringError } from "../../../shared/base/errors.ts";
 import { counted, whole } from "../../../shared/base/words.ts";
 import type { CatalogEntry } from "../../../shared/names/catalog_entry.ts";
 import type { Conversion } from "../../../shared/policies/conversion.ts";
-import { policiesAbove, type Policy, policyFor } from "../../../shared/policies/policy.ts";
-import { forEachConcurrent } from "../../platform/work/semaphore.ts";
-import type { JobRun } from "../admin/jobs.ts";
+import {
+  policiesAbove,
+  policiesMax,
+  type Policy,
+  policyFor,
+} from "../../../shared/policies/policy.ts";
+import { forEachConcurrent, Semaphore } from "../../platform/work/semaphore.ts";
+import { orAborted } from "../../platform/work/until_aborted.ts";
+import type { JobRun, Jobs } from "../admin/jobs.ts";
 import {
   convertName,
   lackOfNodes,
@@ -36,6 +42,10 @@ export interface ConversionJobPorts extends WorkPorts {
 /** The kind of the job. Its params are `folder` and the policy's `setAt`. */
 export const conversionKind = "convert";
 
+/** Jobs that convert at the same time. One that waits for nodes or room is not among them. */
+const workingMax = 16;
+/** One for each policy, and one more that has not yet noticed that the policy has changed. */
+const runningMax = 2 * policiesMax;
 const pauseMsMin = 1_000;
 const pauseMsMax = 10_000;
 const restMsMax = 300_000;
@@ -54,9 +64,14 @@ export function takesRoom(job: JobSnapshot, now: number): boolean {
 /** Contents, their leaves and their bytes. */
 type Amount = [files: number, blocks: number, bytes: number];
 
-/** Runs the job. @throws {SkyringError} why some files cannot be converted */
-export async function runConversion(run: JobRun, ports: ConversionJobPorts): Promise<void> {
-  await new ConversionRun(run, ports).run();
+/**
+ * Sets the runner of the job, which throws why some files cannot be converted. Conversions may wait
+ * for the very heal or leave that needs a place among the jobs, so they have a limit of their own.
+ */
+export function registerConversions(jobs: Pick<Jobs, "register">, ports: ConversionJobPorts): void {
+  const places = new Semaphore(() => workingMax);
+  const runner = (run: JobRun) => new ConversionRun(run, ports).run(places);
+  jobs.register(conversionKind, runner, { runningMax });
 }
 
 class ConversionRun {
@@ -74,11 +89,12 @@ class ConversionRun {
     this.#folder = String(run.params["folder"]);
   }
 
-  async run(): Promise<void> {
+  async run(places: Semaphore): Promise<void> {
     const [{ signal }, { clock }] = [this.#run, this.#ports];
     for (let pauseMs = pauseMsMin;; pauseMs = Math.min(pauseMsMax, pauseMs * 2)) {
+      const release = await this.#placeIn(places);
       const [before, startedAt] = [this.#done[0], clock.now()];
-      const why = await this.#turn();
+      const why = await this.#turn().finally(release);
       if (why === undefined) return;
       if (this.#done[0] > before) pauseMs = pauseMsMin;
       this.#run.report({ state: "waiting", note: `${this.#progress()}. ${why}` });
@@ -87,6 +103,17 @@ class ConversionRun {
       await clock.sleep(Math.max(pauseMs, Math.min(restMsMax, 4 * wastedMs)), signal);
       signal.throwIfAborted();
     }
+  }
+
+  async #placeIn(places: Semaphore): Promise<() => void> {
+    if (places.held >= workingMax && this.#total === undefined) {
+      this.#run.report({ state: "waiting", note: "Waiting for other conversions" });
+    }
+    const taken = places.take();
+    return await orAborted(taken, this.#run.signal).catch((error) => {
+      void taken.then((release) => release());
+      throw error;
+    });
   }
 
   /** Does all that can be done now. @returns what it waits for; undefined at the end */
@@ -103,9 +130,9 @@ class ConversionRun {
       left = await this.#passes();
       this.#hasLeft = left !== undefined;
       if (left === undefined) {
-        const isFreed = await this.#freeOldForms();
+        const refusal = await this.#freeOldForms();
         await store.finish(this.#folder, (policy) => this.#isMine(policy));
-        const later = isFreed ? "" : "; their old form is removed later";
+        const later = refusal ? `; the old form is removed later. ${refusal.message}` : "";
         const [files] = this.#done;
         const note = files === 0
           ? "No file had to be converted"
@@ -228,17 +255,17 @@ class ConversionRun {
     }
   }
 
-  /** Without this, the collector would keep the old forms for `--keep`. */
-  async #freeOldForms(): Promise<boolean> {
-    if (this.#done[0] === 0) return true;
+  /** Without this, the collector would keep the old forms for `--keep`. @returns why it does */
+  async #freeOldForms(): Promise<SkyringError | undefined> {
+    if (this.#done[0] === 0) return undefined;
     this.#run.report({ state: "running", note: `${this.#progress()}. Removing the old form` });
     try {
       await this.#ports.batches.collect(this.#run.signal);
-      return true;
+      return undefined;
     } catch (error) {
       this.#run.signal.throwIfAborted();
       if (!isRefusal(error)) throw error;
-      return false;
+      return error;
     }
   }
 

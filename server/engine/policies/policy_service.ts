@@ -47,6 +47,8 @@ export interface PolicyPorts extends Pick<WorkPorts, "catalog" | "converter" | "
   readonly pool: () =>
     | PlannedPool & { readonly freeBytes: number; readonly full?: readonly string[] }
     | undefined;
+  /** Whether the feature `erasure` is on. */
+  readonly hasErasure: () => boolean;
   readonly fresh: () => Promise<boolean>;
   readonly jobs: Pick<Jobs, "start">;
   /** A job of any node. @throws {SkyringError} not_found */
@@ -164,9 +166,19 @@ async function planFor(
     throw new SkyringError("conflict", text, { data: { limit: policiesMax } });
   }
   const formIn = (table: PolicyTable) => formOf(policyFor(table, folder) ?? usual);
-  const stored = await storedBelow(ports, { folder, table: after, signal });
+  const { hasFiles, ...stored } = await storedBelow(ports, { folder, table: after, signal });
   const { freeBytes, full = [] } = pool;
-  return planOf(pool, { folder, from: formIn(before), to: formIn(after), stored, freeBytes, full });
+  return planOf(pool, {
+    folder,
+    from: formIn(before),
+    to: formIn(after),
+    stored,
+    freeBytes,
+    full,
+    isUnset: policy.isUnset,
+    isEmpty: !hasFiles && stored.files === 0 && stored.isComplete,
+    isFirst: !ports.hasErasure(),
+  });
 }
 
 /** What would be converted below a folder under these policies. */
@@ -177,13 +189,16 @@ async function storedBelow(
     readonly table: PolicyTable;
     readonly signal: AbortSignal;
   },
-): Promise<StoredFiles> {
+): Promise<StoredFiles & { readonly hasFiles: boolean }> {
   const { converter, clock } = ports;
   const sum = { files: 0, bytes: 0, diskBefore: 0, diskAfter: 0, weakened: 0, isComplete: true };
+  let hasFiles = false;
   const until = clock.now() + countMsMax;
   const holding = policyFor(table, folder);
   for await (const page of pagesBelow(ports, { folder, signal })) {
     for (const { key: { name }, value } of page) {
+      // The mark of an empty folder ends with a slash.
+      hasFiles ||= !value.deleted && !name.endsWith("/");
       if (policyFor(table, name) !== holding) continue;
       const rule = { ...converter.ruleFor(name), policy: holding };
       const pending = await converter.pending(name, { value, rule }).catch((error) => {
@@ -197,10 +212,10 @@ async function storedBelow(
         sum.diskAfter += Math.round(size * costOfForm(to));
         if (to.replicas < from.replicas) sum.weakened++;
       }
-      if (clock.now() > until) return { ...sum, isComplete: false };
+      if (clock.now() > until) return { ...sum, hasFiles, isComplete: false };
     }
   }
-  return sum;
+  return { ...sum, hasFiles };
 }
 
 function placeOf(folder: string): string {

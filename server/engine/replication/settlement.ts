@@ -16,6 +16,7 @@ import type { RepairTalk } from "./repair_talk.ts";
 export interface SettlementPorts {
   /** All other members of the roster, even if they do not answer. */
   readonly others: () => readonly NodeId[];
+  readonly nameOf: (id: NodeId) => string;
   readonly talk: Pick<RepairTalk, "ask">;
   readonly activity: Pick<Activity, "oldestPushMs">;
   /** Milliseconds since this node's last quiet pass over its registers; undefined without one. */
@@ -43,20 +44,21 @@ export async function settledBefore(
 }
 
 async function ageOf(
-  { talk, compareWith }: SettlementPorts,
+  { talk, compareWith, nameOf }: SettlementPorts,
   peer: NodeId,
   signal: AbortSignal | undefined,
 ): Promise<number> {
   const reply = await talk.ask(peer, { kind: "pushes" }, signal);
-  if (reply?.kind !== "pushing") throw unsettled(`${peer} does not answer`, { peer });
+  if (reply?.kind !== "pushing") throw unsettled(`${nameOf(peer)} does not answer`, { peer });
   if (reply.quietMs === null) {
-    throw unsettled(`${peer} has not checked all its metadata yet`, { peer });
+    throw unsettled(`${nameOf(peer)} has not checked all its metadata yet`, { peer });
   }
   try {
     await compareWith(peer, signal);
   } catch (cause) {
     signal?.throwIfAborted();
-    throw unsettled(`${peer} does not compare its catalog: ${messageOf(cause)}`, { peer, cause });
+    const why = messageOf(cause).replaceAll(peer, () => nameOf(peer));
+    throw unsettled(`${nameOf(peer)} does not compare its catalog: ${why}`, { peer, cause });
   }
   return Math.max(reply.oldestMs, reply.quietMs);
 }

@@ -8,7 +8,7 @@ import { Jobs } from "../../../server/engine/admin/jobs.ts";
 import { type LeavePorts, runLeave } from "../../../server/engine/admin/leave.ts";
 import { runResize } from "../../../server/engine/admin/resize.ts";
 import { Batches } from "../../../server/engine/policies/batches.ts";
-import { conversionKind, runConversion } from "../../../server/engine/policies/conversion_job.ts";
+import { registerConversions } from "../../../server/engine/policies/conversion_job.ts";
 import { ConversionLoop } from "../../../server/engine/policies/conversion_loop.ts";
 import {
   createPolicies,
@@ -43,7 +43,7 @@ export function ordersOf(world: World, parts: Parts): Orders {
   const ports = conversionPorts(world, { ...parts, jobs });
   jobs.register("leave", (run) => runLeave(moves, run));
   jobs.register("resize", (run) => runResize(moves, run));
-  jobs.register(conversionKind, (run) => runConversion(run, ports));
+  registerConversions(jobs, ports);
   const start = () => {
     const loop = new ConversionLoop(ports);
     const step = async (signal: AbortSignal) => {
@@ -122,6 +122,7 @@ function conversionPorts(world: World, { engines, jobs }: Parts & { readonly job
     fresh: engines.catchUp,
     cancel: (id: string) => void jobs.cancel(id).catch((error) => world.failed("cancel", error)),
     isGone: (node: string) => !usable().some(({ id }) => id === node),
+    hasErasure: () => true,
     isOnDuty: () => usable()[0]?.id === self,
     members: () => ({ all: roster().members.length, usable: usable().length }),
     pool: () => ({ members: roster().members, nameOf, freeBytes: roomBytes, full: [] }),

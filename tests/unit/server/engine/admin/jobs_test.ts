@@ -165,3 +165,16 @@ Deno.test("Jobs.start() refuses more than may be under way, and when stopping", 
     await assert.rejects(bench.jobs.start("wait", { what: "waits" }), { code: "stopped" });
     await bench.database.stop();
   }));
+
+Deno.test("jobs with a limit of their own take no place of other jobs", () =>
+  inFolder(async (folder) => {
+    const { jobs, database } = await open(folder);
+    jobs.register("many", untilAborted, { runningMax: jobsRunningMax + 1 });
+    jobs.register("heal", untilAborted);
+    const start = (kind: string) => jobs.start(kind, { what: "waits" });
+    await Promise.all(Array.from({ length: jobsRunningMax + 1 }, () => start("many")));
+    await assert.rejects(start("many"), { code: "busy" });
+    assert.equal((await start("heal")).state, "running");
+    await jobs.stop();
+    await database.stop();
+  }));

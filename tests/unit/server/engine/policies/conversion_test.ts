@@ -6,12 +6,15 @@ import { fileKey } from "../../../../../shared/names/file_record.ts";
 import { keptIn } from "../../../../../shared/names/kept_list.ts";
 import { isConversion } from "../../../../../shared/policies/conversion.ts";
 import { formText } from "../../../../../shared/policies/form.ts";
+import { policiesMax } from "../../../../../shared/policies/policy.ts";
 import { contentsOf } from "../../../../../shared/replication/contents.ts";
+import type { JobReport, JobRunner } from "../../../../../server/engine/admin/jobs.ts";
 import { moveAll } from "../../../../../server/engine/files/moves.ts";
 import { formOfFile } from "../../../../../server/engine/files/pool.ts";
 import { createPool } from "../../../../../server/engine/files/pool_service.ts";
 import { restoreFiles } from "../../../../../server/engine/files/trash.ts";
 import { Batches } from "../../../../../server/engine/policies/batches.ts";
+import { registerConversions } from "../../../../../server/engine/policies/conversion_job.ts";
 import { ConversionLoop } from "../../../../../server/engine/policies/conversion_loop.ts";
 import { convertName } from "../../../../../server/engine/policies/conversion_work.ts";
 import { Converter } from "../../../../../server/engine/policies/converter.ts";
@@ -271,3 +274,61 @@ Deno.test("Batches collects before the pool is full, and refuses what can never 
   assert.ok(least >= 5, `${least}`);
   await assert.rejects(batches.run({ size: 999, to }, { work, signal }), { code: "full" });
 });
+
+Deno.test("a collection goes on for the others when its job is cancelled", async () => {
+  const first = new AbortController();
+  const began = Promise.withResolvers<void>();
+  let done = 0;
+  const batches = new Batches({
+    roomFor: () => 9,
+    collect: (given) => {
+      if (given !== first.signal) return Promise.resolve(void done++);
+      began.resolve();
+      return new Promise((_, reject) => given.onabort = () => reject(given.reason));
+    },
+    clock: { now: () => 0, sleep: () => Promise.resolve() },
+  });
+  const cancelled = assert.rejects(batches.collect(first.signal), /cancelled/);
+  await began.promise;
+  const work = () => Promise.resolve();
+  const other = batches.run({ size: 1, to: { need: 4, replicas: 3 } }, { work, signal });
+  first.abort(new Error("cancelled"));
+  await Promise.all([cancelled, other]);
+  assert.equal(done, 1);
+});
+
+Deno.test("every policy can have a job, and those beyond sixteen wait for their turn", () =>
+  withPolicyPool(async ({ ports }) => {
+    const runners: JobRunner[] = [];
+    const mayGo = Promise.withResolvers<undefined>();
+    const { change, finish } = ports.store;
+    registerConversions({
+      register(_, runner, { runningMax = 0 } = {}) {
+        assert.ok(runningMax > policiesMax);
+        runners.push(runner);
+      },
+    }, { ...ports, store: { get: () => mayGo.promise, change, finish } });
+    const notes: (string | undefined)[] = [];
+    const report = ({ note }: JobReport) => void notes.push(note);
+    const run = { id: "", params: {}, mark: "", signal, report, setMark: () => Promise.resolve() };
+    const runs = Array.from({ length: 17 }, () => runners[0]?.(run));
+    assert.deepEqual(notes.splice(0), ["Waiting for other conversions"]);
+    mayGo.resolve(undefined);
+    await Promise.all(runs);
+    assert.deepEqual(notes, Array(17).fill("The files are converted"));
+  }));
+
+Deno.test("a plan tells of an empty folder and of the first policy, and unsets one without force", () =>
+  withPolicyPool(async ({ pool, put, order, hooks }) => {
+    await put("in/a", { size: 9 });
+    const [empty, first] = (await order("nosuch", "2+2")).plan.notes;
+    assert.match(empty ?? "", /^The folder nosuch\/ has no files yet/);
+    assert.match(first ?? "", /switches on the feature erasure for good/);
+    hooks.hasErasure = true;
+    assert.deepEqual((await order("in", "2+2")).plan.notes, []);
+    const { plan } = await order("nosuch", undefined, { force: false });
+    assert.deepEqual([plan.warnings, plan.notes], [[], []]);
+    await assert.rejects(order("in", undefined, { force: false }), /holds less/);
+    await pool.remove("in/a");
+    assert.deepEqual((await order("in", undefined, { force: false })).plan.warnings, []);
+  }));

@@ -3,12 +3,12 @@
 import type { JobSnapshot } from "../../../../../shared/admin/job.ts";
 import { SkyringError } from "../../../../../shared/base/errors.ts";
 import { parseForm } from "../../../../../shared/policies/form.ts";
-import type { JobParams, JobReport } from "../../../../../server/engine/admin/jobs.ts";
+import type { JobParams, JobReport, JobRunner } from "../../../../../server/engine/admin/jobs.ts";
 import type { PushOptions } from "../../../../../server/engine/files/pool.ts";
 import { createPool } from "../../../../../server/engine/files/pool_service.ts";
 import { OwnRecords } from "../../../../../server/engine/own/own_records.ts";
 import { Batches } from "../../../../../server/engine/policies/batches.ts";
-import { runConversion } from "../../../../../server/engine/policies/conversion_job.ts";
+import { registerConversions } from "../../../../../server/engine/policies/conversion_job.ts";
 import { Converter } from "../../../../../server/engine/policies/converter.ts";
 import { createPolicies } from "../../../../../server/engine/policies/policy_service.ts";
 import { PolicyStore } from "../../../../../server/engine/policies/policy_store.ts";
@@ -41,7 +41,7 @@ function policyPoolOver(single: Ports, clock: { time: number }) {
   const jobs = new Map<string, { snapshot: JobSnapshot; readonly params: JobParams }>();
   const abort = new AbortController();
   /** The test gets the turn whenever a job waits. */
-  const hooks = { onWait: (): void => undefined, gone: "" };
+  const hooks = { onWait: (): void => undefined, gone: "", hasErasure: false };
   const quick = { now: () => clock.time, sleep: () => systemClock.sleep(0) };
   const { members } = files.ring.placement();
   const ports = {
@@ -59,6 +59,7 @@ function policyPoolOver(single: Ports, clock: { time: number }) {
     members: () => ({ all: 6, usable: members.filter(({ id }) => files.ring.isUsable(id)).length }),
     pool: () => ({ members, nameOf: String, freeBytes: Infinity, full: [] }),
     fresh: () => Promise.resolve(true),
+    hasErasure: () => hooks.hasErasure,
     isOnDuty: () => true,
     isGone: (node: string) => node === hooks.gone,
     cancel: () => abort.abort(new Error("cancelled")),
@@ -75,6 +76,8 @@ function policyPoolOver(single: Ports, clock: { time: number }) {
     },
   };
   const policies = createPolicies(ports);
+  const runners: JobRunner[] = [];
+  registerConversions({ register: (_, runner) => void runners.push(runner) }, ports);
   /** Runs a job until its end. @returns its reports */
   const run = async (id = String(jobs.size - 1)): Promise<JobReport[]> => {
     const reports: JobReport[] = [];
@@ -84,7 +87,7 @@ function policyPoolOver(single: Ports, clock: { time: number }) {
     };
     const { params = {} } = jobs.get(id) ?? {};
     const setMark = () => Promise.resolve();
-    await runConversion({ id, params, mark: "", signal: abort.signal, report, setMark }, ports);
+    await runners[0]?.({ id, params, mark: "", signal: abort.signal, report, setMark });
     return reports;
   };
   const order = (folder: string, text: string | undefined, { force = true } = {}) => {

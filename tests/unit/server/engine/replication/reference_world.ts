@@ -212,6 +212,7 @@ export class ReferenceWorld {
       holds: new SlotHolds(0),
       brake: { ...brake, doubts: () => false, judge: () => false, note: () => Promise.resolve() },
       others: () => [],
+      nameOf: String,
       talk: { ask: () => Promise.resolve(undefined) },
       activity: { oldestPushMs: () => 0 },
       quietMs: () => 0,

@@ -15,6 +15,7 @@ import { openDatabase } from "../../../../../server/platform/disk/database.ts";
 import type { Channel, ChannelHandler } from "../../../../../server/platform/net/network.ts";
 import { type Clock, systemClock } from "../../../../../server/platform/work/clock.ts";
 import type { StepReport } from "../../../../../server/platform/work/workers.ts";
+import type { Form } from "../../../../../shared/policies/form.ts";
 import { createTestPool, type TestPool } from "../blocks/test_pool.ts";
 
 export interface SetNode {
@@ -41,9 +42,13 @@ export interface SetNodes {
 }
 
 /** Opens nodes; `clock` is the time of their loops, not of their blocks. */
-export async function openSetNodes(count: number, now = () => Date.now()): Promise<SetNodes> {
+export async function openSetNodes(
+  count: number,
+  now = () => Date.now(),
+  policy?: Form,
+): Promise<SetNodes> {
   const registers = new Map<string, Value>();
-  const pool = createTestPool({ nodes: count, clock: systemClock });
+  const pool = createTestPool({ nodes: count, clock: systemClock, coded: policy !== undefined });
   const stops: (() => Promise<void>)[] = [];
   const silent = new Set<NodeId>();
   const unheard = new Set<string>();
@@ -115,6 +120,7 @@ export async function openSetNodes(count: number, now = () => Date.now()): Promi
         catalog,
         records,
         replicas: 3,
+        policyReplicas: () => policy?.replicas,
         activity: new Activity(now),
         writable: () => true,
         assertReadable: () => Promise.resolve(),

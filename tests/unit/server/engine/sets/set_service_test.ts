@@ -2,7 +2,10 @@
 // that read no other member.
 
 import assert from "node:assert/strict";
+import { Buffer } from "node:buffer";
+import { smallMember } from "../../../../../server/engine/sets/member_store.ts";
 import { setPagesStayMs } from "../../../../../shared/base/limits.ts";
+import { isShardId } from "../../../../../shared/blocks/shard_id.ts";
 import { provesMember } from "../../../../../shared/merkle/proof.ts";
 import { leafHash, RootBuilder } from "../../../../../shared/merkle/tree.ts";
 
@@ -187,6 +190,31 @@ Deno.test("a deleted set can be created again, and the loop removes pages that n
     const { root } = await nodes.node(1).sets.open("s", 0);
     assert.deepEqual(root, leafHash(contentOf(5)));
     await assert.rejects(add(nodes.node(0), "s", 0, 1), { code: "set_index_taken" });
+  } finally {
+    await nodes.stop();
+  }
+});
+
+Deno.test("under a policy k+m, the members of a set are m+1 whole copies", async () => {
+  const nodes = await openSetNodes(6, Date.now, { need: 2, replicas: 4 });
+  try {
+    const contents = [contentOf(0), contentOf(1, 2 ** 20)];
+    for (const [index, bytes] of contents.entries()) {
+      await add(nodes.node(index), "s", index, 2, bytes);
+    }
+    for (const [index, bytes] of contents.entries()) {
+      const member = await nodes.node(5).sets.open("s", index);
+      assert.equal(
+        Buffer.compare(await gathered(member.read({ start: 0, end: member.size })), bytes),
+        0,
+      );
+      assert.ok(provesMember(member.leaf, member.proof, { root: rootOf(contents) }));
+    }
+    const ids = nodes.pool.nodes.flatMap(({ store }) =>
+      store.list(undefined, 99).map(({ cid }) => cid)
+    );
+    assert.deepEqual(ids.filter(isShardId), []);
+    assert.equal(nodes.pool.holdersOf(smallMember(0, contentOf(0)).cid).length, 4);
   } finally {
     await nodes.stop();
   }

@@ -1,0 +1,53 @@
+// A collection in the whole pool: which refusals it waits out, and how it names nodes.
+
+import assert from "node:assert/strict";
+import { collectAll } from "../../../../../server/engine/admin/collect_job.ts";
+import type { JobReport } from "../../../../../server/engine/admin/jobs.ts";
+import { SkyringError } from "../../../../../shared/base/errors.ts";
+import { asNodeId } from "../../../../../shared/base/ids.ts";
+
+const [attic, desk] = [asNodeId("12D3KooWA"), asNodeId("12D3KooWB")];
+const young = new SkyringError(
+  "unavailable",
+  `Cannot collect: ${attic} has not checked all its metadata yet`,
+);
+
+/** Collects in a pool where desk refuses until a time. */
+async function collectWith(refusal: SkyringError, { untilMs = Infinity, lacksMember = false }) {
+  const seen = { time: 0, own: 0, reports: [] as JobReport[] };
+  const { signal } = new AbortController();
+  const done = { kind: "collected", blocks: 1, freedBytes: 5 } as const;
+  const failure = await collectAll({ signal, report: (one) => void seen.reports.push(one) }, {
+    self: attic,
+    peers: () => [desk],
+    nameOf: (id) => id === attic ? "attic" : "desk",
+    lacksMember: () => lacksMember,
+    control: { ask: () => seen.time < untilMs ? Promise.reject(refusal) : Promise.resolve(done) },
+    collect: () => Promise.resolve((seen.own++, done)),
+    release: () => assert.fail("it was not forced"),
+    clock: { now: () => seen.time, sleep: (ms) => Promise.resolve(void (seen.time += ms)) },
+  }).then(() => undefined, (error: Error) => error.message);
+  return { ...seen, failure };
+}
+
+Deno.test("collectAll() waits until a young pool has checked its metadata", async () => {
+  const { failure, own, reports } = await collectWith(young, { untilMs: 40_000 });
+  assert.deepEqual([failure, own], [undefined, 1]);
+  assert.equal(
+    reports.find(({ state }) => state === "waiting")?.note,
+    "Waiting, because attic has not checked all its metadata yet",
+  );
+  assert.equal(reports.at(-1)?.note, "2 blocks (10 bytes) removed on 2 of 2 nodes");
+});
+
+Deno.test("collectAll() gives up at last, and at once where waiting is of no use", async () => {
+  const { failure, time } = await collectWith(young, {});
+  assert.equal(failure, "Cannot collect on desk: attic has not checked all its metadata yet");
+  assert.equal(time, 150_000);
+  const lasting = [
+    await collectWith(young, { lacksMember: true }),
+    await collectWith(new SkyringError("conflict", "the brake"), {}),
+    await collectWith(new SkyringError("unavailable", "damaged", { data: { name: "a" } }), {}),
+  ];
+  for (const one of lasting) assert.deepEqual([one.time, typeof one.failure], [0, "string"]);
+});
