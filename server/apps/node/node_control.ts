@@ -152,8 +152,9 @@ function collectPorts(options: NodeControlOptions, control: Control): CollectPor
   return {
     self,
     control,
-    peers: () => netmap.aliveOthers(),
-    lacksMember: () => netmap.roster()?.members.some(({ id }) => !netmap.isUsable(id)) ?? true,
+    others: () =>
+      (netmap.roster()?.members ?? []).filter(({ id }) => id !== self)
+        .map(({ id }) => ({ id, state: netmap.stateOf(id) })),
     nameOf: netmap.nameOf,
     collect: (signal) => engines.repair.collect(signal),
     release: options.disk.brake.release,

@@ -8,6 +8,7 @@
 import { hasCode, messageOf, SkyringError, undefinedIf } from "../../../shared/base/errors.ts";
 import type { NodeId } from "../../../shared/base/ids.ts";
 import { counted } from "../../../shared/base/words.ts";
+import type { Liveness } from "../../../shared/membership/status.ts";
 import type { Clock } from "../../platform/work/clock.ts";
 import type { Control } from "./control.ts";
 import type { JobRun } from "./jobs.ts";
@@ -15,15 +16,18 @@ import type { JobRun } from "./jobs.ts";
 export interface CollectPorts {
   readonly self: NodeId;
   readonly control: Pick<Control, "ask">;
-  /** Members that can be asked, without this node. */
-  readonly peers: () => readonly NodeId[];
-  /** Whether a member is offline. Then no node collects, however long it waits. */
-  readonly lacksMember: () => boolean;
+  /** The members of the roster, without this node. */
+  readonly others: () => readonly Member[];
   readonly nameOf: (id: NodeId) => string;
   readonly collect: (signal: AbortSignal) => Promise<Collected>;
   /** Releases the brake of this node's collector. */
   readonly release: () => void;
   readonly clock: Clock;
+}
+
+interface Member {
+  readonly id: NodeId;
+  readonly state: Liveness | undefined;
 }
 
 interface Collected {
@@ -43,7 +47,10 @@ const pauseMs = 2_000;
 /** Collects on all nodes. @throws {SkyringError} the first refusal, once all have answered */
 export async function collectAll(run: CollectRun, ports: CollectPorts): Promise<void> {
   const [{ signal }, { clock }] = [run, ports];
-  const nodes = [ports.self, ...ports.peers()];
+  const nodes = [
+    ports.self,
+    ...ports.others().filter((one) => !isOffline(one)).map(({ id }) => id),
+  ];
   const freed = { nodes: 0, blocks: 0, bytes: 0 };
   const add = (done: Collected) => {
     freed.nodes += 1;
@@ -58,9 +65,9 @@ export async function collectAll(run: CollectRun, ports: CollectPorts): Promise<
     });
   };
   // Errors of the network know only ids.
-  const reasonOf = (error: unknown) =>
+  const reasonOf = (node: NodeId, error: unknown) =>
     nodes.reduce((text, id) => text.replaceAll(id, () => ports.nameOf(id)), messageOf(error))
-      .replace(/^Cannot collect: /, "");
+      .replace(/^Cannot collect: /, "").replace(/^this node/, () => ports.nameOf(node));
   const isForced = run.params?.["force"] === true;
   const until = clock.now() + patienceMs;
   const failures: { readonly node: NodeId; readonly error: unknown }[] = [];
@@ -69,9 +76,10 @@ export async function collectAll(run: CollectRun, ports: CollectPorts): Promise<
       try {
         return add(await collectOn(node, { ports, isForced, signal }));
       } catch (error) {
-        const mayWait = isPassing(error) && !ports.lacksMember() && clock.now() < until;
+        // While a member is offline, no node collects, however long it waits.
+        const mayWait = isPassing(error) && !ports.others().some(isOffline) && clock.now() < until;
         if (!mayWait) return void failures.push({ node, error });
-        run.report?.({ state: "waiting", note: `Waiting, because ${reasonOf(error)}` });
+        run.report?.({ state: "waiting", note: `Waiting, because ${reasonOf(node, error)}` });
         await clock.sleep(pauseMs, signal);
       }
     }
@@ -83,7 +91,7 @@ export async function collectAll(run: CollectRun, ports: CollectPorts): Promise<
   const others = failures.length > 1 ? ` and ${counted(failures.length - 1, "other node")}` : "";
   throw new SkyringError(
     error instanceof SkyringError ? error.code : "internal",
-    `Cannot collect on ${ports.nameOf(node)}${others}: ${reasonOf(error)}`,
+    `Cannot collect on ${ports.nameOf(node)}${others}: ${reasonOf(node, error)}`,
     { cause: error },
   );
 }
@@ -108,6 +116,11 @@ async function collectOn(
   const reply = await ports.control.ask(node, { kind: "collect" }, options);
   if (reply.kind === "collected") return reply;
   throw new SkyringError("bad_message", `Cannot read answer: unexpected ${reply.kind}`);
+}
+
+/** A busy member is suspect for a moment now and then. */
+function isOffline({ state }: Member): boolean {
+  return state === "dead" || state === "left";
 }
 
 /** A refusal that names a damaged file stays, and each try would walk all files again. */

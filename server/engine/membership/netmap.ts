@@ -186,7 +186,8 @@ export function createNetmap(options: NetmapOptions): Netmap {
     },
     nameOf: (id) => {
       keepNames();
-      return names.get(id) ?? options.keptName?.(id) ?? idEnding(id);
+      const known = id === self ? liveness.ownProfile()?.name : names.get(id);
+      return known ?? options.keptName?.(id) ?? idEnding(id);
     },
     paused: () => liveness.paused(),
     snapshot: () =>

@@ -7,6 +7,7 @@ import { SkyringError } from "../../../../../shared/base/errors.ts";
 import { asNodeId } from "../../../../../shared/base/ids.ts";
 
 const [attic, desk] = [asNodeId("12D3KooWA"), asNodeId("12D3KooWB")];
+const dead = { id: asNodeId("12D3KooWC"), state: "dead" } as const;
 const young = new SkyringError(
   "unavailable",
   `Cannot collect: ${attic} has not checked all its metadata yet`,
@@ -19,9 +20,8 @@ async function collectWith(refusal: SkyringError, { untilMs = Infinity, lacksMem
   const done = { kind: "collected", blocks: 1, freedBytes: 5 } as const;
   const failure = await collectAll({ signal, report: (one) => void seen.reports.push(one) }, {
     self: attic,
-    peers: () => [desk],
+    others: () => [{ id: desk, state: "suspect" }, ...lacksMember ? [dead] : []],
     nameOf: (id) => id === attic ? "attic" : "desk",
-    lacksMember: () => lacksMember,
     control: { ask: () => seen.time < untilMs ? Promise.reject(refusal) : Promise.resolve(done) },
     collect: () => Promise.resolve((seen.own++, done)),
     release: () => assert.fail("it was not forced"),
@@ -44,6 +44,11 @@ Deno.test("collectAll() gives up at last, and at once where waiting is of no use
   const { failure, time } = await collectWith(young, {});
   assert.equal(failure, "Cannot collect on desk: attic has not checked all its metadata yet");
   assert.equal(time, 150_000);
+  const own = new SkyringError("read_only", "Cannot collect: this node is not writable now");
+  assert.equal(
+    (await collectWith(own, {})).failure,
+    "Cannot collect on desk: desk is not writable now",
+  );
   const lasting = [
     await collectWith(young, { lacksMember: true }),
     await collectWith(new SkyringError("conflict", "the brake"), {}),

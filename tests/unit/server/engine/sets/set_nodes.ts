@@ -25,6 +25,12 @@ export interface SetNode {
   sweep(): Promise<void>;
 }
 
+interface SetOptions {
+  readonly now?: () => number;
+  /** The policy of the pool. */
+  readonly policy?: Form;
+}
+
 export interface SetNodes {
   readonly nodes: readonly SetNode[];
   readonly pool: TestPool;
@@ -42,11 +48,8 @@ export interface SetNodes {
 }
 
 /** Opens nodes; `clock` is the time of their loops, not of their blocks. */
-export async function openSetNodes(
-  count: number,
-  now = () => Date.now(),
-  policy?: Form,
-): Promise<SetNodes> {
+export async function openSetNodes(count: number, options: SetOptions = {}): Promise<SetNodes> {
+  const { now = Date.now, policy } = options;
   const registers = new Map<string, Value>();
   const pool = createTestPool({ nodes: count, clock: systemClock, coded: policy !== undefined });
   const stops: (() => Promise<void>)[] = [];

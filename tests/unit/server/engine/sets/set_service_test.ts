@@ -167,7 +167,7 @@ Deno.test("small members that come together need one change for each page", () =
 
 Deno.test("a deleted set can be created again, and the loop removes pages that nobody needs", async () => {
   let now = Date.now();
-  const nodes = await openSetNodes(3, () => now);
+  const nodes = await openSetNodes(3, { now: () => now });
   const pages = () => {
     return [...nodes.registers].filter(([key, { deleted }]) =>
       key.startsWith("member") && !deleted
@@ -196,7 +196,7 @@ Deno.test("a deleted set can be created again, and the loop removes pages that n
 });
 
 Deno.test("under a policy k+m, the members of a set are m+1 whole copies", async () => {
-  const nodes = await openSetNodes(6, Date.now, { need: 2, replicas: 4 });
+  const nodes = await openSetNodes(6, { policy: { need: 2, replicas: 4 } });
   try {
     const contents = [contentOf(0), contentOf(1, 2 ** 20)];
     for (const [index, bytes] of contents.entries()) {
