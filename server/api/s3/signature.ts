@@ -53,6 +53,7 @@ const expiresMax = 604_800;
 const hashBlockBytes = 64;
 /** A path that has only one form. */
 const plainPath = /^[\w\-.~/]*$/;
+const plainPart = /^[\w\-.~]*$/;
 
 /** All values of a header, joined as they are signed. @throws never */
 export function headerOf({ headers }: WireRequest, name: string): string | undefined {
@@ -250,6 +251,7 @@ const order = (one: string, other: string) => one < other ? -1 : Number(one > ot
 
 /** Percent-encoding brought to one form, byte by byte. */
 function recoded(text: string): string {
+  if (plainPart.test(text)) return text;
   return bytesOf(text).replace(
     /[^A-Za-z0-9\-._~]/g,
     (byte) => `%${byte.charCodeAt(0).toString(16).toUpperCase().padStart(2, "0")}`,
@@ -261,6 +263,7 @@ const bytesOf = (text: string) =>
 
 /** A part of a query as text. Bytes that are no UTF-8 become U+FFFD. */
 function decoded(text: string): string {
+  if (plainPart.test(text)) return text;
   return Buffer.from(bytesOf(text), "latin1").toString("utf8");
 }
 

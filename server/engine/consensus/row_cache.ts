@@ -14,8 +14,8 @@ import {
   writeValue,
 } from "../../../shared/consensus/value_codec.ts";
 
-/** About 45,000 keys with values of 1 KiB, or 130,000 files. */
-const cachedBytesMax = 64 * MiB;
+/** About 22,000 keys with values of 1 KiB, or 65,000 files. */
+const cachedBytesMax = 32 * MiB;
 
 /** Rows by key. No method throws. */
 export class RowCache {

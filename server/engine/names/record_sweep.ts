@@ -12,6 +12,7 @@
 // while clients add rows faster than it reads. Later passes judge only the rows that were written
 // since, and those that the catalog lacked, because a catalog drops only old tombstones. A whole
 // pass follows a crash, an emptied catalog, a handover, and more such rows than the node remembers.
+// So a whole pass judges the written rows on its way: else a busy node would never get out of them.
 // A stop in order saves these rows for the next start (sweep_file.ts).
 
 import { setImmediate as turn } from "node:timers/promises";
@@ -77,6 +78,8 @@ const pageRows = 50;
 const writtenPageRows = 250;
 /** Pause between two passes. */
 const restMs = 5_000;
+/** A whole pass judges the written rows at this interval, while the catalog's cache has them. */
+const writtenEveryMs = 2_000;
 /** Time between two quiet passes: longer than an operation and its last messages. */
 const settleApartMs = 2 * operationDeadlineMs;
 /** A writer tells the others sooner than this. */
@@ -118,6 +121,10 @@ export function startRecordSweep(options: RecordSweepOptions): RecordSweep {
     const left = state.restUntil - now();
     if (left > 0) return { more: false, restMs: left, progress: progress() };
     const pass = state.pass ??= await beginPass(options, { state, beganAt: now(), signal });
+    if (pass.rows === undefined && now() - pass.writtenAt >= writtenEveryMs) {
+      pass.writtenAt = now();
+      await judgeWritten(options, { pass, signal });
+    }
     if (await readOn(options, { pass, isDue, signal })) {
       return { more: false, progress: progress() };
     }
@@ -173,6 +180,8 @@ interface Pass {
   /** All rows that the catalog lacked, deleted ones included; undefined if too many. */
   lacked: RegisterHead[] | undefined;
   readonly beganAt: number;
+  /** When it last took the written rows. */
+  writtenAt: number;
   readonly cleared: number;
   /** If the epoch changes, new registers may be in slots that the pass has already read. */
   readonly epoch: number | undefined;
@@ -194,7 +203,25 @@ async function beginPass(
   const written = await orAborted(options.takeWritten(), signal);
   const rows = lacked && joined(lacked, written);
   const last = rows === undefined ? readLastRegisterNumber(options.database) : rows.length;
-  return { rows, after: 0, last, open: new Map(), lacked: [], beganAt, cleared, epoch };
+  const times = { beganAt, writtenAt: beganAt };
+  return { rows, after: 0, last, open: new Map(), lacked: [], ...times, cleared, epoch };
+}
+
+/** Leaves only those of the written rows to the next pass that the catalog lacks. */
+async function judgeWritten(
+  { takeWritten, catalog, database }: RecordSweepOptions,
+  { pass, signal }: { readonly pass: Pass; readonly signal: AbortSignal },
+): Promise<void> {
+  const { lacked } = pass;
+  if (lacked === undefined) return;
+  pass.lacked = undefined; // an abort loses the written rows, so that a whole pass must follow
+  const rows = joined(lacked, await orAborted(takeWritten(), signal));
+  const isLacked = (row: RegisterHead) => {
+    const key = recordKeyOf(row.key);
+    return key !== undefined && isBehind(row.version, catalog.versionOf(key));
+  };
+  const left = rows && database.together(() => rows.filter(isLacked));
+  if (left !== undefined && left.length <= lackedMax) pass.lacked = left;
 }
 
 /** Judges the next rows of a pass, and reads those that are due. @returns whether more follow */

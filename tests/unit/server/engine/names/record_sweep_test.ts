@@ -10,7 +10,10 @@ import { consensusMigrations } from "../../../../../server/engine/consensus/cons
 import { catalogMigrations } from "../../../../../server/engine/names/catalog_table.ts";
 import { type Database, openDatabase } from "../../../../../server/platform/disk/database.ts";
 import { registerStatements } from "../../../../../server/engine/consensus/register_rows.ts";
-import { WrittenRows } from "../../../../../server/engine/consensus/written_rows.ts";
+import {
+  WrittenRows,
+  writtenRowsMax,
+} from "../../../../../server/engine/consensus/written_rows.ts";
 import { Catalog } from "../../../../../server/engine/names/catalog.ts";
 import {
   type RecordSweep,
@@ -331,6 +334,34 @@ Deno.test("startRecordSweep() ends its passes while rows come faster than it rea
     };
     await sweep.pass();
     assert.equal(sweep.progress, "1 passes over the registers of this node");
+  }));
+
+Deno.test("startRecordSweep() needs no second whole pass after many writes during the first", () =>
+  withSweep(1_000, async (sweep) => {
+    const catalog = await sweep.open();
+    const known = [...sweep.rows].map(([name, value]) => ({ key: keyOf(name), value }));
+    for (const half of [known.slice(0, 500), known.slice(500)]) await catalog.merge(half);
+    const written = new WrittenRows();
+    sweep.written = () => written.take();
+    const note = (name: string, value: Value | null) => {
+      const row = { key: registerKey(keyOf(name)), promised: null, accepted: null, value };
+      written.note([{ kind: "row", slot: asSlot(0), row }]);
+    };
+    sweep.rows.set("lacked", valueOf(7));
+    let pages = 0;
+    sweep.onPage = () => {
+      if (pages++ === 0) note("lacked", valueOf(7));
+      for (let at = 0; at < writtenRowsMax / 2; at++) note(`promised ${pages} ${at}`, null);
+      sweep.wait(2_000);
+    };
+    await sweep.pass(new Set(["lacked"]));
+    assert.ok(pages > 2, "more rows were written than the node remembers");
+    // Only a whole pass would find this row.
+    await sweep.database.write(rowStatements([["f0", valueOf(98)]]));
+    sweep.rows.set("f0", valueOf(98));
+    sweep.onPage = () => undefined;
+    for (let turn = 0; turn < 3; turn++) await sweep.pass();
+    assert.deepEqual([roundOf(catalog, "lacked"), roundOf(catalog, "f0")], [7, 1]);
   }));
 
 Deno.test("startRecordSweep() goes on where the last run stopped, and only then", () =>
