@@ -56,6 +56,8 @@ async function makeNodeScript(): Promise<void> {
   await make(path, ["--platform", "deno", "server/main.ts"], (folder) => {
     return withOwnPlaces(Deno.readTextFileSync(join(folder, "main.js")));
   });
+  // A node that is the first to parse the script keeps 90 MiB more for as long as it runs.
+  await runDeno(["cache", "--quiet", path]);
   for (const { name } of Deno.readDirSync(dirname(path))) {
     const isEarlier = /^node-\w+\.js$/.test(name) && name !== basename(path);
     if (isEarlier) await Deno.remove(join(dirname(path), name));
@@ -80,18 +82,17 @@ async function make(
   await Deno.mkdir(dirname(path), { recursive: true });
   const fresh = await Deno.makeTempDir({ dir: dirname(path), prefix: "new-" });
   try {
-    const { code, stderr } = await new Deno.Command("deno", {
-      args: ["bundle", "--quiet", "--outdir", fresh, ...args],
-      cwd: root,
-      stdin: "null",
-      stdout: "null",
-      stderr: "piped",
-    }).output();
-    if (code !== 0) throw new Error(new TextDecoder().decode(stderr).trim());
+    await runDeno(["bundle", "--quiet", "--outdir", fresh, ...args]);
     const written = join(fresh, "whole");
     await Deno.writeTextFile(written, textOf(fresh));
     await Deno.rename(written, path);
   } finally {
     await Deno.remove(fresh, { recursive: true });
   }
+}
+
+async function runDeno(args: string[]): Promise<void> {
+  const streams = { stdin: "null", stdout: "null", stderr: "piped" } as const;
+  const { code, stderr } = await new Deno.Command("deno", { args, cwd: root, ...streams }).output();
+  if (code !== 0) throw new Error(new TextDecoder().decode(stderr).trim());
 }

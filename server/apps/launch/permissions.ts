@@ -14,7 +14,7 @@ import { knownV8Flags } from "./deno_program.ts";
  * last flag, V8 learns from writes that values live long, and then keeps those of reads too.
  */
 const collectorFlags = [
-  "--max-semi-space-size=4",
+  "--max-semi-space-size=8",
   "--no-parallel-scavenge",
   "--heap-growing-percent=70",
   "--no-concurrent-array-buffer-sweeping",

@@ -171,8 +171,10 @@ class Push {
   /** Reads the whole body through chunker and hash, and checks length and digests. */
   async #take(body: AsyncIterable<Uint8Array>): Promise<DagBuilder> {
     const { buffers } = this.#ports;
+    const { contentLength = Infinity } = this.#options;
     const chunker = createChunker({
-      chunkBytes: this.#chunkBytes,
+      // Hundreds of small files may come at once. One byte more keeps each for end().
+      chunkBytes: Math.min(this.#chunkBytes, contentLength + 1),
       allocate: (bytes) => buffers?.take(bytes) ?? Buffer.allocUnsafeSlow(bytes),
     });
     const hashes = (this.#options.digests ?? []).map(({ algorithm, digest }) => ({
@@ -180,7 +182,6 @@ class Push {
       digest,
       hash: createHash(algorithm.replace("-", "")),
     }));
-    const { contentLength = Infinity } = this.#options;
     let received = 0;
     const iterator = this.#body = body[Symbol.asyncIterator]();
     for (let next = await iterator.next(); !next.done; next = await iterator.next()) {
