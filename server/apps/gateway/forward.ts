@@ -117,7 +117,7 @@ async function askInTurn(passage: Carried): Promise<Response> {
   /** This node may have made the change without an answer, so a later refusal proves nothing. */
   let silent: Silence | undefined;
   for (let reuses = mayRepeat(passage);;) {
-    const node = nodes.choose({ spread, except: tried });
+    const node = nodes.choose({ spread, joins: true, except: tried });
     if (node === undefined) break;
     tried.add(node);
     const leave = nodes.occupy(node);

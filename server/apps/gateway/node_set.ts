@@ -101,11 +101,19 @@ export interface NodeSetOptions {
   readonly log: Log;
   /** Shorter, for tests. */
   readonly waits?: { readonly pollMs: number; readonly timeoutMs: number };
+  /** Milliseconds, for tests. */
+  readonly now?: () => number;
 }
 
 /** A gateway that starts with its nodes looks more often at first. */
 const earlyMs = 10_000;
 const earlyPollMs = 250;
+
+/**
+ * Reads that reach a node together share their messages to other nodes, which halves the cost of a
+ * small one. So reads follow each other to one node for this long.
+ */
+const togetherMs = 20;
 
 const netmapSchema = listOf(fieldsOf(nodeAnswer, ["http", "state"]));
 
@@ -113,6 +121,8 @@ const netmapSchema = listOf(fieldsOf(nodeAnswer, ["http", "state"]));
 export interface Choice {
   /** True: the least busy one. False: the same one as long as it works. */
   readonly spread: boolean;
+  /** Whether it may join requests that have just gone to one node, although that one is busier. */
+  readonly joins?: boolean;
   readonly except: ReadonlySet<KnownNode>;
 }
 
@@ -124,6 +134,7 @@ export class NodeSet {
   #polling: Promise<void> = Promise.resolve();
   #timer: ReturnType<typeof setTimeout> | undefined;
   #turn = 0;
+  #joined: { readonly entry: Entry | undefined; readonly at: number } | undefined;
   readonly #earlyUntil = performance.now() + earlyMs;
   #isTold = true;
   #token: string;
@@ -198,9 +209,14 @@ export class NodeSet {
     // Nodes that are not ready can still read, and they explain why they refuse writes.
     const candidates = usable.length > 0 ? usable : left;
     if (!choice.spread) return candidates.sort((a, b) => a.weight < b.weight ? -1 : 1)[0];
+    const now = this.#options.now?.() ?? performance.now();
+    const { entry: last, at = -Infinity } = choice.joins && this.#joined || {};
+    if (last?.active && now - at < togetherMs && candidates.includes(last)) return last;
     const least = Math.min(...candidates.map(({ active }) => active));
     const idle = candidates.filter(({ active }) => active === least);
-    return idle[this.#turn++ % Math.max(1, idle.length)];
+    const entry = idle[this.#turn++ % Math.max(1, idle.length)];
+    if (choice.joins) this.#joined = { entry, at: now };
+    return entry;
   }
 
   /** Counts a request at a node until the caller calls the returned function. */
