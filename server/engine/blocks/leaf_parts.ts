@@ -20,9 +20,9 @@ import { RecentMap } from "../../../shared/base/recent_map.ts";
 import { digestOf } from "../../../shared/blocks/cid.ts";
 import { leafPart } from "../../../shared/blocks/dag_reader.ts";
 
-const pieceBytes = 64 * KiB;
-/** Those of 2 GiB of leaves. They take some 15 MB. */
-const statesMax = 2_048 * 17;
+const pieceBytes = 32 * KiB;
+/** Those of 1.5 GiB of leaves. They take some 22 MB. */
+const statesMax = 1_536 * 33;
 const fetchedBytesMax = 16 * MiB;
 
 /** Bytes [from, to) of a leaf that has `size` bytes. */
