@@ -7,7 +7,7 @@
 
 import { type ErrorCode, hasCode, SkyringError } from "../../../shared/base/errors.ts";
 import { type Config, settingsHelp } from "../launch/config.ts";
-import { isDiskFull } from "../../platform/disk/disk_space.ts";
+import { isDiskFull } from "../../platform/disk/disk_errors.ts";
 import type { Log } from "../../platform/work/log.ts";
 import type { CommonParts } from "./engine_parts.ts";
 import { sayFailure } from "../launch/plain_or_json.ts";

@@ -8,10 +8,9 @@
 // the last message. No room is no failure: that transaction changed nothing, and a log that finds
 // no room in the database stays as it is. The worker knows no table but its own.
 
-import { statSync } from "node:fs";
 import { DatabaseSync, type SQLInputValue, type StatementSync } from "node:sqlite";
 import type { Answer, DatabaseSizes, Failure, Opened, Opening } from "./database_messages.ts";
-import { hasRoomBeside } from "./disk_space.ts";
+import { hasRoomBeside } from "./disk_errors.ts";
 import { featureOfMark } from "./feature_marks.ts";
 import { findDamage } from "./page_check.ts";
 import { failureOf, isFailedWrite } from "./sqlite_failure.ts";
@@ -269,5 +268,10 @@ function sizes(): DatabaseSizes {
 }
 
 function fileBytes(file: string): number {
-  return statSync(file, { throwIfNoEntry: false })?.size ?? 0;
+  try {
+    return Deno.statSync(file).size;
+  } catch (thrown) {
+    if (thrown instanceof Deno.errors.NotFound) return 0;
+    throw thrown;
+  }
 }

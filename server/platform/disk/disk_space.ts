@@ -1,18 +1,14 @@
-// Free space on the disk, errors of a full disk, and a reserve. A delete must write before it frees
-// space, so the reserve is given up when the disk is full. A full disk is no failure: the node
-// still reads, and votes wait for space.
+// Free space on the disk, and a reserve. A delete must write before it frees space, so the reserve
+// is given up when the disk is full. A full disk is no failure: the node still reads, and votes
+// wait for space.
 
 import { randomFillSync } from "node:crypto";
 import { statfsSync } from "node:fs";
 import { dirname } from "node:path";
 import { diskReserveBytes } from "../../../shared/base/disk_limits.ts";
 import { MiB } from "../../../shared/base/limits.ts";
+import { hasRoomBeside, isDiskFull, probeBytes } from "./disk_errors.ts";
 import { removeIfThere, statIfThere } from "./durable_file.ts";
-
-/** Deno gives EDQUOT no `code`. Only the message has its number. */
-const quotaText = `(os error ${Deno.build.os === "linux" ? 122 : 69})`;
-/** Enough for a start, and for most commits. */
-const probeBytes = 1 * MiB;
 
 /**
  * Bytes that this user may still write on the file system of `path`.
@@ -28,50 +24,6 @@ interface DiskFacts {
   readonly bavail: number;
   readonly bsize: number;
   readonly frsize?: number;
-}
-
-/**
- * Whether a small file can be written beside `path` now. The free space does not tell: it knows
- * nothing of a quota. @throws disk errors other than a full disk
- */
-export function hasRoomBeside(path: string): boolean {
-  const probe = `${path}.probe`;
-  try {
-    Deno.writeFileSync(probe, randomFillSync(new Uint8Array(probeBytes)), { mode: 0o600 });
-    return true;
-  } catch (thrown) {
-    if (!isDiskFull(thrown)) throw thrown;
-    return false;
-  } finally {
-    try {
-      Deno.removeSync(probe);
-    } catch {
-      // It was never made, or the disk is too full even for this. The next probe replaces it.
-    }
-  }
-}
-
-/** Whether an error means that the disk or the user's quota is full. @throws never */
-export function isDiskFull(thrown: unknown): boolean {
-  if (hasCode(thrown, ["ENOSPC", "EDQUOT"])) return true;
-  return thrown instanceof Error && thrown.message.includes(quotaText) &&
-    // An error of ours that quotes this text has decided already what it means.
-    thrown.name !== "SkyringError";
-}
-
-/** Whether an error means that too many files are open, which is temporary. @throws never */
-export function isOutOfHandles(thrown: unknown): boolean {
-  return hasCode(thrown, ["EMFILE", "ENFILE"]);
-}
-
-/** Whether an error means that the disk cannot read the bytes. @throws never */
-export function isUnreadable(thrown: unknown): boolean {
-  return hasCode(thrown, ["EIO"]);
-}
-
-function hasCode(thrown: unknown, codes: readonly string[]): boolean {
-  if (!(thrown instanceof Error) || !("code" in thrown)) return false;
-  return codes.some((code) => code === thrown.code);
 }
 
 /** A file that reserves space on the disk. Its bytes are random, so no compression removes it. */

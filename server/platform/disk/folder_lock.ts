@@ -9,7 +9,7 @@ import * as v from "valibot";
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { waitFor } from "../../../shared/peer/wait.ts";
 import { usedNotesFolder } from "./used_notes.ts";
-import { isDiskFull } from "./disk_space.ts";
+import { isDiskFull } from "./disk_errors.ts";
 import { readIfThere, writeDurably } from "./durable_file.ts";
 
 const lockFile = "lock";

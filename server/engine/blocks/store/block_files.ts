@@ -40,13 +40,8 @@ import { createBlockSpace, type SpaceOptions } from "./block_space.ts";
 import { BufferedIndex } from "./buffered_index.ts";
 import { compact, type CompactionParts, type ReadChecked } from "./compaction.ts";
 import type { Statement } from "../../../platform/disk/database.ts";
-import {
-  freeBytes,
-  isOutOfHandles,
-  isUnreadable,
-  openDiskReserve,
-  reservePath,
-} from "../../../platform/disk/disk_space.ts";
+import { isOutOfHandles, isUnreadable } from "../../../platform/disk/disk_errors.ts";
+import { freeBytes, openDiskReserve, reservePath } from "../../../platform/disk/disk_space.ts";
 import { createKeyedTurns } from "./keyed_turns.ts";
 import { readSmallBlock } from "./loose_blocks.ts";
 import { dropMissingBlocks } from "./missing_segments.ts";

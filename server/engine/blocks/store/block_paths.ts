@@ -6,7 +6,7 @@
 
 import { quarantinedBlocksMax } from "../../../../shared/base/disk_limits.ts";
 import type { Cid } from "../../../../shared/base/ids.ts";
-import { isDiskFull } from "../../../platform/disk/disk_space.ts";
+import { isDiskFull } from "../../../platform/disk/disk_errors.ts";
 import { removeIfThere, statIfThere } from "../../../platform/disk/durable_file.ts";
 import { syncFolder } from "../../../platform/work/system.ts";
 

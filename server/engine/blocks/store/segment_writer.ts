@@ -20,7 +20,7 @@ import type { BlockPaths } from "./block_paths.ts";
 import type { BufferedIndex } from "./buffered_index.ts";
 import type { FileRange } from "../../../platform/disk/direct_reader.ts";
 import { DirectWriter } from "../../../platform/disk/direct_writer.ts";
-import { isDiskFull, isOutOfHandles } from "../../../platform/disk/disk_space.ts";
+import { isDiskFull, isOutOfHandles } from "../../../platform/disk/disk_errors.ts";
 import { syncFolder } from "../../../platform/work/system.ts";
 import type { SyncTimes } from "../../../platform/disk/sync_times.ts";
 import { createDiskPace } from "./disk_pace.ts";

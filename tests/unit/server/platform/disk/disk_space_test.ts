@@ -2,10 +2,10 @@
 
 import assert from "node:assert/strict";
 import { diskReserveBytes } from "../../../../../shared/base/disk_limits.ts";
+import { isDiskFull } from "../../../../../server/platform/disk/disk_errors.ts";
 import {
   freeAtOnce,
   freeBytes,
-  isDiskFull,
   openDiskReserve,
 } from "../../../../../server/platform/disk/disk_space.ts";
 import { inFolder } from "../../../../temp_folder.ts";

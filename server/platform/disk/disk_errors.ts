@@ -1,0 +1,59 @@
+// Tells what an error of a disk means. The database's thread loads this file, so it imports nothing
+// from `node:`: those modules would take longer to load than all the rest of that thread.
+
+import { KiB, MiB } from "../../../shared/base/limits.ts";
+
+/** Deno gives EDQUOT no `code`. Only the message has its number. */
+const quotaText = `(os error ${Deno.build.os === "linux" ? 122 : 69})`;
+/** Enough for a start, and for most commits. */
+export const probeBytes = 1 * MiB;
+/** For one call of getRandomValues(). */
+const randomBytesMax = 64 * KiB;
+
+/**
+ * Whether a small file can be written beside `path` now. The free space does not tell: it knows
+ * nothing of a quota. @throws disk errors other than a full disk
+ */
+export function hasRoomBeside(path: string): boolean {
+  const probe = `${path}.probe`;
+  const bytes = new Uint8Array(probeBytes);
+  for (let at = 0; at < probeBytes; at += randomBytesMax) {
+    crypto.getRandomValues(bytes.subarray(at, at + randomBytesMax));
+  }
+  try {
+    Deno.writeFileSync(probe, bytes, { mode: 0o600 });
+    return true;
+  } catch (thrown) {
+    if (!isDiskFull(thrown)) throw thrown;
+    return false;
+  } finally {
+    try {
+      Deno.removeSync(probe);
+    } catch {
+      // It was never made, or the disk is too full even for this. The next probe replaces it.
+    }
+  }
+}
+
+/** Whether an error means that the disk or the user's quota is full. @throws never */
+export function isDiskFull(thrown: unknown): boolean {
+  if (hasCode(thrown, ["ENOSPC", "EDQUOT"])) return true;
+  return thrown instanceof Error && thrown.message.includes(quotaText) &&
+    // An error of ours that quotes this text has decided already what it means.
+    thrown.name !== "SkyringError";
+}
+
+/** Whether an error means that too many files are open, which is temporary. @throws never */
+export function isOutOfHandles(thrown: unknown): boolean {
+  return hasCode(thrown, ["EMFILE", "ENFILE"]);
+}
+
+/** Whether an error means that the disk cannot read the bytes. @throws never */
+export function isUnreadable(thrown: unknown): boolean {
+  return hasCode(thrown, ["EIO"]);
+}
+
+function hasCode(thrown: unknown, codes: readonly string[]): boolean {
+  if (!(thrown instanceof Error) || !("code" in thrown)) return false;
+  return codes.some((code) => code === thrown.code);
+}
