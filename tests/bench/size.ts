@@ -30,21 +30,26 @@ const restMsMax = 20 * 60_000;
 
 /** Adds the rows of size. */
 export async function sizeCosts(bench: Bench, options: SizeOptions): Promise<void> {
-  const { counts, kept = join(bench.folder, "filled") } = options;
+  const { counts, idleMs, kept = join(bench.folder, "filled") } = options;
   await fillFolders(kept, counts);
+  const folders = counts.map((count) => join(kept, String(count)));
+  // The first start after an upgrade or a fill does some work once, which the folder then keeps.
+  for (const filled of folders) await running(fleetIn(filled), untilAtRest);
+  bench.report.heading("one node with so many objects of 1 KiB");
+  // Side by side, so that an hour takes an hour, and other work on the machine meets them all.
+  const idle = (filled: string) => running(fleetIn(filled), (node) => idleCosts(node, idleMs));
+  tell(bench, counts, await Promise.all(folders.map(idle)));
   const found: Figures[] = [];
   for (const count of counts) {
-    // The first start after an upgrade or a fill does some work once, which the folder then keeps.
-    const filled = join(kept, String(count));
-    console.log(`  measuring ${count} objects`);
-    await running(fleetIn(filled), untilAtRest);
     const copy = join(bench.folder, "measured");
-    await copyFolder(filled, copy);
-    found.push(await measure(() => fleetIn(copy, bench.flags), { ...options, count, copy }));
+    await copyFolder(join(kept, String(count)), copy);
+    found.push(await measure(() => fleetIn(copy, bench.flags), { count, copy }));
     await Deno.remove(copy, { recursive: true });
-    console.log(`  ${JSON.stringify(found.at(-1), (_, one) => one.toFixed?.(2) ?? one)}`);
   }
-  bench.report.heading("one node with so many objects of 1 KiB");
+  tell(bench, counts, found);
+}
+
+function tell(bench: Bench, counts: readonly number[], found: readonly Figures[]): void {
   for (const row of Object.keys(found[0] ?? {}) as (keyof Figures)[]) {
     const at = row.lastIndexOf(", ");
     const figures = counts.map((of, one) => ({ of: `${of}:`, value: found[one]?.[row] ?? NaN }));
@@ -52,18 +57,24 @@ export async function sizeCosts(bench: Bench, options: SizeOptions): Promise<voi
   }
 }
 
+async function idleCosts(node: FleetNode, idleMs: number): Promise<Figures> {
+  await untilAtRest(node);
+  const cpuMs = await cpuMsOf(node, () => pause(idleMs));
+  return {
+    "idle, % of a core": 100 * cpuMs / idleMs,
+    "idle: memory, MiB": residentBytesOf(node.pid) / MiB,
+  };
+}
+
 async function measure(
   fleet: () => Fleet,
-  { count, copy, idleMs }: SizeOptions & { readonly count: number; readonly copy: string },
+  { count, copy }: { readonly count: number; readonly copy: string },
 ): Promise<Figures> {
   const { size } = await Deno.stat(join(copy, "size/node-1/skyring.db"));
   const clean = await restarts(fleet, "stop");
   const work = await running(fleet(), async (node) => {
     await untilAtRest(node);
-    const idle = await cpuMsOf(node, () => pause(idleMs));
     const figures: Figures = {
-      "idle, % of a core": 100 * idle / idleMs,
-      "idle: memory, MiB": residentBytesOf(node.pid) / MiB,
       ...await reads(node, count),
       "put of 1 KiB: CPU, ms": await putMs(node),
       "peak memory, MiB": peakBytesOf(node.pid) / MiB,
