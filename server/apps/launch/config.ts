@@ -15,7 +15,6 @@ import { helpRows } from "./help_layout.ts";
 import { environmentName, type Setting, type SettingKey, settingTable } from "./setting_table.ts";
 import { settingsIn } from "./settings_file.ts";
 import {
-  itemsOf,
   type PathPlaces,
   readBoolean,
   readPath,
@@ -155,14 +154,6 @@ function readFlags(args: readonly string[]): GivenSettings {
       ? "a flag begins with --, and a value with spaces needs quotes"
       : `a switch takes its value after "=", as in --public=${shown}`;
     throw badUse(`Cannot use argument "${shown}": ${advice}`, shown);
-  }
-  const joined = flags.get("join");
-  // An empty shell variable must not found a second pool.
-  if (joined !== undefined && itemsOf(joined).length === 0) {
-    throw badUse(
-      "Cannot use an empty --join: give an address or an invitation, or leave the flag out",
-      "join",
-    );
   }
   const origin = "the command line";
   return Object.fromEntries(

@@ -191,12 +191,6 @@ Deno.test("resolveConfig() takes addresses, group and secret out of an invite to
   assert.match(refusal(() => resolve([`--join=${token}a`])), /Cannot read invite token/);
 });
 
-Deno.test("resolveConfig() refuses an empty --join, which would found a new pool", () => {
-  for (const args of [["--join", ""], ["--join="], ["--join", " "], ['--join=""'], ["--join=,"]]) {
-    assert.match(refusal(() => resolve(args)), /^Cannot use an empty --join: give an address/);
-  }
-});
-
 Deno.test("resolveConfig() takes an empty variable as not set, whatever the setting", () => {
   for (const empty of ["", " ", "\r", '""']) {
     const names = Object.values(settingTable).map(({ flag }) => environmentName(flag));
