@@ -186,4 +186,10 @@ Deno.test("CARs of another program are imported under a policy, and exported blo
       }
       assert.equal(blocks.size, 0);
     }
+
+    clock.time += 200_000;
+    const { cid } = (await pool.open("a")).info;
+    await pool.link(cid, { name: "b", mtime: 1_000 });
+    clock.time += 200_000;
+    assert.equal(files.activity.oldestPushMs(), 0, "push and sync do not prolong an import");
   }));

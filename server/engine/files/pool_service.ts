@@ -179,8 +179,9 @@ export function createPool(given: PoolPorts): Pool {
   return {
     link(cid, options) {
       const work = () => ports.activity.countPush(() => link(cid, options));
-      const hasName = (options.formerly ?? options.like) !== undefined;
-      return hasName ? work() : ports.activity.imports.name(work);
+      // Moves, copies and uploads of known content come all day, and are no part of an import.
+      const isOrdinary = (options.formerly ?? options.like ?? options.mtime) !== undefined;
+      return isOrdinary ? work() : ports.activity.imports.name(work);
     },
 
     async join([first, ...others], options) {
