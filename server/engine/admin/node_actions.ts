@@ -91,6 +91,8 @@ const pollMs = 100;
 const rostersJudged = 8;
 /** Files that a refusal names. */
 const filesNamed = 3;
+/** Further requests get the newest of these jobs. */
+const collectsWaitingMax = 4;
 
 /** Creates the actions of one node. @throws never */
 export function createNodeActions(options: NodeActionsOptions): NodeActions {
@@ -158,9 +160,16 @@ export function createNodeActions(options: NodeActionsOptions): NodeActions {
     },
     checkAll: async () =>
       jobs.unfinished("heal")[0]?.snapshot ?? await jobs.start("heal", { what: "read all blocks" }),
-    collect: ({ force = false } = {}) =>
-      jobs.start("collect", { what: "remove unreferenced blocks", params: { force } }),
+    collect: ({ force = false } = {}) => startCollect(jobs, force),
   };
+}
+
+/** A script may ask after each delete. Jobs that wait must not keep out a leave or heal. */
+async function startCollect(jobs: Jobs, force: boolean): Promise<JobSnapshot> {
+  const waiting = jobs.unfinished("collect").filter(({ snapshot }) => snapshot.state === "waiting");
+  const joined = force || waiting.length < collectsWaitingMax ? undefined : waiting.at(-1);
+  return joined?.snapshot ??
+    await jobs.start("collect", { what: "remove unreferenced blocks", params: { force } });
 }
 
 function ordered(reply: ControlReply): Ordered {

@@ -106,3 +106,25 @@ Deno.test("forget() counts losses with the nodes that other operators forgot mea
   strictEqual(roster, before);
   strictEqual((await forget("node-1", { dryRun: false, force: true })).done, true);
 });
+
+Deno.test("collect() joins a waiting job before such jobs fill all places", async () => {
+  const all: { snapshot: { id: string; state: string } }[] = [];
+  let state = "waiting";
+  const jobs = {
+    unfinished: () => all,
+    start: () => {
+      const snapshot = { id: String(all.length), state };
+      all.push({ snapshot });
+      return Promise.resolve(snapshot);
+    },
+  };
+  const { collect } = createNodeActions({ jobs } as unknown as NodeActionsOptions);
+  const given: string[] = [];
+  for (let at = 0; at < 6; at++) given.push((await collect()).id);
+  deepStrictEqual(given, ["0", "1", "2", "3", "3", "3"]);
+  strictEqual((await collect({ force: true })).id, "4");
+  // One that runs may have passed the blocks of the last delete.
+  state = "running";
+  for (const { snapshot } of all) snapshot.state = state;
+  strictEqual((await collect()).id, "5");
+});
