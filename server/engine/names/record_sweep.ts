@@ -12,7 +12,6 @@
 // while clients add rows faster than it reads. Later passes judge only the rows that were written
 // since, and those that the catalog lacked, because a catalog drops only old tombstones. A whole
 // pass follows a crash, an emptied catalog, a handover, and more such rows than the node remembers.
-// So a whole pass judges the written rows on its way: else a busy node would never get out of them.
 // A stop in order saves these rows for the next start (sweep_file.ts).
 
 import { setImmediate as turn } from "node:timers/promises";
@@ -207,7 +206,10 @@ async function beginPass(
   return { rows, after: 0, last, open: new Map(), lacked: [], ...times, cleared, epoch };
 }
 
-/** Leaves only those of the written rows to the next pass that the catalog lacks. */
+/**
+ * Leaves only those of the written rows to the next pass that the catalog lacks. Otherwise, on a
+ * busy node, each whole pass would cause the next one.
+ */
 async function judgeWritten(
   { takeWritten, catalog, database }: RecordSweepOptions,
   { pass, signal }: { readonly pass: Pass; readonly signal: AbortSignal },
