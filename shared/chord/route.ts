@@ -70,6 +70,15 @@ export function fingerStart({ self, circle }: Member, index: number): bigint {
   return (self.position + 2n ** BigInt(index)) % circle;
 }
 
+/** Whether a key is where one of the fingers of the node at `of` starts. */
+export function isFingerStart(
+  key: bigint,
+  { of, circle }: { readonly of: bigint; readonly circle: Member["circle"] },
+): boolean {
+  const distance = (key - of + circle) % circle;
+  return distance > 0n && (distance & (distance - 1n)) === 0n;
+}
+
 /**
  * Sets finger `index`, and the fingers after it that must be the same node.
  * @returns the fingers, and the next one to look up; 0 after the last

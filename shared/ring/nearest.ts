@@ -111,7 +111,8 @@ function searchRun(
 ): Found | undefined {
   const { run, slot } = query;
   const from = startOf(slot);
-  let at = firstFrom(run, from);
+  const { all, slotStart } = round.spread.table;
+  let at = run === all ? slotStart[slot] as number : firstFrom(run, from);
   for (let seen = 0; seen < run.owners.length; seen++) {
     const member = run.owners[at] as number;
     if (hasRoom(round, member) && !hasSlot(round.spread, { slot, member })) {

@@ -11,7 +11,7 @@ import { decidersMax, ownersMax, replicasMax, slotCount } from "../base/limits.t
 import type { Member, Roster } from "./roster.ts";
 import type { Spread } from "./dealing.ts";
 import { createSpread, deepen } from "./spread.ts";
-import { createTokenTable, type TokenTable } from "./token_table.ts";
+import { createTokenTable } from "./token_table.ts";
 import { tokenCount } from "./token.ts";
 
 /** Owners under one roster. Callers must not change the arrays, since they are shared. */
@@ -100,10 +100,7 @@ function createPlacement(members: readonly Member[]): Placement {
       const index = indexOf.get(id);
       return index !== undefined && owns(index, { slot, copies: copiesOf(replicas) });
     },
-    walk: (slot) => {
-      const copies = copiesOf(walkOwners);
-      return walkIds(table, { slot, first: ownerIndexes(spread, { slot, copies }) });
-    },
+    walk: (slot) => walkIds(spread, { slot, owners: Math.min(walkOwners, table.members.length) }),
     shares: (replicas) => {
       const copies = copiesOf(replicas);
       const made = shares.get(copies) ?? sharesOf(spread, copies);
@@ -148,14 +145,17 @@ function sharesOf(spread: Spread, copies: number): ReadonlyMap<NodeId, number> {
   );
 }
 
-/** The owners, then all others clockwise. */
+/** The owners, then all others clockwise. Most callers stop early, and spare the later rounds. */
 function* walkIds(
-  table: TokenTable,
-  place: { readonly slot: Slot; readonly first: readonly number[] },
+  spread: Spread,
+  place: { readonly slot: Slot; readonly owners: number },
 ): Generator<NodeId> {
+  const { table } = spread;
   const seen = new Uint8Array(table.members.length);
   let left = table.members.length;
-  for (const index of place.first) {
+  for (let copy = 0; copy < place.owners; copy++) {
+    deepen(spread, copy + 1);
+    const index = spread.chosen[place.slot * ownersMax + copy] as number;
     seen[index] = 1;
     left -= 1;
     yield (table.members[index] as Member).id;

@@ -6,11 +6,14 @@
 
 import { assert } from "../base/assert.ts";
 import { rosterMembersMax, slotCount } from "../base/limits.ts";
+import { RecentMap } from "../base/recent_map.ts";
 import type { Member } from "./roster.ts";
 import { arcLength, ringLength } from "./slot.ts";
 import { tokenCount, tokenPositions } from "./token.ts";
 
 const indexesMax = 256;
+/** A new member places every earlier roster, and those have nearly the same tokens. Up to 4 MB. */
+const knownTokens = new RecentMap<string, Float64Array>(500_000);
 
 /** Tokens in ring order: `positions[i]` belongs to member `owners[i]`. */
 export interface TokenRun {
@@ -57,9 +60,11 @@ function packedTokens(members: readonly Member[]): Float64Array {
   const packed = new Float64Array(counts.reduce((sum, count) => sum + count, 0));
   let at = 0;
   for (const [index, member] of members.entries()) {
-    for (const position of tokenPositions(member.id, counts[index] as number)) {
-      packed[at++] = position * indexesMax + index;
-    }
+    const count = counts[index] as number;
+    const name = `${member.id} ${count}`;
+    const positions = knownTokens.get(name) ?? tokenPositions(member.id, count);
+    knownTokens.set(name, positions, count);
+    for (const position of positions) packed[at++] = position * indexesMax + index;
   }
   return packed.sort();
 }

@@ -40,6 +40,7 @@ import {
   dropFinger,
   type Fingers,
   fingerStart,
+  isFingerStart,
   noFingers,
   routeTo,
   setFinger,
@@ -299,18 +300,20 @@ export class ChordNode {
   }
 
   async #route(node: Contact, key: bigint): Promise<OwnedRoute | null> {
-    if (node.peer === this.#options.network.self) return this.#ownRoute(key);
+    if (node.peer === this.#options.network.self) return this.#ownRoute(key, node.peer);
     const reply = await this.#calls.ask(node, { kind: "route", key });
     if (reply?.kind === "route") return reply;
     this.#lose(node);
     return null;
   }
 
-  #ownRoute(key: bigint): OwnedRoute | null {
+  #ownRoute(key: bigint, asker: NodeId): OwnedRoute | null {
     if (this.#member === null) return null;
     const route = routeTo(key, this.#member, this.#fingers);
     const isNear = route.owns || route.after.length > 0;
-    return { ...route, owners: isNear ? this.#options.keepersOf(key) : [] };
+    // Fingers are looked up after each join, when finding all owners would hold up the node.
+    const tellsOwners = isNear && !isFingerStart(key, { ...this.#member, of: positionOf(asker) });
+    return { ...route, owners: tellsOwners ? this.#options.keepersOf(key) : [] };
   }
 
   #lose(node: Contact): void {
@@ -343,7 +346,7 @@ export class ChordNode {
     // A tab may only look up keys. A member may only speak for itself.
     const isMember = this.#options.network.connected().includes(from);
     if (request.kind === "route") {
-      const route = this.#ownRoute(request.key);
+      const route = this.#ownRoute(request.key, from);
       return encodeChord(route === null ? { kind: "absent" } : { kind: "route", ...route });
     }
     if (request.kind === "fingers") {
