@@ -9,12 +9,11 @@ import { createFleet, type Fleet, type FleetNode } from "./node_fleet.ts";
 import { cpuSecondsOf } from "./process_meter.ts";
 import type { Bench } from "./scenarios.ts";
 
-const putEveryMs = 50;
-const [warmPuts, puts] = [200, 300];
+const putEveryMs = 100;
+const [warmPuts, puts] = [100, 200];
 const idleMs = 8_000;
 /** News and third copies leave after the answer. */
 const afterMs = 1_000;
-const joinAtOnce = 4;
 const rows = [
   ["put: CPU of the writer", "ms"],
   ["put: CPU of all nodes", "ms"],
@@ -29,11 +28,12 @@ export async function poolSizeCosts(bench: Bench, sizes: readonly number[]): Pro
   try {
     const writer = await fleet.add();
     for (const size of sizes) {
+      // A join costs each member about a second of processor time, and they all share this one.
       while (fleet.nodes.length < size) {
-        const length = Math.min(joinAtOnce, size - fleet.nodes.length);
-        await Promise.all(Array.from({ length }, () => fleet.add()));
+        await fleet.add();
+        await fleet.untilReady(fleet.nodes.length);
       }
-      await fleet.untilReady(size);
+      await pause(idleMs);
       await write(writer, { prefix: `warm-${size}/`, count: warmPuts });
       const prefix = `put-${size}/`;
       const busy = await used(fleet, () => write(writer, { prefix, count: puts }));
