@@ -116,8 +116,10 @@ async function askInTurn(passage: Carried): Promise<Response> {
   let refusals = 0;
   /** This node may have made the change without an answer, so a later refusal proves nothing. */
   let silent: Silence | undefined;
+  // Programs ask for the parts of a large file at once, and those should come from all nodes.
+  const joins = passage.headers["range"] === undefined;
   for (let reuses = mayRepeat(passage);;) {
-    const node = nodes.choose({ spread, joins: true, except: tried });
+    const node = nodes.choose({ spread, joins, except: tried });
     if (node === undefined) break;
     tried.add(node);
     const leave = nodes.occupy(node);
