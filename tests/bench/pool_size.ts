@@ -9,9 +9,11 @@ import { createFleet, type Fleet, type FleetNode } from "./node_fleet.ts";
 import { cpuSecondsOf } from "./process_meter.ts";
 import type { Bench } from "./scenarios.ts";
 
-const putEveryMs = 100;
-const [warmPuts, puts] = [100, 200];
-const idleMs = 8_000;
+/** Slow enough for 25 nodes on two cores. */
+const putEveryMs = 500;
+const [warmPuts, puts] = [20, 60];
+const idleMs = 20_000;
+const restMsEach = 2_000;
 /** News and third copies leave after the answer. */
 const afterMs = 1_000;
 const rows = [
@@ -33,8 +35,9 @@ export async function poolSizeCosts(bench: Bench, sizes: readonly number[]): Pro
         await fleet.add();
         await fleet.untilReady(fleet.nodes.length);
       }
-      await pause(idleMs);
-      await write(writer, { prefix: `warm-${size}/`, count: warmPuts });
+      await pause(size * restMsEach);
+      // The machine may still be too busy with the joins for one of these.
+      await write(writer, { prefix: `warm-${size}/`, count: warmPuts }).catch(() => pause(idleMs));
       const prefix = `put-${size}/`;
       const busy = await used(fleet, () => write(writer, { prefix, count: puts }));
       await assertListed(fleet, prefix);
