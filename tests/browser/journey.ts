@@ -31,7 +31,7 @@ export async function seen(
     const place = page.locator(selector).first();
     last = await place.count() > 0 ? await place.innerText() : "nothing";
     return pattern.test(last) ? last : undefined;
-  }, { everyMs: 100, detail: () => last });
+  }, { detail: () => last });
 }
 
 /** What axe finds wrong, in a line each. A small page passes few of its rules. */

@@ -67,7 +67,7 @@ export async function leave(browser: Browser, base: string): Promise<void> {
     thin = items.filter(({ replicas }: { replicas: { least: number } }) => replicas.least < 2)
       .map(({ name }: { name: string }) => name).join();
     return items.length > 5 && thin === "";
-  }, { everyMs: 200, detail: () => thin });
+  }, { everyMs: 500, detail: () => thin });
 }
 
 /** n2 is stopped after a preview, then forgotten without waiting for its grace. */

@@ -81,7 +81,7 @@ async function seen(page: Page, selector: string, pattern: RegExp): Promise<stri
     const place = page.locator(selector).first();
     last = await place.count() > 0 ? (await place.textContent()) ?? "" : "nothing";
     return pattern.test(last) ? last : undefined;
-  }, { everyMs: 100, detail: () => last });
+  }, { detail: () => last });
 }
 
 async function tabsOf(base: string): Promise<readonly { id: string }[]> {
@@ -106,7 +106,7 @@ async function joins({ page }: Watched, base: string): Promise<void> {
   const connected = await until("the node to know the tab", async () => {
     const tabs = await tabsOf(base);
     return tabs.length > 0 ? tabs : undefined;
-  }, { everyMs: 100 });
+  });
   assert.equal(connected[0]?.id, await peerOf(page));
   await seen(page, "#tab-rates", /connected\s*3 nodes of 3/);
 }
@@ -153,13 +153,13 @@ async function shares({ page, context }: Watched, base: string): Promise<void> {
   await seen(second, "h1", /seeds them to/);
   await until("no notice", async () => {
     return (await second.locator("#tab-notices").textContent()) === "";
-  }, { everyMs: 100 });
+  });
   await page.goto(`${base}/ui/tab`);
   await seen(page, "#tab-notices", /Another tab of this browser is seeding/);
   await second.close();
   await until("the first to do the work again", async () => {
     return (await page.locator("#tab-notices").textContent()) === "";
-  }, { everyMs: 100 });
+  });
 }
 
 async function adds({ page }: Watched, pool: NodePool): Promise<void> {
@@ -239,9 +239,7 @@ async function looksWell({ page, errors }: Watched): Promise<void> {
 async function forgets({ page }: Watched, base: string): Promise<void> {
   await page.getByRole("button", { name: "Pause" }).click();
   await seen(page, "h1", /^Paused: /);
-  await until("the node to see it go", async () => (await tabsOf(base)).length === 0, {
-    everyMs: 100,
-  });
+  await until("the node to see it go", async () => (await tabsOf(base)).length === 0);
   await page.reload();
   await seen(page, "h1", /^Paused: /);
   const peer = await peerOf(page);

@@ -110,7 +110,7 @@ export class NodePool {
         if (council.length < councilOf(running.length)) return false;
       }
       return true;
-    }, { everyMs: 100, detail: () => last }).catch(async (cause) => {
+    }, { detail: () => last }).catch(async (cause) => {
       throw new Error(`${messageOf(cause)}\n${await this.#views()}`, { cause });
     });
   }

@@ -65,7 +65,6 @@ async function jobEnds(node: NodeChild, id: string): Promise<Json> {
     last = await node.json(`/api/jobs/${id}`);
     return ["done", "failed", "cancelled"].includes(last.state) ? last : undefined;
   }, {
-    everyMs: 100,
     detail: () => `${JSON.stringify(last)}\n${node.output().slice(-2_000)}`,
   });
 }

@@ -71,7 +71,7 @@ async function untilCopies(node: NodeChild, copies: number): Promise<void> {
       ...items.map((item: { replicas: { least: number } }) => item.replicas.least),
     );
     return items.length === files && least >= copies;
-  }, { everyMs: 100, detail: () => `least ${least}\n${node.output().slice(-4_000)}` });
+  }, { everyMs: 500, detail: () => `least ${least}\n${node.output().slice(-4_000)}` });
 }
 
 /** Waits until a node owns nothing that it lacks, under its present roster. */

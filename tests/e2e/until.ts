@@ -6,6 +6,11 @@ import { waitFor } from "../../shared/peer/wait.ts";
 /** Longest wait where none is given. */
 export const untilMsMax = 150_000;
 
+/** Polls take the processor from what they wait for, so a long wait has fewer of them. */
+function pauseAfter(waitedMs: number): number {
+  return Math.min(500, 50 + waitedMs / 8);
+}
+
 /**
  * Polls until `probe` gives something other than undefined or false. A refused connection or a
  * request that took too long is a no; any other error ends the wait.
@@ -16,12 +21,13 @@ export async function until<T>(
   probe: () => Promise<T> | T,
   options: {
     readonly withinMs?: number;
+    /** A fixed pause between two polls, in place of one that grows. */
     readonly everyMs?: number;
     readonly detail?: () => string;
   } = {},
 ): Promise<Exclude<T, undefined | false>> {
-  const { withinMs = untilMsMax, everyMs = 50, detail } = options;
-  const deadline = performance.now() + withinMs;
+  const { withinMs = untilMsMax, everyMs, detail } = options;
+  const began = performance.now();
   let last: unknown;
   while (true) {
     try {
@@ -34,10 +40,11 @@ export async function until<T>(
       if (!unreachable) throw error;
       last = error;
     }
-    if (performance.now() > deadline) {
+    const waitedMs = performance.now() - began;
+    if (waitedMs > withinMs) {
       throw new Error(`Cannot see ${what} within ${withinMs} ms: ${last}\n${detail?.() ?? ""}`);
     }
-    await waitFor(everyMs);
+    await waitFor(everyMs ?? pauseAfter(waitedMs));
   }
 }
 

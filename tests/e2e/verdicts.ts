@@ -44,7 +44,7 @@ export async function reported(node: NodeChild, codes: readonly string[]): Promi
     const report: HealthReport = await node.json("/api/health");
     last = JSON.stringify(report.problems.map(({ code, message }) => `${code}: ${message}`));
     return codesOf(report) === codes.join() && report;
-  }, { everyMs: 200, detail: () => last });
+  }, { detail: () => last });
 }
 
 /**
