@@ -1,5 +1,6 @@
 // Blocks for tests: bytes from a seed, and the CID that they really have.
 
+import { Buffer } from "node:buffer";
 import { createHash } from "node:crypto";
 import type { Cid } from "../../shared/base/ids.ts";
 import type { BlockKind } from "../../shared/blocks/block_store.ts";
@@ -19,7 +20,7 @@ export function testBlock(
 ): TestBlock {
   const bytes = new Uint8Array(size);
   const stamp = createHash("sha256").update(`block ${seed} of ${size}`).digest();
-  for (let at = 0; at < size; at += stamp.length) bytes.set(stamp.subarray(0, size - at), at);
+  Buffer.from(bytes.buffer).fill(stamp);
   const digest = createHash("sha256").update(bytes).digest();
   return { cid: cidOfDigest(digest, kind === "leaf" ? "raw" : "dag-pb"), bytes, kind };
 }

@@ -1,6 +1,7 @@
 // Bytes made from a seed, as long as wanted, without being held; and their digest.
 
 import assert from "node:assert/strict";
+import { Buffer } from "node:buffer";
 import { createHash } from "node:crypto";
 import { filePath, type NodeChild } from "./node_child.ts";
 
@@ -9,9 +10,9 @@ const strideBytes = 2 ** 14;
 
 /** Parts of `size` bytes in which no two 16 KiB are equal, the same for the same seed. */
 export function* partsOf(seed: number, size: number): Generator<Uint8Array<ArrayBuffer>> {
-  const base = new Uint8Array(partBytes);
+  const base = new Uint8Array(Math.min(partBytes, size));
   let state = seed * 2_654_435_761 + 1 >>> 0;
-  for (let at = 0; at < partBytes; at++) {
+  for (let at = 0; at < base.length; at++) {
     state = Math.imul(state, 1_664_525) + 1_013_904_223 >>> 0;
     base[at] = state >>> 24;
   }
@@ -47,8 +48,8 @@ export function digestOfSeed(seed: number, size: number): string {
 /** Compares long bytes. assert.deepEqual() would take minutes to describe how they differ. */
 export function assertSameBytes(actual: Uint8Array, expected: Uint8Array, what = "bytes"): void {
   assert.equal(actual.length, expected.length, `length of ${what}`);
-  const at = actual.findIndex((byte, index) => byte !== expected[index]);
-  assert.equal(at, -1, `${what} differ at ${at}`);
+  if (Buffer.compare(actual, expected) === 0) return;
+  assert.fail(`${what} differ at ${actual.findIndex((byte, index) => byte !== expected[index])}`);
 }
 
 /** Size and SHA-256 of a body read to its end. @throws when the connection breaks */

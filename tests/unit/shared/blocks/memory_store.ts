@@ -4,7 +4,8 @@
 // Invariants: bytes are copied in and out, so no caller can change what is held. The capacity is
 // hard. The store is full from the first refused put until less than 90 % is used.
 
-import { sha256 } from "../../../../shared/base/hash.ts";
+import { Buffer } from "node:buffer";
+import { createHash } from "node:crypto";
 import type { Cid } from "../../../../shared/base/ids.ts";
 import { fullEndsBelow, metadataBytesMin, metadataShare } from "../../../../shared/base/limits.ts";
 import { digestOf } from "../../../../shared/blocks/cid.ts";
@@ -121,7 +122,8 @@ export function createMemoryStore(options: MemoryStoreOptions): VerifiableStore 
 }
 
 function isRight(cid: Cid, bytes: Uint8Array): boolean {
-  return isShardId(cid) ? isIntactShard(cid, bytes) : sameBytes(sha256(bytes), digestOf(cid));
+  if (isShardId(cid)) return isIntactShard(cid, bytes);
+  return sameBytes(createHash("sha256").update(bytes).digest(), digestOf(cid));
 }
 
 function pointIn(cid: Cid, known: Held | undefined): Pick<HeldBlock, "point"> {
@@ -129,7 +131,7 @@ function pointIn(cid: Cid, known: Held | undefined): Pick<HeldBlock, "point"> {
 }
 
 function sameBytes(one: Uint8Array, other: Uint8Array): boolean {
-  return one.length === other.length && one.every((byte, at) => byte === other[at]);
+  return Buffer.compare(one, other) === 0;
 }
 
 function removeOne(

@@ -9,7 +9,8 @@ import { inFolder } from "../../../../temp_folder.ts";
 Deno.test("leavesOf() hashes each leaf once and in order, with and without threads", () =>
   inFolder(async (folder) => {
     const path = `${folder}/file`;
-    const words = Uint32Array.from({ length: 81 * MiB / 4 }, (_, at) => at);
+    const words = new Uint32Array(81 * MiB / 4);
+    for (let at = 0; at < words.length; at++) words[at] = at;
     const bytes = new Uint8Array(words.buffer);
     await Deno.writeFile(path, bytes);
     const cases = [
