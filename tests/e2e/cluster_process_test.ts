@@ -175,6 +175,7 @@ Deno.test("cluster starts a dead node again, which joins, but not one that left"
   await withCluster(["--nodes", "2"], async (cluster) => {
     const [first, second] = await pidsOf(cluster, 2);
     const { basePort } = cluster;
+    await listed(cluster); // a first node that ends before the cluster has seen it fails the start
     await ask(basePort, "/die");
     const again = await until("another pid", async () => {
       const node = await ask(basePort);
@@ -364,8 +365,10 @@ Deno.test("cluster is managed and found by the command line client, over HTTPS, 
       const text = (bytes: Uint8Array) => new TextDecoder().decode(bytes);
       return { code, out: text(stdout), err: text(stderr) };
     };
-    const table = await cli("cluster");
-    assert.equal(table.code, 0, table.err);
+    let table = { code: 1, out: "", err: "" };
+    await until("the list of nodes", async () => (table = await cli("cluster")).code === 0, {
+      detail: () => table.err,
+    });
     const rows = /^name +state .*\nnode-1 +running .* https:.*\nnode-2 +running .* https:/;
     assert.match(table.out, rows);
     assert.match((await cli("cluster", "pause", "node-2")).out, /^node-2 paused\n$/);
