@@ -7,6 +7,7 @@ import {
   mayReplace,
   riskOfParting,
 } from "../../../../shared/replication/shard_rule.ts";
+import { seeded } from "../../../hostile_input.ts";
 
 Deno.test("mayReplace() keeps k points when all owners decide at once, and lets all end", () => {
   const pointsOf = fc.array(fc.integer({ min: 0, max: 8 }), { minLength: 6, maxLength: 6 });
@@ -23,7 +24,7 @@ Deno.test("mayReplace() keeps k points when all owners decide at once, and lets 
       }
       assert.deepEqual(points, owners);
     }),
-    { numRuns: 2_000 },
+    seeded(2_000),
   );
 });
 

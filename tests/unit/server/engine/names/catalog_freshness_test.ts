@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { asNodeId, type NodeId } from "../../../../../shared/base/ids.ts";
 import { freshCatalogMs } from "../../../../../shared/base/limits.ts";
+import { waitFor } from "../../../../../shared/peer/wait.ts";
 import { createFreshness } from "../../../../../server/engine/names/catalog_freshness.ts";
 import { until } from "../../../../e2e/until.ts";
 
@@ -106,9 +107,12 @@ Deno.test("createFreshness() waits shortly for a node that hangs, then asks othe
     },
     catchUp: (peer, signal) => peer === hung ? never(signal) : Promise.resolve(),
   });
-  const startMs = performance.now();
-  assert.equal(await fresh(), true);
-  assert.ok(performance.now() - startMs < freshCatalogMs);
+  const asked = fresh();
+  await waitFor(0);
+  // Timers fire in order, however long a busy machine holds this process up.
+  const over = new AbortController();
+  assert.equal(await Promise.race([asked, waitFor(freshCatalogMs - 100, over.signal)]), true);
+  over.abort();
   assert.deepEqual(settled, [[undefined, [hung]], [well, [hung]]]);
   assert.equal(await fresh(), true);
   assert.equal(settled.length, 4, "the next list does not wait for it");

@@ -324,7 +324,8 @@ export async function whileRunning<T>(upkeep: UpkeepPool, work: Promise<T>): Pro
   work.then(end, end);
   while (!ended) {
     await upkeep.runAll("references", "repair");
-    await new Promise((resolve) => setTimeout(resolve, 0));
+    // During a real wait, a fast machine would let more virtual time pass than a slow one.
+    await upkeep.pool.clock.sleep(100);
   }
   return await work;
 }

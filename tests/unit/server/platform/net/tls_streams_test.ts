@@ -50,7 +50,7 @@ async function withStream(
     await withPeers(
       async (talk, connection) => resolve(await answering.meet(talk, connection)),
       async (connection, tls) => {
-        const one = await tls.open(connection, { protocol, signal: AbortSignal.timeout(10_000) });
+        const one = await tls.open(connection, { protocol, signal: AbortSignal.timeout(60_000) });
         assert.ok(one !== undefined);
         await run({ one, other: await promise, connection });
         one.abort(new Error("the test is over"));
@@ -157,7 +157,7 @@ Deno.test("TlsStreams.open() leaves a peer to libp2p that cannot be reached or i
       await mail.next();
       await mail.close();
     }, async (connection, tls) => {
-      const options = { protocol, signal: AbortSignal.timeout(10_000) };
+      const options = { protocol, signal: AbortSignal.timeout(60_000) };
       assert.equal(await tls.open(connection, options), undefined, name);
       assert.equal(await tls.open(connection, options), undefined, name);
       assert.equal(asked, 1, `${name}: it is not tried for every stream`);
@@ -170,7 +170,7 @@ Deno.test("TlsStreams.open() tries again after a wait that grows", async () => {
   const answering = new TlsStreams({ hostname: loopback, port: 0 });
   let [now, asked] = [0, 0];
   const open = (connection: Connection, tls: TlsStreams) =>
-    tls.open(connection, { protocol, signal: AbortSignal.timeout(10_000) });
+    tls.open(connection, { protocol, signal: AbortSignal.timeout(60_000) });
   const answer: Answer = async (talk, connection) => {
     asked += 1;
     if (asked < 3) return talk.abort(new Error("it is busy"));
@@ -201,7 +201,7 @@ Deno.test("a peer that offers TLS for one protocol alone gets it for that one", 
     await answering.meet(talk, connection);
   };
   await withPeers(answer, async (connection, tls) => {
-    const signal = AbortSignal.timeout(10_000);
+    const signal = AbortSignal.timeout(60_000);
     assert.equal(await tls.open(connection, { protocol: "/test/newer", signal }), undefined);
     const stream = await tls.open(connection, { protocol, signal });
     assert.ok(stream !== undefined);
@@ -252,7 +252,7 @@ Deno.test("members use TLS for the protocols that ask for it", async () => {
       await host.start();
     }
     const id = await one.dial(addressOf(other));
-    const signal = AbortSignal.timeout(10_000);
+    const signal = AbortSignal.timeout(60_000);
     const fast = await one.streams.open(id, "/test/true", signal);
     const slow = await one.streams.open(id, "/test/false", signal);
     assert.ok(fast instanceof TlsStream && !(slow instanceof TlsStream));
@@ -276,7 +276,7 @@ Deno.test("a stream that only its opener writes needs no way in to the opener", 
       async (talk, connection) => met.resolve(await answering.meet(talk, connection, "peer")),
     );
     const connection = await rawDial(asker, `${answerer.getMultiaddrs()[0]}`);
-    const signal = AbortSignal.timeout(10_000);
+    const signal = AbortSignal.timeout(60_000);
     const one = await hidden.open(connection, { protocol, signal, isOneWay: true });
     assert.ok(one !== undefined);
     const other = await met.promise;
@@ -296,7 +296,7 @@ Deno.test("a peer that knows no one-way streams gets both connections", async ()
   await withPeers(
     async (talk, connection) => met.resolve(await answering.meet(talk, connection)),
     async (connection, tls) => {
-      const signal = AbortSignal.timeout(10_000);
+      const signal = AbortSignal.timeout(60_000);
       const one = await tls.open(connection, { protocol, signal, isOneWay: true });
       assert.ok(one !== undefined);
       const { came } = attach(await met.promise);

@@ -22,6 +22,7 @@ import { isIntactShard } from "../../../../../../server/engine/blocks/shards/sha
 import { testBlock } from "../../../../../contract/block_fixture.ts";
 import { kernelModule, kernelModuleUrl } from "../../../../../gate/kernel.ts";
 import { needing } from "../../../../../gate/needs.ts";
+import { seeded } from "../../../../../hostile_input.ts";
 
 function codedLeaf(size: number, need: number) {
   const { cid, bytes: leaf } = testBlock(need, size);
@@ -76,7 +77,7 @@ Deno.test("any k shards at any points give the leaf, whatever its size", () => {
       assert.equal(Buffer.compare(decodeLeaf(id, { shards }) ?? Buffer.of(1, 2), leaf), 0);
       assert.equal(decodeLeaf(id, { shards: shards.slice(1) }), undefined);
     }),
-    { numRuns: 300 },
+    seeded(300),
   );
 });
 
