@@ -19,48 +19,55 @@ const keptBytes = 6_000_000;
 /** Together more than the smallest quota holds. */
 const bulkBytes = 20_000_000;
 const smallestQuota = 32_000_000;
+const farName = "--host-resolver-rules=MAP skyring.test 127.0.0.1";
 
 Deno.test({
   ...needing(["chromium"], "a browser tab seeds"),
-  async fn(test) {
-    // Each has a pool and a browser of its own, and waits most of the time.
-    const steps = {
-      "over plain HTTP from another machine it seeds and says what it lacks": insecurely,
-      "a node that joins later is connected without a reload": grows,
-    };
-    await Promise.all(
-      Object.entries(steps).map(([name, fn]) =>
-        test.step({ name, fn, sanitizeOps: false, sanitizeResources: false, sanitizeExit: false })
-      ),
-    );
-    // One copy of each block: then a node's end makes the tab's copy the only one.
-    await NodePool.with({ nodes: 3, flags: ["--replicas=1"] }, async (pool) => {
-      const base = pool.node(0).url;
-      const kept = await put(base, keptName, keptBytes);
-      for (const name of ["bulk/1", "bulk/2"]) await put(base, name, bulkBytes, 3);
-      await withBrowser(async (browser) => {
-        await withPage(browser, {}, async (watched) => {
-          await test.step("it joins when it is asked to, and helps", () => joins(watched, base));
-          await test.step("a file that is kept comes here whole", () => keeps(watched));
-          await test.step("it asks the ring itself who owns a file", () => looksUp(watched, base));
-          await test.step("a reload goes on as the same peer", () => reloads(watched, base));
-          await test.step("a second page shares the peer, and takes it over", () =>
-            shares(watched, base));
-          await test.step("a file added here is stored by the nodes", () => adds(watched, pool));
-          await test.step("the quota is a hard limit", () => keepsToQuota(watched));
-          await test.step("it comes back when its node has started again", () =>
-            comesBack(watched, pool));
-          await test.step("the page has no fault at any size and theme", () => looksWell(watched));
-          await test.step("pausing and forgetting do what they say", () => forgets(watched, base));
-        });
-        await test.step("without IndexedDB it seeds from memory and says so", () =>
-          privately(browser, base));
-        await test.step("a file outlives all nodes that held it, through a fresh one", () =>
-          outlives(browser, pool, kept));
-      });
-    });
-  },
+  fn: (test) => withBrowser((browser) => seed(test, browser), [farName]),
 });
+
+async function seed(test: Deno.TestContext, browser: Browser): Promise<void> {
+  // Each has a pool of its own, and waits most of the time.
+  const steps = {
+    "over plain HTTP from another machine it seeds and says what it lacks": insecurely,
+    "a node that joins later is connected without a reload": grows,
+  };
+  await Promise.all(
+    Object.entries(steps).map(([name, step]) =>
+      test.step({
+        name,
+        fn: () => step(browser),
+        sanitizeOps: false,
+        sanitizeResources: false,
+        sanitizeExit: false,
+      })
+    ),
+  );
+  // One copy of each block: then a node's end makes the tab's copy the only one.
+  await NodePool.with({ nodes: 3, flags: ["--replicas=1"] }, async (pool) => {
+    const base = pool.node(0).url;
+    const kept = await put(base, keptName, keptBytes);
+    for (const name of ["bulk/1", "bulk/2"]) await put(base, name, bulkBytes, 3);
+    await withPage(browser, {}, async (watched) => {
+      await test.step("it joins when it is asked to, and helps", () => joins(watched, base));
+      await test.step("a file that is kept comes here whole", () => keeps(watched));
+      await test.step("it asks the ring itself who owns a file", () => looksUp(watched, base));
+      await test.step("a reload goes on as the same peer", () => reloads(watched, base));
+      await test.step("a second page shares the peer, and takes it over", () =>
+        shares(watched, base));
+      await test.step("a file added here is stored by the nodes", () => adds(watched, pool));
+      await test.step("the quota is a hard limit", () => keepsToQuota(watched));
+      await test.step("it comes back when its node has started again", () =>
+        comesBack(watched, pool));
+      await test.step("the page has no fault at any size and theme", () => looksWell(watched));
+      await test.step("pausing and forgetting do what they say", () => forgets(watched, base));
+    });
+    await test.step("without IndexedDB it seeds from memory and says so", () =>
+      privately(browser, base));
+    await test.step("a file outlives all nodes that held it, through a fresh one", () =>
+      outlives(browser, pool, kept));
+  });
+}
 
 async function put(base: string, name: string, bytes: number, replicas = 1): Promise<string> {
   const content = new Uint8Array(bytes);
@@ -281,55 +288,51 @@ async function privately(browser: Browser, base: string): Promise<void> {
 }
 
 /** A name that is not this machine's: the page has no crypto.subtle and no locks. */
-async function insecurely(): Promise<void> {
+async function insecurely(browser: Browser): Promise<void> {
   const options = {
     nodes: 1,
     flags: ["--secret=alpha-0123456789", "--allow-host=skyring.test"],
   };
   await NodePool.with(options, async (pool) => {
     const base = `http://skyring.test:${pool.node(0).options.port}`;
-    await withBrowser(async (browser) => {
-      await withPage(browser, {}, async ({ page, context, errors }) => {
-        await page.goto(`${base}/?token=${testToken}`);
-        await page.goto(`${base}/ui/tab`);
-        await seen(page, "#tab-notices", /plain HTTP from another machine/);
-        await page.getByRole("button", { name: "Seed from this tab" }).click();
-        await seen(page, "#tab-rates", /connected\s*1 node/);
-        await page.evaluate(`(${dropFiles})([{ name: "insecure.bin", bytes: 600000 }])`);
-        await seen(page, "#tab-added", /stored: the nodes have their copies/);
-        const workers = page.workers();
-        await page.getByRole("link", { name: "Overview" }).click();
-        await page.locator(".ring .tabs").first().waitFor();
-        assert.ok(workers.length === 1 && page.workers()[0] === workers[0], "it goes on seeding");
-        await page.goto(`${base}/ui/files`);
-        await seen(page, "#seeding:not([hidden]).is-tab", /^Seeding$/);
-        const second = await context.newPage();
-        await second.goto(`${base}/ui/tab`);
-        await seen(second, "#tab-notices", /Another tab of this browser is seeding/);
-        assert.deepEqual(errors, []);
-      });
-    }, ["--host-resolver-rules=MAP skyring.test 127.0.0.1"]);
+    await withPage(browser, {}, async ({ page, context, errors }) => {
+      await page.goto(`${base}/?token=${testToken}`);
+      await page.goto(`${base}/ui/tab`);
+      await seen(page, "#tab-notices", /plain HTTP from another machine/);
+      await page.getByRole("button", { name: "Seed from this tab" }).click();
+      await seen(page, "#tab-rates", /connected\s*1 node/);
+      await page.evaluate(`(${dropFiles})([{ name: "insecure.bin", bytes: 600000 }])`);
+      await seen(page, "#tab-added", /stored: the nodes have their copies/);
+      const workers = page.workers();
+      await page.getByRole("link", { name: "Overview" }).click();
+      await page.locator(".ring .tabs").first().waitFor();
+      assert.ok(workers.length === 1 && page.workers()[0] === workers[0], "it goes on seeding");
+      await page.goto(`${base}/ui/files`);
+      await seen(page, "#seeding:not([hidden]).is-tab", /^Seeding$/);
+      const second = await context.newPage();
+      await second.goto(`${base}/ui/tab`);
+      await seen(second, "#tab-notices", /Another tab of this browser is seeding/);
+      assert.deepEqual(errors, []);
+    });
   });
 }
 
 /** The worker's policy is fixed when it is loaded: another takes its place, as the same peer. */
-async function grows(): Promise<void> {
+async function grows(browser: Browser): Promise<void> {
   await NodePool.with({ nodes: 1, flags: [] }, async (pool) => {
-    await withBrowser(async (browser) => {
-      await withPage(browser, {}, async ({ page, errors }) => {
-        await page.goto(`${pool.node(0).url}/ui/tab`);
-        await page.getByRole("button", { name: "Seed from this tab" }).click();
-        await seen(page, "#tab-rates", /connected\s*1 node/);
-        await page.evaluate(`(${dropFiles})([{ name: "mine.bin", bytes: 600000 }])`);
-        await seen(page, "#tab-added", /stored: the nodes have their copies/);
-        const peer = await peerOf(page);
-        await pool.add().start();
-        await pool.formed();
-        await seen(page, "#tab-rates", /connected\s*2 nodes of 2/);
-        assert.equal(await peerOf(page), peer);
-        await seen(page, "#tab-files", /mine\.bin.*(?<!\d)(\d+) of \1(?!\d)/s);
-        assert.deepEqual(errors, []);
-      });
+    await withPage(browser, {}, async ({ page, errors }) => {
+      await page.goto(`${pool.node(0).url}/ui/tab`);
+      await page.getByRole("button", { name: "Seed from this tab" }).click();
+      await seen(page, "#tab-rates", /connected\s*1 node/);
+      await page.evaluate(`(${dropFiles})([{ name: "mine.bin", bytes: 600000 }])`);
+      await seen(page, "#tab-added", /stored: the nodes have their copies/);
+      const peer = await peerOf(page);
+      await pool.add().start();
+      await pool.formed();
+      await seen(page, "#tab-rates", /connected\s*2 nodes of 2/);
+      assert.equal(await peerOf(page), peer);
+      await seen(page, "#tab-files", /mine\.bin.*(?<!\d)(\d+) of \1(?!\d)/s);
+      assert.deepEqual(errors, []);
     });
   });
 }

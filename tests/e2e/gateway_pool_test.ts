@@ -1,5 +1,5 @@
 // The gateway and the line protocol over real nodes: a node killed under downloads, shell scripts
-// with netcat, and files far larger than memory.
+// with netcat, and files larger than memory.
 
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
@@ -8,43 +8,58 @@ import { needing } from "../gate/needs.ts";
 import { fetchWithToken as fetch } from "../http/token_fetch.ts";
 import { assertSameBytes, bytesOf, digestOfBody, digestOfSeed, partsOf } from "./content.ts";
 import { freePort } from "./free_port.ts";
-import { peakMemoryOf, withGateway } from "./gateway_child.ts";
+import { type GatewayChild, peakMemoryOf, withGateway } from "./gateway_child.ts";
 import { NodePool } from "./node_pool.ts";
 import { waitFor } from "../../shared/peer/wait.ts";
 import { until } from "./until.ts";
 
 const mebibyte = 2 ** 20;
 const memoryMax = 300 * mebibyte;
-const largeBytes = Number(Deno.env.get("SKYRING_TEST_LINE_BYTES") ?? 512 * mebibyte);
+/** More than `memoryMax`, so a process that holds the whole file fails. */
+const largeBytes = Number(Deno.env.get("SKYRING_TEST_LINE_BYTES") ?? 320 * mebibyte);
 
-Deno.test("downloads through the gateway outlive the node that serves them", async () => {
-  await NodePool.with({ nodes: 3 }, async (pool) => {
-    await withGateway(pool, async (gateway) => {
-      const size = 40 * mebibyte;
-      const file = `${gateway.url}/api/files/a%20b/film.bin`;
-      const put = await fetch(file, { method: "PUT", body: ReadableStream.from(partsOf(5, size)) });
-      assert.equal(put.status, 201, await put.text());
-      const digest = digestOfSeed(5, size);
-      await until("a gateway that knows all nodes", async () => {
-        const seen = await (await fetch(`${gateway.url}/api/nodes`)).json();
-        return seen.items.length === 3;
-      });
-      await waitFor(1_500); // one more poll, so that all of them take part
-      // As many as there are nodes, twice: each node serves some of them.
-      const all = await downloadWhile(file, { count: 6, strike: () => pool.node(1).kill() });
-      for (const done of all) assert.deepEqual(done, { size, digest });
-      assert.match(gateway.output(), /gateway_goes_on/);
-      const after = await digestOfBody((await fetch(file)).body);
-      assert.deepEqual(after, { size, digest });
-      const small = await fetch(`${gateway.url}/api/files/s`, { method: "PUT", body: "after" });
-      assert.equal(small.status, 201, await small.text());
-      // A node that hangs closes no connection: it is given up after a few polls.
-      const strike = () => Promise.resolve(pool.node(2).signal("SIGSTOP"));
-      const hung = await downloadWhile(file, { count: 4, strike });
-      for (const done of hung) assert.deepEqual(done, { size, digest });
-    });
-  });
+Deno.test({
+  ...needing(["nc"], "a gateway serves a pool of three"),
+  fn: (test) => {
+    const linePorts = [freePort(), freePort(), freePort()];
+    const flagsOf = (index: number) => [`--line-port=${linePorts[index]}`];
+    return NodePool.with({ nodes: 3, flagsOf }, (pool) =>
+      withGateway(pool, async (gateway) => {
+        await test.step("shell scripts drive a node and the gateway with nc -q 0", async () => {
+          for (const port of [linePorts[0] ?? 0, gateway.linePort]) {
+            await scriptOver({ port, linePorts });
+          }
+        });
+        await test.step("downloads through the gateway outlive the node that serves them", () =>
+          outliveNodes(pool, gateway));
+      }));
+  },
 });
+
+async function outliveNodes(pool: NodePool, gateway: GatewayChild): Promise<void> {
+  const size = 40 * mebibyte;
+  const file = `${gateway.url}/api/files/a%20b/film.bin`;
+  const put = await fetch(file, { method: "PUT", body: ReadableStream.from(partsOf(5, size)) });
+  assert.equal(put.status, 201, await put.text());
+  const digest = digestOfSeed(5, size);
+  await until("a gateway that knows all nodes", async () => {
+    const seen = await (await fetch(`${gateway.url}/api/nodes`)).json();
+    return seen.items.length === 3;
+  });
+  await waitFor(1_500); // one more poll, so that all of them take part
+  // As many as there are nodes, twice: each node serves some of them.
+  const all = await downloadWhile(file, { count: 6, strike: () => pool.node(1).kill() });
+  for (const done of all) assert.deepEqual(done, { size, digest });
+  assert.match(gateway.output(), /gateway_goes_on/);
+  const after = await digestOfBody((await fetch(file)).body);
+  assert.deepEqual(after, { size, digest });
+  const small = await fetch(`${gateway.url}/api/files/s`, { method: "PUT", body: "after" });
+  assert.equal(small.status, 201, await small.text());
+  // A node that hangs closes no connection: it is given up after a few polls.
+  const strike = () => Promise.resolve(pool.node(2).signal("SIGSTOP"));
+  const hung = await downloadWhile(file, { count: 4, strike });
+  for (const done of hung) assert.deepEqual(done, { size, digest });
+}
 
 /** Downloads a file several times at once, and strikes when all are in the middle of it. */
 async function downloadWhile(
@@ -94,21 +109,6 @@ async function netcat({ port, input }: Talk): Promise<Uint8Array> {
   return (await child.output()).stdout;
 }
 
-Deno.test({
-  ...needing(["nc"], "shell scripts drive a node and the gateway with nc -q 0"),
-  fn: async () => {
-    const linePorts = [freePort(), freePort(), freePort()];
-    const flagsOf = (index: number) => [`--line-port=${linePorts[index]}`];
-    await NodePool.with({ nodes: 3, flagsOf }, async (pool) => {
-      await withGateway(pool, async (gateway) => {
-        for (const port of [linePorts[0] ?? 0, gateway.linePort]) {
-          await scriptOver({ port, linePorts });
-        }
-      });
-    });
-  },
-});
-
 async function scriptOver(
   { port, linePorts }: { readonly port: number; readonly linePorts: readonly number[] },
 ): Promise<void> {
@@ -155,7 +155,7 @@ async function scriptOver(
   );
 }
 
-Deno.test("a file far larger than memory goes in and out by the line protocol", async () => {
+Deno.test("a file larger than memory goes in and out by the line protocol", async () => {
   const linePort = freePort();
   const flags = [`--line-port=${linePort}`, `--capacity=${2 * largeBytes + 256 * mebibyte}`];
   await NodePool.with({ nodes: 1, flags }, async (pool) => {

@@ -6,10 +6,11 @@ import { isPresent, needing } from "../gate/needs.ts";
 import { fetchWithToken } from "../http/token_fetch.ts";
 import { withGateway } from "./gateway_child.ts";
 import { NodePool } from "./node_pool.ts";
-import { makeSource, type Round, rounds, type S3Place } from "./s3_programs.ts";
+import { makeSource, rounds, type S3Place } from "./s3_programs.ts";
 import { keepObjects, PartedUpload, race } from "./s3_sdk.ts";
 
-const bigBytes = 20_000_000;
+/** Just enough for an upload in parts: they have 5 MiB with rclone, 8 with aws, 15 with s3cmd. */
+const bigBytes = { restic: 6e6, rclone: 6e6, aws: 9e6, s3cmd: 16e6, s3fs: 20e6 };
 
 async function placeAt(endpoint: string, folder: string): Promise<S3Place> {
   const answer = await fetchWithToken(`${endpoint}/api/access`, {
@@ -30,35 +31,37 @@ Deno.test({
   fn: (test) =>
     NodePool.with({ nodes: 5 }, (pool) =>
       withGateway(pool, async (gateway) => {
-        const play = async (round: Round, strike = () => Promise.resolve()) => {
+        await test.step(
+          "Amazon's SDK stores, one of twenty writers wins, and an upload outlives a node",
+          () => useSdk(pool, gateway.url),
+        );
+        await pool.formed();
+        const play = async (program: keyof typeof rounds, strike = () => Promise.resolve()) => {
           const place = await placeAt(gateway.url, pool.folder);
-          await round(place, await makeSource(place.folder, bigBytes), strike);
+          await rounds[program](place, await makeSource(place.folder, bigBytes[program]), strike);
         };
-        await play(rounds.restic, () => pool.node(1).kill());
-        await play(rounds.rclone);
-        await play(rounds.s3cmd);
-        await play(rounds.aws);
+        await play("restic", () => pool.node(1).kill());
+        await play("rclone");
+        await play("s3cmd");
+        await play("aws");
         // Machines without FUSE pass the rest of this test.
         if (isPresent("s3fs")) {
-          await test.step("a bucket is mounted as a folder", () => play(rounds.s3fs));
+          await test.step("a bucket is mounted as a folder", () => play("s3fs"));
         }
       })),
 });
 
-Deno.test("Amazon's SDK stores, one of twenty writers wins, and an upload outlives a node", () =>
-  NodePool.with({ nodes: 3 }, (pool) =>
-    withGateway(pool, async (gateway) => {
-      const place = await placeAt(gateway.url, pool.folder);
-      await keepObjects(place);
-      await race(place, [...pool.nodes.map(({ url }) => url), gateway.url]);
-      const [, one, other] = pool.nodes;
-      if (one === undefined || other === undefined) assert.fail();
-      const upload = new PartedUpload(place);
-      await upload.begin(one.url);
-      await upload.add(one.url);
-      await one.kill();
-      await upload.add(other.url);
-      await one.start();
-      await upload.add(one.url, 3);
-      await upload.end(one.url, gateway.url);
-    })));
+async function useSdk(pool: NodePool, gateway: string): Promise<void> {
+  const place = await placeAt(gateway, pool.folder);
+  await keepObjects(place);
+  await race(place, [...pool.nodes.map(({ url }) => url), gateway]);
+  const [one, other] = [pool.node(1), pool.node(2)];
+  const upload = new PartedUpload(place);
+  await upload.begin(one.url);
+  await upload.add(one.url);
+  await one.kill();
+  await upload.add(other.url);
+  await one.start();
+  await upload.add(one.url, 3);
+  await upload.end(one.url, gateway);
+}
