@@ -28,7 +28,7 @@ async function push(
   options: { readonly seed: number; readonly bytes: number; readonly replicas?: number },
 ): Promise<Stored> {
   const body = bytesOf(options.seed, options.bytes);
-  const query = options.replicas === undefined ? "" : `?replicas=${options.replicas}`;
+  const query = `?chunk-size=256KiB&replicas=${options.replicas ?? 3}`;
   const response = await fetch(node.file(name) + query, { method: "PUT", body });
   assert.equal(response.status, 201, await response.text());
   return { name, sha256: sha256(body) };
@@ -82,11 +82,11 @@ Deno.test("nodes are refused, resized, stopped, sent away and forgotten through 
     const say = (what: string) =>
       console.log(`  ${what} after ${((performance.now() - started) / 1_000).toFixed(1)} s`);
     const stored = await Promise.all([
-      push(a, "big", { seed: 1, bytes: 30 * MB }),
-      push(b, "folder/second", { seed: 2, bytes: 20 * MB }),
-      push(c, "once", { seed: 3, bytes: 10 * MB, replicas: 1 }),
+      push(a, "big", { seed: 1, bytes: 12 * MB }),
+      push(b, "folder/second", { seed: 2, bytes: 8 * MB }),
+      push(c, "once", { seed: 3, bytes: 4 * MB, replicas: 1 }),
     ]);
-    say("60 MB stored");
+    say("24 MB stored");
 
     await refusals(a, b);
     await resizes(a, b);
@@ -190,7 +190,7 @@ async function leavesThroughKill(a: NodeChild, leaver: NodeChild): Promise<void>
     const dry = await call("POST", `${a.url}/api/nodes/${leaver.name}/leave?dry-run=1`);
     assert.equal(dry.status, 200, JSON.stringify(dry.json));
     assert.deepEqual([dry.json.plan.remaining, dry.json.plan.below], [4, 0]);
-    return dry.json.plan.blocks > 0 && dry.json.plan.bytes > 10 * MB;
+    return dry.json.plan.blocks > 0 && dry.json.plan.bytes > 4 * MB;
   }, { everyMs: 1_000 });
   const told = await call("POST", `${a.url}/api/nodes/${leaver.name}/leave`);
   assert.equal(told.status, 202, JSON.stringify(told.json));

@@ -11,7 +11,8 @@ import { until } from "./until.ts";
 
 const MB = 1_000_000;
 const files = 8;
-const fileBytes = 10 * MB;
+/** Ten blocks of 256 KiB. The shares that nodes fetch are even only over many blocks. */
+const fileBytes = 2.5 * MB;
 
 interface Stored {
   readonly name: string;
@@ -37,7 +38,10 @@ function sha256(bytes: Uint8Array): string {
 
 async function push(node: NodeChild, name: string, seed: number): Promise<Stored> {
   const bytes = contentOf(seed);
-  const response = await fetch(node.file(name), { method: "PUT", body: bytes });
+  const response = await fetch(`${node.file(name)}?chunk-size=256KiB`, {
+    method: "PUT",
+    body: bytes,
+  });
   assert.equal(response.status, 201, await response.text());
   return { name, sha256: sha256(bytes) };
 }
