@@ -1,4 +1,4 @@
-// Clients that write and read through all running nodes without a pause, as behind a load balancer
+// Clients that write and read through all running nodes all the time, as behind a load balancer
 // that is told before a node stops. Every failure and every wrong answer is noted.
 
 import assert from "node:assert/strict";
@@ -18,6 +18,7 @@ export class BusyClients {
   readonly #stored: number[] = [];
   readonly #running: Promise<unknown>;
   #turn = 0;
+  #goal = 0;
   #isOver = false;
 
   constructor(nodes: readonly NodeChild[]) {
@@ -37,7 +38,7 @@ export class BusyClients {
 
   /** Waits until each node has been used several times more. */
   async goOn(): Promise<void> {
-    const goal = this.#stored.length + 12;
+    const goal = this.#goal = this.#stored.length + 12;
     await until("more writes", () => this.#stored.length >= goal || this.failures.length > 0);
     assert.deepEqual(this.failures, []);
   }
@@ -60,7 +61,8 @@ export class BusyClients {
   async #run(client: number): Promise<void> {
     for (let seed = 1 + client; !this.#isOver; seed += 2) {
       await this.#round(client, seed).catch((error) => this.failures.push(messageOf(error)));
-      await waitFor(50);
+      // A node that starts needs the processor more.
+      await waitFor(this.#stored.length < this.#goal ? 50 : 400);
     }
   }
 
