@@ -3,6 +3,7 @@
 
 import assert from "node:assert/strict";
 import { join } from "node:path";
+import { quickestOf } from "../../server/apps/launch/program.ts";
 import { protocolVersion } from "../../shared/base/version.ts";
 import { rawSocket } from "../http/socket.ts";
 import { get, put, store } from "./content.ts";
@@ -190,8 +191,9 @@ async function startOn(
 ): Promise<{ code: number; text: string }> {
   const args = ["--name=second", `--data=${data}`, "--port=0", "--p2p-port=0", "--no-mdns"];
   const group = like.options.flags.filter((flag) => /^--(?:group|secret|zone)=/.test(flag));
+  const script = quickestOf(join(checkout, "server/main.ts"));
   const child = new Deno.Command(Deno.execPath(), {
-    args: ["run", "--quiet", "--no-check", "-A", "server/main.ts", ...args, ...group, ...more],
+    args: ["run", "--quiet", "--no-check", "-A", script, ...args, ...group, ...more],
     cwd: checkout,
     env: { SKYRING_CWD: like.options.folder, SKYRING_SUPERVISED: "1" },
     stdin: "piped",
