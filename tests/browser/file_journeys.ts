@@ -7,7 +7,7 @@ import { until } from "../e2e/until.ts";
 import { fetchWithToken as fetch } from "../http/token_fetch.ts";
 import { pictureOf } from "../http/pictures.ts";
 import { shoot, withPage } from "./chromium.ts";
-import { dropFiles } from "./in_page.ts";
+import { dropFiles, watchBar } from "./in_page.ts";
 import { faults, put, seen } from "./journey.ts";
 
 const bigBytes = 100_000_000;
@@ -18,22 +18,18 @@ export async function upload(browser: Browser, base: string): Promise<void> {
   await withPage(browser, {}, async ({ page, errors }) => {
     await page.goto(`${base}/ui/files`);
     const files = [{ name: "big <file>.bin", bytes: bigBytes }, { name: "small.txt", text: "s" }];
+    await page.evaluate(`(${watchBar})("big <file>.bin")`);
     await page.evaluate(`(${dropFiles})(${JSON.stringify(files)})`);
-    const values = new Set<number>();
-    let shot = false;
+    const row = page.locator(".up", { has: page.locator('progress[aria-label="big <file>.bin"]') });
+    await row.waitFor();
+    await shoot(page, "journey-upload");
     await until("the file stored", async () => {
-      const bar = page.locator('progress[aria-label="big <file>.bin"]');
-      if (await bar.count() === 0) return undefined;
-      const value = await bar.evaluate((element: { value: number }) => element.value);
-      if (value > 0 && value < 100) values.add(value);
-      if (!shot && value > 20) {
-        shot = true;
-        await shoot(page, "journey-upload");
-      }
-      const says = await page.locator(".up", { has: bar }).innerText();
+      const says = await row.innerText();
       assert.ok(!says.includes("not stored"), says);
-      return /stored, \d cop/.test(says) ? says : undefined;
-    }, { everyMs: 20 });
+      return /stored, \d cop/.test(says);
+    });
+    const shown: number[] = await page.evaluate("barValues");
+    const values = new Set(shown.filter((value) => value > 0 && value < 100));
     assert.ok(values.size >= 3, `the bar moved: ${[...values].join()}`);
     await seen(page, "the total", ".up >> nth=0", /all stored/);
     const link = page.locator(".up").getByRole("link", { name: "small.txt" });

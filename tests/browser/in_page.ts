@@ -16,6 +16,16 @@ export const dropFiles = `(files) => {
   document.body.dispatchEvent(new DragEvent("drop", init));
 }`;
 
+/** Notes each value that the progress bar with this label shows, in `barValues`. */
+export const watchBar = `(label) => {
+  globalThis.barValues = [];
+  new MutationObserver((changes) => {
+    for (const { target } of changes) {
+      if (target.getAttribute("aria-label") === label) barValues.push(target.value);
+    }
+  }).observe(document.body, { subtree: true, attributeFilter: ["value"] });
+}`;
+
 /**
  * Makes a film of noise, one picture a second, each of which stands alone, and stores it under
  * the path: `{ path, seconds }`. The browser encodes; WebM is put together here, its index first,
@@ -104,7 +114,7 @@ export const cutOff = `[...document.querySelectorAll(".nav ul, .table-stack tbod
   .map((each) => each.textContent.slice(0, 80))`;
 
 /** Runs axe, which is in the page already: how much it looked at, and a line for each fault. */
-export const axeFaults = `axe.run(document, { iframes: false })
+export const axeFaults = `axe.run(document, { iframes: false, resultTypes: ["violations"] })
   .then(({ violations, passes }) => ({
     passes: passes.length,
     faults: violations.map(({ id, nodes }) =>
