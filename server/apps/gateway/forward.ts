@@ -116,15 +116,14 @@ async function askInTurn(passage: Carried): Promise<Response> {
   let refusals = 0;
   /** This node may have made the change without an answer, so a later refusal proves nothing. */
   let silent: Silence | undefined;
-  // Programs ask for the parts of a large file at once, and those should come from all nodes.
-  const joins = passage.headers["range"] === undefined;
   for (let reuses = mayRepeat(passage);;) {
-    const node = nodes.choose({ spread, joins, except: tried });
+    const node = nodes.choose({ spread, joins: true, except: tried });
     if (node === undefined) break;
     tried.add(node);
     const leave = nodes.occupy(node);
     try {
       const answer = await askNode(passage, { node, reuses });
+      if (spread) nodes.noteRead(bodyBytesOf(passage, answer));
       if (safe) await refuseOther(passage, answer);
       if (silent !== undefined && answer.status >= 300) {
         answer.body.drop();
@@ -155,6 +154,10 @@ async function askInTurn(passage: Carried): Promise<Response> {
   throw new SkyringError("not_ready", "Cannot answer: this gateway reaches no node of the pool", {
     retriable: true,
   });
+}
+
+function bodyBytesOf({ method }: Passage, { headers }: UpstreamAnswer): number {
+  return method === "HEAD" ? 0 : Number(headers.get("content-length") ?? Infinity);
 }
 
 /** @throws {UpstreamFailure} when the answer is not the requested content */

@@ -22,6 +22,7 @@ import {
   gatewayNodesMax,
   gatewayPollMs,
   gatewayPollTimeoutMs,
+  KiB,
 } from "../../../shared/base/limits.ts";
 import {
   type Challenge,
@@ -111,9 +112,10 @@ const earlyPollMs = 250;
 
 /**
  * Reads that reach a node together share their messages to other nodes, which halves the cost of a
- * small one. So reads follow each other to one node for this long.
+ * small one. So after many small reads in a row, reads follow each other to one node for a moment.
+ * Large ones must not: they should come from all nodes.
  */
-const togetherMs = 20;
+const together = { ms: 20, readBytesMax: 64 * KiB, readsMin: 32 } as const;
 
 const netmapSchema = listOf(fieldsOf(nodeAnswer, ["http", "state"]));
 
@@ -134,6 +136,7 @@ export class NodeSet {
   #polling: Promise<void> = Promise.resolve();
   #timer: ReturnType<typeof setTimeout> | undefined;
   #turn = 0;
+  #smallReads = 0;
   #joined: { readonly entry: Entry | undefined; readonly at: number } | undefined;
   readonly #earlyUntil = performance.now() + earlyMs;
   #isTold = true;
@@ -210,13 +213,19 @@ export class NodeSet {
     const candidates = usable.length > 0 ? usable : left;
     if (!choice.spread) return candidates.sort((a, b) => a.weight < b.weight ? -1 : 1)[0];
     const now = this.#options.now?.() ?? performance.now();
-    const { entry: last, at = -Infinity } = choice.joins && this.#joined || {};
-    if (last?.active && now - at < togetherMs && candidates.includes(last)) return last;
+    const joins = choice.joins === true && this.#smallReads >= together.readsMin;
+    const { entry: last, at = -Infinity } = joins && this.#joined || {};
+    if (last?.active && now - at < together.ms && candidates.includes(last)) return last;
     const least = Math.min(...candidates.map(({ active }) => active));
     const idle = candidates.filter(({ active }) => active === least);
     const entry = idle[this.#turn++ % Math.max(1, idle.length)];
-    if (choice.joins) this.#joined = { entry, at: now };
+    if (joins) this.#joined = { entry, at: now };
     return entry;
+  }
+
+  /** Notes the size of an answer to a read that any node could serve. */
+  noteRead(bytes: number): void {
+    this.#smallReads = bytes <= together.readBytesMax ? this.#smallReads + 1 : 0;
   }
 
   /** Counts a request at a node until the caller calls the returned function. */

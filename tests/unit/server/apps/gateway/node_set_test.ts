@@ -111,12 +111,13 @@ Deno.test("NodeSet chooses the least busy node, or always the same", async () =>
   });
 });
 
-Deno.test("NodeSet lets reads join those that have just gone to a node, and no others", async () => {
+Deno.test("NodeSet lets small reads join those that have just gone to a node, and no others", async () => {
   let now = 0;
   await withNodes([{}, {}, {}], async (set) => {
     await allAnswer(set);
     const read = (...except: KnownNode[]) =>
       set.choose({ spread: true, joins: true, except: new Set(except) }) as KnownNode;
+    for (let count = 0; count < 32; count++) set.noteRead(4_096);
     assert.notEqual(read(), read(), "an idle node is not joined");
     const first = read();
     set.occupy(first);
@@ -127,7 +128,11 @@ Deno.test("NodeSet lets reads join those that have just gone to a node, and no o
     const second = read();
     assert.notEqual(second, first);
     set.occupy(second);
-    assert.notEqual(read(second), second);
+    const third = read(second);
+    assert.notEqual(third, second);
+    set.occupy(third);
+    set.noteRead(2 ** 20);
+    assert.equal(new Set([read(), read(), read()]).size, 3, "after a large read, all take turns");
   }, { now: () => now });
 });
 
