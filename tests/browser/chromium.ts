@@ -10,6 +10,18 @@ const basic = ["--headless", "--no-sandbox", "--disable-gpu", "--disable-quic", 
 const quiet = ["--disable-background-networking", "--disable-component-update", "--disable-sync"];
 /** How Chromium is started here: without a display, and without asking its maker anything. */
 export const chromiumFlags: readonly string[] = [...basic, ...quiet];
+/** With these, each new context loads hidden pages of the address bar, which takes seconds. */
+const hiddenPages = [
+  ...["WebUIOmniboxPopup", "WebUIOmniboxAimPopup", "WebUIOmniboxFullPopup", "InitialWebUI"],
+  ...["PreloadTopChromeWebUI", "SpareRendererForSitePerProcess"],
+];
+/** What playwright switches off itself. Only the last `--disable-features` counts. */
+const offByDriver = [
+  ...["AvoidUnnecessaryBeforeUnloadCheckSync", "DestroyProfileOnBrowserClose", "HttpsUpgrades"],
+  ...["HttpsFirstBalancedModeAutoEnable", "LensOverlay", "MediaRouter", "PaintHolding"],
+  ...["ThirdPartyStoragePartitioning", "AvoidCorsURLLoaderRestartOnRedirect", "OptimizationHints"],
+  ...["NetworkTimeServiceQuerying", "AimEnabled", "PreconnectToSearch"],
+];
 const shotsFolder = fileURLToPath(new URL("../../shots/", import.meta.url));
 
 /** A page with all errors it printed or threw. */
@@ -33,7 +45,7 @@ export async function withBrowser(
 ): Promise<void> {
   const browser = await chromium.launch({
     executablePath: chromiumPath(),
-    args: [...chromiumFlags, ...more],
+    args: [...chromiumFlags, `--disable-features=${[...offByDriver, ...hiddenPages]}`, ...more],
   });
   try {
     await use(browser);
