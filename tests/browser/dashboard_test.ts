@@ -220,18 +220,21 @@ async function withoutScript(browser: Browser, base: string): Promise<void> {
 
 async function inspect(browser: Browser, base: string): Promise<void> {
   // Colours do not depend on the width, nor widths on the colours: two views show all of both.
-  for (const [size, width, scheme] of [["wide", 1_440, "light"], ["phone", 390, "dark"]] as const) {
-    await withPage(browser, { width, height: 900, scheme }, async ({ page, errors }) => {
-      for (const [name, path] of pages) {
-        await page.goto(base + path);
-        await page.locator("h1").waitFor();
+  const views = [["wide", 1_440, "light"], ["phone", 390, "dark"]] as const;
+  await withPage(browser, {}, async ({ page, errors }) => {
+    for (const [name, path] of pages) {
+      await page.goto(base + path);
+      await page.locator("h1").waitFor();
+      for (const [size, width, scheme] of views) {
+        await page.setViewportSize({ width, height: 900 });
+        await page.emulateMedia({ colorScheme: scheme });
         const beyond = Number(await page.evaluate(overflow));
         assert.ok(beyond <= 0, `${name} at ${width} px is ${beyond} px too wide`);
         if (size === "phone") assert.deepEqual(await page.evaluate(cutOff), [], name);
         assert.deepEqual(await faults(page), [], `${name}, ${size}, ${scheme}`);
         await shoot(page, `${name}-${size}-${scheme}`);
       }
-      assert.deepEqual(errors, []);
-    });
-  }
+    }
+    assert.deepEqual(errors, []);
+  });
 }

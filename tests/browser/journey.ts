@@ -36,7 +36,7 @@ export async function seen(
 
 /** What axe finds wrong, in a line each. A small page passes few of its rules. */
 export async function faults(page: Page, passesMin = 15): Promise<string[]> {
-  await page.evaluate(axe.source);
+  if (await page.evaluate("typeof axe") === "undefined") await page.evaluate(axe.source);
   const found = await page.evaluate(axeFaults) as { passes: number; faults: string[] };
   assert.ok(found.passes > passesMin, "axe looked at the page");
   return found.faults;
