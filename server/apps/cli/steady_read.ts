@@ -30,9 +30,10 @@ export async function* readSteady(
 ): AsyncGenerator<Uint8Array> {
   using file = await Deno.open(path, { read: true });
   const changed = () => new ChangedMeanwhile(`Cannot upload ${path}: it changed while it was read`);
-  const before = stampOf(await file.stat());
+  // The system has just read these facts, so another thread would cost more than the call.
+  const before = stampOf(file.statSync());
   // Some network disks give an open file another date than its name.
-  const isAsFound = before.size === size && stampOf(await Deno.stat(path)).mtime === mtime;
+  const isAsFound = before.size === size && stampOf(Deno.statSync(path)).mtime === mtime;
   if (!isAsFound && !(mayHaveGrown && before.size > size)) throw changed();
   const read = async (left: number) => {
     const buffer = new Uint8Array(Math.min(pieceBytes, left));
@@ -42,7 +43,7 @@ export async function* readSteady(
   };
   const summed = { bytes: 0, sum: 0 };
   const requireSteady = async () => {
-    const after = stampOf(await file.stat());
+    const after = stampOf(file.statSync());
     const isSame = isSameStamp(after, before);
     const isRewritten = after.size <= before.size && after.mtime !== before.mtime;
     if (!isSame && (isRewritten || summed.bytes < size)) throw changed();
