@@ -20,7 +20,6 @@ import type { BlockSpace } from "./block_space.ts";
 import type { BufferedIndex } from "./buffered_index.ts";
 import type { Database } from "../../../platform/disk/database.ts";
 import { freeAtOnce } from "../../../platform/disk/disk_space.ts";
-import { syncFolder } from "../../../platform/work/system.ts";
 import type { KeyedTurns } from "./keyed_turns.ts";
 import { removeLooseFiles, removeLooseFolders } from "./loose_blocks.ts";
 import { offsetOf, recordHeaderBytes } from "./segment_format.ts";
@@ -109,7 +108,7 @@ async function giveBack(parts: CompactionParts, segment: number): Promise<void> 
     reader.forget(paths.segment(segment));
     await freeAtOnce(paths.segment(segment));
     // A file that came back after a power cut would bring its removed blocks back.
-    await syncFolder(paths.segments);
+    await parts.writer.syncRemoval();
   } else {
     const end = offsetOf(last.place) + recordHeaderBytes + last.bytes;
     await Deno.truncate(paths.segment(segment), end);

@@ -248,6 +248,15 @@ export class SegmentWriter {
     }
   }
 
+  /** Syncs the folder after a segment was removed. A failed sync ends the writer, as its own do. */
+  async syncRemoval(): Promise<void> {
+    try {
+      await syncFolder(this.#options.paths.segments);
+    } catch (thrown) {
+      throw isDiskFull(thrown) || isOutOfHandles(thrown) ? thrown : this.#fail(thrown);
+    }
+  }
+
   async #open(): Promise<Deno.FsFile> {
     const { paths } = this.#options;
     const file = await Deno.open(paths.segment(this.#segment), { write: true, create: true });
