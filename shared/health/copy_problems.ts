@@ -151,11 +151,14 @@ function neededZones({ members, layout, roster }: Survey): Problem[] {
   const council = roster?.council ?? [];
   // A council of one grows within seconds of the third member's entry.
   const ruling = council.length > 1 ? zoneWithMajority(council, members) : undefined;
+  const zoneOf = new Map(members.map(({ id, zone }) => [id, zone]));
+  // One pass, since a large pool has thousands of groups. Only one zone can have two of three.
+  const byMajority = Map.groupBy(layout.deciders, ({ nodes }) => {
+    const theirs = nodes.map((id) => zoneOf.get(id));
+    return theirs.find((zone, at) => zone !== undefined && theirs.indexOf(zone) < at);
+  });
   return [...zones].filter(([, nodes]) => nodes.length > 1).flatMap(([zone, nodes]) => {
-    const ids = new Set(nodes.map(({ id }) => id));
-    const share = zone === ruling ? 1 : shareOf(
-      layout.deciders.filter((group) => group.nodes.filter((id) => ids.has(id)).length > 1),
-    );
+    const share = zone === ruling ? 1 : shareOf(byMajority.get(zone) ?? []);
     if (share === 0) return [];
     const what = share === 1 ? "nothing can" : `${percent(share)} of all files cannot`;
     const advice = zones.size < 3

@@ -7,7 +7,5 @@ export const longTests: readonly string[] = [
   "tests/e2e/cut_test.ts",
   "tests/e2e/discovery_test.ts",
   "tests/sim/mutants_test.ts",
-  // Its limit is 20 ms of processor time, which a slow and busy machine misses now and then.
-  "tests/unit/web/poll_cost_test.ts",
   "tests/soak/",
 ];
