@@ -117,13 +117,12 @@ async function askInTurn(passage: Carried): Promise<Response> {
   /** This node may have made the change without an answer, so a later refusal proves nothing. */
   let silent: Silence | undefined;
   for (let reuses = mayRepeat(passage);;) {
-    const node = nodes.choose({ spread, joins: true, except: tried });
+    const node = nodes.choose({ spread, except: tried });
     if (node === undefined) break;
     tried.add(node);
     const leave = nodes.occupy(node);
     try {
       const answer = await askNode(passage, { node, reuses });
-      if (spread) nodes.noteRead(bodyBytesOf(passage, answer));
       if (safe) await refuseOther(passage, answer);
       if (silent !== undefined && answer.status >= 300) {
         answer.body.drop();
@@ -154,10 +153,6 @@ async function askInTurn(passage: Carried): Promise<Response> {
   throw new SkyringError("not_ready", "Cannot answer: this gateway reaches no node of the pool", {
     retriable: true,
   });
-}
-
-function bodyBytesOf({ method }: Passage, { headers }: UpstreamAnswer): number {
-  return method === "HEAD" ? 0 : Number(headers.get("content-length") ?? Infinity);
 }
 
 /** @throws {UpstreamFailure} when the answer is not the requested content */

@@ -22,7 +22,6 @@ import {
   gatewayNodesMax,
   gatewayPollMs,
   gatewayPollTimeoutMs,
-  KiB,
 } from "../../../shared/base/limits.ts";
 import {
   type Challenge,
@@ -102,20 +101,11 @@ export interface NodeSetOptions {
   readonly log: Log;
   /** Shorter, for tests. */
   readonly waits?: { readonly pollMs: number; readonly timeoutMs: number };
-  /** Milliseconds, for tests. */
-  readonly now?: () => number;
 }
 
 /** A gateway that starts with its nodes looks more often at first. */
 const earlyMs = 10_000;
 const earlyPollMs = 250;
-
-/**
- * Reads that reach a node together share their messages to other nodes, which halves the cost of a
- * small one. So after many small reads in a row, reads follow each other to one node for a moment.
- * Large ones must not: they should come from all nodes.
- */
-const together = { ms: 20, readBytesMax: 64 * KiB, readsMin: 32 } as const;
 
 const netmapSchema = listOf(fieldsOf(nodeAnswer, ["http", "state"]));
 
@@ -123,8 +113,6 @@ const netmapSchema = listOf(fieldsOf(nodeAnswer, ["http", "state"]));
 export interface Choice {
   /** True: the least busy one. False: the same one as long as it works. */
   readonly spread: boolean;
-  /** Whether it may join requests that have just gone to one node, although that one is busier. */
-  readonly joins?: boolean;
   readonly except: ReadonlySet<KnownNode>;
 }
 
@@ -136,8 +124,6 @@ export class NodeSet {
   #polling: Promise<void> = Promise.resolve();
   #timer: ReturnType<typeof setTimeout> | undefined;
   #turn = 0;
-  #smallReads = 0;
-  #joined: { readonly entry: Entry | undefined; readonly at: number } | undefined;
   readonly #earlyUntil = performance.now() + earlyMs;
   #isTold = true;
   #token: string;
@@ -212,20 +198,9 @@ export class NodeSet {
     // Nodes that are not ready can still read, and they explain why they refuse writes.
     const candidates = usable.length > 0 ? usable : left;
     if (!choice.spread) return candidates.sort((a, b) => a.weight < b.weight ? -1 : 1)[0];
-    const now = this.#options.now?.() ?? performance.now();
-    const joins = choice.joins === true && this.#smallReads >= together.readsMin;
-    const { entry: last, at = -Infinity } = joins && this.#joined || {};
-    if (last?.active && now - at < together.ms && candidates.includes(last)) return last;
     const least = Math.min(...candidates.map(({ active }) => active));
     const idle = candidates.filter(({ active }) => active === least);
-    const entry = idle[this.#turn++ % Math.max(1, idle.length)];
-    if (joins) this.#joined = { entry, at: now };
-    return entry;
-  }
-
-  /** Notes the size of an answer to a read that any node could serve. */
-  noteRead(bytes: number): void {
-    this.#smallReads = bytes <= together.readBytesMax ? this.#smallReads + 1 : 0;
+    return idle[this.#turn++ % Math.max(1, idle.length)];
   }
 
   /** Counts a request at a node until the caller calls the returned function. */

@@ -11,7 +11,7 @@ import { type FakeNode, type FakeOptions, startFake } from "./fake_node.ts";
 async function withNodes(
   fakes: readonly FakeOptions[],
   use: (set: NodeSet, nodes: readonly FakeNode[]) => Promise<void>,
-  more: { readonly trustGiven?: boolean; readonly now?: () => number } = {},
+  more: { readonly trustGiven?: boolean } = {},
 ): Promise<void> {
   // The first proof takes longer than the short timeouts here.
   await fixtureProve({ text: newChallenge(), host: "" });
@@ -109,31 +109,6 @@ Deno.test("NodeSet chooses the least busy node, or always the same", async () =>
     assert.equal(chosen(set, set.all()), undefined);
     await Promise.resolve();
   });
-});
-
-Deno.test("NodeSet lets small reads join those that have just gone to a node, and no others", async () => {
-  let now = 0;
-  await withNodes([{}, {}, {}], async (set) => {
-    await allAnswer(set);
-    const read = (...except: KnownNode[]) =>
-      set.choose({ spread: true, joins: true, except: new Set(except) }) as KnownNode;
-    for (let count = 0; count < 32; count++) set.noteRead(4_096);
-    assert.notEqual(read(), read(), "an idle node is not joined");
-    const first = read();
-    set.occupy(first);
-    now += 19;
-    assert.deepEqual([read().base, read().base], [first.base, first.base]);
-    assert.notEqual(chosen(set), first);
-    now += 1;
-    const second = read();
-    assert.notEqual(second, first);
-    set.occupy(second);
-    const third = read(second);
-    assert.notEqual(third, second);
-    set.occupy(third);
-    set.noteRead(2 ** 20);
-    assert.equal(new Set([read(), read(), read()]).size, 3, "after a large read, all take turns");
-  }, { now: () => now });
 });
 
 Deno.test("NodeSet passes over nodes that are dead, left or not ready while others are there", async () => {
