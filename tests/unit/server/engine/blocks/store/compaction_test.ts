@@ -254,3 +254,26 @@ Deno.test("compact() frees an unused segment while a new row finds no room", () 
       await allThere(store, [...blocks.slice(perSegment), last]);
     })
   ));
+
+Deno.test("compaction stops the store when the sync after a segment's removal fails", () =>
+  inFolder((folder) =>
+    during(folder, async ({ store }) => {
+      const blocks = await fill(store, 2);
+      for (const { cid } of blocks.slice(0, perSegment)) await store.remove(cid);
+      const { open } = Deno;
+      Deno.open = async (path, options) => {
+        const file = await open(path, options);
+        if (path !== `${folder}/blocks/segments`) return file;
+        file.sync = () => Promise.reject(Object.assign(new Error("I/O error"), { code: "EIO" }));
+        return file;
+      };
+      try {
+        await assert.rejects(async () => {
+          while (await store.compact((cid) => readChecked(store, cid)) !== undefined);
+        }, { code: "disk_failed" });
+      } finally {
+        Deno.open = open;
+      }
+      await assert.rejects(put(store, testBlock(1_000, KiB)), { code: "disk_failed" });
+    })
+  ));
