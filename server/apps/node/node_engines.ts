@@ -12,7 +12,7 @@ import { type Holders, sourcesOf } from "../../engine/blocks/holders.ts";
 import { systemClock } from "../../platform/work/clock.ts";
 import { afterCheck } from "../../platform/disk/database_check.ts";
 import { blocksFolder } from "../../platform/disk/disk_space.ts";
-import { openCheckMark } from "../../engine/replication/check_mark.ts";
+import { openTimeFile } from "../../platform/disk/time_file.ts";
 import { startCompactor } from "../../engine/replication/compactor.ts";
 import { createKeys, type Keys } from "../../engine/keys/keys.ts";
 import { Mesh } from "../../engine/membership/mesh.ts";
@@ -132,7 +132,7 @@ export async function makeEngines(options: EngineParts): Promise<NodeEngines> {
 }
 
 async function makeActivity({ config: { keepMs }, seat }: EngineParts): Promise<Activity> {
-  const mark = await openCheckMark(`${blocksFolder(seat.lock.folder)}/imported`);
+  const mark = await openTimeFile(`${blocksFolder(seat.lock.folder)}/imported`);
   return new Activity(() => performance.now(), new Imports({ now: Date.now, keepMs, mark }));
 }
 
@@ -144,7 +144,7 @@ async function makeRepair(
     readonly activity: Activity;
   },
 ): Promise<RepairService> {
-  const checkMark = await openCheckMark(`${blocksFolder(options.seat.lock.folder)}/checked`);
+  const checkMark = await openTimeFile(`${blocksFolder(options.seat.lock.folder)}/checked`);
   return createRepairService({
     ...ports,
     store: watched,

@@ -2,13 +2,15 @@
 // later ones. No push runs in between, so a collection would take the blocks. Therefore such work
 // counts as one push, from its first block until it has been silent for a while.
 
+import type { TimeFile } from "../../platform/disk/time_file.ts";
+
 export interface ImportsOptions {
   /** Wall time in milliseconds. */
   readonly now: () => number;
   /** How long unused blocks stay anyway. An import does not keep them longer. */
   readonly keepMs: number;
   /** Keeps the beginning over a restart, after which the client goes on. */
-  readonly mark?: { lastAt(): number | null; note(at: number): Promise<void> };
+  readonly mark?: TimeFile;
 }
 
 /** Through a gateway and on a slow line, minutes lie between two requests to the same node. */

@@ -65,7 +65,8 @@ export class Batches {
 
   /** Removes the old forms. @throws {SkyringError} unavailable; the signal's reason */
   async collect(signal: AbortSignal): Promise<void> {
-    // One that is under way may have begun before the caller's last conversion.
+    // One that is under way may have begun before the caller's last conversion. Its error goes to
+    // those who wait for it; the next collection tells this caller if the cause lasts.
     await orAborted(this.#collecting?.done.catch(() => undefined) ?? Promise.resolve(), signal);
     await this.#share(signal);
   }

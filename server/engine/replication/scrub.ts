@@ -25,12 +25,12 @@ import { isIntact } from "../blocks/store/verified_store.ts";
 import type { Activity } from "../files/activity.ts";
 import type { Clock } from "../../platform/work/clock.ts";
 import type { StepReport, Workers } from "../../platform/work/workers.ts";
-import type { CheckMark } from "./check_mark.ts";
+import type { TimeFile } from "../../platform/disk/time_file.ts";
 
 export interface ScrubOptions {
   /** Must report quarantined blocks (repair_service.ts), so that repair fetches them again. */
   readonly store: VerifiableStore & { readonly doubtCache?: () => void };
-  readonly checkMark: CheckMark;
+  readonly checkMark: TimeFile;
   readonly buffers?: BufferPool;
   /** Compares an intact shard with the others of its leaf, if that is this node's task. */
   readonly checkShards?: (id: Cid) => Promise<{ readonly bad: number; readonly bytes: number }>;

@@ -35,7 +35,7 @@ export function hasRoomBeside(path: string): boolean {
   }
 }
 
-/** Whether an error means that the disk or the user's quota is full. @throws never */
+/** A full quota counts too: both end when space is freed, so neither is a failed disk. */
 export function isDiskFull(thrown: unknown): boolean {
   if (hasCode(thrown, ["ENOSPC", "EDQUOT"])) return true;
   return thrown instanceof Error && thrown.message.includes(quotaText) &&
@@ -43,12 +43,12 @@ export function isDiskFull(thrown: unknown): boolean {
     thrown.name !== "SkyringError";
 }
 
-/** Whether an error means that too many files are open, which is temporary. @throws never */
+/** Too many files are open. That passes, so callers try again and do not stop the node. */
 export function isOutOfHandles(thrown: unknown): boolean {
   return hasCode(thrown, ["EMFILE", "ENFILE"]);
 }
 
-/** Whether an error means that the disk cannot read the bytes. @throws never */
+/** The disk cannot give these bytes, as at a bad sector. Others may still be readable. */
 export function isUnreadable(thrown: unknown): boolean {
   return hasCode(thrown, ["EIO"]);
 }

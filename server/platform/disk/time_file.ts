@@ -1,9 +1,9 @@
 // Remembers a time over restarts, such as when this node last ended a check of all its blocks.
 
 import { SkyringError } from "../../../shared/base/errors.ts";
-import { readIfThere, writeDurably } from "../../platform/disk/durable_file.ts";
+import { readIfThere, writeDurably } from "./durable_file.ts";
 
-export interface CheckMark {
+export interface TimeFile {
   /** Milliseconds since the epoch; null before the first note. */
   lastAt(): number | null;
   /** Notes a time. If the disk refuses, the time is known until the next start. */
@@ -11,7 +11,7 @@ export interface CheckMark {
 }
 
 /** The mark in a file. @throws {SkyringError} disk_failed */
-export async function openCheckMark(path: string): Promise<CheckMark> {
+export async function openTimeFile(path: string): Promise<TimeFile> {
   const saved = Date.parse(new TextDecoder().decode(await readIfThere(path)).trim());
   let lastAt = saved >= 0 ? saved : null;
   let writing = Promise.resolve();
