@@ -183,8 +183,10 @@ export const rosterLostMax = 1_024;
 /** Consensus messages that may wait for a slow disk. Further ones are dropped unread. */
 export const consensusUnsyncedMax = 2_000;
 export const consensusUnsyncedBytesMax = 32 * MiB;
-/** Operations queued on one key at one node. More mean that a caller does not wait for answers. */
-export const operationsPerKeyMax = 64;
+/** Changes queued on one key at one node. More mean that a caller does not wait for answers. */
+export const changesPerKeyMax = 64;
+/** The same with reads, which end together. One key must not take the places of all others. */
+export const operationsPerKeyMax = 2_048;
 /** Keys of which a node remembers that it changed them last. Each takes about 200 bytes. */
 export const keptBallotsMax = 32_768;
 /** Versions that a value lists. A node recognises its own attempt that many changes later. */

@@ -1,4 +1,4 @@
-// The proposer's part of a register (CONSENSUS.md P1-P10). Each key has one running operation with
+// The proposer's part of a register (CONSENSUS.md P1-P11). Each key has one running operation with
 // a deadline. A get first tries one round trip. Otherwise an attempt prepares and accepts under a
 // new ballot, until a majority has accepted. A new key first tries one round trip to all deciders.
 // Nothing is on disk here: if a proposer stops, its operations end as unknown.
@@ -11,12 +11,12 @@
 import { assert } from "../base/assert.ts";
 import { BusyMap } from "../base/busy_map.ts";
 import type { NodeId } from "../base/ids.ts";
-import { operationsPerKeyMax } from "../base/limits.ts";
 import { majority } from "./roster_change.ts";
 import { type Core, isMember, rosterOf } from "./consensus_core.ts";
 import type { Outcome } from "./consensus_port.ts";
 import { compareBallots } from "./ballot.ts";
 import { createKeptBallots } from "./kept_ballots.ts";
+import { endingCount, isFull } from "./key_queue.ts";
 import { judge } from "./operation.ts";
 import { readOrder } from "./read_order.ts";
 import type { RecordBody } from "./register_message.ts";
@@ -69,12 +69,14 @@ export function createProposer(
   function finish(operation: Operation, outcome: Outcome): void {
     const queue = queues.get(operation.key);
     assert(queue?.[0] === operation, "only the first of a key's operations runs");
-    queue.shift();
-    total -= 1;
+    const ended = queue.splice(0, endingCount(queue, { outcome, now: core.now }));
+    total -= ended.length;
     if (queue.length === 0) queues.take(operation.key);
-    done(operation.id, outcome);
+    for (const { id } of ended) done(id, outcome);
     const following = queue[0];
-    if (following !== undefined) start(following);
+    if (following === undefined) return;
+    following.waitedBehind = queue.length - 1;
+    start(following);
   }
 
   function succeed(operation: Operation): void {
@@ -345,16 +347,16 @@ export function createProposer(
     for (const operation of all) {
       const { id, mine, change, deadlineAt } = operation;
       if (sleptMs !== undefined && change.kind === "get") {
-        add(Object.assign(operation, { deadlineAt: deadlineAt + sleptMs, fastTried: false }));
+        const again = { deadlineAt: deadlineAt + sleptMs, fastTried: false, waitedBehind: 0 };
+        add(Object.assign(operation, again));
       } else done(id, mine.length === 0 ? { kind: "no_quorum" } : { kind: "unknown" });
     }
   }
 
   return {
     submit(request) {
-      const { id, key } = request;
-      const queued = queues.get(key)?.length ?? 0;
-      const full = queued >= operationsPerKeyMax || total >= core.settings.operationsMax;
+      const { id, key, change } = request;
+      const full = isFull(queues.get(key) ?? [], change) || total >= core.settings.operationsMax;
       if (full) return done(id, { kind: "busy" });
       if (core.stopped) return done(id, { kind: "no_quorum" });
       const slot = core.placement.slotOf(key);

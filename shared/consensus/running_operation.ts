@@ -23,6 +23,8 @@ export interface Operation {
   readonly change: Change;
   readonly known: Value | undefined;
   deadlineAt: number;
+  /** How many operations waited behind it when it began (P11). */
+  waitedBehind: number;
   mine: Ballot[];
   least: number | undefined;
   /** Attempts that were followed by a wait, and those of them that ended by time-out. */
@@ -84,6 +86,7 @@ export function createOperation(
     known,
     deadlineAt,
     slot,
+    waitedBehind: 0,
     mine: [],
     least: undefined,
     failures: 0,

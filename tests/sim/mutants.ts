@@ -237,6 +237,12 @@ const patches = {
     from: "noteKept(core, ballot);\n    toAll",
     to: "noteKept(core, ballot);\n    kept.note(operation);\n    toAll",
   }],
+  // P11: a read takes the answer of one that began before it was asked.
+  "read-shares-earlier-answer": [{
+    file: "key_queue.ts",
+    from: "at <= first.waitedBehind && ",
+    to: "",
+  }],
   // P3
   "read-without-write-back": [{
     file: "attempt.ts",

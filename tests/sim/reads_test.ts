@@ -54,3 +54,24 @@ Deno.test("a read goes on after a pause of its node, and a change does not", () 
     assert.equal(change.outcome, "unsent");
   }
 });
+
+Deno.test("a thousand reads of one key share two round trips, and leave room for a change", () => {
+  const stage = createStage(5);
+  stage.pass(3_000);
+  assert.equal(stage.answered(1).outcome, "ok");
+  const asks = new Set<number>();
+  stage.drop(({ body }) => body.kind === "get" && !asks.add(body.ask));
+  const reads = Array.from({ length: 1_000 }, () => stage.ask(5, { kind: "get" }));
+  assert.equal(stage.answered(5).outcome, "ok");
+  assert.deepEqual([...new Set(reads.map(({ outcome, seen }) => `${outcome} ${seen}`))], ["ok #1"]);
+  assert.equal(asks.size, 2);
+});
+
+Deno.test("two thousand reads of one key that nobody answers all end at their deadline", () => {
+  const stage = createStage(5);
+  stage.pass(3_000);
+  stage.drop(({ from, to }) => [from, to].includes(stage.id(5)));
+  const reads = Array.from({ length: 2_000 }, () => stage.ask(5, { kind: "get" }));
+  stage.until(() => reads[0]?.outcome !== "pending", "first end");
+  assert.deepEqual([...new Set(reads.map(({ outcome }) => outcome))], ["unsent"]);
+});

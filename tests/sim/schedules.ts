@@ -62,6 +62,20 @@ function handoverBeforeRoster(stage: Stage): void {
   stage.answered(5, { kind: "get" });
 }
 
+/** The answers to a read are late. A write ends meanwhile, and then a second read is asked. */
+function readsBehindLateAnswers(stage: Stage): void {
+  stage.pass(3_000);
+  stage.answered(1);
+  const deliver = stage.hold(letters(stage, ["have"], { to: [4] }));
+  stage.ask(4, { kind: "get" });
+  stage.pass(40);
+  stage.answered(1);
+  stage.pass(1);
+  const second = stage.ask(4, { kind: "get" });
+  deliver();
+  stage.until(() => second.outcome !== "pending", "answer of the second read");
+}
+
 /** A proposer restarts, and uses a ballot of its earlier start for another value. */
 function reusesBallot(stage: Stage): void {
   const [p, a, b, c] = [4, 1, 2, 3];
@@ -272,6 +286,7 @@ function bringsOldRows(stage: Stage): void {
 
 /** One schedule for each of these mutants. */
 export const schedules: readonly Schedule[] = [
+  { mutant: "read-shares-earlier-answer", nodes: 4, play: readsBehindLateAnswers },
   { mutant: "serve-older-epoch", nodes: 5, play: servesOlderEpoch },
   { mutant: "handover-before-roster", nodes: 7, play: handoverBeforeRoster },
   { mutant: "ballot-reused", nodes: 5, play: reusesBallot },
