@@ -81,7 +81,7 @@ export interface CatalogOptions {
   /** Without it, each start reads all rows. */
   readonly summaryFile?: SummaryFile;
   /** Called when audit() finds that the rows differ, before the counts follow them. */
-  readonly onRowsDiffer?: () => void;
+  readonly onRowsDiffer?: () => Promise<void> | void;
 }
 
 /** A range of this depth has 250 of a million rows. */
@@ -132,7 +132,7 @@ export class Catalog implements CatalogView {
     const range = { depth: auditDepth, index: --this.#unaudited };
     await this.#queue.inTurn(async () => {
       if (sameFingerprint(fingerprintOf(this.marksIn(range)), this.fingerprint(range))) return;
-      this.#options.onRowsDiffer?.();
+      await this.#options.onRowsDiffer?.();
       this.#options.summaryFile?.drop();
       this.#summary = await readSummary(this.#options.database);
       this.#unaudited = 0;

@@ -62,6 +62,9 @@ interface Row {
 }
 
 const keysPerPage = 500;
+/** So many rows are counted in about a millisecond. */
+const rowsInTurn = 2_000;
+const inKeyRange = "(kind, name) > (?1, ?2) AND (kind, name) <= (?3, ?4)";
 /** After a range with more marks than these, other work gets a turn. */
 const markBytesInTurn = 16_384;
 
@@ -316,12 +319,30 @@ export async function readSummary(database: Database): Promise<CatalogSummary> {
     }
     if (marks.length > markBytesInTurn) await turn();
   }
-  const counts = database.read<{ kind: RecordKind; count: number }>(
-    `SELECT kind, count(*) AS count FROM catalog INDEXED BY catalog_names
-       WHERE deleted = 0 GROUP BY kind`,
-  );
-  for (const { kind, count } of counts) summary.addLive(kind, count);
+  const live = "catalog INDEXED BY catalog_names WHERE deleted = 0 AND";
+  for await (const range of keyRanges(database, live)) {
+    const counts = database.read<{ kind: RecordKind; count: number }>(
+      `SELECT kind, count(*) AS count FROM ${live} ${inKeyRange} GROUP BY kind`,
+      ...range,
+    );
+    for (const { kind, count } of counts) summary.addLive(kind, count);
+  }
   return summary;
+}
+
+/**
+ * Splits all keys into ranges for `inKeyRange`, and gives other work a turn between them.
+ * @param rows the SQL between FROM and a condition on the key
+ */
+async function* keyRanges(database: Database, rows: string): AsyncGenerator<readonly string[]> {
+  const sql = `SELECT kind, name FROM ${rows} (kind, name) > (?, ?)
+    ORDER BY kind, name LIMIT 1 OFFSET ${rowsInTurn - 1}`;
+  for (let after = ["", ""];; await turn()) {
+    const last = database.readOne<RecordKey>(sql, ...after);
+    if (last === undefined) return yield [...after, beyondPrefix(""), ""];
+    yield [...after, last.kind, last.name];
+    after = [last.kind, last.name];
+  }
 }
 
 /** The register keys of all entries. Each page is read when it is asked for. */
@@ -403,13 +424,19 @@ export function readOldTombstones(
 }
 
 /** Entries that may have been live between two wall times, also if changed or deleted since. */
-export function countKeptSince(
+export async function countKeptSince(
   database: Database,
   { fromMs, toMs }: { readonly fromMs: number; readonly toMs: number },
-): number {
-  const sql = `SELECT count(*) AS count FROM catalog
-    WHERE iif(stamp_ms > ?2, n > 1, deleted = 0 OR stamp_ms > ?1 OR ${hasVersions})`;
-  return database.readOne<{ count: number }>(sql, fromMs, toMs)?.count ?? 0;
+  signal?: AbortSignal,
+): Promise<number> {
+  const sql = `SELECT count(*) AS count FROM catalog WHERE ${inKeyRange}
+    AND iif(stamp_ms > ?6, n > 1, deleted = 0 OR stamp_ms > ?5 OR ${hasVersions})`;
+  let kept = 0;
+  for await (const range of keyRanges(database, "catalog WHERE")) {
+    signal?.throwIfAborted();
+    kept += database.readOne<{ count: number }>(sql, ...range, fromMs, toMs)?.count ?? 0;
+  }
+  return kept;
 }
 
 /** The latest stamp of all entries, in ms since the epoch; -1 without an entry. */

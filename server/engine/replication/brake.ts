@@ -47,14 +47,16 @@ export interface Brake {
   /** Whether the catalog had a break that no walk has found harmless. */
   doubts(): boolean;
   /** Looks whether names are gone without a tombstone. It reads the whole catalog. */
-  countNames(): void;
+  countNames(signal?: AbortSignal): Promise<void>;
+  /** Resolves when the counts that run now have ended. No block may go before. It never rejects. */
+  counted(): Promise<unknown>;
   /** Judges a whole walk after a break. @returns whether the collector must wait */
   judge(found: { readonly unreferenced: Amount; readonly held: Amount }): boolean;
   /** Since when the collector waits, and a reason that follows "because"; undefined if not. */
   waits(): Waiting | undefined;
   /** Lets the next walk end the doubt: an operator has given up the unreferenced blocks. */
   release(): void;
-  /** Saves the present number of live records, unless there is a doubt. It never rejects. */
+  /** Saves the present number of live records, unless it doubts or counts. It never rejects. */
   note(records: number): Promise<void>;
 }
 
@@ -89,6 +91,7 @@ export async function openBrake(options: BrakeOptions): Promise<Brake> {
   let isReleased = false;
   let saved = "";
   let writing = Promise.resolve();
+  const counts = new Set<Promise<void>>();
   const doubts = () =>
     state.rebuilt || hasLostNames || state.node !== node ||
     state.lineage !== "" && state.lineage !== lineage();
@@ -101,19 +104,23 @@ export async function openBrake(options: BrakeOptions): Promise<Brake> {
     writing = writing.then(() => write(path, state))
       .catch((error) => log.warn("brake_not_saved", { error }));
   };
-  const countNames = () => {
-    const times = { fromMs: state.at - stampSlackMs, toMs: state.at + stampSlackMs };
-    hasLostNames ||= state.records > 0 &&
-      countKeptSince(database, times) < (1 - largeShare) * state.records;
-    if (!hasLostNames || state.lost === true) return;
-    state = { ...state, lost: true };
-    save();
+  const countNames = async (signal?: AbortSignal) => {
+    if (hasLostNames) return;
+    const count = hasLost(database, { ...state, signal }).then((isLost) => {
+      hasLostNames ||= isLost;
+      if (!hasLostNames || state.lost === true) return;
+      state = { ...state, lost: true };
+      save();
+    });
+    counts.add(count);
+    await count.finally(() => counts.delete(count));
   };
-  if (options.isAsLeft !== true || state.lost === true) countNames();
+  if (options.isAsLeft !== true || state.lost === true) await countNames();
   await writing;
   return {
     doubts,
     countNames,
+    counted: () => Promise.allSettled(counts),
     waits: () => waits,
     judge({ unreferenced, held }) {
       // After a rebuild, each such block may be a file that was written after the last snapshot.
@@ -136,13 +143,22 @@ export async function openBrake(options: BrakeOptions): Promise<Brake> {
       isReleased = doubts();
     },
     async note(records) {
-      if (doubts() || saved === `${lineage()} ${records}`) return await writing;
+      if (doubts() || counts.size > 0 || saved === `${lineage()} ${records}`) return await writing;
       saved = `${lineage()} ${records}`;
       state = { ...state, lineage: lineage(), records, at: now() };
       save();
       await writing;
     },
   };
+}
+
+/** Whether a large share of the records of an earlier time is gone without a tombstone. */
+async function hasLost(
+  database: Database,
+  { at, records, signal }: State & { readonly signal: AbortSignal | undefined },
+): Promise<boolean> {
+  const times = { fromMs: at - stampSlackMs, toMs: at + stampSlackMs };
+  return records > 0 && await countKeptSince(database, times, signal) < (1 - largeShare) * records;
 }
 
 /** A break of this start is saved at once, because the next start would not know of it. */

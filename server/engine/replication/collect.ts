@@ -93,7 +93,7 @@ export class Collector {
     const isCurrent = await sweep.caughtUp(signal);
     // On a full disk the table may be unable to follow, and that is when space is needed most.
     const hasAll = isCurrent && sweep.unknownFiles === 0;
-    if (!hasAll || references.rows.unusedCount() > 0) brake.countNames();
+    if (!hasAll || references.rows.unusedCount() > 0) await brake.countNames(signal);
     const isListed = hasAll && !brake.doubts();
     if (await this.#isBraked(signal)) {
       const text = `Cannot collect: ${brake.waits()?.reason}. ` +
@@ -169,9 +169,9 @@ export class Collector {
     if (!this.#hasRested() || sweep.watchedSince > dueBy) return;
     if (references.rows.unusedBy(dueBy, undefined, 1).length === 0) return;
     const touchedBefore = Math.min(dueBy, await settledBefore(this.#options, signal));
-    await this.#withRest(() => {
-      brake.countNames();
-      return this.#collect(this.#unusedBy(dueBy), { touchedBefore, signal });
+    await this.#withRest(async () => {
+      await brake.countNames(signal);
+      return await this.#collect(this.#unusedBy(dueBy), { touchedBefore, signal });
     });
   }
 
@@ -218,6 +218,7 @@ export class Collector {
     let [blocks, freedBytes] = [0, 0];
     if (brake.doubts()) return { blocks, freedBytes };
     for await (const unused of this.#walk.unusedOf(source, signal)) {
+      await brake.counted();
       if (!writable() || rebuilding() || brake.doubts()) break;
       const gone: Cid[] = [];
       // Removals that begin together share a commit.

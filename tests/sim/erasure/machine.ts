@@ -41,7 +41,8 @@ import type { World } from "./world.ts";
 
 /** No run loses a database, so the collector never has to wait for names. */
 const idleBrake: Brake = {
-  countNames: () => undefined,
+  countNames: () => Promise.resolve(),
+  counted: () => Promise.resolve(),
   waits: () => undefined,
   release: () => undefined,
   note: () => Promise.resolve(),

@@ -1,10 +1,12 @@
 // When the collector's brake has a doubt, and what ends it.
 
 import assert from "node:assert/strict";
+import { setImmediate } from "node:timers";
 import {
   catalogMigrations,
   putCatalogLineage,
   putEntry,
+  readSummary,
 } from "../../../../../server/engine/names/catalog_table.ts";
 import { type BrakeOptions, openBrake } from "../../../../../server/engine/replication/brake.ts";
 import { type Database, openDatabase } from "../../../../../server/platform/disk/database.ts";
@@ -18,14 +20,18 @@ const found = (blocks: number) => ({
   unreferenced: { blocks, bytes: blocks },
 });
 
-function putNames(database: Database, { n, at }: { n: number; at: number }): Promise<void> {
-  return database.write(Array.from({ length: 20 }, (_, index) => {
+async function putNames(
+  database: Database,
+  { n, at, count = 20 }: { n: number; at: number; count?: number },
+): Promise<void> {
+  const statements = Array.from({ length: count }, (_, index) => {
     const version = [1, n, asNodeId("a"), 1] as const;
     const head = { version, n, stamp: [at, 0], deleted: n > 1, recent: [] } as const;
     const value = { ...head, body: new Uint8Array(0) };
     const entry = { key: { kind: "file", name: `f${index}` }, value } as const;
     return putEntry(entry, markOf(entry));
-  }));
+  });
+  while (statements.length > 0) await database.write(statements.splice(0, 500));
 }
 
 Deno.test("the brake doubts after each break of the catalog, and not after deletes", () =>
@@ -55,7 +61,7 @@ Deno.test("the brake doubts after each break of the catalog, and not after delet
       assert.equal((await open({ node: "b" })).doubts(), true, "another node");
 
       await database.write([{ sql: "DELETE FROM catalog", params: [] }]);
-      first.countNames();
+      await first.countNames();
       assert.equal(first.judge(found(11)), true, "names are gone without tombstones");
       assert.match(first.waits()?.reason ?? "", /^11 of its 100 blocks .* without a delete$/);
       await first.note(0);
@@ -75,6 +81,32 @@ Deno.test("the brake doubts after each break of the catalog, and not after delet
       await third.note(0);
       assert.equal((await open()).doubts(), false);
       assert.deepEqual(warned, Array(3).fill("collector_waits"));
+    } finally {
+      await database.stop();
+    }
+  }));
+
+Deno.test("the brake counts in pages, and takes no lower number of names meanwhile", () =>
+  inFolder(async (folder) => {
+    const path = `${folder}/skyring.db`;
+    const database = await openDatabase({ path, migrations: [catalogMigrations] });
+    const rest = { rebuilt: false, renewed: false, now: () => 2 * hour, log: { warn() {} } };
+    try {
+      await putNames(database, { n: 1, at: hour, count: 4_500 });
+      assert.equal((await readSummary(database)).live("file"), 4_500);
+      const brake = await openBrake({ folder, database, node: "a", ...rest });
+      await brake.note(5_000);
+      let hadTurn = false;
+      setImmediate(() => hadTurn = true);
+      await brake.countNames();
+      assert.deepEqual([hadTurn, brake.doubts()], [true, false], "exactly a tenth is gone");
+      await brake.note(5_001);
+      void brake.countNames();
+      await brake.note(4_500);
+      await brake.counted();
+      assert.equal(brake.doubts(), true);
+      await brake.note(4_500);
+      assert.equal((await openBrake({ folder, database, node: "a", ...rest })).doubts(), true);
     } finally {
       await database.stop();
     }

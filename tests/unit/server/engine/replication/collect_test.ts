@@ -286,3 +286,23 @@ Deno.test("Collector removes nothing while its brake holds, and judges only with
     holds = false;
     assert.equal((await whileRunning(upkeep, node.service.collect())).blocks, held);
   }));
+
+Deno.test("Collector removes nothing before a count of names has ended", () =>
+  inVirtualTime(async (clock) => {
+    for (const count of ["countNames", "counted"] as const) {
+      const upkeep = createUpkeepPool(clock);
+      const node = upkeep.at(0);
+      const held = await leaveUnreferenced(upkeep, node);
+      let doubts = false;
+      node.brake.doubts = () => doubts;
+      node.brake.judge = () => true;
+      const findsLoss = () => clock.sleep(5_000).then(() => void (doubts = true));
+      Object.assign(node.brake, { [count]: findsLoss });
+      for (let turn = 0; turn < 4; turn++) {
+        upkeep.jump(2 * hour);
+        await node.run("references");
+        await node.run("collector");
+      }
+      assert.deepEqual([doubts, node.store.use().blocks], [true, held], count);
+    }
+  }));

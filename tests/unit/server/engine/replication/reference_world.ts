@@ -178,7 +178,8 @@ export class ReferenceWorld {
     const { store } = this;
     const sleep = (ms: number) =>
       Promise.resolve(void (this.now += Math.max(0, ms), this.onTurn()));
-    const brake = { countNames: nothing, waits: nothing, release: nothing };
+    const done = () => Promise.resolve();
+    const brake = { countNames: done, counted: done, waits: nothing, release: nothing };
     return {
       catalog: this.catalog,
       store: {

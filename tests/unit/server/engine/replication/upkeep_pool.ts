@@ -333,6 +333,6 @@ export async function whileRunning<T>(upkeep: UpkeepPool, work: Promise<T>): Pro
 function idleBrake(): Brake {
   const nothing = () => undefined;
   const note = () => Promise.resolve();
-  const methods = { countNames: nothing, waits: nothing, release: nothing, note };
+  const methods = { countNames: note, counted: note, waits: nothing, release: nothing, note };
   return { ...methods, doubts: () => false, judge: () => false };
 }
