@@ -56,6 +56,11 @@ const partOf = { calm: 20, short: 4 } as const;
 const aheadMs = 1_000;
 /** While blocks come or go, every count is old at once. So the next one may wait this long. */
 const movingMs = 10_000;
+/**
+ * While copies are missing, other members may get some without a change of the facts. So counts go
+ * on. Their rest grows to a share of the time without a change, up to a multiple of their own time.
+ */
+const unchangedRest = { share: 1 / 4, timesMax: 200, msMax: 600_000 } as const;
 
 /** The loop that counts. */
 export class CopyCounter {
@@ -67,6 +72,9 @@ export class CopyCounter {
   #countedAt = 0;
   /** Work at the last count for which the loop had not rested. */
   #owedMs = 0;
+  /** When the facts or the result last changed, and the rest for as long as the facts stay. */
+  #changedAt = 0;
+  #restMs = 0;
 
   constructor(options: CopyCounterOptions) {
     this.#options = options;
@@ -94,6 +102,13 @@ export class CopyCounter {
     this.#owedMs = this.#owed() + clock.now() - startedAt;
     this.#countedAt = clock.now();
     if (count === undefined || this.#basis() !== basis) return waiting("every member answers");
+    const isSame = seen === this.#seen && JSON.stringify(count) === JSON.stringify(this.#count);
+    if (!isSame) this.#changedAt = this.#countedAt;
+    this.#restMs = Math.min(
+      unchangedRest.share * (this.#countedAt - this.#changedAt),
+      unchangedRest.timesMax * (this.#countedAt - startedAt),
+      unchangedRest.msMax,
+    );
     this.#seen = seen;
     this.#count = count;
     return { more: false, progress: this.#progress() };
@@ -102,8 +117,11 @@ export class CopyCounter {
   #isDue(): boolean {
     if (this.#count?.basis !== this.#basis()) return true;
     const mayCount = this.#owed() <= aheadMs;
-    if (this.#count.short > 0) return mayCount;
     const facts = this.#facts();
+    if (this.#count.short > 0) {
+      const hasRested = Math.abs(this.#options.clock.now() - this.#countedAt) >= this.#restMs;
+      return mayCount && (hasRested || this.#seen !== facts);
+    }
     const isMoving = facts !== this.#last;
     this.#last = facts;
     if (isMoving && this.#options.clock.now() - this.#countedAt < movingMs) return false;

@@ -92,10 +92,14 @@ Deno.test("CopyCounter counts a block that its first owner lacks", () =>
     const before = countsOf(upkeep, 1)?.blocks;
     const bad = upkeep.at(1).store.list(undefined, 1)[0];
     assert.ok(bad !== undefined);
-    await upkeep.at(1).store.quarantine(bad.cid);
+    await upkeep.at(1).store.remove(bad.cid);
+    upkeep.at(1).service.lost(bad.cid);
+    upkeep.jump(1_000);
+    await upkeep.runAll("copies");
     upkeep.jump(1_000);
     await upkeep.runAll("copies");
     const after = countsOf(upkeep, 1)?.blocks;
+    assert.notDeepEqual(after, before);
     assert.deepEqual(after, truth(upkeep));
     const sum = (rows: readonly number[] = []) => rows.reduce((all, count) => all + count, 0);
     assert.equal(sum(after), sum(before));
@@ -123,4 +127,35 @@ Deno.test("CopyCounter misses no copy when two members cannot reach each other",
     await upkeep.runAll("copies");
     const counted = countsOf(upkeep, 1);
     assert.deepEqual([counted?.blocks, counted?.short], [truth(upkeep), 0]);
+  }));
+
+Deno.test("CopyCounter rests longer while the same copies stay missing, until a change", () =>
+  inVirtualTime(async (clock) => {
+    const upkeep = createUpkeepPool(clock, 4);
+    await upkeep.push("a", content(4 << 20));
+    await upkeep.runAll("references", "repair");
+    upkeep.at(3).node.manner = "dead";
+    const { store, service, run } = upkeep.at(0);
+    const { list } = store;
+    let counts = 0;
+    store.list = (after, limit) => {
+      if (after === undefined) {
+        counts++;
+        upkeep.jump(1_000);
+      }
+      return list(after, limit);
+    };
+    for (let second = 0; second < 600; second += 5) {
+      upkeep.jump(5_000);
+      await run("copies");
+    }
+    const before = service.copies();
+    assert.ok((before?.short ?? 0) > 0 && counts > 5 && counts < 30, `${counts} counts`);
+    for (const { cid } of list(undefined, 1_000)) {
+      await store.remove(cid);
+      service.lost(cid);
+    }
+    upkeep.jump(5_000);
+    await run("copies");
+    assert.notDeepEqual(service.copies()?.blocks, before?.blocks);
   }));
