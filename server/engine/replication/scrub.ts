@@ -3,6 +3,9 @@
 // recently verified blocks, so a restart does not read them twice. The next round begins when the
 // oldest verification of the last one is due again: every newer block was verified later.
 //
+// A start learns that time from the index, in the index's own order, which is far cheaper than a
+// round. A saved time would not know of blocks that a recovery or another release has entered.
+//
 // A full check (full_check.ts) skips nothing, and goes as fast as the disk allows. The node that
 // runs it asks for one step after the other, so nothing of it is kept here.
 
@@ -47,12 +50,22 @@ const stepBytes = 16 * MiB;
 const readBlocksMax = 64;
 /** One step of a full check. Its answer must come well within the time of a request. */
 const readStepMs = 1_000;
+/** Between two pages of the index after a start. */
+const surveyPauseMs = 50;
+/** With writes all week, some block is always due. Each round passes over all, so they wait. */
+const roundsApartMs = 24 * 3_600_000;
 /** A block that nobody has read for this long means that the scrubber does not keep up. */
 const overdueMs = 4 * scrubAgainMs;
 
 /** The loop that reads blocks back. */
 export class Scrub {
   readonly #options: ScrubOptions;
+  /** How far the index was read since the start; undefined when that has ended. */
+  #survey: { readonly after: Cid | undefined; readonly oldest: number } | undefined = {
+    after: undefined,
+    oldest: Infinity,
+  };
+  #roundBeganAt = -Infinity;
   /** The place of the last block of this round; undefined before its first. */
   #after: string | undefined;
   /** How many blocks this round has yet to see. Those that came after its start lie behind them. */
@@ -125,10 +138,17 @@ export class Scrub {
 
   async #step(signal: AbortSignal): Promise<StepReport> {
     const { store, clock, activity } = this.#options;
-    if (this.#after === undefined && this.#isRecent(this.#verifiedSince)) {
-      return { more: false, progress: this.#progress() };
+    if (this.#surveyPage()) {
+      await clock.sleep(surveyPauseMs, signal);
+      return { more: !signal.aborted, progress: "looking for blocks that are due" };
     }
-    if (this.#after === undefined) this.#left = store.use().blocks;
+    if (this.#after === undefined) {
+      const rests = Math.abs(clock.now() - this.#roundBeganAt) < roundsApartMs;
+      if (rests || this.#isRecent(this.#verifiedSince)) {
+        return { more: false, progress: this.#progress() };
+      }
+      [this.#left, this.#roundBeganAt] = [store.use().blocks, clock.now()];
+    }
     const page = store.listByPlace(this.#after, this.#pageBlocks);
     const verified: Cid[] = [];
     let [bytes, read, seen] = [0, 0, 0];
@@ -161,6 +181,20 @@ export class Scrub {
       signal,
     );
     return { more: !ended && !signal.aborted, progress: this.#progress() };
+  }
+
+  /** Reads the next page of the index, until a block is due. @returns whether more follow */
+  #surveyPage(): boolean {
+    if (this.#survey === undefined) return false;
+    const { store, clock } = this.#options;
+    const page = store.list(this.#survey.after, collectPageBlocks);
+    const times = page.map(({ verifiedAt }) => verifiedAt);
+    const oldest = Math.min(this.#survey.oldest, clock.now(), ...times);
+    const isDue = !this.#isRecent(oldest) || !this.#isRecent(Math.max(oldest, ...times));
+    const after = page[collectPageBlocks - 1]?.cid;
+    if (!isDue && after === undefined) this.#verifiedSince = oldest;
+    this.#survey = isDue || after === undefined ? undefined : { after, oldest };
+    return this.#survey !== undefined;
   }
 
   async #check({ cid }: HeldBlock): Promise<"good" | "bad" | "removed"> {
