@@ -3,7 +3,7 @@
 // block (dht_holders.ts). The owners of a root announce it when it is new, and again before its
 // record expires.
 
-import { setImmediate as turn } from "node:timers/promises";
+import { setTimeout as sleep } from "node:timers/promises";
 import type { Cid } from "../../../shared/base/ids.ts";
 import { MiB } from "../../../shared/base/limits.ts";
 import { slotOfCid } from "../../../shared/ring/slot.ts";
@@ -30,6 +30,8 @@ const everyMs = 5_000;
 const againMs = 22 * 3_600_000;
 const provideTimeoutMs = 30_000;
 const pageFiles = 100;
+/** After each page of a pass. With very many files it is shorter, so that no record expires. */
+const pauseMsMax = 200;
 const newRootsMax = 10_000;
 /** Three announcements cost some hundred messages: more than a file of this size costs to store. */
 const announcedBytesMin = 64 * MiB;
@@ -39,6 +41,7 @@ export function startProviding(options: ProvideOptions): void {
   const fresh = new Set<Cid>();
   let after: string | undefined;
   let passAt = 0;
+  let beganAt = 0;
   const rootOf = (body: Uint8Array) => {
     const file = decodeFileRecord(body);
     return options.isPublic || (file?.size ?? 0) >= announcedBytesMin ? file?.cid : undefined;
@@ -58,14 +61,18 @@ export function startProviding(options: ProvideOptions): void {
     }
     if (fresh.size > 0) return { more: true, progress: `${fresh.size} new roots to announce` };
     if (options.now() < passAt) return { more: false, progress: "all roots announced" };
+    if (after === undefined) beganAt = options.now();
     const page = options.catalog.names("file", { prefix: "", after, limit: pageFiles });
     for (const { value } of page) {
       const root = rootOf(value.body);
       if (root !== undefined) await provide(root, signal);
     }
-    await turn();
     after = page.length === pageFiles ? page.at(-1)?.key.name : undefined;
-    if (after === undefined) passAt = options.now() + againMs;
+    if (after === undefined) passAt = beganAt + againMs;
+    else {
+      const pages = options.catalog.count("file") / pageFiles;
+      await sleep(Math.min(pauseMsMax, againMs / 4 / pages), undefined, { signal });
+    }
     return { more: after !== undefined, progress: "announcing roots" };
   };
   const { wake } = options.workers.start({ name: "provide", everyMs, step });
