@@ -46,6 +46,9 @@ const scanMs = 3_600_000;
 /** How long the space of given up versions may take to come back. */
 const patienceMs = 900_000;
 const pageRecords = 500;
+/** While the pool has space, the first scan rests so many times as long as it works. */
+const restTimes = 200;
+const restMsMax = 5_000;
 
 /** Starts the loop. @throws never */
 export function startVersionLimit(options: VersionLimitOptions): void {
@@ -72,7 +75,7 @@ export function startVersionLimit(options: VersionLimitOptions): void {
       return { more: false, progress: "another member does this" };
     }
     const now = space();
-    const isFull = now.used > fullShare * now.capacity;
+    const isFull = isFullAt(now);
     if (waitsSince === undefined || options.isConverting()) waitsSince = clock.now();
     if (isFull && clock.now() - waitsSince < patienceMs) {
       await collect(signal);
@@ -81,10 +84,12 @@ export function startVersionLimit(options: VersionLimitOptions): void {
     // Versions take no more space than all blocks do, which spares most starts the scan.
     const mayExceed = Math.min(bytesMax, now.used) > share * now.capacity;
     const isDue = mayExceed && clock.now() - scannedAt >= scanMs;
-    if (!isFull && !isDue) return { more: false, progress: progress() };
+    if (bytesMax === 0 || !isFull && !isDue) return { more: false, progress: progress() };
+    // Most first scans find little, so they go slowly. Nothing is given up on their old figures.
+    const isPaced = !isFull && bytesMax === Infinity;
     const ages = new VersionAges();
     bytesMax = 0;
-    await forEachFile(options, signal, ({ value }) => {
+    await forEachFile(options, { signal, isPaced }, ({ value }) => {
       for (const version of spareIn(value.body)) ages.add(version.replacedAt, bytesOf(version));
       return Promise.resolve();
     }).catch((error) => {
@@ -92,6 +97,7 @@ export function startVersionLimit(options: VersionLimitOptions): void {
       throw error;
     });
     bytesMax += ages.total;
+    if (isPaced) return { more: true, progress: progress() };
     scannedAt = clock.now();
     const excess = ages.excessOver(allowedBytes(now, { past: ages.total, share }));
     if (excess === undefined) return { more: false, progress: progress() };
@@ -101,6 +107,10 @@ export function startVersionLimit(options: VersionLimitOptions): void {
     return { more: false, progress: "gave up the oldest versions" };
   };
   workers.start({ name: "versions", everyMs, step });
+}
+
+function isFullAt({ used, capacity }: PoolSpace): boolean {
+  return used > fullShare * capacity;
 }
 
 /** Giving up a version frees nothing while its bucket keeps it. */
@@ -124,7 +134,7 @@ async function giveUpOldest(
   { before, until, bytes }: Excess,
 ): Promise<void> {
   let left = bytes;
-  await forEachFile(options, signal, async ({ key, value }) => {
+  await forEachFile(options, { signal, isPaced: false }, async ({ key, value }) => {
     let last: number | undefined;
     for (const version of spareIn(value.body).toReversed()) {
       const { replacedAt } = version;
@@ -138,16 +148,19 @@ async function giveUpOldest(
 
 /** Visits all files, deleted ones, too, in pages with pauses for other work. */
 async function forEachFile(
-  { catalog, clock }: VersionLimitOptions,
-  signal: AbortSignal,
+  { catalog, clock, space }: VersionLimitOptions,
+  { signal, isPaced }: { readonly signal: AbortSignal; readonly isPaced: boolean },
   visit: (entry: CatalogEntry) => Promise<void>,
 ): Promise<void> {
   let after: RecordKey | null = { kind: "file", name: "" };
   while (after?.kind === "file") {
+    const began = clock.now();
     const page: CatalogEntry[] = catalog.page({ after, limit: pageRecords });
     for (const entry of page) if (entry.key.kind === "file") await visit(entry);
     after = page.length < pageRecords ? null : page.at(-1)?.key ?? null;
-    await clock.sleep(0, signal);
+    const rests = isPaced && after !== null && !isFullAt(space());
+    const restMs = Math.min(restMsMax, restTimes * Math.abs(clock.now() - began));
+    await clock.sleep(rests ? restMs : 0, signal);
     signal.throwIfAborted();
   }
 }

@@ -86,3 +86,40 @@ Deno.test("a full pool gives up no more than it needs, and waits until the space
   await turns(1);
   assert.deepEqual([...gone], ["a", "b", "c", "d"]);
 });
+
+Deno.test("a pool without versions is scanned once, and slowly while it has space", async () => {
+  const { value } = entryOf("a", 0);
+  const files = Array.from({ length: 500 }, (_, at): CatalogEntry => ({
+    key: { kind: "file", name: `f${at}` },
+    value: { ...value, body: new Uint8Array() },
+  }));
+  for (const [used, restMs] of [[95, 0], [70, 200]] as const) {
+    let [now, scans, sleptMs] = [0, 0, 0];
+    let step: WorkerOptions["step"] = () => Promise.reject();
+    startVersionLimit({
+      share: 0.5,
+      isOnDuty: () => true,
+      space: () => ({ capacity: 100, used }),
+      isConverting: () => false,
+      catalog: {
+        onChange: () => undefined,
+        page: ({ after }) => {
+          if (after?.name !== "") return [];
+          [now, scans] = [now + 1, scans + 1];
+          return files;
+        },
+      },
+      pool: { giveUp: () => assert.fail("nothing to give up") },
+      workers: {
+        start: (options) => {
+          step = options.step;
+          return { wake: () => undefined };
+        },
+      },
+      clock: { now: () => now, sleep: (ms) => Promise.resolve(void (sleptMs += ms)) },
+      collect: () => Promise.resolve(),
+    });
+    for (; now < 200 * minuteMs; now += minuteMs) await step(new AbortController().signal);
+    assert.deepEqual([scans, sleptMs], [1, restMs], `${used} % full`);
+  }
+});
