@@ -76,9 +76,9 @@ export class CatalogNews {
     let waiting: readonly CatalogEntry[] = this.#waiting;
     this.#waiting = [];
     while (lineage !== undefined && waiting.length > 0) {
-      const entries = withinPage(waiting.slice(0, catalogPageEntriesMax));
-      waiting = waiting.slice(entries.length);
-      const message = encodeCatalogRequest({ lineage, request: { kind: "news", entries } });
+      const bytesMax = this.#hearers().size > 0 ? gossipMessageBytesMax : Infinity;
+      const { message, count } = firstPage(waiting, { lineage, bytesMax });
+      waiting = waiting.slice(count);
       const hearers = message.length > gossipMessageBytesMax ? new Set() : this.#hearers();
       if (hearers.size > 0) gossip.publish(message);
       for (const peer of peers()) if (!hearers.has(peer)) channel.notify(peer, message);
@@ -89,5 +89,19 @@ export class CatalogNews {
   #hearers(): ReadonlySet<NodeId> {
     const listeners = this.#isStopped ? [] : this.#options.gossip.listeners();
     return new Set(listeners.length > gossipMeshPeersMax ? listeners : []);
+  }
+}
+
+/** A message with the first entries, and their count. Only a single one may exceed `bytesMax`. */
+function firstPage(
+  waiting: readonly CatalogEntry[],
+  { lineage, bytesMax }: { readonly lineage: Lineage; readonly bytesMax: number },
+): { readonly message: Uint8Array; readonly count: number } {
+  let entries = withinPage(waiting.slice(0, catalogPageEntriesMax));
+  for (;; entries = entries.slice(0, Math.ceil(entries.length / 2))) {
+    const message = encodeCatalogRequest({ lineage, request: { kind: "news", entries } });
+    if (message.length <= bytesMax || entries.length === 1) {
+      return { message, count: entries.length };
+    }
   }
 }

@@ -1,0 +1,30 @@
+// Which way news take.
+
+import assert from "node:assert/strict";
+import { CatalogNews } from "../../../../../server/engine/names/catalog_news.ts";
+import { asLineage, asNodeId } from "../../../../../shared/base/ids.ts";
+import { gossipMessageBytesMax } from "../../../../../shared/base/limits.ts";
+import { decodeCatalogRequest } from "../../../../../shared/names/catalog_message.ts";
+
+Deno.test("CatalogNews cuts large pages, so that gossip carries all of them", () => {
+  const members = Array.from({ length: 25 }, (_, at) => asNodeId(`node${at}`));
+  const published: Uint8Array[] = [];
+  const news = new CatalogNews({
+    channel: { notify: () => assert.fail("sent to a member directly") },
+    gossip: { listeners: () => members, publish: (bytes) => published.push(bytes), handle() {} },
+    peers: () => members,
+    lineage: () => asLineage("a".repeat(64)),
+  });
+  const version = [1, 1, asNodeId("a"), 1] as const;
+  const head = { version, n: 1, stamp: [1, 0], deleted: false, recent: [version] } as const;
+  const names = Array.from({ length: 333 }, (_, at) => `file${at}`);
+  const value = { ...head, body: new Uint8Array(2_000) };
+  news.add(names.map((name) => ({ key: { kind: "file", name }, value })));
+  news.send();
+  assert.ok(published.every(({ length }) => length <= gossipMessageBytesMax));
+  const sent = published.flatMap((bytes) => {
+    const request = decodeCatalogRequest(bytes)?.request;
+    return request?.kind === "news" ? request.entries.map(({ key }) => key.name) : [];
+  });
+  assert.deepEqual(sent, names);
+});
