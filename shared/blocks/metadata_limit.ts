@@ -7,8 +7,8 @@ import { GiB, metadataBytesMin, metadataShare } from "../base/limits.ts";
 const marginShare = 0.1;
 
 /**
- * The limit in bytes. `possibleBytes` is the present metadata plus the free space of the disk. It
- * counts in whole GiB, since each change of the limit is told to all nodes.
+ * The limit in bytes. `possibleBytes` is the present metadata plus the free space of the disk, or 0
+ * if that is not known. It counts in large steps, since each change is told to all nodes.
  */
 export function metadataLimit(
   { capacityBytes, possibleBytes }: {
@@ -16,6 +16,8 @@ export function metadataLimit(
     readonly possibleBytes: number;
   },
 ): number {
-  const byDisk = Math.floor(possibleBytes * (1 - marginShare) / GiB) * GiB;
-  return Math.max(metadataBytesMin, metadataShare * capacityBytes, byDisk);
+  const byDisk = (step: number) => Math.floor(possibleBytes * (1 - marginShare) / step) * step;
+  // On a nearly full disk, whole GiB would give away much of what is left.
+  const promised = possibleBytes === 0 ? Infinity : byDisk(GiB / 8);
+  return Math.max(metadataBytesMin, Math.min(metadataShare * capacityBytes, promised), byDisk(GiB));
 }
