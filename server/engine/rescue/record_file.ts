@@ -3,7 +3,8 @@
 //
 //   CRC-32 of the JSON as 8 hex digits | space | JSON | newline
 //
-//   first line   { "format": 1, "pool": ... }      what the node knew of its pool
+//   first line   { "format": 1, "pool": ... }      what the node knew of its pool; a snapshot
+//                                                  adds "state", which names what it has saved
 //   each record  { "kind": ..., "name": ... }      saved_record.ts; a key may occur twice
 //   last line    { "records": N }
 //
@@ -24,7 +25,11 @@ const poolSchema = v.object({
   /** The addresses of other members, by their ids. */
   addresses: v.record(v.string(), v.array(v.string())),
 });
-const firstSchema = v.object({ format: v.literal(1), pool: poolSchema });
+const firstSchema = v.object({
+  format: v.literal(1),
+  pool: poolSchema,
+  state: v.optional(v.string()),
+});
 const lastSchema = v.object({ records: v.number() });
 
 /** What a node knew of its pool. */
@@ -77,9 +82,10 @@ export function recordFilesIn(folder: string): RecordFile[] {
  */
 export async function writeRecordFile(
   folder: string,
-  { now, pool, pages, beforeNaming }: {
+  { now, beforeNaming, ...content }: {
     readonly now: number;
     readonly pool: KnownPool;
+    readonly state?: string | undefined;
     readonly pages: AsyncIterable<readonly SavedRecord[]>;
     /** Writes what must be on disk before the file counts. It gets the file's path. */
     readonly beforeNaming?: (path: string) => Promise<void>;
@@ -92,7 +98,7 @@ export async function writeRecordFile(
   const path = join(place, `${new Date(at).toISOString().replaceAll(":", "")}.records`);
   const temporary = join(place, unfinished);
   try {
-    const records = await writeLines(temporary, { pool, pages });
+    const records = await writeLines(temporary, content);
     await requireWhole(temporary);
     await beforeNaming?.(path);
     await Deno.rename(temporary, path);
@@ -120,22 +126,24 @@ export function* readRecordFile(path: string, findings: Findings): Generator<Sav
   }
 }
 
-/** What the first line of a file says of the pool. @throws system errors */
-export function poolOfRecordFile(path: string): KnownPool {
+/** What the first line of a file says. @throws system errors */
+export function headOfRecordFile(
+  path: string,
+): { readonly pool: KnownPool; readonly state?: string | undefined } {
   const [line = ""] = linesOf(path);
   const json = jsonOf(line);
-  return v.is(firstSchema, json) ? json.pool : noFindings().pool;
+  return v.is(firstSchema, json) ? json : noFindings();
 }
 
 async function writeLines(
   path: string,
-  { pool, pages }: Pick<Parameters<typeof writeRecordFile>[1], "pool" | "pages">,
+  { pool, state, pages }: Pick<Parameters<typeof writeRecordFile>[1], "pool" | "state" | "pages">,
 ): Promise<number> {
   using file = await Deno.open(path, { write: true, create: true, truncate: true, mode: 0o600 });
   const write = (values: readonly unknown[]) =>
     writeAll(file, new TextEncoder().encode(values.map(lineOf).join("")));
   let records = 0;
-  await write([{ format: 1, pool }]);
+  await write([{ format: 1, pool, state }]);
   for await (const page of pages) {
     await write(page.map(jsonOfRecord));
     records += page.length;

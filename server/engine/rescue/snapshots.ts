@@ -8,6 +8,8 @@
 // Invariant: the loop takes none while the catalog may lack names. So it never replaces a good
 // snapshot by an empty one.
 
+import { SkyringError, undefinedIf } from "../../../shared/base/errors.ts";
+import { sha256, toHex } from "../../../shared/base/hash.ts";
 import type { NodeId } from "../../../shared/base/ids.ts";
 import { formatCount } from "../../../shared/base/units.ts";
 import { waitFor } from "../../../shared/peer/wait.ts";
@@ -17,11 +19,12 @@ import { removeIfThere } from "../../platform/disk/durable_file.ts";
 import { endRenewal } from "../../platform/disk/renewal.ts";
 import type { Log } from "../../platform/work/log.ts";
 import type { StepReport, Workers } from "../../platform/work/workers.ts";
+import { readLastRegisterNumber } from "../consensus/committed_rows.ts";
 import { loadConsensus } from "../consensus/roster_table.ts";
 import { readAddresses } from "../membership/mesh.ts";
 import type { Catalog } from "../names/catalog.ts";
 import { readAfter, readEntry } from "../names/catalog_table.ts";
-import { type KnownPool, poolOfRecordFile, recordFilesIn, writeRecordFile } from "./record_file.ts";
+import { headOfRecordFile, type KnownPool, recordFilesIn, writeRecordFile } from "./record_file.ts";
 import { recordOfRegister, sizeOfPool } from "./salvage.ts";
 import { lacksContent, type SavedRecord } from "./saved_record.ts";
 
@@ -30,10 +33,12 @@ export interface SnapshotSource {
   readonly folder: string;
   readonly database: Database;
   readonly now: () => number;
+  /** Bytes that are free on the disk of a folder. */
+  readonly freeBytes?: (folder: string) => number;
 }
 
 export interface SnapshotOptions extends SnapshotSource {
-  readonly catalog: Pick<Catalog, "onChange" | "settled">;
+  readonly catalog: Pick<Catalog, "onChange" | "settled" | "fingerprint">;
   readonly workers: Pick<Workers, "start">;
   /** The members of this node's pool; undefined while its catalog may lack names. */
   readonly members: () => number | undefined;
@@ -49,6 +54,8 @@ const bytesPerMs = 10;
 const atStopBytesMax = 8 * 2 ** 20;
 /** A snapshot leaves this much of the disk to the node. */
 const spareBytes = 64 * 2 ** 20;
+/** A snapshot of ordinary files takes this share of the database. With less room, none is begun. */
+const usualShare = 1 / 4;
 const pageRows = 250;
 const noRoom = "the disk has too little free space for a snapshot";
 
@@ -62,13 +69,18 @@ export function startSnapshots(options: SnapshotOptions): () => Promise<void> {
   /** What the newest snapshot says. */
   let wasAlone: boolean | undefined;
   let progress = "none taken in this start";
+  /** When a snapshot last found no room, and the free bytes from which another try makes sense. */
+  let lacked = { at: -Infinity, bytes: 0 };
+  const free = () => (options.freeBytes ?? freeBytes)(folder);
+  const isSmall = () => database.sizeBytes().database <= atStopBytesMax;
   options.catalog.onChange(() => hasChanged = true);
 
   async function take(signal?: AbortSignal): Promise<void> {
     const before = takenAt;
     [hasChanged, takenAt] = [false, now()];
     try {
-      const saved = await takeSnapshot(options, signal);
+      const saved = await takeSnapshot({ ...options, state: stateOf(options) }, signal);
+      if (saved === undefined) lacked = { at: now(), bytes: free() + spareBytes };
       if (saved === undefined && progress !== noRoom) {
         options.log.warn("snapshot_failed", { why: noRoom });
       }
@@ -87,10 +99,17 @@ export function startSnapshots(options: SnapshotOptions): () => Promise<void> {
     if (!hasBegun) {
       await endRenewal(folder);
       hasBegun = true;
-      wasAlone = newest && Object.keys(poolOfRecordFile(newest.path).addresses).length === 0;
+      const head = newest && headOfRecordFile(newest.path);
+      wasAlone = head && Object.keys(head.pool.addresses).length === 0;
+      // A small snapshot costs nothing, and replaces one that the disk may have damaged.
+      hasChanged = isSmall() || head?.state !== stateOf(options);
     }
-    const pauseMs = Math.max(pauseMsMin, database.sizeBytes().database / bytesPerMs);
-    const isDue = hasChanged && now() - takenAt >= Math.min(pauseMsMax, pauseMs);
+    const bySizeMs = database.sizeBytes().database / bytesPerMs;
+    const pauseMs = Math.min(pauseMsMax, Math.max(pauseMsMin, bySizeMs));
+    if (Math.abs(now() - lacked.at) < pauseMs && free() < lacked.bytes) {
+      return { more: false, progress };
+    }
+    const isDue = hasChanged && now() - takenAt >= pauseMs;
     if (isDue || isAlone !== wasAlone) {
       await take(signal);
       if (progress !== noRoom) wasAlone = isAlone;
@@ -100,10 +119,19 @@ export function startSnapshots(options: SnapshotOptions): () => Promise<void> {
 
   options.workers.start({ name: "snapshots", everyMs, step });
   return async () => {
-    const isSmall = database.sizeBytes().database <= atStopBytesMax;
     await options.catalog.settled();
-    if (hasChanged && isSmall && members() !== undefined) await take();
+    if (hasChanged && isSmall() && members() !== undefined) await take();
   };
+}
+
+/** Differs after a change of the names, the pool, or the registers that this node has. */
+function stateOf({ catalog, database }: SnapshotOptions): string {
+  const facts = [
+    toHex(catalog.fingerprint({ depth: 0, index: 0 }).sum),
+    poolIn(database),
+    readLastRegisterNumber(database),
+  ];
+  return toHex(sha256(new TextEncoder().encode(JSON.stringify(facts))));
 }
 
 /**
@@ -112,13 +140,21 @@ export function startSnapshots(options: SnapshotOptions): () => Promise<void> {
  * @throws as writeRecordFile() and Database.read()
  */
 export async function takeSnapshot(
-  source: SnapshotSource,
+  source: SnapshotSource & { readonly state?: string },
   signal?: AbortSignal,
 ): Promise<string | undefined> {
-  const { folder, database, now } = source;
-  if (freeBytes(folder) < database.sizeBytes().database + spareBytes) return undefined;
-  const pages = pagesOf(database, signal);
-  const { records } = await writeRecordFile(folder, { now: now(), pool: poolIn(database), pages });
+  const { folder, database, now, state } = source;
+  const roomBytes = () => (source.freeBytes ?? freeBytes)(folder) - spareBytes;
+  if (roomBytes() < usualShare * database.sizeBytes().database) return undefined;
+  async function* pages(): AsyncGenerator<readonly SavedRecord[]> {
+    for await (const page of pagesOf(database, signal)) {
+      if (roomBytes() < 0) throw new SkyringError("full", `Cannot go on: ${noRoom}`);
+      yield page;
+    }
+  }
+  const content = { now: now(), pool: poolIn(database), state, pages: pages() };
+  const { records } = await undefinedIf("full", writeRecordFile(folder, content)) ?? {};
+  if (records === undefined) return undefined;
   for (const { path } of recordFilesIn(folder).slice(snapshotsKept)) await removeIfThere(path);
   return `${formatCount(records, "record")} saved at ${new Date(now()).toISOString()}`;
 }

@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
+import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { type NodeDisk, openNodeDisk } from "../../../../../server/apps/node/node_disk.ts";
 import { readOffers } from "../../../../../server/engine/consensus/offer_table.ts";
@@ -16,7 +17,11 @@ import { searchFolders } from "../../../../../server/engine/rescue/folder_search
 import { FoundBlocks } from "../../../../../server/engine/rescue/found_blocks.ts";
 import { LatestRecords } from "../../../../../server/engine/rescue/latest_records.ts";
 import { recordFilesIn } from "../../../../../server/engine/rescue/record_file.ts";
-import { startSnapshots, takeSnapshot } from "../../../../../server/engine/rescue/snapshots.ts";
+import {
+  type SnapshotSource,
+  startSnapshots,
+  takeSnapshot,
+} from "../../../../../server/engine/rescue/snapshots.ts";
 import { disownDatabase } from "../../../../../server/platform/disk/identity.ts";
 import type { WorkerOptions } from "../../../../../server/platform/work/workers.ts";
 import { asNodeId, type NodeId } from "../../../../../shared/base/ids.ts";
@@ -181,30 +186,74 @@ Deno.test("the names outlive a renewal into a pool that lacks them", () =>
     assert.deepEqual(await rescued(folder, join(folder, "damaged")), ["value of a"]);
   }));
 
+/** Starts the loop. @returns what runs one step, and counts the snapshots */
+function snapshotLoop(source: SnapshotSource, sum = new Uint8Array(16)): () => Promise<number> {
+  const steps: WorkerOptions["step"][] = [];
+  startSnapshots({
+    ...source,
+    log: unreadLog,
+    members: () => 2,
+    catalog: {
+      onChange: () => undefined,
+      settled: () => Promise.resolve(),
+      fingerprint: () => ({ count: 1, sum }),
+    },
+    workers: {
+      start: ({ step }) => {
+        steps.push(step);
+        return { wake: () => undefined };
+      },
+    },
+  });
+  return async () => {
+    await steps[0]?.(new AbortController().signal);
+    return recordFilesIn(source.folder).length;
+  };
+}
+
+function asLarge({ database }: NodeDisk): NodeDisk["database"] {
+  return { ...database, sizeBytes: () => ({ ...database.sizeBytes(), database: 1e10 }) };
+}
+
 Deno.test("a start takes a snapshot at once if the last one does not know the other nodes", () =>
   inFolder(async (folder) => {
     await fill(folder);
-    const snapshotsAfterStart = async (disk: NodeDisk) => {
-      const steps: WorkerOptions["step"][] = [];
-      startSnapshots({
-        folder,
-        database: disk.database,
-        now,
-        log: unreadLog,
-        members: () => 2,
-        catalog: { onChange: () => () => undefined, settled: () => Promise.resolve() },
-        workers: {
-          start: ({ step }) => {
-            steps.push(step);
-            return { wake: () => undefined };
-          },
-        },
-      });
-      await steps[0]?.(new AbortController().signal);
-      return recordFilesIn(folder).length;
-    };
     await started({ folder }, async (disk) => {
       await putRoster(disk, { epoch: 2, ids: [disk.identity.id, other] });
-      assert.deepEqual([await snapshotsAfterStart(disk), await snapshotsAfterStart(disk)], [2, 2]);
+      const afterStart = () => snapshotLoop({ folder, database: disk.database, now })();
+      assert.deepEqual([await afterStart(), await afterStart()], [2, 2]);
     });
   }));
+
+Deno.test("a start takes no snapshot of a large database that has not changed", () =>
+  inFolder((folder) =>
+    started({ folder }, async (disk) => {
+      await putKey(disk, "a", 1_000);
+      const source = { folder, database: asLarge(disk), freeBytes: () => 1e12 };
+      const on = (day: number, sum?: Uint8Array<ArrayBuffer>) =>
+        snapshotLoop({ ...source, now: () => day * 86_400_000 }, sum)();
+      const changed = new Uint8Array(16).fill(1);
+      assert.deepEqual([await on(1), await on(3), await on(5, changed)], [1, 1, 2]);
+    })
+  ));
+
+Deno.test("a snapshot needs room for itself alone, and gives up before the disk is full", () =>
+  inFolder((folder) =>
+    started({ folder }, async (disk) => {
+      await putKey(disk, "a", 1_000);
+      const unfinished = join(folder, "snapshots/unfinished");
+      // At 72 % of the room, health warns.
+      let [free, tries] = [0.39e10, 0];
+      const source = { folder, database: asLarge(disk), now };
+      const freeBytes = () => {
+        if (free >= 0.4e10 || !existsSync(unfinished)) return free;
+        tries++;
+        return 0;
+      };
+      const step = snapshotLoop({ ...source, freeBytes });
+      assert.deepEqual([await step(), await step(), tries], [0, 0, 1]);
+      assert.equal(existsSync(unfinished), false);
+      free = 0.4e10;
+      assert.equal(await step(), 1);
+    })
+  ));
