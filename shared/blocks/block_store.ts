@@ -83,6 +83,13 @@ export interface BlockAtPlace extends HeldBlock {
   readonly place: string;
 }
 
+/** The first and last verification among some blocks, in ms since the epoch, and the last CID. */
+export interface VerifiedSpan {
+  readonly oldest: number;
+  readonly newest: number;
+  readonly last: Cid;
+}
+
 /** A store whose blocks can be scrubbed and collected. */
 export interface VerifiableStore extends BlockStore {
   /**
@@ -90,6 +97,8 @@ export interface VerifiableStore extends BlockStore {
    * after all others, and is listed a moment after its put.
    */
   listByPlace(after: string | undefined, limit: number): readonly BlockAtPlace[];
+  /** Sums up the next blocks after a CID, far cheaper than list(); undefined if none follows. */
+  verifiedSpan(after: Cid | undefined, limit: number): VerifiedSpan | undefined;
   /** Notes that these blocks were read back now and matched. Durable once resolved. */
   markVerified(cids: readonly Cid[]): Promise<void>;
   /**

@@ -50,8 +50,8 @@ const stepBytes = 16 * MiB;
 const readBlocksMax = 64;
 /** One step of a full check. Its answer must come well within the time of a request. */
 const readStepMs = 1_000;
-/** Between two pages of the index after a start. */
-const surveyPauseMs = 50;
+/** A page of the index after a start, and the pause that follows it. */
+const surveying = { blocks: 2_000, pauseMs: 50 } as const;
 /** With writes all week, some block is always due. Each round passes over all, so they wait. */
 const roundsApartMs = 24 * 3_600_000;
 /** A block that nobody has read for this long means that the scrubber does not keep up. */
@@ -139,7 +139,7 @@ export class Scrub {
   async #step(signal: AbortSignal): Promise<StepReport> {
     const { store, clock, activity } = this.#options;
     if (this.#surveyPage()) {
-      await clock.sleep(surveyPauseMs, signal);
+      await clock.sleep(surveying.pauseMs, signal);
       return { more: !signal.aborted, progress: "looking for blocks that are due" };
     }
     if (this.#after === undefined) {
@@ -187,13 +187,11 @@ export class Scrub {
   #surveyPage(): boolean {
     if (this.#survey === undefined) return false;
     const { store, clock } = this.#options;
-    const page = store.list(this.#survey.after, collectPageBlocks);
-    const times = page.map(({ verifiedAt }) => verifiedAt);
-    const oldest = Math.min(this.#survey.oldest, clock.now(), ...times);
-    const isDue = !this.#isRecent(oldest) || !this.#isRecent(Math.max(oldest, ...times));
-    const after = page[collectPageBlocks - 1]?.cid;
-    if (!isDue && after === undefined) this.#verifiedSince = oldest;
-    this.#survey = isDue || after === undefined ? undefined : { after, oldest };
+    const span = store.verifiedSpan(this.#survey.after, surveying.blocks);
+    const oldest = Math.min(this.#survey.oldest, clock.now(), span?.oldest ?? Infinity);
+    if (span === undefined) this.#verifiedSince = oldest;
+    const goesOn = span !== undefined && this.#isRecent(oldest) && this.#isRecent(span.newest);
+    this.#survey = goesOn ? { after: span.last, oldest } : undefined;
     return this.#survey !== undefined;
   }
 

@@ -30,6 +30,7 @@ import {
   type BlockRow,
   deleteBlock,
   listBlocksByPlace,
+  readVerifiedSpan,
   touchBlocks,
   verifyBlocks,
 } from "./block_index.ts";
@@ -164,6 +165,7 @@ function storeOf(parts: Parts): Omit<BlockFiles, "missingAtStart"> {
     },
     list: (after, limit) => index.list(after, limit),
     listByPlace: (after, limit) => listBlocksByPlace(parts.database, { after, limit }),
+    verifiedSpan: (after, limit) => readVerifiedSpan(parts.database, { after, limit }),
     noteDiskFull: async () => void await parts.space.noteDiskFull(),
     isDiskFull: () => parts.space.isDiskFull(),
     doubtCache: () => {

@@ -11,7 +11,12 @@
 // after any crash. Every record before `indexed.place` has been entered. So a removed block never
 // counts as new.
 
-import type { BlockAtPlace, BlockKind, HeldBlock } from "../../../../shared/blocks/block_store.ts";
+import type {
+  BlockAtPlace,
+  BlockKind,
+  HeldBlock,
+  VerifiedSpan,
+} from "../../../../shared/blocks/block_store.ts";
 import { blockTimeAheadMsMax } from "../../../../shared/base/disk_limits.ts";
 import { isClockSet } from "../../../../shared/consensus/clock.ts";
 import type { Cid } from "../../../../shared/base/ids.ts";
@@ -175,6 +180,20 @@ export function listBlocksByPlace(
     cid,
     page.limit,
   ).map((row) => ({ ...heldOf(row), place: `${row.placeText} ${row.cid}` }));
+}
+
+/** As VerifiableStore.verifiedSpan(). @throws as Database.read() */
+export function readVerifiedSpan(
+  database: Database,
+  page: { readonly after: Cid | undefined; readonly limit: number },
+): VerifiedSpan | undefined {
+  return database.readOne<VerifiedSpan>(
+    `SELECT min(verified_at) AS oldest, max(verified_at) AS newest, max(cid) AS last
+      FROM (SELECT cid, verified_at FROM blocks WHERE cid > ? ORDER BY cid LIMIT ?)
+      HAVING count(*) > 0`,
+    page.after ?? "",
+    page.limit,
+  );
 }
 
 function heldOf(row: HeldRow): HeldBlock {

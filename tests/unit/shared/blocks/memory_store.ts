@@ -113,6 +113,7 @@ export function createMemoryStore(options: MemoryStoreOptions): VerifiableStore 
     markVerified: (cids) => stamp(cids, "verifiedAt"),
     list: (after, limit) => listed(held, { after, limit }),
     listByPlace: (after, limit) => listedByPlace(held, { after, limit }),
+    verifiedSpan: (after, limit) => spanOf(listed(held, { after, limit })),
     use,
     resize: (bytes) => {
       capacityBytes = bytes;
@@ -187,4 +188,10 @@ function listedByPlace(
       bytes: known.bytes.length,
       place: `${known.place}`,
     }));
+}
+
+/** As VerifiableStore.verifiedSpan(), for one page of blocks. */
+export function spanOf(page: readonly HeldBlock[]): ReturnType<VerifiableStore["verifiedSpan"]> {
+  const [times, last] = [page.map(({ verifiedAt }) => verifiedAt), page.at(-1)?.cid];
+  return last && { oldest: Math.min(...times), newest: Math.max(...times), last };
 }

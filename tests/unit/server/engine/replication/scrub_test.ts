@@ -5,6 +5,7 @@ import { Scrub } from "../../../../../server/engine/replication/scrub.ts";
 import type { WorkerOptions } from "../../../../../server/platform/work/workers.ts";
 import { asCid } from "../../../../../shared/base/ids.ts";
 import type { VerifiableStore } from "../../../../../shared/blocks/block_store.ts";
+import { spanOf } from "../../../shared/blocks/memory_store.ts";
 
 const hour = 3_600_000;
 const day = 24 * hour;
@@ -19,7 +20,7 @@ function started(times: readonly number[]) {
   const page = (after = "", limit = 0) => rows.filter(({ cid }) => cid > after).slice(0, limit);
   const seen = { now: startAt, rounds: 0, read: 0 };
   const store = {
-    list: page,
+    verifiedSpan: (after: string | undefined, limit: number) => spanOf(page(after, limit)),
     listByPlace: (after: string | undefined, limit: number) => {
       if (after === undefined) seen.rounds++;
       return page(after, limit);
@@ -53,7 +54,7 @@ function started(times: readonly number[]) {
   };
 }
 
-const recent = Array<number>(1_200).fill(startAt - day);
+const recent = Array<number>(4_500).fill(startAt - day);
 
 Deno.test("Scrub begins no round after a start until a block is due", async () => {
   const after = started([startAt - 5 * day, ...recent]);
