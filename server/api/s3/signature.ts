@@ -7,7 +7,7 @@
 // Source: AWS, "Signature Version 4 signing process" and "Authenticating Requests (S3)"
 
 import { Buffer } from "node:buffer";
-import { createHmac, hash } from "node:crypto";
+import { createHash, createHmac, type Hash, hash } from "node:crypto";
 import { assert } from "../../../shared/base/assert.ts";
 import type { RecentMap } from "../../../shared/base/recent_map.ts";
 import { isSame } from "../http/token_seal.ts";
@@ -275,25 +275,27 @@ export function signingKey(secret: string, scope: string): Uint8Array {
   );
 }
 
+/** The two hashes of an HMAC after their first block, which follows from the key alone. */
+const keyed = new WeakMap<Uint8Array, { readonly inner: Hash; readonly outer: Hash }>();
+
 /**
- * HMAC-SHA256 as hex, with a signing key. `text` is Latin-1, as headers are. Two plain hashes take
- * less time than createHmac(), and every request needs this. Source: RFC 2104, 2
+ * HMAC-SHA256 as hex, with a signing key. `text` is Latin-1, as headers are. createHmac() takes
+ * nearly twice as long, and every request needs this. Source: RFC 2104, 2 and 4
  */
 export function sign(key: Uint8Array, text: string): string {
-  const inner = padded(key, { pad: 0x36, room: text.length });
-  inner.write(text, hashBlockBytes, "latin1");
-  const outer = padded(key, { pad: 0x5c, room: 32 });
-  outer.write(hash("sha256", inner), hashBlockBytes, "hex");
-  return hash("sha256", outer);
+  const begun = keyed.get(key) ?? { inner: padded(key, 0x36), outer: padded(key, 0x5c) };
+  keyed.set(key, begun);
+  return begun.outer.copy().update(begun.inner.copy().update(latin1(text)).digest()).digest("hex");
 }
 
-function padded(key: Uint8Array, { pad, room }: { readonly pad: number; readonly room: number }) {
+function padded(key: Uint8Array, pad: number): Hash {
   assert(key.length <= hashBlockBytes, "a signing key is a digest");
-  const bytes = Buffer.allocUnsafe(hashBlockBytes + room);
-  for (let at = 0; at < hashBlockBytes; at++) {
-    bytes[at] = pad ^ (at < key.length ? key[at] ?? 0 : 0);
-  }
-  return bytes;
+  const block = Buffer.alloc(hashBlockBytes, pad);
+  key.forEach((byte, at) => block[at] = pad ^ byte);
+  return createHash("sha256").update(block);
 }
 
-const sha256 = (text: string) => hash("sha256", Buffer.from(text, "latin1"));
+/** A hash reads a string as UTF-8, in a third of the time that making a buffer takes. */
+const latin1 = (text: string) => /[\u0080-\uffff]/.test(text) ? Buffer.from(text, "latin1") : text;
+
+const sha256 = (text: string) => hash("sha256", latin1(text));
