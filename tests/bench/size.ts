@@ -155,7 +155,8 @@ async function untilAtRest({ url }: FleetNode): Promise<void> {
     const status = await (await fetch(`${url}/api/status`)).json();
     const workers: { name: string; state: string; progress: string }[] = status.workers;
     const isBusy = workers.some(({ name, state, progress }) =>
-      state === "running" && name !== "scrubber" || /^0 passes|^waiting until all/.test(progress)
+      state === "running" && name !== "scrubber" ||
+      /^0 passes|^waiting until all|^looking for blocks/.test(progress)
     );
     calm = isBusy ? 0 : calm + 1;
   }
