@@ -73,6 +73,7 @@ async function runPages(script: string, msMax: number): Promise<void> {
         (await new Deno.Command(Deno.execPath(), { args: ["info", "--json"] }).output()).stdout,
       ),
     );
+    const v8Flags = Deno.env.get("DENO_V8_FLAGS");
     const { success, stdout } = await new Deno.Command("unshare", {
       args: [
         ...["--net", "--pid", "--fork", "--kill-child", "--mount-proc", "bash", "-c"],
@@ -84,6 +85,7 @@ async function runPages(script: string, msMax: number): Promise<void> {
       env: {
         HOME: home,
         DENO_DIR: denoDir,
+        ...v8Flags && { DENO_V8_FLAGS: v8Flags },
         PATH: `${join(home, "bin")}:${Deno.env.get("PATH")}`,
       },
       signal: AbortSignal.timeout(msMax),

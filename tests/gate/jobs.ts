@@ -4,6 +4,7 @@
 import { setPriority } from "node:os";
 import { join, resolve } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
+import { nodeV8Flags } from "../../server/apps/launch/permissions.ts";
 import { lanesMax, laneVariable } from "../e2e/free_port.ts";
 import { emptyReport, joinReports, parseJunit, type TestReport } from "./test_report.ts";
 
@@ -27,6 +28,11 @@ export interface Jobs {
 
 /** Priority of jobs that compute: they take the time that the others leave. */
 const computingNice = 10;
+/**
+ * For jobs that start many processes. Deno keeps its compiled modules for one set of V8's flags, so
+ * a node and a command would each compile them again after the other.
+ */
+const sameFlags = { DENO_V8_FLAGS: nodeV8Flags().join() };
 
 /**
  * Runs all jobs, and says how long each took. Each processor has a lane that begins with the jobs
@@ -87,7 +93,7 @@ export async function runTests(paths: readonly string[], place?: Place): Promise
     const success = await runDeno(["test", ...flags, ...files], {
       isQuiet: place !== undefined,
       nice: place?.nice ?? 0,
-      env: { [laneVariable]: String(place?.lane ?? 0) },
+      env: { [laneVariable]: String(place?.lane ?? 0), ...place?.nice === 0 && sameFlags },
     });
     const result = parseJunit(await readReport(path, paths));
     // A module that throws while it loads has no test case of its own.

@@ -61,9 +61,14 @@ export function gatewayRights(paths: {
   ];
 }
 
+/** The flags of V8 for a node or a gateway. */
+export function nodeV8Flags(): readonly string[] {
+  return knownV8Flags([...collectorFlags, compilerFlag]);
+}
+
 /** Blocks live for a short time. Frequent collections keep memory small (ARCHITECTURE.md). */
 function tuned(): string[] {
-  const flags = knownV8Flags([...collectorFlags, compilerFlag]);
+  const flags = nodeV8Flags();
   return flags.length === 0 ? [] : [`--v8-flags=${flags.join(",")}`];
 }
 
