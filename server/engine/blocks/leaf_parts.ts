@@ -13,6 +13,7 @@
 // Invariant: every byte given out belongs to bytes that hash to their leaf's CID.
 
 import { createHash, type Hash } from "node:crypto";
+import { BusyMap } from "../../../shared/base/busy_map.ts";
 import { undefinedIf } from "../../../shared/base/errors.ts";
 import type { Cid } from "../../../shared/base/ids.ts";
 import { KiB, MiB } from "../../../shared/base/limits.ts";
@@ -50,6 +51,8 @@ export class LeafParts {
   readonly #store: PartStore;
   readonly #states = new RecentMap<Cid, { size: number; states: readonly Hash[] }>(statesMax);
   readonly #fetched = new RecentMap<Cid, Uint8Array>(fetchedBytesMax);
+  /** Leaves that are being read whole. It resolves also if that fails. */
+  readonly #opening = new BusyMap<Cid, Promise<unknown>>();
 
   constructor(store: PartStore) {
     this.#store = store;
@@ -61,9 +64,22 @@ export class LeafParts {
    * @throws as `fetch`; {SkyringError} disk_failed
    */
   async read(range: LeafRange, fetch: () => Promise<Uint8Array>): Promise<Uint8Array | undefined> {
-    const kept = this.#fetched.get(range.cid);
+    const { cid } = range;
+    // Programs ask for neighbouring ranges at once, and each would read the whole leaf.
+    const opening = this.#opening.get(cid);
+    if (opening !== undefined) await opening;
+    const kept = this.#fetched.get(cid);
     if (kept !== undefined) return leafPart(range, kept);
-    const part = await this.#fromPieces(range) ?? await this.#fromWhole(range);
+    const part = this.#states.get(cid) && await this.#fromPieces(range);
+    if (part !== undefined) return part;
+    const opened = this.#open(range, fetch);
+    const end = () => void this.#opening.take(cid);
+    this.#opening.set(cid, opened.then(end, end));
+    return await opened;
+  }
+
+  async #open(range: LeafRange, fetch: () => Promise<Uint8Array>): Promise<Uint8Array | undefined> {
+    const part = await this.#fromWhole(range);
     if (part !== undefined) return part;
     // A copy, since the fetched buffer is used again once its reader has finished.
     const leaf = new Uint8Array(await fetch());

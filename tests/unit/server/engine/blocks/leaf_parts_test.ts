@@ -80,3 +80,19 @@ Deno.test("createBlockHasher() uses other threads only on a slow processor", asy
     assert.deepEqual(await digest, hashBlock(block));
   }
 });
+
+Deno.test("LeafParts reads a leaf whole only once for ranges that are asked at once", async () => {
+  for (const disk of [leaf, undefined]) {
+    const { counts, check } = readerOf(disk);
+    await Promise.all([0, 1, 2, 3, 4, 5].map((at) => check(at * 64 * KiB, (at + 1) * 64 * KiB)));
+    const expected = disk ? [leaf.length + 5 * 64 * KiB, 0] : [0, 1];
+    assert.deepEqual([counts.diskBytes, counts.fetches], expected);
+  }
+});
+
+Deno.test("LeafParts serves a range although the reader before it has left", async () => {
+  const { parts, check } = readerOf(undefined);
+  const range = { cid, size: leaf.length, from: 0, to: 1 };
+  const left = parts.read(range, () => Promise.reject(new Error("left")));
+  await Promise.all([assert.rejects(left, { message: "left" }), check(1, 2)]);
+});
