@@ -6,18 +6,30 @@ import { GiB, metadataBytesMin, metadataShare } from "../base/limits.ts";
 /** Deletes write metadata, too. So new files are refused while this share of the room is left. */
 const marginShare = 0.1;
 
-/**
- * The limit in bytes. `possibleBytes` is the present metadata plus the free space of the disk, or 0
- * if that is not known. It counts in large steps, since each change is told to all nodes.
- */
-export function metadataLimit(
-  { capacityBytes, possibleBytes }: {
-    readonly capacityBytes: number;
-    readonly possibleBytes: number;
-  },
-): number {
+interface Room {
+  readonly capacityBytes: number;
+  /** The present metadata plus the free space of the disk, or 0 if that is not known. */
+  readonly possibleBytes: number;
+}
+
+/** The limit for new files. It counts in large steps, since each change is told to all nodes. */
+export function metadataLimit({ capacityBytes, possibleBytes }: Room): number {
   const byDisk = (step: number) => Math.floor(possibleBytes * (1 - marginShare) / step) * step;
   // On a nearly full disk, whole GiB would give away much of what is left.
   const promised = possibleBytes === 0 ? Infinity : byDisk(GiB / 8);
   return Math.max(metadataBytesMin, Math.min(metadataShare * capacityBytes, promised), byDisk(GiB));
+}
+
+/**
+ * Inner blocks are taken beyond that limit. A node that lacks those of a file deletes no block, so
+ * nobody could make room on it.
+ */
+export function innerBlocksLimit(room: Room): number {
+  const byDisk = room.possibleBytes * (1 - marginShare / 2);
+  return Math.max(metadataLimit(room), metadataShare * room.capacityBytes, byDisk);
+}
+
+/** Free space that other files must leave, so that this much metadata stays below the limit. */
+export function marginFor(metadataBytes: number): number {
+  return metadataBytes < metadataBytesMin ? 0 : metadataBytes / 9 + 1.2 * GiB;
 }

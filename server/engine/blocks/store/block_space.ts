@@ -8,7 +8,7 @@
 import { reserveRetryMs } from "../../../../shared/base/disk_limits.ts";
 import { fullEndsBelow } from "../../../../shared/base/limits.ts";
 import type { BlockKind, PutOutcome, StoreUse } from "../../../../shared/blocks/block_store.ts";
-import { metadataLimit } from "../../../../shared/blocks/metadata_limit.ts";
+import { innerBlocksLimit, metadataLimit } from "../../../../shared/blocks/metadata_limit.ts";
 import type { BufferedIndex } from "./buffered_index.ts";
 import type { Database } from "../../../platform/disk/database.ts";
 import type { DiskReserve } from "../../../platform/disk/disk_space.ts";
@@ -58,8 +58,8 @@ export function createBlockSpace(options: SpaceOptions): BlockSpace {
 
   const held = () => heldOf(options);
   const possibleBytes = possibleMetadata(options);
-  const metadataBytesMax = () =>
-    options.metadataBytesMax ?? metadataLimit({ capacityBytes, possibleBytes: possibleBytes() });
+  const limitBy = (rule: typeof metadataLimit) =>
+    options.metadataBytesMax ?? rule({ capacityBytes, possibleBytes: possibleBytes() });
   const isFull = (leafBytes: number) => {
     if (leafBytes > capacityBytes) full = true;
     else if (leafBytes < fullEndsBelow * capacityBytes) full = false;
@@ -68,7 +68,7 @@ export function createBlockSpace(options: SpaceOptions): BlockSpace {
 
   const claim = (kind: BlockKind, bytes: number): Refusal | undefined => {
     const used = held()[kind] + claimed[kind];
-    const limit = kind === "leaf" ? capacityBytes : metadataBytesMax();
+    const limit = kind === "leaf" ? capacityBytes : limitBy(innerBlocksLimit);
     const freeBytes = Math.max(0, limit - used);
     if (diskFull) return { ok: false, code: "full", freeBytes: 0 };
     if (kind === "leaf" && (isFull(used) || bytes > freeBytes)) {
@@ -98,7 +98,7 @@ export function createBlockSpace(options: SpaceOptions): BlockSpace {
         blockBytes: leaf,
         capacityBytes,
         metadataBytes: inner,
-        metadataBytesMax: metadataBytesMax(),
+        metadataBytesMax: limitBy(metadataLimit),
         full: isFull(leaf),
       };
     },

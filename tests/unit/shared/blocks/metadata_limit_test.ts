@@ -1,6 +1,10 @@
 import assert from "node:assert/strict";
 import { GiB } from "../../../../shared/base/limits.ts";
-import { metadataLimit } from "../../../../shared/blocks/metadata_limit.ts";
+import {
+  innerBlocksLimit,
+  marginFor,
+  metadataLimit,
+} from "../../../../shared/blocks/metadata_limit.ts";
 
 Deno.test("metadataLimit() lets a node of the default capacity hold ten million files", () => {
   const limit = metadataLimit({ capacityBytes: 10 * GiB, possibleBytes: 50.5 * GiB });
@@ -14,4 +18,19 @@ Deno.test("metadataLimit() allows a tenth of the capacity only as far as the dis
   assert.equal(metadataLimit({ capacityBytes: 1_000 * GiB, possibleBytes: 20 * GiB }), 18 * GiB);
   assert.equal(metadataLimit({ capacityBytes: 100 * GiB, possibleBytes: 3 * GiB }), 2.625 * GiB);
   assert.equal(metadataLimit({ capacityBytes: 100 * GiB, possibleBytes: 0 }), 10 * GiB, "unknown");
+});
+
+Deno.test("a node at its metadata limit still takes inner blocks, which its collector needs", () => {
+  for (const capacityBytes of [10 * GiB, 1_000 * GiB]) {
+    const room = { capacityBytes, possibleBytes: 4.4 * GiB };
+    assert.ok(metadataLimit(room) < 4 * GiB);
+    assert.ok(innerBlocksLimit(room) > 4.1 * GiB);
+  }
+});
+
+Deno.test("metadata with its margin of free space is below the limit", () => {
+  for (let bytes = GiB / 2; bytes < 200 * GiB; bytes *= 1.1) {
+    const possibleBytes = bytes + marginFor(bytes);
+    assert.ok(metadataLimit({ capacityBytes: GiB, possibleBytes }) > bytes, `${bytes}`);
+  }
 });
