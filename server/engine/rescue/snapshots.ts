@@ -12,6 +12,7 @@ import { SkyringError, undefinedIf } from "../../../shared/base/errors.ts";
 import { sha256, toHex } from "../../../shared/base/hash.ts";
 import type { NodeId } from "../../../shared/base/ids.ts";
 import { formatCount } from "../../../shared/base/units.ts";
+import { marginFor } from "../../../shared/blocks/metadata_limit.ts";
 import { waitFor } from "../../../shared/peer/wait.ts";
 import type { Database } from "../../platform/disk/database.ts";
 import { freeBytes } from "../../platform/disk/disk_space.ts";
@@ -144,8 +145,9 @@ export async function takeSnapshot(
   signal?: AbortSignal,
 ): Promise<string | undefined> {
   const { folder, database, now, state } = source;
-  const roomBytes = () => (source.freeBytes ?? freeBytes)(folder) - spareBytes;
-  if (roomBytes() < usualShare * database.sizeBytes().database) return undefined;
+  const bytes = database.sizeBytes().database;
+  const roomBytes = () => (source.freeBytes ?? freeBytes)(folder) - spareBytes - marginFor(bytes);
+  if (roomBytes() < usualShare * bytes) return undefined;
   async function* pages(): AsyncGenerator<readonly SavedRecord[]> {
     for await (const page of pagesOf(database, signal)) {
       if (roomBytes() < 0) throw new SkyringError("full", `Cannot go on: ${noRoom}`);

@@ -242,18 +242,18 @@ Deno.test("a snapshot needs room for itself alone, and gives up before the disk 
     started({ folder }, async (disk) => {
       await putKey(disk, "a", 1_000);
       const unfinished = join(folder, "snapshots/unfinished");
-      // At 72 % of the room, health warns.
-      let [free, tries] = [0.39e10, 0];
+      // A quarter for the snapshot, and the margin of the metadata limit.
+      let [free, tries] = [0.51e10, 0];
       const source = { folder, database: asLarge(disk), now };
       const freeBytes = () => {
-        if (free >= 0.4e10 || !existsSync(unfinished)) return free;
+        if (free >= 0.52e10 || !existsSync(unfinished)) return free;
         tries++;
         return 0;
       };
       const step = snapshotLoop({ ...source, freeBytes });
       assert.deepEqual([await step(), await step(), tries], [0, 0, 1]);
       assert.equal(existsSync(unfinished), false);
-      free = 0.4e10;
+      free = 0.52e10;
       assert.equal(await step(), 1);
     })
   ));
