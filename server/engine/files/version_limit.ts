@@ -97,7 +97,10 @@ export function startVersionLimit(options: VersionLimitOptions): void {
       throw error;
     });
     bytesMax += ages.total;
-    if (isPaced) return { more: true, progress: progress() };
+    if (isPaced) {
+      waitsSince = clock.now(); // a whole conversion may have passed meanwhile
+      return { more: true, progress: progress() };
+    }
     scannedAt = clock.now();
     const excess = ages.excessOver(allowedBytes(now, { past: ages.total, share }));
     if (excess === undefined) return { more: false, progress: progress() };

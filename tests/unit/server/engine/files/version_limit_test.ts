@@ -123,3 +123,35 @@ Deno.test("a pool without versions is scanned once, and slowly while it has spac
     assert.deepEqual([scans, sleptMs], [1, restMs], `${used} % full`);
   }
 });
+
+Deno.test("a pool that fills during a slow scan collects before it gives up versions", async () => {
+  const space = { capacity: 100, used: 70 };
+  let [now, givenUp] = [0, 0];
+  let step: WorkerOptions["step"] = () => Promise.reject();
+  const page = () => {
+    if (space.used < 95) [now, space.used] = [now + 60 * minuteMs, 95];
+    return [entryOf("a", 0)];
+  };
+  startVersionLimit({
+    share: 0.5,
+    isOnDuty: () => true,
+    space: () => space,
+    isConverting: () => false,
+    catalog: { onChange: () => undefined, page },
+    pool: { giveUp: () => Promise.resolve(void givenUp++) },
+    workers: {
+      start: (options) => {
+        step = options.step;
+        return { wake: () => undefined };
+      },
+    },
+    clock: { now: () => now, sleep: () => Promise.resolve() },
+    collect: () => Promise.resolve(),
+  });
+  const { signal } = new AbortController();
+  for (let turn = 0; turn < 3; turn++) await step(signal);
+  assert.equal(givenUp, 0);
+  now += 15 * minuteMs;
+  await step(signal);
+  assert.equal(givenUp, 1);
+});
