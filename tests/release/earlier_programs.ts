@@ -66,14 +66,14 @@ export async function useCommandLine(cli: Cli, folder: string): Promise<void> {
       ["ring --walk", /n2/],
       ["lookup cli/a.txt", /n2/],
       ["stop --dry-run n1"],
-      ["resize n1 5GiB"],
-      ["jobs", /resize|n1/],
       ["collect"],
       ["workers", /scrub/],
       ["dashboard", /\?token=/],
       ["invite", /sky1/],
     ]),
   ]);
+  // Last, since all nodes then compute a ring. On a busy machine, lists are stale for that second.
+  await run([["resize n1 5GiB"], ["jobs", /resize|n1/]]);
   assert.equal(await Deno.readTextFile(join(folder, "cli/d.txt")), "first");
 }
 
