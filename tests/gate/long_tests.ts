@@ -6,6 +6,9 @@ export const longTests: readonly string[] = [
   "tests/e2e/transfer_pool_test.ts",
   "tests/e2e/cut_test.ts",
   "tests/e2e/discovery_test.ts",
+  "tests/e2e/return_test.ts",
+  "tests/e2e/operate_test.ts",
+  "tests/sim/profiles_test.ts",
   "tests/sim/mutants_test.ts",
   "tests/soak/",
 ];

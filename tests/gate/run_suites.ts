@@ -42,8 +42,6 @@ const longest = [
   "tests/e2e/documents_test.ts",
   "tests/release/stored_data_test.ts",
   "tests/e2e/repair_test.ts",
-  "tests/e2e/return_test.ts",
-  "tests/sim/profiles_test.ts",
   "types",
   "tests/unit",
   "tests/unit/server/engine",
@@ -55,7 +53,7 @@ const root = fileURLToPath(new URL("../..", import.meta.url));
 
 /** The whole gate. @throws when a run of tests leaves no report */
 export async function runGate(): Promise<TestReport> {
-  return await runAllTests([types, ...checks]);
+  return await runAllTests([types, simulator, ...checks]);
 }
 
 /** The checks, the unit tests and some runs of the simulator. @throws as runGate() */
