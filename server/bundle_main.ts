@@ -16,6 +16,7 @@ import {
   bundlePath,
   readBundleFile,
 } from "./api/dashboard/tab_bundle.ts";
+import { parseAhead } from "./apps/launch/deno_program.ts";
 import { builtNodeOf, stampOf } from "./apps/launch/built_node.ts";
 
 const root = fileURLToPath(new URL("..", import.meta.url));
@@ -56,8 +57,7 @@ async function makeNodeScript(): Promise<void> {
   await make(path, ["--platform", "deno", "server/main.ts"], (folder) => {
     return withOwnPlaces(Deno.readTextFileSync(join(folder, "main.js")));
   });
-  // A node that is the first to parse the script keeps 90 MiB more for as long as it runs.
-  await runDeno(["cache", "--quiet", path]);
+  parseAhead(path);
   for (const { name } of Deno.readDirSync(dirname(path))) {
     const isEarlier = /^node-\w+\.js$/.test(name) && name !== basename(path);
     if (isEarlier) await Deno.remove(join(dirname(path), name));

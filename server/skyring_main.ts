@@ -4,13 +4,14 @@
 
 import { pathToFileURL } from "node:url";
 import process from "node:process";
-import { requireNewDeno } from "./apps/launch/deno_program.ts";
+import { parseAhead, requireNewDeno } from "./apps/launch/deno_program.ts";
 import { readSettings, rightsOfGateway, rightsOfNode, startDeno } from "./apps/launch/launch.ts";
 import { machineZone, machineZoneVariable } from "./apps/launch/machine.ts";
 import { runNodes } from "./apps/launch/node_launch.ts";
 import { sayFailure } from "./apps/launch/plain_or_json.ts";
 import {
   askedPart,
+  isPackage,
   isProgramName,
   isSingleFile,
   partArguments,
@@ -58,6 +59,7 @@ async function run(): Promise<number | void> {
   if (name === "cluster") process.env[machineZoneVariable] = machineZone([]);
   const isHelp = args.some((arg) => ["--help", "-h"].includes(arg));
   const isNode = name === "node" && !isHelp;
+  if (isPackage && (isNode || name === "cluster")) parseAhead(programFile("node"));
   if (isNode && (!isSingleFile || readSettings(args).config.disks.length > 1)) {
     return await runNodes(args);
   }

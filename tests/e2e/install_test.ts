@@ -4,6 +4,7 @@
 import assert from "node:assert/strict";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
+import { residentBytesOf } from "../bench/process_meter.ts";
 import { needing } from "../gate/needs.ts";
 import { portFlags } from "./cluster_child.ts";
 import { freeBasePort, freePort } from "./free_port.ts";
@@ -108,6 +109,12 @@ function endNode(pid: number): void {
   }
 }
 
+/** A new node has at most 165 MiB. One that had to parse its script keeps 230. */
+function assertParsedAhead(pid: number): void {
+  const MiB = residentBytesOf(pid) / 2 ** 20;
+  assert.ok(MiB < 200, `the first node of a package has ${MiB} MiB`);
+}
+
 Deno.test({
   ...needing(["node", "npm"], "npx skyring, deno install and a single file run nodes"),
   fn: () =>
@@ -123,6 +130,7 @@ Deno.test({
         assert.match(said, /join +skyring node, on this machine/);
         assert.ok(said.includes(join(folder, "share/skyring/data/node-1")), said);
         assert.match(said, /http:\S+\?token=/);
+        if (Deno.build.os === "linux") assertParsedAhead(Number(/pid (\d+)/.exec(said)?.[1]));
         await Deno.writeTextFile(join(folder, "a.txt"), "from anywhere");
         await run("npx", ["skyring", "push", "a.txt"]);
         const script = "node_modules/skyring/skyring_main.js";

@@ -48,6 +48,14 @@ export function knownV8Flags(flags: readonly string[]): readonly string[] {
   return flags.filter((flag) => known.has(flag.replace(/^--(?:no-)?|=.*$/g, "")));
 }
 
+/**
+ * Has another process parse a bundled script into Deno's cache. A node that is the first to parse
+ * its script keeps 90 MiB more for as long as it runs. A failure costs only that memory.
+ */
+export function parseAhead(script: string): void {
+  outputOf(["cache", "--quiet", "--no-config", "--no-lock", script]);
+}
+
 /** Empty when Deno cannot be started. */
 function outputOf(args: readonly string[]): string {
   return spawnSync(denoPath(), args, { encoding: "utf8", timeout: probeMsMax }).stdout ?? "";

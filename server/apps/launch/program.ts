@@ -14,6 +14,8 @@ import { type PathPlaces, readPath, variableValue } from "./typed_values.ts";
 const isCheckout = import.meta.url.endsWith(".ts");
 /** Whether this is a program that `deno compile` made. Its scripts are inside, not on the disk. */
 export const isSingleFile = "Deno" in globalThis && Deno.build.standalone;
+/** Whether this is a package of bundled scripts, as npm and the Docker image have it. */
+export const isPackage: boolean = !isCheckout && !isSingleFile;
 
 /** The checkout, or the folder of the package. */
 export const programFolder: string = resolve(
