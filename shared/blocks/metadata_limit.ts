@@ -1,7 +1,7 @@
 // How much metadata a node takes. Every node has the names of the whole pool, however little of its
 // content it holds, so the limit follows the disk and not the node's capacity.
 
-import { GiB, metadataBytesMin, metadataShare } from "../base/limits.ts";
+import { GiB, metadataBytesMin, metadataShare, MiB } from "../base/limits.ts";
 
 /** Deletes write metadata, too. So new files are refused while this share of the room is left. */
 const marginShare = 0.1;
@@ -17,7 +17,19 @@ export function metadataLimit({ capacityBytes, possibleBytes }: Room): number {
   const byDisk = (step: number) => Math.floor(possibleBytes * (1 - marginShare) / step) * step;
   // On a nearly full disk, whole GiB would give away much of what is left.
   const promised = possibleBytes === 0 ? Infinity : byDisk(GiB / 8);
-  return Math.max(metadataBytesMin, Math.min(metadataShare * capacityBytes, promised), byDisk(GiB));
+  const least = leastLimit(possibleBytes);
+  return Math.max(least, Math.min(metadataShare * capacityBytes, promised), byDisk(GiB));
+}
+
+/**
+ * A small database keeps no margin, so that a disk full of blocks still passes uploads on to other
+ * nodes. Its limit lies just above what the disk has, because the warning goes by the limit.
+ */
+function leastLimit(possibleBytes: number): number {
+  if (possibleBytes === 0) return metadataBytesMin;
+  const step = 4 * MiB;
+  const above = (Math.floor(possibleBytes / step) + 1) * step;
+  return Math.min(metadataBytesMin, Math.max(64 * MiB, above));
 }
 
 /**

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { GiB } from "../../../../shared/base/limits.ts";
+import { GiB, MiB } from "../../../../shared/base/limits.ts";
 import {
   innerBlocksLimit,
   marginFor,
@@ -18,6 +18,14 @@ Deno.test("metadataLimit() allows a tenth of the capacity only as far as the dis
   assert.equal(metadataLimit({ capacityBytes: 1_000 * GiB, possibleBytes: 20 * GiB }), 18 * GiB);
   assert.equal(metadataLimit({ capacityBytes: 100 * GiB, possibleBytes: 3 * GiB }), 2.625 * GiB);
   assert.equal(metadataLimit({ capacityBytes: 100 * GiB, possibleBytes: 0 }), 10 * GiB, "unknown");
+});
+
+Deno.test("under 1 GiB of room, the limit refuses nothing that fits, and warns in time", () => {
+  for (let possibleBytes = 64 * MiB; possibleBytes < GiB; possibleBytes += 7 * MiB) {
+    const limit = metadataLimit({ capacityBytes: 10 * GiB, possibleBytes });
+    assert.ok(limit > possibleBytes && limit <= possibleBytes + 4 * MiB, `${possibleBytes}`);
+  }
+  assert.equal(metadataLimit({ capacityBytes: 10 * GiB, possibleBytes: 5 * MiB }), 64 * MiB);
 });
 
 Deno.test("a node at its metadata limit still takes inner blocks, which its collector needs", () => {
