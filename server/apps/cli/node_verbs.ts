@@ -228,7 +228,7 @@ export const workersVerb: Verb = {
   group: "Pool",
   usage: "workers [pause NAME | resume NAME]",
   help: "lists the background loops of the node, or pauses one",
-  examples: ["workers", "workers pause scrub"],
+  examples: ["workers", "workers pause scrubber"],
   operands: [0, 2],
   run: workers,
 };
