@@ -59,7 +59,7 @@ async function run(): Promise<number | void> {
   if (name === "cluster") process.env[machineZoneVariable] = machineZone([]);
   const isHelp = args.some((arg) => ["--help", "-h"].includes(arg));
   const isNode = name === "node" && !isHelp;
-  if (isPackage && (isNode || name === "cluster")) parseAhead(programFile("node"));
+  if (isPackage && (isNode || name === "cluster" && !isHelp)) parseAhead(programFile("node"));
   if (isNode && (!isSingleFile || readSettings(args).config.disks.length > 1)) {
     return await runNodes(args);
   }

@@ -120,9 +120,8 @@ export const pushBehindMs = 2_000;
 /** A node without progress is replaced after this time, if no other can be compared with it. */
 export const pushStallMs = 10_000;
 
-/** Space for metadata on a nearly full disk: this share of the capacity, at least the minimum. */
+/** Space for metadata on a nearly full disk: this share of the capacity, if the disk has it. */
 export const metadataShare = 0.1;
-export const metadataBytesMin = 1 * GiB;
 /** A full node takes blocks again when less than this share is used. */
 export const fullEndsBelow = 0.9;
 

@@ -1,10 +1,12 @@
 // How much metadata a node takes. Every node has the names of the whole pool, however little of its
 // content it holds, so the limit follows the disk and not the node's capacity.
 
-import { GiB, metadataBytesMin, metadataShare, MiB } from "../base/limits.ts";
+import { GiB, metadataShare, MiB } from "../base/limits.ts";
 
 /** Deletes write metadata, too. So new files are refused while this share of the room is left. */
 const marginShare = 0.1;
+/** Less metadata keeps no margin, so that a disk full of blocks still passes uploads on. */
+const smallBytes = GiB;
 
 interface Room {
   readonly capacityBytes: number;
@@ -21,15 +23,12 @@ export function metadataLimit({ capacityBytes, possibleBytes }: Room): number {
   return Math.max(least, Math.min(metadataShare * capacityBytes, promised), byDisk(GiB));
 }
 
-/**
- * A small database keeps no margin, so that a disk full of blocks still passes uploads on to other
- * nodes. Its limit lies just above what the disk has, because the warning goes by the limit.
- */
+/** For small metadata: just above what the disk has, because the warning goes by the limit. */
 function leastLimit(possibleBytes: number): number {
-  if (possibleBytes === 0) return metadataBytesMin;
+  if (possibleBytes === 0) return smallBytes;
   const step = 4 * MiB;
   const above = (Math.floor(possibleBytes / step) + 1) * step;
-  return Math.min(metadataBytesMin, Math.max(64 * MiB, above));
+  return Math.min(smallBytes, Math.max(64 * MiB, above));
 }
 
 /**
@@ -43,5 +42,5 @@ export function innerBlocksLimit(room: Room): number {
 
 /** Free space that other files must leave, so that this much metadata stays below the limit. */
 export function marginFor(metadataBytes: number): number {
-  return metadataBytes < metadataBytesMin ? 0 : metadataBytes / 9 + 1.2 * GiB;
+  return metadataBytes < smallBytes ? 0 : metadataBytes / 9 + 1.2 * GiB;
 }

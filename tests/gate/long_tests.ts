@@ -1,6 +1,6 @@
 // Which tests `deno task soak` runs in the place of the gate, which must stay short.
 
-/** Files and folders, from the root of the checkout. Each takes minutes on two slow cores. */
+/** Files and folders, from the root of the checkout. Each takes a minute or more on two cores. */
 export const longTests: readonly string[] = [
   "tests/e2e/record_pool_test.ts",
   "tests/e2e/transfer_pool_test.ts",

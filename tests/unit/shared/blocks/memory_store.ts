@@ -7,7 +7,8 @@
 import { Buffer } from "node:buffer";
 import { createHash } from "node:crypto";
 import type { Cid } from "../../../../shared/base/ids.ts";
-import { fullEndsBelow, metadataBytesMin, metadataShare } from "../../../../shared/base/limits.ts";
+import { fullEndsBelow } from "../../../../shared/base/limits.ts";
+import { metadataLimit } from "../../../../shared/blocks/metadata_limit.ts";
 import { digestOf } from "../../../../shared/blocks/cid.ts";
 import { isShardId } from "../../../../shared/blocks/shard_id.ts";
 import {
@@ -49,7 +50,7 @@ export function createMemoryStore(options: MemoryStoreOptions): VerifiableStore 
   let [full, puts] = [false, 0];
 
   const metadataBytesMax = () =>
-    options.metadataBytesMax ?? Math.max(metadataBytesMin, metadataShare * capacityBytes);
+    options.metadataBytesMax ?? metadataLimit({ capacityBytes, possibleBytes: 0 });
   const isFull = () => {
     if (heldBytes.leaf > capacityBytes) full = true;
     else if (heldBytes.leaf < fullEndsBelow * capacityBytes) full = false;

@@ -20,7 +20,7 @@ Deno.test("metadataLimit() allows a tenth of the capacity only as far as the dis
   assert.equal(metadataLimit({ capacityBytes: 100 * GiB, possibleBytes: 0 }), 10 * GiB, "unknown");
 });
 
-Deno.test("under 1 GiB of room, the limit refuses nothing that fits, and warns in time", () => {
+Deno.test("under 1 GiB of room, the limit lies just above what fits", () => {
   for (let possibleBytes = 64 * MiB; possibleBytes < GiB; possibleBytes += 7 * MiB) {
     const limit = metadataLimit({ capacityBytes: 10 * GiB, possibleBytes });
     assert.ok(limit > possibleBytes && limit <= possibleBytes + 4 * MiB, `${possibleBytes}`);
