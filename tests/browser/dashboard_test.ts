@@ -9,6 +9,7 @@ import { fetchWithToken as fetch } from "../http/token_fetch.ts";
 import { logIn, shoot, withBrowser, withPage } from "./chromium.ts";
 import {
   hostileName,
+  hurriedSearch,
   photos,
   previews,
   search,
@@ -79,6 +80,7 @@ Deno.test({
           "files are selected, moved, packed and deleted together": selection,
           "a folder of pictures has thumbnails and a viewer": photos,
           "words find names, and folders lead to files": search,
+          "Ctrl-K keeps up with fast typing, a busy page and a slow node": hurriedSearch,
           "a set shows what it lacks, and then a proof that the browser checks": proveMember,
           "the page goes on by polls when the stream of events is cut": cut,
           "a hidden page closes its stream, and opens it again": hidden,

@@ -7,7 +7,7 @@ import { until } from "../e2e/until.ts";
 import { fetchWithToken as fetch } from "../http/token_fetch.ts";
 import { pictureOf } from "../http/pictures.ts";
 import { shoot, withPage } from "./chromium.ts";
-import { dropFiles, watchBar } from "./in_page.ts";
+import { dropFiles, holdTimers, watchBar } from "./in_page.ts";
 import { faults, put, seen } from "./journey.ts";
 
 const bigBytes = 100_000_000;
@@ -148,6 +148,32 @@ export async function search(browser: Browser, base: string): Promise<void> {
     await page.locator("#find").waitFor({ state: "hidden", timeout: 10_000 });
     await page.getByRole("link", { name: "notes/", exact: true }).click();
     await seen(page, "the folder", "h1", /^notes has 1 file/);
+    assert.deepEqual(errors, []);
+  });
+}
+
+/** Ctrl-K follows the last words, however early they come and however late the answers. */
+export async function hurriedSearch(browser: Browser, base: string): Promise<void> {
+  await withPage(browser, {}, async ({ page, errors }) => {
+    await page.addInitScript(holdTimers);
+    const asked: string[] = [];
+    await page.route("**/ui/part/find*", async (route) => {
+      const words = new URL(route.request().url()).searchParams.get("q") ?? "";
+      asked.push(words);
+      if (words !== "hello") await route.continue();
+    });
+    await page.goto(`${base}/ui/files`);
+    await page.keyboard.press("Control+k");
+    await page.keyboard.insertText("workers");
+    await seen(page, "the page", "#found", /^Workers$/);
+    await page.keyboard.press("Control+k");
+    await page.keyboard.insertText("hello");
+    await until("the question that gets no answer", () => asked.includes("hello"));
+    await page.keyboard.insertText(" md");
+    await page.keyboard.press("Enter");
+    await page.waitForURL((url) => url.pathname !== "/ui/files");
+    assert.equal(page.url(), `${base}/ui/file?name=notes%2Fhello.md`);
+    assert.deepEqual(asked, ["workers", "hello", "hello md"]);
     assert.deepEqual(errors, []);
   });
 }

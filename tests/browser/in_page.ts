@@ -121,6 +121,12 @@ export const axeFaults = `axe.run(document, { iframes: false, resultTypes: ["vio
       id + ": " + nodes[0].html.slice(0, 160) + " " + nodes[0].failureSummary.slice(0, 300)),
   }))`;
 
+/** A page so busy that timers without a delay wait behind all keys and clicks, here for ever. */
+export const holdTimers = `{
+  const plain = setTimeout;
+  globalThis.setTimeout = (run, ms) => ms === undefined ? 0 : plain(run, ms);
+}`;
+
 const visibility = (hidden: boolean) => `
   Object.defineProperty(document, "hidden", { configurable: true, get: () => ${hidden} });
   document.dispatchEvent(new Event("visibilitychange"));`;

@@ -1,4 +1,4 @@
-// Ctrl-K on any page: finds pages, nodes and files by words. web/static/live.js opens the box, and
+// Ctrl-K on any page: finds pages, nodes and files by words. web/static/find.js opens the box, and
 // the arrow keys go through what was found. The field has no type "search", because Escape would
 // only empty it, and leave the box open.
 
@@ -28,6 +28,7 @@ export function FindBox() {
         autocomplete="off"
         hx-get="/ui/part/find"
         hx-trigger="input changed delay:150ms"
+        hx-sync="this:replace"
         hx-target="#found"
         hx-swap="innerHTML"
       />

@@ -66,6 +66,7 @@ export function LastHour({ view, ago }: { readonly view: PoolView; readonly ago:
           aria-valuetext={ago === 0 ? "now" : `${counted(ago, "minute")} ago`}
           hx-get="/ui/part/overview"
           hx-trigger="input throttle:150ms"
+          hx-sync="this:queue last"
           hx-target="#live"
           hx-swap="innerMorph"
         />

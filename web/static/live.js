@@ -160,24 +160,6 @@
     document.head.append(script);
   }, true);
 
-  // ---- Ctrl-K finds everything
-  addEventListener("keydown", (event) => {
-    const box = document.getElementById("find");
-    if (!(box instanceof HTMLDialogElement)) return;
-    if ((event.ctrlKey || event.metaKey) && event.key === "k") {
-      if (!box.open) box.showModal();
-      box.querySelector("input")?.select();
-    } else if (box.open && (event.key === "ArrowDown" || event.key === "ArrowUp")) {
-      const stops = /** @type {HTMLElement[]} */ ([...box.querySelectorAll("input, a")]);
-      const now = stops.findIndex((stop) => stop === document.activeElement);
-      const next = now + (event.key === "ArrowDown" ? 1 : -1);
-      stops[Math.max(0, Math.min(stops.length - 1, next))]?.focus();
-    } else if (box.open && event.key === "Enter" && document.activeElement?.matches("input")) {
-      box.querySelector("a")?.click();
-    } else return;
-    event.preventDefault();
-  });
-
   /** @param {HTMLElement} button */
   async function copyText(button) {
     const text = button.dataset["copy"] ?? "";
@@ -257,6 +239,9 @@
   }
 
   enliven();
-  // htmx processes the page in a task of its own, before or after this one.
+  // htmx processes the page from a timer, and a busy browser handles keys and clicks before timers.
+  // Those would be lost. The stream is left to the timer: processed twice, it would connect twice.
+  // @ts-ignore: htmx is a global of its own script
+  for (const part of all("main, #find")) htmx.process(part);
   document.addEventListener("DOMContentLoaded", () => setTimeout(watch));
 })();

@@ -4,6 +4,7 @@
 import { createHash } from "node:crypto";
 import htmx from "htmx.org/dist/htmx.min.js" with { type: "text" };
 import eventStream from "htmx.org/dist/ext/hx-sse.min.js" with { type: "text" };
+import find from "../../../web/static/find.js" with { type: "text" };
 import icon from "../../../web/static/icon.svg" with { type: "text" };
 import list from "../../../web/static/list.js" with { type: "text" };
 import live from "../../../web/static/live.js" with { type: "text" };
@@ -33,7 +34,7 @@ const assets: ReadonlyMap<string, Asset> = new Map([
   ["htmx.js", asset(`${withoutMap(htmx)}\n${withoutMap(eventStream)}`, script)],
   ["live.js", asset(live, script)],
   // All pages need these, and one file costs one request.
-  ["files.js", asset([list, upload, photos, seed, slider, visit].join("\n"), script)],
+  ["files.js", asset([find, list, upload, photos, seed, slider, visit].join("\n"), script)],
   ["icon.svg", asset(icon, "image/svg+xml")],
 ]);
 
