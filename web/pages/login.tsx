@@ -35,7 +35,8 @@ export function LoginPage(
       )}
       {onward !== null && (
         <p>
-          You are logged in, but another site sent you here: <a href={onward}>continue</a>.
+          You are logged in, but this address was not opened from the dashboard. If you meant to
+          open it, <a href={onward}>continue</a>.
         </p>
       )}
       {hasUsers && <PasswordForm next={next} />}
