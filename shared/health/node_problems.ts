@@ -6,10 +6,11 @@ import { capital, counted, listed, percent, sinceText } from "../base/words.ts";
 import { formWords } from "../policies/form.ts";
 import type { MemberFacts } from "./facts.ts";
 import { type Problem, problem, type ProblemCode, type Room } from "./problem.ts";
-import { isFull } from "./room.ts";
+import { isDiskNearlyFull, isFull } from "./room.ts";
 import { namesOf, type Survey, verbFor } from "./survey.ts";
 
 const metadataLowShare = 0.8;
+const diskAction = "Free some space on that disk, or delete files and run `skyring trash --empty`.";
 /** A disk that damaged blocks stays suspect for a day after their repair. */
 const badBlocksMs = 24 * 3_600_000;
 
@@ -20,7 +21,7 @@ const rules: Partial<Record<ProblemCode, Rule>> = {
   disk_full: ({ name, report }) =>
     report?.diskFull && [
       `The disk of ${name} is full, so it takes no new copies.`,
-      `Free some space on that disk, or delete files and run \`skyring trash --empty\`.`,
+      diskAction,
     ],
   node_full: (node) =>
     !isFull(node) || node.report?.diskFull ? undefined : [
@@ -160,6 +161,12 @@ function space({ present, members, replicas }: Survey, room: Room): Problem[] {
     return [problem("pool_full", { nodes: full, message, action })];
   }
   if (room.free > 0 || present.length === 0) return [];
+  const crowded = present.find(isDiskNearlyFull);
+  if (crowded !== undefined) {
+    const message = `The disk of ${crowded.name} is nearly full, although the node holds only ` +
+      `${formatSize(crowded.used)} of ${formatSize(crowded.capacity)}.`;
+    return [problem("space_low", { nodes: [crowded], message, action: diskAction })];
+  }
   const nodes = present.filter(({ name }) => name === room.limitedBy);
   const [small] = nodes;
   const message = small === undefined

@@ -43,8 +43,24 @@ export function isFull({ phase, report }: MemberFacts): boolean {
   return phase.phase === "full" || report?.diskFull === true;
 }
 
+/** Whether other files on a member's disk have taken the room that its capacity promises. */
+export function isDiskNearlyFull(node: MemberFacts): boolean {
+  return node.report?.diskCapacity !== undefined && freeOf(node) === 0;
+}
+
+/**
+ * What a node reports as `diskCapacity`, given the blocks that its disk could hold. Each change is
+ * told to all nodes, so it is rounded down, by at most a 32nd.
+ */
+export function diskCapacityOf(capacityBytes: number, possibleBytes: number): number | undefined {
+  if (possibleBytes >= capacityBytes * usableShare) return undefined;
+  const step = 2 ** Math.max(0, Math.floor(Math.log2(possibleBytes)) - 5);
+  return Math.floor(possibleBytes / step) * step;
+}
+
 function freeOf(node: MemberFacts): number {
-  return isFull(node) ? 0 : Math.max(0, node.capacity * usableShare - node.used);
+  const capacity = Math.min(node.capacity, node.report?.diskCapacity ?? Infinity);
+  return isFull(node) ? 0 : Math.max(0, capacity * usableShare - node.used);
 }
 
 function sum(numbers: readonly number[]): number {

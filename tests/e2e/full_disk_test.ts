@@ -68,6 +68,12 @@ Deno.test({
           assert.ok(status < 300 || [503, 507].includes(status), `${status}`);
           return status < 300;
         };
+        await takeAll(`${folder}/other`);
+        await until("that the health report counts what is left of the disk", async () => {
+          const { room, problems } = await node.json("/api/health");
+          const low = problems.find(({ code }: { code: string }) => code === "space_low");
+          return room.free === 0 && /^The disk of n0 is nearly full/.test(low?.message);
+        });
         // Something else takes the rest of the disk, and the reserve as soon as it is given up.
         await until("that nothing can be written", async () => {
           await takeAll(`${folder}/other`);

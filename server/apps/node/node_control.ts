@@ -141,7 +141,7 @@ export function makeControl(options: NodeControlOptions): NodeControl {
       limitVersions(options, { actions, collect });
       workOnBuckets(options);
       policies.start();
-      startGrowth(ports.resize, options.workers);
+      options.network.report.add(startGrowth(ports.resize, options.workers));
     },
     stop: () => jobs.stop(),
   };

@@ -10,6 +10,8 @@
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { formatSize } from "../../../shared/base/units.ts";
 import type { MovePlan } from "../../../shared/admin/job.ts";
+import { diskCapacityOf } from "../../../shared/health/room.ts";
+import type { NodeReport } from "../../../shared/membership/node_report.ts";
 import type { Member } from "../../../shared/ring/roster.ts";
 import type { ConsensusDriver } from "../consensus/consensus_driver.ts";
 import { assertDecidable, handOff } from "./hand_off.ts";
@@ -178,9 +180,20 @@ const growthMin = 1.1;
 /**
  * Begins to look for more room. The disk may limit the capacity at the start, for example if it is
  * full of other files. When there is room again, the node offers more, up to what was asked for.
+ * A disk that fills later leaves the capacity as it is, because a smaller one would move blocks.
+ * @returns what the node reports of such a disk
  */
-export function startGrowth(ports: GrowthPorts, workers: Pick<Workers, "start">): void {
-  workers.start({ name: "capacity", everyMs, step: () => Promise.resolve(grow(ports)) });
+export function startGrowth(
+  ports: GrowthPorts,
+  workers: Pick<Workers, "start">,
+): () => Pick<NodeReport, "diskCapacity"> {
+  let possibleBytes = Infinity;
+  const step = () => {
+    possibleBytes = ports.possible();
+    return Promise.resolve(grow({ ...ports, possible: () => possibleBytes }));
+  };
+  workers.start({ name: "capacity", everyMs, step });
+  return () => ({ diskCapacity: diskCapacityOf(ports.store.use().capacityBytes, possibleBytes) });
 }
 
 /** Offers what the disk has room for, if that is much more than before. @throws as statfs */

@@ -137,6 +137,12 @@ const table: readonly (readonly [PoolFacts, string, string])[] = [
     "No file can be saved: attic and desk are full.",
   ],
   [desk(wants, { count: short }), "copies_missing", "10 blocks have too few copies."],
+  [desk({ used: 1e6, report: { diskCapacity: 2e6 } }), "", "Every block has 3 copies."],
+  [
+    desk({ used: 1e6, report: { diskCapacity: 1.1e6 } }),
+    "space_low",
+    "The disk of desk is nearly full, although the node holds only 1.00 MB of ",
+  ],
   [desk(wants), "moving_copies", "desk fetches 10 copies."],
   [desk({ metadata: 85, report: { metadataMax: 100 } }), "metadata_low", "desk has used 85 %"],
   [desk({ metadata: 100, report: { metadataMax: 100 } }), "metadata_full", "desk has no space"],

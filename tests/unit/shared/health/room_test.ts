@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { asNodeId, asSlot } from "../../../../shared/base/ids.ts";
 import { slotCount } from "../../../../shared/base/limits.ts";
 import type { PoolFacts } from "../../../../shared/health/facts.ts";
-import { roomOf } from "../../../../shared/health/room.ts";
+import { diskCapacityOf, roomOf } from "../../../../shared/health/room.ts";
 import { placement } from "../../../../shared/ring/placement.ts";
 import { MiB, poolOf } from "./sample_pool.ts";
 
@@ -61,4 +61,17 @@ Deno.test("roomOf() counts a full disk as no room, and says when files get fewer
   assert.deepEqual([full.free, full.limitedBy], [0, "c"]);
   const away = roomOf(poolOf("a b c", { of: { c: { state: "dead" } } }));
   assert.deepEqual([away.free, away.copies], [270 * MiB, 2]);
+});
+
+Deno.test("a disk that other files have filled limits the room like a small node", () => {
+  const diskCapacity = diskCapacityOf(300 * MiB, 30.4 * MiB);
+  assert.equal(diskCapacity, 30 * MiB);
+  const pool = sized([300, 300, 300]);
+  const members = pool.members.map((node) =>
+    node.name === "n2" ? { ...node, report: { diskCapacity } } : node
+  );
+  const { free, limitedBy } = roomOf({ ...pool, members });
+  assert.deepEqual([free, limitedBy], [27 * MiB, "n2"]);
+  assert.equal(diskCapacityOf(300 * MiB, 280 * MiB), undefined);
+  assert.equal(diskCapacityOf(300 * MiB, 0), 0);
 });

@@ -139,6 +139,7 @@ Deno.test("encodeProfile() keeps every fault of a node that has all faults at on
     scrub: { lastAt: time, isOverdue: true },
     slowDisk: { syncMs: 20_000 },
     diskFull: true,
+    diskCapacity: 2 ** 44,
     clock: { aheadMs: -time },
     metadataMax: 2 ** 40,
     collectorWaits: { since: time, reason: "r".repeat(160) },
