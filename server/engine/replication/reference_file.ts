@@ -14,6 +14,7 @@ import {
   type SqlValue,
 } from "../../platform/disk/database.ts";
 import { removeIfThere, statIfThere } from "../../platform/disk/durable_file.ts";
+import { prepareOnce } from "../../platform/disk/sqlite_statement.ts";
 
 /** The part of a database that references need. */
 export type Tables = Pick<Database, "read" | "readOne" | "together" | "write" | "stop">;
@@ -74,7 +75,7 @@ export function tablesInMemory({ steps }: Migrations): Tables {
   for (const step of steps) database.exec(step);
   const statements = new Map<string, StatementSync>();
   const prepared = (sql: string) => {
-    const statement = statements.get(sql) ?? database.prepare(sql);
+    const statement = statements.get(sql) ?? prepareOnce(database, sql);
     statements.set(sql, statement);
     return statement;
   };

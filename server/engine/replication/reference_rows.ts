@@ -112,7 +112,6 @@ type Stored<Row> = Omit<Row, "cid"> & { readonly block: Uint8Array };
 
 const rootColumns =
   "root, point, id, record, content, replaced_at AS replacedAt, is_whole AS isWhole FROM roots";
-// SQLite plans a statement with `LIMIT ?` anew at each use. So frequent ones say `LIMIT ? + 0`.
 const noBlock = new Uint8Array(0);
 
 /**
@@ -170,7 +169,7 @@ export class ReferenceRows {
   }
 
   rootsIn({ from, to }: { readonly from: number; readonly to: number }, limit = -1): Root[] {
-    const sql = `SELECT ${rootColumns} WHERE point >= ? AND point < ? LIMIT ? + 0`;
+    const sql = `SELECT ${rootColumns} WHERE point >= ? AND point < ? LIMIT ?`;
     return this.#read(sql, from, to, limit);
   }
 
@@ -188,7 +187,7 @@ export class ReferenceRows {
 
   /** Earlier versions that were replaced at or before a time. */
   rootsReplacedBy(time: number, limit: number): Root[] {
-    return this.#read(`SELECT ${rootColumns} WHERE replaced_at <= ? LIMIT ? + 0`, time, limit);
+    return this.#read(`SELECT ${rootColumns} WHERE replaced_at <= ? LIMIT ?`, time, limit);
   }
 
   partialRoots(after: number, limit: number): Root[] {
@@ -220,14 +219,14 @@ export class ReferenceRows {
   /** The blocks of a slot, each as useOf() gives it. */
   usesIn(slot: Slot, after: Cid | undefined, limit: number): Use[] {
     const sql = `SELECT block, max(replicas) AS replicas, bytes, root FROM uses
-      WHERE slot = ? AND block > ? GROUP BY block ORDER BY block LIMIT ? + 0`;
+      WHERE slot = ? AND block > ? GROUP BY block ORDER BY block LIMIT ?`;
     return this.#blocks(sql, slot, after === undefined ? noBlock : cidToBytes(after), limit);
   }
 
   /** The blocks of a root, in the order of their slots. */
   blocksOfRoot(root: number, after: Cid | undefined, limit: number): Omit<Use, "bytes">[] {
     const sql = `SELECT block, replicas, root FROM uses INDEXED BY uses_by_root
-      WHERE root = ? AND (slot, block) > (?, ?) ORDER BY slot, block LIMIT ? + 0`;
+      WHERE root = ? AND (slot, block) > (?, ?) ORDER BY slot, block LIMIT ?`;
     const from = after === undefined ? [-1, noBlock] : [slotOfCid(after), cidToBytes(after)];
     return this.#blocks(sql, root, ...from, limit);
   }

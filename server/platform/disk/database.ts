@@ -24,6 +24,7 @@ import type {
 } from "./database_messages.ts";
 import { damageAdvice } from "./renewal.ts";
 import { failureOf } from "./sqlite_failure.ts";
+import { prepareOnce } from "./sqlite_statement.ts";
 import { SyncTimes } from "./sync_times.ts";
 import { type SqlValue, ThreadMemory } from "./thread_memory.ts";
 
@@ -244,7 +245,7 @@ function statementOf(
   const known = cache.prepared.get(sql);
   if (known !== undefined) return known;
   if (cache.prepared.size >= sqlTextsMax) cache.prepared.clear();
-  const statement = cache.reader.prepare(sql);
+  const statement = prepareOnce(cache.reader, sql);
   cache.prepared.set(sql, statement);
   return statement;
 }

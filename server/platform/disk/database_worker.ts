@@ -14,6 +14,7 @@ import { hasRoomBeside } from "./disk_errors.ts";
 import { featureOfMark } from "./feature_marks.ts";
 import { findDamage } from "./page_check.ts";
 import { failureOf, isFailedWrite } from "./sqlite_failure.ts";
+import { prepareOnce } from "./sqlite_statement.ts";
 import { type SqlValue, ThreadMemory } from "./thread_memory.ts";
 
 // Limits of the worker alone.
@@ -208,7 +209,7 @@ function statementOf(opened: DatabaseSync, text: number): StatementSync {
   if (known !== undefined) return known;
   const sql = texts[text];
   if (sql === undefined) throw new Error(`Cannot run statement ${text}: its text was never sent`);
-  const prepared = opened.prepare(sql);
+  const prepared = prepareOnce(opened, sql);
   statements.set(text, prepared);
   return prepared;
 }
