@@ -2,7 +2,7 @@
 // docs/upgrade.md has the rules, and tests/release/ holds the program to them.
 
 /** It rises with every change of a message or a stored format (tests/release/formats_test.ts). */
-export const version = "0.4.2";
+export const version = "0.4.3";
 
 /** The newest protocol of this program. Add one when nodes of the last release need to be told. */
 export const protocolVersion = 9;
