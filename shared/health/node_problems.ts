@@ -160,13 +160,15 @@ function space({ present, members, replicas }: Survey, room: Room): Problem[] {
     const message = `No file can be saved: ${namesOf(full)} ${verbFor(full, ["is", "are"])} full.`;
     return [problem("pool_full", { nodes: full, message, action })];
   }
-  if (room.free > 0 || present.length === 0) return [];
-  const crowded = present.find(isDiskNearlyFull);
-  if (crowded !== undefined) {
-    const message = `The disk of ${crowded.name} is nearly full, although the node holds only ` +
-      `${formatSize(crowded.used)} of ${formatSize(crowded.capacity)}.`;
-    return [problem("space_low", { nodes: [crowded], message, action: diskAction })];
+  const crowded = present.filter(isDiskNearlyFull);
+  if (crowded.length > 0) {
+    return crowded.map((node) => {
+      const message = `The disk of ${node.name} is nearly full, although the node holds only ` +
+        `${formatSize(node.used)} of ${formatSize(node.capacity)}.`;
+      return problem("space_low", { nodes: [node], message, action: diskAction });
+    });
   }
+  if (room.free > 0 || present.length === 0) return [];
   const nodes = present.filter(({ name }) => name === room.limitedBy);
   const [small] = nodes;
   const message = small === undefined

@@ -1,5 +1,6 @@
 // How much more a pool can store, in the form that a file gets where no folder has a policy.
 
+import { GiB } from "../base/limits.ts";
 import { costOfForm } from "../policies/form.ts";
 import { fillingOf } from "../policies/room.ts";
 import type { MemberFacts, PoolFacts } from "./facts.ts";
@@ -43,9 +44,19 @@ export function isFull({ phase, report }: MemberFacts): boolean {
   return phase.phase === "full" || report?.diskFull === true;
 }
 
-/** Whether other files on a member's disk have taken the room that its capacity promises. */
+/** The bytes of blocks that a member can hold: its capacity, unless its disk has less room. */
+export function capacityOf(
+  { capacity, used, report }: Pick<MemberFacts, "capacity" | "used" | "report">,
+): number {
+  return Math.min(capacity, report?.diskFull ? used : report?.diskCapacity ?? Infinity);
+}
+
+/** Whether other files leave a member that still takes blocks little room on its disk. */
 export function isDiskNearlyFull(node: MemberFacts): boolean {
-  return node.report?.diskCapacity !== undefined && freeOf(node) === 0;
+  if (node.report?.diskCapacity === undefined || isFull(node)) return false;
+  const tenthOf = (bytes: number) => bytes * (1 - usableShare);
+  const littleBytes = Math.max(tenthOf(capacityOf(node)), Math.min(GiB, tenthOf(node.capacity)));
+  return capacityOf(node) - node.used < littleBytes;
 }
 
 /**
@@ -59,8 +70,7 @@ export function diskCapacityOf(capacityBytes: number, possibleBytes: number): nu
 }
 
 function freeOf(node: MemberFacts): number {
-  const capacity = Math.min(node.capacity, node.report?.diskCapacity ?? Infinity);
-  return isFull(node) ? 0 : Math.max(0, capacity * usableShare - node.used);
+  return isFull(node) ? 0 : Math.max(0, capacityOf(node) * usableShare - node.used);
 }
 
 function sum(numbers: readonly number[]): number {

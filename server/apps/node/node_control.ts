@@ -2,6 +2,7 @@
 // collect, and the check of the clock. They are made with the engines and started after them.
 
 import { isOnlyRelay } from "../../../shared/health/link_problems.ts";
+import { capacityOf } from "../../../shared/health/room.ts";
 import type { PoolHealth } from "../../engine/health/pool_health.ts";
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { asNodeId, type Cid, type NodeId } from "../../../shared/base/ids.ts";
@@ -279,7 +280,8 @@ function portsOf(
     replicasOf: (cid: Cid) => engines.repair.sureReplicasOf(cid),
     freeOf: (id: NodeId) => {
       const row = rowOf(id);
-      return row === undefined ? 0 : Math.max(0, row.capacity - row.used);
+      const report = netmap.profileOf(id)?.report;
+      return row === undefined ? 0 : Math.max(0, capacityOf({ ...row, report }) - row.used);
     },
     referencesKnown: () => engines.repair.view.known,
   };

@@ -2,6 +2,7 @@
 
 import { asNodeId } from "../../../shared/base/ids.ts";
 import { erasureFeature } from "../../../shared/base/version.ts";
+import { capacityOf } from "../../../shared/health/room.ts";
 import type { NodeSnapshot } from "../../../shared/membership/status.ts";
 import type { Form } from "../../../shared/policies/form.ts";
 import { fillingOf, whyFull } from "../../../shared/policies/room.ts";
@@ -36,7 +37,8 @@ export function makePolicies(parts: PolicyParts): Policies & { start(): void } {
   const { engines, network: { self, netmap, features }, jobs, workers, log } = parts;
   const takers = () =>
     parts.nodes().filter(({ state }) => state === "alive").map((node) => {
-      const free = node.phase.phase === "full" ? 0 : Math.max(0, node.capacity - node.used);
+      const holds = capacityOf({ ...node, report: netmap.profileOf(asNodeId(node.id))?.report });
+      const free = node.phase.phase === "full" ? 0 : Math.max(0, holds - node.used);
       return { name: node.name, load: node.capacity, free };
     });
   const roomFor = (form: Form) => {

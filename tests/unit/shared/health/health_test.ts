@@ -21,6 +21,8 @@ const inPhase = (phase: Phase) => ({ phase: { phase, since: now, because: "" } }
 const desk = (facts: Partial<MemberFacts>, more: Changes = {}) =>
   poolOf(three, { of: { desk: facts }, ...more });
 const reports = (report: NodeReport) => desk({ report });
+const crowded = (names: string, { used, diskCapacity }: { used: number; diskCapacity: number }) =>
+  poolOf(names, { of: { desk: { capacity: 1e12, used, report: { diskCapacity } } } });
 const short = { blocks: [0, 0, 10, 0], short: 10 } as const;
 const wants = { blocks: { held: 0, wanted: 10, surplus: 0 } };
 const expelledDesk = { expelled: [{ ...named("desk"), epoch: 7 }] };
@@ -137,12 +139,13 @@ const table: readonly (readonly [PoolFacts, string, string])[] = [
     "No file can be saved: attic and desk are full.",
   ],
   [desk(wants, { count: short }), "copies_missing", "10 blocks have too few copies."],
-  [desk({ used: 1e6, report: { diskCapacity: 2e6 } }), "", "Every block has 3 copies."],
+  [crowded(three, { used: 1e6, diskCapacity: 2e9 }), "", "Every block has 3 copies."],
   [
-    desk({ used: 1e6, report: { diskCapacity: 1.1e6 } }),
+    crowded("home attic desk cellar", { used: 1e6, diskCapacity: 1e9 }),
     "space_low",
-    "The disk of desk is nearly full, although the node holds only 1.00 MB of ",
+    "The disk of desk is nearly full, although the node holds only 1.00 MB of 1.00 TB.",
   ],
+  [crowded(three, { used: 95e9, diskCapacity: 100e9 }), "space_low", "The disk of desk is nearly"],
   [desk(wants), "moving_copies", "desk fetches 10 copies."],
   [desk({ metadata: 85, report: { metadataMax: 100 } }), "metadata_low", "desk has used 85 %"],
   [desk({ metadata: 100, report: { metadataMax: 100 } }), "metadata_full", "desk has no space"],
@@ -313,4 +316,11 @@ Deno.test("no advice names a node for forget that may run, and ok means that all
       assert.ok(answering >= 3, "a node without a majority cannot know who is dead");
     }
   }));
+});
+
+Deno.test("a full disk is not also called nearly full", () => {
+  const { problems } = healthOf(reports({ diskFull: true, diskCapacity: 0 }));
+  assert.deepEqual(problems.filter(({ message }) => /disk/.test(message)).map(({ code }) => code), [
+    "disk_full",
+  ]);
 });
