@@ -7,7 +7,7 @@ import { withRealCluster } from "../e2e/cluster_child.ts";
 import { until } from "../e2e/until.ts";
 import { needing } from "../gate/needs.ts";
 import { shoot, withBrowser, withPage } from "./chromium.ts";
-import { faults, put, seen } from "./journey.ts";
+import { faults, follow, put, seen } from "./journey.ts";
 
 Deno.test({
   ...needing(["chromium"], "behind its gateway the dashboard changes the processes of a cluster"),
@@ -28,7 +28,7 @@ async function journey(
     const names = page.locator(".card h2");
     await page.goto(`${base}/ui/nodes`);
     await until("two cards", async () => await names.count() === 2);
-    await page.getByRole("link", { name: "Add a node…" }).click();
+    await follow(page.getByRole("link", { name: "Add a node…" }));
     assert.match(await page.locator(".order code").innerText(), /deno task cli cluster add/);
     assert.equal(await page.locator(".then .ring-mini").count(), 2);
     assert.deepEqual(await faults(page), [], "adding");
@@ -37,14 +37,14 @@ async function journey(
     await until("three cards", async () => await names.count() === 3);
 
     await page.getByRole("link", { name: "node-3", exact: true }).click();
-    await page.getByRole("link", { name: "Pause… node-3" }).click();
+    await follow(page.getByRole("link", { name: "Pause… node-3" }));
     // Right after its start nobody may know yet what it would take: the page says that instead.
     await until("what it would take", async () => {
       const plan = await page.locator(".plan").allInnerTexts();
       if (/Copies to make again if it stays offline/.test(plan.join())) return true;
       assert.match(await page.locator("main").innerText(), /The plan is not known: /);
       told = await page.locator("main").innerText();
-      await page.getByRole("link", { name: "Ask again" }).click();
+      await follow(page.getByRole("link", { name: "Ask again" }));
       return false;
     }, { everyMs: 500, detail: () => told });
     assert.match(await page.locator(".order code").innerText(), /cluster pause node-3/);

@@ -57,7 +57,7 @@ async function visitMeanwhile(page: Page): Promise<void> {
   assert.deepEqual(await faults(page), [], "with an upload");
   await shoot(page, "journey-upload-elsewhere");
   await page.getByRole("button", { name: "Dark", exact: true }).click();
-  await page.locator("html[data-theme=dark]").waitFor({ timeout: 10_000 });
+  await page.locator("html[data-theme=dark]").waitFor();
   await page.goBack();
   await seen(page, "the files", "h1", /^\d+ files, /);
   const upload = page.locator(".up", { has: page.getByLabel("late.txt", { exact: true }) });
@@ -69,7 +69,7 @@ async function visitMeanwhile(page: Page): Promise<void> {
   await page.route("**/api/files/stopped.txt*", () => undefined);
   await page.evaluate(`(${dropFiles})(${JSON.stringify([{ name: "stopped.txt", text: "s" }])})`);
   await uploads.getByRole("button", { name: "Cancel" }).click();
-  await uploads.waitFor({ state: "hidden", timeout: 10_000 });
+  await uploads.waitFor({ state: "hidden" });
 }
 
 export async function taken(browser: Browser, base: string): Promise<void> {
@@ -117,6 +117,11 @@ export async function sheets(browser: Browser, base: string): Promise<void> {
     await page.getByRole("link", { name: "Delete…" }).click();
     await page.getByRole("link", { name: "Cancel" }).last().click();
     assert.equal(await page.locator("dialog[open]").count(), 0);
+    // A click that comes before the script shows the sheet by its address.
+    const sheet = await page.getByRole("link", { name: "Delete…" }).getAttribute("href") ?? "";
+    await page.goto(page.url() + sheet);
+    await page.getByRole("link", { name: "Cancel" }).last().click();
+    await page.locator(sheet).waitFor({ state: "hidden" });
     await page.getByRole("link", { name: "Delete…" }).click();
     await page.getByRole("button", { name: "Delete", exact: true }).click();
     await seen(page, "the offer", "main .notice", /moved\/renamed\.txt was deleted/);
@@ -145,7 +150,7 @@ export async function search(browser: Browser, base: string): Promise<void> {
     await page.keyboard.type("hello md");
     await seen(page, "the file", "#found", /notes\/hello\.md/);
     await page.keyboard.press("Escape");
-    await page.locator("#find").waitFor({ state: "hidden", timeout: 10_000 });
+    await page.locator("#find").waitFor({ state: "hidden" });
     await page.getByRole("link", { name: "notes/", exact: true }).click();
     await seen(page, "the folder", "h1", /^notes has 1 file/);
     assert.deepEqual(errors, []);
@@ -160,12 +165,18 @@ export async function hurriedSearch(browser: Browser, base: string): Promise<voi
     await page.route("**/ui/part/find*", async (route) => {
       const words = new URL(route.request().url()).searchParams.get("q") ?? "";
       asked.push(words);
-      if (words !== "hello") await route.continue();
+      if (words === "refused") await route.fulfill({ status: 503 });
+      else if (words !== "hello") await route.continue();
     });
     await page.goto(`${base}/ui/files`);
     await page.keyboard.press("Control+k");
     await page.keyboard.insertText("workers");
     await seen(page, "the page", "#found", /^Workers$/);
+    await page.keyboard.press("Control+k");
+    await page.keyboard.insertText("refused");
+    await page.keyboard.press("Enter");
+    await until("the refusal", () => errors.length > 0);
+    assert.match(errors.splice(0).join(), /^Failed to load resource: [^,]*503[^,]*$/);
     await page.keyboard.press("Control+k");
     await page.keyboard.insertText("hello");
     await until("the question that gets no answer", () => asked.includes("hello"));
@@ -173,7 +184,7 @@ export async function hurriedSearch(browser: Browser, base: string): Promise<voi
     await page.keyboard.press("Enter");
     await page.waitForURL((url) => url.pathname !== "/ui/files");
     assert.equal(page.url(), `${base}/ui/file?name=notes%2Fhello.md`);
-    assert.deepEqual(asked, ["workers", "hello", "hello md"]);
+    assert.deepEqual(asked, ["workers", "refused", "hello", "hello md"]);
     assert.deepEqual(errors, []);
   });
 }
@@ -196,6 +207,7 @@ export async function selection(browser: Browser, base: string): Promise<void> {
     assert.equal(await page.locator(".is-picked .name").innerText(), "9.txt", "not its place");
     await shoot(page, "journey-selection");
     await page.keyboard.press("F2");
+    await page.waitForURL("**/ui/files/move");
     await page.getByLabel("Name").fill("nine.txt");
     await page.getByLabel("Folder").fill("many/moved");
     assert.deepEqual(await faults(page), [], "moving");

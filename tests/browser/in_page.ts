@@ -113,6 +113,13 @@ export const cutOff = `[...document.querySelectorAll(".nav ul, .table-stack tbod
     each.getBoundingClientRect().right > innerWidth - 8))
   .map((each) => each.textContent.slice(0, 80))`;
 
+/** On a busy machine the node answers late. The page is grey then, and lacks contrast on purpose. */
+export const neverGrey = `{
+  const sheet = new CSSStyleSheet();
+  sheet.replaceSync(".is-cut main { filter: none; opacity: 1 }");
+  document.adoptedStyleSheets = [sheet];
+}`;
+
 /** Runs axe, which is in the page already: how much it looked at, and a line for each fault. */
 export const axeFaults = `axe.run(document, { iframes: false, resultTypes: ["violations"] })
   .then(({ violations, passes }) => ({

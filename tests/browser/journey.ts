@@ -3,10 +3,10 @@
 
 import assert from "node:assert/strict";
 import axe from "axe-core";
-import type { Page } from "playwright-core";
+import type { Locator, Page } from "playwright-core";
 import { until } from "../e2e/until.ts";
 import { fetchWithToken as fetch } from "../http/token_fetch.ts";
-import { axeFaults } from "./in_page.ts";
+import { axeFaults, neverGrey } from "./in_page.ts";
 
 /** Stores a file at a node. */
 export async function put(
@@ -19,7 +19,16 @@ export async function put(
   assert.equal(answer.status, 201, await answer.text());
 }
 
-/** Waits until the text at `selector` matches. The policy forbids waiting by script in the page. */
+/** Clicks what leads to another page. A click alone ends before that page is whole. */
+export async function follow(link: Locator): Promise<void> {
+  await link.click();
+  await link.page().waitForLoadState("domcontentloaded");
+}
+
+/**
+ * Waits until the text at `selector` matches, and the rest of the page and its scripts are there.
+ * The policy forbids waiting by script in the page.
+ */
 export async function seen(
   page: Page,
   what: string,
@@ -27,15 +36,19 @@ export async function seen(
   pattern: RegExp,
 ): Promise<string> {
   let last = "";
-  return await until(what, async () => {
+  const words = await until(what, async () => {
     const place = page.locator(selector).first();
     last = await place.count() > 0 ? await place.innerText() : "nothing";
     return pattern.test(last) ? last : undefined;
   }, { detail: () => last });
+  await page.waitForLoadState("domcontentloaded");
+  return words;
 }
 
 /** What axe finds wrong, in a line each. A small page passes few of its rules. */
 export async function faults(page: Page, passesMin = 15): Promise<string[]> {
+  await page.waitForLoadState("domcontentloaded");
+  await page.evaluate(neverGrey);
   if (await page.evaluate("typeof axe") === "undefined") await page.evaluate(axe.source);
   const found = await page.evaluate(axeFaults) as { passes: number; faults: string[] };
   assert.ok(found.passes > passesMin, "axe looked at the page");

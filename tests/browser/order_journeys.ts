@@ -5,12 +5,12 @@ import type { Browser } from "playwright-core";
 import { until } from "../e2e/until.ts";
 import { fetchWithToken as fetch } from "../http/token_fetch.ts";
 import { shoot, withPage } from "./chromium.ts";
-import { faults, seen } from "./journey.ts";
+import { faults, follow, seen } from "./journey.ts";
 
 export async function orders(browser: Browser, base: string): Promise<void> {
   await withPage(browser, {}, async ({ page, errors }) => {
     await page.goto(`${base}/ui/nodes`);
-    await page.getByRole("link", { name: "Resize… n1" }).click();
+    await follow(page.getByRole("link", { name: "Resize… n1" }));
     assert.ok(await page.getByRole("button", { name: "Resize", exact: true }).isDisabled());
     await page.getByLabel("Possible sizes").press("ArrowLeft");
     const slid = await page.getByLabel("New size").inputValue();
@@ -35,7 +35,7 @@ export async function orders(browser: Browser, base: string): Promise<void> {
     assert.match(await page.locator(".order code").innerText(), /deno task cli leave n1/);
     assert.equal(await page.locator(".then .ring-mini").count(), 2);
     await shoot(page, "journey-leave");
-    await page.getByRole("link", { name: "Cancel" }).click();
+    await follow(page.getByRole("link", { name: "Cancel" }));
     assert.equal(await page.locator(".card").count(), 3);
     await page.getByText("Heal…").click();
     await page.getByRole("button", { name: "Heal now" }).click();

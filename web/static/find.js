@@ -33,8 +33,11 @@
   document.addEventListener("htmx:after:swap", (event) => {
     const box = event.target instanceof Element ? event.target.closest("#find") : null;
     if (!(box instanceof HTMLDialogElement)) return;
-    const { action } = /** @type {CustomEvent} */ (event).detail.ctx.request;
-    listed = new URL(action, document.baseURI).searchParams.get("q") ?? "";
+    const { request, response } = /** @type {CustomEvent} */ (event).detail.ctx;
+    // A refused request leaves the list of older words.
+    if (response.status !== 200) return;
+    listed = new URL(request.action, document.baseURI).searchParams.get("q") ?? "";
     if (isChosen && box.open) openFirst(box);
   });
+  document.addEventListener("skyring-leave", () => listed = "");
 })();

@@ -141,10 +141,11 @@
       event.preventDefault();
       sheet.showModal();
     }
-    const closer = from?.closest("[data-close]");
-    if (closer instanceof HTMLElement) {
+    // A sheet that its address shows is not open as a dialog. Its link hides it.
+    const open = from?.closest("[data-close]")?.closest("dialog[open]");
+    if (open instanceof HTMLDialogElement) {
       event.preventDefault();
-      closer.closest("dialog")?.close();
+      open.close();
     }
     // A click outside the sheet's content hits the dialog itself.
     if (from instanceof HTMLDialogElement) from.close();
@@ -238,10 +239,13 @@
     }
   }
 
-  enliven();
   // htmx processes the page from a timer, and a busy browser handles keys and clicks before timers.
   // Those would be lost. The stream is left to the timer: processed twice, it would connect twice.
   // @ts-ignore: htmx is a global of its own script
   for (const part of all("main, #find")) htmx.process(part);
-  document.addEventListener("DOMContentLoaded", () => setTimeout(watch));
+  document.addEventListener("DOMContentLoaded", () => {
+    // Some of these elements need the scripts that come after this one.
+    enliven();
+    setTimeout(watch);
+  });
 })();
