@@ -1,6 +1,6 @@
 // Which tests `deno task soak` runs in the place of the gate, which must stay short.
 
-/** Files and folders, from the root of the checkout. Each takes a minute or more on two cores. */
+/** Files and folders, from the root of the checkout. Each takes long on two cores. */
 export const longTests: readonly string[] = [
   "tests/e2e/record_pool_test.ts",
   "tests/e2e/transfer_pool_test.ts",
@@ -8,6 +8,11 @@ export const longTests: readonly string[] = [
   "tests/e2e/discovery_test.ts",
   "tests/e2e/return_test.ts",
   "tests/e2e/operate_test.ts",
+  "tests/e2e/s3_pool_test.ts",
+  "tests/e2e/first_minute_test.ts",
+  "tests/e2e/public_pool_test.ts",
+  "tests/e2e/tab_pool_test.ts",
+  "tests/browser/cluster_test.ts",
   "tests/sim/profiles_test.ts",
   "tests/sim/mutants_test.ts",
   "tests/soak/",
