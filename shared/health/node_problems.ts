@@ -6,7 +6,7 @@ import { capital, counted, listed, percent, sinceText } from "../base/words.ts";
 import { formWords } from "../policies/form.ts";
 import type { MemberFacts } from "./facts.ts";
 import { type Problem, problem, type ProblemCode, type Room } from "./problem.ts";
-import { isDiskNearlyFull, isFull } from "./room.ts";
+import { capacityOf, isDiskNearlyFull, isFull } from "./room.ts";
 import { namesOf, type Survey, verbFor } from "./survey.ts";
 
 const metadataLowShare = 0.8;
@@ -163,8 +163,8 @@ function space({ present, members, replicas }: Survey, room: Room): Problem[] {
   const crowded = present.filter(isDiskNearlyFull);
   if (crowded.length > 0) {
     return crowded.map((node) => {
-      const message = `The disk of ${node.name} is nearly full, although the node holds only ` +
-        `${formatSize(node.used)} of ${formatSize(node.capacity)}.`;
+      const left = formatSize(Math.max(0, capacityOf(node) - node.used));
+      const message = `The disk of ${node.name} is nearly full: about ${left} are left for blocks.`;
       return problem("space_low", { nodes: [node], message, action: diskAction });
     });
   }

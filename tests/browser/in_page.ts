@@ -113,7 +113,7 @@ export const cutOff = `[...document.querySelectorAll(".nav ul, .table-stack tbod
     each.getBoundingClientRect().right > innerWidth - 8))
   .map((each) => each.textContent.slice(0, 80))`;
 
-/** On a busy machine the node answers late. The page is grey then, and lacks contrast on purpose. */
+/** On a busy machine the node answers late. The page is then grey, with little contrast. */
 export const neverGrey = `{
   const sheet = new CSSStyleSheet();
   sheet.replaceSync(".is-cut main { filter: none; opacity: 1 }");

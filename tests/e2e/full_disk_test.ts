@@ -2,6 +2,7 @@
 // refused with 507, nothing stored is lost, and the node goes on.
 
 import assert from "node:assert/strict";
+import { freeBytes } from "../../server/platform/disk/disk_space.ts";
 import { needing } from "../gate/needs.ts";
 import { inFolder } from "../temp_folder.ts";
 import { bytesOf, digestOfBody, digestOfSeed, put } from "./content.ts";
@@ -68,12 +69,14 @@ Deno.test({
           assert.ok(status < 300 || [503, 507].includes(status), `${status}`);
           return status < 300;
         };
-        await takeAll(`${folder}/other`);
+        await Deno.writeFile(`${folder}/other`, new Uint8Array(freeBytes(folder) - 3 * MiB));
+        let told = "";
         await until("that the health report counts what is left of the disk", async () => {
           const { room, problems } = await node.json("/api/health");
+          told = JSON.stringify({ room, problems });
           const low = problems.find(({ code }: { code: string }) => code === "space_low");
-          return room.free === 0 && /^The disk of n0 is nearly full/.test(low?.message);
-        });
+          return room.free < 3 * MiB && /^The disk of n0 is nearly full/.test(low?.message);
+        }, { detail: () => told });
         // Something else takes the rest of the disk, and the reserve as soon as it is given up.
         await until("that nothing can be written", async () => {
           await takeAll(`${folder}/other`);

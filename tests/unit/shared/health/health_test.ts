@@ -143,7 +143,7 @@ const table: readonly (readonly [PoolFacts, string, string])[] = [
   [
     crowded("home attic desk cellar", { used: 1e6, diskCapacity: 1e9 }),
     "space_low",
-    "The disk of desk is nearly full, although the node holds only 1.00 MB of 1.00 TB.",
+    "The disk of desk is nearly full: about 999 MB are left for blocks.",
   ],
   [crowded(three, { used: 95e9, diskCapacity: 100e9 }), "space_low", "The disk of desk is nearly"],
   [desk(wants), "moving_copies", "desk fetches 10 copies."],
