@@ -60,8 +60,8 @@ export function isDiskNearlyFull(node: MemberFacts): boolean {
 }
 
 /**
- * What a node reports as `diskCapacity`, given the blocks that its disk could hold. Each change is
- * told to all nodes, so it is rounded down, by at most a 32nd.
+ * Returns the `diskCapacity` of a node's report, or undefined while the disk has enough room. The
+ * node tells each change to all others, so this rounds down, by at most a 32nd.
  */
 export function diskCapacityOf(capacityBytes: number, possibleBytes: number): number | undefined {
   if (possibleBytes >= capacityBytes * usableShare) return undefined;
