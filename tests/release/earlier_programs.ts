@@ -8,7 +8,7 @@ import type { Program } from "../e2e/node_child.ts";
 import { testToken } from "../http/token_fetch.ts";
 import { type Cli, succeed } from "./releases.ts";
 
-/** Moves a folder by the present command line at a node of the last release. */
+/** Moves a folder with the current command line through a node of an earlier release. */
 export async function moveAtEarlierNode(cli: Cli, folder: string): Promise<void> {
   await Deno.mkdir(join(folder, "café/in"), { recursive: true });
   for (const name of ["a.txt", "in/b.txt"]) {

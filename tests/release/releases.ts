@@ -28,15 +28,25 @@ export const firstRelease: Release = {
   cli: "server/apps/cli/main.ts",
 };
 
-/** The release before this one, with which nodes must work in one pool. */
-export const lastRelease: Release = {
+/**
+ * For tests that need a node without the additions of 0.5.0, such as folder renames or the
+ * features `grants`, `short-names`, `sso` and `voters`.
+ */
+export const secondRelease: Release = {
   commit: "b8d1abad74887fd04bcc333daf51299c5beccf2a",
   version: "0.4.3",
   cli: "server/apps/cli/main.ts",
 };
 
+/** The release before this one, with which nodes must work in one pool. */
+export const lastRelease: Release = {
+  commit: "59fe9565e2593ced0030261b8790abf4d3bacaf5",
+  version: "0.5.0",
+  cli: "server/apps/cli/main.ts",
+};
+
 /** All releases, the oldest first. */
-export const releases: readonly Release[] = [firstRelease, lastRelease];
+export const releases: readonly Release[] = [firstRelease, secondRelease, lastRelease];
 
 /** The node of this checkout. */
 export const presentProgram: Program = { checkout, entry: "server/main.ts" };

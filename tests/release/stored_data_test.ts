@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { NodePool } from "../e2e/node_pool.ts";
 import { until } from "../e2e/until.ts";
 import { needing } from "../gate/needs.ts";
-import { useClientLibrary, useCommandLine } from "./earlier_programs.ts";
+import { moveAtEarlierNode, useClientLibrary, useCommandLine } from "./earlier_programs.ts";
 import {
   cliOf,
   firstFormat,
@@ -15,8 +15,10 @@ import {
   presentProgram,
   programOf,
   type Release,
+  secondRelease,
 } from "./releases.ts";
 import * as features from "./stored_features.ts";
+import { restrictedKey } from "./stored_later_features.ts";
 import { s3Things } from "./stored_s3_things.ts";
 import * as things from "./stored_things.ts";
 
@@ -38,11 +40,13 @@ const sinceSecond = {
   davProperty: things.davProperty,
   s3Things,
 };
+const sinceThird = { ...sinceSecond, ...features };
 
 const formats = [
   [firstFormat, sinceFirst],
   [firstRelease, sinceSecond],
-  [lastRelease, { ...sinceSecond, ...features }],
+  [secondRelease, sinceThird],
+  [lastRelease, { ...sinceThird, restrictedKey }],
 ] as const;
 
 for (const [release, stored] of formats) {
@@ -68,6 +72,13 @@ async function storeAndOpen(
     checks.set("noHarm", things.noHarm);
 
     if (release === firstRelease) await test.step("one new node alone", () => meetOldNodes(pool));
+    if (release === secondRelease) {
+      // Its nodes have no route that renames a folder, so the command line moves each file.
+      await test.step(
+        "the current command line moves a folder",
+        () => moveAtEarlierNode(cliOf(presentProgram, user), user.folder),
+      );
+    }
 
     const earlier = pool.nodes.filter((node) => node.program !== presentProgram);
     await Promise.all(earlier.map((node) => node.stop()));
@@ -78,7 +89,7 @@ async function storeAndOpen(
     await pool.formed();
     const now = { ...user, pool, cli: cliOf(presentProgram, user) };
     for (const [name, check] of checks) await test.step(name, () => check(now));
-    // upgrade_test.ts runs those of the last release.
+    // upgrade_test.ts and earlier_clients_test.ts run the clients of later releases.
     if (release !== firstRelease) return;
     await test.step("its command line", () => useCommandLine(then.cli, user.folder));
     await test.step("its client library", () => useClientLibrary(program, user.url));

@@ -1,4 +1,4 @@
-// Shares, tabs and the admin's pages in a pool that has a node of the last release.
+// Shares, tabs and the admin's pages in a pool that has a node of 0.4.3, which lacks them.
 
 import assert from "node:assert/strict";
 import { NodePool } from "../e2e/node_pool.ts";
@@ -6,10 +6,10 @@ import { until } from "../e2e/until.ts";
 import { keptOutPeer as peer } from "../http/app_fixture.ts";
 import { asking } from "../http/team.ts";
 import { testToken } from "../http/token_fetch.ts";
-import { lastRelease, programOf } from "../release/releases.ts";
+import { programOf, secondRelease } from "../release/releases.ts";
 
 Deno.test("an old node follows shares, and stays a member beside the new pages", async () => {
-  const earlier = await programOf(lastRelease);
+  const earlier = await programOf(secondRelease);
   await NodePool.with({ nodes: 1 }, async (pool) => {
     const [fresh, old] = [pool.node(0), pool.add()];
     old.program = earlier;
