@@ -7,9 +7,12 @@ import {
 } from "../../../shared/api/bucket_answers.ts";
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { bucketView, bucketViews, changeBucket } from "../../engine/buckets/bucket_changes.ts";
-import { removeBucket } from "../../engine/buckets/buckets.ts";
 import { formerAccessField, formerAccessIn } from "../../../shared/api/people_answers.ts";
-import { claimBucket, releaseBucket } from "../../engine/folders/reused_names.ts";
+import {
+  claimBucket,
+  deleteEmptyBucket,
+  releaseBucket,
+} from "../../engine/folders/reused_names.ts";
 import { readJson } from "../http/requests.ts";
 import { jsonResponse } from "../http/responses.ts";
 import { type App, route } from "../app/routes.ts";
@@ -63,8 +66,8 @@ export function routeBuckets(app: App, services: Services): void {
     statuses: [204],
     handle: async ({ req }) => {
       const { name } = await bucketView(services, req.param("bucket").normalize("NFC"));
-      if (await removeBucket(services, name)) {
-        await releaseBucket(services, name);
+      const release = () => releaseBucket(services, name);
+      if (await deleteEmptyBucket(services, { bucket: name, release })) {
         return new Response(null, { status: 204 });
       }
       throw new SkyringError("conflict", `Cannot delete bucket ${name}: it has files or versions`);

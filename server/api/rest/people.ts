@@ -25,7 +25,12 @@ import { endLogin, listLogins } from "../../engine/people/user_logins.ts";
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { auditPage } from "../../engine/people/audit.ts";
 import { changeGroup, listGroups, removeGroup } from "../../engine/people/groups.ts";
-import { changeRight, switchSharing, viewSharing } from "../../engine/folders/sharing.ts";
+import {
+  changeRight,
+  switchSharing,
+  viewSharing,
+  withOtherNames,
+} from "../../engine/folders/sharing.ts";
 import { inviteUser } from "../../engine/people/invitations.ts";
 import { listUserKeys, makeUserKey, revokeUserKey } from "../../engine/people/user_keys.ts";
 import { changeUser, findUser, listUsers } from "../../engine/people/users.ts";
@@ -83,8 +88,12 @@ function routeUsers(app: App, services: Services): void {
     body: userChangeShape,
     gives: userAnswer,
     handle: async ({ req }) => {
-      const change = await readJson(req.raw, userChangeShape);
-      return jsonResponse(await changeUser(services, { ...change, name: req.param("name") }));
+      const name = req.param("name");
+      const change = await withOtherNames(services, {
+        holder: { kind: "user", name },
+        change: await readJson(req.raw, userChangeShape),
+      });
+      return jsonResponse(await changeUser(services, { ...change, name }));
     },
   });
   route(app, "DELETE /api/users/:name", {
@@ -175,8 +184,12 @@ function routeGroups(app: App, services: Services): void {
     body: groupChangeShape,
     gives: groupAnswer,
     handle: async ({ req }) => {
-      const change = await readJson(req.raw, groupChangeShape);
-      return jsonResponse(await changeGroup(services, { ...change, name: req.param("name") }));
+      const name = req.param("name");
+      const change = await withOtherNames(services, {
+        holder: { kind: "group", name },
+        change: await readJson(req.raw, groupChangeShape),
+      });
+      return jsonResponse(await changeGroup(services, { ...change, name }));
     },
   });
   route(app, "DELETE /api/groups/:name", {

@@ -3,7 +3,8 @@
 import type { BucketSettings } from "../../../shared/buckets/bucket_settings.ts";
 import { isBucketName, isNewBucketName, newBucketRule } from "../../../shared/names/bucket_name.ts";
 import { managesBuckets, sees } from "../../../shared/people/rights.ts";
-import { allBuckets, hasBucket, makeBucket, removeBucket } from "../../engine/buckets/buckets.ts";
+import { allBuckets, hasBucket, makeBucket } from "../../engine/buckets/buckets.ts";
+import { deleteEmptyBucket } from "../../engine/folders/reused_names.ts";
 import type { SettingsEdit } from "../../engine/buckets/settings.ts";
 import { smallBody } from "./request_body.ts";
 import { headerOf } from "./signature.ts";
@@ -150,10 +151,8 @@ async function deleteBucket(request: S3Request, ports: S3Ports): Promise<Respons
   await requireBucket(bucket, ports);
   const isPlain = Object.keys(settings).every((name) => plainSettings.includes(name));
   if (!isPlain && !managesBuckets(caller)) throw denied("admin");
-  if (await removeBucket(ports, bucket)) {
-    await ports.releaseBucket?.(bucket, caller);
-    return emptyAnswer(204);
-  }
+  const release = () => ports.releaseBucket?.(bucket, caller);
+  if (await deleteEmptyBucket(ports, { bucket, release })) return emptyAnswer(204);
   throw new S3Error("BucketNotEmpty", "The bucket you tried to delete is not empty", {
     BucketName: bucket,
   });

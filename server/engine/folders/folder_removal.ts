@@ -11,6 +11,7 @@ import {
   opensFolder,
 } from "../../../shared/folders/attachment.ts";
 import type { UserRemoval } from "../../../shared/api/people_answers.ts";
+import { changeSettings } from "../buckets/settings.ts";
 import { filePages } from "../files/pool_reads.ts";
 import { keepFolder } from "../files/folder_marks.ts";
 import { type Order, orRefusal, type Outcome, removeAll } from "../files/moves.ts";
@@ -40,6 +41,8 @@ export async function deleteAll(
   { ends = () => false, ...order }: Order & {
     readonly names: readonly string[];
     readonly ends?: Choice;
+    /** As in removeAll(). */
+    readonly startedAt?: number;
   },
 ): Promise<RemovalOutcome> {
   const outcome = await removeAll(ports.pool, order);
@@ -79,9 +82,30 @@ export async function removeUser(
   ports: FolderPorts,
   removal: UserRemoval & { readonly name: string },
 ): Promise<void> {
-  await removeAccount(ports, removal);
-  if (removal.folder === "keep") return;
-  orRefusal(await deleteAll(ports, { names: [`${removal.name}/`], caller: {}, ends: () => true }));
+  const names = [`${removal.name}/`];
+  await removeAccount(ports, {
+    ...removal,
+    closeFolder: () => closeUserFolder(ports, removal.name),
+    async trashFolder() {
+      orRefusal(await deleteAll(ports, { names, caller: {}, ends: () => true }));
+    },
+  });
+}
+
+/**
+ * Revokes everyone else's access to a user's folder, so that an interrupted removal leaves no file
+ * shared. Versioning and locks stay, since they protect the files that are still there.
+ */
+async function closeUserFolder(ports: FolderPorts, name: string): Promise<void> {
+  const endsWithAccount = ({ kind, users }: Attachment) =>
+    (kind === "link" || kind === "user-key") && users?.[0] === name;
+  const { stay } = await endChosen(ports, {
+    folder: `${name}/`,
+    ends: (item) => opensFolder(item) && item.kind !== "setting" && !endsWithAccount(item),
+  });
+  if (!stay.some((item) => item.kind === "setting" && opensFolder(item))) return;
+  const edit = () => ({ policy: undefined, acl: undefined, website: undefined });
+  await changeSettings(ports, { bucket: name, edit });
 }
 
 /** Ends the chosen attachments of a folder, as far as the caller may. */

@@ -7,6 +7,9 @@ import { dayMs } from "../../../shared/buckets/lifecycle.ts";
 import { parentOf, renamed } from "../../../shared/folders/attachment.ts";
 import { targetContents } from "../../../shared/folders/rename_plan.ts";
 import { ownFolders } from "../../../shared/names/own_names.ts";
+import { type Caller, may } from "../../../shared/people/rights.ts";
+import { moveBegunAt } from "../files/moves.ts";
+import type { Pool } from "../files/pool.ts";
 import type { OwnRecords } from "../own/own_records.ts";
 
 const shape = v.object({
@@ -79,6 +82,36 @@ export async function presentName(
     [name, since] = [renamed(name, first), first.movedAt + 1];
   }
   return name;
+}
+
+/** The second name that a folder has while it, or a folder above it, is being renamed. */
+export interface OtherName {
+  readonly folder: string;
+  /** Whether this is the name that the folder is getting, rather than the one it is losing. */
+  readonly isNew: boolean;
+}
+
+/**
+ * The other names of a folder in unfinished renames, which hold copies of its permissions. Merges
+ * are left out, since they copy no permissions. @throws {SkyringError} no_quorum
+ */
+export async function otherNamesOf(
+  { own, pool, caller }: { readonly own: OwnRecords; readonly pool: Pool; readonly caller: Caller },
+  folder: string,
+): Promise<OtherName[]> {
+  const names: OtherName[] = [];
+  for await (const { value } of own.all(renameRecords, { fresh: true })) {
+    const { from, to, targetHeld, movedAt } = value;
+    const isNew = folder.startsWith(from);
+    if (targetHeld === "files" || !isNew && !folder.startsWith(to)) continue;
+    // The folder marks are exact, but a member may not be allowed to read both.
+    const isUnfinished = may(caller, "read", from) && may(caller, "read", to)
+      ? await moveBegunAt(pool, { from, to }) !== undefined
+      : movedAt === undefined;
+    if (!isUnfinished) continue;
+    names.push({ folder: renamed(folder, isNew ? { from, to } : { from: to, to: from }), isNew });
+  }
+  return names;
 }
 
 function movesIn(record: RenameRecord | undefined): { to: string; movedAt: number }[] {

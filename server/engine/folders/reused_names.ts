@@ -15,6 +15,8 @@ import {
   opensFolder,
 } from "../../../shared/folders/attachment.ts";
 import { ownFolders } from "../../../shared/names/own_names.ts";
+import { type BucketPorts, removeBucket } from "../buckets/buckets.ts";
+import { requireWhole } from "../files/pool_reads.ts";
 import { changeSettings } from "../buckets/settings.ts";
 import { auditWords, releaseAccess } from "./attachment_changes.ts";
 import { attachmentsOf, type FolderPorts } from "./attachments.ts";
@@ -55,13 +57,39 @@ export async function claimBucket(
 }
 
 /**
- * Ends the rights, keys of users and links on a bucket that was deleted. Its access keys stay,
- * since programs delete their bucket and create it again.
+ * Deletes a bucket if it is empty. `release` runs while the bucket still exists, so an interrupted
+ * delete can be repeated and never leaves permissions on a free name.
+ * @returns false if the bucket has files or versions @throws {SkyringError} no_quorum
+ */
+export async function deleteEmptyBucket(
+  ports: BucketPorts,
+  { bucket, release }: {
+    readonly bucket: string;
+    readonly release: () => Promise<void> | undefined;
+  },
+): Promise<boolean> {
+  const prefix = `${bucket}/`;
+  const page = await ports.pool.kept.list({
+    prefix,
+    after: { name: prefix },
+    limit: 1,
+    fresh: true,
+  });
+  if (page.items.length > 0) return false;
+  requireWhole(page);
+  await release();
+  return await removeBucket(ports, bucket);
+}
+
+/**
+ * Revokes the permissions, user keys and links on a bucket that is about to be deleted. Its access
+ * keys stay, since programs delete their bucket and create it again.
  */
 export async function releaseBucket(ports: FolderPorts, name: string): Promise<void> {
   // The name is still in use: a member's delete leaves their folder, and a user keeps their own.
   if (isMember(ports.caller) || (await ports.accounts.directory()).users.has(name)) return;
-  const ends = (item: Attachment) => opensFolder(item) && !isAccessKey(item);
+  const ends = (item: Attachment) =>
+    opensFolder(item) && item.kind !== "setting" && !isAccessKey(item);
   const admin = { ...ports, caller: { ...tokenHolder, name: ports.caller.name } };
   const { stay } = await endChosen(admin, { folder: `${name}/`, ends });
   if (stay.some(isAccessKey)) {

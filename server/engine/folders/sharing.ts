@@ -2,14 +2,15 @@
 // that admins give, and lies in the record of its holder. So it ends with that holder, moves with
 // its folder, and works at nodes of earlier releases. whyNotShare() says who may change which.
 
-import type { RightOrder, Sharing } from "../../../shared/api/people_answers.ts";
+import type { RightOrder, Sharing, UserChange } from "../../../shared/api/people_answers.ts";
 import { utf8Of } from "../../../shared/base/bytes.ts";
-import { SkyringError } from "../../../shared/base/errors.ts";
-import { attachedWithin } from "../../../shared/folders/attachment.ts";
+import { SkyringError, undefinedIf } from "../../../shared/base/errors.ts";
+import { attachedWithin, topOf } from "../../../shared/folders/attachment.ts";
 import { folderOfRight } from "../../../shared/people/account_forms.ts";
-import { owns, sees, whyNotShare } from "../../../shared/people/rights.ts";
+import { type Caller, owns, sees, whyNotShare } from "../../../shared/people/rights.ts";
 import { releaseAccess } from "./attachment_changes.ts";
 import { attachmentsOf, type FolderPorts } from "./attachments.ts";
+import { type OtherName, otherNamesOf } from "./rename_records.ts";
 import {
   groupRecords,
   sharingId,
@@ -17,10 +18,17 @@ import {
   type StoredUser,
 } from "../people/account_records.ts";
 import { audit } from "../people/audit.ts";
+import { plainGrants } from "../people/directory.ts";
 import { requireGroup } from "../people/groups.ts";
+import {
+  beginRevocation,
+  findRevocation,
+  finishRevocation,
+} from "../people/pending_revocations.ts";
 import {
   assertAdmin,
   editUser,
+  type GrantChange,
   makeFolders,
   type PeoplePorts,
   requireUser,
@@ -28,6 +36,20 @@ import {
 } from "../people/user_changes.ts";
 
 type Grants = StoredUser["grants"];
+
+/** The user or group that has a permission. */
+interface Holder {
+  readonly kind: "user" | "group";
+  readonly name: string;
+}
+
+/** A change of one holder's permission on one folder. */
+interface HolderChange {
+  readonly holder: Holder;
+  readonly folder: string;
+  /** Returns the holder's permissions after the change. It throws if the change is not allowed. */
+  readonly edit: (grants: Grants) => Grants;
+}
 
 /** Shares leave room in the record of their holder for keys, and for rights that admins give. */
 const [sharesMax, shareBytesMax] = [80, 16_384];
@@ -52,9 +74,12 @@ export async function switchSharing(ports: PeoplePorts, isOn: boolean): Promise<
   await audit(ports, { action: isOn ? "sharing.on" : "sharing.off", subject: "" });
 }
 
-/** Gives, changes or ends one right. @throws {SkyringError} forbidden, not_found, too_large */
+/**
+ * Grants, changes or revokes one permission. During an unfinished rename, a permission that is
+ * revoked or reduced changes on both names. @throws {SkyringError} forbidden, not_found, too_large
+ */
 export async function changeRight(ports: FolderPorts, order: RightOrder): Promise<void> {
-  const { caller, own, pool } = ports;
+  const { caller, pool } = ports;
   const { user, group, access } = order;
   const [folder, name] = [checkedFolder(order), user ?? group ?? ""];
   const refusal = (code: SkyringError["code"], why: string) => {
@@ -76,47 +101,162 @@ export async function changeRight(ports: FolderPorts, order: RightOrder): Promis
     const { items } = await pool.entries({ prefix: folder, limit: 1, fresh: true });
     if (items.length === 0) throw refusal("not_found", "there is no such folder");
   }
-  const edit = (grants: Grants): Grants => {
-    assertAllowed(grants.find((grant) => grant.folder === folder));
-    const next = withGrants(grants, [{ folder, access, isShared: owns(caller, folder) }]);
-    if (next.length <= grants.length || !owns(caller, folder) || hasRoom(next)) return next;
+  const holder: Holder = { kind: user === undefined ? "group" : "user", name };
+  const grants = await grantsOf(ports, holder);
+  const others = access === "write" ? [] : await otherNamesOf(ports, folder);
+  const edit = (known: Grants): Grants => {
+    assertAllowed(known.find((grant) => grant.folder === folder));
+    const next = withGrants(known, [
+      ...copiesOf(known, { caller, folder, others }).map((copy) => ({ ...copy, access })),
+      { folder, access, isShared: owns(caller, folder) },
+    ]);
+    if (next.length <= known.length || !owns(caller, folder) || hasRoom(next)) return next;
     throw refusal("too_large", `too many folders are shared with ${name} already`);
   };
-  const { grants } = await (user === undefined ? requireGroup(own, name) : requireUser(own, name));
-  if (access === "none" && !grants.some((grant) => grant.folder === folder)) {
+  // Throws before the first write if the change is not allowed.
+  const next = edit(grants);
+  if (access === "none") {
+    const revoked = grants.filter((grant) => !next.some((kept) => kept.folder === grant.folder));
+    if (revoked.length > 0) return await revoke(ports, { holder, folder, edit, revoked });
+    if (await resumeRevocation(ports, { holder, folder })) return;
     throw refusal("not_found", "there is none on this folder");
   }
-  if (user !== undefined) {
-    await editUser(own, { name, edit: (known) => ({ ...known, grants: edit(known.grants) }) });
-  } else {
-    await own.changeIfThere(groupRecords, {
-      id: name,
-      edit: ({ group }) => ({ group: group && { ...group, grants: edit(group.grants) } }),
-    });
-  }
-  const wasShared = grants.some((grant) => grant.folder === folder && grant.isShared);
-  if (access === "none" && wasShared) await endWhatWasMade(ports, folder);
-  const holder = `${user === undefined ? "group" : "user"} ${name}`;
-  const deed = access === "none"
-    ? { action: "folder.unshare", detail: holder }
-    : { action: "folder.share", detail: `${holder} may ${access}` };
-  await audit(ports, { ...deed, subject: folder });
+  if (next.length > grants.length) await resumeRevocation(ports, { holder, folder });
+  await editGrants(ports, { holder, edit });
+  const detail = `${holder.kind} ${name} may ${access}`;
+  await audit(ports, { action: "folder.share", subject: folder, detail });
   await makeFolders(pool, [{ folder, access }]);
 }
 
 /**
- * Ends the links and keys of those who no longer reach a folder. They would open it again with the
- * next share, and tell their makers each new name that its owner gives it.
+ * Extends an admin's change of a user or group, so that a permission that it revokes or reduces
+ * also changes on the folder's other name in an unfinished rename.
+ * @throws {SkyringError} forbidden, bad_name, no_quorum
  */
-async function endWhatWasMade(ports: FolderPorts, folder: string): Promise<void> {
-  const attached = await attachmentsOf(ports, { folder, isSure: true });
-  const { users } = await ports.accounts.directory();
-  const items = attachedWithin(attached, folder).filter((item) => {
-    const maker = users.get(item.users?.[0] ?? "")?.caller;
-    const isMade = ["link", "file-link", "user-key"].includes(item.kind);
-    return isMade && maker !== undefined && !sees(maker, item.folder);
+export async function withOtherNames<Change extends Pick<UserChange, "grants">>(
+  ports: FolderPorts,
+  { holder, change }: { readonly holder: Holder; readonly change: Change },
+): Promise<Change> {
+  if (change.grants === undefined) return change;
+  assertAdmin(ports.caller);
+  const grants = await undefinedIf("not_found", grantsOf(ports, holder)) ?? [];
+  const added: GrantChange[] = [];
+  for (const { access, ...given } of change.grants) {
+    if (access === "write") continue;
+    const folder = folderOfRight(given.folder);
+    const others = await otherNamesOf(ports, folder);
+    const copies = copiesOf(grants, { caller: ports.caller, folder, others });
+    added.push(...copies.map((copy) => ({ folder: copy.folder, access })));
+  }
+  // The admin's own entries come last, so they take precedence.
+  return { ...change, grants: [...added, ...change.grants] };
+}
+
+/** The holder's permissions on the other names of a folder that the caller may change with it. */
+function copiesOf(
+  grants: Grants,
+  { caller, folder, others }: {
+    readonly caller: Caller;
+    readonly folder: string;
+    readonly others: readonly OtherName[];
+  },
+): { readonly folder: string; readonly isShared: boolean }[] {
+  const hasShare = grants.some((grant) => grant.folder === folder && grant.isShared);
+  return others.flatMap((other) => {
+    const copy = grants.find((grant) => grant.folder === other.folder);
+    if (copy === undefined) return [];
+    const isShared = copy.isShared === true;
+    // The copy of a share in another top folder is stored as a permission from an admin.
+    const isOfShare = topOf(other.folder) === topOf(folder) ? isShared : other.isNew && hasShare;
+    return caller.role === "admin" || isOfShare ? [{ folder: other.folder, isShared }] : [];
   });
-  await releaseAccess(ports, { items, from: folder });
+}
+
+/**
+ * Revokes permissions. The links and keys that depend on a share are revoked before the share, so
+ * that no interruption leaves them for a later share to revive.
+ */
+async function revoke(
+  ports: FolderPorts,
+  { holder, folder, edit, revoked }: HolderChange & { readonly revoked: Grants },
+): Promise<void> {
+  const shares = revoked.some(({ isShared }) => isShared) ? revoked.map((one) => one.folder) : [];
+  const pending = await beginRevocation(ports, {
+    key: revocationKey({ holder, folder }),
+    deed: { action: "folder.unshare", subject: folder, detail: `${holder.kind} ${holder.name}` },
+    cleanup: shares,
+  });
+  await revokeDependents(ports, { folders: shares, losing: holder });
+  await editGrants(ports, { holder, edit });
+  // The holder could create links and keys until the previous write.
+  await revokeDependents(ports, { folders: shares });
+  await finishRevocation(ports, pending);
+}
+
+/** Finishes a revocation whose permission is already gone. @returns whether there was one */
+async function resumeRevocation(
+  ports: FolderPorts,
+  target: Omit<HolderChange, "edit">,
+): Promise<boolean> {
+  const pending = await findRevocation(ports, revocationKey(target));
+  if (pending === undefined) return false;
+  await revokeDependents(ports, { folders: pending.cleanup });
+  await finishRevocation(ports, pending);
+  return true;
+}
+
+function revocationKey({ holder, folder }: Omit<HolderChange, "edit">): string[] {
+  return ["folder.unshare", holder.kind, holder.name, folder];
+}
+
+/**
+ * Revokes the links and keys in `folders` whose creators have no access there, or will have none
+ * once `losing` has lost its permissions on those folders. Otherwise the next share would revive
+ * them, and they would reveal each new name of the folder to their creators.
+ */
+async function revokeDependents(
+  ports: FolderPorts,
+  { folders, losing }: { readonly folders: readonly string[]; readonly losing?: Holder },
+): Promise<void> {
+  const remaining = (grants: Grants, { kind, name }: Holder) =>
+    kind === losing?.kind && name === losing.name
+      ? grants.filter((grant) => !folders.includes(grant.folder))
+      : grants;
+  for (const folder of folders) {
+    const attached = await attachmentsOf(ports, { folder, isSure: true });
+    const { users, groups } = await ports.accounts.directory();
+    const items = attachedWithin(attached, folder).filter((item) => {
+      const maker = users.get(item.users?.[0] ?? "");
+      if (maker === undefined || !["link", "file-link", "user-key"].includes(item.kind)) {
+        return false;
+      }
+      const grants = [
+        ...remaining(maker.stored.grants, { kind: "user", name: maker.name }),
+        ...[...groups].filter(([, { id }]) => maker.stored.groups.includes(id))
+          .flatMap(([name, group]) => remaining(group.grants, { kind: "group", name })),
+      ];
+      return !sees({ ...maker.caller, grants: plainGrants(grants) }, item.folder);
+    });
+    await releaseAccess(ports, { items, from: folder });
+  }
+}
+
+async function grantsOf({ own }: FolderPorts, { kind, name }: Holder): Promise<Grants> {
+  return (await (kind === "user" ? requireUser(own, name) : requireGroup(own, name))).grants;
+}
+
+async function editGrants(
+  { own }: FolderPorts,
+  { holder: { kind, name }, edit }: Omit<HolderChange, "folder">,
+): Promise<void> {
+  if (kind === "user") {
+    await editUser(own, { name, edit: (known) => ({ ...known, grants: edit(known.grants) }) });
+    return;
+  }
+  await own.changeIfThere(groupRecords, {
+    id: name,
+    edit: ({ group }) => ({ group: group && { ...group, grants: edit(group.grants) } }),
+  });
 }
 
 function checkedFolder({ folder, user, group }: RightOrder): string {

@@ -14,17 +14,28 @@ import { assertAdmin, type PeoplePorts } from "./user_changes.ts";
 /** What was done. */
 export type Deed = Pick<AuditEntry, "action" | "subject"> & { readonly detail?: string };
 
-const auditRecords = {
-  folder: `${ownFolders.secret}audit/`,
-  shape: v.object({
-    at: v.number(),
-    by: v.nullable(v.string()),
-    node: v.string(),
-    action: v.string(),
-    subject: v.string(),
-    detail: v.string(),
-  }),
-} as const;
+/** An entry as it is stored. */
+export const auditEntryShape = v.object({
+  at: v.number(),
+  by: v.nullable(v.string()),
+  node: v.string(),
+  action: v.string(),
+  subject: v.string(),
+  detail: v.string(),
+});
+
+const auditRecords = { folder: `${ownFolders.secret}audit/`, shape: auditEntryShape } as const;
+
+/** An entry and the id of its record. Storing it twice leaves one entry. */
+interface PreparedEntry {
+  readonly auditId: string;
+  readonly entry: v.InferOutput<typeof auditEntryShape>;
+}
+
+interface AuditPorts {
+  readonly accounts: Accounts;
+  readonly caller: Pick<Caller, "name">;
+}
 
 /** Ids count down from here, so that a list begins with the newest entry. */
 const lastMs = 10 ** 15;
@@ -35,18 +46,34 @@ const keepMs = 2 * 365 * 86_400_000;
  * Adds an entry after its change has succeeded. The node's own log has it too, because the pool
  * may refuse a write just after a node was stopped.
  */
-export async function audit(
-  { accounts, caller }: { readonly accounts: Accounts; readonly caller: Pick<Caller, "name"> },
+export function audit(ports: AuditPorts, deed: Deed): Promise<void> {
+  return storeAuditEntry(ports.accounts, newAuditEntry(ports, deed));
+}
+
+/** Prepares an entry with the current time, without storing it. */
+export function newAuditEntry(
+  { accounts, caller }: AuditPorts,
   { action, subject, detail = "" }: Deed,
-): Promise<void> {
-  const { own, now, nodeName: node, log } = accounts.options;
+): PreparedEntry {
+  const { now, nodeName: node } = accounts.options;
   const entry = { at: now(), by: caller.name ?? null, node, action, subject, detail };
+  // Keeps the entries that one node makes within the same millisecond in order.
+  const sequence = idAt(performance.now() * 1000);
+  return { auditId: `${idAt(entry.at)}-${sequence}${randomBytes(6).toString("hex")}`, entry };
+}
+
+/** Stores a prepared entry as audit() does, replacing an earlier one with the same id. */
+export async function storeAuditEntry(
+  accounts: Accounts,
+  { auditId, entry }: PreparedEntry,
+): Promise<void> {
+  const { own, log } = accounts.options;
+  const { action, subject, detail } = entry;
   try {
     const { isUsed, groups } = await accounts.directory();
     if (!isUsed && groups.size === 0) return;
     log.info("audit", { by: entry.by, action, subject, detail });
-    const id = `${idAt(entry.at)}-${randomBytes(6).toString("hex")}`;
-    await own.change(auditRecords, { id, edit: () => entry });
+    await own.change(auditRecords, { id: auditId, edit: () => entry });
   } catch (error) {
     if (!isRefusal(error)) throw error;
     log.warn("audit_not_stored", { by: entry.by, action, subject, error });

@@ -2,11 +2,12 @@
 // group of the same name has no members.
 
 import type { GroupChange, GroupRow } from "../../../shared/api/people_answers.ts";
-import { SkyringError } from "../../../shared/base/errors.ts";
+import { SkyringError, undefinedIf } from "../../../shared/base/errors.ts";
 import { isAccountName } from "../../../shared/people/account_forms.ts";
 import { groupRecords, type StoredGroup } from "./account_records.ts";
 import { audit } from "./audit.ts";
 import { plainGrants } from "./directory.ts";
+import { beginRevocation, findRevocation, finishRevocation } from "./pending_revocations.ts";
 import { randomId } from "../auth/credentials.ts";
 import {
   assertAccountName,
@@ -38,6 +39,12 @@ export async function changeGroup(
   const made: StoredGroup = { id: randomId(), grants: withGrants([], grants) };
   let group = made;
   await accounts.options.switchOn();
+  // Members leave first, so that an interruption never gives them the group's new permissions.
+  const before = await undefinedIf("not_found", requireGroup(own, name));
+  if (before !== undefined) {
+    withGrants(before.grants, grants); // Rejects invalid permissions before the first write.
+    for (const member of remove) await setMembership(own, { member, id: before.id, isIn: false });
+  }
   await own.change(groupRecords, {
     id: name,
     edit(record) {
@@ -52,17 +59,8 @@ export async function changeGroup(
     ...remove.map((user) => `${user} removed`),
     ...grantWords(grants),
   ].join(", ");
-  for (const member of [...add, ...remove]) {
-    const joined = remove.includes(member) ? [] : [group.id];
-    await editUser(own, {
-      name: member,
-      edit: (user) => ({
-        ...user,
-        groups: [...user.groups.filter((id) => id !== group.id), ...joined],
-        // From now on this membership is the admin's, and not the provider's.
-        sso: user.sso && { ...user.sso, groups: user.sso.groups.filter((id) => id !== group.id) },
-      }),
-    });
+  for (const member of add.filter((user) => !remove.includes(user))) {
+    await setMembership(own, { member, id: group.id, isIn: true });
   }
   const action = group.id === made.id ? "group.create" : "group.change";
   await audit(ports, { action, subject: name, detail });
@@ -73,16 +71,40 @@ export async function changeGroup(
 /** Removes a group. Its members lose its rights. @throws {SkyringError} not_found, forbidden */
 export async function removeGroup(ports: PeoplePorts, name: string): Promise<void> {
   assertAdmin(ports.caller);
-  await requireGroup(ports.own, name);
+  const key = ["group.remove", name];
+  const pending = await undefinedIf("not_found", requireGroup(ports.own, name)) === undefined
+    ? await findRevocation(ports, key)
+    : await beginRevocation(ports, { key, deed: { action: "group.remove", subject: name } });
+  if (pending === undefined) throw noGroup(name);
   await ports.own.change(groupRecords, { id: name, edit: () => ({ group: null }) });
-  await audit(ports, { action: "group.remove", subject: name });
+  await finishRevocation(ports, pending);
 }
 
 /** The present record of a group, read through a quorum. @throws {SkyringError} not_found */
 export async function requireGroup(own: PeoplePorts["own"], name: string): Promise<StoredGroup> {
   const group = isAccountName(name) ? (await own.get(groupRecords, name))?.value.group : undefined;
   if (group) return group;
-  throw new SkyringError("not_found", `Cannot find group ${name}`, { data: { name } });
+  throw noGroup(name);
+}
+
+function noGroup(name: string): SkyringError {
+  return new SkyringError("not_found", `Cannot find group ${name}`, { data: { name } });
+}
+
+async function setMembership(
+  own: PeoplePorts["own"],
+  { member, id, isIn }: { readonly member: string; readonly id: string; readonly isIn: boolean },
+): Promise<void> {
+  const others = (ids: readonly string[]) => ids.filter((other) => other !== id);
+  await editUser(own, {
+    name: member,
+    edit: (user) => ({
+      ...user,
+      groups: [...others(user.groups), ...isIn ? [id] : []],
+      // From now on this membership is the admin's, and not the provider's.
+      sso: user.sso && { ...user.sso, groups: others(user.sso.groups) },
+    }),
+  });
 }
 
 async function rowOf(

@@ -16,6 +16,7 @@ import { resealed, sealSecret } from "../auth/stored_keys.ts";
 import { keyUseRecords, type StoredKey, type StoredUser, userRecords } from "./account_records.ts";
 import { Accounts } from "./accounts.ts";
 import { audit } from "./audit.ts";
+import { beginRevocation, findRevocation, finishRevocation } from "./pending_revocations.ts";
 import { checkedLabel, hashOf, randomKey } from "../auth/credentials.ts";
 import {
   assertSelfOrAdmin,
@@ -123,13 +124,18 @@ export async function revokeUserKey(
 ): Promise<void> {
   assertSelfOrAdmin(ports.caller, name);
   const key = (await requireUser(ports.own, name)).keys.find((one) => one.id === id);
-  if (key === undefined) throw new SkyringError("not_found", `Cannot find key ${id} of ${name}`);
+  const command = ["key.revoke", name, id];
+  const deed = { action: "key.revoke", subject: name, detail: `${id} "${key?.label}"` };
+  const pending = key === undefined
+    ? await findRevocation(ports, command)
+    : await beginRevocation(ports, { key: command, deed });
+  if (!pending) throw new SkyringError("not_found", `Cannot find key ${id} of ${name}`);
   await editUser(ports.own, {
     name,
     edit: (user) => ({ ...user, keys: user.keys.filter((one) => one.id !== id) }),
   });
-  await audit(ports, { action: "key.revoke", subject: name, detail: `${id} "${key.label}"` });
   await ports.own.remove(keyUseRecords, id);
+  await finishRevocation(ports, pending);
 }
 
 /** Seals all secrets with the pool's present keys, so that they outlive a change of its secret. */

@@ -2,7 +2,7 @@
 
 import type { LoginRow } from "../../../shared/api/people_answers.ts";
 import { expiryOfSession } from "../auth/credentials.ts";
-import { audit } from "./audit.ts";
+import { beginRevocation, findRevocation, finishRevocation } from "./pending_revocations.ts";
 import { assertSelfOrAdmin, type PeoplePorts, requireUser } from "./user_changes.ts";
 import { SkyringError } from "../../../shared/base/errors.ts";
 
@@ -25,10 +25,14 @@ export async function endLogin(
 ): Promise<void> {
   assertSelfOrAdmin(ports.caller, name);
   const login = (await listLogins(ports, name)).find((one) => one.id === id);
-  if (login === undefined) {
+  const key = ["login.end", name, id];
+  const detail = `${login?.browser} at ${login?.address}`.trim();
+  const pending = login === undefined
+    ? await findRevocation(ports, key)
+    : await beginRevocation(ports, { key, deed: { action: "login.end", subject: name, detail } });
+  if (pending === undefined) {
     throw new SkyringError("not_found", `Cannot find login ${id} of ${name}`);
   }
   await ports.accounts.logins.end((await requireUser(ports.own, name)).id, [id]);
-  const detail = `${login.browser} at ${login.address}`.trim();
-  await audit(ports, { action: "login.end", subject: name, detail });
+  await finishRevocation(ports, pending);
 }

@@ -9,14 +9,15 @@ import type {
 } from "../../../shared/api/people_answers.ts";
 import type { Role } from "../../../shared/people/rights.ts";
 import { keysPauseAt } from "../../../shared/people/sso.ts";
-import { SkyringError } from "../../../shared/base/errors.ts";
+import { SkyringError, undefinedIf } from "../../../shared/base/errors.ts";
 import { formatSize } from "../../../shared/base/units.ts";
 import { assertPasswordFits, tidyDisplayName } from "../../../shared/people/account_forms.ts";
 import { hasTopFolder } from "../buckets/buckets.ts";
 import { changeSettings, knownSettings } from "../buckets/settings.ts";
 import { keyUseRecords, type StoredUser, userRecords } from "./account_records.ts";
-import { audit } from "./audit.ts";
+import { audit, storeAuditEntry } from "./audit.ts";
 import { plainGrants } from "./directory.ts";
+import { beginRevocation, findRevocation, finishRevocation } from "./pending_revocations.ts";
 import { randomId } from "../auth/credentials.ts";
 import { hashPassword } from "../auth/passwords.ts";
 import {
@@ -26,6 +27,7 @@ import {
   editUser,
   grantWords,
   makeFolders,
+  noUser,
   type PeoplePorts,
   requireUser,
   withGrants,
@@ -88,9 +90,8 @@ export async function addAccount(
       return { user: stored };
     },
   });
-  await audit(ports, { action: "user.create", subject: name, detail: wordsOf({ ...wish, role }) });
+  await setQuotaAndAudit(ports, { action: "user.create", name, change: { ...wish, role } });
   await makeFolders(pool, grants);
-  await setQuota(ports, { name, quota: wish.quota });
   return await rowOf(ports, { name, stored });
 }
 
@@ -116,19 +117,23 @@ export async function changeUser(
       grants: withGrants(user.grants, change.grants),
     }),
   });
-  await audit(ports, { action: "user.change", subject: name, detail: wordsOf(change) });
+  await setQuotaAndAudit(ports, { action: "user.change", name, change });
   await makeFolders(ports.pool, change.grants);
-  await setQuota(ports, { name, quota: change.quota });
   return await rowOf(ports, { name, stored });
 }
 
 /**
- * Removes a user, with their sessions, keys and links. Their folder is left to removeUser() of
- * engine/folders/. @throws {SkyringError} not_found, forbidden, bad_setting
+ * Removes a user, with their sessions, keys and links, or finishes an interrupted removal. With
+ * `folder: "trash"`, `closeFolder` runs before the account is removed and `trashFolder` after it.
+ * @throws {SkyringError} not_found, forbidden, bad_setting
  */
 export async function removeAccount(
   ports: PeoplePorts,
-  { name, folder, heir }: UserRemoval & { readonly name: string },
+  { name, folder, heir, closeFolder, trashFolder }: UserRemoval & {
+    readonly name: string;
+    readonly closeFolder: () => Promise<void>;
+    readonly trashFolder: () => Promise<void>;
+  },
 ): Promise<void> {
   const { own, caller } = ports;
   assertAdmin(caller);
@@ -136,15 +141,31 @@ export async function removeAccount(
     const text = `Cannot give ${name}/ to ${heir}: that needs a kept folder and another user`;
     throw new SkyringError("bad_setting", text);
   }
-  const { id, keys } = await requireUser(own, name);
+  const key = ["user.remove", name];
+  const detail = folder === "trash" ? "folder moved to the trash" : "folder kept";
+  const user = await undefinedIf("not_found", requireUser(own, name));
+  const interrupted = user === undefined ? await findRevocation(ports, key) : undefined;
+  if (user === undefined && interrupted?.entry.detail !== detail) throw noUser(name);
   if (heir !== undefined) {
     await changeUser(ports, { name: heir, grants: [{ folder: name, access: "write" }] });
   }
-  await editUser(own, { name, edit: () => null });
-  const detail = folder === "trash" ? "folder moved to the trash" : "folder kept";
-  await audit(ports, { action: "user.remove", subject: name, detail });
-  for (const key of keys) await own.remove(keyUseRecords, key.id);
-  await ports.accounts.logins.forget(id);
+  if (folder === "trash") await closeFolder();
+  const pending = interrupted ?? await beginRevocation(ports, {
+    key,
+    deed: { action: "user.remove", subject: name, detail },
+    cleanup: user === undefined ? [] : [user.id, ...user.keys.map(({ id }) => id)],
+  });
+  if (user !== undefined) await editUser(own, { name, edit: () => null });
+  if (folder === "trash") {
+    // Emptying the folder can take long or fail. The final entry replaces this one.
+    const entry = { ...pending.entry, detail: "folder not yet moved to the trash" };
+    await storeAuditEntry(ports.accounts, { ...pending, entry });
+  }
+  const [userId = "", ...keyIds] = pending.cleanup;
+  for (const id of keyIds) await own.remove(keyUseRecords, id);
+  await ports.accounts.logins.forget(userId);
+  if (folder === "trash") await trashFolder();
+  await finishRevocation(ports, pending);
 }
 
 /** The fields of a user that a role replaces. */
@@ -180,6 +201,24 @@ export async function isOpenInvitation(
   if (invitation === undefined || now() >= invitation.expiresAt) return false;
   const maker = inviter?.hash === invitation.hash ? inviter.maker : undefined;
   return maker === undefined || await accounts.callerOf(maker) !== undefined;
+}
+
+/** Completes a change of a user. The audit entry mentions the quota only if it was stored. */
+async function setQuotaAndAudit(
+  ports: PeoplePorts,
+  { action, name, change: { quota, ...change } }: {
+    readonly action: string;
+    readonly name: string;
+    readonly change: UserChange;
+  },
+): Promise<void> {
+  let applied: UserChange = change;
+  try {
+    await setQuota(ports, { name, quota });
+    if (quota !== undefined) applied = { ...change, quota };
+  } finally {
+    await audit(ports, { action, subject: name, detail: wordsOf(applied) });
+  }
 }
 
 async function setQuota(

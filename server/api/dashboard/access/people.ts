@@ -14,10 +14,11 @@ import { PeoplePage } from "../../../../web/pages/access/people.tsx";
 import { PersonPage, type PersonView, quotaText } from "../../../../web/pages/access/person.tsx";
 import { groupHref, personHref } from "../../../../web/pages/access/rights.tsx";
 import { changeGroup, listGroups, removeGroup } from "../../../engine/people/groups.ts";
-import { switchSharing, viewSharing } from "../../../engine/folders/sharing.ts";
+import { switchSharing, viewSharing, withOtherNames } from "../../../engine/folders/sharing.ts";
 import { inviteUser } from "../../../engine/people/invitations.ts";
 import { listUserKeys, revokeUserKey } from "../../../engine/people/user_keys.ts";
 import { changeUser, findUser, listUsers } from "../../../engine/people/users.ts";
+import type { FolderPorts } from "../../../engine/folders/attachments.ts";
 import { removeUser } from "../../../engine/folders/folder_removal.ts";
 import { addUser } from "../../../engine/folders/reused_names.ts";
 import { knownAttachments } from "../../../engine/folders/folder_view.ts";
@@ -159,10 +160,8 @@ function routePerson(app: App, ui: Ui): (asked: Asked) => Promise<Response> {
     return `${personHref(name)}&done=saved`;
   });
   form("/ui/person/rights", async (asked) => {
-    const { name } = await changeUser(services, {
-      name: fieldOf(asked, "name"),
-      ...grantIn(asked),
-    });
+    const name = fieldOf(asked, "name");
+    await changeUser(services, { name, ...await grantIn(services, { asked, kind: "user", name }) });
     return `${personHref(name)}&done=saved`;
   });
   form("/ui/person/revoke", async (asked) => {
@@ -220,7 +219,10 @@ function routeGroup(app: App, ui: Ui): void {
   });
   form("/ui/group/rights", async (asked) => {
     const { name } = await groupOf(asked);
-    await changeGroup(services, { name, ...grantIn(asked) });
+    await changeGroup(services, {
+      name,
+      ...await grantIn(services, { asked, kind: "group", name }),
+    });
     return `${groupHref(name)}&done=saved`;
   });
   form("/ui/group/delete", async (asked) => {
@@ -244,11 +246,20 @@ function quotaIn(asked: Asked): number | null {
   throw new SkyringError("bad_setting", `Cannot use the quota ${text}: ${sizeAdvice(text)}`);
 }
 
-function grantIn(asked: Asked): Pick<UserChange, "grants"> {
+function grantIn(
+  services: FolderPorts,
+  { asked, ...holder }: {
+    readonly asked: Asked;
+    readonly kind: "user" | "group";
+    readonly name: string;
+  },
+): Promise<Pick<UserChange, "grants">> {
   const folder = fieldOf(asked, "folder");
   const access = [...accessLevels, "none" as const].find((one) => one === fieldOf(asked, "access"));
   // An empty name would stand for the whole pool.
-  if (folder !== "" && access !== undefined) return { grants: [{ folder, access }] };
+  if (folder !== "" && access !== undefined) {
+    return withOtherNames(services, { holder, change: { grants: [{ folder, access }] } });
+  }
   throw new SkyringError("bad_setting", "Cannot change rights: expected a folder and a right");
 }
 
