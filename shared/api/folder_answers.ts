@@ -28,6 +28,10 @@ export const folderAnswer = answer(
       v.boolean(),
       v.description("Whether more is attached to it or below it, which only admins see"),
     ),
+    unfinishedRename: v.pipe(
+      v.optional(v.object({ from: text, to: text })),
+      v.description("Its two names during a rename. POST /api/moves resumes an interrupted one"),
+    ),
   }),
 );
 

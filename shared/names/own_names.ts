@@ -38,6 +38,9 @@ export const policyFolder = `${ownFolders.records}policies/` as const;
 /** The folder of what backups have reported. */
 export const backupFolder = `${ownFolders.records}backups/` as const;
 
+/** The folder of the records of unfinished jobs that change many files. */
+export const jobFolder = `${ownFolders.records}jobs/` as const;
+
 /** The header in which a record has its value, as JSON. */
 export const valueHeader = "skyring-value";
 

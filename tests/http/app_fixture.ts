@@ -19,6 +19,7 @@ import { createKeyPool } from "../unit/server/engine/keys/key_pool.ts";
 import { createFakePolicies, createFakeVoters } from "./fake_policies.ts";
 import { createFakeActions, healLines } from "./fake_actions.ts";
 import { createPool } from "../../server/engine/files/pool_service.ts";
+import { dropMovedVersions } from "../../server/engine/folders/old_versions.ts";
 import { createFindContents } from "../../server/engine/links/kept_contents.ts";
 import { createFixturePool, type FixturePool } from "./fixture_pool.ts";
 import { testToken } from "./token_fetch.ts";
@@ -26,7 +27,9 @@ import { logInto } from "./test_logs.ts";
 import { fixtureHealth } from "./fixture_health.ts";
 import { Accounts, type AccountsOptions } from "../../server/engine/people/accounts.ts";
 import { tokenHolder } from "../../shared/people/rights.ts";
-import { fixtureUndo } from "./fixture_undo.ts";
+import { servicesOf } from "../../server/api/app/caller_services.ts";
+import { registerFolderJobs } from "../../server/engine/folders/folder_jobs.ts";
+import { fixtureJobs } from "./fixture_undo.ts";
 
 export const fixturePort = 7_000;
 /** Shared by all tests, because its key is slow to compute. */
@@ -165,6 +168,12 @@ const lookup: Services["lookup"] = (key, cid) =>
     node: null,
   });
 
+const noPoolRecords: Services["poolRecords"] = {
+  page: () => Promise.resolve({ items: [], next: null }),
+  needMax: () => 1,
+  restore: (records) => Promise.resolve(records.map(() => ({ outcome: "present" }))),
+};
+
 const usualConfig: HttpConfig = {
   version: "1.2.3",
   port: fixturePort,
@@ -185,18 +194,18 @@ export function createFixture(
   const log = logInto(logged);
   const end = createRequestEnd(log);
   const own = services.own ?? new OwnRecords(createPool({ ...ports, isOwn: true }));
+  const accounts = services.accounts ??
+    testAccounts({ own, catalog: ports.catalog, now: ports.now });
+  const { undoFor, bulkJobs } = fixtureJobs(ports, { pool, own, accounts });
   const full: Services = {
     caller: tokenHolder,
-    accounts: testAccounts({ own, catalog: ports.catalog, now: ports.now }),
+    accounts,
     pool,
     own,
     buckets: ports.buckets,
-    undoFor: fixtureUndo(ports, { pool, own }),
-    poolRecords: {
-      page: () => Promise.resolve({ items: [], next: null }),
-      needMax: () => 1,
-      restore: (records) => Promise.resolve(records.map(() => ({ outcome: "present" }))),
-    },
+    undoFor,
+    bulkJobs,
+    poolRecords: noPoolRecords,
     hasSecret: true,
     sets: noSets,
     keys: createKeyPool(() => now).keys,
@@ -224,10 +233,7 @@ export function createFixture(
     wanted: () => ({ items: [], next: null }),
     holds: (cid) => pool.holds(cid),
     providers: () => Promise.resolve([{ id: "12D3KooWB", addresses: ["/ip4/127.0.0.1/tcp/1"] }]),
-    links: {
-      useFeature: () => Promise.resolve(),
-      findContents: createFindContents({ ...ports, kept: own.files.kept }),
-    },
+    ...wholePoolServices(ports, () => full.now()),
     shareKey: () => new Uint8Array(32).fill(7),
     accessKeys: () => [new Uint8Array(32).fill(8)],
     nodeActions: createFakeActions(),
@@ -241,6 +247,7 @@ export function createFixture(
     metrics: () => [],
     ...services,
   };
+  registerFolderJobs(bulkJobs, { portsOf: (one) => servicesOf(full, one), clock: ports.clock });
   const app = createApp(full);
   const askAsStranger: Fixture["ask"] = async (path, init = {}) => {
     const url = path.startsWith("http") ? path : `http://127.0.0.1:${fixturePort}${path}`;
@@ -252,6 +259,19 @@ export function createFixture(
     return askAsStranger(path, { ...init, headers });
   };
   return { app, pool, services: full, logged, ask, askAsStranger };
+}
+
+/** The services that a node builds on the pool that reaches every name. */
+function wholePoolServices(
+  ports: FixturePool["ports"],
+  now: () => number,
+): Pick<Services, "links" | "dropMovedVersions"> {
+  const pool = createPool({ ...ports, isOwn: true });
+  const findContents = createFindContents({ ...ports, kept: pool.kept });
+  return {
+    links: { useFeature: () => Promise.resolve(), findContents, openContent: pool.openCid },
+    dropMovedVersions: (folder) => dropMovedVersions({ pool, now }, folder),
+  };
 }
 
 /** Also true for a copy with some methods replaced. Own records and links then use its catalog. */

@@ -1,27 +1,41 @@
-// The real undo over a pool in memory, with jobs of its own.
+// The real undo and bulk jobs over a pool in memory.
 
 import { SkyringError } from "../../shared/base/errors.ts";
 import { jobMigrations, Jobs } from "../../server/engine/admin/jobs.ts";
-import { createUndo, type UndoFor, type UndoOptions } from "../../server/engine/undo/undo.ts";
+import { BulkJobs, type BulkPorts } from "../../server/engine/bulk/bulk_jobs.ts";
+import { createUndo, type UndoOptions } from "../../server/engine/undo/undo.ts";
 import { type createPoolPorts, memoryDatabase } from "../unit/server/engine/files/real_pool.ts";
 
-/** What `Services.undoFor` is in a node. */
-export function fixtureUndo(
+/** The jobs of one node. Pass the same `database` again to restart that node. */
+export function fixtureJobs(
   ports: ReturnType<typeof createPoolPorts>,
-  parts: Pick<UndoOptions, "pool" | "own">,
-): UndoFor {
+  { node = "12D3KooWA", database = memoryDatabase(jobMigrations), ...parts }:
+    & Pick<UndoOptions, "pool" | "own">
+    & Partial<Pick<BulkPorts, "node" | "accounts" | "isUp">>
+    & { readonly database?: ReturnType<typeof memoryDatabase> },
+) {
   const jobs = new Jobs({
-    database: memoryDatabase(jobMigrations),
-    node: "12D3KooWA",
+    database,
+    node,
     name: "node-1",
     now: ports.now,
     onChange: () => undefined,
     onFailed: () => undefined,
+  });
+  const bulkJobs = new BulkJobs({
+    accounts: { callerOf: () => Promise.resolve(undefined) },
+    isUp: () => true,
+    ...parts,
+    clock: ports.clock,
+    now: ports.now,
+    node,
+    jobs,
   });
   const findJob = (id: string) => {
     const job = jobs.get(id);
     const missing = new SkyringError("not_found", "Cannot find that job");
     return job === undefined ? Promise.reject(missing) : Promise.resolve(job);
   };
-  return createUndo({ ...ports, ...parts, jobs, findJob });
+  const undoFor = createUndo({ ...ports, ...parts, jobs: bulkJobs, findJob });
+  return { jobs, database, bulkJobs, undoFor };
 }

@@ -32,6 +32,8 @@ export interface FolderInfo {
   readonly attached: readonly FolderAttachment[];
   /** Whether more is attached, which only admins see. */
   readonly hasHidden: boolean;
+  /** Its two names during a rename. `files.move()` resumes an interrupted one. */
+  readonly unfinishedRename?: { readonly from: string; readonly to: string } | undefined;
 }
 
 /** The folders of a pool. All methods throw SkyringError, or the reason of an abort. */

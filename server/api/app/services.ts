@@ -18,6 +18,7 @@ import type { Voters } from "../../engine/membership/voters.ts";
 import type { Policies } from "../../engine/policies/policy_service.ts";
 import type { PoolRecords } from "../../engine/rescue/pool_records.ts";
 import type { AccessKey } from "../../engine/auth/derived_keys.ts";
+import type { DropMovedVersions } from "../../engine/folders/old_versions.ts";
 import type { LinkEngine } from "../../engine/links/link_records.ts";
 import type { OwnRecords } from "../../engine/own/own_records.ts";
 import type { Sets } from "../../engine/sets/sets.ts";
@@ -37,6 +38,7 @@ import type { PoolHealth } from "../../engine/health/pool_health.ts";
 import { Accounts } from "../../engine/people/accounts.ts";
 import type { Caller } from "../../../shared/people/rights.ts";
 import type { Buckets } from "../../engine/buckets/bucket_rules.ts";
+import type { BulkJobs } from "../../engine/bulk/bulk_jobs.ts";
 import type { UndoFor } from "../../engine/undo/undo.ts";
 
 /** One page of a list whose cursor is the last item's own key. */
@@ -121,7 +123,10 @@ export interface Services {
   readonly pool: Pool;
   readonly buckets: Buckets;
   readonly undoFor: UndoFor;
+  /** Starts jobs that change many files. Each runs with the permissions of its caller. */
+  readonly bulkJobs: Pick<BulkJobs, "start">;
   readonly own: OwnRecords;
+  readonly dropMovedVersions: DropMovedVersions;
   /** The access key of this node's settings. */
   readonly rootKey?: AccessKey | undefined;
   /** All other records, for a backup. */

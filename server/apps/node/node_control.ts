@@ -38,6 +38,7 @@ import { takesRoom } from "../../engine/policies/conversion_job.ts";
 import type { Policies } from "../../engine/policies/policy_service.ts";
 import { makePolicies } from "./node_policies.ts";
 import { startAccountWork } from "../../engine/people/account_work.ts";
+import { BulkJobs } from "../../engine/bulk/bulk_jobs.ts";
 import { createUndo, type UndoFor, type UndoOptions } from "../../engine/undo/undo.ts";
 
 export interface NodeControlOptions extends CommonParts {
@@ -55,6 +56,7 @@ export interface NodeControl {
   readonly actions: NodeActions;
   readonly policies: Policies;
   readonly undoFor: UndoFor;
+  readonly bulkJobs: BulkJobs;
   readonly clock: ClockWatch;
   /** Whether this node leaves, and whether it can still stay. */
   leaving(): "no" | "begun" | "proposed";
@@ -75,6 +77,7 @@ const askMs = 2_000;
 const answerFirstMs = 150;
 /** A mass change is noticed so soon. */
 const holdsMs = 2_000;
+const bulkSweepMs = 5_000;
 
 /** The control of a node, not started. @throws {SkyringError} corrupt */
 export function makeControl(options: NodeControlOptions): NodeControl {
@@ -118,8 +121,10 @@ export function makeControl(options: NodeControlOptions): NodeControl {
     if (job.kind === "leave" && job.state === "done") void farewell(options, control, job);
     else control.tell(job, reachable(options));
   };
+  const bulkJobs = bulkJobsOf(options, jobs);
   const actions = createNodeActions({
     ...about,
+    cancelOrphan: (id) => bulkJobs.cancelOrphan(id),
     self,
     consensus,
     control,
@@ -139,7 +144,8 @@ export function makeControl(options: NodeControlOptions): NodeControl {
   return {
     actions,
     policies,
-    undoFor: undoOf(options, { jobs, findJob: actions.job }),
+    undoFor: undoOf(options, { jobs: bulkJobs, findJob: actions.job }),
+    bulkJobs,
     clock,
     leaving: () => local.leaving(),
     handingOff: () => state.handingOff,
@@ -147,6 +153,7 @@ export function makeControl(options: NodeControlOptions): NodeControl {
     start: () => {
       clock.start();
       jobs.resume();
+      sweepBulkJobs(options, bulkJobs);
       limitVersions(options, { actions, collect });
       workOnBuckets(options);
       policies.start();
@@ -214,6 +221,26 @@ function policiesOf(
   return makePolicies({ ...options, ...parts, isOnDuty: () => isOnDuty(options) });
 }
 
+function bulkJobsOf({ engines, network }: NodeControlOptions, jobs: Jobs): BulkJobs {
+  const { own, accounts } = engines;
+  const isUp = (node: string): boolean => network.netmap.isUsable(asNodeId(node));
+  const time = { clock: systemClock, now: engines.files.now };
+  return new BulkJobs({ ...time, node: network.self, jobs, own, accounts, isUp });
+}
+
+function sweepBulkJobs(options: NodeControlOptions, bulkJobs: BulkJobs): void {
+  const { workers, network, engines } = options;
+  const step = async () => {
+    const { member, readOnly } = network.consensus.status();
+    if (!member || readOnly || !engines.sync.synced) {
+      return { more: false, progress: "waits until the pool can write" };
+    }
+    const taken = await bulkJobs.sweep({ isOnDuty: isOnDuty(options) });
+    return { more: false, progress: taken === 0 ? "no job to take over" : `took over ${taken}` };
+  };
+  workers.start({ name: "jobs", everyMs: bulkSweepMs, step });
+}
+
 function undoOf(
   { engines: { files, pool, own } }: NodeControlOptions,
   parts: Pick<UndoOptions, "jobs" | "findJob">,
@@ -256,7 +283,7 @@ function limitVersions(
   startVersionLimit({
     holds,
     catalog: engines.catalog,
-    pool: engines.own.files,
+    pool: engines.wholePool,
     workers,
     clock: systemClock,
     share: config.versionsShare,

@@ -37,6 +37,9 @@ import { isLoopback } from "../../platform/net/loopback.ts";
 import type { NodeHealth } from "./node_health.ts";
 import { releaseBucket } from "../../engine/folders/reused_names.ts";
 import { tokenHolder } from "../../../shared/people/rights.ts";
+import { registerFolderJobs } from "../../engine/folders/folder_jobs.ts";
+import { servicesOf } from "../../api/app/caller_services.ts";
+import { systemClock } from "../../platform/work/clock.ts";
 
 export interface NodeFacesOptions extends CommonParts, NodeTokens {
   readonly engines: NodeEngines;
@@ -52,10 +55,21 @@ export interface NodeFacesOptions extends CommonParts, NodeTokens {
 
 const providersMax = 20;
 
-/** The HTTP app of a node. */
+/** The HTTP app of a node. It also registers the jobs that act for the app's callers. */
 export function makeApp(options: NodeFacesOptions): App {
+  const [{ config }, services] = [options, makeServices(options)];
+  registerFolderJobs(options.control.bulkJobs, {
+    portsOf: (caller) => servicesOf(services, caller),
+    clock: systemClock,
+  });
+  return createApp(
+    config.allowDespiteLock ? services : { ...services, ...guardedOrders(services) },
+  );
+}
+
+function makeServices(options: NodeFacesOptions): Services {
   const { config, seat, log, disk, network, engines, workers, view, events } = options;
-  const services: Services = {
+  return {
     caller: tokenHolder,
     accounts: engines.accounts,
     pool: engines.pool,
@@ -111,6 +125,7 @@ export function makeApp(options: NodeFacesOptions): App {
     health: options.health,
     notifyUrl: config.notify,
     links: engines.links,
+    dropMovedVersions: engines.dropMovedVersions,
     shareKey: () => network.shareKey(),
     accessKeys: () => network.accessKeys(),
     hasSecret: options.seat.secrets?.[0] !== undefined,
@@ -119,14 +134,12 @@ export function makeApp(options: NodeFacesOptions): App {
     policies: options.control.policies,
     voters: network.voters,
     undoFor: options.control.undoFor,
+    bulkJobs: options.control.bulkJobs,
     lookup: (key, cid) => options.control.lookup(key, cid),
     heal: (signal) => engines.repair.heal(signal),
     providers: (cid, signal) =>
       Array.fromAsync(network.host.providers.findProviders(cid, { signal, limit: providersMax })),
   };
-  return createApp(
-    config.allowDespiteLock ? services : { ...services, ...guardedOrders(services) },
-  );
 }
 
 function httpConfigOf({ config, seat, tokens }: NodeFacesOptions): Services["config"] {

@@ -40,13 +40,18 @@ export interface JobRun {
   readonly signal: AbortSignal;
   /** The last mark, "" at first. After a restart the runner continues from here. */
   readonly mark: string;
+  /** Tells a cancellation from a shutdown, which both abort the signal. */
+  isCancelled(): boolean;
   report(report: JobReport): void;
   /** Saves the mark durably. With `final`, the job can no longer be cancelled. */
   setMark(mark: string, options: { readonly final: boolean }): Promise<void>;
 }
 
-/** Does a job of one kind. Resolves when it is done, rejects when it has failed. */
-export type JobRunner = (run: JobRun) => Promise<void>;
+/**
+ * Does a job of one kind. Resolves when it is done, rejects when it has failed. "left" means that
+ * another node has taken the job over or cancelled it, so this node forgets it and reports nothing.
+ */
+export type JobRunner = (run: JobRun) => Promise<void | "left">;
 
 export interface JobsOptions {
   readonly database: Database;
@@ -74,6 +79,11 @@ interface Job {
 /** The shortest time between two progress reports. Changes of state are reported at once. */
 const showMs = 500;
 const paramsShape = v.record(v.string(), v.union([v.string(), v.number(), v.boolean()]));
+
+/** A random id for a job. */
+export function newJobId(): string {
+  return toHex(crypto.getRandomValues(new Uint8Array(8)));
+}
 
 /** The jobs of one node. Call register() and resume() first, then start() for new jobs. */
 export class Jobs {
@@ -121,7 +131,11 @@ export class Jobs {
   /** Starts a job. It is durable when this resolves. @throws {SkyringError} busy, stopped */
   async start(
     kind: string,
-    { what, params = {} }: { readonly what: string; readonly params?: JobParams },
+    { id = newJobId(), what, params = {} }: {
+      readonly id?: string;
+      readonly what: string;
+      readonly params?: JobParams;
+    },
   ): Promise<JobSnapshot> {
     if (this.#stopping) throw new SkyringError("stopped", `Cannot begin ${kind}: node is stopping`);
     const ownLimit = this.#ownLimits.get(kind);
@@ -136,26 +150,7 @@ export class Jobs {
         retriable: true,
       });
     }
-    const { node, name, now } = this.#options;
-    const at = now();
-    const none = { done: 0, total: 0 };
-    const job = jobOf({
-      id: toHex(crypto.getRandomValues(new Uint8Array(8))),
-      kind,
-      what,
-      node,
-      name,
-      state: "running",
-      note: "begins",
-      blocks: none,
-      bytes: none,
-      timeLeftMs: null,
-      error: null,
-      cancellable: true,
-      startedAt: at,
-      updatedAt: at,
-      endedAt: null,
-    }, { params, mark: "" });
+    const job = jobOf(this.#firstSnapshot(kind, { id, what }), { params, mark: "" });
     this.#jobs.set(job.snapshot.id, job);
     try {
       await this.#save(job);
@@ -166,6 +161,15 @@ export class Jobs {
     this.#options.onChange(job.snapshot);
     this.#run(job);
     await this.#forgetOld();
+    return job.snapshot;
+  }
+
+  /** Lists a job of another node as cancelled, since that node is down and cannot report it. */
+  async addCancelled(kind: string, title: Pick<JobSnapshot, "id" | "what">): Promise<JobSnapshot> {
+    const snapshot = { ...this.#firstSnapshot(kind, title), note: "its node was down" };
+    const job = jobOf(snapshot, { params: {}, mark: "" });
+    await this.#end(job, { state: "cancelled", error: null });
+    this.#jobs.set(title.id, job);
     return job.snapshot;
   }
 
@@ -210,6 +214,29 @@ export class Jobs {
     await Promise.all([...this.#jobs.values()].map(({ ended }) => ended));
   }
 
+  #firstSnapshot(kind: string, { id, what }: Pick<JobSnapshot, "id" | "what">): JobSnapshot {
+    const { node, name, now } = this.#options;
+    const at = now();
+    const none = { done: 0, total: 0 };
+    return {
+      id,
+      kind,
+      what,
+      node,
+      name,
+      state: "running",
+      note: "begins",
+      blocks: none,
+      bytes: none,
+      timeLeftMs: null,
+      error: null,
+      cancellable: true,
+      startedAt: at,
+      updatedAt: at,
+      endedAt: null,
+    };
+  }
+
   #run(job: Job): void {
     const runner = this.#runners.get(job.snapshot.kind);
     job.ended = this.#carry(job, runner).catch((error) => {
@@ -222,14 +249,16 @@ export class Jobs {
       if (runner === undefined) {
         throw new SkyringError("conflict", "Cannot go on: this version knows no such job");
       }
-      await runner({
+      const result = await runner({
         id: job.snapshot.id,
         params: job.params,
         signal: job.abort.signal,
         mark: job.mark,
+        isCancelled: () => job.cancelled,
         report: (report) => this.#report(job, report),
         setMark: (mark, { final }) => this.#setMark(job, { mark, final }),
       });
+      if (result === "left") return await this.#forget(job.snapshot.id);
       await this.#end(job, { state: "done", error: null });
     } catch (error) {
       if (job.cancelled) return await this.#end(job, { state: "cancelled", error: null });
@@ -317,11 +346,13 @@ export class Jobs {
   async #forgetOld(): Promise<void> {
     const ended = [...this.#jobs.values()].filter(({ snapshot }) => jobEnded(snapshot));
     const old = ended.slice(0, Math.max(0, ended.length - jobsKeptMax));
-    for (const { snapshot: { id } } of old) {
-      this.#jobs.delete(id);
-      const drop = { sql: "DELETE FROM job WHERE id = ?", params: [id] };
-      await undefinedIf("metadata_full", this.#options.database.write([drop]));
-    }
+    for (const { snapshot } of old) await this.#forget(snapshot.id);
+  }
+
+  async #forget(id: string): Promise<void> {
+    this.#jobs.delete(id);
+    const drop = { sql: "DELETE FROM job WHERE id = ?", params: [id] };
+    await undefinedIf("metadata_full", this.#options.database.write([drop]));
   }
 }
 

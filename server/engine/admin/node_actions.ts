@@ -5,11 +5,17 @@
 // member has some of their blocks. A dry run gives the same list. The order counts again after the
 // decision, since other operators may have given up more nodes meanwhile.
 
+import * as v from "valibot";
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { asNodeId, endsAs, idEnding, type NodeId } from "../../../shared/base/ids.ts";
 import { formatCount } from "../../../shared/base/units.ts";
 import { listed } from "../../../shared/base/words.ts";
-import type { JobSnapshot, MovePlan, RoomChange } from "../../../shared/admin/job.ts";
+import {
+  jobId,
+  type JobSnapshot,
+  type MovePlan,
+  type RoomChange,
+} from "../../../shared/admin/job.ts";
 import type { Roster } from "../../../shared/ring/roster.ts";
 import { isNamed } from "../../../shared/membership/netmap.ts";
 import { stateWord } from "../../../shared/membership/state_word.ts";
@@ -76,6 +82,8 @@ export interface NodeActionsOptions {
   readonly consensus: Pick<ConsensusDriver, "status" | "propose" | "roster" | "history">;
   readonly control: Control;
   readonly jobs: Jobs;
+  /** Cancels a job whose node is down, if it is recorded in the pool. */
+  readonly cancelOrphan?: (id: string) => Promise<JobSnapshot | undefined>;
   readonly look: () => NodeLook;
   readonly settings: readonly NodeSetting[];
   readonly obey: (order: Order) => Promise<ControlReply>;
@@ -120,7 +128,7 @@ export function createNodeActions(options: NodeActionsOptions): NodeActions {
   const find = async (id: string): Promise<JobSnapshot> => {
     const own = jobs.get(id);
     if (own !== undefined) return own;
-    if (!/^[0-9a-f]{16}$/.test(id)) throw new SkyringError("not_found", "Cannot find that job");
+    if (!v.is(jobId, id)) throw new SkyringError("not_found", "Cannot find that job");
     const told = control.told().find((job) => job.id === id);
     const asked = told === undefined ? peers() : [asNodeId(told.node)];
     const answers = await Promise.allSettled(
@@ -154,7 +162,8 @@ export function createNodeActions(options: NodeActionsOptions): NodeActions {
     forget: (node, given) => forget(options, node, given),
     jobs: () => {
       const own = jobs.list();
-      const others = control.told().filter(({ node }) => node !== self);
+      // A job that this node has taken over is still known under its former node.
+      const others = control.told().filter(({ id, node }) => node !== self && !jobs.get(id));
       return [...own, ...others].sort((one, other) => one.startedAt - other.startedAt);
     },
     job: find,
@@ -174,6 +183,8 @@ export function createNodeActions(options: NodeActionsOptions): NodeActions {
       );
     },
     cancel: async (id) => {
+      const orphan = v.is(jobId, id) ? await options.cancelOrphan?.(id) : undefined;
+      if (orphan !== undefined) return orphan;
       const job = await find(id);
       const given: Order = { kind: "cancel", id };
       const reply = job.node === self

@@ -27,9 +27,10 @@ export function writtenAtOf(file: Pick<FileInfo, "writtenAt" | "modifiedAt">): n
 export function conditionHolds(
   condition: WriteCondition | undefined,
   current: KnownFile | undefined,
+  entry?: FileEntry,
 ): boolean {
   if (condition === undefined) return true;
-  if (condition.kind === "judged") return condition.allows(current);
+  if (condition.kind === "judged") return condition.allows(current, entry);
   if (condition.kind !== "matches") return current === undefined;
   return current !== undefined && (condition.cids === "*" || condition.cids.includes(current.cid));
 }
@@ -54,13 +55,14 @@ export function fileOf(
 /** Judges a condition by the entry of a name. No list has an implied mark, so it is absent. */
 export function holdsFor(
   condition: WriteCondition | undefined,
-  { name, entry: { current, changedAt } }: { readonly name: string; readonly entry: FileEntry },
+  { name, entry }: { readonly name: string; readonly entry: FileEntry },
 ): boolean {
+  const { current, changedAt } = entry;
   if (condition === undefined) return true;
   if (condition.kind === "unused") return changedAt === 0;
   if (condition.kind === "absent") return current === undefined || isImplied(current);
   const value = { stamp: [changedAt, 0] } as const;
-  return conditionHolds(condition, current && knownOf(name, { file: current, value }));
+  return conditionHolds(condition, current && knownOf(name, { file: current, value }), entry);
 }
 
 /** The error for a change whose condition does not hold. @throws never */

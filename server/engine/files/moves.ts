@@ -11,6 +11,8 @@ import { isBucketName } from "../../../shared/names/bucket_name.ts";
 import { conditionHolds } from "./file_info.ts";
 import { filePages, openIfThere, requireCurrent, requireWhole } from "./pool_reads.ts";
 import { isImplied, locksHeader, moveHeader } from "../../../shared/files/file_labels.ts";
+import type { FileEntry } from "../../../shared/files/file_entry.ts";
+import { wasRemovedAfterMove } from "../../../shared/files/resumed_move.ts";
 import { kindOf } from "../../../shared/files/file_attributes.ts";
 import {
   isOwnName,
@@ -114,24 +116,38 @@ export function orRefusal(outcome: Outcome): Outcome {
   return outcome;
 }
 
-/** Puts files and folders into the trash. @throws {SkyringError} forbidden, no_quorum */
+/**
+ * Puts files and folders into the trash. With `startedAt` in ms, it resumes an earlier request: a
+ * file that was written after that time is kept and reported, and a missing file is no failure.
+ * @throws {SkyringError} forbidden, no_quorum
+ */
 export async function removeAll(
   pool: Pool,
-  { names, ...order }: Order & { readonly names: readonly string[] },
+  { names, startedAt, ...order }: Order & {
+    readonly names: readonly string[];
+    readonly startedAt?: number;
+  },
 ): Promise<Outcome> {
   names.forEach(assertNotOwn);
   const work = workOf(pool, order);
-  const remove = async (name: string, asked?: WriteCondition) => {
+  const remove = async (name: string, given?: WriteCondition) => {
+    const asked = startedAt === undefined || isFolder(name) ? given : unchangedSince(startedAt);
     await pool.remove(name, { ...order.caller, condition: guarded(order, asked) });
     if (!isFolder(name)) work.outcome.files++;
   };
   const files = names.filter((name) => !isFolder(name)).map((name) => ({ name }));
-  await changeEach(work, files, ({ name }) => remove(name, order.condition));
+  await changeEach(work, files, ({ name }) => {
+    const removal = remove(name, order.condition);
+    return startedAt === undefined ? removal : undefinedIf("not_found", removal);
+  });
   for (const folder of names.filter(isFolder)) {
     const stayed = work.outcome.stayed.length;
     for await (const page of pagesOf(pool, folder)) {
       const below = page.filter(({ name }) => name !== folder);
-      await changeEach(work, below, ({ name }) => undefinedIf("not_found", remove(name)));
+      await changeEach(work, below, async ({ name, modifiedAt }) => {
+        if (!isFolder(name) && modifiedAt > (startedAt ?? Infinity)) throw writtenLater(name);
+        await undefinedIf("not_found", remove(name));
+      });
       if (hasEnded(work)) return work.outcome;
     }
     // Only now: a bucket gets its mark when a file goes.
@@ -357,9 +373,18 @@ async function linkPage(
         replaces(order) && there.modifiedAt <= (begunAt ?? Infinity);
       if (!mayReplace) throw taken(target);
     }
-    const allows = (current: KnownFile | undefined) =>
-      current?.cid === there?.cid || isImplied(current);
-    await link(work, { file, to: target, condition: { kind: "judged", allows } });
+    let wasRemoved = false;
+    const allows = (current: KnownFile | undefined, entry?: FileEntry) => {
+      wasRemoved = begunAt !== undefined && entry !== undefined &&
+        wasRemovedAfterMove(entry, { ...file, begunAt });
+      return !wasRemoved && (current?.cid === there?.cid || isImplied(current));
+    };
+    try {
+      await link(work, { file, to: target, condition: { kind: "judged", allows } });
+    } catch (error) {
+      // The file has had its new name, so only the old one is left to delete.
+      if (!wasRemoved || !hasCode(error, "precondition_failed")) throw error;
+    }
     linked.push(file);
   };
   await changeEach(work, page.filter((file) => !needsNoLink(file)), async (file) => {
@@ -457,9 +482,13 @@ export function guarded(
   asked?: WriteCondition,
 ): WriteCondition | undefined {
   if (unlocks === undefined) return asked;
-  const allows = (current: KnownFile | undefined) =>
-    conditionHolds(asked, current) && (current === undefined || unlocks(current));
+  const allows = (current: KnownFile | undefined, entry?: FileEntry) =>
+    conditionHolds(asked, current, entry) && (current === undefined || unlocks(current));
   return { kind: "judged", allows };
+}
+
+function unchangedSince(time: number): WriteCondition {
+  return { kind: "judged", allows: (current) => (current?.modifiedAt ?? 0) <= time };
 }
 
 /** All records of a folder. Earlier releases stored an empty one under its name without a slash. */
@@ -510,6 +539,11 @@ function assertNotOwn(name: string): void {
 function movedByAnother(name: string): SkyringError {
   const text = `Cannot move: another move of ${name} has begun meanwhile`;
   return new SkyringError("conflict", text, { data: { name } });
+}
+
+function writtenLater(name: string): SkyringError {
+  const text = `Cannot delete ${name}: it was written after the deletion started`;
+  return new SkyringError("precondition_failed", text, { data: { name } });
 }
 
 function taken(name: string): SkyringError {

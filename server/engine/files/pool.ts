@@ -6,6 +6,7 @@ import type { Cid } from "../../../shared/base/ids.ts";
 import type { ContentOptions } from "../blocks/push.ts";
 import type { GivenBlock } from "../blocks/store_blocks.ts";
 import type { FileAttributes } from "../../../shared/files/file_attributes.ts";
+import type { FileEntry } from "../../../shared/files/file_entry.ts";
 import type { FolderLevel } from "../../../shared/names/folder_level.ts";
 import type {
   ExpiringVersion,
@@ -105,10 +106,13 @@ export type WriteCondition =
   | { readonly kind: "absent" }
   /** The name has no file, and no tombstone either. */
   | { readonly kind: "unused" }
-  /** The function judges the present version; undefined when there is none. */
+  /**
+   * The function judges the current version; undefined when there is none. In the write itself it
+   * also gets the name's entry, which has the history of a deleted file.
+   */
   | {
     readonly kind: "judged";
-    readonly allows: (current: KnownFile | undefined) => boolean;
+    readonly allows: (current: KnownFile | undefined, entry?: FileEntry) => boolean;
   }
   /** The current CID must be one of these (If-Match). */
   | { readonly kind: "matches"; readonly cids: readonly Cid[] | "*" };

@@ -1,7 +1,7 @@
 // What a caller may know about a folder: its size, its attachments, and where it was moved.
 
 import type { FolderView } from "../../../shared/api/folder_answers.ts";
-import { SkyringError } from "../../../shared/base/errors.ts";
+import { SkyringError, undefinedIf } from "../../../shared/base/errors.ts";
 import {
   attachedWithin,
   type Attachment,
@@ -11,7 +11,7 @@ import {
 import { may, sees } from "../../../shared/people/rights.ts";
 import { assertMay } from "../people/guarded_pool.ts";
 import { attachmentsOf, type FolderPorts } from "./attachments.ts";
-import { presentName } from "./rename_records.ts";
+import { otherNamesOf, presentName } from "./rename_records.ts";
 
 /** The attachments of a folder that the caller may know, as this node has them. */
 export async function knownAttachments(
@@ -64,7 +64,20 @@ export async function viewFolder(ports: FolderPorts, folder: string): Promise<Fo
   const { folders, files, isWhole } = await pool.level(folder);
   const parts = [...folders, ...files.map(({ size }) => ({ files: 1, bytes: size }))];
   const sum = (of: "files" | "bytes") => parts.reduce((all, part) => all + part[of], 0);
-  return { name: folder, files: sum("files"), bytes: sum("bytes"), isWhole, ...known };
+  const unfinishedRename = await findUnfinishedRename(ports, folder);
+  const size = { files: sum("files"), bytes: sum("bytes"), isWhole };
+  return { name: folder, ...size, ...known, ...unfinishedRename && { unfinishedRename } };
+}
+
+/** The other name is private, so the caller learns of the rename only if they may read it. */
+async function findUnfinishedRename(
+  ports: FolderPorts,
+  folder: string,
+): Promise<FolderView["unfinishedRename"]> {
+  const names = await undefinedIf("no_quorum", otherNamesOf(ports, folder));
+  const other = names?.find((name) => may(ports.caller, "read", name.folder));
+  if (other === undefined) return undefined;
+  return other.isNew ? { from: folder, to: other.folder } : { from: other.folder, to: folder };
 }
 
 /**

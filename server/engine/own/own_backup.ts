@@ -1,7 +1,7 @@
 // The pool's own records in a backup. Those with secrets leave a node only sealed with the pool's
 // key, so they can be restored only where that key is known or given. A restore adds what a pool
 // has never had. It replaces no record, and brings back none that was deleted, such as a revoked
-// key. Unfinished uploads and the reports of backups are left out.
+// key. Unfinished uploads and jobs, and the reports of backups are left out.
 
 import { Buffer } from "node:buffer";
 import { createHmac } from "node:crypto";
@@ -19,6 +19,7 @@ import {
   backupFolder,
   isOwnRecord,
   isSecretName,
+  jobFolder,
   ownFolders,
   valueHeader,
 } from "../../../shared/names/own_names.ts";
@@ -70,10 +71,12 @@ export async function saveRecords(
     requireWhole(page);
     for (const { info } of page.items.filter((entry) => entry.kind === "file")) {
       try {
-        if (!info.name.startsWith(backupFolder)) items.push(await savedRecordOf(info, ports));
+        const isSaved = ![backupFolder, jobFolder].some((folder) => info.name.startsWith(folder));
+        if (isSaved) items.push(await savedRecordOf(info, ports));
       } catch (error) {
-        if (!hasCode(error, "unavailable")) throw error;
-        unreadable.push(info.name);
+        // A record that was deleted after the listing is left out.
+        if (!hasCode(error, "unavailable", "not_found")) throw error;
+        if (hasCode(error, "unavailable")) unreadable.push(info.name);
       }
       bytes += info.size + JSON.stringify(info.headers ?? {}).length;
       if (++count < limit && bytes < pageBytes) continue;
@@ -120,8 +123,8 @@ export async function addRecord(
 }
 
 async function savedRecordOf(info: FileInfo, ports: BackupPorts): Promise<SavedRecord> {
-  const { name, cid, size, headers = {} } = info;
-  const file = size === 0 ? undefined : await ports.own.files.openCid(cid);
+  const { name, size, headers = {} } = info;
+  const file = size === 0 ? undefined : await ports.own.files.openContent(info);
   const pieces = await Array.fromAsync(file?.read({ start: 0, end: size }) ?? []);
   const content = Buffer.concat(pieces).toString("base64");
   const record = { name, madeAt: dateOf(info), headers, content };

@@ -4,6 +4,7 @@
 // Invariant: no method is passed on unseen, so a new method of Pool does not compile until it has
 // its rule here. A refusal is the same whether a foreign file exists or not.
 
+import type { FileEntry } from "../../../shared/files/file_entry.ts";
 import { hasCode, SkyringError } from "../../../shared/base/errors.ts";
 import {
   type Action,
@@ -248,8 +249,8 @@ function writesOf(caller: Caller) {
     const onlyCreates = condition?.kind === "absent" || condition?.kind === "unused";
     if (mayCreate && (mayReplace || onlyCreates)) return await write(options);
     let isRefused = false;
-    const allows = (current: KnownFile | undefined): boolean => {
-      const holds = conditionHolds(condition, current);
+    const allows = (current: KnownFile | undefined, entry?: FileEntry): boolean => {
+      const holds = conditionHolds(condition, current, entry);
       // A drive creates an empty file before it sends the content, and nobody sees an implied mark.
       const isBlank = isImplied(current) ||
         (isPlaceholder(current) && current?.by === authorOf(caller));

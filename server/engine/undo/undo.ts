@@ -11,8 +11,8 @@ import { topFolderOf } from "../../../shared/files/quota.ts";
 import { isOwnName, ownNameRefused } from "../../../shared/names/own_names.ts";
 import { allowedBelow, type Caller, may } from "../../../shared/people/rights.ts";
 import { type Hold, utcText } from "../../../shared/undo/hold.ts";
-import type { Jobs } from "../admin/jobs.ts";
 import { changeSettings } from "../buckets/settings.ts";
+import type { BulkJobs } from "../bulk/bulk_jobs.ts";
 import type { FileInfo, OpenFile } from "../files/pool.ts";
 import type { OwnRecords } from "../own/own_records.ts";
 import { assertMay, authorOf, forAdmins } from "../people/guarded_pool.ts";
@@ -23,7 +23,7 @@ import { readRange } from "../names/catalog_scan.ts";
 
 export interface UndoOptions extends UndoPorts {
   readonly own: OwnRecords;
-  readonly jobs: Pick<Jobs, "register" | "start">;
+  readonly jobs: Pick<BulkJobs, "register" | "start">;
   /** A job of any node. @throws {SkyringError} not_found */
   readonly findJob: (id: string) => Promise<JobSnapshot>;
 }
@@ -65,14 +65,13 @@ export interface Undo {
 export type UndoFor = (caller: Caller, onOpen?: (file: FileInfo) => void) => Undo;
 
 const jobKind = "undo";
-const runningMax = 4;
 /** A job's title has room for a folder of this length. */
 const shownFolderMax = 200;
 
 /** Lets a node run undos. @returns what each caller may ask */
 export function createUndo(options: UndoOptions): UndoFor {
   const { holds, jobs, now } = options;
-  jobs.register(jobKind, (run) => runUndo(options, run), { runningMax });
+  jobs.register(jobKind, (run) => runUndo(options, run));
   return (caller, onOpen) => ({
     holds: () => holds.all().filter(({ folder }) => may(caller, "list", folder)),
     accept: (folder, { always }) => accept(options, caller, { folder, always }),
@@ -104,7 +103,7 @@ export function createUndo(options: UndoOptions): UndoFor {
         begunAt: now(),
       };
       const what = `restore ${folder.slice(0, shownFolderMax)} as of ${utcText(at)}`;
-      return await jobs.start(jobKind, { what, params: { order: JSON.stringify(order) } });
+      return await jobs.start(jobKind, { what, caller, params: { order: JSON.stringify(order) } });
     },
 
     async job(id) {

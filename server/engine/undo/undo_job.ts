@@ -5,8 +5,9 @@
 //   2. replaced, deleted and renamed files come back
 //   3. the new names of renamed files go to the trash, each once its old name has the file again
 //
-// Invariants: a name changes only if it is still as the catalog had it. A name that is done needs
-// no step any more, so after a crash the job may repeat a page.
+// Invariants: a name that somebody wrote, deleted or renamed after the job started is skipped and
+// reported. A name changes only if it is still as the catalog had it. A name that is restored needs
+// no further step, so after a crash the job may repeat a page.
 
 import * as v from "valibot";
 import { nothing } from "../../../shared/base/bytes.ts";
@@ -24,8 +25,10 @@ import {
   versionsBefore,
 } from "../../../shared/undo/past_state.ts";
 import { forEachConcurrent } from "../../platform/work/semaphore.ts";
-import type { JobRun } from "../admin/jobs.ts";
+import type { BulkRun } from "../bulk/bulk_jobs.ts";
+import { type Pass, retryUntilReady, runPasses } from "../bulk/runner.ts";
 import type { KnownFile } from "../files/pool.ts";
+import { assertMay } from "../people/guarded_pool.ts";
 import type { Holds } from "./holds.ts";
 import { PastFolders, type PastPorts, type Viewpoint } from "./past_folder.ts";
 
@@ -41,7 +44,7 @@ const orderShape = v.object({
   by: v.optional(v.string()),
   /** Whether the newer files count like any deleted ones, so that a hold can keep them. */
   countsNewer: v.boolean(),
-  /** Files that were stored later are in no plan that anybody has seen, and stay. */
+  /** Later changes are in no plan that anybody has seen, so the job keeps them. */
   begunAt: v.number(),
 });
 
@@ -77,8 +80,6 @@ const walks: readonly (readonly UndoStep["kind"][])[] = [
 const namesAtOnce = 64;
 /** A plan names so many files of each kind. */
 const examplesMax = 100;
-/** A pool that has just started, or has lost a node, gets this long to serve a name again. */
-const [patienceMs, againMs] = [60_000, 500];
 
 /** What an undo would do. @throws {SkyringError} as Pool.list() */
 export async function planUndo(
@@ -113,7 +114,7 @@ export async function planUndo(
 }
 
 /** Runs the job of an undo. @throws {SkyringError} conflict if files could not be changed */
-export async function runUndo(ports: UndoPorts, run: JobRun): Promise<void> {
+export async function runUndo(ports: UndoPorts, run: BulkRun): Promise<void> {
   const order = v.parse(orderShape, JSON.parse(String(run.params["order"])));
   const { folder, at, begunAt } = order;
   const { signal } = run;
@@ -138,17 +139,27 @@ export async function runUndo(ports: UndoPorts, run: JobRun): Promise<void> {
     });
   };
   await run.setMark(JSON.stringify(progress), { final: false });
-  for (; progress.walk < walks.length; progress.walk++, progress.after = undefined) {
-    const range = { after: progress.after, isChanged: true, signal };
-    for await (const { names, last } of work.past.names(folder, range)) {
-      await forEachConcurrent(names, namesAtOnce, async ({ name }) => {
-        await undoName(work, { name, progress });
-        report();
-      });
-      progress.after = last;
-      if (names.length > 0) await run.setMark(JSON.stringify(progress), { final: false });
-    }
-  }
+  const passes = walks.map((kinds): Pass => ({
+    async page(after) {
+      for await (const page of work.past.names(folder, { after, isChanged: true, signal })) {
+        if (page.names.length === 0) continue;
+        await forEachConcurrent(page.names, namesAtOnce, async ({ name }) => {
+          await undoName(work, { name, kinds, progress });
+          report();
+        });
+        return page.last;
+      }
+      return null;
+    },
+  }));
+  await runPasses(passes, {
+    from: { pass: progress.walk, after: progress.after },
+    assertActive: async () => assertMay(await run.activeCaller(), "write", folder),
+    save({ pass, after }) {
+      [progress.walk, progress.after] = [pass, after];
+      return run.setMark(JSON.stringify(progress), { final: false });
+    },
+  });
   const { total, failed, firstFailure } = progress;
   if (failed > 0) {
     const text =
@@ -191,7 +202,11 @@ function lastNote(progress: Progress, { trashesNewer }: UndoOrder): string {
 /** Takes the step of one name, if it belongs to the present walk. */
 async function undoName(
   work: Work,
-  { name, progress }: { readonly name: string; readonly progress: Progress },
+  { name, kinds, progress }: {
+    readonly name: string;
+    readonly kinds: readonly UndoStep["kind"][];
+    readonly progress: Progress;
+  },
 ): Promise<void> {
   const { past, order: { folder } } = work;
   try {
@@ -199,7 +214,7 @@ async function undoName(
       const named = current(work, name);
       const step = await past.stepOf(named, folder);
       if (step.kind === "unknown" && progress.walk === 1) progress.unknown.met++;
-      if (!walks[progress.walk]?.includes(step.kind)) return;
+      if (!kinds.includes(step.kind)) return;
       await take(work, named, step);
       if (step.kind === "new name") return;
       progress.done.files++;
@@ -220,6 +235,12 @@ async function take(work: Work, { name, entry }: Named, step: UndoStep): Promise
     isImplied(file) ? undefined : file?.cid;
   const allows = (file: KnownFile | undefined) => cidOf(file) === cidOf(entry.current);
   const options = { by, signal, isRoutine: true, condition: { kind: "judged", allows } } as const;
+  const isLater = (timelineOf(entry)[0]?.from ?? 0) > begunAt;
+  if (isLater && step.kind !== "newer") {
+    // A folder's marker has no content, and drives rewrite it on their own.
+    if (name.endsWith("/")) return;
+    throw new SkyringError("conflict", "it was changed after the restore started, and is kept");
+  }
   if ("past" in step) {
     const { file } = step.past;
     const { etag, headers, mtime, mode } = file;
@@ -235,7 +256,7 @@ async function take(work: Work, { name, entry }: Named, step: UndoStep): Promise
     const origin = current(work, step.origin.name);
     const { kind } = await past.stepOf(origin, folder);
     if (kind === "same") await pool.remove(name, { ...options, returnsTo: origin.name });
-  } else if ((timelineOf(entry)[0]?.from ?? 0) <= begunAt) {
+  } else if (!isLater) {
     await pool.remove(name, { ...options, isRoutine: !work.order.countsNewer });
   }
 }
@@ -248,15 +269,6 @@ function bytesOf({ entry }: Named, step: UndoStep): number {
   return ("past" in step ? step.past.file : entry.current)?.size ?? 0;
 }
 
-/** Repeats work while the pool is not ready for it. Missing blocks are not worth the wait. */
-async function patiently({ ports: { clock }, signal }: Work, work: () => Promise<void>) {
-  for (let waitedMs = 0;; waitedMs += againMs) {
-    try {
-      return await work();
-    } catch (error) {
-      const mayPass = isRefusal(error) && error.retriable && error.code !== "unavailable";
-      if (!mayPass || waitedMs >= patienceMs) throw error;
-      await clock.sleep(againMs, signal);
-    }
-  }
+function patiently({ ports: { clock }, signal }: Work, work: () => Promise<void>): Promise<void> {
+  return retryUntilReady(work, { clock, signal });
 }

@@ -10,8 +10,9 @@ import { MovePage } from "../../../../web/pages/files/move.tsx";
 import { baseOf, counted } from "../../../../web/pages/base/words.ts";
 import type { AttachedView } from "../../../../web/pages/files/files_view.ts";
 import { parentOf } from "../../../../shared/folders/attachment.ts";
-import { type Outcome, timeLimit } from "../../../engine/files/moves.ts";
+import { moveBegunAt, type Outcome, type Pair, timeLimit } from "../../../engine/files/moves.ts";
 import { deleteAll, detachFolder } from "../../../engine/folders/folder_removal.ts";
+import { type FolderJob, startFolderJob } from "../../../engine/folders/folder_jobs.ts";
 import { renameAll } from "../../../engine/folders/folder_renames.ts";
 import { checkedFolder } from "../../rest/folders.ts";
 import { keepFolder } from "../../../engine/files/folder_marks.ts";
@@ -25,10 +26,13 @@ import { readForm } from "../../app/form_fields.ts";
 import { seeOther, uiResponse } from "../../app/page_answer.ts";
 import { page, type Ui } from "../base/page_routes.ts";
 
-/** Then the page says how far the order came, before the browser gives up. */
+/** The page must answer before the browser gives up. A job does what is left after this time. */
 const orderMs = 20_000;
 /** The names of a folder in which all is selected come back from the page "Move". */
 const picksBytesMax = 8 * 1_024 * 1_024;
+
+/** A job's record has room for a selection of so many names. */
+const jobNamesMax = 32;
 
 /** The folder's page lists all that has moved with it. */
 const linesTold = 5;
@@ -120,12 +124,31 @@ interface Order {
   readonly request: Request;
 }
 
-function untilLate({ request: { signal } }: Order) {
-  return { caller: { signal }, goesOn: timeLimit(orderMs) };
+/** The caller has no signal, because closing the browser must not leave a folder half changed. */
+function untilLate() {
+  return { caller: {}, goesOn: timeLimit(orderMs) };
+}
+
+/** Hands an unfinished operation to a job, if it can. @returns what to tell the user */
+async function continueAsJob(ui: Ui, job: FolderJob | undefined, files: number): Promise<string> {
+  const isMove = job?.kind !== "delete";
+  const progress = files === 0 ? "" : ` ${counted(files, "file", "was")} done so far.`;
+  const fits = job !== undefined && (job.kind === "move" || job.names.length <= jobNamesMax);
+  if (!fits || await undefinedIf("busy", startFolderJob(ui.services, job)) === undefined) {
+    return `The ${isMove ? "move" : "deletion"} is not finished.${progress} ` +
+      "Select the remaining items and repeat it.";
+  }
+  return `The ${isMove ? "move" : "deletion"} continues in the background.${progress} ` +
+    "You can close this page.";
 }
 
 async function remove(ui: Ui, order: Order): Promise<Response> {
-  const change = await deleteAll(ui.services, { names: order.picks, ...untilLate(order) });
+  const job: FolderJob = { kind: "delete", names: [...order.picks], startedAt: ui.services.now() };
+  const change = await deleteAll(ui.services, { names: order.picks, ...untilLate() });
+  if (!change.isDone) {
+    const told = await continueAsJob(ui, job, change.files);
+    return await listAfter(ui, order, { folder: order.folder, told });
+  }
   const rest = restWords(change);
   return await listAfter(ui, order, {
     folder: order.folder,
@@ -154,8 +177,11 @@ async function move(ui: Ui, order: Order): Promise<Response> {
   }));
   const wish = { pairs, onTaken: "keep", isConfirmed: fields.has("confirm") } as const;
   try {
-    const change = await renameAll(ui.services, { ...wish, ...untilLate(order) });
-    const told = `${wasWords(change)} moved.${restWords(change)}` +
+    const change = await renameAll(ui.services, { ...wish, ...untilLate() });
+    const progress = change.isDone
+      ? `${wasWords(change)} moved.${restWords(change)}`
+      : await continueAsJob(ui, await moveJobOf(ui, wish), change.files);
+    const told = progress +
       sentence("Moved along", change.carried) + sentence("Ended", change.ended);
     // After a move by drag and drop, the page still shows the folder that the files came from.
     const shown = fields.has("stay") ? folder : target === "" ? "" : `${target}/`;
@@ -169,6 +195,20 @@ async function move(ui: Ui, order: Order): Promise<Response> {
   }
 }
 
+/** Only the move of a single folder can resume, since its markers say that it has begun. */
+async function moveJobOf(
+  { services: { pool } }: Ui,
+  { pairs: [pair, ...others], isConfirmed }: {
+    readonly pairs: readonly Pair[];
+    readonly isConfirmed: boolean;
+  },
+): Promise<FolderJob | undefined> {
+  if (pair === undefined || others.length > 0 || !pair.from.endsWith("/")) return undefined;
+  const folders = { from: pair.from, to: `${pair.to.replace(/\/+$/, "").normalize("NFC")}/` };
+  if (await moveBegunAt(pool, folders) === undefined) return undefined;
+  return { kind: "move", ...folders, onTaken: "keep", isConfirmed };
+}
+
 function sentence(label: string, lines: readonly string[]): string {
   const more = lines.length > linesTold ? ` and ${lines.length - linesTold} more` : "";
   return lines.length === 0 ? "" : ` ${label}: ${lines.slice(0, linesTold).join(", ")}${more}.`;
@@ -179,14 +219,13 @@ function wasWords({ files, stayed }: Outcome): string {
   return `${counted(files, "file")} ${files === 1 ? "was" : "were"}`;
 }
 
-function restWords({ stayed, isDone }: Outcome): string {
+function restWords({ stayed }: Outcome): string {
   const [first] = stayed;
   const others = stayed.length > 1 ? ` and ${counted(stayed.length - 1, "other")} stay` : " stays";
   const why = ["exists", "precondition_failed"].includes(first?.error.code ?? "")
     ? ": the name is taken, or the file has changed"
     : `. ${first?.error.message}`;
-  const stays = first === undefined ? "" : ` ${first.name}${others}${why}.`;
-  return isDone ? stays : `${stays} There are more: give the same order again to go on.`;
+  return first === undefined ? "" : ` ${first.name}${others}${why}.`;
 }
 
 /** The list of a folder, with what the order did. */

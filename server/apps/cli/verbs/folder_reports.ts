@@ -31,10 +31,14 @@ export function ifKnown<Answer>(answer: Promise<Answer>): Promise<Answer | undef
 
 /** The rows of `stat FOLDER`. */
 export function folderRows(folder: FolderInfo): string[][] {
-  const { name, files, bytes, isWhole, attached, hasHidden } = folder;
+  const { name, files, bytes, isWhole, attached, hasHidden, unfinishedRename: rename } = folder;
   const within = attachedWithin(attached, name);
   const here = within.filter((item) => item.folder === name).map(({ text }) => text);
   const groups = {
+    renaming: rename === undefined ? [] : [
+      `${rename.from} to ${rename.to} is not finished`,
+      "if it was interrupted, run the same mv command again",
+    ],
     attached: [...here, ...hasHidden ? [hiddenText] : within.length === 0 ? ["nothing"] : []],
     below: within.filter((item) => item.folder !== name).map(attachmentLine),
     above: attached.filter((item) => !within.includes(item)).map(attachmentLine),

@@ -10,7 +10,7 @@ import type { OpenFile, PushOptions } from "../../../../../server/engine/files/p
 import { createPool } from "../../../../../server/engine/files/pool_service.ts";
 import { OwnRecords } from "../../../../../server/engine/own/own_records.ts";
 import { until } from "../../../../e2e/until.ts";
-import { fixtureUndo } from "../../../../http/fixture_undo.ts";
+import { fixtureJobs } from "../../../../http/fixture_undo.ts";
 import { createPoolPorts } from "../files/real_pool.ts";
 
 export const dayMs = 86_400_000;
@@ -21,7 +21,7 @@ export function undoPool({ tickMs = 1 } = {}) {
   const ports = { ...createPoolPorts(() => time += tickMs), keepVersionsMs: 30 * dayMs };
   const pool = createPool(ports);
   const own = new OwnRecords(createPool({ ...ports, isOwn: true }));
-  const undoFor = fixtureUndo(ports, { pool, own });
+  const { undoFor } = fixtureJobs(ports, { pool, own });
   const undo = undoFor(tokenHolder);
   const { signal } = new AbortController();
   const describe = async ({ info, read }: OpenFile) => {

@@ -1,0 +1,55 @@
+// An undo on three real nodes, whose node stops in the middle of it.
+
+import assert from "node:assert/strict";
+import { until } from "../e2e/until.ts";
+import { inProcess, type LocalNode, LocalPool } from "./local_pool.ts";
+
+const names = Array.from({ length: 320 }, (_, at) => `team/${String(at).padStart(3, "0")}`);
+
+async function storeAll(node: LocalNode, text: string): Promise<void> {
+  for (let at = 0; at < names.length; at += 64) {
+    const files = names.slice(at, at + 64).map((name) => ({ name, size: text.length }));
+    const body = `${JSON.stringify({ files })}\n${text.repeat(files.length)}`;
+    const { items } = await node.json("/api/uploads", { method: "POST", body });
+    assert.ok(items.every(({ status }: { status: number }) => status < 300));
+  }
+}
+
+Deno.test({
+  ...inProcess,
+  name: "another node finishes the undo of a stopped node, and keeps a later edit",
+  async fn() {
+    await using pool = await LocalPool.start({ nodes: 3 });
+    const [first, second] = [pool.node(0), pool.node(1)];
+    const textOf = async (name: string) => await (await second.fetch(`/api/files/${name}`)).text();
+    await storeAll(first, "good");
+    const at = Date.now();
+    await until("the next millisecond", () => Date.now() > at, { everyMs: 1 });
+    await storeAll(first, "junk");
+    const { id } = await first.json("/api/undo", {
+      method: "POST",
+      headers: { "content-type": "application/json" },
+      body: JSON.stringify({ folder: "team/", at }),
+    });
+    await first.stop();
+    assert.equal(await textOf("team/319"), "junk");
+    await second.json("/api/files/team/319", { method: "PUT", body: "edited" });
+
+    const stateAt = async (node: LocalNode) =>
+      await (await node.fetch(`/api/undo/${id}`)).json().catch(() => ({}));
+    await until("the end of the job", async () => (await stateAt(second)).state === "failed", {
+      detail: () => pool.logs(),
+    });
+    const job = await stateAt(second);
+    assert.notEqual(job.name, first.name);
+    assert.match(job.note, /team\/319: it was changed after the restore started/);
+    assert.deepEqual([await textOf("team/318"), await textOf("team/319")], ["good", "edited"]);
+
+    await second.json("/api/files/team/318", { method: "PUT", body: "edited" });
+    await first.start();
+    await until("the returning node to drop the job", async () => {
+      return (await stateAt(first)).name === job.name;
+    }, { detail: () => pool.logs() });
+    assert.equal(await textOf("team/318"), "edited");
+  },
+});

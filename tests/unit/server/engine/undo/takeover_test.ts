@@ -1,0 +1,89 @@
+// An undo whose node stops, whose user is removed, or beside which people keep working.
+
+import assert from "node:assert/strict";
+import { jobEnded } from "../../../../../shared/admin/job.ts";
+import { type Caller, tokenHolder } from "../../../../../shared/people/rights.ts";
+import { takeOverAfterMs } from "../../../../../server/engine/bulk/bulk_jobs.ts";
+import { until } from "../../../../e2e/until.ts";
+import { fixtureJobs } from "../../../../http/fixture_undo.ts";
+import { times, undoPool } from "./undo_pool.ts";
+
+type Node = ReturnType<typeof fixtureJobs>;
+
+async function ended({ jobs }: Node, id: string) {
+  await until("the end of the job", () => jobEnded(jobs.get(id) ?? { state: "done" }), {
+    everyMs: 1,
+  });
+  return jobs.get(id);
+}
+
+/** Four encrypted files, and an undo on node A that stopped before it restored one. */
+async function interrupted() {
+  const given = undoPool();
+  const { ports, pool, own, put, pass, files } = given;
+  await times(4, (at) => put(`d/${at}`, "good"));
+  const at = pass();
+  await times(4, (at) => put(`d/${at}`, "junk"));
+  const first = fixtureJobs(ports, { pool, own, node: "A" });
+  const { id } = await first.undoFor(tokenHolder).start({ folder: "d/", at, trashesNewer: false });
+  await first.jobs.stop();
+  const texts = async () => Object.values(await files("d/")).map(({ text }) => text);
+  assert.deepEqual(await texts(), ["junk", "junk", "junk", "junk"]);
+  const restart = () => {
+    const node = fixtureJobs(ports, { pool, own, node: "A", database: first.database });
+    node.jobs.resume();
+    return node;
+  };
+  const other = fixtureJobs(ports, { pool, own, node: "B", isUp: (node) => node !== "A" });
+  return { ...given, id, texts, restart, other };
+}
+
+Deno.test("a resumed undo keeps later edits and deletes, and reports them", async () => {
+  const { id, put, pool, texts, restart } = await interrupted();
+  await put("d/0", "edited");
+  await pool.remove("d/1");
+  const job = await ended(restart(), id);
+  assert.deepEqual(await texts(), ["edited", "good", "good"]);
+  assert.equal(job?.state, "failed");
+  assert.match(job.note, /2 of 4 files.*changed after the restore started/);
+});
+
+Deno.test("another node takes an undo over, and the first one drops it on its return", async () => {
+  const { id, put, pass, texts, restart, other } = await interrupted();
+  assert.equal(await other.bulkJobs.sweep({ isOnDuty: true }), 0);
+  pass(takeOverAfterMs);
+  assert.equal(await other.bulkJobs.sweep({ isOnDuty: false }), 0);
+  assert.equal(await other.bulkJobs.sweep({ isOnDuty: true }), 1);
+  assert.equal((await ended(other, id))?.state, "done");
+  await put("d/3", "edited");
+  assert.equal(await ended(restart(), id), undefined);
+  assert.deepEqual(await texts(), ["good", "good", "good", "edited"]);
+});
+
+Deno.test("an undo that is cancelled while its node is down never resumes", async () => {
+  const { id, pass, texts, restart, other } = await interrupted();
+  assert.equal((await other.bulkJobs.cancelOrphan(id))?.state, "cancelled");
+  pass(takeOverAfterMs);
+  assert.equal(await other.bulkJobs.sweep({ isOnDuty: true }), 0);
+  assert.equal(await ended(restart(), id), undefined);
+  assert.deepEqual(await texts(), ["junk", "junk", "junk", "junk"]);
+});
+
+for (const loss of ["is removed", "loses the permission"]) {
+  Deno.test(`an undo stops within one page when its user ${loss}`, async () => {
+    const { ports, pool, own, put, pass } = undoPool();
+    await times(520, (at) => put(`d/${at}`, "good"));
+    const at = pass();
+    await times(520, (at) => pool.remove(`d/${at}`));
+    const grants = [{ folder: "d/", access: "write" }] as const;
+    const rita: Caller = { ...tokenHolder, id: "1", name: "rita", role: "member", grants };
+    const count = async () => (await pool.entries({ prefix: "d/", limit: 1_000 })).items.length;
+    const later = loss === "is removed" ? undefined : { ...rita, grants: [] };
+    const accounts = { callerOf: async () => await count() > 1 ? later : rita };
+    const node = fixtureJobs(ports, { pool, own, accounts });
+    const { id } = await node.undoFor(rita).start({ folder: "d/", at, trashesNewer: false });
+    assert.equal((await ended(node, id))?.error?.code, "forbidden");
+    const restored = await count();
+    assert.ok(restored > 1 && restored <= 501, String(restored));
+  });
+}
