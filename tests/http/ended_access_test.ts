@@ -5,6 +5,7 @@ import assert from "node:assert/strict";
 import { expires } from "../../shared/consensus/value.ts";
 import { withVerbs } from "../unit/server/apps/cli/verb_bench.ts";
 import { visitorAddress } from "../../server/api/app/gateway_word.ts";
+import { createPool } from "../../server/engine/files/pool_service.ts";
 import { sessionCookie } from "../../server/api/http/session.ts";
 import { statusFor, withOffice } from "./office.ts";
 import { withRealFixture } from "./real_fixture.ts";
@@ -15,7 +16,7 @@ import { testToken } from "./token_fetch.ts";
 const key = (id: string) => ({ id, secret: "a-long-secret", rights: "write", buckets: ["docs"] });
 
 Deno.test("a restore brings back no revoked key and no deleted settings, and names them", () =>
-  withRealFixture(({ send, app, services: { own }, pool }) =>
+  withRealFixture(({ send, app, pool }) =>
     withVerbs(async ({ run, folder }) => {
       await send("PUT /api/files/docs/a", { body: "a" });
       for (const id of ["app", "kept"]) await send("POST /api/access", { body: key(id) });
@@ -36,7 +37,8 @@ Deno.test("a restore brings back no revoked key and no deleted settings, and nam
       assert.equal(expires(pool.ports.catalog.getAny({ kind: "file", name }).value), false);
       await send("POST /api/access", { body: key("app") });
       assert.deepEqual(await ids(), ["app", "kept"], "an admin can use the id again");
-      assert.equal((await own.files.versions(name)).items.length, 0);
+      const wholePool = createPool({ ...pool.ports, isOwn: true });
+      assert.equal((await wholePool.versions(name)).items.length, 0);
 
       await withRealFixture((next) =>
         withVerbs(async ({ run }) => {

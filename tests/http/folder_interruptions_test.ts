@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import { policyRecords } from "../../shared/policies/policy.ts";
 import { tokenHolder } from "../../shared/people/rights.ts";
 import { renameAll } from "../../server/engine/folders/folder_renames.ts";
+import { dropMovedVersions, type MovedFolder } from "../../server/engine/folders/old_versions.ts";
 import { rename, setPolicy, statusFor, withOffice } from "./office.ts";
 
 const offers = { from: "team/offers/", to: "team/2026/" };
@@ -71,7 +72,7 @@ Deno.test("a rename that breaks off after any write opens nothing, and the same 
       const before = await attached("team/");
       let left = writes;
       hasBroken = false;
-      const restore = [pool, own.files, own.files.kept].map((target) =>
+      const restore = [pool, pool.kept, own.files].map((target) =>
         beforeEachWrite(target, () => {
           if (left-- > 0) return;
           hasBroken = true;
@@ -85,6 +86,8 @@ Deno.test("a rename that breaks off after any write opens nothing, and the same 
         accounts,
         buckets: { usedBy: () => Promise.resolve(0) },
         links,
+        dropMovedVersions: (folder: MovedFolder) =>
+          dropMovedVersions({ pool, now: Date.now }, folder),
         caller: tokenHolder,
         now: Date.now,
         accessKeys: () => [],

@@ -85,7 +85,7 @@ Deno.test("no route tells anything about a record with a secret", () =>
     }
     await own.files.remove(`${users.folder}alibaba`);
     const name = `${users.folder}alice`;
-    const { cid, size } = await own.files.stat(name);
+    const { cid, size } = (await own.files.open(name)).info;
     assert.equal(size, 0, "no CID leads to the value");
     const expires = now + 1_000;
     const named: readonly Parameters<typeof send>[] = [

@@ -29,6 +29,7 @@ export function withRealFixture(
   const links: Services["links"] = {
     useFeature: () => clock.refusal ? Promise.reject(clock.refusal) : Promise.resolve(),
     findContents: createFindContents({ ...pool.ports, kept: pool.kept }),
+    openContent: (...given) => pool.openCid(...given),
   };
   const fixture = createFixture({}, { pool, links, ...services });
   const send: RealFixture["send"] = async (request, { headers = {}, body } = {}) => {

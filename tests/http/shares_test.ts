@@ -5,6 +5,7 @@ import { timesScript } from "../../server/api/app/static_files.ts";
 import { SkyringError } from "../../shared/base/errors.ts";
 import { sharedFilesMax } from "../../server/engine/links/picked_files.ts";
 import { createFixture, now } from "./app_fixture.ts";
+import { createPool } from "../../server/engine/files/pool_service.ts";
 import { OwnRecords } from "../../server/engine/own/own_records.ts";
 import { testSession } from "./token_fetch.ts";
 
@@ -136,7 +137,8 @@ Deno.test("POST /api/shares refuses unknown names and times that are no future",
 });
 
 Deno.test("a new link removes expired records and lists, also when another node is faster", async () => {
-  const { pool, services: { own: { files } } } = createFixture();
+  const { pool } = createFixture();
+  const files = createPool({ ...pool.ports, isOwn: true });
   const put = (name: string) => files.push(ReadableStream.from([new Uint8Array(1)]), { name });
   const id = `${(now / 1_000 - 1).toString(36)}-x`;
   const expired = [`.skyring/shares/${id}`, `.skyring/records/links/${id}`];
@@ -159,7 +161,8 @@ Deno.test("a new link removes expired records and lists, also when another node 
 });
 
 Deno.test("a pool that is full still creates a plain link", async () => {
-  const { pool, services: { own: { files } } } = createFixture();
+  const { pool } = createFixture();
+  const files = createPool({ ...pool.ports, isOwn: true });
   await pool.push(ReadableStream.from([new Uint8Array(1)]), { name: "a" });
   const push = () => Promise.reject(new SkyringError("full", "Cannot store file"));
   const fixture = createFixture({}, { pool, own: new OwnRecords({ ...files, push }) });

@@ -48,6 +48,11 @@ export function servicesOf(node: Services, caller: Caller): Services {
     },
     buckets: bucketsOf(node.buckets, caller),
     undoFor: (asker) => node.undoFor(asker, (file) => content.note([file])),
+    // Visits of links run with the node's services, even if the visitor is signed in.
+    links: {
+      ...node.links,
+      openContent: () => Promise.reject(forAdmins("open content by its CID")),
+    },
     keys: closed(node.keys, "use the key-value store"),
     sets: closed(node.sets, "use file sets"),
     poolRecords: closed(node.poolRecords, "read a backup"),

@@ -10,7 +10,12 @@ import { SharedListPage, type SharedRow, SharePage } from "../../../web/pages/fi
 import type { OpenFile } from "../../engine/files/pool.ts";
 import { expiryOfId, linkPath } from "../../engine/links/link_grant.ts";
 import { fileOfLink, filesOfLink } from "../../engine/links/open_link.ts";
-import { archiveFilesMax, filesUnder, lastPart } from "../../engine/links/picked_files.ts";
+import {
+  archiveFilesMax,
+  filesUnder,
+  lastPart,
+  type PickedFile,
+} from "../../engine/links/picked_files.ts";
 import { contentHeaders } from "../http/media_types.ts";
 import { previewKind } from "../http/previews.ts";
 import { encodeCursor, pageLimitMax, pageOf, queryInteger } from "../http/requests.ts";
@@ -77,7 +82,7 @@ async function answerList(visit: LinkVisit): Promise<Response> {
   const files = await filesOfLink(ports, { link, signal });
   const title = name.slice(0, -1);
   if (!isLinkVisit(request)) {
-    return archiveOf(files, { pool: ports.own.files, name: title, signal });
+    return answerArchive(visit, { files, title });
   }
   const key = await ports.keyOf(link.id);
   const links = files.map(({ cid, name, size }) => (
@@ -102,7 +107,7 @@ async function answerFolder(visit: LinkVisit, top: string): Promise<Response> {
   if (!isLinkVisit(request)) {
     const files = await filesUnder(pool, { picks: [folder], folder, limit: archiveFilesMax });
     // These CIDs came from the maker's own list.
-    return archiveOf(files, { pool: visit.ports.own.files, name: title, signal: request.signal });
+    return answerArchive(visit, { files, title });
   }
   const rowOf = (whole: string, size: number | null): SharedRow => (
     { name: whole.slice(folder.length), size, href: root + encodeName(whole.slice(top.length)) }
@@ -126,6 +131,13 @@ async function answerFolder(visit: LinkVisit, top: string): Promise<Response> {
     .filter(({ name }) => name !== "");
   const cursor = encodeCursor(next?.slice(folder.length) ?? null);
   return listPage(visit, { ...view, links, next: cursor && `?cursor=${cursor}` });
+}
+
+function answerArchive(
+  { ports, request: { signal } }: LinkVisit,
+  { files, title }: { readonly files: readonly PickedFile[]; readonly title: string },
+): Response {
+  return archiveOf(files, { pool: { openCid: ports.openContent }, name: title, signal });
 }
 
 function listPage(

@@ -10,7 +10,7 @@ import { zipLength, zipOf } from "./zip.ts";
 export function archiveOf(
   files: readonly PickedFile[],
   { pool, name, signal }: {
-    readonly pool: Pool;
+    readonly pool: Pick<Pool, "openCid">;
     readonly name: string;
     readonly signal: AbortSignal;
   },

@@ -4,7 +4,7 @@
 import { Buffer } from "node:buffer";
 import { assert } from "../../../shared/base/assert.ts";
 import { nothing } from "../../../shared/base/bytes.ts";
-import type { FileInfo, Pool } from "../../engine/files/pool.ts";
+import type { OpenFile } from "../../engine/files/pool.ts";
 import { isSumName, type SumName } from "./checksums.ts";
 import { type HeldChunks, unframed } from "./chunk_frames.ts";
 import { type ObjectSum, sumsSent } from "./object_sums.ts";
@@ -119,14 +119,10 @@ export function summedBytes(
 
 /** The checksum of stored content, for which its bytes are read. @throws as Pool.openCid() */
 export async function sumOfContent(
-  { cid, size }: FileInfo,
-  { pool, algorithm, signal }: {
-    readonly pool: Pick<Pool, "openCid">;
-    readonly algorithm: SumName;
-    readonly signal: AbortSignal;
-  },
+  file: OpenFile,
+  { algorithm, signal }: { readonly algorithm: SumName; readonly signal: AbortSignal },
 ): Promise<ObjectSum> {
-  const bytes = (await pool.openCid(cid, signal)).read({ start: 0, end: size }, signal);
+  const bytes = file.read({ start: 0, end: file.info.size }, signal);
   const summed = summedBytes(bytes, { algorithms: [algorithm] });
   for await (const _ of summed.bytes) continue;
   return { algorithm, type: "FULL_OBJECT", value: summed.base64Of(algorithm) };

@@ -141,7 +141,8 @@ async function sumsOfCopy(
     return sumHeadersOf(source);
   }
   if (!isSumName(algorithm)) throw missing(`the checksum ${algorithm}`);
-  return keptSum(await sumOfContent(source, { ...ports, algorithm, signal: request.signal }));
+  const file = await ports.pool.openCid(source.cid, request.signal);
+  return keptSum(await sumOfContent(file, { algorithm, signal: request.signal }));
 }
 
 /** The time and ETag that S3 puts into the answer to a copy. */

@@ -199,8 +199,8 @@ async function completeUpload(request: S3Request, ports: S3Ports): Promise<Respo
   const sumOfPart = async (part: FileInfo, algorithm: SumName) => {
     const known = sumOf(part);
     if (known?.algorithm === algorithm) return known.value;
-    const reading = { pool: ports.own.files, algorithm, signal: request.signal };
-    return (await sumOfContent(part, reading)).value;
+    const file = await ports.own.files.openContent(part, request.signal);
+    return (await sumOfContent(file, { algorithm, signal: request.signal })).value;
   };
   for (const [index, part] of parts.entries()) {
     for (const [algorithm, value] of named[index]?.sums ?? []) {

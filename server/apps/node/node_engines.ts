@@ -19,6 +19,7 @@ import { Mesh } from "../../engine/membership/mesh.ts";
 import type { Pool } from "../../engine/files/pool.ts";
 import { Holds, type HoldsPorts } from "../../engine/undo/holds.ts";
 import { createPool, type PoolPorts } from "../../engine/files/pool_service.ts";
+import { type DropMovedVersions, dropMovedVersions } from "../../engine/folders/old_versions.ts";
 import { createFindContents } from "../../engine/links/kept_contents.ts";
 import type { LinkEngine } from "../../engine/links/link_records.ts";
 import { losesReaders } from "../../engine/people/directory.ts";
@@ -56,6 +57,9 @@ export interface NodeEngines extends NodeCatalog {
   readonly chord: ChordNode;
   readonly repair: RepairService;
   readonly pool: Pool;
+  /** Also reaches the pool's own records. It must not become part of `Services`. */
+  readonly wholePool: Pool;
+  readonly dropMovedVersions: DropMovedVersions;
   /** What the pool is made of. */
   readonly files: PoolPorts & { readonly holds: Holds };
   readonly buckets: Buckets;
@@ -114,10 +118,8 @@ export async function makeEngines(options: EngineParts): Promise<NodeEngines> {
     now: Date.now,
     timings: options.timings,
   };
-  const own: OwnRecords = new OwnRecords(createPool({ ...files, isOwn: true }), {
-    spread: named.spread,
-    useFeature,
-  });
+  const wholePool = createPool({ ...files, isOwn: true });
+  const own: OwnRecords = new OwnRecords(wholePool, { spread: named.spread, useFeature });
   const accounts = makeAccounts(options, { ...named, own });
   const pool = createPool({
     ...files,
@@ -135,6 +137,8 @@ export async function makeEngines(options: EngineParts): Promise<NodeEngines> {
     mesh: makeMesh(options),
     chord: makeRing(options),
     pool,
+    wholePool,
+    dropMovedVersions: (folder) => dropMovedVersions({ pool: wholePool, now: Date.now }, folder),
     files,
     own,
     buckets: files.buckets,
@@ -142,12 +146,20 @@ export async function makeEngines(options: EngineParts): Promise<NodeEngines> {
     converter: new Converter(files),
     wantedBuckets: wantedBuckets(config.buckets, { pool, own, now: Date.now, isWritable }),
     accounts,
-    links: { useFeature, findContents: createFindContents({ ...files, kept: own.files.kept }) },
+    links: makeLinks(files, { wholePool, useFeature }),
     poolRecords: createPoolRecords({ ...files, pool, useFeature }),
     sets: createSets({ ...service, workers, writable, channel }),
     keys: createKeys({ ...service, members }),
     holdersOf: (cids) => sourcesOf(ports, cids),
   };
+}
+
+function makeLinks(
+  files: PoolPorts,
+  { wholePool, useFeature }: Pick<NodeEngines, "wholePool"> & Pick<LinkEngine, "useFeature">,
+): LinkEngine {
+  const findContents = createFindContents({ ...files, kept: wholePool.kept });
+  return { useFeature, findContents, openContent: wholePool.openCid };
 }
 
 function makeHolds(

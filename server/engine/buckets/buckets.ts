@@ -7,9 +7,9 @@ import { SkyringError, undefinedIf } from "../../../shared/base/errors.ts";
 import { bucketRecords } from "../../../shared/buckets/bucket_settings.ts";
 import { isBucketName, isNewBucketName, newBucketRule } from "../../../shared/names/bucket_name.ts";
 import { quotaFolderOf } from "../../../shared/files/quota.ts";
-import { entryPages, openIfThere, requireWhole } from "../files/pool_reads.ts";
+import { entryPages, requireWhole } from "../files/pool_reads.ts";
 import { keepFolder } from "../files/folder_marks.ts";
-import type { FileInfo, Pool } from "../files/pool.ts";
+import type { Pool } from "../files/pool.ts";
 import type { OwnRecords } from "../own/own_records.ts";
 import { changeSettings, type SettingsEdit } from "./settings.ts";
 import { dropUploadsTo } from "./uploads.ts";
@@ -57,14 +57,12 @@ export async function hasTopFolder(
   { bucket, isSure = false }: { readonly bucket: string; readonly isSure?: boolean },
 ): Promise<boolean> {
   // Not the caller's pool: a key that may only upload must learn that its bucket is there, too.
-  const pool = own.files;
-  if (quotaFolderOf(`${bucket}/`) !== bucket) return false;
-  // Every upload asks. The mark is in memory, and a list is a query of the database.
-  const first = await pool.peek(`${bucket}/`) ?? await firstIn(pool, { bucket, fresh: false });
-  if (first !== undefined && (!isSure || await openIfThere(first.name, pool))) return true;
+  const folder = `${bucket}/`;
+  if (quotaFolderOf(folder) !== bucket) return false;
+  if (await own.facts.existsLocally(folder, { isSure })) return true;
   if (await own.peek(bucketRecords, bucket) !== undefined) return true;
   // Another node may have created it just now.
-  return await firstIn(pool, { bucket, fresh: true }) !== undefined;
+  return await own.facts.exists(folder);
 }
 
 /** Creates a bucket, with settings if `edit` is given. @throws {SkyringError} bad_name */
@@ -94,15 +92,4 @@ export async function removeBucket(
   await dropUploadsTo(own, bucket);
   await undefinedIf("not_found", pool.remove(mark, { moved: true }));
   return true;
-}
-
-async function firstIn(
-  pool: Pool,
-  { bucket, fresh }: { readonly bucket: string; readonly fresh: boolean },
-): Promise<FileInfo | undefined> {
-  const { items: [first], stale } = await pool.entries({ prefix: `${bucket}/`, limit: 1, fresh });
-  if (first === undefined && stale) {
-    throw new SkyringError("no_quorum", "Cannot tell whether this bucket exists: ask again");
-  }
-  return first?.kind === "file" ? first.info : undefined;
 }

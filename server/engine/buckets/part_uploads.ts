@@ -223,9 +223,9 @@ export class PartUploads {
     const name = this.#targetOf(wish.name);
     await assertMayPush(pool, { name, contentLength: bytes, replicas, need, condition, signal });
     // Above its quota, a folder still lets a file be replaced by a smaller one, but not in parts.
-    const old = await own.files.peek(name);
-    if (old === undefined || old.versionId !== undefined) return;
-    await pool.checkWrite(name, { bytes, freedBytes: old.size, needs: [] }).catch((error) => {
+    const freedBytes = await own.facts.bytesFreedByReplacing(name);
+    if (freedBytes === undefined) return;
+    await pool.checkWrite(name, { bytes, freedBytes, needs: [] }).catch((error) => {
       if (!hasCode(error, "full")) throw error;
       throw new SkyringError("full", error.message, { data: { ...error.data, sendWhole: true } });
     });

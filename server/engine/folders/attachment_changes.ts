@@ -22,7 +22,6 @@ import { revokeKey } from "../auth/access_keys.ts";
 import { changeSettings, currentSettings } from "../buckets/settings.ts";
 import { dropUploadsTo } from "../buckets/uploads.ts";
 import type { Pair } from "../files/moves.ts";
-import { requireWhole } from "../files/pool_reads.ts";
 import { linkRecords, linksFeature } from "../links/link_records.ts";
 import {
   groupRecords,
@@ -111,10 +110,7 @@ export async function releaseSettings(
   if (parentOf(folder) !== "" || !items.some(({ kind }) => kind === "setting")) return;
   const bucket = topOf(folder);
   await dropUploadsTo(own, bucket);
-  const query = { prefix: folder, after: { name: folder }, limit: 1, fresh: true };
-  const page = await own.files.kept.list(query);
-  requireWhole(page);
-  const hasVersions = page.items.length > 0 &&
+  const hasVersions = await own.facts.hasVersions(folder, { isSure: true }) &&
     (await currentSettings(own, bucket)).versioning !== undefined;
   if (hasVersions) await changeSettings(ports, { bucket, edit: settingsOfOldVersions });
   else await own.remove(bucketRecords, bucket);

@@ -26,8 +26,6 @@ import {
   planRename,
   type RenameFacts,
 } from "../../../shared/folders/rename_plan.ts";
-import { isImplied, moveHeader } from "../../../shared/files/file_labels.ts";
-import { filePages } from "../files/pool_reads.ts";
 import { knownSettings } from "../buckets/settings.ts";
 import {
   type FolderMove,
@@ -46,7 +44,6 @@ import {
   releaseSettings,
 } from "./attachment_changes.ts";
 import { attachmentsOf, type FolderPorts } from "./attachments.ts";
-import { dropMovedVersions, findKeptVersions } from "./old_versions.ts";
 import { lastRename, noteRename, type RenameRecord } from "./rename_records.ts";
 
 /** An order to rename. */
@@ -151,7 +148,7 @@ async function prepare(
       const hadVersioning = [...all, ...leftovers].some(({ kind, id }) =>
         kind === "setting" && id === "versioning"
       );
-      if (hadVersioning && !await dropMovedVersions(ports, { ...pair, goesOn })) return false;
+      if (hadVersioning && !await ports.dropMovedVersions({ ...pair, goesOn })) return false;
       await releaseSettings(ports, { folder: from, items: [...all, ...leftovers] });
       await noteRename(own, { ...record, movedAt: now() });
       return true;
@@ -179,51 +176,25 @@ async function factsOf(
   const common = { ...pair, caller, source, target, settings, hasAllFiles };
   // Without a record, a node of an earlier release has begun it, perhaps as a merge.
   if (hasBegun) return { ...common, targetHeld: begun?.targetHeld ?? "files", start: undefined };
-  const { exists, hasFiles } = await lookAtTarget(ports, to);
+  const { exists, hasFiles } = await own.facts.usageOf(to);
   const hasQuota = parentOf(from) === "" && settings.source.quota !== undefined;
   const start = {
     targetExists: exists && !replaces,
-    usedBytes: hasQuota ? await bytesIn(ports, from) : 0,
+    usedBytes: hasQuota ? await own.facts.bytesIn(from) : 0,
     ...settings.source.versioning === undefined
       ? { lockedFile: undefined, fileWithVersions: undefined }
-      : await findKeptVersions(ports, from),
+      : await own.facts.findKeptVersions(from, ports.now()),
   };
   const hasDeleted = !hasFiles && await hasForeignDeleted(ports, pair);
   return { ...common, start, targetHeld: hasFiles ? "files" : hasDeleted ? "deleted" : "nothing" };
 }
 
-/** An implied mark does not count: the pool keeps one wherever a name is open to somebody. */
-async function lookAtTarget(
-  { own }: FolderPorts,
-  to: string,
-): Promise<{ readonly exists: boolean; readonly hasFiles: boolean }> {
-  let exists = false;
-  for await (const page of filePages(own.files, { prefix: to })) {
-    for (const file of page) {
-      const isAwaitingFiles = file.headers?.[moveHeader] !== undefined;
-      if (isImplied(file) && !isAwaitingFiles) continue;
-      exists = true;
-      if (file.name !== to || isAwaitingFiles) return { exists, hasFiles: true };
-    }
-  }
-  return { exists, hasFiles: false };
-}
-
-async function bytesIn({ own }: FolderPorts, folder: string): Promise<number> {
-  let bytes = 0;
-  for await (const page of filePages(own.files, { prefix: folder })) {
-    for (const { size } of page) bytes += size;
-  }
-  return bytes;
-}
-
 /** Whether the new name has deleted files, other than those that this folder has left there. */
 async function hasForeignDeleted({ own }: FolderPorts, { from, to }: Pair): Promise<boolean> {
-  const { items: [last] } = await own.files.deleted({ prefix: to, limit: 1 });
-  const kept = await own.files.kept.list({ prefix: to, after: { name: to }, limit: 1 });
-  if (last === undefined && kept.items.length === 0) return false;
+  const deletedAt = await own.facts.lastDeletedAt(to);
+  if (deletedAt === undefined && !await own.facts.hasVersions(to, { isSure: false })) return false;
   const away = await lastRename(own, to);
-  return away?.to !== from || (last?.deletedAt ?? 0) > (away.movedAt ?? 0);
+  return away?.to !== from || (deletedAt ?? 0) > (away.movedAt ?? 0);
 }
 
 function needsConfirmation(folders: readonly Pair[], { obstacles }: Report): SkyringError {

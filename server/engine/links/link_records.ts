@@ -71,6 +71,8 @@ export interface MakerRights {
 export interface LinkEngine {
   readonly useFeature: (name: string, signal: AbortSignal) => Promise<void>;
   readonly findContents: FindContents;
+  /** Opens content without checking permissions. Pass only CIDs that a checked link grants. */
+  readonly openContent: Pool["openCid"];
 }
 
 export interface LinkPorts extends LinkEngine {

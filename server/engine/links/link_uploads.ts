@@ -8,6 +8,7 @@
 import { randomUUID } from "node:crypto";
 import type { Shaped } from "../../../shared/api/fields.ts";
 import type { partAnswer, partUploadAnswer } from "../../../shared/api/part_answers.ts";
+import { assert } from "../../../shared/base/assert.ts";
 import { hasCode, isRefusal, SkyringError } from "../../../shared/base/errors.ts";
 import { allowed, checkName } from "../../../shared/base/name.ts";
 import { formatCount, formatSize } from "../../../shared/base/units.ts";
@@ -247,15 +248,13 @@ export class LinkUploads {
 
   async #claim(wanted: string): Promise<string> {
     // The key that made the link may be one that can neither list nor read.
-    const pool = this.#ports.own.files;
+    const { facts } = this.#ports.own;
     for (let number = 1;; number++) {
       const mark = number > numbersTried ? randomUUID().slice(0, 8) : number;
       const name = allowed(
         checkName(number === 1 ? wanted : wanted.replace(/(\.[^./]+)?$/, ` (${mark})$1`)),
       );
-      const { items } = await pool.find([name]);
-      const below = await pool.entries({ prefix: `${name}/`, limit: 1 });
-      if (items.length + below.items.length > 0 || this.#claimed.has(name)) continue;
+      if (await facts.isTaken(name) || this.#claimed.has(name)) continue;
       this.#claimed.add(name);
       return name;
     }
@@ -267,7 +266,11 @@ export async function dropUnfinished(
   ports: LinkPorts,
   link: LinkRecord & { readonly id: string },
 ): Promise<void> {
-  const parts = partsOfLink(ports, { ...link, pool: ports.own.files });
+  // The maker may have been removed. Aborting changes only own records, so any pool will do.
+  const rights = await ports.rightsOf(undefined);
+  assert(rights !== undefined, "only a user or a key can lose its rights");
+  const { pool } = rights;
+  const parts = partsOfLink(ports, { ...link, pool });
   for (const { id } of link.unfinished ?? []) {
     // Parts that cannot be deleted now expire.
     await parts.abort(id).catch((error) => isRefusal(error) ? undefined : Promise.reject(error));

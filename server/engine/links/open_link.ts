@@ -56,7 +56,7 @@ export async function fileOfLink(
 ): Promise<OpenFile> {
   const cid = asCid(link.subject);
   await stillKept(ports, { link, files: [{ cid, name: link.name }] });
-  return await ports.own.files.openCid(cid, signal, { bySums: true });
+  return await ports.openContent(cid, signal, { bySums: true });
 }
 
 /** The versions behind a link to several files, without deleted ones. @throws as fileOfLink() */
@@ -64,7 +64,7 @@ export async function filesOfLink(
   ports: LinkPorts,
   { link, signal }: { readonly link: OpenLink; readonly signal: AbortSignal },
 ): Promise<readonly PickedFile[]> {
-  const opened = await ports.own.files.openCid(asCid(link.subject), signal);
+  const opened = await ports.openContent(asCid(link.subject), signal);
   const pieces = await Array.fromAsync(opened.read({ start: 0, end: opened.info.size }, signal));
   const list = v.safeParse(listShape, JSON.parse(new TextDecoder().decode(joined(pieces))));
   if (list.success) return await stillKept(ports, { link, files: list.output });

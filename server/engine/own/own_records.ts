@@ -15,6 +15,8 @@ import { dateOf } from "../../../shared/files/file_attributes.ts";
 import { type ownFolders, valueHeader } from "../../../shared/names/own_names.ts";
 import { featuresOfOwnRecord } from "../../../shared/files/record_features.ts";
 import type { EntryQuery, HeaderEdit, KnownFile, Pool } from "../files/pool.ts";
+import { FolderFacts } from "./folder_facts.ts";
+import { type OwnFiles, ownFilesOf } from "./own_files.ts";
 
 /** Every catalog has every value. */
 const valueBytesMax = 64 * 1024;
@@ -57,7 +59,9 @@ export interface OwnPorts {
 /** All methods throw as those of Pool, and `corrupt` when a value does not have its shape. */
 export class OwnRecords {
   /** The same records as files, for those that have content: parts of uploads, lists of links. */
-  readonly files: Pool;
+  readonly files: OwnFiles;
+  /** Answers questions about users' folders, regardless of the caller's permissions. */
+  readonly facts: FolderFacts;
 
   readonly #ports: OwnPorts;
   readonly #parsed = new RecentMap<
@@ -65,9 +69,10 @@ export class OwnRecords {
     { readonly json: string; readonly shape: unknown; readonly value: Fields }
   >(parsedCharactersMax);
 
-  /** @param files a pool that reaches the own folder */
-  constructor(files: Pool, ports: OwnPorts = {}) {
-    this.files = files;
+  /** @param pool a pool that reaches every name. It is not exposed. */
+  constructor(pool: Pool, ports: OwnPorts = {}) {
+    this.files = ownFilesOf(pool);
+    this.facts = new FolderFacts(pool);
     this.#ports = ports;
   }
 

@@ -1,0 +1,124 @@
+// Read-only questions about users' folders, answered regardless of the caller's permissions. A
+// rename must detect a target that its caller cannot list, and a key that may only upload must
+// learn that its bucket exists. No answer contains a CID, content or headers.
+
+import { SkyringError } from "../../../shared/base/errors.ts";
+import { isImplied, moveHeader } from "../../../shared/files/file_labels.ts";
+import { isLocked } from "../../../shared/files/object_lock.ts";
+import type { FileInfo, Pool } from "../files/pool.ts";
+import { filePages, openIfThere, requireWhole } from "../files/pool_reads.ts";
+import { versionPages } from "../files/version_lists.ts";
+
+/** What a folder contains, as the target of a rename. */
+export interface FolderUsage {
+  /** An implied marker does not count: the pool keeps one for every shared folder. */
+  readonly exists: boolean;
+  /** True if it has more than its own marker, or is the target of an unfinished rename. */
+  readonly hasFiles: boolean;
+}
+
+/** The names of files whose versions cannot move with their folder. */
+export interface KeptExamples {
+  readonly lockedFile: string | undefined;
+  readonly fileWithVersions: string | undefined;
+}
+
+/** Folder names end with a slash. All methods throw as those of Pool. */
+export class FolderFacts {
+  readonly #pool: Pool;
+
+  /** @param pool a pool that reaches every name */
+  constructor(pool: Pool) {
+    this.#pool = pool;
+  }
+
+  /** Whether this node's catalog has the folder. With `isSure`, a quorum must confirm it. */
+  async existsLocally(folder: string, { isSure }: { readonly isSure: boolean }): Promise<boolean> {
+    // Every upload asks this. The marker is in memory, whereas a listing queries the database.
+    const first = await this.#pool.peek(folder) ?? await this.#firstIn(folder, { fresh: false });
+    if (first === undefined) return false;
+    return !isSure || await openIfThere(first.name, this.#pool) !== undefined;
+  }
+
+  /** Whether the folder exists, even if another node has only just created it. */
+  async exists(folder: string): Promise<boolean> {
+    return await this.#firstIn(folder, { fresh: true }) !== undefined;
+  }
+
+  /** Whether a file or a folder has this name, which is given without a trailing slash. */
+  async isTaken(name: string): Promise<boolean> {
+    const { items } = await this.#pool.find([name]);
+    const below = await this.#pool.entries({ prefix: `${name}/`, limit: 1 });
+    return items.length + below.items.length > 0;
+  }
+
+  /** Whether the folder exists and has files. */
+  async usageOf(folder: string): Promise<FolderUsage> {
+    let exists = false;
+    for await (const page of filePages(this.#pool, { prefix: folder })) {
+      for (const file of page) {
+        const isAwaitingFiles = file.headers?.[moveHeader] !== undefined;
+        if (isImplied(file) && !isAwaitingFiles) continue;
+        exists = true;
+        if (file.name !== folder || isAwaitingFiles) return { exists, hasFiles: true };
+      }
+    }
+    return { exists, hasFiles: false };
+  }
+
+  /** The total size of the current files below the folder. */
+  async bytesIn(folder: string): Promise<number> {
+    let bytes = 0;
+    for await (const page of filePages(this.#pool, { prefix: folder })) {
+      for (const { size } of page) bytes += size;
+    }
+    return bytes;
+  }
+
+  /** The bytes that replacing a file frees; undefined if it is absent or its version is kept. */
+  async bytesFreedByReplacing(name: string): Promise<number | undefined> {
+    const file = await this.#pool.peek(name);
+    return file?.versionId === undefined ? file?.size : undefined;
+  }
+
+  /** When the newest file in the folder's trash was deleted, in ms; undefined without trash. */
+  async lastDeletedAt(folder: string): Promise<number | undefined> {
+    const { items: [last] } = await this.#pool.deleted({ prefix: folder, limit: 1 });
+    return last?.deletedAt;
+  }
+
+  /**
+   * Whether any name below the folder has a version or a delete marker.
+   * @throws {SkyringError} no_quorum with `isSure`, if a node that may know more does not answer
+   */
+  async hasVersions(folder: string, { isSure }: { readonly isSure: boolean }): Promise<boolean> {
+    const query = { prefix: folder, after: { name: folder }, limit: 1, fresh: isSure };
+    const page = await this.#pool.kept.list(query);
+    if (isSure) requireWhole(page);
+    return page.items.length > 0;
+  }
+
+  /** Finds a file with a version that is locked at `now`, and one with a noncurrent version. */
+  async findKeptVersions(folder: string, now: number): Promise<KeptExamples> {
+    let fileWithVersions: string | undefined;
+    for await (const page of versionPages(this.#pool.kept, { prefix: folder })) {
+      for (const { name, file, isLatest } of page) {
+        if (file === undefined) continue;
+        if (isLocked(file, now)) return { lockedFile: name, fileWithVersions };
+        if (!isLatest && !name.endsWith("/")) fileWithVersions ??= name;
+      }
+    }
+    return { lockedFile: undefined, fileWithVersions };
+  }
+
+  async #firstIn(
+    folder: string,
+    { fresh }: { readonly fresh: boolean },
+  ): Promise<FileInfo | undefined> {
+    const { items: [first], stale } = await this.#pool.entries({ prefix: folder, limit: 1, fresh });
+    if (first === undefined && stale) {
+      throw new SkyringError("no_quorum", "Cannot tell whether this bucket exists: ask again");
+    }
+    return first?.kind === "file" ? first.info : undefined;
+  }
+}
