@@ -12,12 +12,12 @@ import { type Setting, settingTable } from "../../server/apps/launch/setting_tab
 import { type Page, root } from "./pages.ts";
 
 const exitMeanings: Readonly<Record<keyof typeof exitCodes, string>> = {
-  done: "done",
-  failed: "failed",
-  usage: "the command line is wrong",
+  done: "success",
+  failed: "failure",
+  usage: "invalid command line",
   notFound: "not found",
   notEnough: "not enough nodes, copies or space",
-  notAllowed: "not allowed: the token is missing or wrong",
+  notAllowed: "access denied: missing or invalid token",
   interrupted: "interrupted by Ctrl-C",
 };
 
@@ -36,13 +36,13 @@ async function commandsPage(): Promise<string> {
   );
   return `# Commands
 
-\`skyring --help\` prints a short form of this page, and \`skyring VERB --help\` one verb.
+\`skyring --help\` lists all commands, and \`skyring VERB --help\` describes one.
 
 ${all.map(([name]) => `[${name}](#${name})`).join(" · ")}
 
 ## Programs
 
-\`skyring node\` runs one node, and takes the [settings](settings.md). The other programs:
+\`skyring node\` runs one node; see [Settings](settings.md) for its flags. The other programs are:
 
 ${block([cluster?.split("\n\n")[0], ...others].join("\n\n"))}
 
@@ -94,32 +94,32 @@ function settingsPage(): string {
   });
   return `# Settings
 
-A node needs no settings. \`skyring node --help\` lists those that it takes. There are three ways to
-give one, and the first that is given counts:
+All settings are optional. \`skyring node --help\` lists them. A node reads them from three sources,
+in this order of precedence:
 
-| way | example |
+| source | example |
 | --- | --- |
 | a flag | \`skyring node --keep-versions 90d\` |
 | an environment variable | \`SKYRING_KEEP_VERSIONS=90d\` |
-| a key of \`skyring.json\` in [Skyring's home](install.md), or of the file that \`--config\` \
-names | \`{ "keep-versions": "90d" }\` |
+| a key in \`skyring.json\` in [Skyring's home](install.md), or in the file given with \
+\`--config\` | \`{ "keep-versions": "90d" }\` |
 
 A flag without a value, such as \`--public\`, is \`true\` or \`false\` in a variable or the file. A
 node reads its settings when it starts.
 
-| value | how to write it |
+| type | format |
 | --- | --- |
 | a size | \`512MiB\`, \`2GB\`, \`1.5 TB\`, \`10g\`. GB is 10^9 bytes; GiB and a lone G are 2^30 |
-| a rate | \`10MB/s\`, \`100Mbit/s\`. \`10Mb/s\` is refused: it could be bits or bytes |
-| a time | \`30s\`, \`30 min\`, \`1h30m\`, \`7d\`, \`2w\`, \`6mo\`, \`1y\`. \`6M\` is refused |
-| a switch | \`true\`, \`yes\`, \`on\`, \`1\`, or \`false\`, \`no\`, \`off\`, \`0\`, in any case |
-| a list | items with commas or spaces between them; in the file also \`["a", "b"]\` |
-| a path | relative to the current folder; \`~/\` is your home folder. Variables are not replaced |
+| a rate | \`10MB/s\`, \`100Mbit/s\`. \`10Mb/s\` is rejected: it could mean bits or bytes |
+| a duration | \`30s\`, \`30 min\`, \`1h30m\`, \`7d\`, \`2w\`, \`6mo\`, \`1y\`. \`6M\` is rejected |
+| a switch | \`true\`, \`yes\`, \`on\`, \`1\`, or \`false\`, \`no\`, \`off\`, \`0\`, case-insensitive |
+| a list | items separated by commas or spaces; the file also accepts \`["a", "b"]\` |
+| a path | relative to the current folder; \`~/\` is your home folder. Variables are not expanded |
 
-A month has 30 days, and a year 365. An empty variable is not set.
-The file may have \`//\` comments and trailing commas. All files may be
-UTF-8, UTF-16 or Windows-1252, with any line ends. Empty lines around a password or secret, and
-spaces after it, do not count.
+A month is 30 days and a year is 365. An empty variable counts as unset.
+The file may contain \`//\` comments and trailing commas. All files may be
+UTF-8, UTF-16 or Windows-1252, with any line endings. Blank lines around a password or secret, and
+trailing spaces, are ignored.
 
 ${entries.join("\n")}
 `;

@@ -30,9 +30,9 @@ const help = `Usage: deno task edge --join URL,URL --token TOKEN [flags]
   --capacity SIZE   memory for the most requested files (default ${defaultCapacity})
   --port PORT       HTTP (default ${defaultPort})
   --host, --allow-host, --trusted-proxy, --public, --read-token, --s3-domain, --site-domain,
-  --log, --log-level: as of a node
+  --log, --log-level: as for a node
 
-Each flag is also a variable, such as SKYRING_JOIN.`;
+Each flag has an environment variable, such as SKYRING_JOIN.`;
 
 async function run(args: readonly string[]): Promise<void> {
   const config = resolveConfig({

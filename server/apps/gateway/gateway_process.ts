@@ -29,12 +29,12 @@ const linePortOffset = 100;
 const fallbackNode = "http://127.0.0.1:8080";
 const help = `Usage: deno task gateway [--port 8000] [--nodes URL,URL] [flags]
 
-  --nodes URL,URL   nodes to begin with (default: those that run under data/)
+  --nodes URL,URL   initial nodes (default: those running under data/)
   --port PORT       HTTP (default ${defaultPort})
   --line-port PORT  line protocol (default the HTTP port + ${linePortOffset})
-  --token, --token-file: the nodes' token (default that of a node under data/)
+  --token, --token-file: the nodes' token (default: from a node under data/)
   --host, --line-host, --line-auth, --allow-host, --trusted-proxy, --advertise, --public,
-  --secret, --tls-cert, --tls-key, --log, --log-level, --config: as of a node`;
+  --secret, --tls-cert, --tls-key, --log, --log-level, --config: as for a node`;
 
 /** Runs a gateway until it is told to stop. @returns the exit code; never throws */
 export async function runGatewayProcess(

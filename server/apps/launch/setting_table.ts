@@ -71,7 +71,7 @@ function readLabel(text: string): string | undefined {
 const groupSetting = setting<string | undefined>("group", "NAME", {
   allowed: `1 to ${labelBytesMax} of A-Z, a-z, 0-9, '.', '_' or '-', with a letter or digit at ` +
     "both ends",
-  help: "group of nodes that share storage",
+  help: "name of the pool to join",
   read: (text) => /^[\w.-]+$/.test(text) ? readLabel(text) : undefined,
   fallback: "skyring",
 });
@@ -204,7 +204,7 @@ const secretCharactersMin = 16;
 /** One secret, or `new,old` during a change; newest first. The old one may be shorter. */
 const secretSetting = setting<readonly string[] | undefined>("secret", "TEXT", {
   allowed: `${secretCharactersMin} to 256 characters without commas or spaces, or new,old`,
-  help: "group secret that peers on other machines must prove; new,old to change it",
+  help: "pool secret required of peers on other machines; new,old to rotate it",
   read: (text) => {
     const parts = text.split(",").map((part) => part.trim());
     const isStrong = (parts[0] ?? "").length >= secretCharactersMin;
@@ -216,7 +216,7 @@ const secretSetting = setting<readonly string[] | undefined>("secret", "TEXT", {
 
 const tokenSetting = setting<string | undefined>("token", "TEXT", {
   allowed: `${secretCharactersMin} to 256 characters without commas or spaces`,
-  help: `admin token, ${secretCharactersMin} characters or more (default: made at the first start)`,
+  help: `admin token, ${secretCharactersMin} characters or more (default: generated)`,
   read: (text) => text.length >= secretCharactersMin && isPrintable(text) ? text : undefined,
   isSecret: true,
   fallback: undefined,
@@ -225,12 +225,12 @@ const tokenSetting = setting<string | undefined>("token", "TEXT", {
 const readTokenSetting: Setting<string | undefined> = {
   ...tokenSetting,
   flag: "read-token",
-  help: `a second token that may only read, ${secretCharactersMin} characters or more`,
+  help: `additional read-only token, ${secretCharactersMin} characters or more`,
 };
 
 const notifySetting = setting<string | undefined>("notify", "URL", {
   allowed: "a URL that begins with http:// or https://",
-  help: "posts each new and each ended problem there: ntfy, Slack or any webhook",
+  help: "reports new and resolved problems to ntfy, Slack or any webhook",
   read: (text) => /^https?:\/\/\S+$/i.test(text) && URL.canParse(text) ? text : undefined,
   isSecret: true,
   fallback: undefined,
@@ -259,25 +259,25 @@ export const settingTable = {
   name: label("name", "node name (default: the name of this machine)"),
   group: groupSetting,
   secrets: secretSetting,
-  secretFile: file("secret-file", "file that holds the group secret"),
+  secretFile: file("secret-file", "file containing the pool secret"),
   token: tokenSetting,
-  tokenFile: file("token-file", "file that holds the admin token"),
+  tokenFile: file("token-file", "file containing the admin token"),
   readToken: readTokenSetting,
   notify: notifySetting,
-  host: host("host", "address to listen on (default 127.0.0.1: this machine alone)"),
+  host: host("host", "address to listen on (default 127.0.0.1: this machine only)"),
   port: port("port", "HTTP and libp2p over WebSockets (default 8080 or the next free one)"),
   p2pPort: port("p2p-port", "libp2p over TCP (default 10090 or the next free one)"),
-  blockPort: port("block-port", "blocks between nodes, over TLS (default: the system chooses)"),
+  blockPort: port("block-port", "TLS block transfer between nodes (default: any free port)"),
   linePort: port("line-port", "line protocol (default off)"),
   lineHost: host("line-host", "address for the line protocol (default 127.0.0.1)"),
-  lineAuth: toggle("line-auth", "the line protocol also needs AUTH on loopback"),
+  lineAuth: toggle("line-auth", "require line protocol AUTH even on loopback"),
   join: list("join", {
     help: "nodes to join: URLs, multiaddrs or invite tokens, separated by commas",
     allowed: "host:port, URLs (http://...), multiaddrs (/ip4/...) or invite tokens (sky1...)",
     readItem: readJoined,
   }),
-  data: file("data", "data folder, once for each disk (default data/<name> or data/node-1 ...)"),
-  capacity: size("capacity", "space for blocks in use; the folder can be larger (default 10GiB)", {
+  data: file("data", "data folder; repeat per disk (default data/<name> or data/node-1 ...)"),
+  capacity: size("capacity", "space for live blocks; the folder can exceed it (default 10GiB)", {
     min: 2 ** 20,
     fallback: 10 * GiB,
   }),
@@ -296,7 +296,7 @@ export const settingTable = {
     doubt: durationDoubt,
     fallback: undefined,
   }),
-  awayMs: duration("away", "time until a node that was stopped in order is replaced (default 7d)", {
+  awayMs: duration("away", "time until a cleanly stopped node is replaced (default 7d)", {
     minMs: 1_000,
     fallback: 7 * 86_400_000,
   }),
@@ -306,23 +306,23 @@ export const settingTable = {
   }),
   keepVersionsMs: duration(
     "keep-versions",
-    "time that replaced and deleted files can be restored (default 30d)",
+    "retention of overwritten and deleted files (default 30d)",
     {
       minMs: 0,
       fallback: 30 * 86_400_000,
     },
   ),
-  lockMsMax: duration("lock-max", "longest retention of object lock (default 3653d, ten years)", {
+  lockMsMax: duration("lock-max", "maximum object lock retention (default 3653d, ten years)", {
     minMs: 0,
     fallback: 3_653 * 86_400_000,
   }),
   allowDespiteLock: toggle(
     "allow-despite-lock",
-    "make invites and take forced orders although a bucket has object lock",
+    "allow invites and forced operations even if a bucket has object lock",
   ),
   versionsShare: setting<number>("versions-share", "PERCENT", {
     allowed: "0 to 100, in percent",
-    help: "space of the pool that replaced and deleted files may take (default 50)",
+    help: "maximum share of pool space for earlier versions and trash (default 50)",
     read: (text) => {
       const percent = readWhole(text.replace(/\s*%$/, ""), { min: 0, max: 100 });
       return percent === undefined ? undefined : percent / 100;
@@ -331,18 +331,18 @@ export const settingTable = {
   }),
   repairRate: setting<number | undefined>("repair-rate", "SIZE", {
     allowed: "a rate such as 10MB/s or 100Mbit/s, at least 64KiB/s",
-    help: "bytes per second for repair (default unlimited)",
+    help: "repair bandwidth limit (default unlimited)",
     read: (text) => within(parseRate(text), 2 ** 16),
     doubt: rateDoubt,
     fallback: undefined,
   }),
   allowHosts: list("allow-host", {
-    help: "other host names that HTTP accepts",
+    help: "extra host names accepted for HTTP",
     allowed: "host names separated by commas",
     readItem: readHostName,
   }),
   trustedProxies: list("trusted-proxy", {
-    help: "proxies on other addresses, whose X-Forwarded-For names the visitor",
+    help: "remote proxies whose X-Forwarded-For header is trusted",
     allowed: "IP addresses or ranges such as 172.17.0.0/16, separated by commas",
     readItem: readAddressRange,
   }),
@@ -351,16 +351,16 @@ export const settingTable = {
     allowed: "URLs (http://...) or multiaddrs (/ip4/...) separated by commas",
     readItem: readAddress,
   }),
-  public: toggle("public", "anyone may read content by CID, without a token"),
+  public: toggle("public", "allow reading by CID without a token"),
   accessKey: setting<string | undefined>("access-key", "ID", {
     allowed: chosenIdRule,
-    help: "id of an S3 key with all rights (default: MINIO_ROOT_USER, if that is set)",
+    help: "ID of an S3 key with full access (default: MINIO_ROOT_USER, if set)",
     read: (text) => isChosenId(text) ? text : undefined,
     fallback: undefined,
   }),
   secretKey: setting<string | undefined>("secret-key", "TEXT", {
     allowed: chosenSecretRule,
-    help: "secret of that key (default: MINIO_ROOT_PASSWORD, if that is set)",
+    help: "secret of that key (default: MINIO_ROOT_PASSWORD, if set)",
     read: (text) => isChosenSecret(text) ? text : undefined,
     isSecret: true,
     fallback: undefined,
@@ -370,29 +370,29 @@ export const settingTable = {
     allowed: `NAME or NAME:${publicLevels.join("|")}, where a name is ${newBucketRule}`,
     readItem: readBucket,
   }),
-  s3Domains: domains("s3-domain", "domain below which a host names a bucket: BUCKET.DOMAIN"),
-  siteDomains: domains("site-domain", "domain below which buckets are served as websites"),
+  s3Domains: domains("s3-domain", "domain for virtual-hosted S3 requests: BUCKET.DOMAIN"),
+  siteDomains: domains("site-domain", "domain under which buckets are served as websites"),
   control: oneOf("control", ["any", "self"], "who may stop, resize or remove this node"),
   noMdns: toggle("no-mdns", "do not look for nodes on the local network"),
-  noRelay: toggle("no-relay", "do not pass on traffic between members, as on a metered line"),
+  noRelay: toggle("no-relay", "do not relay traffic between nodes, e.g. on a metered link"),
   renew: toggle(
     "renew",
-    "if the database is damaged or lost, rebuild it from what is readable or from the others",
+    "rebuild a damaged or lost database from its readable parts or from other nodes",
   ),
   newPool: toggle(
     "new-pool",
-    "this folder's pool has ended: begin a new one, with the names that are still readable",
+    "if this folder's pool is gone, start a new one with the file names still readable",
   ),
   stayDown: toggle(
     "stay-down",
-    "after stop or leave, wait instead of ending: for containers with a restart policy",
+    "after stop or leave, idle instead of exiting (for auto-restarted containers)",
   ),
   edge: toggle("edge", "see `deno task edge`: one HTTP port, memory only, no vote"),
-  log: oneOf("log", ["text", "json"], "form of log lines"),
+  log: oneOf("log", ["text", "json"], "log format"),
   logLevel: oneOf(
     "log-level",
     ["info", "debug", "warn", "error"],
-    "lowest level that is logged; with it, a terminal gets the log instead of short news",
+    "minimum log level; if set, a terminal shows the log instead of status messages",
   ),
   config: file("config", "settings file (default skyring.json)"),
   tlsCert: file("tls-cert", "certificate chain (PEM) for HTTPS"),

@@ -42,14 +42,14 @@ const help = `Usage: skyring service install [node] [FLAGS OF A NODE]
        skyring service status
        skyring service remove [NAME | sync DIR | backup TARGET]
 
-Runs a node, a sync or a backup from boot or login, with systemd, launchd or
-the Windows task scheduler. A backup runs once a day, unless it has --every.
+Runs a node, a sync or a backup at boot or login, using systemd, launchd or
+Windows Task Scheduler. A backup runs daily unless --every is given.
 
-  --user          a service of this user, from login (default)
-  --system        a service of the system, from boot (default for root)
-  --run-as USER   who runs a service of the system (default: who called sudo)
-  --service NAME  another name, which begins with skyring, such as skyring-disk2
-  --print         only prints the files of an install, without secrets
+  --user          user service, started at login (default)
+  --system        system service, started at boot (default for root)
+  --run-as USER   account for a system service (default: the sudo caller)
+  --service NAME  custom name starting with skyring, such as skyring-disk2
+  --print         only prints the service files, without secrets
   --json          prints JSON, for scripts
 
 Examples:

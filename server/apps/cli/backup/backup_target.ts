@@ -50,9 +50,9 @@ export const targetFlags = {
 export const targetFlagHelp = {
   "--key-file FILE": "the key of an encrypted backup",
   "--id ID": "the access key of the S3 store",
-  "--secret-file FILE": "has the secret of that access key (else you type it)",
+  "--secret-file FILE": "file containing that key's secret (default: prompt)",
   "--region NAME": "the region of the store (default us-east-1)",
-  "--limit-rate RATE": "the most that goes to or comes from the target, such as 2MB/s",
+  "--limit-rate RATE": "bandwidth limit to and from the target, such as 2MB/s",
 } as const;
 
 /** The place that an operand names. @throws {SkyringError} bad_setting */

@@ -22,9 +22,9 @@ import {
 export const backupVerb: Verb = {
   group: "Backup",
   usage: "backup [--list | --prune | --forget] TARGET | backup --restore TARGET [FOLDER]",
-  help: "copies the whole pool to a folder or an S3 store, or restores it",
-  details: "TARGET is a folder, or https://HOST/BUCKET/PREFIX. With a key, the backup is " +
-    "encrypted; a store needs one. Later runs copy only what has changed.",
+  help: "backs up the pool to a folder or an S3 store, or restores it",
+  details: "TARGET is a folder or https://HOST/BUCKET/PREFIX. A key file encrypts the backup and" +
+    " is required for S3. Later runs copy only what has changed.",
   examples: [
     "backup --new-key --key-file key /mnt/usb/pool",
     "backup --key-file key --keep 7d,4w,12mo --id ID --secret-file secret https://host/bucket",
@@ -47,17 +47,17 @@ export const backupVerb: Verb = {
     at: "value",
   },
   flagHelp: {
-    "--new-key": "writes the key file, and begins an encrypted backup",
+    "--new-key": "creates the key file and starts an encrypted backup",
     ...targetFlagHelp,
     "--keep RULE": "prunes after the run: 7d,4w,12mo keeps 7 daily, 4 weekly and 12 monthly runs",
-    "--every TIME": "stays, and runs again after this time, such as 6h or 1d",
-    "--check": "reads the whole backup back before the run, and copies damaged blocks again",
-    "--sample SHARE": "checks only a part that chance chooses, such as 5%",
+    "--every TIME": "keeps running and repeats at this interval, e.g. 6h",
+    "--check": "verifies the whole backup before the run and recopies corrupt blocks",
+    "--sample SHARE": "verifies only a random sample, such as 5%",
     "--list": "lists the runs",
-    "--prune": "prunes by --keep, without a run",
-    "--force": "prunes although a run is damaged or incomplete, or the pool has shrunk",
-    "--forget": "the pool no longer warns about this backup",
-    "--restore": "fills the pool, or one FOLDER of it; a later change in the pool stays",
+    "--prune": "only prunes, using --keep",
+    "--force": "prunes even if a run is damaged or incomplete, or the pool has shrunk",
+    "--forget": "stops pool warnings about this backup",
+    "--restore": "restores the pool or one FOLDER; keeps later changes in the pool",
     "--replace": "also restores changed and deleted files, as new versions",
     "--at TIME":
       "restores the last run up to this time, such as 2026-12-24, 2026-12-24T18:00 or 2h",

@@ -37,7 +37,7 @@ import { timeText } from "../base/terminal.ts";
 export const rescueVerb: Verb = {
   group: "Backup",
   usage: "rescue DATA... --to DIR | rescue --list DATA...",
-  help: "copies the files out of data folders or a backup, without a pool",
+  help: "recovers files from data folders or a backup, without a pool",
   examples: [
     "rescue /mnt/old/node --to saved",
     "rescue --list copy-of-a copy-of-b",
@@ -54,10 +54,10 @@ export const rescueVerb: Verb = {
   },
   flagHelp: {
     "--to DIR": "a new or empty folder for the files",
-    "--list": "checks and lists the files, and writes nothing",
-    "--versions": "also earlier versions and deleted files",
-    "--at TIME": "takes the last run of a backup up to this time, such as 2026-12-24 or 2h",
-    "--folder NAME": "takes only this folder or file of a backup",
+    "--list": "verifies and lists the files; writes nothing",
+    "--versions": "includes earlier versions and the trash",
+    "--at TIME": "uses the last backup run up to this time, such as 2026-12-24 or 2h",
+    "--folder NAME": "recovers only this backup folder or file",
     ...targetFlagHelp,
   },
   choosesNodes: true,

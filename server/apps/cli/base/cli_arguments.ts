@@ -48,11 +48,11 @@ export const commonFlags: Flags = {
 /** What the flags of every verb mean. */
 export const commonFlagHelp: Readonly<Record<string, string>> = {
   "--node URL|FOLDER":
-    "nodes (URL,URL) or a data folder (else SKYRING_NODE, the login, a local node)",
-  "--token TOKEN": "the admin token (else SKYRING_TOKEN, that of the login or of a local node)",
+    "node URLs or a data folder (default: SKYRING_NODE, saved login, local node)",
+  "--token TOKEN": "admin token (default: SKYRING_TOKEN, saved login, local node)",
   "--json": "prints JSON, for scripts",
-  "--quiet": "prints no progress and no notes",
-  "--hide-names": "encrypts names, with SKYRING_PASSPHRASE or a passphrase that you type",
+  "--quiet": "suppresses progress and notes",
+  "--hide-names": "encrypts file names with SKYRING_PASSPHRASE, or prompts for one",
 };
 
 /** Parses a command line against the verbs. @throws {SkyringError} bad_setting */

@@ -8,10 +8,10 @@ import { type Verb, verbGroups } from "./command.ts";
 /** The programs that run until they are stopped. Each has a `--help` of its own. */
 export const programHelp = {
   node: "runs a node, which stores files and serves the dashboard",
-  cluster: "runs several nodes on this machine, to try Skyring",
-  service: "runs a node or a sync from boot or login",
-  gateway: "runs one address for the whole pool",
-  edge: "runs a cache of the pool on a host without a disk",
+  cluster: "runs a test pool of several nodes on this machine",
+  service: "runs a node or a sync at boot or login",
+  gateway: "serves the pool at a single address",
+  edge: "runs an in-memory cache of the pool",
 } as const;
 
 /** The verbs by their present names, without those of earlier releases. */
@@ -53,7 +53,7 @@ export function helpText(verbs: Readonly<Record<string, Verb>>): string {
     "Usage: deno task node [FLAGS]\n       deno task cli VERB [FLAGS] ...",
     `Run:\n${helpRows(programHelp, width)}`,
     ...groups,
-    `Every verb takes:\n${helpRows(commonFlagHelp)}`,
+    `Common flags:\n${helpRows(commonFlagHelp)}`,
     wrapped(
       "Exit codes: ",
       "0 done, 1 failed, 2 usage, 3 not found, 4 not enough nodes, copies or space, " +

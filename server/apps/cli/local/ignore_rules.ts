@@ -13,7 +13,7 @@ export const ignoreFileName = ".skyringignore";
 
 /** The help for --exclude. */
 export const excludeHelp = {
-  "--exclude PATTERN": `leaves out what matches, as a line of ${ignoreFileName}; may be repeated`,
+  "--exclude PATTERN": `skips paths that match (${ignoreFileName} syntax); repeatable`,
 };
 
 /** What systems and editors leave in folders. It means nothing on another machine. */

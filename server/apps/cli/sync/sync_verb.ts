@@ -33,7 +33,7 @@ const retryMs = 5_000;
 export const syncVerb: Verb = {
   group: "Files",
   usage: "sync [--once] [--exclude PATTERN] DIR [FOLDER]",
-  help: "keeps a folder and the pool the same, both ways, until Ctrl-C",
+  help: "syncs a local folder with the pool, both ways, until Ctrl-C",
   examples: [
     "sync Documents",
     "sync --once /mnt/photos Pictures",
@@ -48,9 +48,9 @@ export const syncVerb: Verb = {
     "part-size": "value",
   },
   flagHelp: {
-    "--once": "ends when both sides are the same",
-    "--force": "does not ask before it deletes most of a folder",
-    "--reset": "forgets what was synced: unites both sides, and deletes nothing",
+    "--once": "exits once both sides are in sync",
+    "--force": "deletes most of a folder without confirmation",
+    "--reset": "discards the sync state and merges both sides; deletes nothing",
     ...partSizeHelp,
     ...excludeHelp,
   },

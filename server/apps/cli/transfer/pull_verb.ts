@@ -31,7 +31,7 @@ import { holeWords, pastFolderOf } from "../base/past_folder.ts";
 export const pullVerb: Verb = {
   group: "Files",
   usage: "download [-r] [--decrypt | --identity KEYS] NAME [FILE]",
-  help: "saves a file, or with -r a folder, on this computer",
+  help: "downloads a file, or a folder with -r",
   aliases: ["pull"],
   examples: ["download photo.jpg", "download -r Pictures back", "download letters/monday.txt -"],
   operands: [1, 2],
@@ -44,9 +44,9 @@ export const pullVerb: Verb = {
     "exclude": "values",
   },
   flagHelp: {
-    "-r FOLDER/@TIME": "the folder as it was, such as Pictures/@2h",
-    "--force": "replaces local files that differ, without asking",
-    "--skip-existing": "leaves local files that differ as they are",
+    "-r FOLDER/@TIME": "earlier state, such as Pictures/@2h",
+    "--force": "overwrites differing local files without asking",
+    "--skip-existing": "keeps existing local files that differ",
     ...excludeHelp,
   },
   run: pull,

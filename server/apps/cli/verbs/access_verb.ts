@@ -37,7 +37,7 @@ export const accessVerb: Verb = {
   usage: "access [--read | --append-only | --write | --admin] [--allow ACTIONS:PREFIX] " +
     "[--label TEXT] [--expires TIME] [--id ID --secret-file FILE] " +
     "[BUCKET...] | access --list | access --revoke ID | access --import FILE.zip [--root NAME]",
-  help: "creates a key for S3 programs (restic, rclone, aws), with lines to paste",
+  help: "creates an access key for S3 clients (restic, rclone, aws)",
   details: "BUCKET may also be a prefix such as media/uploads/, or a pattern such as 'logs-*'.",
   examples: [
     "access backups",
@@ -62,12 +62,12 @@ export const accessVerb: Verb = {
     root: "value",
   },
   flagHelp: {
-    "--append-only": "the key lists, reads and creates, but never replaces or deletes",
-    "--allow ACTIONS:PREFIX": "one more grant of list, read, create, replace, delete; repeatable",
-    "--id ID": "an access key id of your choice",
-    "--secret-file FILE": "the file with the secret of that key",
-    "--import FILE.zip": "takes over the keys in the file of `mc admin cluster iam export`",
-    "--root NAME": "MinIO's root user, whose service accounts then come along",
+    "--append-only": "allows list, read and create, but not overwrite or delete",
+    "--allow ACTIONS:PREFIX": "additional grant: list, read, create, replace, delete; repeatable",
+    "--id ID": "custom access key ID",
+    "--secret-file FILE": "file containing that key's secret",
+    "--import FILE.zip": "imports keys from the output of `mc admin cluster iam export`",
+    "--root NAME": "MinIO root user whose service accounts to import too",
   },
   run: access,
 };

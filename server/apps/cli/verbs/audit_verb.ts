@@ -14,7 +14,7 @@ const shownMax = 50;
 export const auditVerb: Verb = {
   group: "Sharing and access",
   usage: "audit [--all]",
-  help: "shows who changed users, rights, keys and nodes",
+  help: "shows who changed users, permissions, keys and nodes",
   examples: ["audit", "audit --all --json"],
   operands: [0, 0],
   flags: { all: "switch" },

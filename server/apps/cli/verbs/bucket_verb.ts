@@ -52,7 +52,7 @@ export const bucketVerb: Verb = {
   usage: "bucket [NAME] [--create | --delete] [--public LEVEL | --policy FILE] [--expire DAYS] " +
     "[--expire-versions DAYS] [--trash DAYS] [--versioning on|off] [--lock MODE:DAYS] " +
     "[--quota SIZE] [--hold on|off] [--website INDEX,ERROR]",
-  help: "lists buckets, or shows and changes the settings of one",
+  help: "lists buckets, or shows and changes a bucket's settings",
   details: "The value none removes a setting.",
   examples: [
     "bucket media --create --public download",
@@ -67,10 +67,10 @@ export const bucketVerb: Verb = {
     ...Object.fromEntries(Object.keys(changes).map((flag) => [flag, "value"])),
   },
   flagHelp: {
-    "--former-access keep|end": "what becomes of the keys of a deleted bucket of that name",
-    "--public LEVEL": "what anybody may do: none, download, list, upload or public",
-    "--expire DAYS": "deletes files of that age",
-    "--hold on|off": "whether a mass change holds the earlier versions; on by default",
+    "--former-access keep|end": "keeps or revokes keys of a deleted bucket of that name",
+    "--public LEVEL": "anonymous access: none, download, list, upload or public",
+    "--expire DAYS": "deletes files at this age",
+    "--hold on|off": "holds earlier versions after a mass change (default on)",
     "--lock MODE:DAYS": "locks each new version; MODE is governance or compliance",
   },
   run: bucket,

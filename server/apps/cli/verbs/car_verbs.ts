@@ -23,7 +23,7 @@ import { isStoreUrl } from "../import/store_login.ts";
 export const exportVerb: Verb = {
   group: "Data for programs",
   usage: "export NAME [FILE]",
-  help: "writes a file or folder as a CAR, which IPFS programs read",
+  help: "exports a file or folder as a CAR file for IPFS",
   examples: ["export photo.jpg", "export photos/ - | ipfs dag import"],
   operands: [1, 2],
   run: exportCar,
@@ -79,7 +79,7 @@ export const importVerb: Verb = {
   group: "Data for programs",
   usage: "import [--force] FILE.car [NAME] | import [--dry-run] --id ID http://HOST:PORT[/BUCKET]",
   help: "imports a CAR file, or the buckets of another S3 store",
-  details: "The files of a CAR keep their CIDs.",
+  details: "Files from a CAR keep their CIDs.",
   examples: ["import site.car", "import site.car www", "import --id admin http://minio:9000"],
   operands: [1, 2],
   flags: {
@@ -91,11 +91,11 @@ export const importVerb: Verb = {
     region: "value",
   },
   flagHelp: {
-    "--id ID": "a key of the other store that may read everything",
-    "--secret-file FILE": "has its secret; without it, the secret is asked for",
-    "--region NAME": "the region of the other store (default: the one that it names)",
-    "--dry-run": "lists what would not come along from the other store, and copies nothing",
-    "--latest": "of a bucket with versioning, only the present version of each object",
+    "--id ID": "source access key with full read permission",
+    "--secret-file FILE": "file containing the key's secret (default: prompt)",
+    "--region NAME": "source region (default: the one that the source reports)",
+    "--dry-run": "lists what cannot be imported from the source, and copies nothing",
+    "--latest": "imports only the current version of objects in versioned buckets",
   },
   run: (command) =>
     isStoreUrl(command.args.operands[0] ?? "") ? importStore(command) : importCar(command),

@@ -21,7 +21,7 @@ export function completionVerb(all: () => Verbs): Verb {
   return {
     group: "This computer",
     usage: "completion bash|zsh|fish",
-    help: "prints a script that completes verbs and flags in a shell",
+    help: "prints a shell completion script",
     examples: ["completion bash > skyring.bash"],
     operands: [1, 1],
     run: (command) => completion(command, all()),

@@ -36,7 +36,7 @@ const member = fieldsOf(nodeAnswer, ["id", "name", "state", "version", "http", "
 export const doctorVerb: Verb = {
   group: "This computer",
   usage: "doctor",
-  help: "checks this machine and the pool, and says what to do",
+  help: "checks this machine and the pool, and suggests fixes",
   examples: ["doctor"],
   run: doctor,
 };

@@ -99,7 +99,7 @@ function tellDoubts(terminal: Terminal, { stale, copiesUnknown }: Doubts): void 
 export const statVerb: Verb = {
   group: "Files",
   usage: "stat NAME",
-  help: "shows a file, or a folder with its rights, keys, links and settings",
+  help: "shows a file, or a folder's permissions, keys, links and settings",
   examples: ["stat photo.jpg", "stat Pictures/"],
   operands: [1, 1],
   run: stat,
@@ -151,11 +151,11 @@ function sizeInFull(bytes: number): string {
 export const rmVerb: Verb = {
   group: "Files",
   usage: "rm [-r [--detach]] [--force] NAME...",
-  help: "deletes files, or with -r folders; the trash keeps them",
+  help: "moves files, or folders with -r, to the trash",
   examples: ["rm photo.jpg", "rm -r Pictures"],
   operands: [1, operandsMax],
   flags: { recursive: "switch", force: "switch", detach: "switch" },
-  flagHelp: { "--detach": "also ends the rights, keys, links and settings of the folders" },
+  flagHelp: { "--detach": "also removes the folders' permissions, keys, links, settings" },
   run: rm,
 };
 
@@ -234,10 +234,10 @@ export const mvVerb: Verb = {
   group: "Files",
   usage: "mv [--force] [--yes] OLD NEW",
   help: "renames or moves a file or a folder",
-  details: "A folder takes its rights, keys, links and settings along.",
+  details: "A folder's permissions, keys, links and settings move too.",
   flagHelp: {
-    "--force": "replaces a file that has the new name, and merges two folders",
-    "--yes": "renames a folder although something cannot move along, and ends that",
+    "--force": "overwrites an existing file, or merges two folders",
+    "--yes": "renames a folder and revokes anything that cannot move with it",
   },
   examples: ["mv photo.jpg Pictures/lake.jpg", "mv photo.jpg Pictures/", "mv Letters Post"],
   operands: [2, 2],
@@ -315,7 +315,7 @@ function dateText(file: FileInfo): string {
 export const cpVerb: Verb = {
   group: "Files",
   usage: "cp [--force] OLD NEW",
-  help: "duplicates a file, which needs no more space",
+  help: "copies a file without using extra space",
   examples: ["cp photo.jpg Pictures/copy.jpg"],
   operands: [2, 2],
   flags: { force: "switch" },
@@ -337,7 +337,7 @@ async function cp(command: Command): Promise<void> {
 export const linkVerb: Verb = {
   group: "Data for programs",
   usage: "link [--force] CID NAME",
-  help: "gives stored content a name",
+  help: "assigns a name to a CID",
   examples: ["link bafkrei... restored.txt"],
   operands: [2, 2],
   flags: { force: "switch" },

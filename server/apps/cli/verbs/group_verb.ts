@@ -40,7 +40,7 @@ export const groupVerb: Verb = {
   group: "Sharing and access",
   usage: "group [list] | group add|remove GROUP USER... | " +
     "group grant GROUP read|write|none FOLDER | group delete GROUP",
-  help: "gives several users the same folders",
+  help: "manages groups and their permissions",
   details: "`add` also creates the group.",
   examples: ["group add office anna ben", "group grant office write shared"],
   operands: [0, operandsMax],

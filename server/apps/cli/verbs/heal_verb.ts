@@ -25,10 +25,10 @@ const countMsMax = 10_000;
 export const healVerb: Verb = {
   group: "Pool",
   usage: "heal [--read]",
-  help: "makes missing copies now",
+  help: "repairs missing copies",
   examples: ["heal", "heal --read"],
   flags: { read: "switch" },
-  flagHelp: { "--read": "first reads every block on every node, and replaces damaged ones" },
+  flagHelp: { "--read": "first verifies all blocks on all nodes and replaces corrupt ones" },
   run: heal,
 };
 

@@ -21,13 +21,12 @@ const askEveryMs = 300;
 export const healthVerb: Verb = {
   group: "Pool",
   usage: "health [--accept | --unaccept]",
-  help: "lists the problems of the pool, and says what to do",
+  help: "lists the pool's problems and suggests fixes",
   examples: ["health", "health --json", "health --accept"],
   flags: { accept: "switch", unaccept: "switch" },
   flagHelp: {
-    "--accept":
-      "keeps the pool as it is: with few copies, in one zone, without a node that was removed",
-    "--unaccept": "takes that back",
+    "--accept": "accepts the current state: too few copies, a single zone or a removed node",
+    "--unaccept": "undoes --accept",
   },
   run: health,
 };

@@ -65,7 +65,7 @@ export const collectVerb: Verb = {
   help: "deletes unused blocks now",
   examples: ["collect"],
   flags: { force: "switch" },
-  flagHelp: { "--force": "also deletes blocks that lost their names without a delete" },
+  flagHelp: { "--force": "also deletes blocks whose names were lost, not deleted" },
   run: collect,
 };
 
@@ -142,7 +142,7 @@ export const lookupVerb: Verb = {
   group: "Pool",
   usage: "lookup KEY",
   help: "shows which nodes own and store a file or block",
-  details: "KEY is a file's name or a CID.",
+  details: "KEY is a file name or a CID.",
   examples: ["lookup photo.jpg"],
   operands: [1, 1],
   run: lookup,

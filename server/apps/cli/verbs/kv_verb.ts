@@ -12,7 +12,7 @@ export const kvVerb: Verb = {
   group: "Data for programs",
   usage: "kv ls [PREFIX] | get KEY [FILE] | set KEY VALUE | rm KEY",
   help: "reads and writes the key-value store",
-  details: "The value - stands for standard input.",
+  details: "Use - as VALUE to read standard input.",
   examples: ["kv set lamp on", "kv get lamp"],
   operands: [1, 3],
   takesTexts: true,

@@ -26,7 +26,7 @@ export const shareVerb: Verb = {
   usage:
     "share [--for TIME] [--password | --password-file FILE] [--follow | --upload SIZE] NAME... | " +
     "share --with USER | --with-group GROUP [--write | --end] FOLDER",
-  help: "prints a link to files or folders (FOLDER/), or shares a folder with people",
+  help: "creates a link to files or folders (FOLDER/), or shares a folder with users",
   examples: [
     "share --for 7d photo.jpg",
     "share a.txt b.txt photos/",
@@ -47,16 +47,16 @@ export const shareVerb: Verb = {
     end: "switch",
   },
   flagHelp: {
-    "--for TIME": "how long the link works (default 1d)",
-    "--expires TIME": "the same as --for",
-    "--follow": "shows one folder as it changes, with any number of files",
-    "--upload SIZE": "takes files into one folder, up to this size in all",
-    "--password": "asks for a password that visitors will need",
+    "--for TIME": "lifetime of the link (default 1d)",
+    "--expires TIME": "alias for --for",
+    "--follow": "shares a live view of a folder with any number of files",
+    "--upload SIZE": "accepts uploads to a folder, up to this total size",
+    "--password": "prompts for a password to protect the link",
     "--password-file FILE": "reads that password from a file",
-    "--with USER": "this user may read the folder; no link is made",
-    "--with-group GROUP": "the same for a group",
-    "--write": "they may also write",
-    "--end": "ends their right on the folder",
+    "--with USER": "grants a user read access, without a link",
+    "--with-group GROUP": "likewise for a group",
+    "--write": "also allows writing",
+    "--end": "revokes access to the folder",
   },
   run: (command) =>
     rightFlags.some((flag) => command.args.flags.has(flag)) ? giveRight(command) : share(command),
@@ -66,7 +66,7 @@ export const shareVerb: Verb = {
 export const linksVerb: Verb = {
   group: "Sharing and access",
   usage: "links | links end LINK...",
-  help: "lists the links that work, or ends one by its id or address",
+  help: "lists active links, or revokes one by ID or URL",
   examples: ["links", "links end t5x2k0-9f41c07be2d3"],
   operands: [0, operandsMax],
   flags: {},

@@ -24,13 +24,13 @@ const statusShape = fieldsOf(statusAnswer, ["roster"]);
 export const loginVerb: Verb = {
   group: "This computer",
   usage: "login [URL...]",
-  help: "remembers a pool and its token for all verbs",
-  details: "A user gives the secret of a key as the token. Without a URL, it shows what is stored.",
+  help: "saves a pool's address and token for reuse",
+  details: "Users enter an access key's secret as the token. Without a URL, shows the saved login.",
   examples: ["login attic:8080 desk:8080", "login https://pool.example --token-stdin"],
   operands: [0, addressesMax],
   flags: { "token-stdin": "switch" },
   flagHelp: {
-    "--token-stdin": "reads the tokens from standard input, one a line, and asks for none",
+    "--token-stdin": "reads tokens from standard input, one per line, without prompting",
   },
   choosesNodes: true,
   run: login,
@@ -40,7 +40,7 @@ export const loginVerb: Verb = {
 export const logoutVerb: Verb = {
   group: "This computer",
   usage: "logout",
-  help: "deletes the addresses and the token that login has stored",
+  help: "deletes the addresses and token saved by login",
   examples: ["logout"],
   choosesNodes: true,
   run: logout,

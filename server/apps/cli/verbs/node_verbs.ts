@@ -58,7 +58,7 @@ const ringSchema = fieldsOf(ringAnswer, ["nodes"]);
 export const statusVerb: Verb = {
   group: "Pool",
   usage: "status",
-  help: "shows this node, and the health of the pool",
+  help: "shows node status and pool health",
   examples: ["status", "status --json"],
   run: status,
 };
@@ -166,8 +166,8 @@ async function walk({ client, terminal }: Command): Promise<ExitCode | void> {
 export const ringVerb: Verb = {
   group: "Pool",
   usage: "ring [--walk]",
-  help: "shows which share of the ring each node owns",
-  details: "--walk goes from node to node, and says where the ring breaks.",
+  help: "shows each node's share of the ring",
+  details: "--walk follows the ring node by node and reports any break.",
   examples: ["ring", "ring --walk"],
   flags: { walk: "switch" },
   run: ring,
@@ -193,7 +193,7 @@ async function ring(command: Command): Promise<ExitCode | void> {
 export const dashboardVerb: Verb = {
   group: "Pool",
   usage: "dashboard",
-  help: "prints an address that logs a browser in once",
+  help: "prints a one-time dashboard login URL",
   examples: ["dashboard"],
   run: dashboard,
 };
@@ -213,7 +213,7 @@ export const inviteVerb: Verb = {
   help: "prints an invite token for another node",
   examples: ["invite"],
   flags: { folder: "value" },
-  flagHelp: { "--folder": "makes it from the data folder of a running node, as object lock needs" },
+  flagHelp: { "--folder": "creates it from a running node's data folder (needed for object lock)" },
   run: invite,
 };
 
@@ -253,7 +253,7 @@ async function inviteFrom(folder: string): Promise<string> {
 export const workersVerb: Verb = {
   group: "Pool",
   usage: "workers [pause NAME | resume NAME]",
-  help: "lists the background loops of the node, or pauses one",
+  help: "lists, pauses or resumes a node's background workers",
   examples: ["workers", "workers pause scrubber"],
   operands: [0, 2],
   run: workers,

@@ -40,7 +40,7 @@ const orderFlags = { "dry-run": "switch", "force": "switch", "detach": "switch" 
 export const leaveVerb: Verb = {
   group: "Nodes",
   usage: "leave [--dry-run] [--force] [--detach] NODE",
-  help: "moves a node's blocks to others, then takes it out of the pool",
+  help: "moves a node's blocks to other nodes, then removes the node",
   examples: ["leave --dry-run node-3", "leave node-3"],
   operands: [1, 1],
   flags: orderFlags,
@@ -55,7 +55,7 @@ function leave(command: Command): Promise<void> {
 export const stopVerb: Verb = {
   group: "Nodes",
   usage: "stop [--dry-run] [--force] NODE",
-  help: "stops a node; it stays a member",
+  help: "stops a node without removing it",
   examples: ["stop node-3"],
   operands: [1, 1],
   flags: { "dry-run": "switch", "force": "switch" },
@@ -70,7 +70,7 @@ function stop(command: Command): Promise<void> {
 export const resizeVerb: Verb = {
   group: "Nodes",
   usage: "resize [--dry-run] [--force] [--detach] NODE SIZE",
-  help: "changes how much space a node offers",
+  help: "changes a node's storage capacity",
   examples: ["resize node-3 50GiB"],
   operands: [2, 2],
   flags: orderFlags,
@@ -90,7 +90,7 @@ function resize(command: Command): Promise<void> {
 export const forgetVerb: Verb = {
   group: "Nodes",
   usage: "forget [--dry-run] [--force] NODE",
-  help: "removes an offline node that will not return",
+  help: "removes a permanently lost node",
   examples: ["forget --dry-run node-3"],
   operands: [1, 1],
   flags: { "dry-run": "switch", "force": "switch" },

@@ -28,18 +28,19 @@ const takeOverMs = 3_000;
 export const policyVerb: Verb = {
   group: "Pool",
   usage: "policy [FOLDER] [4+2 | 3 | --unset] [--dry-run] [--force] [--detach]",
-  help: "shows or changes whether files are stored as copies or in an erasure code",
-  details: "3 means three copies. K+M cuts each block into K+M shards on as many nodes, of which " +
-    "any M may fail. Without FOLDER, the policy is for the whole pool; a bucket is a folder. " +
-    "Stored files are converted. For who may access a bucket, see bucket --policy.",
+  help: "shows or sets the storage policy: copies or an erasure code",
+  details: "3 means three copies. K+M stores each block as K+M shards on separate nodes and " +
+    "tolerates M failures. Without FOLDER, the policy applies to the whole pool. A bucket" +
+    " is a folder. Existing files are converted. For access policies, see bucket " +
+    "--policy.",
   examples: ["policy", "policy 4+2 --dry-run", "policy backups 4+2", "policy backups --unset"],
   operands: [0, 2],
   flags: { "unset": "switch", "dry-run": "switch", "force": "switch", "detach": "switch" },
   flagHelp: {
-    "--unset": "removes the policy; the files then follow the one above it",
+    "--unset": "removes the policy, so that files inherit the parent's",
     "--dry-run": "shows the plan and changes nothing",
-    "--force": "goes on although the pool then holds less, or bears fewer failures",
-    "--detach": "prints the id of the job that converts, and does not wait for it",
+    "--force": "proceeds even if this reduces capacity or fault tolerance",
+    "--detach": "prints the conversion job's ID without waiting for it",
   },
   run: policy,
 };

@@ -59,9 +59,9 @@ const orders: Orders = {
 export const ssoVerb: Verb = {
   group: "Sharing and access",
   usage: "sso | sso set ISSUER | sso remove | sso link USER SUBJECT | sso unlink USER",
-  help: "lets people log in with the team's own accounts (OpenID Connect)",
-  details: "The first `set` needs --client, --secret-file, --url, and a group or --everybody. " +
-    "A later one with the same issuer changes only what its flags name.",
+  help: "configures single sign-on (OpenID Connect)",
+  details: "The first `set` requires --client, --secret-file, --url, and a group or --everybody." +
+    " Later calls with the same issuer change only the given settings.",
   examples: [
     "sso set https://id.example --client skyring --secret-file secret --url https://files.example --allow-group office",
     "sso set https://id.example --passwords off",
@@ -70,17 +70,17 @@ export const ssoVerb: Verb = {
   takesTexts: true,
   flags,
   flagHelp: {
-    "--client ID": "the client's id at the provider",
-    "--secret-file FILE": "the file with the client's secret",
-    "--url URL": "the address at which people reach this pool",
-    "--allow-group NAME": "a group at the provider that may log in; repeatable",
+    "--client ID": "client ID at the provider",
+    "--secret-file FILE": "file containing the client secret",
+    "--url URL": "public URL of this pool",
+    "--allow-group NAME": "provider group allowed to log in; repeatable",
     "--admin-group NAME": "a group whose members are admins; repeatable; '' for none",
-    "--everybody": "admits all who have an account at the provider",
-    "--passwords on|off": "whether people can also log in with a password (default on)",
-    "--key-days N": "keys pause so long after the last login; 0 for never (default 30)",
-    "--label TEXT": "the provider's name on the button",
-    "--groups-claim NAME": "the claim that has the groups (default groups)",
-    "--scope TEXT": "what to ask the provider for, instead of the usual scopes",
+    "--everybody": "allows every account at the provider to log in",
+    "--passwords on|off": "whether password login is also allowed (default on)",
+    "--key-days N": "suspends keys N days after the last login; 0: never (default 30)",
+    "--label TEXT": "provider name on the login button",
+    "--groups-claim NAME": "claim that lists groups (default groups)",
+    "--scope TEXT": "scopes to request instead of the default ones",
   },
   run: (command) => runOrder(command, { verb: "sso", orders }),
 };

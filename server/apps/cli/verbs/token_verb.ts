@@ -18,12 +18,12 @@ import { checkedToken } from "../base/node_choice.ts";
 export const tokenVerb: Verb = {
   usage: "token --new | token --stdin",
   group: "Sharing and access",
-  help: "gives all nodes a new admin token, and ends the earlier ones",
+  help: "rotates the admin token on all nodes and revokes old ones",
   examples: ["token --new", "token --new --node attic:8080,gateway:8000"],
   operands: [0, 0],
   flags: { new: "switch", stdin: "switch" },
   flagHelp: {
-    "--new": "makes a random token, and prints it",
+    "--new": "generates and prints a random token",
     "--stdin": "reads the new token from standard input",
   },
   run: changeToken,

@@ -19,13 +19,13 @@ const [restoredNamesShown, otherNamesShown] = [5, 20];
 export const holdsVerb: Verb = {
   group: "Files",
   usage: "holds [--accept FOLDER [--always]]",
-  help: "lists mass changes whose earlier versions are held, or accepts one",
+  help: "lists the holds placed after mass changes, or releases one",
   examples: ["holds", "holds --accept logs --always"],
   operands: [0, 1],
   flags: { accept: "switch", always: "switch" },
   flagHelp: {
-    "--accept FOLDER": "ends the hold of this top folder; only for admins",
-    "--always": "the folder gets no further hold",
+    "--accept FOLDER": "releases a top-level folder's hold (admins only)",
+    "--always": "also disables future holds",
   },
   run: holds,
 };

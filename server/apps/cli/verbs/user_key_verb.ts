@@ -47,12 +47,12 @@ export const userKeyVerb: Verb = {
     expires: "value",
   },
   flagHelp: {
-    "--user NAME": "whose keys, for admins (default: your own)",
-    "--read": "create: the key is read only",
-    "--append-only": "create: the key never replaces or deletes a file",
-    "--allow ACTIONS:PREFIX": "create: one more grant, as with `access`; repeatable",
-    "--folder FOLDER": "create: the key reaches only this folder, or buckets such as 'logs-*'",
-    "--expires TIME": "create: it stops working after this time",
+    "--user NAME": "key owner, for admins (default: you)",
+    "--read": "create: makes it read-only",
+    "--append-only": "create: the key cannot overwrite or delete files",
+    "--allow ACTIONS:PREFIX": "create: additional grant, as in `access`; repeatable",
+    "--folder FOLDER": "create: limits the key to a folder, or to buckets such as 'logs-*'",
+    "--expires TIME": "create: the key expires after this time",
   },
   run: (command) => runOrder(command, { verb: "key", orders }),
 };

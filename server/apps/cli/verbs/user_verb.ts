@@ -44,11 +44,10 @@ export const userVerb: Verb = {
   group: "Sharing and access",
   usage: "user [list] | user add|show|set|invite|remove NAME | " +
     "user grant NAME read|write|none FOLDER | user password | user sharing on|off",
-  help: "manages people with a login and a private folder of their own",
-  details:
-    "Without a password, `add` prints an invitation link. `invite` prints a new one, which " +
-    "also replaces a forgotten password. `password` changes your own. `sharing` says whether " +
-    "members may share from their own folders.",
+  help: "manages user accounts and their private folders",
+  details: "Without a password, `add` prints an invitation link. `invite` prints a new link, " +
+    "which can also reset a password. `password` changes your own password. `sharing` " +
+    "sets whether members can share their own folders.",
   examples: [
     "user add anna --quota 50GB",
     "user grant anna read reports",
@@ -70,18 +69,18 @@ export const userVerb: Verb = {
     "heir": "value",
   },
   flagHelp: {
-    "--admin": "add: the user may do all that the admin token may",
-    "--name TEXT": "add, set: the name that pages show, such as 'Anna Meier'",
+    "--admin": "add: grants the same access as the admin token",
+    "--name TEXT": "add, set: display name, such as 'Anna Meier'",
     "--role admin|member": "set: changes the role",
-    "--quota SIZE|none": "add, set: the most that the user's own folder holds",
-    "--seed yes|no": "set: may seed from a browser tab, which can read all files",
-    "--password": "add, set: asks for the user's password",
+    "--quota SIZE|none": "add, set: size limit of the user's private folder",
+    "--seed yes|no": "set: allows seeding from a tab, which can read all files",
+    "--password": "add, set: prompts for the password",
     "--password-file FILE": "add, set: reads it from a file",
-    "--take-folder": "add: gives the user the folder of that name, although it has files",
-    "--former-access keep|end": "add: what becomes of others' access to that folder",
-    "--keep-folder": "remove: the user's folder stays",
-    "--heir NAME": "remove: this user gets the kept folder",
-    "--trash-folder": "remove: the user's folder goes to the trash",
+    "--take-folder": "add: assigns the folder of that name even if it contains files",
+    "--former-access keep|end": "add: keeps or revokes others' access to the folder",
+    "--keep-folder": "remove: keeps the user's folder",
+    "--heir NAME": "remove: new owner of the kept folder",
+    "--trash-folder": "remove: moves their folder to the trash",
   },
   run: (command) => runOrder(command, { verb: "user", orders }),
 };

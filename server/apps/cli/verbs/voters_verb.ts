@@ -18,16 +18,16 @@ const pollMs = 300;
 export const votersVerb: Verb = {
   group: "Pool",
   usage: "voters [3 | 5] [--dry-run] [--detach]",
-  help: "shows or changes how many nodes may fail while writes go on",
-  details: "Three or five nodes vote on each name, and a change needs most of them. With five, " +
-    "any two nodes may be off. It needs five nodes. Either number also spreads the voters of a " +
-    "name over the zones, however unequal their space is.",
+  help: "shows or sets how many node failures writes can tolerate",
+  details: "Each file name has three or five voters, and a change needs a quorum. Five voters " +
+    "require five nodes and tolerate any two being offline. Setting either number also " +
+    "spreads voters across zones, regardless of zone capacity.",
   examples: ["voters", "voters 5 --dry-run", "voters 5"],
   operands: [0, 1],
   flags: { "dry-run": "switch", "detach": "switch" },
   flagHelp: {
     "--dry-run": "shows the plan and changes nothing",
-    "--detach": "does not wait until the new voters have read their names",
+    "--detach": "does not wait for the new voters to synchronize",
   },
   run: voters,
 };

@@ -45,7 +45,7 @@ Deno.test({
     assert.equal(await type("bash --norc -i", `source ${home}/bash`), done);
     const ask = (line: string) =>
       outputOf("fish", ["-c", `source ${home}/fish; complete -C '${line}'`], home);
-    assert.match(await ask("skyring pu"), /^pull\tsaves .*\npush\tstores /);
+    assert.match(await ask("skyring pu"), /^pull\tdownloads .*\npush\tuploads /);
     assert.equal(await ask("skyring push --rep"), "--replicas");
   },
 });
