@@ -4,6 +4,7 @@
 import type { Cid } from "../base/ids.ts";
 import type { FileEntry } from "./file_entry.ts";
 import { shortCid } from "./renames.ts";
+import { noFile } from "./timeline.ts";
 import { timelineOf } from "./timeline_changes.ts";
 
 /** A file under its old name, and when the move of its folder began. Times in ms. */
@@ -20,8 +21,10 @@ export function wasRemovedAfterMove(target: FileEntry, file: MovedFile): boolean
   const [removal, ...earlier] = timelineOf(target);
   // A file that was moved back has no other name than the old one, so it must not be deleted there.
   if (removal?.other === file.name) return false;
-  const arrival = earlier.find(({ other, isCopy, content }) =>
-    other === file.name && !isCopy && content === shortCid(file.cid)
-  );
+  // An arrival before an earlier removal belongs to an earlier move.
+  const gap = earlier.findIndex(({ content }) => content === noFile);
+  const arrival = earlier.slice(0, gap === -1 ? undefined : gap).find((
+    { other, isCopy, content },
+  ) => other === file.name && !isCopy && content === shortCid(file.cid));
   return arrival !== undefined && file.modifiedAt <= Math.max(arrival.from, file.begunAt);
 }

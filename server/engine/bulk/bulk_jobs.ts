@@ -8,7 +8,7 @@
 
 import * as v from "valibot";
 import { jobEnded, type JobSnapshot } from "../../../shared/admin/job.ts";
-import { isRefusal, SkyringError } from "../../../shared/base/errors.ts";
+import { hasCode, isRefusal, SkyringError, undefinedIf } from "../../../shared/base/errors.ts";
 import { jobFolder } from "../../../shared/names/own_names.ts";
 import { type Caller, type Maker, makerOf, tokenHolder } from "../../../shared/people/rights.ts";
 import type { Clock } from "../../platform/work/clock.ts";
@@ -46,12 +46,13 @@ export interface BulkRequest {
   readonly caller: Caller;
 }
 
+const makerShape = v.object({ id: v.string(), name: v.string(), key: v.optional(v.string()) });
 const recordShape = v.object({
   kind: v.string(),
   what: v.string(),
   params: v.record(v.string(), v.string()),
   node: v.string(),
-  maker: v.optional(v.object({ id: v.string(), name: v.string(), key: v.optional(v.string()) })),
+  maker: v.optional(makerShape),
 });
 type JobRecord = v.InferOutput<typeof recordShape>;
 
@@ -93,7 +94,10 @@ export class BulkJobs {
     } catch (error) {
       // Otherwise a job that its caller saw refused would be started later by sweep().
       await this.#forget(id);
-      throw error;
+      if (!hasCode(error, "full", "metadata_full")) throw error;
+      // A full pool must still restore and delete. Such a job runs only on this node.
+      const maker = record.maker && { maker: JSON.stringify(record.maker) };
+      return await this.#ports.jobs.start(kind, { id, what, params: { ...params, ...maker } });
     }
   }
 
@@ -104,7 +108,8 @@ export class BulkJobs {
   async cancelOrphan(id: string): Promise<JobSnapshot | undefined> {
     const { own, jobs, node, isUp } = this.#ports;
     const record = (await own.peek(jobRecords, id))?.value;
-    if (record === undefined || record.node === node || isUp(record.node)) return undefined;
+    if (record === undefined) return undefined;
+    if (record.node === node ? jobs.get(id) !== undefined : isUp(record.node)) return undefined;
     await own.remove(jobRecords, id);
     return await jobs.addCancelled(record.kind, { id, what: record.what });
   }
@@ -126,9 +131,10 @@ export class BulkJobs {
       } else if (record.node === node || !isUp(record.node)) {
         const since = known.get(id) ?? now();
         orphans.set(id, since);
-        const mayTake = (isOnDuty || record.node === node) && this.#kinds.has(record.kind);
-        const isDue = mayTake && now() - since >= takeOverAfterMs;
-        if (isDue && await this.#takeOver(id, record)) taken++;
+        // The others wait longer, and act only if the member on duty is of an earlier release.
+        const waitMs = takeOverAfterMs * (isOnDuty || record.node === node ? 1 : 2);
+        const isDue = this.#kinds.has(record.kind) && now() - since >= waitMs;
+        if (isDue && await undefinedIf("busy", this.#takeOver(id, record))) taken++;
       }
     }
     return taken;
@@ -151,13 +157,9 @@ export class BulkJobs {
   }
 
   async #run(run: JobRun, work: (run: BulkRun) => Promise<void>): Promise<void | "left"> {
-    const { signal, params } = run;
+    const { signal } = run;
     const retry = { clock: this.#ports.clock, signal };
-    // Release 0.5.0 kept a job only in the database of its node.
-    const activeCaller = () =>
-      params["isRecorded"] === true
-        ? retryUntilReady(() => this.#activeCaller(run.id), retry)
-        : Promise.resolve(tokenHolder);
+    const activeCaller = () => retryUntilReady(() => this.#activeCaller(run), retry);
     try {
       await activeCaller();
       await work({ ...run, activeCaller });
@@ -170,12 +172,20 @@ export class BulkJobs {
     await this.#forget(run.id);
   }
 
-  async #activeCaller(id: string): Promise<Caller> {
-    const { own, node, accounts } = this.#ports;
-    const record = (await own.get(jobRecords, id))?.value;
-    if (record?.node !== node) throw new JobLeft();
-    const { maker } = record;
-    const caller = maker === undefined ? tokenHolder : await accounts.callerOf(maker);
+  async #makerOf({ id, params }: JobRun): Promise<Maker | undefined> {
+    // A job has no record if the pool was full, or if release 0.5.0 started it.
+    if (params["isRecorded"] !== true) {
+      const { maker } = params;
+      return typeof maker === "string" ? v.parse(makerShape, JSON.parse(maker)) : undefined;
+    }
+    const record = (await this.#ports.own.get(jobRecords, id))?.value;
+    if (record?.node !== this.#ports.node) throw new JobLeft();
+    return record.maker;
+  }
+
+  async #activeCaller(run: JobRun): Promise<Caller> {
+    const maker = await this.#makerOf(run);
+    const caller = maker === undefined ? tokenHolder : await this.#ports.accounts.callerOf(maker);
     if (caller !== undefined) return caller;
     const text = `Cannot continue the job: user ${maker?.name} or their key has been removed`;
     throw new SkyringError("forbidden", text);

@@ -80,6 +80,8 @@ const walks: readonly (readonly UndoStep["kind"][])[] = [
 const namesAtOnce = 64;
 /** A plan names so many files of each kind. */
 const examplesMax = 100;
+/** More than the clocks of nodes that accept writes can differ. */
+const clockSkewMsMax = 60_000;
 
 /** What an undo would do. @throws {SkyringError} as Pool.list() */
 export async function planUndo(
@@ -235,8 +237,10 @@ async function take(work: Work, { name, entry }: Named, step: UndoStep): Promise
     isImplied(file) ? undefined : file?.cid;
   const allows = (file: KnownFile | undefined) => cidOf(file) === cidOf(entry.current);
   const options = { by, signal, isRoutine: true, condition: { kind: "judged", allows } } as const;
-  const isLater = (timelineOf(entry)[0]?.from ?? 0) > begunAt;
-  if (isLater && step.kind !== "newer") {
+  const changedAt = timelineOf(entry)[0]?.from ?? 0;
+  const isLater = changedAt > begunAt;
+  // A time far in the future comes from a clock that was wrong, and must not block a recovery.
+  if (isLater && step.kind !== "newer" && changedAt <= work.ports.now() + clockSkewMsMax) {
     // A folder's marker has no content, and drives rewrite it on their own.
     if (name.endsWith("/")) return;
     throw new SkyringError("conflict", "it was changed after the restore started, and is kept");

@@ -1,7 +1,7 @@
 // Orders about the files and folders that a visitor selected in the list: move or rename, delete,
 // download as one archive. They are plain forms, so they work without script.
 
-import { hasCode, SkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
+import { hasCode, isRefusal, SkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
 import { allowed, checkName } from "../../../../shared/base/name.ts";
 import { FilesPage } from "../../../../web/pages/files/files.tsx";
 import type { ShareLink } from "../../../../web/pages/base/file_view.ts";
@@ -134,12 +134,23 @@ async function continueAsJob(ui: Ui, job: FolderJob | undefined, files: number):
   const isMove = job?.kind !== "delete";
   const progress = files === 0 ? "" : ` ${counted(files, "file", "was")} done so far.`;
   const fits = job !== undefined && (job.kind === "move" || job.names.length <= jobNamesMax);
-  if (!fits || await undefinedIf("busy", startFolderJob(ui.services, job)) === undefined) {
+  if (!fits || !await tryToStart(ui, job)) {
     return `The ${isMove ? "move" : "deletion"} is not finished.${progress} ` +
       "Select the remaining items and repeat it.";
   }
   return `The ${isMove ? "move" : "deletion"} continues in the background.${progress} ` +
     "You can close this page.";
+}
+
+/** A refusal is no error here, because the page must still say how far the operation came. */
+async function tryToStart(ui: Ui, job: FolderJob): Promise<boolean> {
+  try {
+    await startFolderJob(ui.services, job);
+    return true;
+  } catch (error) {
+    if (isRefusal(error)) return false;
+    throw error;
+  }
 }
 
 async function remove(ui: Ui, order: Order): Promise<Response> {

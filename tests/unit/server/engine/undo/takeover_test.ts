@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import { jobEnded } from "../../../../../shared/admin/job.ts";
+import { SkyringError } from "../../../../../shared/base/errors.ts";
 import { type Caller, tokenHolder } from "../../../../../shared/people/rights.ts";
 import { takeOverAfterMs } from "../../../../../server/engine/bulk/bulk_jobs.ts";
 import { until } from "../../../../e2e/until.ts";
@@ -67,6 +68,16 @@ Deno.test("an undo that is cancelled while its node is down never resumes", asyn
   assert.equal(await other.bulkJobs.sweep({ isOnDuty: true }), 0);
   assert.equal(await ended(restart(), id), undefined);
   assert.deepEqual(await texts(), ["junk", "junk", "junk", "junk"]);
+});
+
+Deno.test("an undo runs although the pool has no space for its record", async () => {
+  const { own, put, pass, files, restore } = undoPool();
+  await put("d/a", "good");
+  const at = pass();
+  await put("d/a", "junk");
+  own.change = () => Promise.reject(new SkyringError("full", "Cannot store: the pool is full"));
+  assert.equal((await restore("d/", at)).state, "done");
+  assert.equal((await files("d/"))["d/a"]?.text, "good");
 });
 
 for (const loss of ["is removed", "loses the permission"]) {
