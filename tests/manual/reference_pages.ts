@@ -112,7 +112,7 @@ node reads its settings when it starts.
 | a size | \`512MiB\`, \`2GB\`, \`1.5 TB\`, \`10g\`. GB is 10^9 bytes; GiB and a lone G are 2^30 |
 | a rate | \`10MB/s\`, \`100Mbit/s\`. \`10Mb/s\` is rejected: it could mean bits or bytes |
 | a duration | \`30s\`, \`30 min\`, \`1h30m\`, \`7d\`, \`2w\`, \`6mo\`, \`1y\`. \`6M\` is rejected |
-| a switch | \`true\`, \`yes\`, \`on\`, \`1\`, or \`false\`, \`no\`, \`off\`, \`0\`, case-insensitive |
+| a switch | \`true\`, \`yes\`, \`on\`, \`1\`, or \`false\`, \`no\`, \`off\`, \`0\`, in any case |
 | a list | items separated by commas or spaces; the file also accepts \`["a", "b"]\` |
 | a path | relative to the current folder; \`~/\` is your home folder. Variables are not expanded |
 
