@@ -48,6 +48,10 @@ export const poolCases: readonly ClientTest[] = [
       same([count, attached.map((one) => [one.kind, one.id])], [1, [["link", id]]]);
       same(await folders.movedSince("shown", 0), { isMoved: true, to: "seen/" });
       same(await codeOf(folders.detach("seen")), "conflict");
+      same(await folders.copy("seen", "seen-too"), { files: 1 });
+      same(await codeOf(folders.copy("seen", "seen-too")), "exists");
+      await files.delete("seen-too/a");
+      await files.trash.empty("seen-too/");
       await files.delete("seen/a");
       same((await folders.detach("seen")).map((one) => one.id), [id]);
       same(await codeOf(folders.info("shown")), "not_found");

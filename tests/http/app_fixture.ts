@@ -28,6 +28,7 @@ import { fixtureHealth } from "./fixture_health.ts";
 import { Accounts, type AccountsOptions } from "../../server/engine/people/accounts.ts";
 import { tokenHolder } from "../../shared/people/rights.ts";
 import { servicesOf } from "../../server/api/app/caller_services.ts";
+import { registerCopyJob } from "../../server/engine/folders/folder_copies.ts";
 import { registerFolderJobs } from "../../server/engine/folders/folder_jobs.ts";
 import { fixtureJobs } from "./fixture_undo.ts";
 
@@ -196,15 +197,14 @@ export function createFixture(
   const own = services.own ?? new OwnRecords(createPool({ ...ports, isOwn: true }));
   const accounts = services.accounts ??
     testAccounts({ own, catalog: ports.catalog, now: ports.now });
-  const { undoFor, bulkJobs } = fixtureJobs(ports, { pool, own, accounts });
+  const { jobs: _jobs, database: _database, ...bulk } = fixtureJobs(ports, { pool, own, accounts });
   const full: Services = {
     caller: tokenHolder,
     accounts,
     pool,
     own,
     buckets: ports.buckets,
-    undoFor,
-    bulkJobs,
+    ...bulk,
     poolRecords: noPoolRecords,
     hasSecret: true,
     sets: noSets,
@@ -247,7 +247,7 @@ export function createFixture(
     metrics: () => [],
     ...services,
   };
-  registerFolderJobs(bulkJobs, { portsOf: (one) => servicesOf(full, one), clock: ports.clock });
+  registerJobs(bulk.bulkJobs, { portsOf: (one) => servicesOf(full, one), clock: ports.clock });
   const app = createApp(full);
   const askAsStranger: Fixture["ask"] = async (path, init = {}) => {
     const url = path.startsWith("http") ? path : `http://127.0.0.1:${fixturePort}${path}`;
@@ -259,6 +259,11 @@ export function createFixture(
     return askAsStranger(path, { ...init, headers });
   };
   return { app, pool, services: full, logged, ask, askAsStranger };
+}
+
+function registerJobs(...args: Parameters<typeof registerFolderJobs>): void {
+  registerFolderJobs(...args);
+  registerCopyJob(...args);
 }
 
 /** The services that a node builds on the pool that reaches every name. */

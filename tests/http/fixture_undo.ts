@@ -37,5 +37,5 @@ export function fixtureJobs(
     return job === undefined ? Promise.reject(missing) : Promise.resolve(job);
   };
   const undoFor = createUndo({ ...ports, ...parts, jobs: bulkJobs, findJob });
-  return { jobs, database, bulkJobs, undoFor };
+  return { jobs, database, bulkJobs, undoFor, findJob };
 }

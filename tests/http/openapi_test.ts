@@ -129,6 +129,11 @@ async function* allRequests(ask: Fixture["ask"]): AsyncGenerator<typeof requests
   yield* partRequests(ask, { at: "/s/parts/{grant}", path: `/s/parts${url.slice(2, -1)}` });
   const { id } = await (await ask("/api/undo", { method: "POST", headers, body })).json();
   yield ["GET /api/undo/{id}", `/api/undo/${id}`];
+  await (await ask("/api/files/original/a", { method: "PUT", body: "x" })).text();
+  yield ["POST /api/copy", "/api/copy", { from: "original/a", to: "original/b" }];
+  const folders = JSON.stringify({ from: "original/", to: "copied/" });
+  const { job } = await (await ask("/api/copy", { method: "POST", headers, body: folders })).json();
+  yield ["GET /api/copy/{id}", `/api/copy/${job.id}`];
 }
 
 /** An upload of one part, whose content is the `x` of every PUT. */

@@ -1,8 +1,10 @@
-// An undo on three real nodes, whose node stops in the middle of it.
+// An undo on three real nodes, whose node stops in the middle of it, and a copy of that folder.
 
 import assert from "node:assert/strict";
 import { until } from "../e2e/until.ts";
+import { testToken } from "../http/token_fetch.ts";
 import { inProcess, type LocalNode, LocalPool } from "./local_pool.ts";
+import { runVerb } from "./local_verbs.ts";
 
 const names = Array.from({ length: 320 }, (_, at) => `team/${String(at).padStart(3, "0")}`);
 
@@ -51,5 +53,13 @@ Deno.test({
       return (await stateAt(first)).name === job.name;
     }, { detail: () => pool.logs() });
     assert.equal(await textOf("team/318"), "edited");
+
+    const copied = await runVerb(["cp", "-r", "team", "copy"], {
+      url: second.url,
+      token: testToken,
+      folder: pool.folder,
+    });
+    assert.match(copied.text, /copied 320 files from team\/ to copy\//);
+    assert.equal(await textOf("copy/318"), "edited");
   },
 });

@@ -6,6 +6,7 @@ import { detachedAnswer, folderAnswer, folderMoveAnswer } from "../../shared/api
 import { SkyringError } from "../../shared/base/errors.ts";
 import { readShape } from "./answer_shape.ts";
 import type { CallOptions, Connection } from "./connection.ts";
+import { type Copied, copyAtNode, type CopyOptions } from "./copy.ts";
 
 /** Something that is attached to a folder, and holds for all names below it. */
 export interface FolderAttachment {
@@ -50,6 +51,18 @@ export class Folders {
   async info(name: string, call: CallOptions = {}): Promise<FolderInfo> {
     const value = await this.#ask("GET", { path: "/api/folders", query: { name }, call });
     return readShape(allFieldsOf(folderAnswer), value);
+  }
+
+  /**
+   * Copies a folder, and waits until the node has finished. The copy continues after an abort.
+   * Permissions, links and earlier versions are not copied.
+   */
+  async copy(from: string, to: string, options: CopyOptions = {}): Promise<Copied> {
+    if (this.#hidesNames) {
+      throw new SkyringError("bad_setting", "Cannot copy a folder with hidden names");
+    }
+    const folder = (name: string): string => `${name.replace(/\/+$/, "")}/`;
+    return await copyAtNode(this.#connection, { ...options, from: folder(from), to: folder(to) });
   }
 
   /** Ends what is attached to a folder that has no files. @returns what has ended */

@@ -125,6 +125,8 @@ export interface Services {
   readonly undoFor: UndoFor;
   /** Starts jobs that change many files. Each runs with the permissions of its caller. */
   readonly bulkJobs: Pick<BulkJobs, "start">;
+  /** A job of any node. Only admins and the user who started a job know its id. */
+  readonly findJob: NodeActions["job"];
   readonly own: OwnRecords;
   readonly dropMovedVersions: DropMovedVersions;
   /** The access key of this node's settings. */

@@ -24,6 +24,7 @@ import { routeLinks } from "../../api/links/link_routes.ts";
 import { routeSets } from "../../api/rest/sets.ts";
 import type { Services } from "../../api/app/services.ts";
 import { routeTabs } from "../../api/rest/tab_api.ts";
+import { routeCopy } from "../../api/rest/copy.ts";
 import { routeMoves } from "../../api/rest/moves.ts";
 import { routeFolders } from "../../api/rest/folders.ts";
 import { routeUploads } from "../../api/rest/uploads.ts";
@@ -65,6 +66,7 @@ function routesOver(services: Services): ReturnType<Routes> {
   routeUploads(app, services);
   routeParts(app, services);
   routeMoves(app, services);
+  routeCopy(app, services);
   routeFolders(app, services);
   routeTrash(app, services);
   routeUndo(app, services);

@@ -37,6 +37,7 @@ import { isLoopback } from "../../platform/net/loopback.ts";
 import type { NodeHealth } from "./node_health.ts";
 import { releaseBucket } from "../../engine/folders/reused_names.ts";
 import { tokenHolder } from "../../../shared/people/rights.ts";
+import { registerCopyJob } from "../../engine/folders/folder_copies.ts";
 import { registerFolderJobs } from "../../engine/folders/folder_jobs.ts";
 import { servicesOf } from "../../api/app/caller_services.ts";
 import { systemClock } from "../../platform/work/clock.ts";
@@ -58,10 +59,12 @@ const providersMax = 20;
 /** The HTTP app of a node. It also registers the jobs that act for the app's callers. */
 export function makeApp(options: NodeFacesOptions): App {
   const [{ config }, services] = [options, makeServices(options)];
-  registerFolderJobs(options.control.bulkJobs, {
-    portsOf: (caller) => servicesOf(services, caller),
-    clock: systemClock,
-  });
+  for (const register of [registerFolderJobs, registerCopyJob]) {
+    register(options.control.bulkJobs, {
+      portsOf: (caller) => servicesOf(services, caller),
+      clock: systemClock,
+    });
+  }
   return createApp(
     config.allowDespiteLock ? services : { ...services, ...guardedOrders(services) },
   );
@@ -135,6 +138,7 @@ function makeServices(options: NodeFacesOptions): Services {
     voters: network.voters,
     undoFor: options.control.undoFor,
     bulkJobs: options.control.bulkJobs,
+    findJob: options.control.actions.job,
     lookup: (key, cid) => options.control.lookup(key, cid),
     heal: (signal) => engines.repair.heal(signal),
     providers: (cid, signal) =>

@@ -13,6 +13,7 @@ import { changesAtOnce, type Command, operandsMax, type Verb } from "../base/com
 import { holdersOfFile } from "../../../../shared/policies/form.ts";
 import { codeOf, formIn, holdersText } from "../base/file_form.ts";
 import { folderRows, ifKnown, lastingAttachments, withConfirmation } from "./folder_reports.ts";
+import { copyFolder } from "./folder_copy.ts";
 import { holeWords, pastFolderHint, pastFolderOf } from "../base/past_folder.ts";
 import { startProgress } from "../base/progress.ts";
 import { agrees, someOf } from "../base/question.ts";
@@ -314,16 +315,17 @@ function dateText(file: FileInfo): string {
 /** The verb `cp`. */
 export const cpVerb: Verb = {
   group: "Files",
-  usage: "cp [--force] OLD NEW",
-  help: "copies a file without using extra space",
-  examples: ["cp photo.jpg Pictures/copy.jpg"],
+  usage: "cp [-r] [--force] OLD NEW",
+  help: "copies a file or a folder without using extra space",
+  examples: ["cp photo.jpg Pictures/copy.jpg", "cp -r Pictures Pictures-2026"],
   operands: [2, 2],
-  flags: { force: "switch" },
+  flags: { force: "switch", recursive: "switch" },
   run: cp,
 };
 
 /** Runs `cp OLD NEW`: refuses to overwrite without --force. @throws {CliFailure} */
 async function cp(command: Command): Promise<void> {
+  if (command.args.flags.has("recursive")) return await copyFolder(command);
   const from = checkedName(command.args.operands[0] ?? "");
   const to = checkedNewName(command.args.operands[1] ?? "");
   if (from === to) throw misuse("Cannot copy a file onto itself");

@@ -1,0 +1,64 @@
+// Copies a file or a folder on a node, and waits for the job that copies a folder.
+
+import * as v from "valibot";
+import { fieldsOf } from "../../shared/api/fields.ts";
+import { jobAnswer } from "../../shared/api/job_answers.ts";
+import { hasCode, SkyringError } from "../../shared/base/errors.ts";
+import { waitFor } from "../../shared/peer/wait.ts";
+import { readShape } from "./answer_shape.ts";
+import type { CallOptions, Connection } from "./connection.ts";
+
+const jobShape = fieldsOf(jobAnswer, ["id", "state", "blocks", "error"]);
+const startShape = v.object({ job: v.nullable(jobShape) });
+
+const pollMs = 250;
+/** Long enough for the job's node to restart, or for another node to take the job over. */
+const silenceMsMax = 120_000;
+
+/** How a file or a folder is copied. */
+export interface CopyOptions extends CallOptions {
+  /** Replaces existing files, and merges two folders. By default an existing target is an error. */
+  readonly replace?: boolean | undefined;
+  /** Called while a folder is copied, with the number of copied files and of all files. */
+  readonly onProgress?:
+    | ((files: { readonly done: number; readonly total: number }) => void)
+    | undefined;
+}
+
+/** The result of a copy. */
+export interface Copied {
+  readonly files: number;
+}
+
+/** Copies on a node. @throws {SkyringError} conflict if some files of a folder were not copied */
+export async function copyAtNode(
+  connection: Connection,
+  { from, to, replace, onProgress, ...call }: CopyOptions & {
+    readonly from: string;
+    readonly to: string;
+  },
+): Promise<Copied> {
+  const request = { ...call, json: { from, to, replace } };
+  const started = await connection.askJson("POST", "/api/copy", request).catch((error) => {
+    if (!hasCode(error, "not_found") || error.data["name"] !== undefined) throw error;
+    throw new SkyringError("conflict", `Cannot copy ${from}: this node needs an upgrade`);
+  });
+  let { job } = readShape(startShape, started.value);
+  if (job === null) return { files: 1 };
+  const path = `/api/copy/${job.id}`;
+  for (let heardAt = Date.now(); job.state === "running" || job.state === "waiting";) {
+    onProgress?.(job.blocks);
+    await waitFor(pollMs, call.signal);
+    try {
+      job = readShape(jobShape, (await connection.askJson("GET", path, call)).value);
+      heardAt = Date.now();
+    } catch (error) {
+      const isFinal = call.signal?.aborted || hasCode(error, "unauthorized", "forbidden");
+      if (isFinal || Date.now() - heardAt > silenceMsMax) throw error;
+    }
+  }
+  onProgress?.(job.blocks);
+  if (job.state === "done") return { files: job.blocks.done };
+  const text = job.error?.detail ?? `Cannot copy ${from}: the job was ${job.state}`;
+  throw new SkyringError("conflict", text, { data: { id: job.id } });
+}
