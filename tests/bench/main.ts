@@ -8,9 +8,11 @@ import { cpus as processors } from "node:os";
 import { join } from "node:path";
 import process from "node:process";
 import { parseArgs } from "node:util";
+import { lastRelease, presentProgram, programOf } from "../release/releases.ts";
 import { backupRates, listRates } from "./backup_rates.ts";
 import { coderRates } from "./coder_rates.ts";
 import { erasureCost } from "./erasure_cost.ts";
+import { folderCosts } from "./folder_costs.ts";
 import { diskRate, hashRate } from "./machine_rates.ts";
 import { healing } from "./healing.ts";
 import { checkout, createFleet, type Fleet } from "./node_fleet.ts";
@@ -65,6 +67,9 @@ const { values: args } = parseArgs({
     objects: { type: "string", default: "100000,1000000" },
     keep: { type: "string" },
     rest: { type: "string", default: "40" },
+    /** For folders: their numbers of files, and whether to measure the last release instead. */
+    sizes: { type: "string", default: "10000,100000" },
+    "last-release": { type: "boolean", default: false },
     /** For pools: their numbers of nodes. */
     pools: { type: "string", default: "3,12,25" },
     /** For versus: which rows, and the length of one round of reads. */
@@ -80,6 +85,11 @@ const wants = (section: string) =>
 const longParts: Readonly<Record<string, (bench: Bench) => Promise<void>>> = {
   coder: ({ report }) => Promise.resolve(coderRates(report)),
   erasure: erasureCost,
+  folders: async (bench) =>
+    folderCosts(bench, {
+      counts: args.sizes.split(",").map(Number),
+      program: args["last-release"] ? await programOf(lastRelease) : presentProgram,
+    }),
   memory: peakMemory,
   voters: voterCost,
   versus: (bench) =>
@@ -173,7 +183,7 @@ async function run(): Promise<void> {
 const bound = setTimeout(() => {
   console.error("bench: ended after its time limit");
   Deno.exit(1); // the nodes end with the pipes that this process holds
-}, chosen?.includes("size") ? fillMsMax : runMsMax);
+}, chosen?.includes("size") || chosen?.includes("folders") ? fillMsMax : runMsMax);
 await run();
 clearTimeout(bound);
 Deno.exit(0); // libp2p's listener keeps the process alive after its stop

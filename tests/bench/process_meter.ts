@@ -27,6 +27,11 @@ export function peakBytesOf(pid: number): number {
   return statusBytes(pid, "VmHWM");
 }
 
+/** Resets peakBytesOf() to the current resident size. Source: proc_pid_clear_refs(5) */
+export function resetPeakOf(pid: number): void {
+  Deno.writeTextFileSync(`/proc/${pid}/clear_refs`, "5");
+}
+
 /** Resident size of a process now, in bytes. */
 export function residentBytesOf(pid: number): number {
   return statusBytes(pid, "VmRSS");

@@ -73,7 +73,12 @@ export type Cli = (...args: string[]) => Promise<string>;
 /** The command line of a checkout, for a user who stands in `folder`. */
 export function cliOf(
   { checkout }: Program,
-  { url, folder, entry = lastRelease.cli }: { url: string; folder: string; entry?: string },
+  { url, folder, entry = lastRelease.cli, ...limit }: {
+    url: string;
+    folder: string;
+    entry?: string;
+    timeoutMs?: number;
+  },
 ): Cli {
   const env = {
     SKYRING_CWD: folder,
@@ -82,16 +87,18 @@ export function cliOf(
     SKYRING_PASSPHRASE: "release",
   };
   const run = ["run", "--quiet", "--no-check", "-A", join(checkout, entry)];
-  return (...args) => succeed(Deno.execPath(), [...run, ...args], { cwd: folder, env });
+  return (...args) => succeed(Deno.execPath(), [...run, ...args], { cwd: folder, env, ...limit });
 }
 
 /** Runs a program to its end. @returns its output @throws with all output unless it ends with 0 */
 export async function succeed(
   program: string,
   args: readonly string[],
-  options: Pick<Deno.CommandOptions, "cwd" | "env">,
+  { timeoutMs = 180_000, ...options }: Pick<Deno.CommandOptions, "cwd" | "env"> & {
+    timeoutMs?: number;
+  },
 ): Promise<string> {
-  const signal = AbortSignal.timeout(180_000);
+  const signal = AbortSignal.timeout(timeoutMs);
   const { code, stdout, stderr } = await new Deno.Command(program, {
     ...options,
     args: [...args],
