@@ -7,6 +7,7 @@ import { problemResponse } from "../../server/api/http/problems.ts";
 import { CliFailure } from "../../server/apps/cli/base/cli_failure.ts";
 import { withVerbs } from "../unit/server/apps/cli/verb_bench.ts";
 import { now } from "./app_fixture.ts";
+import { statusFor, withOffice } from "./office.ts";
 import { type RealFixture, withRealFixture } from "./real_fixture.ts";
 import { s3Client } from "./s3_client.ts";
 
@@ -115,25 +116,34 @@ interface Api {
   readonly takes?: (step: Step) => boolean;
 }
 
-type WithApi = (fixture: RealFixture, use: (api: Api) => Promise<void>) => Promise<void>;
+/** Sends requests with one caller's credentials. */
+interface Sender {
+  readonly send: RealFixture["send"];
+  readonly app: { fetch(request: Request): Response | Promise<Response> };
+}
+
+type WithApi<Given> = (given: Given, use: (api: Api) => Promise<void>) => Promise<void>;
 
 const isFolder = (name: string) => name.endsWith("/");
 
 /** The command line, with a node that may be too old for /api/moves. */
-const withCommandLine = (isOld: boolean): WithApi => (fixture, use) =>
-  withVerbs(({ run }) =>
-    use({
-      move: (from, to) =>
-        run("mv", from.replace(/\/$/, ""), to).catch((error) => {
-          assert.ok(error instanceof CliFailure || error instanceof SkyringError, error);
-        }),
-      delete: (name) => run("rm", ...(isFolder(name) ? ["-r"] : []), name),
-    }), (request) =>
-    isOld && request.url.endsWith("/api/moves")
-      ? problemResponse(new SkyringError("not_found", "Cannot find that path"))
-      : fixture.app.fetch(request));
+const withCommandLine = (isOld: boolean): WithApi<Sender> => (fixture, use) =>
+  withVerbs(
+    ({ run }) =>
+      use({
+        move: (from, to) =>
+          run("mv", from.replace(/\/$/, ""), to).catch((error) => {
+            assert.ok(error instanceof CliFailure || error instanceof SkyringError, error);
+          }),
+        delete: (name) => run("rm", ...(isFolder(name) ? ["-r"] : []), name),
+      }),
+    (request) =>
+      isOld && request.url.endsWith("/api/moves")
+        ? problemResponse(new SkyringError("not_found", "Cannot find that path"))
+        : fixture.app.fetch(request),
+  );
 
-const apis: Readonly<Record<string, WithApi>> = {
+const folderApis: Readonly<Record<string, WithApi<Sender>>> = {
   "REST": ({ send }, use) =>
     use({
       move: (from, to) => send("POST /api/moves", { body: { from, to } }),
@@ -154,6 +164,11 @@ const apis: Readonly<Record<string, WithApi>> = {
       },
       delete: (pick) => send("POST /ui/files/delete", { body: new URLSearchParams({ pick }) }),
     }),
+  "the command line": withCommandLine(false),
+};
+
+const apis: Readonly<Record<string, WithApi<RealFixture>>> = {
+  ...folderApis,
   "the page of a file": ({ send, services: { pool } }, use) => {
     const post = async (verb: string, name: string, to = "") => {
       const body = new URLSearchParams({ name, to, cid: (await pool.stat(name)).cid });
@@ -172,7 +187,6 @@ const apis: Readonly<Record<string, WithApi>> = {
       takes: ([verb, name]) => verb === "delete" && /^[^/]+\/.*[^/]$/.test(name),
     });
   },
-  "the command line": withCommandLine(false),
   "the command line with an earlier node": withCommandLine(true),
 };
 
@@ -211,6 +225,125 @@ for (const { name, steps, ...expected } of cases) {
         })
       );
     }
+  });
+}
+
+/** Anna shares anna/trip/ with Carl. The folder has the files `a` and `in/b`. */
+interface SharedCase {
+  readonly name: string;
+  readonly access: "read" | "write";
+  readonly by: "anna" | "carl";
+  readonly step: Step;
+  /** The files afterwards, below anna/. */
+  readonly files: readonly string[];
+  /** The folder that is shared afterwards, below anna/. */
+  readonly shared: string;
+  /** APIs that revoke the share instead, as docs/folders.md says. */
+  readonly revokedBy?: readonly string[];
+}
+
+const unchanged = { files: ["trip/a", "trip/in/b"], shared: "trip/" };
+const sharedCases: readonly SharedCase[] = [
+  {
+    name: "a share moves with the folder that its owner renames",
+    access: "read",
+    by: "anna",
+    step: ["move", "anna/trip/", "anna/rome/"],
+    files: ["rome/a", "rome/in/b"],
+    shared: "rome/",
+  },
+  {
+    name: "a subfolder that leaves a shared folder is no longer shared",
+    access: "read",
+    by: "anna",
+    step: ["move", "anna/trip/in/", "anna/out/"],
+    files: ["out/b", "trip/a"],
+    shared: "trip/",
+  },
+  {
+    name: "a share outlives its deleted folder, except on a network drive",
+    access: "read",
+    by: "anna",
+    step: ["delete", "anna/trip/"],
+    files: [],
+    shared: "trip/",
+    revokedBy: ["WebDAV"],
+  },
+  {
+    name: "a colleague who may write renames a subfolder",
+    access: "write",
+    by: "carl",
+    step: ["move", "anna/trip/in/", "anna/trip/out/"],
+    files: ["trip/a", "trip/out/b"],
+    shared: "trip/",
+  },
+  {
+    name: "a colleague who may write deletes a subfolder",
+    access: "write",
+    by: "carl",
+    step: ["delete", "anna/trip/in/"],
+    files: ["trip/a"],
+    shared: "trip/",
+  },
+  {
+    name: "a colleague cannot rename the shared folder itself",
+    access: "write",
+    by: "carl",
+    step: ["move", "anna/trip/", "anna/rome/"],
+    ...unchanged,
+  },
+  {
+    name: "a colleague who may read cannot move a subfolder into their own folder",
+    access: "read",
+    by: "carl",
+    step: ["move", "anna/trip/in/", "carl/in/"],
+    ...unchanged,
+  },
+  {
+    name: "a colleague who may read cannot delete a subfolder",
+    access: "read",
+    by: "carl",
+    step: ["delete", "anna/trip/in/"],
+    ...unchanged,
+  },
+];
+
+function checkSharedCase(one: SharedCase, way: string, withApi: WithApi<Sender>): Promise<void> {
+  return withOffice(async (office) => {
+    const { anna, carl, order, endpoint } = office;
+    for (const name of unchanged.files) await anna(`PUT /api/files/anna/${name}`, { body: name });
+    const right = { folder: "anna/trip/", user: "carl", access: one.access };
+    assert.equal((await anna("PUT /api/rights", { body: right })).status, 204);
+    const send = office[one.by];
+    const forward = async (request: Request) => {
+      const { pathname, search } = new URL(request.url);
+      const headers = new Headers(request.headers);
+      headers.set("authorization", `Bearer ${send.key.secret}`);
+      const body = ["GET", "HEAD"].includes(request.method) ? null : await request.arrayBuffer();
+      return await fetch(endpoint + pathname + search, { method: request.method, headers, body });
+    };
+    await withApi({ send, app: { fetch: forward } }, async (api) => {
+      if (api.takes?.(one.step) === false) return;
+      const [verb, name, other = ""] = one.step;
+      await (verb === "move" ? api.move?.(name, other) : api.delete(name))?.catch((error) => {
+        assert.ok(error instanceof CliFailure || error instanceof SkyringError, error);
+      });
+      const files = (await office.names()).filter((file) => /^(anna|carl)\/.*[^/]$/.test(file));
+      assert.deepEqual(files, one.files.map((file) => `anna/${file}`), way);
+      const shares = one.revokedBy?.includes(way) ? [] : [`anna/${one.shared}`];
+      const grants: { folder: string }[] = (await order("GET /api/users/carl")).grants;
+      assert.deepEqual(grants.map(({ folder }) => folder), ["carl/", ...shares], way);
+      for (const file of files) {
+        const isShared = shares.some((share) => file.startsWith(share));
+        assert.equal(await statusFor(carl, file), isShared ? 200 : 403, `${way}: ${file}`);
+      }
+    });
+  });
+}
+
+for (const one of sharedCases) {
+  Deno.test(`through every API, ${one.name}`, async () => {
+    for (const [way, api] of Object.entries(folderApis)) await checkSharedCase(one, way, api);
   });
 }
 
