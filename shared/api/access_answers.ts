@@ -15,7 +15,7 @@ export const accessKeyListAnswer = answer(
   "AccessKeyList",
   listOf(v.object({
     id: text,
-    bucket: v.pipe(v.nullable(text), v.description("Several have commas between them")),
+    bucket: v.pipe(v.nullable(text), v.description("Separate several with commas")),
     rights: v.picklist(["read", "write"]),
     admin: v.optional(v.boolean()),
     expires: v.nullable(time),
@@ -41,7 +41,7 @@ export const savedRecordListAnswer = answer(
 export const tokenChangeAnswer = answer(
   "TokenChange",
   v.object({
-    unconfirmed: v.pipe(v.array(text), v.description("Nodes that still have their earlier token")),
+    unconfirmed: v.pipe(v.array(text), v.description("Nodes that still have the old token")),
   }),
 );
 
@@ -51,9 +51,9 @@ export const restoredRecordAnswer = answer(
   v.object({
     outcome: v.pipe(
       v.picklist(["added", "present", "deleted"]),
-      v.description("deleted: the pool has deleted or revoked it, and it stays so"),
+      v.description("deleted: the pool has deleted or revoked it, and it is not restored"),
     ),
-    subject: v.pipe(v.nullable(text), v.description("Words for a key, a user or a setting")),
+    subject: v.pipe(v.nullable(text), v.description("A description of the key, user or setting")),
   }),
 );
 

@@ -11,7 +11,10 @@ const website = v.object({ index: v.pipe(text, v.regex(/^[^/]+$/)), error: v.opt
 
 const bucket = v.object({
   name: text,
-  public: v.pipe(v.picklist([...publicLevels, "custom"]), v.description("What needs no key")),
+  public: v.pipe(
+    v.picklist([...publicLevels, "custom"]),
+    v.description("What anonymous users may do"),
+  ),
   policy: v.nullable(text),
   versioning: v.nullable(v.picklist(["Enabled", "Suspended"])),
   lock: v.nullable(lock),
@@ -20,7 +23,7 @@ const bucket = v.object({
   expireVersionDays: v.nullable(count),
   otherRules: v.pipe(count, v.description("Lifecycle rules that were set over S3")),
   trashDays: v.nullable(count),
-  hold: v.optional(v.pipe(v.literal(false), v.description("Mass changes are not held"))),
+  hold: v.optional(v.pipe(v.literal(false), v.description("Mass changes do not place a hold"))),
   corsRules: count,
   website: v.nullable(website),
 });

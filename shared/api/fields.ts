@@ -35,7 +35,7 @@ export const isOn = v.literal("1");
 /** The fields of an address that people open. */
 export const link = {
   url: v.pipe(text, v.description("The path on the node that answered")),
-  address: v.optional(v.pipe(text, v.description("The same under --advertise"))),
+  address: v.optional(v.pipe(text, v.description("The same path under the --advertise URL"))),
 };
 
 /** A whole number from `min` to `max`. */

@@ -44,7 +44,7 @@ export const fileListAnswer = answer(
   v.object({
     ...listOf(fileAnswer).entries,
     unknown: v.optional(
-      v.pipe(texts, v.description("Names whose history has a hole at that time")),
+      v.pipe(texts, v.description("Files whose history has a gap at that time")),
     ),
   }),
 );
@@ -65,8 +65,8 @@ export const trashDoneAnswer = answer(
     files: count,
     bytes,
     next: v.nullable(text),
-    taken: v.pipe(texts, v.description("Names that have another file now")),
-    held: v.optional(v.pipe(count, v.description("Files that stay, because a hold keeps them"))),
+    taken: v.pipe(texts, v.description("Names that now belong to a different file")),
+    held: v.optional(v.pipe(count, v.description("Files that are kept because of a hold"))),
   }),
 );
 
@@ -92,7 +92,7 @@ export const movedAnswer = answer(
       v.array(v.object({ name: text, code: text, detail: text })),
       v.description("Files of a folder that still have their old names, and why"),
     ),
-    isDone: v.pipe(v.boolean(), v.description("If false, the same request goes on")),
+    isDone: v.pipe(v.boolean(), v.description("If false, repeat the request to continue")),
     carried: v.pipe(v.optional(texts), v.description("What was attached, and has moved along")),
     ended: v.pipe(v.optional(texts), v.description("What was attached, and could not move")),
   }),

@@ -9,10 +9,13 @@ const attachments = v.array(v.object({
   kind: v.picklist(attachmentKinds),
   folder: v.pipe(text, v.description("The folder that it is attached to; empty for the pool")),
   id: v.pipe(text, v.description("The user, group, key, link, setting or form")),
-  user: v.pipe(v.optional(text), v.description("The user with whom it ends")),
+  user: v.pipe(v.optional(text), v.description("The user whose removal revokes it")),
   text,
   access: v.optional(v.picklist(accessLevels)),
-  isShared: v.pipe(v.optional(v.boolean()), v.description("The folder's owner gave this right")),
+  isShared: v.pipe(
+    v.optional(v.boolean()),
+    v.description("The folder's owner granted this permission"),
+  ),
 }));
 
 /** A folder with all that is attached to it, below it and above it. */
@@ -46,6 +49,6 @@ export const folderMoveAnswer = answer(
   "FolderMove",
   v.object({
     isMoved: v.boolean(),
-    to: v.pipe(v.nullable(text), v.description("Its present name, if the caller may read that")),
+    to: v.pipe(v.nullable(text), v.description("Its current name, if the caller may read it")),
   }),
 );

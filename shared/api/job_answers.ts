@@ -41,7 +41,7 @@ export const planShape = v.object({
   codeShards: v.exactOptional(count),
   roomBytes: v.exactOptional(bytes),
   roomAfterBytes: v.exactOptional(bytes),
-  refusal: v.exactOptional(v.pipe(text, v.description("Why the order would be refused"))),
+  refusal: v.exactOptional(v.pipe(text, v.description("Why the operation would be refused"))),
 });
 
 /** Long work of a node. */

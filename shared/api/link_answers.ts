@@ -11,7 +11,10 @@ const linkShape = v.object({
   kind: v.picklist(linkKinds),
   ...link,
   names: v.pipe(texts, v.description("The first three files or folders that it was created for")),
-  files: v.pipe(count, v.description("Files that it opens or has taken; 0 if it follows a folder")),
+  files: v.pipe(
+    count,
+    v.description("Files that it shares or has received; 0 for a live view of a folder"),
+  ),
   bytes,
   bytesMax: v.nullable(v.pipe(bytes, v.description("The limit of an upload link, in bytes"))),
   hasPassword: v.boolean(),

@@ -21,7 +21,7 @@ export const partsWish = v.strictObject({
   key: v.optional(v.pipe(
     text,
     v.maxLength(255),
-    v.description("The same request with the same key finds the upload again"),
+    v.description("Repeating the request with the same key returns the same upload"),
   )),
 });
 

@@ -7,17 +7,20 @@ import { answer, bytes, link, listOf, type Shaped, text, texts, time } from "./f
 
 const access = v.picklist(accessLevels);
 const role = v.picklist(roles);
-const folder = v.pipe(text, v.description('With its last slash; "" is the whole pool'));
+const folder = v.pipe(text, v.description('With a trailing slash; "" is the whole pool'));
 const grants = v.array(v.object({ folder, access }));
 const grantChanges = v.pipe(
   v.array(v.strictObject({ folder: text, access: v.picklist([...accessLevels, "none"]) })),
-  v.description("Rights to set or, with none, to take away. The others stay"),
+  v.description("Permissions to set or, with none, to revoke. Others are unchanged"),
 );
 const displayName = v.pipe(
   v.optional(text),
-  v.description("The name that pages show, such as Anna Meier"),
+  v.description("The display name, such as Anna Meier"),
 );
-const quota = v.pipe(v.nullable(bytes), v.description("The most bytes in the user's own folder"));
+const quota = v.pipe(
+  v.nullable(bytes),
+  v.description("The quota of the user's own folder, in bytes"),
+);
 
 /** A user. */
 export const userAnswer = answer(
@@ -30,14 +33,17 @@ export const userAnswer = answer(
     quota,
     used: bytes,
     maySeed: v.boolean(),
-    grants: v.pipe(grants, v.description("Without those of the groups")),
+    grants: v.pipe(grants, v.description("Excludes permissions from groups")),
     groups: texts,
     hasPassword: v.boolean(),
     invitedUntil: v.pipe(v.nullable(time), v.description("When an open invitation expires")),
     madeAt: time,
     sso: v.optional(v.object({
-      subject: v.pipe(text, v.description("Who they are at the provider of single sign-on")),
-      keysPauseAt: v.pipe(v.nullable(time), v.description("Unless they log in before")),
+      subject: v.pipe(text, v.description("Their identity at the single sign-on provider")),
+      keysPauseAt: v.pipe(
+        v.nullable(time),
+        v.description("When their keys are suspended unless they log in first"),
+      ),
     })),
   }),
 );
@@ -62,7 +68,7 @@ export type UserChange = Shaped<typeof userChangeShape>;
 /** What becomes of the rights, keys, links and public access that a folder has from before. */
 export const formerAccessField = v.pipe(
   v.picklist(["keep", "end"]),
-  v.description("Needed if others can reach the folder of that name, or its files expire"),
+  v.description("Required if others can access the folder of that name, or its files expire"),
 );
 export type FormerAccess = Shaped<typeof formerAccessField>;
 
@@ -78,7 +84,7 @@ export const newUserShape = v.strictObject({
   ...userFields,
   takesFolder: v.pipe(
     v.optional(v.boolean()),
-    v.description("Gives the user the folder of that name although it has files"),
+    v.description("Assigns the folder of that name to the user even if it contains files"),
   ),
   formerAccess: v.optional(formerAccessField),
 });
@@ -132,13 +138,16 @@ export type RightOrder = Shaped<typeof rightShape>;
 /** The grants of a key. */
 export const keyGrantsField = v.pipe(
   v.array(keyGrantShape),
-  v.description("They replace the other rights of the key, and add up"),
+  v.description("They replace the key's other permissions, and are cumulative"),
 );
 
 /** Who has made a key. */
 export const madeByFields = {
-  madeBy: v.pipe(v.optional(text), v.description("The user with whose removal the key ends")),
-  madeWith: v.pipe(v.optional(text), v.description("The key with which it ends")),
+  madeBy: v.pipe(v.optional(text), v.description("The user whose removal revokes the key")),
+  madeWith: v.pipe(
+    v.optional(text),
+    v.description("The key whose revocation also revokes this one"),
+  ),
 };
 
 /** The values of these fields. */

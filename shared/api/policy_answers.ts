@@ -23,10 +23,10 @@ const writing = v.pipe(
     voters: v.pipe(count, v.description("How many nodes vote on each name: 1, 3 or 5")),
     nodesMayFail: count,
     zonesMayFail: v.pipe(texts, v.description("One at a time")),
-    zonesNeeded: v.pipe(texts, v.description("While one of these is off, some writes fail")),
+    zonesNeeded: v.pipe(texts, v.description("While one of these is offline, some writes fail")),
     zonesMayFailTogether: v.pipe(texts, v.description("Any two of these")),
   }),
-  v.description("What may fail while every write goes on"),
+  v.description("The failures that all writes tolerate"),
 );
 
 const outlook = v.object({
@@ -37,7 +37,7 @@ const outlook = v.object({
   nodesMayFail: count,
   zones: v.pipe(
     v.array(v.object({ zone: text, lost: share })),
-    v.description("The part of all blocks that is lost with each zone"),
+    v.description("The fraction of all blocks that is lost if each zone fails"),
   ),
   writing: v.optional(writing),
 });
@@ -58,7 +58,7 @@ const plan = v.object({
     v.description("The files and versions that are converted"),
   ),
   warnings: v.pipe(texts, v.description("With any of these, the change needs force")),
-  notes: v.pipe(texts, v.description("What else to know before the change")),
+  notes: v.pipe(texts, v.description("Other notes to read before the change")),
 });
 
 /** All policies. */
@@ -69,11 +69,11 @@ export const policyListAnswer = answer(
       folder,
       ...form,
       setAt: time,
-      isUnset: v.pipe(v.boolean(), v.description("It goes once its files are converted")),
+      isUnset: v.pipe(v.boolean(), v.description("It is removed once its files are converted")),
       state: v.picklist(["converting", "stopped", "done"]),
       job: v.nullable(text),
     })).entries,
-    usual: v.pipe(v.object(form), v.description("What files get without a policy")),
+    usual: v.pipe(v.object(form), v.description("The default for files without a policy")),
     suggestion: v.nullable(v.object({ before: outlook, after: outlook })),
   }),
 );
@@ -94,11 +94,11 @@ export const votersBody = v.strictObject({ count: v.picklist([3, 5]) });
 export const votersAnswer = answer(
   "Voters",
   v.object({
-    count: v.pipe(count, v.description("As ordered; `writing` has the real number")),
+    count: v.pipe(count, v.description("As requested; `writing` has the actual number")),
     whyNotFive: v.nullable(text),
     writing,
     pending: v.pipe(texts, v.description("Members that have not yet read the names they vote on")),
-    waitsFor: v.pipe(texts, v.description("Offline or full nodes without which they cannot")),
+    waitsFor: v.pipe(texts, v.description("Offline or full nodes that they are waiting for")),
     offline: v.pipe(texts, v.description("They count among the nodes that may fail")),
   }),
 );

@@ -14,7 +14,10 @@ const fields = {
   groupsClaim: text,
   scope: v.pipe(text, v.description('"" chooses by what the provider offers')),
   passwords: v.pipe(v.boolean(), v.description("Whether people can still log in with passwords")),
-  keyDays: v.pipe(whole(0, 3_660), v.description("Keys pause so long after a login; 0: never")),
+  keyDays: v.pipe(
+    whole(0, 3_660),
+    v.description("Keys are suspended this many days after a login; 0: never"),
+  ),
 };
 
 /** The setting without its secret. */

@@ -34,10 +34,13 @@ export const undoPlanAnswer = answer(
     replaced: group,
     deleted: group,
     renamed: group,
-    newNames: v.pipe(count, v.description("Present names of renamed files; they go to the trash")),
+    newNames: v.pipe(
+      count,
+      v.description("Current names of renamed files; they are moved to the trash"),
+    ),
     newer: group,
-    unknown: v.pipe(group, v.description("Their history has a hole; they stay as they are")),
-    mayLackNames: v.pipe(v.boolean(), v.description("Deleted files may have left no trace")),
+    unknown: v.pipe(group, v.description("Their history has a gap; they are left unchanged")),
+    mayLackNames: v.pipe(v.boolean(), v.description("Deleted files may no longer be recorded")),
   }),
 );
 

@@ -91,7 +91,7 @@ export function withNews(
 export function runsAt({ runs }: BackupReport, now: number): ReportedRun[] {
   return runs.map((run, at) =>
     run.state === "running" && (at > 0 || now - run.seenAt > silentMs)
-      ? { ...run, state: "failed", error: "It broke off before its end" }
+      ? { ...run, state: "failed", error: "It was interrupted" }
       : run
   );
 }

@@ -36,7 +36,7 @@ function spelled(value: number, names: readonly string[]): (readonly [string, nu
 }
 
 const amount = String.raw`(\d{1,16}(?:\.\d{1,6})?|\.\d{1,6})\s*([a-zA-Z]*)`;
-const commaAdvice = "a comma has two meanings; write 1.5 with a point, and 1500 without a comma";
+const commaAdvice = "a comma is ambiguous; write 1.5 with a point, and 1500 without a comma";
 
 /** Examples for messages about a size or a duration that cannot be read. */
 export const sizeExamples = "a size such as 512MiB, 2GB or a number of bytes";

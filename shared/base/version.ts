@@ -35,6 +35,6 @@ export const knownFeatures: readonly string[] = [
 /** What to know about a node of a release that is too far back; "" for any other version. */
 export function upgradeDetour(other: string): string {
   return other === "0.1.0"
-    ? "Version 0.4.3 must come between: a running pool needs it on every node first."
+    ? "Upgrade to version 0.4.3 first: a running pool needs it on every node."
     : "";
 }

@@ -38,7 +38,7 @@ export async function* checkedBytes(
   try {
     for await (const { check, length } of piecesOf(part, checking)) {
       const taken = await source.take(length);
-      if (!await check(taken)) throw wrong(part.cid, "the node sent other bytes");
+      if (!await check(taken)) throw wrong(part.cid, "the node sent the wrong content");
       yield* taken;
     }
   } finally {
@@ -62,7 +62,7 @@ async function* piecesOf(part: CheckedPart, checking: ContentCheck): AsyncGenera
   const top = await load(root);
   const link = linkTargetOf(top);
   const known = link === undefined ? fileSizeOf(root, top) : { ok: true, size: link.length };
-  if (!known.ok || known.size !== size) throw wrong(root, "it has another size");
+  if (!known.ok || known.size !== size) throw wrong(root, "its size is wrong");
   if (link !== undefined) {
     yield equalTo(link.subarray(start, end));
     return;

@@ -94,7 +94,7 @@ function differencesOf(policies: Policies, given: (right: Right) => readonly str
       const denials = denialsOf(policies, name);
       for (const one of given(right)) {
         const isDenied = denials.some(({ pattern }) => patternsOverlap(pattern, one));
-        if (isDenied) found.push([name, "now also", `${one}, against its Deny`]);
+        if (isDenied) found.push([name, "now also", `${one}, despite its Deny statement`]);
       }
     }
   }
@@ -113,7 +113,7 @@ function lossOf(
 ): string | undefined {
   const wider = given.filter((one) => covers(one, pattern));
   if (wider.length === 0) {
-    const why = doubt ?? (partsOf(pattern) ? undefined : "a grant takes only a prefix");
+    const why = doubt ?? (partsOf(pattern) ? undefined : "a grant supports only a prefix");
     return why === undefined ? pattern : `${pattern} (${why})`;
   }
   // In MinIO, a `*` in the name of the bucket may also stand for folders.

@@ -65,7 +65,10 @@ export function keysOfMinio(found: MinioExport, root: string | undefined): reado
       return { id, why: "it is disabled" };
     }
     if (parent !== root && !Object.hasOwn(found.users, parent)) {
-      return { id, why: `its user ${parent} is not in the export (name root with --root)` };
+      return {
+        id,
+        why: `its user ${parent} is not in the export (specify the root user with --root)`,
+      };
     }
     const own = sessionPolicy?.Statement.length ? [sessionPolicy.Statement] : [];
     // MinIO writes the year 1970 for never.

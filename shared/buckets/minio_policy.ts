@@ -54,7 +54,7 @@ export function placesOf(policies: Policies, actions: readonly string[]): Place[
     .filter(({ pattern }) => !denials.some((one) => !one.doubt && covers(one.pattern, pattern)))
     .map((place) =>
       [denials, ...partial].flat().some(({ pattern }) => patternsOverlap(pattern, place.pattern))
-        ? { ...place, doubt: "a Deny holds for a part of that" }
+        ? { ...place, doubt: "a Deny statement applies to part of it" }
         : place
     );
 }

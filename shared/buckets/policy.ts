@@ -132,7 +132,7 @@ function actionsOf(pattern: string): PolicyAction[] {
   const found = [...actions, ...(/[*?]/.test(pattern) ? [] : versionActions)].filter((one) =>
     fitsPattern(`s3:${one}`.toLowerCase(), pattern.toLowerCase())
   );
-  if (found.length === 0) throw refused(`the Action ${pattern} cannot be opened to everybody`);
+  if (found.length === 0) throw refused(`the Action ${pattern} cannot be granted to everyone`);
   return found;
 }
 
@@ -156,7 +156,7 @@ function fieldsIn(value: unknown, known: readonly string[]): Readonly<Record<str
 function textsIn(value: unknown, name: string): readonly string[] {
   const list: unknown[] = [value].flat();
   if (list.length === 0 || !list.every((one) => typeof one === "string")) {
-    throw refused(`${name} must be a text or a list of texts`);
+    throw refused(`${name} must be a string or a list of strings`);
   }
   if (list.some((one) => one.includes("${"))) {
     throw refused(`variables in ${name} are not supported`);

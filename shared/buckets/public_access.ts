@@ -55,7 +55,7 @@ export function checkOpening(
   }
   if (policy === undefined && acl === undefined) return;
   if (ownSegments.has(bucket)) {
-    const text = `Cannot make ${bucket} public: /${bucket} is a path of Skyring itself`;
+    const text = `Cannot make ${bucket} public: /${bucket} is reserved by Skyring`;
     throw new SkyringError("bad_setting", text);
   }
   if (policy !== undefined) readPolicy(policy, { bucket });

@@ -51,6 +51,6 @@ export function assertLockable(bucket: string, { versioning, lock }: VersioningS
 export function assertRetainable(lengthMs: number, lockMsMax: number): void {
   if (lengthMs <= lockMsMax) return;
   const days = Math.floor(lockMsMax / dayMs);
-  const text = `Cannot lock for so long: at most ${days} days are allowed (see --lock-max)`;
+  const text = `Cannot set this retention period: the maximum is ${days} days (see --lock-max)`;
   throw new SkyringError("bad_setting", text, { data: { limit: lockMsMax } });
 }

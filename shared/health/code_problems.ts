@@ -23,8 +23,8 @@ export function narrowProblems({ codes, members, copies }: Survey): Problem[] {
   if (widest === undefined) {
     return [problem("code_too_wide", {
       message:
-        `The code of ${counted(narrow?.blocks ?? 0, "block")} needs ${needed} nodes, and the ` +
-        `pool has ${members.length}: they bear fewer failures than they should.`,
+        `The erasure code of ${counted(narrow?.blocks ?? 0, "block")} needs ${needed} nodes, ` +
+        `but the pool has ${members.length}: they tolerate fewer failures than they should.`,
       action: `${add}, or convert the files with \`skyring policy\`.`,
     })];
   }
@@ -34,13 +34,13 @@ export function narrowProblems({ codes, members, copies }: Survey): Problem[] {
     ? ""
     : `its files ${spare < 0 ? "cannot be read" : "are lost if any node fails"}, and `;
   const state = spare > 0
-    ? `its files bear the loss of only ${counted(spare, "node")}`
+    ? `its files tolerate the loss of only ${counted(spare, "node")}`
     : `${stored}new files are stored as copies`;
   return [problem("code_too_wide", {
-    message: `${capital(titleOf(widest))} needs ${nodesOfForm(widest)} nodes, and the pool has ` +
+    message: `${capital(titleOf(widest))} needs ${nodesOfForm(widest)} nodes, but the pool has ` +
       `${members.length}: ${state}.`,
     action: spare < 0 && narrow !== undefined
-      ? "Start the nodes that were removed again, with their disks."
+      ? "Restart the removed nodes with their original disks."
       : `${add}, or choose a smaller code with \`skyring policy\`.`,
   })];
 }

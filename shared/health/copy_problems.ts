@@ -36,16 +36,14 @@ function unavailable(pool: Survey): Problem[] {
     files,
     message: none > 0
       ? pool.hasShards
-        ? `Some files cannot be read: for ${
-          counted(none, "block")
-        } of them, the nodes that answer ` +
+        ? `Some files cannot be read: for ${counted(none, "block")} of them, the online nodes ` +
           "have no copy and too few shards."
-        : `Some files cannot be read: no node that answers has ${counted(none, "block")} of them.`
+        : `Some files cannot be read: no online node has ${counted(none, "block")} of them.`
       : `Some files may be unreadable: for ${percent(shareOf(uncovered))} of all blocks, every ` +
         "node that should hold them is offline.",
     action: nodes.length > 0
       ? `Start ${namesOf(nodes)} again, with ${verbFor(nodes, ["its disk", "their disks"])}.`
-      : "Run `skyring heal`. Store the files again that stay unreadable, or delete them.",
+      : "Run `skyring heal`. If files are still unreadable, upload them again or delete them.",
   })];
 }
 
@@ -60,7 +58,9 @@ function missing(pool: Survey): Problem[] {
     // Without a majority, a node may not get as far as counting.
     if (pool.lacksQuorum) return [];
     return [problem("counting", {
-      message: wanted > 0 ? `${fetch}, and the nodes count again.` : "The nodes count the copies.",
+      message: wanted > 0
+        ? `${fetch}, and the nodes are recounting.`
+        : "The nodes are counting the copies.",
       action: "Wait. In a large pool this takes some minutes.",
     })];
   }
@@ -77,7 +77,11 @@ function missing(pool: Survey): Problem[] {
   const bare = pool.hasShards ? "none to spare" : "only one";
   const worst = last === 0 ? "" : last === short ? `: ${bare}` : `, and ${whole(last)} ${bare}`;
   const [nodes, action] = isBlocked
-    ? [full, `Repair has no space on ${namesOf(full)}. Add space or a node, or delete files.`]
+    ? [
+      full,
+      `There is no space for the repair on ${namesOf(full)}. Add space or a node, or delete ` +
+      "files.",
+    ]
     : away.length > 0
     ? [away, `Start ${namesOf(away)} again.`]
     : wanted > 0
@@ -109,7 +113,7 @@ function fewCopies(pool: Survey): Problem[] {
         ? "Choose more copies with `skyring policy`"
         : "Start the nodes with a higher --replicas"
     }. ${orAccept}`
-    : `Add ${more}; \`skyring invite\` helps with that. ${orAccept}`;
+    : `Add ${more} (see \`skyring invite\`). ${orAccept}`;
   const elder = elderWords(pool);
   const message = members.length === 1
     ? `${namesOf(members)} is the only node: if its disk fails, all files are lost.`
@@ -122,7 +126,9 @@ function fewCopies(pool: Survey): Problem[] {
 /** What a pool of two cannot do without its elder. */
 function elderWords({ members, layout }: Survey): string | undefined {
   const sole = members.find(({ id }) => id === layout.soleDecider);
-  return sole && members.length > 1 ? `nothing can be saved while ${sole.name} is off` : undefined;
+  return sole && members.length > 1
+    ? `nothing can be saved while ${sole.name} is offline`
+    : undefined;
 }
 
 function singleZone({ members, layout, replicas }: Survey): Problem[] {
@@ -170,11 +176,12 @@ function neededZones({ members, layout, roster }: Survey): Problem[] {
       ? "Start a node on a third machine."
       : zone === ruling
       ? "Upgrade and start all nodes: the pool then spreads its voting nodes over the machines."
-      : "Run `skyring voters 3`: the nodes that vote on a name are then on different machines.";
+      : "Run `skyring voters 3` to spread the voters across different machines.";
     return [problem("zone_needed", {
       nodes,
-      message: `${namesOf(nodes)} are on one machine or in one zone: while it is off, ${what} ` +
-        "be saved.",
+      message:
+        `${namesOf(nodes)} are on one machine or in one zone: while it is offline, ${what} be ` +
+        "saved.",
       action: `${advice} ${orAccept}`,
     })];
   });
@@ -196,9 +203,9 @@ export function wellSummary(pool: Survey, accepted: readonly Problem[]): string 
   if (elder !== undefined) return `${stored} But ${elder}.`;
   const hasFive = (pool.layout.deciders[0]?.nodes.length ?? 0) >= 5;
   if (!hasFive && pool.roster?.voters?.count === 5) {
-    return `${stored} Any one node can be off: this pool has three voters instead of five.`;
+    return `${stored} Any one node can be offline: this pool has three voters instead of five.`;
   }
   const bearsTwo = hasFive && (pool.roster?.council.length ?? 0) >= 5 &&
     (least < 0 ? pool.replicas : least) >= 3;
-  return `${stored} Any ${bearsTwo ? "two nodes" : "one node"} can be off.`;
+  return `${stored} Any ${bearsTwo ? "two nodes" : "one node"} can be offline.`;
 }

@@ -14,11 +14,11 @@ export function holdProblems(holds: readonly Hold[]): Problem[] {
     return problem("mass_change", {
       files: [folder],
       message: `${holdWords(hold)}.${undoneAt === null ? "" : " That was undone."}`,
-      action: `The pool keeps the earlier versions until ${utcText(until)}, also when it gets ` +
+      action: `The pool keeps the earlier versions until ${utcText(until)}, even if it gets ` +
         (undoneAt === null
-          ? `full. Undo the change with \`${restore}\`, or accept it with \`${accept}\`. ` +
-            "If the change has left files of its own, add `--trash-newer` to the restore."
-          : `full. If the files are right, end the hold with \`${accept}\`.`),
+          ? `full. Undo the change with \`${restore}\`, or accept it with \`${accept}\`. If ` +
+            "the change also created new files, add `--trash-newer` to the restore."
+          : `full. If the files are correct, release the hold with \`${accept}\`.`),
     });
   });
 }

@@ -12,10 +12,11 @@ export function singleRelays({ present }: Survey): Problem[] {
   return [...onlyRelays(present)].map(([relay, nodes]) =>
     problem("single_relay", {
       nodes: [relay, ...nodes],
-      message: `${relay.name} is the only way between ${namesOf(nodes)}. ` +
-        "If it stops, they cannot reach each other.",
-      action: "Forward a port to one of them and give it --advertise, or add a second node that " +
-        "all can reach. To keep the pool as it is, run `skyring health --accept`.",
+      message:
+        `${relay.name} is the only relay between ${namesOf(nodes)}. If it stops, they cannot ` +
+        "reach each other.",
+      action: "Forward a port to one of them and start it with --advertise, or add a second node " +
+        "that all nodes can reach. To keep the pool as it is, run `skyring health --accept`.",
     })
   );
 }

@@ -28,7 +28,7 @@ function noQuorum(pool: Survey): Problem {
   const nodes = pool.members.filter(({ id, state }) => state !== "alive" && council.includes(id));
   const needed = Math.max(1, nodes.length - Math.floor(council.length / 2));
   const who = nodes.length === 0
-    ? "more nodes answer"
+    ? "more nodes are online"
     : needed === 1
     ? `${namesOf(nodes, "or")} is back`
     : `${needed} of ${namesOf(nodes)} are back`;
@@ -41,10 +41,10 @@ function noQuorum(pool: Survey): Problem {
     nodes,
     message: `Nothing can be saved until ${who}.`,
     action: isRefused
-      ? "Upgrade the nodes with the older version. Keep all data."
-      : `Start ${verbFor(nodes, ["it", "them"])} again, or repair the network of ` +
+      ? "Upgrade the nodes that run the older version. Keep their data folders."
+      : `Start ${verbFor(nodes, ["it", "them"])} again, or fix the network of ` +
         `${pool.self.name}. If they have new addresses, start ${pool.self.name} once with ` +
-        `\`--join\` and one of those.${otherwise}`,
+        `\`--join\` and one of the new addresses.${otherwise}`,
   });
 }
 
@@ -107,8 +107,8 @@ function away(pool: Survey, node: MemberFacts): Problem {
       nodes: [node],
       message: `${name} is stopped.`,
       action:
-        "Start it again on its machine, with the same command or service. If it stays off for " +
-        "some days (--away), the pool removes it.",
+        "Start it again on its machine, with the same command or service. If it stays offline " +
+        "for some days (--away), the pool removes it.",
     });
   }
   const forget = mayForget(pool, node) ? [node] : [];
@@ -120,9 +120,9 @@ function away(pool: Survey, node: MemberFacts): Problem {
     nodes: [node],
     forget,
     message: lastSeenAt > 0
-      ? `${name} has not answered for ${sinceText(pool.now - lastSeenAt)}.`
+      ? `${name} has not responded for ${sinceText(pool.now - lastSeenAt)}.`
       : `${name} does not answer.`,
-    action: `Start ${name} again, or repair its network.${otherwise}`,
+    action: `Start ${name} again, or fix its network connection.${otherwise}`,
   });
 }
 
@@ -138,7 +138,7 @@ function refusedVersions(pool: Survey): Problem[] {
       : [
         "this pool",
         clash === undefined
-          ? "Upgrade the nodes with the older version. Keep all data."
+          ? "Upgrade the nodes that run the older version. Keep their data folders."
           : "Upgrade it to the version of the other nodes, and start it again. Keep its data.",
       ];
     return problem("version_refused", {
@@ -165,7 +165,7 @@ function expelled(pool: Survey): Problem[] {
       // Neither a new node nor an acceptance frees the names that wait for it.
       action: pool.undecided.waitsFor.some(({ id }) => id === node.id)
         ? `Start ${node.name} again. Some files cannot be saved without it.`
-        : `Start ${node.name} again, or add another node. To go on without it, run ` +
+        : `Start ${node.name} again, or add another node. To continue without it, run ` +
           "`skyring health --accept`.",
     })
   );

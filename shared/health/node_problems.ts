@@ -20,12 +20,12 @@ type Rule = (node: MemberFacts, pool: Survey) => readonly [string, string] | und
 const rules: Partial<Record<ProblemCode, Rule>> = {
   disk_full: ({ name, report }) =>
     report?.diskFull && [
-      `The disk of ${name} is full, so it takes no new copies.`,
+      `The disk of ${name} is full, so it accepts no new copies.`,
       diskAction,
     ],
   node_full: (node) =>
     !isFull(node) || node.report?.diskFull ? undefined : [
-      `${node.name} is full, so it takes no new copies.`,
+      `${node.name} is full, so it accepts no new copies.`,
       "Give it more space with `skyring resize`, add a node, or delete files.",
     ],
   // A node with a full disk saves files through the others.
@@ -56,7 +56,8 @@ const rules: Partial<Record<ProblemCode, Rule>> = {
     const state = unrepaired > 0 ? `${unrepaired} not repaired yet` : "all repaired";
     return [
       `${name} has found ${counted(found, "damaged block")} on its disk (${state}).`,
-      "Check the disk with `smartctl`. To replace it, add a node and let this one leave.",
+      "Check the disk with `smartctl`. To replace it, add a node and run `skyring leave` for " +
+      "this one.",
     ];
   },
   scrub_overdue: ({ name, report }, { now }) =>
@@ -64,52 +65,55 @@ const rules: Partial<Record<ProblemCode, Rule>> = {
       report.scrub.lastAt === null
         ? `${name} has never finished checking its blocks for damage.`
         : `${name} has not checked all its blocks for ${sinceText(now - report.scrub.lastAt)}.`,
-      "Look at the scrubber in `skyring workers` on that node, and leave the node running.",
+      "Check the scrubber in `skyring workers` on that node, and leave the node running.",
     ],
   collector_waits: ({ name, report }) =>
     report?.collectorWaits && [
-      `${name} deletes no unused blocks, because ${report.collectorWaits.reason}.`,
-      "Run `skyring rescue` to see what they hold. `skyring collect --force` deletes them.",
+      `${name} is not deleting unused blocks, because ${report.collectorWaits.reason}.`,
+      "Run `skyring rescue` to see what they contain. `skyring collect --force` deletes them.",
     ],
   // On a full disk, work fails now and then. That is the same problem, with the same remedy.
   worker_stopped: ({ name, report }) =>
     !report?.stoppedWorkers || report.diskFull ? undefined : [
-      `Background work on ${name} is paused or fails: ${listed(report.stoppedWorkers)}.`,
+      `Background work on ${name} is paused or failing: ${listed(report.stoppedWorkers)}.`,
       "Run `skyring workers` on that node. It shows the error, and can resume a paused worker.",
     ],
   certificate_bad: ({ name, report }) =>
     !report?.certificateUnusable ? undefined : [
       `${name} cannot use its new HTTPS certificate. It keeps the old one, but cannot restart.`,
-      "Correct the files of --tls-cert and --tls-key. The node's log says what is wrong with them.",
+      "Fix the files given by --tls-cert and --tls-key. The node's log says what is wrong " +
+      "with them.",
     ],
   certificate_ends: ({ name, report: { certificateEndsAt: at } = {} }, { now }) =>
     at === undefined ? undefined : [
       at > now
-        ? `The HTTPS certificate of ${name} ends in ${sinceText(at - now)}.`
-        : `The HTTPS certificate of ${name} has ended, so browsers and programs refuse it.`,
-      "Renew it; the node needs no restart. If you have, its log says why it keeps the old one.",
+        ? `The HTTPS certificate of ${name} expires in ${sinceText(at - now)}.`
+        : `The HTTPS certificate of ${name} has expired, so browsers and programs reject it.`,
+      "Renew it; no restart is needed. If you already have, the node's log says why it still " +
+      "uses the old one.",
     ],
   notify_failed: ({ name, report }) =>
     !report?.notify?.isFailing ? undefined : [
-      `${name} cannot post notifications.`,
-      "Check the address under Settings in the dashboard, or --notify. Its log has the reason.",
+      `${name} cannot send notifications.`,
+      "Check the address under Settings in the dashboard, or --notify. See its log for the " +
+      "reason.",
     ],
   handover_stuck: ({ name, report }, { now, undecided }) =>
     !report?.handoverStuck || undecided.share > 0 ? undefined : [
-      `${name} has made no progress in taking over its names for ` +
-      `${sinceText(now - report.handoverStuck.since)}, so some files may not be saved.`,
-      "Check that all nodes run, reach each other and are not overloaded.",
+      `${name} has made no progress in taking over file metadata for ` +
+      `${sinceText(now - report.handoverStuck.since)}, so some writes may fail.`,
+      "Check that all nodes are running, can reach each other and are not overloaded.",
     ],
   node_leaving: ({ name, phase }) =>
     phase.phase !== "leaving" ? undefined : [
       `${name} is handing over its copies.`,
-      "Wait. It leaves the pool when the other nodes have everything that it holds.",
+      "Wait. It leaves the pool when the other nodes have everything that it stores.",
     ],
 };
 
 const metadataAction = "Free space on its disk, or move its data folder to a larger one. " +
   "Every node keeps about 1 KB for each file of the pool.";
-const clockAction = "Let the system set the clock, for example with `timedatectl set-ntp true`.";
+const clockAction = "Enable clock synchronization, for example with `timedatectl set-ntp true`.";
 
 /** All problems of the nodes that answer. */
 export function nodeProblems(pool: Survey, room: Room): Problem[] {
@@ -135,12 +139,12 @@ export function ownProblems(
   if (others.some((one) => one.code === code && isOwn(one))) return [];
   const message = reason.startsWith("this node")
     ? `${reason.replace("this node", self.name)}.`
-    : `${self.name} takes no changes. ${capital(reason)}.`;
+    : `${self.name} is not accepting writes. ${capital(reason)}.`;
   const action = code === "clock_wrong"
     ? clockAction
     : code === "node_read_only"
-    ? "Use another node, and read the log of this one."
-    : "Wait. If this lasts for minutes, check that it reaches the other nodes.";
+    ? "Use another node, and check this node's log."
+    : "Wait. If this lasts more than a few minutes, check that it can reach the other nodes.";
   return [problem(code, { nodes: [self], message, action })];
 }
 
@@ -155,7 +159,7 @@ export function unreadyProblems(pool: Survey, others: readonly Problem[]): Probl
       problem("starting", {
         nodes: [node],
         message: `${node.name} is not ready, so requests through it may fail.`,
-        action: "Wait. If this lasts for minutes, run `skyring health` on that node.",
+        action: "Wait. If this lasts more than a few minutes, run `skyring health` on that node.",
       })
     );
 }
@@ -185,10 +189,9 @@ function space({ present, members, replicas }: Survey, room: Room): Problem[] {
   const nodes = present.filter(({ name }) => name === room.limitedBy);
   const [small] = nodes;
   const message = small === undefined
-    ? "More than 90 % of the pool's space are used."
-    : `There is no room for more files with ${
-      formWords({ need: room.need, replicas: room.copies })
-    }: ${small.name} holds ` +
+    ? "More than 90 % of the pool's space is used."
+    : "There is no room for more files with " +
+      `${formWords({ need: room.need, replicas: room.copies })}: ${small.name} stores ` +
       `${formatSize(small.used)} of ${formatSize(small.capacity)}, and limits the pool.`;
   return [problem("space_low", { nodes, message, action })];
 }
@@ -201,10 +204,11 @@ function oldKeys({ present }: Survey): Problem[] {
   return [problem("keys_old_secret", {
     nodes,
     message:
-      `${counted(count, "access key")}${named} ${count === 1 ? "works" : "work"} only with ` +
-      "an earlier secret of the group.",
-    action: "Run a node with `--secret NEW,OLD` until this ends. Or store each key again with " +
-      "`skyring access --id`, or revoke it.",
+      `${counted(count, "access key")}${named} ${count === 1 ? "works" : "work"} only with an ` +
+      "earlier pool secret.",
+    action:
+      "Run a node with `--secret NEW,OLD` until this warning clears. Or store each key again " +
+      "with `skyring access --id`, or revoke it.",
   })];
 }
 
@@ -215,7 +219,7 @@ function versions({ present }: Survey): Problem[] {
   return [problem("version_differs", {
     nodes: [...told.values()].flat(),
     message: `The nodes run different versions: ${parts.join("; ")}.`,
-    action: "Finish the upgrade, one node after the other.",
+    action: "Finish the upgrade, one node at a time.",
   })];
 }
 
@@ -224,13 +228,13 @@ const doing: Partial<Record<MemberFacts["phase"]["phase"], string>> = {
   "looking for peers": "is looking for the other nodes",
   "joining": "is joining the pool",
   "fetching metadata": "is fetching the list of files",
-  "read-only": "takes no changes yet",
+  "read-only": "is not accepting writes yet",
   "picking blocks": "is finding out which blocks to fetch",
 };
 
 function underWay({ present, roster, lacksQuorum, away, undecided }: Survey): Problem[] {
   if (lacksQuorum) return [];
-  const action = "Wait. If this lasts for minutes, look at the node's log.";
+  const action = "Wait. If this lasts more than a few minutes, check the node's log.";
   const starting = present.flatMap((node) => {
     const { phase } = node.phase;
     // Long after its start, a node without peers only misses those that are away.
@@ -244,7 +248,8 @@ function underWay({ present, roster, lacksQuorum, away, undecided }: Survey): Pr
     !(report?.awaited && undecided.share > 0)
   );
   if (nodes.length === 0) return starting;
-  const message = `${namesOf(nodes)} ${verbFor(nodes, ["is", "are"])} taking over names after a ` +
-    "change of members, so some writes wait.";
+  const message =
+    `${namesOf(nodes)} ${verbFor(nodes, ["is", "are"])} taking over file metadata after a ` +
+    "membership change, so some writes are delayed.";
   return [...starting, problem("handover", { nodes, message, action })];
 }

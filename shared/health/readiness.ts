@@ -32,7 +32,7 @@ export function writeRefusalOf(own: OwnFacts): Refusal | undefined {
     return { code: "no_quorum", reason: "this node cannot reach a majority of the voting nodes" };
   }
   if (own.paused) {
-    const reason = "this node was paused and first compares its data with the others";
+    const reason = "this node was paused and is catching up with the others";
     return { code: "starting", reason };
   }
   return own.fault;

@@ -38,7 +38,7 @@ export function keyOf(name: string): RecordKey {
 /** Why a text cannot be a key, in words; undefined when it can. @throws never */
 export function keyFault(text: string): string | undefined {
   if (text === "") return "it is empty";
-  if (text === "." || text === "..") return "no URL can name it";
+  if (text === "." || text === "..") return "it cannot be used in a URL";
   if (!text.isWellFormed()) return "it is not Unicode text";
   const bytes = utf8Of(text).length;
   if (bytes > keyBytesMax) return `it has ${bytes} bytes, at most ${keyBytesMax} are allowed`;

@@ -66,6 +66,6 @@ export function hiddenFrom(prefix: string): string {
 
 /** The error for a request that would change the pool's own folder. */
 export function ownNameRefused(name: string): SkyringError {
-  const text = `Cannot use ${name}: ${ownFolder} is reserved for the records of the pool itself`;
+  const text = `Cannot use ${name}: ${ownFolder} is reserved for the pool's internal records`;
   return new SkyringError("forbidden", text, { data: { name } });
 }

@@ -101,7 +101,7 @@ function readContent(body: Uint8Array): InviteRead {
     return { ok: true, invite: { group, addresses, secret: secret ?? undefined } };
   } catch {
     // The checksum is right, so another version of this format made the token.
-    return refuse("bad_content", "its content has another version");
+    return refuse("bad_content", "it is from a different version");
   }
 }
 

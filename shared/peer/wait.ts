@@ -7,7 +7,7 @@ import { SkyringError } from "../base/errors.ts";
  * The reason when the owner of some work ends what is left of it. abort() without a reason makes a
  * new error with a stack, which takes as long as storing a small block.
  */
-export const workIsOver = new SkyringError("stopped", "Cannot go on: this work is over");
+export const workIsOver = new SkyringError("stopped", "Cannot continue: the operation was stopped");
 
 /** Resolves after `ms`, or at once when `signal` aborts or has aborted. @throws never */
 export function waitFor(ms: number, signal?: AbortSignal): Promise<void> {

@@ -29,7 +29,7 @@ export function webSocketDialer(): ReturnType<typeof webSockets> {
         return await dial(address, { ...options, upgrader });
       } catch (error) {
         if (error instanceof Error) throw error;
-        throw new Error(`Cannot open ${address}: refused, or nobody listens there`);
+        throw new Error(`Cannot open ${address}: the connection was refused`);
       }
     };
     return transport;

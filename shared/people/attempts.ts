@@ -34,7 +34,7 @@ export class Attempts {
     });
     const seconds = Math.ceil(Math.max(...counts.map(({ waitMs }) => waitMs)) / 1_000);
     if (seconds > 0) {
-      const text = `Cannot check the password: too many were wrong. Try again in ${seconds} s`;
+      const text = `Cannot check the password: too many failed attempts. Try again in ${seconds} s`;
       throw new SkyringError("busy", text, { data: { retryAfterSeconds: seconds } });
     }
     for (const { key, restedAt } of counts) this.#restedAt.set(key, restedAt);

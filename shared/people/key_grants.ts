@@ -62,9 +62,9 @@ export function checkedGrants(wishes: readonly KeyGrant[]): v.InferOutput<typeof
     const why = wish.actions.length === 0
       ? "it needs at least one action"
       : /\/.*\*/s.test(prefix)
-      ? "only the name of the bucket may have a `*`. A prefix covers all that begins with it"
+      ? "only the bucket name may contain a `*`. A prefix covers every name that begins with it"
       : prefix.length > prefixLengthMax || /\p{Cc}|(^|\/)\.{0,2}\//u.test(prefix)
-      ? "no name begins like that"
+      ? "no valid name can begin with it"
       : undefined;
     if (why) throw new SkyringError("bad_setting", `Cannot use the prefix ${wish.prefix}: ${why}`);
     if (isOwnName(prefix)) throw ownNameRefused(prefix);

@@ -199,16 +199,16 @@ export interface RightChange {
  */
 export function whyNotShare(caller: Caller, change: RightChange): string | undefined {
   const { folder, access, present, isOfCaller, membersShare } = change;
-  if (caller.isLimited || !caller.mayWrite) return "a key with limits cannot change rights";
+  if (caller.isLimited || !caller.mayWrite) return "a restricted key cannot change permissions";
   if (caller.role === "admin") return undefined;
   const ends = access === "none";
   if (!owns(caller, folder) && !(ends && isOfCaller)) {
-    return "a member shares only from their own folder";
+    return "members can share only from their own folder";
   }
-  if (present !== undefined && !present.isShared) return "an admin has given this right";
+  if (present !== undefined && !present.isShared) return "an admin granted this permission";
   if (ends) return undefined;
-  if (!membersShare) return "an admin has switched off sharing by members";
-  return may(caller, "write", folder) ? undefined : "you may not write there";
+  if (!membersShare) return "an admin has disabled sharing by members";
+  return may(caller, "write", folder) ? undefined : "you do not have write access there";
 }
 
 /** What the things that a caller makes depend on; undefined if they outlive the credential. */

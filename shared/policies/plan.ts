@@ -66,8 +66,9 @@ const gainMin = 1.3;
 /** Wider codes gain little more, and each repair reads k shards. */
 const suggestedNeeds = [2, 3, 4];
 
-const firstPolicyNote = "The first policy switches on the feature erasure for good. Nodes older " +
-  "than 0.4.3 can then not join, and the pool cannot go back to such a release";
+const firstPolicyNote =
+  "The first policy permanently enables the erasure feature. After that, nodes older than " +
+  "0.4.3 cannot join, and the pool cannot be downgraded to such a release";
 
 const zoneLosses = new WeakMap<readonly Member[], Map<string, Outlook["zones"]>>();
 
@@ -162,7 +163,7 @@ export function planOf(
   const notes = [
     // Its name may be mistyped.
     ...isEmpty && !isUnset && folder !== ""
-      ? [`The folder ${folder} has no files yet. The policy is for those that come`]
+      ? [`The folder ${folder} has no files yet. The policy applies to new files`]
       : [],
     ...isFirst ? [firstPolicyNote] : [],
     ...advice === undefined ? [] : [advice],
@@ -173,10 +174,11 @@ export function planOf(
 function lessRoom(before: Outlook, after: Outlook): string[] {
   if (after.room >= before.room * (1 - roomSlack)) return [];
   const why = after.limitedBy !== null && after.cost <= before.cost
-    ? `, because the disks are unequal and ${after.limitedBy} is full first`
+    ? `, because the disks are unequal and ${after.limitedBy} fills up first`
     : "";
   return [
-    `The pool holds less: ${formatSize(after.room)} instead of ${formatSize(before.room)}${why}`,
+    `The pool's capacity decreases: ${formatSize(after.room)} instead of ` +
+    `${formatSize(before.room)}${why}`,
   ];
 }
 
@@ -191,7 +193,7 @@ function lessSafety(before: Outlook, after: Outlook): string[] {
   return [
     ...isFewer ? [`${fewer} instead of ${before.nodesMayFail}`] : [],
     ...zones.length > 0 && after.nodesMayFail > 0
-      ? [`Files are lost if zone ${listed(named, "or")} fails, which they survive now`]
+      ? [`Files would be lost if zone ${listed(named, "or")} fails, which they currently survive`]
       : [],
   ];
 }

@@ -33,8 +33,8 @@ export function whyFull(
   const named = listed(full.length > 3 ? [...full.slice(0, 3), "others"] : full);
   return `${named} ${
     full.length === 1 ? "is" : "are"
-  } full. Empty the trash, delete files or offer ` +
-    `more space, until under ${percent(fullEndsBelow)} is used there`;
+  } full. Empty the trash, delete files or add ` +
+    `space, until less than ${percent(fullEndsBelow)} is used there`;
 }
 
 /** Fills the nodes. */

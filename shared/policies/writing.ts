@@ -46,8 +46,9 @@ export interface VotersPlan {
   readonly notes: readonly string[];
 }
 
-const firstChangeNote = "The first change switches on the feature voters for good. Nodes older " +
-  "than 0.5.0 can then not join, and the pool cannot go back to such a release";
+const firstChangeNote =
+  "The first change permanently enables the voters feature. After that, nodes older than " +
+  "0.5.0 cannot join, and the pool cannot be downgraded to such a release";
 
 /** By members and count: it takes a pass over all slots, and health asks often. */
 const known = new WeakMap<Roster["members"], Map<number, ReadonlyMap<string, number>>>();
@@ -131,7 +132,7 @@ export function votersPlanOf(roster: Voting, count: VoterCount): VotersPlan {
   const [before, after] = [writingOf(roster), writingOf(withVoters(roster, count))];
   const notes = [
     ...after.voters > before.voters
-      ? ["Each change of a name goes to five nodes, and waits for three of them"]
+      ? ["Each write is sent to five voters, and waits for three of them"]
       : [],
     ...roster.voters === undefined ? [firstChangeNote] : [],
   ];
@@ -152,10 +153,12 @@ export function votersAdvice(roster: Voting, nodesMayFail: number): string | und
   const helpsFive = nodesMayFail >= 2 && voterCount(roster) < 5 &&
     whyNotFive(roster.members) === undefined;
   if (helpsFive) {
-    return "While 2 nodes are off, some files cannot be saved. With `skyring voters 5`, all can";
+    return "While 2 nodes are offline, some files cannot be saved. With `skyring voters 5`, all can";
   }
   const freed = zonesFreedByVoters(roster);
   if (freed.length === 0) return undefined;
-  return `While zone ${listed(freed, "or")} is off, some files cannot be saved. With ` +
-    "`skyring voters 3`, all can";
+  return `While zone ${
+    listed(freed, "or")
+  } is offline, some files cannot be saved. With \`skyring ` +
+    "voters 3`, all can";
 }

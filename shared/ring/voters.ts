@@ -27,7 +27,7 @@ export function whyNotFive(members: readonly Zoned[]): string | undefined {
   // Only with three zones of which two have one node would five voters be worse than three.
   if (zones.length !== 3 || large.length > 1) return undefined;
   return `zone ${large[0]?.[0]} would have three of the five votes, so nothing could be saved ` +
-    "while it is off. Five voters need three nodes outside of it";
+    "while it is offline. Five voters need three nodes outside of it";
 }
 
 /**

@@ -21,7 +21,7 @@ export function foldCase(name: string): string {
 
 /** Why one of two names is left alone. */
 export function clashWith(other: string): string {
-  return `this disk cannot tell it from ${other}; rename one of them`;
+  return `this file system cannot distinguish it from ${other}; rename one of them`;
 }
 
 /** Compares the spellings of all files and folders. */

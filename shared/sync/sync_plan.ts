@@ -222,8 +222,9 @@ function separateFilesFromFolders({ here, there, held }: Sides, deeds: Deeds): F
       const isFileHere = here.has(name);
       if (isFileHere) waitingFolders.add(name);
       else deeds.delete(name);
-      const why = `the pool has both ${name} and ${name}/, and a disk can hold only one; ` +
-        "rename one of them in the pool";
+      const why =
+        `the pool has both ${name} and ${name}/, and a file system can store only one; rename ` +
+        "one of them in the pool";
       faults.push({ name: isFileHere ? `${name}/` : name, why });
     } else {
       deeds.delete(name);

@@ -127,7 +127,7 @@ export function changeWords(change: MassChange, folder: string): string {
 
 /** The same with the time and the author. */
 export function holdWords(hold: Hold): string {
-  const by = hold.by ?? "the admin token, or without any key";
+  const by = hold.by ?? "the admin token, or anonymously";
   return `${changeWords(hold, hold.folder)} since ${utcText(hold.since)} by ${by}`;
 }
 

@@ -23,12 +23,12 @@ export function planRows({ before, after }: Pick<PolicyPlan, "before" | "after">
   return [
     row("stored as", formWords),
     row("disk for 1 GB of files", ({ cost }) => `${Number(cost.toFixed(2))} GB`),
-    row("the pool holds", ({ room }) => formatSize(room)),
+    row("pool capacity", ({ room }) => formatSize(room)),
     ...(before.limitedBy ?? after.limitedBy) === null
       ? []
-      : [row("full first", ({ limitedBy }) => limitedBy ?? "-")],
-    row("nodes that may fail for reading", failWords),
-    row("zone that may fail for reading", zoneWords),
+      : [row("first to fill up", ({ limitedBy }) => limitedBy ?? "-")],
+    row("node failures that reads tolerate", failWords),
+    row("zone failure that reads tolerate", zoneWords),
     ...before.writing && after.writing ? writingRows([before.writing, after.writing]) : [],
   ];
 }
@@ -36,9 +36,9 @@ export function planRows({ before, after }: Pick<PolicyPlan, "before" | "after">
 /** What may fail while writes go on, with a column for each state. */
 export function writingRows(states: readonly Writing[]): string[][] {
   return [
-    ["voters of a name", ...states.map(({ voters }) => String(voters))],
-    ["nodes that may fail for writing", ...states.map(failWords)],
-    ["zones that may fail for writing", ...states.map(writingZoneWords)],
+    ["voters per file name", ...states.map(({ voters }) => String(voters))],
+    ["node failures that writes tolerate", ...states.map(failWords)],
+    ["zone failures that writes tolerate", ...states.map(writingZoneWords)],
   ];
 }
 
@@ -46,16 +46,19 @@ export function writingRows(states: readonly Writing[]): string[][] {
 export function votersRemarks(state: VotersState): string[] {
   const { count, whyNotFive, pending, waitsFor, offline } = state;
   return [
-    ...offline.length === 0 ? [] : [`Of those that may fail, offline already: ${listed(offline)}`],
+    ...offline.length === 0
+      ? []
+      : [`Already offline, and counted among these failures: ${listed(offline)}`],
     ...whyNotFive === null ? [] : [
       count === 5
         ? `Five voters are set, but ${whyNotFive}`
-        : `There cannot be more: ${whyNotFive}`,
+        : `More voters are not possible: ${whyNotFive}`,
     ],
     ...pending.length === 0 ? [] : [
       waitsFor.length === 0
-        ? `This holds in a moment, when ${listed(pending)} can vote again`
-        : `This does not hold yet: the new voters wait for ${listed(waitsFor)}. See skyring health`,
+        ? `This takes effect shortly, when ${listed(pending)} can vote again`
+        : `This is not in effect yet: the new voters are waiting for ${listed(waitsFor)}. See ` +
+          "skyring health",
     ],
   ];
 }
@@ -99,7 +102,7 @@ export function storedWords({ stored }: Pick<PolicyPlan, "stored">): string {
   if (files === 0) {
     return isComplete
       ? "No stored file has to be converted."
-      : "The stored files were not all counted.";
+      : "Not all stored files were counted.";
   }
   return `To convert: ${isComplete ? "" : "at least "}${counted(files, "file")} with ${
     formatSize(bytes)

@@ -41,10 +41,10 @@ async function journey(
     // Right after its start nobody may know yet what it would take: the page says that instead.
     await until("what it would take", async () => {
       const plan = await page.locator(".plan").allInnerTexts();
-      if (/Copies to make again if it stays offline/.test(plan.join())) return true;
-      assert.match(await page.locator("main").innerText(), /The plan is not known: /);
+      if (/Copies to recreate if it stays offline/.test(plan.join())) return true;
+      assert.match(await page.locator("main").innerText(), /The plan is unavailable: /);
       told = await page.locator("main").innerText();
-      await follow(page.getByRole("link", { name: "Ask again" }));
+      await follow(page.getByRole("link", { name: "Retry" }));
       return false;
     }, { everyMs: 500, detail: () => told });
     assert.equal(await page.locator(".order .cmd").count(), 0, "the page has the button");

@@ -122,7 +122,7 @@ async function overview(browser: Browser, base: string): Promise<void> {
     await page.goto(base);
     await seen(page, "the risk", "h1", /^All nodes are on one machine.*all files are lost/);
     await page.getByRole("button", { name: "Accept the pool as it is" }).click();
-    await seen(page, "a healthy pool", ".health .sign", /All well/);
+    await seen(page, "a healthy pool", ".health .sign", /Healthy/);
     await seen(page, "the count of blocks", "h1", /^Every block has 3 copies/);
     assert.equal(await page.locator(".ring .stars a").count(), 3);
     // What happens elsewhere appears without a click.
@@ -137,7 +137,7 @@ async function lookup(browser: Browser, base: string): Promise<void> {
     await page.goto(`${base}/ui/ring`);
     await page.getByLabel("Find a file or block").fill("notes/hello.md");
     await page.getByRole("button", { name: "Look up" }).click();
-    const words = await seen(page, "the answer", ".kv", /Held by/);
+    const words = await seen(page, "the answer", ".kv", /Stored on/);
     assert.match(words, /slot [\d,]+, owned by 1 n\d, 2 n\d, 3 n\d/);
     assert.equal(await page.locator(".ring .pin").count(), 1);
     const [download] = await Promise.all([

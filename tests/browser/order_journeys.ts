@@ -75,7 +75,7 @@ export async function stopAndForget(browser: Browser, base: string): Promise<voi
   await withPage(browser, {}, async ({ page }) => {
     await page.goto(`${base}/ui/nodes`);
     await page.getByRole("link", { name: "Stop… n2" }).click();
-    await seen(page, "the preview", ".plan", /Copies to make again/);
+    await seen(page, "the preview", ".plan", /Copies to recreate/);
     await shoot(page, "journey-stop");
     await page.getByRole("button", { name: "Stop it" }).click();
     await page.goto(base);

@@ -33,7 +33,7 @@ export async function proveMember(browser: Browser, base: string): Promise<void>
     // A member that the node swapped does not pass.
     await page.route("**/files/4", (route) => route.fulfill({ body: "member 5" }));
     await page.reload();
-    await seen(page, "the fault", "#checked.is-risk", /do not give the root/);
+    await seen(page, "the fault", "#checked.is-risk", /do not match the set's Merkle root/);
     assert.deepEqual(errors, []);
   });
 }

@@ -124,7 +124,7 @@ async function copiedFolder(pool: NodePool): Promise<void> {
   const second = startOn(original, copy, [`--join=${pool.node(0).url}`]);
   const ended = await Promise.race([second, firstEnd(original)]);
   assert.equal(ended.code, 1, ended.text);
-  assert.match(ended.text, /runs with a copy of data folder \/\S+|copied/);
+  assert.match(ended.text, /is running with a copy of data folder \/\S+|copied/);
   assert.ok(ended.text.includes(copy) || ended.text.includes(original.data), ended.text);
   if (!original.running) await original.start();
   await pool.formed();

@@ -94,7 +94,7 @@ async function loseFile(pool: NodePool): Promise<void> {
   for (const node of pool.nodes) await rot(node, 3);
   const { code, out } = await cli(pool.node(0), "heal", "--read");
   assert.equal(code, 1);
-  assert.match(out, /blocks lost permanently +1\nfiles with such blocks +1\n +3\.bin\n/);
+  assert.match(out, /blocks lost permanently +1\naffected files +1\n +3\.bin\n/);
 }
 
 /** The node stamps nothing, serves reads, and spoils no other node's clock. */

@@ -64,7 +64,7 @@ Deno.test({
         /not the key/,
       );
       const cut = { ...pair, cert: pair.cert + other.cert.slice(0, -100) };
-      assert.throws(() => new ServedCertificate(cut, unreadLog), /--tls-cert is no PEM/);
+      assert.throws(() => new ServedCertificate(cut, unreadLog), /--tls-cert is not PEM/);
     }
   },
 });
@@ -103,12 +103,12 @@ Deno.test({
       await logged("certificate_ends");
       await until(
         "the warning",
-        async () => /certificate of \S+ ends in [56] days/.test(await health()),
+        async () => /certificate of \S+ expires in [56] days/.test(await health()),
       );
       await shell("ln -sfn mixed live", temp.path);
       await logged("certificate_not_renewed");
       await until("its warning", async () => /cannot use its new HTTPS/.test(await health()));
-      assert.match(await health(), /certificate of \S+ ends in/);
+      assert.match(await health(), /certificate of \S+ expires in/);
       await shell("ln -sfn new live", temp.path);
       await logged("certificate_renewed");
       await until("health by the new certificate", async () => {

@@ -207,7 +207,7 @@ Deno.test("cli pull keeps its part when the connection breaks, and never ends sh
     await cli("push", "f");
     const failed = await cli("pull", "f", "g");
     assert.equal(failed.code, 1);
-    assert.match(failed.err, /^skyring: Cannot download f: .*(broke|bytes came)/m);
+    assert.match(failed.err, /^skyring: Cannot download f: .*(was lost|received)/m);
     await assert.rejects(Deno.stat(join(folder, "g")), Deno.errors.NotFound);
     broken = false;
     const done = JSON.parse((await cli("pull", "f", "g", "--json")).out);
@@ -301,7 +301,7 @@ Deno.test("cli kv sets, reads, lists and deletes a key", async () => {
 
 Deno.test("cli shows status, nodes and ring", async () => {
   await withServer(async ({ cli }) => {
-    assert.match((await cli("status")).out, /^node {7}node-1 of group skyring/);
+    assert.match((await cli("status")).out, /^node {7}node-1 of pool skyring/);
     const nodes = await cli("nodes");
     assert.match(nodes.out, /^name .*\nnode-1 +alive .*\nnode-2 +dead /, nodes.err);
     assert.equal(JSON.parse((await cli("nodes", "--json")).out).items.length, 2);
@@ -350,7 +350,10 @@ Deno.test("cli says what to do when no node answers, and ends with 1", async () 
     const port = freePort();
     const { code, err } = await cli("ls", "--node", `127.0.0.1:${port}`);
     assert.equal(code, 1);
-    assert.equal(err, `skyring: Cannot reach http://127.0.0.1:${port}: no node listens there\n`);
+    assert.equal(
+      err,
+      `skyring: Cannot reach http://127.0.0.1:${port}: no node is listening there\n`,
+    );
   });
 });
 

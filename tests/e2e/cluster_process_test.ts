@@ -182,7 +182,7 @@ Deno.test("cluster starts a dead node again, which joins, but not one that left"
       return node && node.pid !== first ? node : undefined;
     });
     assert.deepEqual(again.join, [`http://127.0.0.1:${basePort + 2}`]);
-    assert.match(cluster.output(), /node-1 \| exited with 7; starts again in 1 s/);
+    assert.match(cluster.output(), /node-1 \| exited with 7; restarting in 1 s/);
     await ask(basePort + 2, "/leave");
     await allGone([second ?? 0]);
     await ask(basePort, "/leave");

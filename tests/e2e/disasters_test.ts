@@ -81,7 +81,7 @@ async function earlierRun(node: NodeChild): Promise<void> {
   assert.equal(await restoredAt(timeText(before?.at ?? 0)), before?.at);
   assert.ok(await restoredAt(timeText(Date.now()).slice(0, 10)) > (before?.at ?? 0));
   const early = await skyring(node, "backup", "backup", "--restore", "--at", "2020-01-01");
-  assert.match(early.text, /its first run is of/);
+  assert.match(early.text, /its first run was at/);
 }
 
 /** All that must survive a backup, as the API shows it. */
@@ -194,7 +194,7 @@ async function lateFile(node: NodeChild): Promise<void> {
   await type(node, commandsFor("The only database is damaged")[0]);
   await assertFilled(node);
   await until("the warning", () => node.output().slice(said).includes("collector_waits"));
-  assert.match((await skyring(node, "collect")).text, /lost their names without a delete/);
+  assert.match((await skyring(node, "collect")).text, /lost their names without being deleted/);
   for (const line of commandsFor("The collector waits", { saved: "found" })) {
     await type(node, line);
   }

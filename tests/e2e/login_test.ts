@@ -51,13 +51,13 @@ Deno.test("login stores what works, later verbs fail over, and logout forgets", 
       await until("a pool", async () => (await one.json("/api/status")).writable === true);
     }
     await until("the join", async () => (await node.json("/api/status")).roster.members === 2);
-    await expect(5, /needs its token/, ["login", node.url]);
+    await expect(5, /requires a token/, ["login", node.url]);
     await expect(1, /Cannot log in to/, ["login", off, `--token=${testToken}`]);
     await expect(2, /different pools/, ["login", node.url, stranger.url, `--token=${testToken}`]);
     await expect(3, /Not logged in/, ["login"]);
     await expect(
       0,
-      /stored anyway/,
+      /saved anyway/,
       ["login", off, second.url, node.url, "--token-stdin"],
       `${testToken}\r\n${ownToken}\r\n`,
     );

@@ -135,7 +135,7 @@ Deno.test("cli heal shows the report, and exits with 1 when a block is lost", as
   await withServer(async (cli) => {
     const { code, out } = await cli("heal");
     assert.equal(code, 1);
-    assert.match(out, /files with such blocks +1\n +team\/report\.pdf\n/);
+    assert.match(out, /affected files +1\n +team\/report\.pdf\n/);
   }, {
     heal: async function* () {
       await Promise.resolve();

@@ -73,12 +73,12 @@ async function checkWarnings(
   const skyring = (verb: string) => host.run(`SKYRING_TOKEN=${testToken} skyring ${verb}`);
   assert.match((await skyring("nodes --node 127.0.0.1:8080")).text, /friend .*through server/);
   const doctor = await skyring("doctor --node 127.0.0.1:8080");
-  assert.match(doctor.text, /server is the only way between friend and home/);
+  assert.match(doctor.text, /server is the only relay between friend and home/);
   assert.match(doctor.text, /reach friend +through server/);
   for (const verb of ["leave", "stop"]) {
-    assert.match((await skyring(`${verb} --node 127.0.0.1:8080 server`)).text, /the only way/);
+    assert.match((await skyring(`${verb} --node 127.0.0.1:8080 server`)).text, /the only relay/);
     const page = await (await home.request(`/ui/node?order=${verb}&node=${serverId}`)).text();
-    assert.match(page, /server is the only way[^]*name="force"/);
+    assert.match(page, /server is the only relay[^]*name="force"/);
   }
 }
 

@@ -65,7 +65,7 @@ async function setUp(page, { url, issuer }) {
   await page.getByRole("button", { name: "Save" }).click();
   await page.getByRole("link", { name: "Test a login" }).click();
   await atProvider(page, "Anna_B");
-  await page.getByText("The test has passed.").waitFor();
+  await page.getByText("The test passed.").waitFor();
   await shoot(page, "sso-test");
 }
 
@@ -99,7 +99,7 @@ Deno.test({
             const guest = await open(390);
             await guest.goto(`${url}/login/sso`);
             await atProvider(guest, "guest");
-            await guest.getByText("no group that this pool admits").waitFor();
+            await guest.getByText("any group that this pool allows").waitFor();
             await shoot(guest, "sso-refused");
             const { items } = await pool.node(1).json("/api/users");
             assert.deepEqual(items.map(({ name, sso }) => [name, sso.subject]), [[

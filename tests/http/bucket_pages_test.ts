@@ -39,8 +39,8 @@ Deno.test("object lock is switched on by its form, only after the tick", () =>
   withOffice(async (office) => {
     const lock = (fields: Record<string, string>) => post(office, "/ui/buckets/lock", fields);
     const wish = { mode: "GOVERNANCE", days: "30", sure: "1" };
-    assert.match((await lock({ ...wish, sure: "" })).text, /tick the box/);
-    assert.match((await lock({ ...wish, days: "" })).text, /choose how and for how many days/);
+    assert.match((await lock({ ...wish, sure: "" })).text, /tick the confirmation box/);
+    assert.match((await lock({ ...wish, days: "" })).text, /choose a mode and a number of days/);
     for (const days of ["0", "1.5", "soon"]) {
       assert.equal((await lock({ ...wish, days })).status, 422, days);
     }

@@ -26,8 +26,8 @@ Deno.test("a restore brings back no revoked key and no deleted settings, and nam
       await send("DELETE /api/buckets/press");
       await send("PUT /api/files/press/private", { body: "private" });
       const { complaints } = await run("backup", "--restore", `${folder}/saved`);
-      assert.match(complaints, /left out access key app/);
-      assert.match(complaints, /left out the settings of bucket press/);
+      assert.match(complaints, /skipped access key app/);
+      assert.match(complaints, /skipped the settings of bucket press/);
       const ids = async () =>
         JSON.parse((await send("GET /api/access")).text).items.map(({ id }) => id);
       assert.deepEqual(await ids(), ["kept"]);

@@ -126,7 +126,7 @@ Deno.test("a text is shown and edited in its own encoding", () =>
       assert.deepEqual(await bytesOf(name), encode("Müller;6 €\r\nJörg\r\n"), name);
     }
     const refused = await save("excel.csv", { text: "Łukasz" });
-    assert.match(refused.text, /has no “Ł”.*Łukasz.*Save as UTF-8/s);
+    assert.match(refused.text, /cannot encode “Ł”.*Łukasz.*Save as UTF-8/s);
     await save("excel.csv", { text: "Łukasz", utf8: "" });
     assert.deepEqual(await bytesOf("excel.csv"), Buffer.from("\ufeffŁukasz"));
     await send("PUT /api/files/long.txt", { body: `a${"ü".repeat(200_000)}` });

@@ -144,7 +144,7 @@ Deno.test("the dashboard says what a deletion leaves, and ends it on the folder'
     const page = async () => (await admin("GET /ui/files?prefix=team/offers/")).text;
     assert.doesNotMatch(await page(), /files\/detach/);
     const deleted = await post("delete", { pick: "team/offers/", folder: "team/" });
-    assert.match(deleted.text, /new folder of the same name[^]*Group office may write/);
+    assert.match(deleted.text, /new folder with the same name[^]*Group office may write/);
     assert.match(await page(), /files\/detach/);
     assert.equal((await post("detach", { folder: "team/offers/" })).status, 200);
     assert.equal((await admin("GET /api/folders?name=team/offers")).status, 404);

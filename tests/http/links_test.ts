@@ -48,7 +48,7 @@ Deno.test("an ended link opens nothing, and neither do the files of its page", (
     assert.equal((await listed()).length, 2);
     assert.equal((await send(`DELETE /api/links/${one.id}`)).status, 204);
     assert.match(await read(inner), /^403 .*"fault":"ended"/);
-    assert.match(await read(one.url, browser), /^403 <!doctype.*This link was ended/s);
+    assert.match(await read(one.url, browser), /^403 <!doctype.*This link was revoked/s);
     assert.match(await read(twin.url), /^200 PK/);
     assert.deepEqual((await listed()).map(({ id }: { id: string }) => id), [twin.id]);
     assert.match(await read(twin.url.slice(0, 40), browser), /^403 <!doctype.*not valid/s);
@@ -245,7 +245,7 @@ Deno.test("a member's links have their present rights, and end with them", () =>
     assert.deepEqual(await statuses(), [403, 403, 403, 200]);
     await send("DELETE /api/users/ann?folder=keep");
     await send("POST /api/users", { body: { name: "ann", takesFolder: true } });
-    assert.match(await read(own), /^403 .*it was ended/);
+    assert.match(await read(own), /^403 .*it was revoked/);
   }));
 
 Deno.test("the token that only reads gets no list of links", async () => {

@@ -69,7 +69,7 @@ Deno.test("a folder is shared, found and left by forms, and says who can reach i
     assert.equal((await send(anna, { holder: "user:carl", access: "read" })).status, 303);
     assert.match(await wordsOn(carl, "/ui/shared"), /trip anna read only 1 B/);
     const shown = await wordsOn(carl, "/ui/files?prefix=anna/trip/");
-    assert.match(shown, /You may only read\. Also open to anna/);
+    assert.match(shown, /You have read-only access\. Also accessible to anna/);
     await link(carl, { kind: "folder", names: ["anna/trip/"] });
     await order("POST /api/access", { buckets: ["anna"] });
     await order("PATCH /api/buckets/anna", { public: "download" });

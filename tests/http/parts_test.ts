@@ -185,7 +185,7 @@ Deno.test("an abandoned upload gives way to its owner's next one, and expires af
     const listed = await s3.send(new ListMultipartUploadsCommand({ Bucket: "team" }));
     assert.deepEqual(listed.Uploads?.map(({ Key }) => Key), ["old"]);
     const byS3 = { Bucket: "team", Key: "old", UploadId: listed.Uploads?.[0]?.UploadId };
-    const refused = { name: "NoSuchUpload", message: /not begun over S3/ };
+    const refused = { name: "NoSuchUpload", message: /not started over S3/ };
     await assert.rejects(
       s3.send(new UploadPartCommand({ ...byS3, PartNumber: 1, Body: "x" })),
       refused,

@@ -74,7 +74,7 @@ Deno.test("a member follows an invitation, and finds only pages that work and ar
     }
     assert.match(await anna(invitation, { password, again: "other" }), /^422 .*entries differ/s);
     assert.match(await anna(invitation, twice), /^200 .*Log out anna/s);
-    assert.match(await anna(invitation), /^404 .*was used/s);
+    assert.match(await anna(invitation), /^404 .*has already been used/s);
     await fixture.send("PATCH /api/users/anna", { body: { quota: 50 } });
     assert.match(await anna("/ui/files?prefix=anna/"), / 40 B are free/);
     const link = { name: "anna", kind: "upload", size: "100", days: "1" };
@@ -90,7 +90,7 @@ Deno.test("a member follows an invitation, and finds only pages that work and ar
       }
     }
     assert.ok(paths.has("/ui/file?name=anna%2Fa.txt") && paths.has("/ui/trash"));
-    assert.match(await anna("/ui/people"), /^403 <!doctype.*needs an admin/s);
+    assert.match(await anna("/ui/people"), /^403 <!doctype.*only admins can/s);
     assert.match(await anna("/ui/person", { name: "anna", role: "admin" }), /^403/);
     assert.match(await anna("/ui/trash/empty", { prefix: "" }), /^200 .*Deleted 1 file/s);
     const changed = await anna("/ui/account/password", { old: password, ...twice });

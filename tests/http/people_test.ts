@@ -39,7 +39,7 @@ Deno.test("a session ends with the password, and wrong passwords lock out only w
     const tries = await Promise.all(Array.from({ length: 7 }, () => logIn("wrong password")));
     assert.deepEqual(tries.map(({ status }) => status).sort(), [401, 401, 401, 401, 401, 429, 429]);
     assert.ok(Number((await logIn(password)).headers.get("retry-after")) > 30);
-    assert.match((await logIn(password, html)).text, /Too many passwords/);
+    assert.match((await logIn(password, html)).text, /Too many failed login attempts/);
     assert.equal((await logIn(password, first)).status, 303, "her browser, at the same address");
     assert.equal((await logIn(password, { "x-forwarded-for": "192.0.2.1" })).status, 303);
 

@@ -48,7 +48,7 @@ Deno.test("routes and pages plan, refuse and set a policy, and files say their c
     assert.match(await (await ask("/")).text(), /With the erasure code 4\+2, this pool would hold/);
     const plan = await (await ask("/ui/policies/plan?folder=in&form=2")).text();
     assert.match(plan, /Only 1 node may fail instead of 2.*name="force"/);
-    assert.match(plan, /in\/ has no files yet.*feature erasure for good/);
+    assert.match(plan, /in\/ has no files yet.*erasure feature/);
     const body = new URLSearchParams({ folder: "in", form: "4+2" });
     assert.equal((await ask("/ui/policies", { method: "POST", body })).status, 303);
 
@@ -142,7 +142,7 @@ Deno.test("a member can use a code only after an admin has switched the feature 
     const before = guardedPool(createPool({ ...files, ...plain, policies }), caller).pool;
     const name = "ann/a";
     const { info: { cid } } = await before.push(pieces(bytesOf(1, 9)), { name });
-    const refusal = { code: "forbidden", message: /only admins can switch on erasure coding/ };
+    const refusal = { code: "forbidden", message: /only admins can enable erasure coding/ };
     await assert.rejects(before.push(pieces(bytesOf(1, 9)), { name, need: 4 }), refusal);
     await assert.rejects(before.adopt(cid, { name, need: 4 }), refusal);
     await assert.rejects(before.setReplicas(name, 3, { need: 4 }), refusal);

@@ -51,11 +51,11 @@ Deno.test("nobody shares what is not theirs, or changes a right that an admin ga
       [carl, { user: "nobody" }, 403, /only from their own folder/],
       [anna, { folder: "team/offers" }, 403, /only from their own folder/],
       [anna, { folder: "annabel" }, 403, /only from their own folder/],
-      [anna, { user: "bob", access: "write" }, 403, /an admin has given/],
-      [anna, { user: "bob", access: "none" }, 403, /an admin has given/],
-      [bob, { user: "bob", access: "none" }, 403, /an admin has given/],
+      [anna, { user: "bob", access: "write" }, 403, /an admin granted/],
+      [anna, { user: "bob", access: "none" }, 403, /an admin granted/],
+      [bob, { user: "bob", access: "none" }, 403, /an admin granted/],
       [bob, { access: "none" }, 403, /only from their own folder/],
-      [limited, {}, 403, /key with limits/],
+      [limited, {}, 403, /restricted key/],
       [anna, { user: "anna", folder: "anna", access: "none" }, 422, /belongs to anna/],
       [anna, { user: "nobody" }, 404, /Cannot find user/],
       [anna, { folder: "anna/tirp" }, 404, /no such folder/],
@@ -81,7 +81,7 @@ Deno.test("an admin switches sharing off: shares stay, and can still be ended", 
     assert.equal((await anna("PUT /api/sharing", { body: { isOn: false } })).status, 403);
     await order("PUT /api/sharing", { isOn: false });
     assert.deepEqual((await anna("GET /api/sharing")).json, { isOn: false, users: [], groups: [] });
-    assert.match((await share(anna, { access: "write" })).text, /switched off/);
+    assert.match((await share(anna, { access: "write" })).text, /disabled/);
     assert.equal((await share(admin, { user: "bob" })).status, 204);
     assert.equal(await statusFor(carl, file), 200);
     await share(anna, { access: "none" });
@@ -103,7 +103,10 @@ Deno.test("a share that an admin moves into another folder is the admin's right"
   withShare(async ({ admin, bob, carl }) => {
     await rename(admin, { from: trip, to: "bob/trip/" });
     assert.equal(await statusFor(carl, "bob/trip/a.txt"), 200);
-    assert.match((await share(bob, { folder: "bob/trip", access: "none" })).text, /an admin has/);
+    assert.match(
+      (await share(bob, { folder: "bob/trip", access: "none" })).text,
+      /an admin granted/,
+    );
   }));
 
 Deno.test("a share stays with a kept folder, and ends with its holder or a drive's delete", () =>

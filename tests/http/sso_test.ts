@@ -69,7 +69,7 @@ Deno.test("a user is linked by an admin, or by their own login, and by nobody el
     const [ended, browser, person] = [await session(), await session(), { ...dora, sub: "2" }];
     const away = await leave({ person }, ended("GET /ui/account/sso"));
     await ended("POST /logout");
-    assert.match((await comeBack(away)).text, /that login has ended/);
+    assert.match((await comeBack(away)).text, /that session has expired/);
     assert.equal((await logIn({ person: dora }, browser("GET /ui/account/sso"))).status, 409);
     await logIn({ person }, browser("GET /ui/account/sso"));
     assert.equal((await logIn({ person })).me.name, "anna");
@@ -85,26 +85,29 @@ Deno.test("each wrong answer of a provider gets a clear page, and no login", () 
     };
     const wrong = [
       [{ token: { nonce: "another" } }, /wrong nonce/],
-      [{ token: { iss: "https://id.test" } }, /another issuer/],
+      [{ token: { iss: "https://id.test" } }, /issuer differs/],
       [{ token: { aud: "another" } }, /wrong audience/],
       [{ token: { exp: Math.floor(Date.now() / 1_000) - 600 } }, /has expired/],
-      [{ token: { sub: "2" } }, /another person/],
+      [{ token: { sub: "2" } }, /different people/],
       [{ fault: "signature" }, /signature of its ID token/],
       [{ fault: "denied" }, /refused or cancelled/],
-      [{ fault: "slow" }, /not answered within 6 s/],
-      [{ person: { sub: "1", groups: ["guests"] } }, /no group that this pool admits/],
-      [{ person: { sub: "1" } }, /no group that this pool admits/],
+      [{ fault: "slow" }, /not respond within 6 s/],
+      [{ person: { sub: "1", groups: ["guests"] } }, /any group that this pool allows/],
+      [{ person: { sub: "1" } }, /any group that this pool allows/],
     ];
     for (const [turn, words] of wrong) assertRefused(await logIn({ person: dora, ...turn }), words);
     const [mine, theirs] = [await leave({ person: dora }), await leave({ person: dora })];
     const forged = { cookie: mine.headers.cookie.replace("=e", "=f") };
     for (const headers of [{}, theirs.headers, forged]) {
-      assertRefused(await comeBack({ ...mine, headers }), /has not begun this login/);
+      assertRefused(await comeBack({ ...mine, headers }), /login was not started in this browser/);
     }
-    assertRefused(await comeBack({ ...mine, request: `${mine.request}x` }), /has not begun/);
+    assertRefused(
+      await comeBack({ ...mine, request: `${mine.request}x` }),
+      /login was not started in/,
+    );
     assert.equal((await order("GET /api/users")).items.length, 3);
     assert.equal((await comeBack(mine)).me.name, "dora-b");
-    assertRefused(await comeBack(mine), /used before/);
+    assertRefused(await comeBack(mine), /already been used/);
     await order("PUT /api/sso", { secret: "wrong" });
     assertRefused(await logIn({ person: dora }), /does not accept the client/);
   }));
@@ -200,9 +203,9 @@ Deno.test("a setting that cannot work is refused, and the test says what is wron
     }
     assert.equal((await anna("GET /ui/sso/test")).status, 403);
     const tested = async (person) => await logIn({ person }, admin("GET /ui/sso/test"));
-    assert.match((await tested({ sub: "1" })).text, /no group in the claim &quot;groups&quot;/);
+    assert.match((await tested({ sub: "1" })).text, /no groups in the claim &quot;groups&quot;/);
     const { text, me } = await tested(dora);
-    assert.match(text, /test has passed.*a new user, dora-b.*Groups of this pool: office/s);
+    assert.match(text, /test passed.*a new user, dora-b.*Groups of this pool: office/s);
     assert.deepEqual([me.status, (await order("GET /api/users")).items.length], [401, 3]);
     await order("PUT /api/sso", { url: "https://files.test" });
     const { headers } = await stranger("GET /login/sso?next=//evil.test");
@@ -214,7 +217,10 @@ Deno.test("a change of links or of the setting brings no ended access back", () 
     const boss = await add("boss", { role: "admin" });
     await boss("PUT /api/users/bob/sso", { body: { subject: "8" } });
     await order("DELETE /api/users/boss?folder=keep");
-    assert.match((await logIn({ person: { ...dora, sub: "8" } })).text, /who linked you is gone/);
+    assert.match(
+      (await logIn({ person: { ...dora, sub: "8" } })).text,
+      /who linked you was removed/,
+    );
 
     await logIn({ person: dora });
     await order("PATCH /api/groups/choir", {});

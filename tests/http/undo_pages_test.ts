@@ -57,7 +57,7 @@ Deno.test("the pages tell of a mass change, and only an admin accepts it", () =>
     const times = await bob("GET /ui/part/times?prefix=team/");
     assert.ok(Number(/at=(\d+)"[^>]*>\s*Before/.exec(times.text)?.[1]) >= before, times.text);
     const plan = await admin("GET /ui/undo?folder=team/");
-    assert.match(plan.text, /Revoke a key of bob.*Restore 100 files.*Always, for this folder/s);
+    assert.match(plan.text, /Revoke a key of bob.*Restore 100 files.*Always accept mass changes/s);
     assert.equal((await form(bob, "/ui/undo/accept", { folder: "team/" })).status, 403);
     await form(admin, "/ui/undo/accept", { folder: "team/", always: "1" });
     assert.deepEqual((await admin("GET /api/holds")).json.items, []);

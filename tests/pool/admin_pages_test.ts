@@ -80,7 +80,7 @@ async function notifications(pool: LocalPool): Promise<void> {
   await pool.node(0).start();
   await pool.formed();
   await post(second, "/ui/settings/notify/remove");
-  assert.match((await second("GET /ui/settings")).text, /Nobody is told/);
+  assert.match((await second("GET /ui/settings")).text, /Notifications are off/);
 }
 
 async function newToken(pool: LocalPool): Promise<void> {

@@ -48,7 +48,7 @@ Deno.test({
 
     await step("a run without --check reports a pack that is gone for good", async () => {
       await send("PUT /api/files/once", randomText());
-      assert.match(await run("backup --key-file key holed"), /began a new backup/);
+      assert.match(await run("backup --key-file key holed"), /started a new backup/);
       await destroy(ours, "once");
       packsOf("holed").forEach((path) => Deno.removeSync(path));
       assert.match(await run("backup --key-file key holed", 4), /Cannot repair 1 run/);
@@ -113,8 +113,8 @@ Deno.test({
       const hasEnded = async () => (await problemsOf(ours)).length > 0 || packsAreThere();
       const packsAreThere = () => filesIn(join(folder, "gaps")).length > 0;
       await until("the run", hasEnded).finally(() => stop.abort());
-      assert.match((await service).text, /its runs are gone/);
-      assert.match(await run("backup --key-file key gaps", 3), /its runs are gone/);
+      assert.match((await service).text, /its runs are missing/);
+      assert.match(await run("backup --key-file key gaps", 3), /its runs are missing/);
       assert.match(await run("backup --key-file key usb/pool", 3), /there is no folder/);
       assert.ok(!packsAreThere());
       await run("backup --forget gaps");
@@ -127,7 +127,7 @@ Deno.test({
       const target = `--key-file key --id a --secret-file secret ${
         url.replace("http:", "https:")
       }/b`;
-      assert.match(await run(`backup --list ${target}`, 1), /not speak TLS; try http:/);
+      assert.match(await run(`backup --list ${target}`, 1), /not support TLS; try http:/);
     });
   },
 });

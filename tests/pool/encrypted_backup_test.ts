@@ -79,7 +79,7 @@ Deno.test({
     }
 
     await ours.send("PUT /api/files/too-much", textOf(14_000_000));
-    assert.match(await ours.run(`backup ${target}`, 4), /it is full.*Earlier runs are unharmed/);
+    assert.match(await ours.run(`backup ${target}`, 4), /it is full.*Earlier runs are intact/);
     assert.deepEqual(await problemsOf(ours), ["backup_failed"]);
     assert.match(await (await pool.node(0).fetch("/ui/backup")).text(), /A backup has failed/);
     const reports = JSON.stringify(await ours.send("GET /api/backups"));
@@ -124,13 +124,13 @@ Deno.test({
     await step("only its key opens it", async () => {
       await run("backup --new-key --key-file other elsewhere");
       for (const line of ["backup", "backup --restore", "backup --list", "rescue --list"]) {
-        assert.match(await run(`${line} --key-file other vault`, 1), /not the key of the backup/);
+        assert.match(await run(`${line} --key-file other vault`, 1), /key does not match/);
         assert.match(await run(`${line} vault`, 2), /without a key/);
       }
-      assert.match(await run("backup --new-key --key-file third vault", 1), /not the key/);
+      assert.match(await run("backup --new-key --key-file third vault", 1), /key does not match/);
       assert.throws(() => Deno.statSync(at("third")), Deno.errors.NotFound);
       assert.match(await run("backup --new-key --key-file key new", 2), /key exists/);
-      assert.match(await run("backup --keep 1 plain", 2), /only an encrypted backup is pruned/);
+      assert.match(await run("backup --keep 1 plain", 2), /only encrypted backups can be pruned/);
       await run("backup --forget vault");
     });
 
@@ -196,7 +196,7 @@ Deno.test({
     for (const flags of ["", "--prune --force "]) {
       assert.match(
         await run(`backup ${flags}--keep 1 --key-file key vault`, 1),
-        /holds a mass change/,
+        /has a hold after a mass change/,
       );
     }
     assert.equal(

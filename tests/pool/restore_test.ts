@@ -52,7 +52,7 @@ Deno.test({
 
     await send("DELETE /api/access/program");
     const all = await run(`backup --restore --replace --at ${good} saved`);
-    assert.match(all, /^restored 1 file, 1 key .*left out access key program/ms);
+    assert.match(all, /^restored 1 file, 1 key .*skipped access key program/ms);
     await run("kv get colour colour");
     assert.equal(Deno.readTextFileSync(join(pool.folder, "colour")), "green");
 

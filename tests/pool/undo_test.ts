@@ -132,7 +132,7 @@ Deno.test({
     await test.step("the folder is listed and downloaded as it was", async () => {
       assert.equal(JSON.parse(await cli("ls", "--json", place)).items.length, count);
       assert.match(await cli("ls", "docs@2h"), /write docs\/@2h/);
-      assert.match(await cli("ls", "docs/@2999-01-01"), /still to come/);
+      assert.match(await cli("ls", "docs/@2999-01-01"), /in the future/);
       await cli("download", "-r", place, "copy");
       assert.deepEqual(treeOf(join(pool.folder, "copy")), whole);
     });

@@ -67,11 +67,11 @@ Deno.test({
     await test.step("the plan of a code offers five voters, and a dry run sets none", async () => {
       await until("a plan with the whole council", async () => {
         const plan = await verb(first, "voters", "5", "--dry-run");
-        return /zones that may fail for writing +any one +any two/.test(plan.text);
+        return /zone failures that writes tolerate +any one +any two/.test(plan.text);
       });
       const { text } = await verb(first, "policy", "3+2", "--dry-run");
-      assert.match(text, /may fail for reading +any 2 +any 2/);
-      assert.match(text, /nodes that may fail for writing +any 1 +any 1/);
+      assert.match(text, /reads tolerate +any 2 +any 2/);
+      assert.match(text, /node failures that writes tolerate +any 1 +any 1/);
       assert.match(text, /With `skyring voters 5`, all can/);
       assert.equal((await first.json("/api/voters")).count, 3);
     });
@@ -80,7 +80,7 @@ Deno.test({
       const { code, text } = await verb(pool.node(1), "voters", "5");
       assert.equal(code, 0, text);
       assert.equal((await first.json("/api/ring/lookup?key=f/1")).owners.length, 5);
-      await healthSays(first, /Any two nodes can be off/);
+      await healthSays(first, /Any two nodes can be offline/);
       await Promise.all([pool.node(3).stop(), pool.node(4).stop()]);
       await readAll(first, "three");
       await writeAll(pool.node(1), "five");
@@ -88,7 +88,7 @@ Deno.test({
       assert.equal(listed.code, 0, listed.text);
       const codes = first.running.look().health.problems.map(({ code }) => code);
       assert.ok(!codes.includes("names_blocked"), codes.join());
-      assert.match((await verb(first, "voters")).text, /offline already: n\d and n\d/);
+      assert.match((await verb(first, "voters")).text, /these failures: n\d and n\d/);
       const back = await verb(first, "voters", "3");
       assert.match(back.text, /could then not be saved until n\d or n\d is back/);
       assert.equal((await first.json("/api/voters")).count, 5);
@@ -110,7 +110,7 @@ Deno.test({
       await pool.add(["--zone=f"]);
       await pool.formed();
       await votersAt(first, 5);
-      await healthSays(first, /Any two nodes can be off/);
+      await healthSays(first, /Any two nodes can be offline/);
       const form = { method: "POST", body: new URLSearchParams({ count: "3" }) };
       const answer = await first.fetch("/ui/voters", { ...form, redirect: "manual" });
       assert.equal(answer.status, 303, await answer.text());

@@ -102,7 +102,7 @@ async function meetOldNodes(pool: NodePool): Promise<void> {
   await node.stop();
   node.program = presentProgram;
   await node.start();
-  const advice = /0\.4\.3 must come between/;
+  const advice = /0\.4\.3 first/;
   await until(
     "the advice in the health report",
     async () => advice.test(await (await node.request("/api/health")).text()),

@@ -119,7 +119,7 @@ Deno.test("a pool of two goes on when the deciding one was restored from a backu
     assert.equal(await first.ended(), 1);
     assert.match(
       first.output(),
-      new RegExp(`read-only until one of them is told: forget ${before}`),
+      new RegExp(`read-only until you run this on one of them: forget ${before}`),
     );
     const path = `/api/nodes/${before}/forget?force=1`;
     await until("the other one to go on", async () => {

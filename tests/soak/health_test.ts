@@ -76,7 +76,10 @@ Deno.test("nodes of 300, 300 and 30 MiB: the room is true, and the small node is
     const node = pool.node(0);
     const { room } = await reported(node, []);
     assert.equal(room.limitedBy, "n2");
-    assert.match(await (await node.request("/")).text(), /Room for 28\.\d MB more.* n2 limits it/);
+    assert.match(
+      await (await node.request("/")).text(),
+      /Room for 28\.\d MB more.* n2 is the limiting node/,
+    );
     const fitting = Math.floor(room.free / (2 * MiB));
     const fill = async (from: number, to: number) => {
       for (let index = from; index < to; index++) {
@@ -89,7 +92,7 @@ Deno.test("nodes of 300, 300 and 30 MiB: the room is true, and the small node is
     await fill(fitting, fitting + 5);
     const codes = ["node_full", "copies_missing", "space_low"];
     const { problems } = await agreed(node, { codes, summary: /^n2 is full/ });
-    assert.match(problems[1]?.action ?? "", /^Repair has no space on n2/);
+    assert.match(problems[1]?.action ?? "", /^There is no space for the repair on n2/);
     assert.equal((await cli(node, "resize", "n2", "300MiB")).code, 0);
     await keepsPromise(pool.nodes, { files, copies: 3 });
   });
@@ -137,7 +140,7 @@ Deno.test({
       const summary = /^n2 and n3 cannot reach each other/;
       await agreed(pool.node(0), { codes: ["link_broken"], summary });
       await reported(pool.node(3), ["link_broken"]);
-      assert.doesNotMatch((await cli(pool.node(2), "ring", "--walk")).out, /whole: [^4]/);
+      assert.doesNotMatch((await cli(pool.node(2), "ring", "--walk")).out, /intact: [^4]/);
       await lan.heal([2], [3]);
       await keepsPromise(pool.nodes, { files, copies: 3 });
     });
@@ -152,7 +155,10 @@ Deno.test("one node, two nodes, unequal zones: the report says what one failure 
     const files: Files = new Map();
     await keepsPromise([node], { files, copies: 1 });
     await pool.add({ flags: ["--zone=shed", "--capacity=400MiB"] }).start();
-    await agreed(node, { codes: ["few_copies"], summary: /nothing can be saved while n0 is off/ });
+    await agreed(node, {
+      codes: ["few_copies"],
+      summary: /nothing can be saved while n0 is offline/,
+    });
     await Promise.all([pool.add().start(), pool.add().start()]);
     const summary = /^\d\d % of all blocks have every copy in zone here/;
     await agreed(node, { codes: ["single_zone"], summary });
@@ -173,7 +179,7 @@ Deno.test("an outage of two of three, over a crash: names, and nobody to forget"
     assert.match((await cli(node, "nodes")).out, /^n1 +dead /m);
     for (const path of ["/", "/ui/files", "/ui/nodes", "/ui/wanted"]) {
       const page = await (await node.request(path)).text();
-      assert.doesNotMatch(page, /just started|No copy is wanted|100 % of all/, path);
+      assert.doesNotMatch(page, /just started|No copies are missing|100 % of all/, path);
     }
     await Promise.all([pool.node(1).start(), pool.node(2).start()]);
     await keepsPromise(pool.nodes, { files, copies: 3 });

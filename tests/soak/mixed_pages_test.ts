@@ -22,7 +22,7 @@ Deno.test("an old node follows shares, and stays a member beside the new pages",
     assert.equal((await admin("POST /api/tab/blocks", { body: { peer, blocks: 5 } })).status, 204);
     const body = new URLSearchParams({ url: "http://127.0.0.1:9/" });
     assert.equal((await admin("POST /ui/settings/notify", { body })).status, 303);
-    assert.match((await admin("GET /ui/nodes/n1")).text, /does not tell its settings/);
+    assert.match((await admin("GET /ui/nodes/n1")).text, /settings are unavailable/);
     assert.match((await admin("POST /api/users", { body: { name: "jo" } })).text, /Upgrade.* n1/);
 
     const keyOf = async (name: string): Promise<string> => {

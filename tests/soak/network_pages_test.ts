@@ -122,7 +122,7 @@ Deno.test({
     for (const node of nodes) await untilCopies(node, 3);
     await until("the one relay in the report", async () => {
       const report = JSON.stringify(await nodes[2]?.json("/api/health"));
-      return report.includes("server is the only way between friend and home") &&
+      return report.includes("server is the only relay between friend and home") &&
         !report.includes("link_broken");
     });
   },

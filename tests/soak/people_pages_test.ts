@@ -108,7 +108,7 @@ async function accept(team: Team): Promise<void> {
     await page.goto(team.links[name] ?? "");
     if (name === "anna") await look(team, page, "invitation");
     await page.getByLabel("New password").fill(password);
-    await page.getByLabel("once more").fill(password);
+    await page.getByLabel("Repeat the password").fill(password);
     await page.getByLabel("Your name").fill(`${name.toUpperCase()} Meier`);
     await press(page, "Save and log in");
     await seen(page, "their own folder", "h1", /^My files$/);
@@ -182,7 +182,7 @@ async function cooperate(team: Team): Promise<void> {
 
 async function share(team: Team): Promise<void> {
   const page = pageOf(team, "anna");
-  for (const [kind, order] of [["folder", "Create a link…"], ["upload", "Ask for files…"]]) {
+  for (const [kind, order] of [["folder", "Create a link…"], ["upload", "Request files…"]]) {
     await page.getByRole("link", { name: "My files" }).first().click();
     await follow(page, "Share…");
     await follow(page, order ?? "");

@@ -134,7 +134,7 @@ async function assertVotersWait(pool: NodePool): Promise<void> {
   // The version of the node that was upgraded last takes a moment to spread.
   await until("a refusal that names only that node", async () => {
     const answer = JSON.stringify(await order(pool.node(0), "PUT /api/voters", { count: 5 }));
-    assert.match(answer, /Cannot switch on voters/);
+    assert.match(answer, /Cannot enable voters/);
     return answer.includes(`Upgrade and start n6 (${secondRelease.version})`);
   });
 }

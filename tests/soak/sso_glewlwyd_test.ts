@@ -21,7 +21,7 @@ async function logIn(browser, { url, name, beforeReturn = () => Promise.resolve(
   await page.getByRole("button", { name: "Continue" }).waitFor();
   await beforeReturn();
   await page.getByRole("button", { name: "Continue" }).click();
-  await page.getByText(/You are logged in as|The login has failed/).waitFor();
+  await page.getByText(/You are logged in as|Login failed/).waitFor();
   return await page.locator("main").innerText();
 }
 
@@ -57,7 +57,7 @@ Deno.test({
             assert.match(await logIn(browser, { url, name: "ivo" }), /everything, as an admin/);
             assert.match(
               await logIn(browser, { url, name: "guest" }),
-              /no group that this pool admits/,
+              /any group that this pool allows/,
             );
             const { items } = (await admin("GET /api/users")).json;
             assert.deepEqual(items.map(({ folder, role, groups }) => [folder, role, groups]), [

@@ -33,7 +33,7 @@ export function errorOfAnswer(status: number, body: string): SkyringError {
   const known = typeof code === "string" ? code as ErrorCode : codes[status] ?? "internal";
   const text = typeof detail === "string" && detail !== ""
     ? detail
-    : `Cannot do this: the server answered ${status}`;
+    : `The request failed: the server responded with ${status}`;
   const data = { ...dataOf(rest), status };
   return new SkyringError(known, text, { data, retriable: passing.has(status) });
 }
@@ -67,7 +67,10 @@ const cures: readonly (readonly [RegExp, string])[] = [
     /UnknownIssuer|unable to (verify|get)|self-signed/,
     "its certificate has an unknown issuer; set NODE_EXTRA_CA_CERTS to the issuer's file (PEM)",
   ],
-  [/CaUsedAsEndEntity/, "its certificate is one of a CA; make one with basicConstraints=CA:FALSE"],
+  [
+    /CaUsedAsEndEntity/,
+    "its certificate is a CA certificate; create one with basicConstraints=CA:FALSE",
+  ],
 ];
 
 /** The error of a request that got no answer from `base`. @throws never */
@@ -76,7 +79,7 @@ export function unreachable(base: string, cause: unknown): SkyringError {
   for (let error = cause; error instanceof Error; error = error.cause) texts.push(error.message);
   const isRefused = texts.some((text) => /refused/i.test(text));
   const cure = cures.find(([pattern]) => texts.some((text) => pattern.test(text)))?.[1];
-  const why = isRefused ? "no node listens there" : cure ?? texts.at(-1) ?? String(cause);
+  const why = isRefused ? "no node is listening there" : cure ?? texts.at(-1) ?? String(cause);
   return new SkyringError("unreachable", `Cannot reach ${base}: ${why}`, {
     cause,
     data: { base, refused: isRefused },

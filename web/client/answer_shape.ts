@@ -11,5 +11,5 @@ export function readShape<Shape extends v.GenericSchema>(
   const parsed = v.safeParse(shape, value);
   if (parsed.success) return parsed.output;
   const field = v.getDotPath(parsed.issues[0]) ?? "it";
-  throw new SkyringError("bad_message", `Cannot read the answer: ${field} is not as expected`);
+  throw new SkyringError("bad_message", `Cannot read the response: ${field} is invalid`);
 }

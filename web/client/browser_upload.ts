@@ -34,7 +34,9 @@ export function uploadBlob(
   },
 ): Promise<Response> {
   return new Promise((resolve, reject) => {
-    if (RequestOfBrowser === undefined) throw new TypeError("Cannot send: this is no browser");
+    if (RequestOfBrowser === undefined) {
+      throw new TypeError("Cannot send: this upload method requires a browser");
+    }
     const request = new RequestOfBrowser();
     request.open(method, url);
     for (const [name, value] of Object.entries(headers)) request.setRequestHeader(name, value);

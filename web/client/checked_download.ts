@@ -22,7 +22,7 @@ export async function* checkedDownload(
 ): AsyncGenerator<Uint8Array> {
   const parsed = parseCid(text);
   if (!parsed.ok) {
-    throw new SkyringError("bad_message", "Cannot check the file: the node sent no CID of it");
+    throw new SkyringError("bad_message", "Cannot verify the file: the node did not send its CID");
   }
   const { cid } = parsed;
   const { start, end, size: total } = part;
@@ -64,7 +64,7 @@ async function blockOf(connection: Connection, cid: Cid, call: CallOptions): Pro
     const base = connection.baseOf(response);
     liars.push(base);
     if (liars.length < connection.count) continue;
-    const text = `Cannot trust ${base}: it sent other bytes for block ${cid}`;
+    const text = `Cannot trust ${base}: it sent the wrong content for block ${cid}`;
     throw new SkyringError("bad_block", text, { data: { base, cid } });
   }
 }

@@ -175,7 +175,9 @@ async function askAny(nodes: Nodes, given: Request): Promise<WholeAnswer> {
       // A node that asks to wait says more than one that is not there.
       last = last?.waitMs !== undefined && answer.waitMs === undefined ? last : answer;
     }
-    if (last === undefined) throw new SkyringError("internal", "Cannot ask: there is no node");
+    if (last === undefined) {
+      throw new SkyringError("internal", "Cannot send the request: no node is available");
+    }
     const { error, waitMs } = last;
     if (waitMs === undefined || performance.now() + waitMs > giveUpAt) {
       throw settled(error, doubt);
@@ -294,5 +296,5 @@ function objectOf(text: string, url: string): Readonly<Record<string, unknown>> 
   } catch {
     // not JSON: the error below says so
   }
-  throw new SkyringError("bad_message", `Cannot read the answer of ${url}: it is not JSON`);
+  throw new SkyringError("bad_message", `Cannot read the response from ${url}: it is not JSON`);
 }

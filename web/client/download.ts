@@ -82,7 +82,7 @@ export async function* downloadedBytes(
     });
     if (done === total) return;
     if (done > before) breaks = 0;
-    const error = unreachable(base, failure ?? new Error("the answer ended too early"));
+    const error = unreachable(base, failure ?? new Error("the response was truncated"));
     if (breaks >= breaksMax) throw error;
     response = undefined;
   }

@@ -178,7 +178,7 @@ function openChunk(
 }
 
 function damaged(cause?: unknown): SkyringError {
-  const text = "Cannot decrypt: the file was changed or cut off";
+  const text = "Cannot decrypt: the file was modified or truncated";
   return new SkyringError("cannot_decrypt", text, { cause });
 }
 

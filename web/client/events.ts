@@ -36,7 +36,7 @@ export async function* eventsOf(
     });
     broken = connection.baseOf(answer);
     const reader = answer.body?.getReader();
-    if (reader === undefined) throw unreachable(broken, new Error("no events came"));
+    if (reader === undefined) throw unreachable(broken, new Error("no events were received"));
     try {
       for await (const text of linesOf(reader, call.signal)) {
         const event = eventOf(text);

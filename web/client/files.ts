@@ -372,7 +372,7 @@ export class Files {
     const head = await file.bytes();
     const header = headerLength(head);
     if (header === undefined) {
-      throw new SkyringError("cannot_decrypt", "Cannot decrypt: the file has no whole header");
+      throw new SkyringError("cannot_decrypt", "Cannot decrypt: the file's header is incomplete");
     }
     const sealed = await openSealed(head, { header, size: file.size, keys: decrypt });
     const { size } = sealed;
@@ -459,7 +459,7 @@ function partOf({ status, headers }: Response): Part {
   const [, first, last, all] = /^bytes (\d+)-(\d+)\/(\d+)$/.exec(headers.get("content-range") ?? "")
     ?.map(Number) ?? [];
   if (first === undefined || last === undefined || all === undefined) {
-    throw new SkyringError("bad_message", "Cannot read the answer: it has no length");
+    throw new SkyringError("bad_message", "Cannot read the response: it has no length");
   }
   return { start: first, end: last + 1, size: all };
 }
@@ -474,5 +474,8 @@ function contentOf(
 
 /** A node of 0.4.3 ignores the time, and answers with the present. */
 function noPast(): SkyringError {
-  return new SkyringError("conflict", "Cannot read an earlier time: this node needs an upgrade");
+  return new SkyringError(
+    "conflict",
+    "Cannot read files at an earlier time: this node needs an upgrade",
+  );
 }

@@ -94,7 +94,7 @@ export class Folders {
     },
   ): Promise<unknown> {
     if (this.#hidesNames) {
-      const text = "Cannot ask about a folder: nodes do not know the names that are encrypted";
+      const text = "Cannot get folder details: nodes cannot read encrypted names";
       throw new SkyringError("bad_setting", text);
     }
     const target = `${path}?${new URLSearchParams(query)}`;

@@ -121,7 +121,7 @@ export class Keys {
         call.signal?.throwIfAborted();
       }
     }
-    throw new SkyringError("busy", `Cannot change key ${key}: others change it all the time`);
+    throw new SkyringError("busy", `Cannot change key ${key}: too many concurrent changes`);
   }
 
   /** All keys that begin with `prefix`, in the order of their bytes. */

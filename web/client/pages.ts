@@ -28,7 +28,7 @@ export async function* pagesOf(
     const { value, headers } = await connection.askJson("GET", `${route}?${search}`, call);
     const { items, next } = value;
     if (!Array.isArray(items)) {
-      throw new SkyringError("bad_message", "Cannot read the answer: it is not a list");
+      throw new SkyringError("bad_message", "Cannot read the response: it is not a list");
     }
     yield { items, headers, unknown: value["unknown"] };
     cursor = next;

@@ -58,7 +58,7 @@ export async function* partsOf(body: SentBody, partBytes: number): AsyncGenerato
     reader.cancel().catch(() => undefined); // after a failure nobody reads the rest
   }
   if (total !== (body.size ?? total)) {
-    const message = `Cannot send: the body has ${total} bytes, and ${body.size} were announced`;
+    const message = `Cannot send: the body has ${total} bytes, but ${body.size} were declared`;
     throw new SkyringError("short_body", message);
   }
   yield cut(true);

@@ -23,7 +23,7 @@ export function startWatch(
     clearTimeout(timer);
     if (quietMs === undefined || own.signal.aborted) return;
     timer = setTimeout(() => {
-      const message = `Cannot go on: the node was silent for ${quietMs / 1_000} seconds`;
+      const message = `Timed out: the node sent nothing for ${quietMs / 1_000} seconds`;
       own.abort(new SkyringError("timeout", message, { retriable: true }));
     }, quietMs);
   };

@@ -95,7 +95,10 @@ class StreamBody implements SentBody {
     }
     const piece = this.#kept.get(number);
     if (piece === undefined && number < this.#count) {
-      throw new SkyringError("bad_request", "Cannot send this stream again: its beginning is gone");
+      throw new SkyringError(
+        "bad_request",
+        "Cannot resend this stream: its beginning has already been consumed",
+      );
     }
     const passed = this.isSpent ? [...this.#kept.keys()].filter((each) => each <= number) : [];
     for (const each of passed) this.#kept.delete(each);
@@ -213,7 +216,7 @@ function counted(
         onProgress({ done: isBrowser ? 0 : done, total });
       }
       if (total !== undefined && (done > total || (read.done && done < total))) {
-        const message = `Cannot send: the body has ${done} bytes, and ${total} were announced`;
+        const message = `Cannot send: the body has ${done} bytes, but ${total} were declared`;
         failed.cause = new SkyringError("short_body", message);
         throw failed.cause;
       }

@@ -99,7 +99,7 @@ export class Sets {
     const known = { size: members.length, root: `0x${toHex(tree.root())}` };
     const info = await this.info(id, options);
     if (info.root !== known.root) {
-      const message = `Cannot store set ${id}: the node has another Merkle root`;
+      const message = `Cannot store set ${id}: the node computed a different Merkle root`;
       throw new SkyringError("bad_proof", message, { data: { root: info.root ?? "none" } });
     }
     await this.#store.set(id, known);
@@ -214,7 +214,7 @@ function wrongMember(
   id: string,
   { index, base }: { readonly index: number; readonly base: string },
 ): SkyringError {
-  const message = `Cannot trust ${base}: it gave another member ${index} of set ${id}`;
+  const message = `Cannot trust ${base}: it sent the wrong member ${index} of set ${id}`;
   return new SkyringError("bad_proof", message, { data: { base, index } });
 }
 

@@ -70,7 +70,7 @@
         bar.value = bytes / Math.max(1, file.size);
         state.textContent = `${sizeText(bytes)} of ${sizeText(file.size)}`;
       },
-      onWait: () => state.textContent = "Trying again",
+      onWait: () => state.textContent = "Retrying",
     });
   }
 
@@ -84,9 +84,9 @@
       const mayPass = [0, 429, 502, 503, 504].includes(code) && !isRepeated;
       const other = code === 413
         ? "The server refuses a file of this size"
-        : "The connection broke";
+        : "The connection was lost";
       if (!mayPass || tries === triesMax) return json?.detail ?? other;
-      upload.state.textContent = "Trying again";
+      upload.state.textContent = "Retrying";
       await new Promise((resolve) => setTimeout(resolve, 1000 * tries));
     }
   }

@@ -188,7 +188,7 @@
     try {
       const answer = await fetch("/api/heal", { method: "POST" });
       if (!answer.ok || answer.body === null) {
-        say((await answer.json()).detail ?? "The node refused.");
+        say((await answer.json()).detail ?? "The node refused the request.");
         return;
       }
       let rest = "";
@@ -208,9 +208,9 @@
       if (report) {
         const { status, summary } = await (await fetch("/api/health")).json();
         if (status === "warning" || status === "critical") say(`${place?.textContent} ${summary}`);
-      } else say("The connection broke before the report; try again.");
+      } else say("The connection was lost before the report arrived; try again.");
     } catch {
-      say("The node does not answer; try again.");
+      say("The node is not responding; try again.");
     } finally {
       button.disabled = false;
     }
@@ -222,7 +222,7 @@
     const counted = (field, noun) => `${told[field]} ${noun}${told[field] === 1 ? "" : "s"}`;
     if (told["kind"] !== "report") {
       return `${told["nodesDone"]} of ${counted("nodes", "node")} checked, ` +
-        `${counted("blocksRestored", "block")} restored, ${told["blocksWanted"]} still wanted`;
+        `${counted("blocksRestored", "block")} restored, ${told["blocksWanted"]} still missing`;
     }
     const dead = Number(told["nodesDead"]);
     const lost = Number(told["blocksLost"]);

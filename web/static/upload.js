@@ -239,7 +239,7 @@
       key: `at ${file.lastModified}`,
       signal: request.signal,
       onSent: (bytes) => showSent(upload, bytes),
-      onWait: () => say(upload, `${sentWords(upload)}; no answer, trying again`),
+      onWait: () => say(upload, `${sentWords(upload)}; no response, retrying`),
     }).then((answer) => finish(upload, answer));
   }
 
@@ -288,7 +288,7 @@
       upload.state = "failed";
       lineOf(upload).bar.hidden = true;
       const other = status === 413 ? "a proxy refuses requests of this size" : undefined;
-      const why = answer?.detail ?? other ?? "the node did not answer";
+      const why = answer?.detail ?? other ?? "the node did not respond";
       say(upload, `not stored: ${why}`);
       choice(upload, "Try again", () => undefined);
     }

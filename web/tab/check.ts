@@ -39,7 +39,7 @@ async function check(at: HTMLElement): Promise<void> {
       root: bytesOf(root),
     });
     if (isRight) say(at, "held", "Checked in this browser: the member belongs to this set.");
-    else say(at, "risk", "This member and its proof do not give the root of the set.");
+    else say(at, "risk", "This member and its proof do not match the set's Merkle root.");
   } catch {
     say(at, "risk", "The member could not be loaded, so nothing was checked.");
   }

@@ -98,7 +98,7 @@ export async function createCipher(): Promise<Cipher> {
       const wrong = sodium._crypto_aead_chacha20poly1305_ietf_decrypt(
         out, 0, 0, text, bytes, 0, additional, more, 0, nonce, at,
       );
-      if (wrong !== 0) throw new Error("Cannot open a record: its tag is wrong");
+      if (wrong !== 0) throw new Error("Cannot decrypt a record: its authentication tag is wrong");
       return leave(bytes - tagBytes);
     },
   };

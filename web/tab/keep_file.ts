@@ -46,7 +46,7 @@ async function round(entry: FileEntry, ports: KeepPorts, signal: AbortSignal): P
   if (file === undefined) {
     const note = entry.root === undefined
       ? "no file has this name"
-      : "the pool no longer has this name; its blocks stay here";
+      : "this file is no longer in the pool; its blocks stay in this browser";
     return say(entry, ports, { phase: "stuck", note });
   }
   if (file.cid !== entry.root || entry.blocks.length === 0) {
@@ -72,7 +72,7 @@ async function round(entry: FileEntry, ports: KeepPorts, signal: AbortSignal): P
   if (signal.aborted) return;
   if (ends.full > 0) say(entry, ports, { phase: "stuck", note: "its storage limit is reached" });
   else if (ends.absent > 0) {
-    const note = `${counted(ends.absent, "block", "was")} not found; the tab tries again`;
+    const note = `${counted(ends.absent, "block", "was")} not found; retrying`;
     say(entry, ports, { phase: "stuck", note });
   } else say(entry, ports, { phase: "whole", note: "" });
 }

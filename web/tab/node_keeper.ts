@@ -44,7 +44,7 @@ export function keepNodes(options: NodeKeeperOptions, signal: AbortSignal): Node
 }
 
 /** The result of one dial. */
-type OtherEnd = "nobody to dial" | "refused" | "closed";
+type OtherEnd = "no node to connect to" | "refused" | "closed";
 
 /** What the keeper knows. */
 export class NodeKeeper {
@@ -96,7 +96,7 @@ export class NodeKeeper {
           failures = 0;
           this.#say(null);
           await outcome.closed;
-          this.#say("the connection ended");
+          this.#say("the connection was closed");
         } else if (outcome.why === "connected already") this.#say(null);
         else this.#say(outcome.why);
       } catch (error) {
@@ -140,14 +140,14 @@ export class NodeKeeper {
         this.#say(messageOf(error)); // the origin's place reports this error too
       }
       if (ended !== "refused") failures = 0;
-      await (ended === "nobody to dial" ? this.#pause(idleMs) : this.#backOff(failures));
+      await (ended === "no node to connect to" ? this.#pause(idleMs) : this.#backOff(failures));
     }
   }
 
   /** Dials another node and resolves when its connection has ended. */
   async #tryOther(): Promise<OtherEnd> {
     const next = await this.#nextOther();
-    if (next === undefined) return "nobody to dial";
+    if (next === undefined) return "no node to connect to";
     try {
       const outcome = await next.network.dial(next.address, next.ticket, this.#dialSignal());
       if (!outcome.ok) return "refused";

@@ -201,6 +201,8 @@ function input(id: string): HTMLInputElement {
 
 function byId(id: string): HTMLElement {
   const element = document.getElementById(id);
-  if (element === null) throw new Error(`Cannot find #${id}: this page has another version`);
+  if (element === null) {
+    throw new Error(`Cannot find #${id}: this page is from a different version`);
+  }
   return element;
 }

@@ -85,7 +85,7 @@ export function noticesMarkup(state: TabState, mine: boolean): string {
   const notices: string[] = [];
   if (state.storage.refused) {
     notices.push(notice(
-      "This browser stores no more data.",
+      "This browser's storage is full.",
       "Its disk or its own limit is full. Lower the limit below, or remove some files.",
     ));
   }
@@ -104,9 +104,9 @@ export function noticesMarkup(state: TabState, mine: boolean): string {
   }
   if (state.insecure) {
     notices.push(notice(
-      "This page came over plain HTTP from another machine.",
-      "So the browser may delete stored blocks, and hashes are slower. " +
-        "HTTPS or localhost is better.",
+      "This page was loaded over plain HTTP from another machine.",
+      "The browser may therefore delete stored blocks, and hashing is slower. Use HTTPS or " +
+        "localhost.",
     ));
   }
   return notices.slice(0, 2).join("");
@@ -240,17 +240,17 @@ export function spaceMarkup(state: TabState): string {
 export function quotaNote(state: TabState): string {
   const { kept, allowed, persisted } = state.storage;
   if (kept === "memory") {
-    return "The tab never uses more. The data are in memory and are not stored.";
+    return "The tab never exceeds this limit. Blocks are kept in memory only.";
   }
   const limit = allowed === null
-    ? "does not say how much it allows"
+    ? "does not report its storage limit"
     : `allows ${formatSize(allowed)}`;
   const promise = persisted === true
-    ? "has promised not to clear it"
+    ? "has granted persistent storage"
     : persisted === false
-    ? "may clear it when its disk is full"
-    : "does not say whether it keeps it";
-  return `The tab never uses more. The browser ${limit}, and ${promise}.`;
+    ? "may clear the data when its disk is full"
+    : "does not report whether storage is persistent";
+  return `The tab never exceeds this limit. The browser ${limit}, and ${promise}.`;
 }
 
 /** Facts about this browser. */

@@ -318,7 +318,7 @@ export class Tab {
     if (this.#files.get(name) !== undefined) return;
     const entry = this.#files.add(name, "asking");
     if (entry === undefined) {
-      throw new Error(`Cannot keep file: ${filesMax} files are kept already`);
+      throw new Error(`Cannot keep file: the limit of ${filesMax} files is reached`);
     }
     this.#work(keepFile, entry);
     this.#options.onChange();
@@ -327,7 +327,9 @@ export class Tab {
   async #add(name: string, file: File): Promise<void> {
     if (this.#files.get(name) !== undefined) await this.#files.drop(name);
     const entry = this.#files.add(name, "cutting");
-    if (entry === undefined) throw new Error(`Cannot add file: ${filesMax} files are here already`);
+    if (entry === undefined) {
+      throw new Error(`Cannot add file: the limit of ${filesMax} files is reached`);
+    }
     if (this.#settings.mode !== "running") await this.#start();
     const signal = this.#signalOf(entry);
     if (signal !== undefined) await addFile(entry, file, { ports: this.#ports(), signal });

@@ -23,27 +23,30 @@ const passwordBody = v.strictObject({ old: text, password: text });
 export function routeCallers(app: App, services: Services): void {
   const { accounts, caller } = services;
   route(app, "GET /api/me", {
-    summary: "Who asks, and their rights",
+    summary: "The caller and their permissions",
     access: "member",
     gives: callerAnswer,
     handle: () => jsonResponse(caller),
   });
   route(app, "PATCH /api/me", {
-    summary: "Changes the name by which pages show the caller",
+    summary: "Changes the caller's display name",
     access: "member",
     body: nameBody,
     statuses: [204],
     handle: async ({ req }) => {
       const change = await readJson(req.raw, nameBody);
       if (caller.name === undefined) {
-        throw new SkyringError("bad_request", "Cannot change a name: the admin token has none");
+        throw new SkyringError(
+          "bad_request",
+          "Cannot change the display name: the admin token does not belong to a user",
+        );
       }
       await changeUser(services, { ...change, name: caller.name });
       return new Response(null, { status: 204 });
     },
   });
   route(app, "PUT /api/me/password", {
-    summary: "Changes the caller's password, and ends their sessions",
+    summary: "Changes the caller's password, and logs out their sessions",
     access: "member",
     body: passwordBody,
     statuses: [204],
@@ -53,7 +56,7 @@ export function routeCallers(app: App, services: Services): void {
     },
   });
   route(app, "POST /api/callers", {
-    summary: "For gateways: checks what a visitor has shown",
+    summary: "For gateways: verifies a visitor's credentials",
     body: visitorQuestionShape,
     gives: visitorAnswer,
     handle: async ({ req }) => {

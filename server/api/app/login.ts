@@ -59,13 +59,13 @@ export function routeLogin(app: App, desk: LoginDesk): void {
       logInByForm(req.raw, { desk, client: clientOf(req.raw, { ...desk, connection: env }) }),
   });
   route(app, "POST /logout", {
-    summary: "Ends this browser's session",
+    summary: "Logs out this browser's session",
     access: "public",
     statuses: [303],
     handle: ({ req }) => logOut(req.raw, desk),
   });
   route(app, "POST /api/logins", {
-    summary: "Makes an address that opens the dashboard once",
+    summary: "Creates a one-time dashboard login URL",
     gives: loginAnswer,
     statuses: [201],
     handle: () => newLogin(desk),
@@ -246,7 +246,7 @@ function logIn(given: string, headers: Headers, desk: LoginDesk, next = "/"): Re
   if (tokenSessionsIn(headers, { tokens, now }).length > 0) return goTo(next, []);
   throw new SkyringError(
     "unauthorized",
-    "Cannot log in: the token is wrong, or the code was used before",
+    "Cannot log in: the token is wrong, or the code has already been used",
   );
 }
 

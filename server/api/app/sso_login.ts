@@ -59,7 +59,7 @@ export function routeSsoLogin(app: App, services: Services): void {
       throw new SkyringError("forbidden", text);
     }
     if ((await findUser(services, caller.name)).sso !== undefined) {
-      throw new SkyringError("conflict", "Cannot link your account: it is linked already");
+      throw new SkyringError("conflict", "Cannot link your account: it is already linked");
     }
     const link = { name: caller.name, sessions };
     return await begin(raw, { services, purpose: { next: "/ui/account", link } });
@@ -132,7 +132,7 @@ async function logIn(
     const { name, sessions } = begun.link;
     const caller = await accounts.identify({ sessions });
     if (caller?.name !== name) {
-      throw new SkyringError("unauthorized", `Cannot link ${name}: that login has ended`);
+      throw new SkyringError("unauthorized", `Cannot link ${name}: that session has expired`);
     }
     if (!verdict.isAdmitted) throw notAdmitted();
     await linkUser({ ...services, caller }, { name, person });

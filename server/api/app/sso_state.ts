@@ -62,7 +62,7 @@ export function begunOf(
     const begun = v.parse(shape, JSON.parse(Buffer.from(text, "base64url").toString()));
     if (isSame(state, begun.state) && now < begun.endsAt) return begun;
   }
-  const why = "this browser has not begun this login, has finished it already, or took too long";
+  const why = "this login was not started in this browser, is already finished, or took too long";
   throw new SkyringError("unauthorized", `Cannot log in: ${why}`);
 }
 

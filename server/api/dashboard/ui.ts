@@ -112,7 +112,8 @@ async function noPage(
   const html = await FailurePage({
     frame: ui.views.frame(request),
     message: "This page does not exist",
-    advice: "The address may be misspelled, or from another version. The menu above has all pages.",
+    advice:
+      "The address may be misspelled, or from another version. The menu above lists all pages.",
   });
   return uiResponse(String(html), { request, status: 404 });
 }

@@ -94,15 +94,20 @@ function announcedLength(headers: Headers): number | undefined {
   }
   if (length === undefined || length === Number(text)) return Number(text);
   const code = length < Number(text) ? "short_body" : "bad_request";
-  throw new SkyringError(code, `Cannot store file: ${length} bytes came, ${text} were announced`);
+  throw new SkyringError(
+    code,
+    `Cannot store file: received ${length} bytes, but ${text} were declared`,
+  );
 }
 
 /** MKCOL. @throws {DavError}, {SkyringError} */
 export async function makeFolder(request: DavRequest, ports: DavPorts): Promise<Response> {
   const { raw, path } = request;
-  if (raw.body !== null) throw new DavError(415, "Cannot make a folder: no body is expected");
+  if (raw.body !== null) {
+    throw new DavError(415, "Cannot create a folder: the request must not have a body");
+  }
   if (await findResource(path, ports) !== undefined) {
-    throw new DavError(405, `Cannot make folder ${path.name}: the name is taken`);
+    throw new DavError(405, `Cannot create folder ${path.name}: the name is already in use`);
   }
   const name = allowed(checkName(path.name));
   await requireParent(name, ports);

@@ -41,7 +41,7 @@ export async function lockResource(request: DavRequest, ports: DavPorts): Promis
   if (wish === undefined) return await renew(request, until, ports);
   const found = await findResource(request.path, ports);
   if (found?.name === "") {
-    throw new SkyringError("forbidden", "Cannot lock the folder above all others");
+    throw new SkyringError("forbidden", "Cannot lock the root folder");
   }
   const resource = found ?? await makeEmpty(request, ports);
   const record = resource.kind === "folder" ? `${resource.name}/` : resource.name;

@@ -117,7 +117,10 @@ export async function requireAccess(
     return { tokens: locks.map(({ token }) => token), tag: file && `"${file.info.cid}"` };
   };
   if (!await anyHolds(lists, stateOf)) {
-    throw new SkyringError("precondition_failed", "Cannot do this: no list of If holds");
+    throw new SkyringError(
+      "precondition_failed",
+      "Precondition failed: no condition list in the If header matches",
+    );
   }
   const keyring = keyringOf(tokensIn(lists), ports);
   const over = await Promise.all(touched.map((each) => locksOver(each.name, ports, each)));

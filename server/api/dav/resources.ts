@@ -81,7 +81,7 @@ export async function requireParent(name: string, ports: DavPorts): Promise<void
   const parent = parentOf(name);
   const path = { name: parent, written: parent, hasSlash: true };
   if ((await findResource(path, ports))?.kind === "folder") return;
-  throw new SkyringError("conflict", `Cannot store ${name}: its folder is not there`);
+  throw new SkyringError("conflict", `Cannot store ${name}: its parent folder does not exist`);
 }
 
 /** What is directly in a folder, page by page. @throws {SkyringError} when one may be missing */

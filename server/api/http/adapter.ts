@@ -89,7 +89,7 @@ interface Exchange {
 }
 
 function clientLeft(): SkyringError {
-  return new SkyringError("stopped", "Cannot go on: the client closed the connection");
+  return new SkyringError("stopped", "Cannot continue: the client closed the connection");
 }
 
 function signalOf(exchange: Exchange): AbortSignal {

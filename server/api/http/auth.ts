@@ -90,8 +90,8 @@ export function checkAccess(question: AccessQuestion, config: HttpConfig): Claim
 export function notLetIn(question: AccessQuestion): SkyringError {
   const isKey = keyIdIn(sentToken(question) ?? "") !== undefined;
   const detail = isKey
-    ? "Cannot answer: this key is wrong, expired or revoked, or paused until its user logs in"
-    : "Cannot answer: a valid token is needed";
+    ? "Access denied: this key is wrong, expired or revoked, or suspended until its user logs in"
+    : "Access denied: a valid token is required";
   return new SkyringError("unauthorized", detail, {
     data: isDrive(question) ? { scheme: "Basic" } : {},
   });
@@ -101,7 +101,7 @@ export function notLetIn(question: AccessQuestion): SkyringError {
 export function assertOnlyReads({ method }: AccessQuestion): void {
   // After a 401, file managers would ask for the password again and again.
   if (changes(method)) {
-    throw new SkyringError("forbidden", "Cannot change anything: this token may only read");
+    throw new SkyringError("forbidden", "Cannot make changes: this token is read-only");
   }
 }
 
@@ -219,12 +219,15 @@ function checkOrigin(question: AccessQuestion): void {
   const { headers } = question;
   const site = headers.get("sec-fetch-site");
   if (site !== null && site !== "same-origin" && site !== "none") {
-    throw new SkyringError("forbidden", `Cannot change anything: the request is ${site}`);
+    throw new SkyringError("forbidden", `Cannot make changes: the request is ${site}`);
   }
   const origin = headers.get("origin");
   if (origin === null) return;
   if (origin.toLowerCase() !== originOf(question)) {
-    throw new SkyringError("forbidden", "Cannot change anything: the request has another origin");
+    throw new SkyringError(
+      "forbidden",
+      "Cannot make changes: the request comes from a different origin",
+    );
   }
 }
 

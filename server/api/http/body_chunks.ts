@@ -118,7 +118,7 @@ function shortDetail(incoming: IncomingMessage): string {
   const announced = incoming.headers["content-length"];
   return announced === undefined
     ? "Cannot read body: the connection closed before its last chunk"
-    : `Cannot read body: the connection closed before ${announced} bytes came`;
+    : `Cannot read body: the connection closed before ${announced} bytes were received`;
 }
 
 /**

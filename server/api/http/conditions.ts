@@ -30,7 +30,7 @@ function parseTags(header: string, name: string): TagList {
     if (read >= header.length) break;
   }
   if (read < header.length || read === 0) {
-    throw new SkyringError("bad_request", `Cannot read ${name}: entity tags stand in quotes`);
+    throw new SkyringError("bad_request", `Cannot read ${name}: entity tags must be in quotes`);
   }
   return { any: false, strong, weak };
 }
@@ -154,13 +154,13 @@ function tagCondition(
   const none = headers.get("if-none-match");
   const match = headers.get("if-match");
   if (none !== null && match !== null) {
-    throw new SkyringError("bad_request", "Cannot take If-Match and If-None-Match together");
+    throw new SkyringError("bad_request", "Cannot use If-Match and If-None-Match together");
   }
   if (none !== null) {
     if (none.trim() === "*") return { kind: "absent" };
     throw new SkyringError(
       "bad_request",
-      "Cannot take If-None-Match of a write: only * is allowed",
+      "Cannot use If-None-Match in a write: only * is allowed",
     );
   }
   if (match === null) return undefined;

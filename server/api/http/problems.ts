@@ -33,7 +33,7 @@ const kinds: Readonly<Record<ErrorCode, ProblemKind>> = {
   bad_hex: { status: 400, title: "Not hex" },
   set_unknown: { status: 404, title: "Unknown set" },
   set_incomplete: { status: 409, title: "Members are missing" },
-  set_count_mismatch: { status: 409, title: "Other number of members" },
+  set_count_mismatch: { status: 409, title: "Member count does not match" },
   set_index_taken: { status: 409, title: "Index taken" },
   set_index_out_of_range: { status: 422, title: "Index out of range" },
   too_large: { status: 413, title: "Too large" },
@@ -62,7 +62,7 @@ const kinds: Readonly<Record<ErrorCode, ProblemKind>> = {
 
 /** The refusal of a method on a path that takes others. It becomes 405 with Allow. @throws never */
 export function wrongMethod(method: string, allow: readonly string[]): SkyringError {
-  const text = `Cannot ${method} here: this path takes ${allow.join(", ")}`;
+  const text = `Cannot ${method} here: this path supports ${allow.join(", ")}`;
   return new SkyringError("method_not_allowed", text, { data: { allow } });
 }
 
@@ -78,7 +78,7 @@ export function statusOf(code: ErrorCode): number {
 export function problemResponse(thrown: unknown, status?: number): Response {
   const error = thrown instanceof SkyringError
     ? thrown
-    : new SkyringError("internal", "Cannot answer: an internal error was logged");
+    : new SkyringError("internal", "Internal error: see the node's log");
   const kind = kinds[error.code];
   const used = status ?? kind.status;
   const problem = {

@@ -32,7 +32,7 @@ const sha256Code = 0x12;
 export function decodeSegments(url: string, skip: number): readonly string[] {
   const segments = plainSegments(url, skip);
   if (segments.every((plain) => !plain.includes("/"))) return segments;
-  throw new SkyringError("bad_name", "Cannot use name: a segment holds an encoded slash");
+  throw new SkyringError("bad_name", "Cannot use name: a segment contains an encoded slash");
 }
 
 /** The rest of a path, not checked as a name. @throws {SkyringError} bad_request */

@@ -97,7 +97,7 @@ function leafOf({ cert, key }: TlsPair): X509Certificate {
     try {
       return read();
     } catch (cause) {
-      throw refusal(`the file of ${flag} is no PEM, or is incomplete`, cause);
+      throw refusal(`the file given by ${flag} is not PEM, or is incomplete`, cause);
     }
   };
   const [first = "", ...issuers] = blocksOf(cert, /^CERTIFICATE$/);

@@ -44,7 +44,7 @@ function targetAt(
   }
   // Printable ASCII without the backslash. All other characters must be percent-encoded.
   if (/[^\x21-\x5b\x5d-\x7e]/.test(split.path)) {
-    return refused("Cannot read request target: it holds characters that must be encoded");
+    return refused("Cannot read request target: it contains characters that must be encoded");
   }
   // The URL parser would drop a fragment, and a DELETE of `a/#b` would hit all of `a`.
   if (split.path.includes("#")) {
@@ -101,7 +101,7 @@ function hasDots(path: string): boolean {
 }
 
 function dotRefused(path: string): Target {
-  const detail = "Cannot accept path: it holds a `.` or `..` segment";
+  const detail = "Cannot accept path: it contains a `.` or `..` segment";
   const named = path.startsWith("/api/files/") || path.startsWith("/api/kv/");
   return { ok: false, code: named ? "bad_name" : "bad_request", detail };
 }

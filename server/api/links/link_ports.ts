@@ -42,7 +42,7 @@ export function linkMakerOf({ pool, caller }: Services, signal: AbortSignal): Li
 export function ownerOf({ caller: { role, id, isLimited } }: Services): LinkOwner {
   // The address of a link has all rights of its maker, and the key has fewer.
   if (!isLimited) return { onlyOf: role === "admin" ? undefined : id };
-  throw new SkyringError("forbidden", "Cannot list or end links with a key that has limits");
+  throw new SkyringError("forbidden", "Cannot list or revoke links with a restricted key");
 }
 
 function rightsWith(pool: Services["pool"], caller: Caller): MakerRights {

@@ -42,7 +42,9 @@ export function routeLinks(app: App, services: Services): void {
       maker: linkMakerOf(services, signal),
     });
   route(app, "POST /api/shares", {
-    summary: `Creates a link to ${formatCount(sharedFilesMax, "file")} at most, as they are now`,
+    summary: `Creates a link to the current versions of at most ${
+      formatCount(sharedFilesMax, "file")
+    }`,
     access: "member",
     body: shareBody,
     gives: shareAnswer,
@@ -56,7 +58,7 @@ export function routeLinks(app: App, services: Services): void {
     },
   });
   route(app, "POST /api/links", {
-    summary: "Creates a link to files, to a folder as it changes, or for uploads into a folder",
+    summary: "Creates a link to files, to a live view of a folder, or for uploads into a folder",
     access: "member",
     body: linkBody,
     gives: linkAnswer,
@@ -67,7 +69,7 @@ export function routeLinks(app: App, services: Services): void {
     },
   });
   route(app, "GET /api/links", {
-    summary: "The links that work; the first to expire comes first",
+    summary: "Active links, ordered by expiry",
     access: "member",
     query: pageQuery,
     gives: linkListAnswer,
@@ -79,7 +81,7 @@ export function routeLinks(app: App, services: Services): void {
     },
   });
   route(app, "DELETE /api/links/:id", {
-    summary: "Ends a link. The part of its address after /s/ also serves as its id",
+    summary: "Revokes a link. The part of its address after /s/ also serves as its id",
     access: "member",
     statuses: [204],
     handle: async ({ req }) => {

@@ -50,6 +50,6 @@ export async function answerLocked(
   const sent = basic && /:(.*)$/s.exec(Buffer.from(basic, "base64").toString())?.[1];
   if (sent && await isRight(sent)) return undefined;
   if (wantsPage(request)) return form(null);
-  const why = sent ? "the password is wrong" : "it needs its password";
+  const why = sent ? "the password is wrong" : "it requires a password";
   throw new SkyringError("unauthorized", `Cannot open link: ${why}`, { data: { scheme: "Basic" } });
 }

@@ -27,7 +27,9 @@ export async function answerUpload(visit: LinkVisit, uploads: LinkUploads): Prom
     const file = { name, bytes: chunksOf(request), contentLength: contentLength(headers) };
     return jsonResponse({ size: await uploads.store({ link, signal, ...file }) }, { status: 201 });
   }
-  if (name !== "") throw new SkyringError("forbidden", "Cannot read: this link only takes files");
+  if (name !== "") {
+    throw new SkyringError("forbidden", "Cannot read: this link only accepts uploads");
+  }
   if (method !== "POST") return await uploadPage(visit, { stored: [] });
   const stored: { name: string; size: number }[] = [];
   try {

@@ -40,7 +40,7 @@ export function routeLinkVisits(app: App, services: Services): void {
       if (locked !== undefined) return locked;
       if (visit.link.subject === "upload") return await answerUpload(visit, uploads);
       if (["GET", "HEAD"].includes(request.method)) return await answerRead(visit);
-      throw new SkyringError("forbidden", "Cannot change anything: this link may only read");
+      throw new SkyringError("forbidden", "Cannot make changes: this link is read-only");
     } catch (error) {
       const isForm = request.method === "GET" || typeOf(request).includes("form");
       if (!isRefusal(error) || !isForm || !wantsPage(request)) throw error;
@@ -56,7 +56,7 @@ export function routeLinkVisits(app: App, services: Services): void {
       const visit = await visitOf(req.raw, { services, address });
       const client = clientOf(req.raw, { ...services, connection });
       if (await answerLocked(visit, { passwords, client }) === undefined) return visit.link;
-      throw new SkyringError("unauthorized", "Cannot open link: it needs its password");
+      throw new SkyringError("unauthorized", "Cannot open link: it requires a password");
     },
   });
   route(app, "GET /s/*", {

@@ -50,7 +50,7 @@ export function keyPortsOf(services: Services): KeyPorts {
 export function routeAccess(app: App, services: Services): void {
   const ports = keyPortsOf(services);
   route(app, "GET /api/access", {
-    summary: "Access keys that work",
+    summary: "Active access keys",
     query: pageQuery,
     gives: accessKeyListAnswer,
     handle: async ({ req }) => {
@@ -79,7 +79,7 @@ export function routeAccess(app: App, services: Services): void {
     },
   });
   route(app, "POST /api/access", {
-    summary: "Makes an access key for S3 clients",
+    summary: "Creates an access key for S3 clients",
     body: accessBody,
     gives: accessKeyAnswer,
     statuses: [201],
@@ -110,7 +110,10 @@ function wishOf(body: v.InferOutput<typeof accessBody>): KeyWish {
     throw new SkyringError("bad_setting", "Cannot store the key: it needs both id and secret");
   }
   if (rights === "read" && grants !== undefined && allowsChanges(grants)) {
-    throw new SkyringError("bad_setting", "Cannot use rights read: the grants allow more");
+    throw new SkyringError(
+      "bad_setting",
+      "Cannot use rights=read: the grants allow more than reading",
+    );
   }
   return {
     buckets: typeof bucket === "string" ? [bucket, ...body.buckets ?? []] : body.buckets,

@@ -88,7 +88,8 @@ function routeRecords(app: App, { poolRecords }: Services): void {
     },
   });
   route(app, "POST /api/backup/records", {
-    summary: "Restores records whose blocks are stored; a later change stays, unless with replace",
+    summary:
+      "Restores records whose blocks are stored; later changes are kept unless replace is set",
     query: { "dry-run": isOn, replace: isOn },
     body: restoreBody,
     gives: restoredAnswer,

@@ -22,7 +22,7 @@ export function blockFamilies(
     },
     {
       name: "skyring_last_full_check_time_seconds",
-      help: "Unix time at which this node last ended a check of all its blocks; 0 if never",
+      help: "Unix time at which this node last finished a check of all its blocks; 0 if never",
       type: "gauge",
       samples: [{ value: (scrub?.lastAt ?? 0) / 1_000 }],
     },

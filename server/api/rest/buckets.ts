@@ -62,7 +62,8 @@ export function routeBuckets(app: App, services: Services): void {
     handle: ({ req }) => change(req.raw, req.param("bucket").normalize("NFC")),
   });
   route(app, "DELETE /api/buckets/:bucket", {
-    summary: "Deletes an empty bucket with its settings, and ends the rights and links on it",
+    summary:
+      "Deletes an empty bucket with its settings, and revokes the permissions and links on it",
     statuses: [204],
     handle: async ({ req }) => {
       const { name } = await bucketView(services, req.param("bucket").normalize("NFC"));

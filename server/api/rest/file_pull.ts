@@ -124,9 +124,13 @@ export async function sendFile(
   const outcome = info.stale ? "go_on" : judgeRead(request.headers, tag, dates);
   if (outcome === "failed") {
     const data = { cid: info.cid };
-    throw new SkyringError("precondition_failed", "Cannot answer: the file has another version", {
-      data,
-    });
+    throw new SkyringError(
+      "precondition_failed",
+      "Precondition failed: the file has a different version",
+      {
+        data,
+      },
+    );
   }
   if (outcome === "not_modified") return new Response(null, { status: 304, headers: plain(base) });
   const header = rangeApplies(request.headers, tag, dates) ? request.headers.get("range") : null;

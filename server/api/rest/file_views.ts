@@ -81,7 +81,7 @@ export async function viewFile(
   const { limit, after } = pageOf(request.url);
   const start = after === undefined ? -1 : Number(after);
   if (after !== undefined && !/^\d{1,15}$/.test(after)) {
-    throw new SkyringError("bad_request", "Cannot read cursor: it is not one of this list");
+    throw new SkyringError("bad_request", "Cannot read cursor: it is from a different listing");
   }
   const page = await pool.blocks(name, { after: start, limit });
   const next = page.next === null ? null : encodeCursor(String(page.next));

@@ -14,7 +14,7 @@ import type { Services } from "../app/services.ts";
 /** Adds the routes. */
 export function routeFolders(app: App, services: Services): void {
   route(app, "GET /api/folders", {
-    summary: "A folder with the rights, keys, links and settings on it, below it and above it",
+    summary: "A folder with the permissions, keys, links and settings on it, below it and above it",
     access: "member",
     query: { name: text },
     gives: folderAnswer,
@@ -22,7 +22,7 @@ export function routeFolders(app: App, services: Services): void {
       jsonResponse(await viewFolder(services, checkedFolder(req.query("name")))),
   });
   route(app, "DELETE /api/attachments", {
-    summary: "Ends the rights, keys, links and settings on a folder that has no files",
+    summary: "Removes the permissions, keys, links and settings on a folder that has no files",
     access: "member",
     query: { folder: text },
     gives: detachedAnswer,

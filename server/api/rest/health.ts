@@ -21,7 +21,7 @@ export function routeHealth(app: App, services: Services): void {
     handle: () => jsonResponse({ ok: true }),
   });
   route(app, "GET /ready", {
-    summary: "Whether the node has joined and takes writes",
+    summary: "Whether the node has joined and accepts writes",
     gives: okAnswer,
     access: "public",
     handle: async ({ req, env }) => {
@@ -36,7 +36,7 @@ export function routeHealth(app: App, services: Services): void {
   });
   const { health } = services;
   route(app, "GET /api/health", {
-    summary: "The problems of the pool, each with what to do",
+    summary: "The pool's problems, each with a suggested fix",
     gives: healthAnswer,
     handle: () => jsonResponse(health.report()),
   });
@@ -50,7 +50,7 @@ export function routeHealth(app: App, services: Services): void {
     handle: accepting(true),
   });
   route(app, "DELETE /api/health/accepted", {
-    summary: "Takes that acceptance back",
+    summary: "Withdraws that acceptance",
     gives: healthAnswer,
     handle: accepting(false),
   });

@@ -40,7 +40,7 @@ export function routeKeptVersions(app: App, { pool }: Services): void {
     },
   });
   route(app, "POST /api/versions", {
-    summary: "Makes a copy of a kept version the present one",
+    summary: "Restores a kept version as the current one",
     access: "member",
     query: oneVersion,
     gives: fileAnswer,
@@ -128,7 +128,7 @@ function orderOf(request: Request) {
   const name = allowed(checkOldName(query.get("name") ?? ""));
   const versionId = query.get("id") ?? "";
   if (versionId === "") {
-    throw new SkyringError("bad_request", "Cannot tell the version: id is missing");
+    throw new SkyringError("bad_request", "Cannot identify the version: id is missing");
   }
   return { name, versionId, bypassesGovernance: query.get("bypass") === "1", ...callerOf(request) };
 }

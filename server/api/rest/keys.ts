@@ -108,7 +108,7 @@ async function createKey(request: Request, keys: Keys): Promise<JsonResponse<Sho
     return written((await keys.put(put)).info, 201);
   } catch (error) {
     if (!hasCode(error, "precondition_failed")) throw error;
-    const text = `Cannot create key ${key}: it exists`;
+    const text = `Cannot create key ${key}: it already exists`;
     throw new SkyringError("conflict", text, { data: error.data, cause: error });
   }
 }
@@ -127,7 +127,7 @@ async function readKey(request: Request, keys: Keys): Promise<Response> {
   const dates = { shown: value.modifiedAt, storedAt: value.modifiedAt, isShared: () => true };
   const outcome = value.stale ? "go_on" : judgeRead(request.headers, value.version, dates);
   if (outcome === "failed") {
-    const text = `Cannot answer: key ${key} has another version`;
+    const text = `Precondition failed: key ${key} has a different version`;
     throw new SkyringError("precondition_failed", text, { data: { version: value.version } });
   }
   if (outcome === "not_modified") return new Response(null, { status: 304, headers });

@@ -61,13 +61,13 @@ function statusFamilies(status: StatusSnapshot): readonly MetricFamily[] {
     )]),
     {
       name: "skyring_phase",
-      help: "1 for the present phase",
+      help: "1 for the current phase",
       type: "gauge",
       samples: [{ labels: { phase: status.phase.phase }, value: 1 }],
     },
     gauge("skyring_roster_epoch", "Epoch of the roster", status.roster.epoch),
     gauge("skyring_roster_members", "Nodes in the roster", status.roster.members),
-    gauge("skyring_writable", "1 while writes can be decided", status.writable ? 1 : 0),
+    gauge("skyring_writable", "1 while writes have a quorum", status.writable ? 1 : 0),
     gauge("skyring_start_time_seconds", "Unix time of the start", status.startedAt / 1_000),
     {
       name: "skyring_worker_running",

@@ -53,7 +53,7 @@ export function routeNodeActions(app: App, { nodeActions: actions }: Services): 
       jsonResponse(await actions.forget(nodeOf(req.url), optionsOf(req.url))),
   });
   route(app, "PUT /api/nodes/:id/capacity", {
-    summary: "Offers more or less space",
+    summary: "Changes the node's capacity",
     query: orderQuery,
     body: capacityBody,
     gives: orderedAnswer,
@@ -109,7 +109,7 @@ function flagOf(query: URLSearchParams, name: string): boolean {
 export function routeJobs(app: App, services: Services): void {
   const { nodeActions: actions, heal } = services;
   route(app, "GET /api/jobs", {
-    summary: "Long work of all nodes",
+    summary: "Jobs on all nodes",
     query: pageQuery,
     gives: jobListAnswer,
     handle: ({ req }) => {

@@ -53,7 +53,7 @@ export function routeParts(app: App, services: Services): void {
     },
   });
   route(app, "GET /api/parts/:id", {
-    summary: "An unfinished upload, and the parts that have come",
+    summary: "An unfinished upload, and the parts received so far",
     access: "member",
     gives: partUploadAnswer,
     handle: async ({ req }) => jsonResponse(await uploads.list(req.param("id"))),

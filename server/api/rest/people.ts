@@ -53,7 +53,7 @@ export function routePeople(app: App, services: Services): void {
   routeGroups(app, services);
   routeSharing(app, services);
   route(app, "GET /api/audit", {
-    summary: "Who changed users, rights, keys and nodes, the newest first",
+    summary: "Who changed users, permissions, keys and nodes, newest first",
     query: pageQuery,
     gives: auditListAnswer,
     handle: async ({ req }) => {
@@ -84,7 +84,7 @@ function routeUsers(app: App, services: Services): void {
     handle: async ({ req }) => jsonResponse(await findUser(services, req.param("name"))),
   });
   route(app, "PATCH /api/users/:name", {
-    summary: "Changes the role, password, quota or rights of a user",
+    summary: "Changes the role, password, quota or permissions of a user",
     body: userChangeShape,
     gives: userAnswer,
     handle: async ({ req }) => {
@@ -103,8 +103,9 @@ function routeUsers(app: App, services: Services): void {
     handle: async ({ req }) => {
       const removal = v.safeParse(userRemovalShape, req.query());
       if (!removal.success) {
-        const text = "Cannot remove the user: say what becomes of their folder, " +
-          "with folder=keep or folder=trash";
+        const text =
+          "Cannot remove the user: choose what happens to their folder, with folder=keep or " +
+          "folder=trash";
         throw new SkyringError("bad_setting", text);
       }
       await removeUser(services, { ...removal.output, name: req.param("name") });
@@ -112,7 +113,7 @@ function routeUsers(app: App, services: Services): void {
     },
   });
   route(app, "POST /api/users/:name/invitation", {
-    summary: "Creates an address at which a user chooses a password",
+    summary: "Creates an invitation link that lets a user choose a password",
     gives: invitationAnswer,
     statuses: [201],
     handle: async ({ req }) => {
@@ -163,7 +164,7 @@ function routeLogins(app: App, services: Services): void {
       jsonResponse({ items: await listLogins(services, req.param("name")), next: null }),
   });
   route(app, "DELETE /api/users/:name/logins/:id", {
-    summary: "Ends a login of a user",
+    summary: "Logs out a user's session",
     access: "member",
     statuses: [204],
     handle: async ({ req }) => {
@@ -180,7 +181,7 @@ function routeGroups(app: App, services: Services): void {
     handle: async () => jsonResponse({ items: await listGroups(services), next: null }),
   });
   route(app, "PATCH /api/groups/:name", {
-    summary: "Creates a group, or changes its members or rights",
+    summary: "Creates a group, or changes its members or permissions",
     body: groupChangeShape,
     gives: groupAnswer,
     handle: async ({ req }) => {
@@ -204,7 +205,7 @@ function routeGroups(app: App, services: Services): void {
 
 function routeSharing(app: App, services: Services): void {
   route(app, "PUT /api/rights", {
-    summary: "Shares a folder with a user or a group, or ends that",
+    summary: "Shares a folder with a user or a group, or revokes that access",
     access: "member",
     body: rightShape,
     statuses: [204],

@@ -38,7 +38,10 @@ export async function pullMember(
   const outcome = judgeRead(request.headers, hexOf(member.leaf));
   if (outcome === "not_modified") return new Response(null, { status: 304, headers });
   if (outcome === "failed") {
-    throw new SkyringError("precondition_failed", "Cannot answer: the member is another one");
+    throw new SkyringError(
+      "precondition_failed",
+      "Precondition failed: the member has a different version",
+    );
   }
   return asBytes
     ? sendBytes(member, { request, headers, name: `${id}-${member.proof.index}` })

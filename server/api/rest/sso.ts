@@ -34,7 +34,7 @@ export function routeSso(app: App, services: Services): void {
       jsonResponse(await changeSso(services, await readJson(req.raw, ssoChangeShape))),
   });
   route(app, "DELETE /api/sso", {
-    summary: "Ends single sign-on; users and their folders stay",
+    summary: "Turns off single sign-on; users and their folders are kept",
     statuses: [204],
     handle: () => removeSso(services).then(done),
   });
@@ -52,7 +52,7 @@ export function routeSso(app: App, services: Services): void {
     },
   });
   route(app, "DELETE /api/users/:name/sso", {
-    summary: "Ends that link, and the user's logins",
+    summary: "Removes that link, and logs out the user's sessions",
     statuses: [204],
     handle: ({ req }) => linkBySubject(services, req.param("name")).then(done),
   });

@@ -34,7 +34,8 @@ export async function thumbnailResponse(
   if (bytes === undefined) {
     throw new SkyringError(
       "not_found",
-      "Cannot make a thumbnail: the file is damaged, too large, or no JPEG, PNG, GIF, WebP or BMP",
+      "Cannot make a thumbnail: the file is damaged, too large, or not JPEG, PNG, GIF, WebP " +
+        "or BMP",
     );
   }
   const type = bytes[0] === 0xff ? "image/jpeg" : "image/png";

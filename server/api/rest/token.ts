@@ -17,7 +17,7 @@ export const tokenFormPath = "/ui/token";
 /** Adds the route. */
 export function routeToken(app: App, { changeToken, config }: Services): void {
   route(app, "PUT /api/token", {
-    summary: "Gives all nodes a new admin token, and ends the earlier ones",
+    summary: "Gives all nodes a new admin token, and revokes the old ones",
     body: tokenBody,
     gives: tokenChangeAnswer,
     handle: async ({ req: { raw } }) => {
@@ -30,7 +30,8 @@ export function routeToken(app: App, { changeToken, config }: Services): void {
 /** A text that may become the admin token. @throws {SkyringError} bad_request */
 export function checkedToken(token: string, { readToken }: Services["config"]): string {
   if (/^[!-+\--~]{16,256}$/.test(token) && token !== readToken) return token;
-  const text = "Cannot use the token: allowed are 16 to 256 characters without commas or " +
-    "spaces, other than the read token";
+  const text =
+    "Cannot use the token: it must have 16 to 256 characters, no commas or spaces, and differ " +
+    "from the read token";
   throw new SkyringError("bad_request", text);
 }

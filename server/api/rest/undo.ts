@@ -38,7 +38,7 @@ export function routeUndo(app: App, services: Services): void {
     },
   });
   route(app, "GET /api/undo", {
-    summary: "What the restore of a folder as it was at a time would do",
+    summary: "The plan for restoring a folder to an earlier time",
     access: "member",
     query: { folder: text, at: time },
     gives: undoPlanAnswer,

@@ -78,7 +78,8 @@ function uploadsIn(body: Uint8Array): Upload[] {
   const uploads = files.map((file) => ({ ...file, bytes: body.subarray(end, end += file.size) }));
   if (end === body.length) return uploads;
   const [listed, came] = [end - listBytes - 1, body.length - listBytes - 1];
-  const text = `Cannot read body: its list has ${listed} bytes of files, and ${came} came`;
+  const text =
+    `Cannot read body: its list declares ${listed} bytes of files, but ${came} were received`;
   throw new SkyringError("bad_request", text);
 }
 

@@ -11,7 +11,7 @@ import { optionsOf } from "./node_actions.ts";
 /** Adds the routes. */
 export function routeVoters(app: App, { voters }: Services): void {
   route(app, "GET /api/voters", {
-    summary: "How many nodes vote on each name, and what may fail while writes go on",
+    summary: "The number of voters per name, and the failures that writes tolerate",
     gives: votersAnswer,
     handle: () => jsonResponse(voters.state()),
   });

@@ -135,7 +135,7 @@ function lengthOf(request: WireRequest, payload: string): number | undefined {
   if (text !== undefined && /^\d{1,15}$/.test(text)) return Number(text);
   const isChunked = headerOf(request, "transfer-encoding") !== undefined;
   if (text === undefined && isChunked && !isFramed) return undefined;
-  throw new S3Error("MissingContentLength", `Cannot take the body: it needs ${name}`);
+  throw new S3Error("MissingContentLength", `Cannot accept the body: ${name} is required`);
 }
 
 /** Content-MD5 as hex. */

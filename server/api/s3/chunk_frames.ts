@@ -47,13 +47,13 @@ export async function* unframed(
         yield* source.take(size);
       } else {
         if (size > chunkBytesMax) {
-          const text = `Cannot take a signed chunk over ${chunkBytesMax} bytes`;
+          const text = `Cannot accept a signed chunk over ${chunkBytesMax} bytes`;
           throw new S3Error("InvalidRequest", text);
         }
         held.bytes += size;
         try {
           if (held.bytes > heldBytesMax) {
-            throw new S3Error("SlowDown", "Cannot take this chunk now: too many are being read");
+            throw new S3Error("SlowDown", "Cannot accept this chunk now: too many are being read");
           }
           const pieces: Uint8Array[] = [];
           const hash = createHash("sha256");
@@ -70,7 +70,7 @@ export async function* unframed(
         last = signature;
       }
       if (size === 0) break;
-      if (await source.line() !== "") throw broken("a chunk is longer than it says");
+      if (await source.line() !== "") throw broken("a chunk is longer than its declared size");
     }
     await readTrailer(source, { seal, last, onTrailer });
   } finally {

@@ -54,7 +54,7 @@ export function corsRuleIn(rule: Element): CorsRule {
   const other = read.methods.find((method) => !methods.includes(method)) ??
     read.exposed.find((name) => !/^[\w*.-]+$/.test(name));
   if (other === undefined) return read;
-  throw new S3Error("InvalidRequest", `Cannot set CORS: ${other} is no method or header of S3`);
+  throw new S3Error("InvalidRequest", `Cannot set CORS: ${other} is not an S3 method or header`);
 }
 
 function ruleXml(rule: CorsRule): string {

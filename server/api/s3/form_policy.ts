@@ -74,7 +74,7 @@ export async function formSigner(fields: FormFields, ports: SignerPorts): Promis
       ? hasOldSignature(policy, { signature, secrets })
       : secrets.some((secret) => isSame(signature, sign(signingKey(secret, scope), policy))));
   if (isRight) return caller;
-  throw new S3Error("SignatureDoesNotMatch", "The signature is not the one of this form's policy");
+  throw new S3Error("SignatureDoesNotMatch", "The signature does not match this form's policy");
 }
 
 /** Checks the fields by the policy. `now` in ms. @throws {S3Error} */
@@ -91,7 +91,7 @@ export function checkFields(fields: FormFields, now: number): SizeRange {
   const range = { least: 0, most: Infinity };
   const covered = new Set<string>();
   const check = (name: string, holds: (value: string) => boolean) => {
-    if (!holds(fields.get(name) ?? "")) throw refused(`the field ${name} does not fit it`);
+    if (!holds(fields.get(name) ?? "")) throw refused(`the field ${name} does not match it`);
     covered.add(name);
   };
   for (const condition of read.output.conditions) {

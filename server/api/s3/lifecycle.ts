@@ -49,7 +49,7 @@ export const lifecycleOperations: readonly Operation[] = settingOperations({
       throw malformed(`expected 1 to ${rulesMax} rules`);
     }
     if (new Set(rules.map(({ id }) => id)).size < rules.length) {
-      throw invalid("two have the same ID");
+      throw invalid("two rules have the same ID");
     }
     return rules;
   },
@@ -68,7 +68,7 @@ export function lifecycleRuleIn(rule: Element, index: number): LifecycleRule {
   checkKnown(rule);
   const status = textOf(rule, "Status");
   if (status !== "Enabled" && status !== "Disabled") {
-    throw malformed("Status is Enabled or Disabled");
+    throw malformed("Status must be Enabled or Disabled");
   }
   const actions = {
     days: daysIn(expiration, "Days"),
@@ -79,9 +79,11 @@ export function lifecycleRuleIn(rule: Element, index: number): LifecycleRule {
     newerVersions: (noncurrent && wholeIn(noncurrent, "NewerNoncurrentVersions")) || undefined,
     uploadDays: daysIn(child("AbortIncompleteMultipartUpload"), "DaysAfterInitiation"),
   };
-  if (Object.values(actions).every((one) => one === undefined)) throw invalid("one has no action");
+  if (Object.values(actions).every((one) => one === undefined)) {
+    throw invalid("a rule has no action");
+  }
   if (actions.days !== undefined && actions.date !== undefined) {
-    throw malformed("one has Days and Date");
+    throw malformed("a rule has both Days and Date");
   }
   const filter = filterIn(rule);
   const isByObject = [filter.tags, filter.bytesOver, filter.bytesUnder].some((one) =>
@@ -104,7 +106,7 @@ function checkKnown({ name, children }: Element): void {
   for (const child of children) {
     if (!known[name]?.includes(child.name)) throw missing(`${child.name} in a lifecycle rule`);
     if (seen.has(child.name) && child.name !== "Tag") {
-      throw malformed(`one has ${child.name} twice`);
+      throw malformed(`a rule has ${child.name} twice`);
     }
     seen.add(child.name);
     checkKnown(child);
@@ -118,7 +120,7 @@ function filterIn(
   const places = [rule, ...filters, ...filters.flatMap((filter) => childrenNamed(filter, "And"))];
   const prefixes = places.flatMap((place) => childrenNamed(place, "Prefix").map((one) => one.text));
   const [prefix = prefixes[0], second] = prefixes.filter((one) => one !== "");
-  if (second !== undefined) throw malformed("one has two prefixes");
+  if (second !== undefined) throw malformed("a rule has two prefixes");
   const size = (name: string) =>
     places.map((one) => wholeIn(one, name)).find((one) => one !== undefined);
   const tags = places.flatMap(tagsIn);

@@ -66,7 +66,7 @@ async function getLock({ bucket }: S3Request, ports: S3Ports): Promise<Response>
 async function putLock(request: S3Request, ports: S3Ports): Promise<Response> {
   const root = await documentIn(request, ports);
   if (root.name !== "ObjectLockConfiguration" || textOf(root, "ObjectLockEnabled") !== "Enabled") {
-    throw malformed("ObjectLockEnabled must be Enabled, since object lock never ends");
+    throw malformed("ObjectLockEnabled must be Enabled, because object lock cannot be disabled");
   }
   const rule = childOf(root, "Rule");
   const lock = rule === undefined ? {} : { retention: defaultIn(rule) };
@@ -119,7 +119,7 @@ async function putHold(request: S3Request, ports: S3Ports): Promise<Response> {
   }
   // Otherwise a hold would not protect against a stolen key of the program that writes.
   if (status === "OFF" && !managesBuckets(request.caller)) {
-    throw new S3Error("AccessDenied", "Cannot end a legal hold: that needs a key with all rights");
+    throw new S3Error("AccessDenied", "Cannot release a legal hold: an admin key is required");
   }
   return await setLock(request, { ports, lock: { legalHold: status === "ON" } });
 }

@@ -24,7 +24,7 @@ export function aclRefusal(
 export function requireOpen(request: UncheckedRequest): void {
   const { bucket, key, settings } = request;
   if (allows(grantsOf(settings, bucket), { action: "GetObject", bucket, key })) return;
-  const advice = "Cannot open one object to others: give its bucket a policy";
+  const advice = "Cannot grant access to a single object: use a bucket policy";
   throw aclRefusal(request, { advice });
 }
 

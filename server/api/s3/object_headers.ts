@@ -124,7 +124,7 @@ export function expiryHeader(
 /** A field of a query or a form as a header. @throws {S3Error} InvalidArgument */
 export function headerPair([name, value]: readonly [string, string]): readonly [string, string] {
   if (/^[\w!#$%&'*+.^`|~-]+$/.test(name)) return [name.toLowerCase(), latin(value)];
-  throw new S3Error("InvalidArgument", `Cannot use ${name}: no header can have this name`);
+  throw new S3Error("InvalidArgument", `Cannot use ${name}: it is not a valid header name`);
 }
 
 /** Text as a header can hold it. */

@@ -88,7 +88,10 @@ export function sumsSent(request: WireRequest): Map<SumName, string | undefined>
     const algorithm = sentHeader.exec(name)?.[1];
     if (algorithm === undefined) continue;
     if (!isSumName(algorithm)) {
-      throw new S3Error("InvalidRequest", `Cannot check ${name}: this sum is not known here`);
+      throw new S3Error(
+        "InvalidRequest",
+        `Cannot check ${name}: this checksum algorithm is not supported`,
+      );
     }
     sent.set(algorithm, value);
   }
@@ -148,7 +151,7 @@ async function checkedSum(
   const type = headerOf(request, "x-amz-checksum-type")?.toUpperCase() ?? asked?.type;
   if (second !== undefined || (asked && (asked.algorithm !== algorithm || asked.type !== type))) {
     const expected = asked === undefined ? "one checksum" : `a ${asked.type} ${asked.algorithm}`;
-    throw new S3Error("InvalidRequest", `Cannot end the upload: expected ${expected}`);
+    throw new S3Error("InvalidRequest", `Cannot complete the upload: expected ${expected}`);
   }
   const ofSums = await createSum(algorithm);
   const pieces = [];
@@ -166,7 +169,10 @@ async function checkedSum(
     value && (given === undefined || [given, `${given}-${parts.length}`].includes(value))
   );
   if (fitting === undefined) {
-    throw new S3Error("BadDigest", `Cannot end the upload: its parts have another ${algorithm}`);
+    throw new S3Error(
+      "BadDigest",
+      `Cannot complete the upload: its parts have a different ${algorithm}`,
+    );
   }
   const sum = possible.find((one) => one.type === asked?.type) ?? fitting;
   return { sum, partSums: pieces.map(({ digest }) => base64(digest)) };

@@ -31,7 +31,7 @@ export const bypassHeader = "x-amz-bypass-governance-retention";
 /** An id that a client gave. @throws {S3Error} InvalidArgument */
 export function checkedVersionId(id: string | undefined): string | undefined {
   if (id === undefined || isVersionId(id)) return id;
-  throw new S3Error("InvalidArgument", "Cannot use this version id: no version has such a one");
+  throw new S3Error("InvalidArgument", "Cannot use this version id: it is not valid");
 }
 
 /** The version that the path and the query name. @throws {S3Error} InvalidArgument */

@@ -157,7 +157,7 @@ async function putObjectAcl(request: S3Request, ports: S3Ports): Promise<Respons
   await openObject(request, ports);
   checkGrantHeaders(request);
   if (acl === "public-read-write") {
-    throw aclRefusal(request, { advice: "Cannot let everybody write one object" });
+    throw aclRefusal(request, { advice: "Cannot grant public write access to a single object" });
   }
   if (acl !== undefined) requireOpen(request);
   return emptyAnswer(200);
@@ -180,7 +180,7 @@ async function aclIn(request: S3Request, ports: S3Ports): Promise<BucketSettings
     const name = textOf(who, "URI") ?? textOf(who, "EmailAddress") ?? textOf(who, "ID") ?? "";
     if (name === allUsers) open.add(textOf(grant, "Permission"));
     else if (!owners.includes(name)) {
-      const advice = `Cannot grant rights to ${name}: create an access key, or set a policy`;
+      const advice = `Cannot grant permissions to ${name}: create an access key, or set a policy`;
       throw aclRefusal(request, { code: "InvalidArgument", advice });
     }
   }

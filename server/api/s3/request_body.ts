@@ -45,7 +45,9 @@ export async function smallBody(request: S3Request, { held }: S3Ports): Promise<
   let [document, length] = ["", 0];
   for await (const piece of bytes) {
     length += piece.length;
-    if (length > xmlBytesMax) throw new S3Error("EntityTooLarge", "Cannot read so long a document");
+    if (length > xmlBytesMax) {
+      throw new S3Error("EntityTooLarge", "Cannot read the document: it is too long");
+    }
     document += decoder.decode(piece, { stream: true });
   }
   return document + decoder.decode();

@@ -66,11 +66,11 @@ export function asS3Error(thrown: unknown): S3Error {
     const code = codes[thrown.code];
     // The pool's message has the file's CID, by which one who may only upload could read it.
     if (code === "PreconditionFailed") {
-      return new S3Error(code, "Cannot change this object: a condition does not hold");
+      return new S3Error(code, "Cannot change this object: a precondition failed");
     }
     if (code !== undefined) return new S3Error(code, thrown.message);
   }
-  return new S3Error("InternalError", "Cannot answer: an internal error was logged");
+  return new S3Error("InternalError", "Internal error: see the node's log");
 }
 
 /** The document of an error. @throws never */

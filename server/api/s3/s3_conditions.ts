@@ -81,7 +81,7 @@ export function rangeApplies(request: WireRequest, info: FileInfo): boolean {
 function failed(): S3Error {
   return new S3Error(
     "PreconditionFailed",
-    "The object has another version than the condition says",
+    "The object's version does not match the precondition",
   );
 }
 

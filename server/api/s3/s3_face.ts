@@ -98,5 +98,8 @@ function checkStranger(request: RawRequest, { hosts, isInStep }: FacePorts): voi
     throw new S3Error("AccessDenied", "Cannot serve this host: allow it with --allow-host");
   }
   if (isInStep()) return;
-  throw new SkyringError("not_ready", "Cannot answer yet: this node may lack the newest policies");
+  throw new SkyringError(
+    "not_ready",
+    "Cannot answer yet: this node may not have the latest policies",
+  );
 }

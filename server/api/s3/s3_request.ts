@@ -79,7 +79,10 @@ export function pathOf(target: string): { readonly bucket: string; readonly key:
     throw new S3Error("InvalidArgument", "Cannot read the path: it is not percent-encoded UTF-8");
   }
   if (isOwnName(`${path}/`)) {
-    throw new S3Error("AccessDenied", "Cannot use this bucket: it has the pool's own records");
+    throw new S3Error(
+      "AccessDenied",
+      "Cannot use this bucket: it is reserved for the pool's internal records",
+    );
   }
   const slash = path.indexOf("/");
   if (slash === -1) return { bucket: path, key: "" };

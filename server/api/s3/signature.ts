@@ -171,11 +171,15 @@ export function checkSkew(
   now: number,
 ): void {
   if (Math.abs(now - at) <= skewMsMax) return;
-  throw new S3Error("RequestTimeTooSkewed", "Cannot accept the request: its time is not now", {
-    RequestTime: date,
-    ServerTime: new Date(now).toISOString(),
-    MaxAllowedSkewMilliseconds: String(skewMsMax),
-  });
+  throw new S3Error(
+    "RequestTimeTooSkewed",
+    "Cannot accept the request: its timestamp differs too much from the server's clock",
+    {
+      RequestTime: date,
+      ServerTime: new Date(now).toISOString(),
+      MaxAllowedSkewMilliseconds: String(skewMsMax),
+    },
+  );
 }
 
 /**
@@ -211,7 +215,7 @@ export function checkSignature(
   }
   throw new S3Error(
     "SignatureDoesNotMatch",
-    "The signature is not the one that this request has with the secret of its key",
+    "The request signature does not match: check the secret key",
     told,
   );
 }

@@ -80,7 +80,7 @@ export function checkOldSignature(
     [...head, ...headers, parts.length === 0 ? form : `${form}?${parts.join("&")}`].join("\n")
   );
   if (texts.some((text) => hasOldSignature(text, { signature, secrets }))) return;
-  throw new S3Error("SignatureDoesNotMatch", "The signature is not the one that this request has", {
+  throw new S3Error("SignatureDoesNotMatch", "The request signature does not match", {
     StringToSign: texts[0] ?? "",
   });
 }

@@ -115,14 +115,14 @@ export async function openUpload(
 ): Promise<Upload> {
   const upload = await findUpload(own, { bucket, id: query.get("uploadId") ?? "" });
   if (upload?.key === key) return upload;
-  throw new S3Error("NoSuchUpload", "The upload does not exist: it was ended or aborted");
+  throw new S3Error("NoSuchUpload", "The upload does not exist: it was completed or aborted");
 }
 
 /** The same for a write. S3 may list and abort an upload of the HTTP API, but not change it. */
 async function openOwnUpload(request: S3Request, ports: S3Ports): Promise<Upload> {
   const upload = await openUpload(request, ports);
   if (upload.terms === undefined) return upload;
-  throw new S3Error("NoSuchUpload", "The upload was not begun over S3");
+  throw new S3Error("NoSuchUpload", "The upload was not started over S3");
 }
 
 /** PUT ?partNumber: the body, or a range of another object. @throws {S3Error}, {SkyringError} */
@@ -205,13 +205,13 @@ async function completeUpload(request: S3Request, ports: S3Ports): Promise<Respo
   for (const [index, part] of parts.entries()) {
     for (const [algorithm, value] of named[index]?.sums ?? []) {
       if (await sumOfPart(part, algorithm) === value) continue;
-      const text = `Cannot end the upload: a part has another ${algorithm}`;
+      const text = `Cannot complete the upload: a part has a different ${algorithm}`;
       throw new S3Error("InvalidPart", text, { PartNumber: String(named[index]?.number) });
     }
   }
   const size = parts.reduce((bytes, part) => bytes + part.size, 0);
   if (Number(headerOf(request, "x-amz-mp-object-size") ?? size) !== size) {
-    throw new S3Error("InvalidRequest", `Cannot end the upload: its parts have ${size} bytes`);
+    throw new S3Error("InvalidRequest", `Cannot complete the upload: its parts have ${size} bytes`);
   }
   const asked = Object.entries(upload.headers);
   const plain = asked.filter(([name]) => !lockHeaderNames.includes(name));
@@ -263,10 +263,10 @@ function partsIn(root: Element): readonly NamedPart[] {
   }));
   const isSound = parts.every(({ number }) => Number.isInteger(number) && number > 0);
   if (root.name !== "CompleteMultipartUpload" || parts.length === 0 || !isSound) {
-    throw new S3Error("MalformedXML", "Cannot end the upload: expected a list of its parts");
+    throw new S3Error("MalformedXML", "Cannot complete the upload: expected a list of its parts");
   }
   if (parts.some(({ number }, index) => number <= (parts[index - 1]?.number ?? 0))) {
-    throw new S3Error("InvalidPartOrder", "Cannot end the upload: its parts are not in order");
+    throw new S3Error("InvalidPartOrder", "Cannot complete the upload: its parts are not in order");
   }
   return parts;
 }
@@ -280,14 +280,18 @@ async function foundParts(
     named,
     isAsNamed: (info, { tag }) => info.etag === tag,
     refusal: ({ number, tag }) =>
-      new S3Error("InvalidPart", "Cannot end the upload: a part is not there as named", {
-        PartNumber: String(number),
-        ETag: tag,
-      }),
+      new S3Error(
+        "InvalidPart",
+        "Cannot complete the upload: a listed part is missing or has a different ETag",
+        {
+          PartNumber: String(number),
+          ETag: tag,
+        },
+      ),
   });
   const small = parts.slice(0, -1).find(({ size }) => size < partBytesMin);
   if (small === undefined) return parts;
-  throw new S3Error("EntityTooSmall", "Cannot end the upload: a part is smaller than 5 MiB", {
+  throw new S3Error("EntityTooSmall", "Cannot complete the upload: a part is smaller than 5 MiB", {
     ProposedSize: String(small.size),
     MinSizeAllowed: String(partBytesMin),
   });

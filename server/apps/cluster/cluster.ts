@@ -315,7 +315,7 @@ async function untilReachable(
     await waitFor(founderPollMs);
   }
   if (isOver()) {
-    throw new SkyringError("unavailable", `Cannot start cluster: ${founder.name} ended`);
+    throw new SkyringError("unavailable", `Cannot start cluster: ${founder.name} exited`);
   }
 }
 

@@ -110,7 +110,7 @@ function toInteger(name: string, text: string, max: number): number {
   if (value !== undefined) return value;
   throw new SkyringError(
     "bad_setting",
-    `Cannot use ${name} "${text}": allowed is 1 to ${max}`,
+    `Cannot use ${name} "${text}": expected 1 to ${max}`,
     { data: { setting: name, value: text } },
   );
 }

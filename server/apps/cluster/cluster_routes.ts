@@ -27,12 +27,12 @@ const operations: readonly Operation[] = [
   { at: `GET ${root}/:name`, summary: "One process", answers },
   {
     at: `DELETE ${root}/:name`,
-    summary: "Stops a node and removes it from the cluster; its data stay",
+    summary: "Stops a node and removes it from the cluster; its data is kept",
     statuses: [204],
   },
   ...verbs.map((verb): Operation => ({
     at: `POST ${root}/:name/${verb}`,
-    summary: `Orders a process to ${verb}`,
+    summary: `Tells a process to ${verb}`,
     answers,
   })),
 ];
@@ -102,7 +102,7 @@ async function carryOut(
   if (order === "add") return (await cluster.add()).name;
   if (order === "remove") await cluster.remove(name);
   else if (isVerb(order)) await cluster[order](name);
-  else throw new SkyringError("not_found", "Cannot find that order");
+  else throw new SkyringError("not_found", "Cannot find that action");
   return name;
 }
 

@@ -68,7 +68,7 @@ export async function startGatewayChild(options: GatewayChildOptions): Promise<G
     },
   });
   const ended = supervised.ended.then(() => {
-    throw new SkyringError("unavailable", "Cannot start cluster: its gateway ended");
+    throw new SkyringError("unavailable", "Cannot start cluster: its gateway exited");
   });
   ended.catch(() => undefined); // handled below, or the gateway was stopped
   signal.addEventListener("abort", () => ready.resolve(), { once: true });

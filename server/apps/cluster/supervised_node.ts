@@ -79,8 +79,8 @@ export function superviseNode(command: NodeCommand): SupervisedNode {
       if (code === 0 || code === refusedCode || stopping.signal.aborted) return code;
       const ranMs = performance.now() - startedAt;
       if (ranMs > wellAfterMs) delayMs = firstDelayMs;
-      const how = signal === null ? `exited with ${code}` : `was ended by ${signal}`;
-      command.say(`${how}; starts again in ${delayMs / 1_000} s`);
+      const how = signal === null ? `exited with ${code}` : `was terminated by ${signal}`;
+      command.say(`${how}; restarting in ${delayMs / 1_000} s`);
       await waitFor(delayMs, stopping.signal);
       if (stopping.signal.aborted) return code;
       delayMs = Math.min(delayMsMax, delayMs * 2);
@@ -120,7 +120,7 @@ export function superviseNode(command: NodeCommand): SupervisedNode {
       const asked = child;
       if (asked) endInOrder(asked, input);
       const timer = setTimeout(() => {
-        command.say("did not stop in time and is killed");
+        command.say("did not stop in time and was killed");
         if (child) tell(child, "SIGKILL");
       }, stopMsMax);
       await ended;

@@ -146,5 +146,5 @@ async function* readRange(
 }
 
 function refuse(cid: Cid): never {
-  throw new SkyringError("corrupt", "Cannot read file: its DAG is not sound", { data: { cid } });
+  throw new SkyringError("corrupt", "Cannot read file: its DAG is invalid", { data: { cid } });
 }

@@ -93,7 +93,7 @@ export class AnswerParser {
     if (this.#place === "trailer") {
       if (line === "") this.#place = "done";
     } else if (this.#place === "chunk end") {
-      if (line !== "") throw broken("a chunk is longer than it says");
+      if (line !== "") throw broken("a chunk is longer than its declared size");
       this.#place = "size";
     } else {
       const size = /^([\da-f]{1,12})(?:;|$)/i.exec(line)?.[1];

@@ -42,7 +42,10 @@ export async function answerAtEntrance(
   if (url.pathname === "/health") return jsonResponse({ ok: true });
   if (url.pathname === "/ready") {
     if (nodes.ready) return jsonResponse({ ok: true });
-    throw new SkyringError("not_ready", "Cannot write: this gateway reaches no node that is ready");
+    throw new SkyringError(
+      "not_ready",
+      "Cannot write: this gateway cannot reach a node that is ready",
+    );
   }
   const isData = dataPath.test(url.pathname);
   const client = isData

@@ -150,9 +150,13 @@ async function askInTurn(passage: Carried): Promise<Response> {
   }
   if (silent !== undefined) throw brokenOff(passage, silent);
   if (refusal !== undefined) return refusal.response;
-  throw new SkyringError("not_ready", "Cannot answer: this gateway reaches no node of the pool", {
-    retriable: true,
-  });
+  throw new SkyringError(
+    "not_ready",
+    "Cannot answer: this gateway cannot reach any node of the pool",
+    {
+      retriable: true,
+    },
+  );
 }
 
 /** @throws {UpstreamFailure} when the answer is not the requested content */
@@ -205,12 +209,14 @@ function brokenOff({ method, path }: Passage, { node, error }: Silence): Skyring
   return error.broken === "body_unsent"
     ? new SkyringError(
       "unreachable",
-      `Cannot finish ${what}: node ${node.base} broke off in the middle; nothing was stored`,
+      `Cannot finish ${what}: the connection to node ${node.base} was interrupted; nothing ` +
+        "was stored",
       { data, cause: error, retriable: true },
     )
     : new SkyringError(
       "outcome_unknown",
-      `Cannot tell whether ${what} was done: node ${node.base} broke off before its answer`,
+      `Cannot tell whether ${what} was done: the connection to node ${node.base} was lost ` +
+        "before it responded",
       { data, cause: error },
     );
 }

@@ -356,7 +356,7 @@ export class NodeSet {
     if (isProven) [entry.trusted, entry.proof] = [false, "own"];
     else if (hasProof) entry.proof = ["own", "lost"].includes(entry.proof) ? "lost" : "other";
     if (isProven || (isNode && !hasProof && entry.trusted)) return true;
-    const why = hasProof ? "it has another token" : "it gave no proof of the token";
+    const why = hasProof ? "it has a different token" : "it gave no proof of the token";
     if (!entry.isDoubted) this.#log("gateway_node_not_believed", entry, new Error(why));
     entry.isDoubted = true;
     return false;

@@ -54,7 +54,7 @@ export async function runNodes(args: readonly string[]): Promise<number> {
   for (const disk of disks) {
     if (stopping.signal.aborted) break;
     if (ends.length > 0 && !sibling && isNew(disk) && config.join.length === 0) {
-      say(`${disk} is not started: no other disk's node runs that it could join`, config);
+      say(`${disk} was not started: no node of another disk is running for it to join`, config);
       continue;
     }
     const start = () => startDisk(disk, { ...launch, sibling, isNew: isNew(disk) });
@@ -126,7 +126,7 @@ async function keepRunning(
       );
       if (!holdsNode(disk)) return signal.aborted ? 0 : code;
     } else {
-      say(`the node of ${disk} failed, and starts again in ${restartMs / 1_000} s`, config);
+      say(`the node of ${disk} failed; restarting in ${restartMs / 1_000} s`, config);
       await waitFor(restartMs, signal);
     }
     if (signal.aborted) return 0;

@@ -23,7 +23,7 @@ export function settingsIn(text: string, path: string): Map<string, string | und
     throw refuse(syntaxFault(json, messageOf(error)));
   }
   if (typeof parsed !== "object" || parsed === null || Array.isArray(parsed)) {
-    throw refuse("it holds no JSON object");
+    throw refuse("it does not contain a JSON object");
   }
   const found = new Map<string, string | undefined>();
   for (const [name, value] of Object.entries(parsed)) {
@@ -52,7 +52,7 @@ function valueFault(value: unknown): string | undefined {
   }
   const isFlat = value === null || typeof value !== "object" ||
     (Array.isArray(value) && value.every((item) => typeof item === "string"));
-  return isFlat ? undefined : "expected text, number, boolean or list of texts";
+  return isFlat ? undefined : "expected a string, number, boolean or list of strings";
 }
 
 /** Takes whole tokens of JSON from the start, so it ends where the first wrong one begins. */
@@ -69,6 +69,6 @@ function syntaxFault(json: string, message: string): string {
     ? "write each \\ of a path as \\\\ or /"
     : rest.startsWith("#")
     ? "a comment begins with //"
-    : 'names and texts need straight double quotes: "name"';
+    : 'keys and strings need straight double quotes: "name"';
   return `line ${line} is not JSON; ${advice}`;
 }

@@ -102,7 +102,7 @@ function pathDoubt(path: string): string | undefined {
   }
   if (/^~[^/\\]/.test(path)) return "only ~/ stands for a home folder; write the whole path";
   if (/^(?:\$[{A-Za-z_]|%\w+%)|\$\{\w+\}/.test(path)) {
-    return "variables are not replaced here; write the whole path, or ~/ for your home folder";
+    return "variables are not expanded here; write the whole path, or ~/ for your home folder";
   }
   return undefined;
 }

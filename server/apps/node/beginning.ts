@@ -48,8 +48,8 @@ export function yieldToOtherPool(
   const { roster, founds } = consensus.status();
   if (!isOther || roster !== undefined || !founds || disk.returns) return;
   consensus.start(beginningOf({ disk, seat }, "never"));
-  const help = `The pool ${config.group} on this network has another secret, so this node waits. ` +
-    "On a node of that pool, type: skyring invite. Then start this node with --join and " +
-    "the token that it prints, or with another --group";
+  const help = `The pool ${config.group} on this network has a different secret, so this node is ` +
+    "waiting. On a node of that pool, run: skyring invite. Then start this node with --join " +
+    "and the token that it prints, or with another --group";
   log.error("other_secret", { help });
 }

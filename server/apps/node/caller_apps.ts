@@ -60,7 +60,7 @@ function narrowed(
   caller: Caller,
 ): App {
   const refuse: Handler = async ({ req }) => {
-    const error = new SkyringError("forbidden", "Cannot do this as a member: it needs an admin");
+    const error = new SkyringError("forbidden", "Access denied: only admins can do this");
     const page = await pageFor(req.raw, error);
     if (page === undefined) throw error;
     return page;

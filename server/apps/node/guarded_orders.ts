@@ -15,12 +15,12 @@ export function guardedOrders({ own, invite, nodeActions }: Services): Orders {
     return options;
   };
   return {
-    invite: () => assertNoLock(own, "make an invite", byFolder).then(invite),
+    invite: () => assertNoLock(own, "create an invite", byFolder).then(invite),
     nodeActions: {
       ...nodeActions,
       async collect(options) {
         // Blocks whose records were lost may be those of locked versions.
-        if (options?.force) await assertNoLock(own, "collect by force");
+        if (options?.force) await assertNoLock(own, "force a collection");
         return await nodeActions.collect(options);
       },
       leave: async (node, options) => nodeActions.leave(node, await checked("leave", options)),

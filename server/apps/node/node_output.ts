@@ -109,13 +109,16 @@ function welcome(node: NodeFace, { seat, config }: Place): string {
     ["data", seat.lock.folder],
     ...(token === undefined ? [] : [["token", token] as const]),
     isLoopback(config.host)
-      ? ["join", "deno task node, on this machine; start with --host 0.0.0.0 to let others in"]
+      ? [
+        "join",
+        "deno task node, on this machine; start with --host 0.0.0.0 to let other machines join",
+      ]
       : isInCluster
-      ? ["join", "deno task cli invite prints the line for another machine"]
+      ? ["join", "deno task cli invite prints the command for another machine"]
       : ["join", `on the other machine: ${joinCommand(node)}`],
   ];
   const lines = rows.map(([name, value]) => `  ${name.padEnd(10)} ${value}`);
-  return [`Skyring node ${seat.name} of group ${config.group}, pid ${Deno.pid}`, ...lines].join(
+  return [`Skyring node ${seat.name} of pool ${config.group}, pid ${Deno.pid}`, ...lines].join(
     "\n",
   );
 }

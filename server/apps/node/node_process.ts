@@ -146,7 +146,7 @@ async function untilTold(node: RunningNode, log: Log): Promise<number | "again" 
       toldAt = performance.now();
       told.resolve(reason);
     } else if (!supervised && performance.now() - toldAt > echoMs) {
-      console.error("skyring: stopped at once");
+      console.error("skyring: stopped immediately");
       Deno.exit(130);
     }
   };

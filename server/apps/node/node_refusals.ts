@@ -43,7 +43,7 @@ export function faultOf(
   },
 ): Refusal | undefined {
   if (!check.mayVote()) {
-    return { code: "starting", reason: "this node checks its database after a crash" };
+    return { code: "starting", reason: "this node is checking its database after a crash" };
   }
   if (catalog.overflows) {
     return { code: "node_read_only", reason: "this node has no space left for the list of files" };
@@ -63,10 +63,11 @@ export async function giveUp(
   const { folder } = lock;
   await disownDatabase(folder);
   const wasAlone = consensus.roster()?.council.every((id) => id === self) === true;
-  const text = `Cannot go on: other members met a later start of this node, so data folder ` +
-    `${folder} was restored from a backup; it starts again as a new node` +
+  const text =
+    "Cannot continue: other members have seen a later start of this node, so data folder " +
+    `${folder} was restored from a backup; it restarts as a new node` +
     (wasAlone
-      ? `. The others are read-only until one of them is told: forget ${self} --force`
+      ? `. The others are read-only until you run this on one of them: forget ${self} --force`
       : "");
   return new SkyringError("restored_disk", text, { data: { folder } });
 }
@@ -76,7 +77,8 @@ export function copied({ lock }: Seat, address: string): SkyringError {
   const { folder } = lock;
   return new SkyringError(
     "copied_identity",
-    `Cannot go on: another process at ${address} runs with a copy of data folder ${folder}`,
+    `Cannot continue: another process at ${address} is running with a copy of data folder ` +
+      `${folder}`,
     { data: { folder, address } },
   );
 }

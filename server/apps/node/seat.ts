@@ -158,7 +158,7 @@ async function takeFolder(
   }
   throw new SkyringError(
     "locked",
-    `Cannot start node: ${seatsMax} nodes already run on this machine`,
+    `Cannot start node: ${seatsMax} nodes are already running on this machine`,
   );
 }
 

@@ -39,10 +39,10 @@ export async function requireUsedFolder(config: Settings): Promise<void> {
     return;
   }
   const ways = config.join.length > 0
-    ? [`It was ${ownDisk}. To use the system's disk instead, type: rm ${note}`]
+    ? [`It was ${ownDisk}. To use the system's disk instead, run: rm ${note}`]
     : [
-      "If its data are lost and other nodes of the pool live, add: --join ADDRESS",
-      "To begin a new, empty pool here, add for one start: --new-pool",
+      "If its data is lost and other nodes of the pool are running, add: --join ADDRESS",
+      "To create a new, empty pool here, start once with: --new-pool",
     ];
   throw new SkyringError(
     "bad_setting",

@@ -23,7 +23,7 @@ async function install(): Promise<void> {
   const folder = join(root, "lib", "skyring");
   const script = join(folder, "skyring_main.js");
   if (existsSync(folder) && !existsSync(script)) {
-    throw new Error(`Cannot install in ${folder}: it holds something else`);
+    throw new Error(`Cannot install in ${folder}: it contains other files`);
   }
   // The installed command stays as it is if the build fails.
   const fresh = `${folder}.new`;

@@ -37,7 +37,7 @@ Deno.serve({
       return new Response("Cannot change the lesson from another site\n", { status: 403 });
     }
     const order = v.safeParse(orderSchema, Object.fromEntries(await request.formData()));
-    if (!order.success) return new Response("Cannot read the order\n", { status: 400 });
+    if (!order.success) return new Response("Cannot read the command", { status: 400 });
     lesson.act(order.output satisfies LessonOrder);
     const location = selected === null ? "/" : `/?at=${selected}`;
     return new Response(null, { status: 303, headers: { location } });

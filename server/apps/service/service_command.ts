@@ -145,7 +145,7 @@ async function install(order: Order): Promise<void> {
   const holder = kind === "node" && isNew ? await holderOf(folder) : undefined;
   if (holder !== undefined) {
     throw new Error(
-      `Cannot install ${name}: a node runs in ${folder} (pid ${holder.pid}); stop it first`,
+      `Cannot install ${name}: a node is running in ${folder} (pid ${holder.pid}); stop it first`,
     );
   }
   await prepareAccount(order, service);
@@ -190,7 +190,7 @@ function serviceOf({ flags, words, account, home }: Order): Service {
   // A folder that is missing is a typing error, or lies on a disk that is not mounted.
   if (service.kind !== "node" && !service.folders.every((folder) => existsSync(folder))) {
     const verb = service.kind === "sync" ? "sync" : "back up to";
-    throw misuse(`Cannot ${verb} ${service.folder}: there is no such folder; make it first`);
+    throw misuse(`Cannot ${verb} ${service.folder}: there is no such folder; create it first`);
   }
   // Only a checkout needs the packages in its user's cache. Nothing else may write to that cache.
   const cache = service.environment["DENO_DIR"] ??
@@ -215,7 +215,7 @@ function print({ manager, terminal }: Order, service: Service): void {
 
 function requireRights({ isSystem }: Order): void {
   if (!isSystem || Deno.build.os === "windows" || Deno.uid() === 0) return;
-  throw new CliFailure(exitCodes.notAllowed, "Cannot change a service of the system: use sudo");
+  throw new CliFailure(exitCodes.notAllowed, "Cannot change a system service: use sudo");
 }
 
 async function prepareAccount(
@@ -287,9 +287,11 @@ async function remove(order: Order): Promise<ExitCode> {
   await manager.stop(name).catch((error) => faults.push(messageOf(error)));
   await removeFiles(manager, name);
   await manager.forget?.().catch((error) => faults.push(messageOf(error)));
-  terminal.report(`removed ${name}; its data stay`, { name });
+  terminal.report(`removed ${name}; its data is kept`, { name });
   if (name.startsWith("skyring-backup-")) {
-    terminal.remark("the pool warns of a missing backup until: skyring backup --forget TARGET");
+    terminal.remark(
+      "the pool will warn about a missing backup until you run: skyring backup --forget TARGET",
+    );
   }
   if (faults.length === 0) return exitCodes.done;
   terminal.warn(`it may still run: ${faults[0]}`);

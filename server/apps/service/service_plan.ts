@@ -223,7 +223,7 @@ function loginOf(flags: ReadonlyMap<string, string>, sources: PlanSources): Reco
 function refuseOnceOnly(flags: ReadonlyMap<string, string>): void {
   const flag = onceOnlyFlags.find((name) => flags.has(name));
   if (flag === undefined) return;
-  throw misuse(`Cannot use --${flag} in a service: it is for one start by hand`);
+  throw misuse(`Cannot use --${flag} in a service: it is only for a single manual start`);
 }
 
 /** A service does not inherit the variables of this shell, so it gets a copy. */

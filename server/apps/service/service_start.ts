@@ -38,13 +38,13 @@ export async function faultOfStart(start: Start): Promise<string | undefined> {
     if (isNode && silent.length === 0) return undefined;
     if (await manager.stateOf(service.name) !== "running") {
       await waitFor(lookMs); // the journal may be a moment behind
-      return lastErrorIn(await start.log()) ?? "it has ended";
+      return lastErrorIn(await start.log()) ?? "it has exited";
     }
     // The nodes of other disks keep the service running when one is refused.
     const error = service.folders.length > 1 ? lastErrorIn(await start.log(), true) : undefined;
     if (error !== undefined) return error;
     if (performance.now() < deadline) continue;
-    return isNode ? `no node listens in ${silent.join(", ")} yet` : undefined;
+    return isNode ? `no node is listening in ${silent.join(", ")} yet` : undefined;
   }
 }
 

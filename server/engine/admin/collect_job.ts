@@ -104,10 +104,12 @@ export async function collectAll(run: CollectRun, ports: CollectPorts): Promise<
 function keptWords(bytes: number, untold: readonly string[]): string {
   const unknown = untold.length === 0
     ? ""
-    : `; more may stay on ${listed(untold.toSorted())}, whose version does not tell`;
+    : `; more may remain on ${listed(untold.toSorted())}, whose version does not report it`;
   if (bytes === 0) return unknown;
-  return `; ${formatSize(bytes)} that were in use a moment ago stay for about two more minutes, ` +
-    `or until the uploads and imports that run now have ended${unknown}`;
+  return `; ${
+    formatSize(bytes)
+  } that were recently in use are kept for about two more minutes, or ` +
+    `until the running uploads and imports finish${unknown}`;
 }
 
 async function collectOn(

@@ -121,7 +121,7 @@ export class Control {
     const { name } = this.#options;
     try {
       if (!decoded.ok) {
-        const text = `Cannot follow order to ${name}: ${decoded.reason}`;
+        const text = `Cannot run the request to ${name}: ${decoded.reason}`;
         throw new SkyringError("bad_message", text);
       }
       return await this.#follow(from, decoded.body);

@@ -137,7 +137,7 @@ export class Jobs {
       readonly params?: JobParams;
     },
   ): Promise<JobSnapshot> {
-    if (this.#stopping) throw new SkyringError("stopped", `Cannot begin ${kind}: node is stopping`);
+    if (this.#stopping) throw new SkyringError("stopped", `Cannot start ${kind}: node is stopping`);
     const ownLimit = this.#ownLimits.get(kind);
     const limit = ownLimit ?? jobsRunningMax;
     const running =
@@ -145,7 +145,7 @@ export class Jobs {
         ownLimit === undefined ? !this.#ownLimits.has(snapshot.kind) : snapshot.kind === kind
       ).length;
     if (running >= limit) {
-      throw new SkyringError("busy", `Cannot begin ${kind}: ${running} jobs are under way`, {
+      throw new SkyringError("busy", `Cannot start ${kind}: ${running} jobs are running`, {
         data: { limit },
         retriable: true,
       });
@@ -247,7 +247,10 @@ export class Jobs {
   async #carry(job: Job, runner: JobRunner | undefined): Promise<void> {
     try {
       if (runner === undefined) {
-        throw new SkyringError("conflict", "Cannot go on: this version knows no such job");
+        throw new SkyringError(
+          "conflict",
+          "Cannot continue: this version does not support this job",
+        );
       }
       const result = await runner({
         id: job.snapshot.id,

@@ -79,7 +79,7 @@ export async function runLeave(ports: LeavePorts, run: JobRun): Promise<void> {
     const { length } = membersOf(ports);
     const few = length < replicas ? `, but only ${length} of ${replicas} copies: add a node` : "";
     const risk = force
-      ? "; it was forced, so ask skyring health whether files lack copies or shards"
+      ? "; it was forced, so run skyring health to see whether files lack copies or shards"
       : "";
     report({ note: `done, and other nodes have every block and record${few || risk}` });
   } finally {
@@ -93,9 +93,9 @@ async function handOffFirst(ports: LeavePorts, run: JobRun): Promise<void> {
   const force = run.params["force"] === true;
   const { signal, report } = run;
   await takeTurn(ports, run);
-  report({ state: "running", note: "plans which blocks must move" });
+  report({ state: "running", note: "planning which blocks must move" });
   while (!ports.offered()) {
-    report({ state: "waiting", note: "first brings the records of an earlier pool" });
+    report({ state: "waiting", note: "first merging the records of an earlier pool" });
     await ports.clock.sleep(pollMs, signal);
     signal.throwIfAborted();
   }
@@ -124,8 +124,8 @@ async function takeTurn(ports: LeavePorts, run: JobRun): Promise<void> {
     if (hasTurn(ports)) return;
     const leaving = membersOf(ports).find((member) => member.leaving);
     const note = leaving === undefined
-      ? "asks the voting nodes for its turn"
-      : `waits for ${nameOf(leaving.id)}: one node leaves at a time`;
+      ? "asking the voting nodes for its turn"
+      : `waiting for ${nameOf(leaving.id)}: only one node can leave at a time`;
     run.report({ state: "waiting", note });
     await clock.sleep(pollMs, run.signal);
     run.signal.throwIfAborted();
@@ -188,7 +188,7 @@ async function leaveRoster(
 ): Promise<void> {
   consensus.propose({ kind: "leave" });
   while (consensus.status().member) {
-    report({ state: "running", note: "asks the voting nodes to remove this node" });
+    report({ state: "running", note: "asking the voting nodes to remove this node" });
     await clock.sleep(pollMs, signal);
     signal.throwIfAborted();
   }
@@ -202,7 +202,7 @@ async function awaitSettled(
     const { mayExit, unsettled } = consensus.status();
     if (mayExit) return;
     const note = unsettled === 0
-      ? "waits until most voting nodes know that it has left"
+      ? "waiting until most voting nodes know that it has left"
       : `${unsettled} slots of records are being taken over by others`;
     report({ note });
     await clock.sleep(pollMs, signal);

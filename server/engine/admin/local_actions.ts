@@ -52,7 +52,7 @@ export function createLocalActions(options: LocalActionsOptions): LocalActions {
     for (const kind of ["leave", "capacity"]) {
       const job = unfinished(kind);
       if (job === undefined) continue;
-      throw new SkyringError("conflict", `Cannot ${doing}: "${job.what}" is under way`, {
+      throw new SkyringError("conflict", `Cannot ${doing}: "${job.what}" is in progress`, {
         data: { job: job.id },
       });
     }

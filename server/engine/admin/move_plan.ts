@@ -127,7 +127,7 @@ function lostText({ lost, codeNeed: need, codeShards: shards, remaining }: MoveP
   const files = `files in the code ${need}+${shards - need} would be unreadable`;
   return remaining < need
     ? `${files}: they need ${need} nodes, and ${remaining} would be left. ${remedy}`
-    : `${files}: too few other nodes with their shards answer. Start the offline nodes first`;
+    : `${files}: too few other nodes with their shards are online. Start the offline nodes first`;
 }
 
 function belowText({ below, codeNeed: need, codeShards: shards, remaining }: MovePlan): string {

@@ -171,7 +171,7 @@ export function createNodeActions(options: NodeActionsOptions): NodeActions {
       if (node === self) return options.look();
       const reply = await control.ask(node, { kind: "look" }, { timeoutMs: askMsMax });
       if (reply.kind === "looked") return reply.look;
-      throw new SkyringError("bad_message", "Cannot look at a node: it answered something else");
+      throw new SkyringError("bad_message", "Cannot inspect the node: unexpected response");
     },
     settings: async (node) => {
       if (node === self) return options.settings;
@@ -179,7 +179,7 @@ export function createNodeActions(options: NodeActionsOptions): NodeActions {
       if (reply.kind === "settings") return reply.settings;
       throw new SkyringError(
         "bad_message",
-        "Cannot read settings: the node answered something else",
+        "Cannot read settings: unexpected response from the node",
       );
     },
     cancel: async (id) => {
@@ -271,8 +271,8 @@ function resolve(
 function resolveToEnd(options: NodeActionsOptions, node: string, given: OrderOptions): NodeId {
   const id = resolve(options, node);
   if (given.dryRun || given.force || !options.isOnlyRelay(id)) return id;
-  const state = "it is the only way between other nodes, and they would lose each other";
-  const text = `Cannot do without ${options.nameOf(id)}: ${state}; --force continues anyway`;
+  const state = "it is the only relay between other nodes, and they would be disconnected";
+  const text = `Cannot take ${options.nameOf(id)} offline: ${state}; --force continues anyway`;
   throw new SkyringError("conflict", text, { data: { node: id } });
 }
 
@@ -334,7 +334,7 @@ async function forget(
     if (clock.now() > deadline) {
       throw new SkyringError(
         "no_quorum",
-        `Cannot forget ${name}: the voting nodes did not decide`,
+        `Cannot forget ${name}: the voting nodes did not reach a quorum`,
         {
           data: { withinMs: forgetMsMax },
           retriable: true,
@@ -353,8 +353,9 @@ function assertNothingLost(name: string, losses: Losses): void {
   if (blocksLost === 0 && silent.length > 0) {
     // A silent member may have used up the time of the search.
     const which = complete ? formatCount(filesUnknown, "file") : "all files";
-    const text = `Cannot forget ${name}: nobody can tell whether ${which} ` +
-      `would stay whole while ${listed(silent)} ${silent.length === 1 ? "does" : "do"} not answer`;
+    const text =
+      `Cannot forget ${name}: it is unknown whether ${which} would stay complete while ` +
+      `${listed(silent)} ${silent.length === 1 ? "does" : "do"} not answer`;
     throw new SkyringError("conflict", text, { data: { filesUnknown, silent } });
   }
   if (blocksLost === 0) return;

@@ -117,7 +117,8 @@ function withCapacity(ports: ResizePorts, bytes: number): readonly Member[] {
   if (bytes > possible) {
     throw new SkyringError(
       "full",
-      `Cannot offer ${formatSize(bytes)}: the disk has room for ${formatSize(possible)}`,
+      `Cannot set the capacity to ${formatSize(bytes)}: the disk has room for only ` +
+        `${formatSize(possible)}`,
       {
         data: { needed: bytes, have: possible },
       },
@@ -145,7 +146,7 @@ async function untilInRoster(
   while (presentOf(ports) !== bytes) {
     report({
       state: "running",
-      note: `asks the voting nodes for a capacity of ${formatSize(bytes)}`,
+      note: `asking the voting nodes for a capacity of ${formatSize(bytes)}`,
     });
     await ports.clock.sleep(pollMs, signal);
     signal.throwIfAborted();

@@ -155,7 +155,10 @@ function checkRights({ buckets, expiresAt, grants }: AccessRights, now: number):
     throw new SkyringError("bad_setting", "Cannot use expires: expected a time in the future");
   }
   if (grants !== undefined && buckets !== undefined) {
-    throw new SkyringError("bad_setting", "Cannot use both buckets and grants: grants name theirs");
+    throw new SkyringError(
+      "bad_setting",
+      "Cannot use both buckets and grants: each grant specifies its own bucket",
+    );
   }
   if (buckets !== undefined && (buckets.length === 0 || !buckets.every(isBucketName))) {
     throw new SkyringError(
@@ -261,7 +264,7 @@ async function endKey({ own, rootKey }: KeyPorts, id: string): Promise<void> {
   }
   if (isChosenId(id) && await own.get(chosenKeys, id)) return await own.remove(chosenKeys, id);
   if (id === rootKey?.id) throw inSettings("revoke", id);
-  throw new SkyringError("not_found", `Cannot revoke ${id}: it is no access key`);
+  throw new SkyringError("not_found", `Cannot revoke ${id}: it is not an access key`);
 }
 
 function inSettings(verb: string, id: string): SkyringError {

@@ -430,8 +430,8 @@ function failed(cause: unknown): SkyringError {
 function unavailable(id: Cid, faults: Readonly<Record<string, number>>): SkyringError {
   const met = Object.entries(faults).map(([fault, count]) => `${fault} ${count}`);
   const state = isShardId(id)
-    ? `no ${needOf(id)} holders gave right shards of it`
-    : "no node that answers has an intact copy";
+    ? `no ${needOf(id)} holders returned valid shards of it`
+    : "no online node has an intact copy";
   return new SkyringError(
     "unavailable",
     `Cannot fetch block: ${state}${met.length > 0 ? ` (${met.join(", ")})` : ""}`,

@@ -269,7 +269,7 @@ function add(ahead: Ahead, part: Ahead["parts"][number]): void {
 function unheard(): void {}
 
 function contradicts(cid: Cid, reason: string): SkyringError {
-  return new SkyringError("corrupt", `Cannot read file: its DAG is not sound (${reason})`, {
+  return new SkyringError("corrupt", `Cannot read file: its DAG is invalid (${reason})`, {
     data: { cid, reason },
   });
 }

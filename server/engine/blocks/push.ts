@@ -189,7 +189,7 @@ class Push {
       const piece = next.value;
       received += piece.length;
       if (received > contentLength) {
-        throw failure("bad_request", `more than the announced ${contentLength} bytes came`);
+        throw failure("bad_request", `received more than the declared ${contentLength} bytes`);
       }
       for (const { hash } of hashes) hash.update(piece);
       const chunks = chunker.push(piece);
@@ -197,14 +197,16 @@ class Push {
       for (const chunk of chunks) await this.#leaf(chunk);
     }
     if (received < contentLength && contentLength !== Infinity) {
-      throw failure("short_body", `${received} of ${contentLength} bytes came`, {
+      throw failure("short_body", `received ${received} of ${contentLength} bytes`, {
         received,
         expected: contentLength,
       });
     }
     for (const { hash, digest, algorithm } of hashes) {
       if (!hash.digest().equals(digest)) {
-        throw failure("digest_mismatch", `${algorithm} is not the announced one`, { algorithm });
+        throw failure("digest_mismatch", `${algorithm} does not match the declared one`, {
+          algorithm,
+        });
       }
     }
     const last = chunker.end();

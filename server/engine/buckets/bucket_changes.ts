@@ -55,12 +55,15 @@ export async function changeBucket(
   const needsBucket = Object.keys(change).some((one) => one !== "quota" && one !== "hold");
   if (exists && !isBucketName(bucket) && needsBucket) {
     const text =
-      `Cannot change ${bucket}: it can have only a quota. Other settings need the name ` +
-      `of a bucket: ${newBucketRule}`;
+      `Cannot change ${bucket}: it can have only a quota. Other settings require a valid ` +
+      `bucket name: ${newBucketRule}`;
     throw new SkyringError("bad_setting", text);
   }
   if (change.public !== undefined && change.policy !== undefined) {
-    throw new SkyringError("bad_setting", "Cannot set both public and policy: each is the policy");
+    throw new SkyringError(
+      "bad_setting",
+      "Cannot set both public and policy: both set the bucket policy",
+    );
   }
   const { lock, versioning = lock && "Enabled" } = change;
   const keeping = versioning &&

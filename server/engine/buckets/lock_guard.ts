@@ -18,8 +18,9 @@ export async function assertNoLock(own: OwnRecords, what: string, otherwise = ""
     const bucket = page.items.find(({ value }) => value.lock !== undefined)?.id;
     after = page.next;
     if (bucket === undefined) continue;
-    const text = `Cannot ${what}: bucket ${bucket} has object lock. ` +
-      `Ask a node that was started with --allow-despite-lock${otherwise}`;
+    const text =
+      `Cannot ${what}: bucket ${bucket} has object lock. Use a node that was started with ` +
+      `--allow-despite-lock${otherwise}`;
     throw new SkyringError("forbidden", text, { data: { bucket } });
   }
 }

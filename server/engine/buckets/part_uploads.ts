@@ -280,9 +280,13 @@ export class PartUploads {
       named: cids.map((cid, index) => ({ number: index + 1, cid })),
       isAsNamed: (info, { cid }) => info.cid === cid,
       refusal: ({ number }) =>
-        new SkyringError("conflict", `${cannot}: part ${number} is missing, or has other bytes`, {
-          data: { upload: upload.id, part: number },
-        }),
+        new SkyringError(
+          "conflict",
+          `${cannot}: part ${number} is missing, or has different content`,
+          {
+            data: { upload: upload.id, part: number },
+          },
+        ),
     });
     const size = parts.reduce((sum, part) => sum + part.size, 0);
     const fault = parts.slice(0, -1).some((part) => part.size !== upload.partBytes)

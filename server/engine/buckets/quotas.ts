@@ -156,7 +156,8 @@ function overQuota(
   { bytes, room, partBytes }: Readonly<Record<"bytes" | "room" | "partBytes", number>>,
 ): SkyringError {
   const parts = partBytes > 0 ? `, while unfinished uploads take ${formatSize(partBytes)}` : "";
-  const text = `Cannot store ${formatSize(bytes)} in ${folder}/: ` +
-    `${formatSize(room)} are left of its quota of ${formatSize(quota)}${parts}`;
+  const text =
+    `Cannot store ${formatSize(bytes)} in ${folder}/: only ${formatSize(room)} are left of ` +
+    `its quota of ${formatSize(quota)}${parts}`;
   return new SkyringError("full", text, { data: { bucket: folder, quota } });
 }

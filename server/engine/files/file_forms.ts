@@ -96,7 +96,8 @@ function allowedForm(name: string, facts: WriteFacts & { readonly asked: Asked }
   const wanted = formOfWrite(facts);
   if (!isMember || topFolderOf(name) === by || (source ?? replaced) === undefined) return wanted;
   if (wanted.replicas >= formOfWrite({ ...facts, asked: {} }).replicas) return wanted;
-  const text = `Cannot give ${name} fewer copies: outside of your own folder, only admins can`;
+  const text =
+    `Cannot reduce the copies of ${name}: only admins can do that outside of your own folder`;
   throw new SkyringError("forbidden", text, { data: { name } });
 }
 
@@ -105,7 +106,7 @@ export async function prepare(ports: FormPorts, code: Form, asked: Asked): Promi
   if (asked.need !== undefined) assertMembersFor(code, ports.ring.placement().members.length);
   // The feature cannot be switched off again.
   if (asked.need !== undefined && asked.isMember && !hasShards(ports.ring)) {
-    const text = `Cannot use ${formText(code)}: only admins can switch on erasure coding`;
+    const text = `Cannot use ${formText(code)}: only admins can enable erasure coding`;
     throw new SkyringError("forbidden", text);
   }
   await ports.policies.useCodes(asked.signal);
@@ -130,7 +131,7 @@ export async function storeInForm(
 ): Promise<void> {
   const { need, least } = await linkContent(ports, { cid, ...to, signal });
   if (isFormWhole(to, { need, least, members: ports.ring.placement().members.length })) return;
-  const text = `Cannot convert to ${formWords(to)} now: too few nodes answer and have space`;
+  const text = `Cannot convert to ${formWords(to)} now: too few nodes are online and have space`;
   throw new SkyringError("too_few_copies", text, { retriable: true });
 }
 

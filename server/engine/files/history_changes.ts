@@ -226,7 +226,7 @@ export async function readPage(ports: PullPorts, page: VersionPage): Promise<rea
   const dag = await openDag(ports, cid, { replicas });
   const read = decodeList(joined(await Array.fromAsync(dag.read({ start: 0, end: size }))), page);
   if (read !== undefined) return read;
-  throw new SkyringError("corrupt", `Cannot read the versions in ${cid}: it is no such list`);
+  throw new SkyringError("corrupt", `Cannot read the versions in ${cid}: it is not a version list`);
 }
 
 /** Runs work that changes nothing when `open` throws, again after each page that it needs. */

@@ -11,7 +11,7 @@ const entriesAtOnce = 1_000;
  */
 export function requireCurrent({ name, stale }: Pick<FileInfo, "name" | "stale">): void {
   if (!stale) return;
-  const text = `Cannot tell the present version of ${name}: too few of its owners answered`;
+  const text = `Cannot determine the current version of ${name}: too few of its voters responded`;
   throw new SkyringError("no_quorum", text, { data: { name }, retriable: true });
 }
 
@@ -21,9 +21,13 @@ export function requireCurrent({ name, stale }: Pick<FileInfo, "name" | "stale">
  */
 export function requireWhole({ stale }: Pick<EntryPage, "stale">): void {
   if (!stale) return;
-  throw new SkyringError("no_quorum", "Cannot list: a node that may know more did not answer", {
-    retriable: true,
-  });
+  throw new SkyringError(
+    "no_quorum",
+    "Cannot list: a node that may have more files did not respond",
+    {
+      retriable: true,
+    },
+  );
 }
 
 /**

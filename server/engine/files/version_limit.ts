@@ -119,7 +119,7 @@ export function startVersionLimit(options: VersionLimitOptions): void {
       return { more: false, progress: "the earlier versions are held after a mass change" };
     }
     await collect(signal);
-    return { more: false, progress: "gave up the oldest versions" };
+    return { more: false, progress: "purged the oldest versions" };
   };
   workers.start({ name: "versions", everyMs, step });
 }

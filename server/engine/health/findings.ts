@@ -64,7 +64,7 @@ export function findingsOf({ problems, room, summary }: Health, members: number)
     found.some((one) => one.what === what && one.state === "bad")
   );
   const good = {
-    ...mayFail ? {} : { writing: "names can be written" },
+    ...mayFail ? {} : { writing: "the pool accepts writes" },
     members: `${members} of ${members} answer`,
     ...problems.length > 0 ? {} : { copies: summary },
     space: `room for ${formatSize(room.free)} more with ${counted(room.copies, "copy")}`,

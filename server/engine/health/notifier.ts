@@ -80,7 +80,7 @@ export class Notifier {
     }
     const posted = this.#notices.posted();
     if (this.#notices.postedKeys() !== before) await file.save({ posted }).catch(onFailed);
-    const progress = `${counted(posted.length, "problem")} posted and not ended`;
+    const progress = `${counted(posted.length, "problem")} reported and not yet resolved`;
     return { more: false, progress: url === undefined ? "no address is set" : progress };
   }
 

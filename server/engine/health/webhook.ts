@@ -43,7 +43,7 @@ export function postTest(
   address: string,
   { sender, signal }: { sender: Sender; signal: AbortSignal },
 ): Promise<void> {
-  const words = { title: "Test message", detail: "Problems of this pool will be posted here." };
+  const words = { title: "Test message", detail: "Problems with this pool will be reported here." };
   const body = { ...commonFields(words, sender), event: "test" };
   return post(address, { body, isUrgent: false, tag: "bell", signal });
 }
@@ -80,7 +80,7 @@ function bodyOf({ event, problem }: Notice, sender: Sender) {
   const { code, severity, message, action, nodes, files } = problem;
   const isOver = event === "resolved";
   const title = `${problemKinds[code].title}${isOver ? " (resolved)" : ""}`;
-  const detail = isOver ? `This has ended: ${message}` : `${message} ${action}`;
+  const detail = isOver ? `Resolved: ${message}` : `${message} ${action}`;
   const facts = { event, code, severity, message, action, nodes, files };
   return { ...commonFields({ title, detail }, sender), ...facts };
 }

@@ -217,7 +217,7 @@ async function bytesOf(
     const content = found.value?.content;
     if (content !== undefined) return content;
     // Only the catalogs still knew the key after its deciders' disks were given up.
-    const text = `Cannot read key ${key}: its value was lost with the disks that were given up`;
+    const text = `Cannot read key ${key}: its value was lost with the nodes that were forgotten`;
     throw new SkyringError("unavailable", text, { data: { key } });
   }
   const file = await openDag(ports, blocks.root, { replicas: blocks.replicas, signal });
@@ -275,7 +275,7 @@ function tooLarge(bytes: number): SkyringError {
 }
 
 function tooFewAnswers(key: string): SkyringError {
-  const text = `Cannot tell the present value of key ${key}: too few of its owners answered`;
+  const text = `Cannot determine the current value of key ${key}: too few of its voters responded`;
   return new SkyringError("no_quorum", text, { data: { key }, retriable: true });
 }
 

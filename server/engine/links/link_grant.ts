@@ -22,9 +22,9 @@ export interface Grant {
 export type LinkFault = "damaged" | "expired" | "ended" | "deleted";
 
 const faultWords: Readonly<Record<LinkFault, string>> = {
-  damaged: "it is incomplete, or of another pool",
+  damaged: "it is incomplete, or belongs to another pool",
   expired: "it has expired",
-  ended: "it was ended",
+  ended: "it was revoked",
   deleted: "its file was deleted",
 };
 const unlistedMark = "-old";

@@ -116,5 +116,8 @@ async function working(ports: LinkPorts, links: readonly ListedLink[]): Promise<
 }
 
 function unknownLink(): SkyringError {
-  return new SkyringError("not_found", "Cannot find that link: it may have ended");
+  return new SkyringError(
+    "not_found",
+    "Cannot find that link: it may have expired or been revoked",
+  );
 }

@@ -88,7 +88,10 @@ export class LinkUploads {
   async begin(link: OpenLink, given: PartsWish): Promise<Shaped<typeof partUploadAnswer>> {
     const { size, key = randomUUID() } = given;
     if (size === undefined) {
-      throw new SkyringError("bad_request", "Cannot upload the file: a link needs its size first");
+      throw new SkyringError(
+        "bad_request",
+        "Cannot upload the file: an upload link requires the file size in advance",
+      );
     }
     const wish = { ...given, key, name: recordOf(link).folder + plainName(given.name) };
     const parts = this.#partsOf(link);
@@ -303,7 +306,7 @@ function isUnfinished(record: LinkRecord, upload: string): boolean {
 }
 
 function isUnderWay(what: string): SkyringError {
-  const text = `Cannot upload the file now: ${what} is under way already; try again`;
+  const text = `Cannot upload the file now: ${what} is already in progress; try again`;
   return new SkyringError("busy", text, { retriable: true });
 }
 
@@ -334,7 +337,10 @@ function lackOfRoom(
   const refusal = (code: "too_large" | "busy", why: string) =>
     new SkyringError(code, `Cannot upload the file: ${why}`, { data: { left } });
   if (files + unfinished.length >= filesMax) {
-    return refusal("too_large", `this link has taken its ${formatCount(filesMax, "file")}`);
+    return refusal(
+      "too_large",
+      `this link has reached its limit of ${formatCount(filesMax, "file")}`,
+    );
   }
   if (more > left) {
     const others = reserved > 0 ? `, while unfinished uploads take ${formatSize(reserved)}` : "";

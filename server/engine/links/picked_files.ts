@@ -52,7 +52,7 @@ export async function filesUnder(
 
 function assertAtMost(count: number, limit: number): void {
   if (count <= limit) return;
-  const text = `Cannot take all these files at once: there are more than ${limit}`;
+  const text = `Cannot select all these files at once: there are more than ${limit}`;
   throw new SkyringError("too_large", text, { data: { limit } });
 }
 

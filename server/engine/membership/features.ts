@@ -55,7 +55,7 @@ export class Features {
       const isStarting = refusal?.code === "not_ready" || this.#awaitsProfile();
       if (refusal !== undefined && (isLate || !isStarting)) throw refusal;
       if (isLate) {
-        const text = `Cannot switch on ${name} now: too few nodes answered in time`;
+        const text = `Cannot enable ${name} now: too few nodes answered in time`;
         throw new SkyringError("outcome_unknown", text, { retriable: true });
       }
       await clock.sleep(lookMs, signal);
@@ -105,7 +105,7 @@ export class Features {
     const roster = consensus.roster();
     const rows = new Map(members().map((row) => [row.id, row]));
     if (roster === undefined || !roster.members.every(({ id }) => rows.has(id))) {
-      const text = `Cannot switch on ${name}: this node has not joined yet`;
+      const text = `Cannot enable ${name}: this node has not joined yet`;
       return new SkyringError("not_ready", text, { retriable: true });
     }
     const lacking = [...rows.values()].filter(({ features }) => !features?.includes(name));
@@ -113,8 +113,9 @@ export class Features {
     const named = lacking.map((row) =>
       `${row.name} (${row.version === "" ? "version unknown" : row.version})`
     );
-    const text = `Cannot switch on ${name}: every node must know it, also a stopped one. ` +
-      `Upgrade and start ${named.join(", ")}`;
+    const text =
+      `Cannot enable ${name}: every node must support it, including stopped ones. Upgrade and ` +
+      `start ${named.join(", ")}`;
     const upgrade = lacking.map((row) => row.name);
     return new SkyringError("conflict", text, { data: { feature: name, upgrade } });
   }

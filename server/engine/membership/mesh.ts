@@ -36,8 +36,9 @@ const earlyMs = 2_000;
 const earlyEveryMs = 100;
 /** Steps without a connection before the log gives advice. Other machines may still start. */
 const aloneSteps = 5;
-const aloneAdvice = "No other node of the pool answers. If they run and have new addresses, " +
-  "start this node once with --join and the address of one of them.";
+const aloneAdvice =
+  "No other node of the pool responds. If they are running at new addresses, start this node " +
+  "once with --join and the address of one of them.";
 
 /** The loop that keeps the connections. */
 export class Mesh {

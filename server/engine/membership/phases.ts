@@ -32,7 +32,7 @@ export function phaseOf(facts: PhaseFacts): { readonly phase: Phase; readonly be
   if (facts.leaving) {
     return {
       phase: "leaving",
-      because: "it was told to leave, and hands its blocks and records to others",
+      because: "it is leaving, and is handing over its blocks and records",
     };
   }
   if (!facts.isMember) return phaseOutside(facts);
@@ -44,7 +44,7 @@ export function phaseOf(facts: PhaseFacts): { readonly phase: Phase; readonly be
     return { phase: "read-only", because: `${answering} of ${size} voting nodes answer` };
   }
   if (facts.paused) {
-    return { phase: "read-only", because: "it was paused, and compares with others first" };
+    return { phase: "read-only", because: "it was paused, and is catching up with the others" };
   }
   if (!facts.catalog.complete && facts.members > 1) {
     const because = `${count(facts.catalog.records, "record")} so far`;
@@ -76,11 +76,11 @@ export function createPhaseHolder(now: number): PhaseHolder {
 
 function phaseOutside(facts: PhaseFacts): { readonly phase: Phase; readonly because: string } {
   if (facts.founds) {
-    const because = "it is in no pool: it looks for one, and founds one if there is none";
+    const because = "it is looking for a pool, and creates one if there is none";
     return { phase: "looking for peers", because };
   }
   if (facts.peers === 0) {
-    return { phase: "looking for peers", because: "no member of the group is connected" };
+    return { phase: "looking for peers", because: "no member of the pool is connected" };
   }
   const because = `it asked ${count(facts.peers, "member")} to add it to the pool`;
   return { phase: "joining", because };
@@ -91,7 +91,7 @@ function phaseOfBlocks(facts: PhaseFacts): { readonly phase: Phase; readonly bec
     return { phase: "full", because: "its capacity is used up: other nodes take new copies" };
   }
   if (!facts.wantedKnown) {
-    return { phase: "picking blocks", because: "it computes which blocks it should hold" };
+    return { phase: "picking blocks", because: "it is computing which blocks it should store" };
   }
   if (facts.wanted > 0) {
     return { phase: "fetching blocks", because: `${count(facts.wanted, "block")} wanted` };

@@ -123,6 +123,6 @@ function idsOf({ members }: Roster): NodeId[] {
 }
 
 function notJoined(): never {
-  const text = "Cannot tell the voters: this node has not joined a pool yet";
+  const text = "Cannot list the voters: this node has not joined a pool yet";
   throw new SkyringError("not_ready", text, { retriable: true });
 }

@@ -208,7 +208,7 @@ export class Records {
     const change = { kind: "edit", edit: apply, request: mark } as const;
     const deadlineMs = changeDeadlineMs - (this.#options.sleptMs() - sleptMs);
     if (deadlineMs <= 0) {
-      throw refusal(key, "no_quorum", "this node was paused after the request came");
+      throw refusal(key, "no_quorum", "this node was paused after the request arrived");
     }
     const outcome = await this.#options.operate(key, change, { deadlineMs });
     switch (outcome.kind) {
@@ -327,8 +327,9 @@ function decidedCopy(copied: Value | undefined, outcome: Outcome): Value | undef
 const reasons = {
   no_quorum: "too few of its voters answered",
   outcome_unknown:
-    "its voters fell silent or others changed it meanwhile, so it may have been written",
-  busy: "too many changes are under way",
+    "its voters stopped responding or it was changed concurrently, so the write may have " +
+    "succeeded",
+  busy: "too many changes are in progress",
 };
 
 /** Nothing was written, and `awaited` are the nodes that keep it so. */

@@ -95,7 +95,7 @@ export function startSecondContents(options: SecondContentsOptions): SecondConte
       if (!await fresh()) return waiting;
       pass = { under: present, after: "", late: new Set() };
     }
-    if (!catalog.isSaved) return { more: false, progress: "waiting for room on the disk" };
+    if (!catalog.isSaved) return { more: false, progress: "waiting for free disk space" };
     const now = pass;
     const done = await look(now, options);
     copied += done.copied;

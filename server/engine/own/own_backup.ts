@@ -92,7 +92,7 @@ export function openRecord(saved: SavedRecord, ports: Pick<BackupPorts, "poolKey
   const record = isSealed ? v.parse(plainShape, JSON.parse(unsealed(saved.sealed, ports))) : saved;
   const name = allowed(checkOldName(record.name));
   if (isOwnRecord(name) && isSecretName(name) === isSealed) return { ...record, name };
-  throw new SkyringError("bad_name", `Cannot restore ${name}: it is no record of a backup`);
+  throw new SkyringError("bad_name", `Cannot restore ${name}: it is not a backup record`);
 }
 
 /**
@@ -151,6 +151,6 @@ function unsealed(text: string, { poolKeys }: Pick<BackupPorts, "poolKeys">): st
       reason = messageOf(error);
     }
   }
-  const message = "Cannot open this record: it is damaged, or of a pool with another secret";
+  const message = "Cannot open this record: it is damaged, or from a pool with a different secret";
   throw new SkyringError("bad_setting", message, { data: { reason } });
 }

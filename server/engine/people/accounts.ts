@@ -185,7 +185,7 @@ export class Accounts implements Visitors {
     const isNew = (id: string) => expiryOfSession(id) - sessionMs > this.#startedAt - 1_000;
     if (!this.options.isInStep() && !tokenSessions.some(isNew)) {
       const text =
-        "Cannot check this login yet: this node may lack the newest logouts. Log in again";
+        "Cannot check this login yet: this node may not have the latest logouts. Log in again";
       throw new SkyringError("not_ready", text, { retriable: true, data: { needsLogin: true } });
     }
     for (const id of tokenSessions) {
@@ -268,7 +268,7 @@ export class Accounts implements Visitors {
   /** The directory, once this node has caught up. @throws {SkyringError} not_ready */
   current(): Promise<Directory> {
     if (this.options.isInStep()) return this.#inCatalog();
-    const text = "Cannot check rights yet: this node may lack the newest changes of users";
+    const text = "Cannot check permissions yet: this node may not have the latest changes to users";
     return Promise.reject(new SkyringError("not_ready", text, { retriable: true }));
   }
 }

@@ -281,7 +281,7 @@ function guardedVersions(kept: KeptVersions, caller: Caller): Omit<KeptVersions,
       const weakens = order.bypassesGovernance || order.lock.legalHold === false;
       check(weakens || may(caller, "replace", name) ? "replace" : "create", name, order);
       if (order.lock.legalHold === false && !managesBuckets(caller)) {
-        throw forAdmins("end a legal hold");
+        throw forAdmins("release a legal hold");
       }
       await kept.setLock(name, order);
     },

@@ -28,7 +28,7 @@ export async function inviteUser(
 ): Promise<{ readonly path: string; readonly expires: number }> {
   assertAdmin(ports.caller);
   if ((await ports.accounts.directory()).sso?.passwords === false) {
-    const text = `Cannot invite ${name}: passwords are switched off. Link them to the provider`;
+    const text = `Cannot invite ${name}: passwords are disabled. Link them to the provider`;
     throw new SkyringError("conflict", text);
   }
   const code = `${name}~${randomId()}`;
@@ -57,7 +57,10 @@ export async function acceptInvitation(
     readonly displayName?: string;
   },
 ): Promise<SessionOwner> {
-  const ended = new SkyringError("not_found", "Cannot use this invitation: it was used or expired");
+  const ended = new SkyringError(
+    "not_found",
+    "Cannot use this invitation: it has been used or has expired",
+  );
   const name = await invitedBy(ports, code);
   if (name === undefined) throw ended;
   await ports.accounts.assertPasswordsOn();
@@ -85,7 +88,10 @@ export async function changePassword(
   const { accounts, caller, own } = ports;
   const { name } = caller;
   if (name === undefined) {
-    throw new SkyringError("bad_request", "Cannot change a password: the admin token has none");
+    throw new SkyringError(
+      "bad_request",
+      "Cannot change a password: the admin token does not belong to a user",
+    );
   }
   assertSelfOrAdmin(caller, name);
   const wrong = new SkyringError("forbidden", "Cannot change the password: the old one is wrong");

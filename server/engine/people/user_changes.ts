@@ -43,7 +43,7 @@ export function assertAdmin({ role, mayWrite }: Caller, access: Grant["access"] 
 export function assertSelfOrAdmin(caller: Caller, name: string, access?: Grant["access"]): void {
   if (caller.name !== name) return assertAdmin(caller, access);
   if (!caller.isLimited) return;
-  throw new SkyringError("forbidden", "Cannot manage this account with a key that has limits");
+  throw new SkyringError("forbidden", "Cannot manage this account with a restricted key");
 }
 
 /** Refuses a name that no user or group can have. @throws {SkyringError} bad_name */
@@ -90,7 +90,10 @@ export function withGrants(
     else next.set(folder, { folder, access, ...isShared && { isShared } });
   }
   if (next.size > grantsMax && next.size > grants.length) {
-    throw new SkyringError("too_large", `Cannot give rights on over ${grantsMax} folders`);
+    throw new SkyringError(
+      "too_large",
+      `Cannot grant permissions on more than ${grantsMax} folders`,
+    );
   }
   return [...next.values()];
 }

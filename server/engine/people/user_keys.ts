@@ -78,7 +78,7 @@ export async function makeUserKey(
     edit(user) {
       const others = keptKeys(user, directory, ports).filter((other) => other.id !== id);
       if (others.length < keysMax) return { ...user, keys: [...others, key] };
-      throw new SkyringError("too_large", `Cannot create a key: ${name} has ${keysMax} already`);
+      throw new SkyringError("too_large", `Cannot create a key: ${name} already has ${keysMax}`);
     },
   });
   const isFolder = ({ folder, isPattern }: Grant) => !isPattern && folder.endsWith("/");

@@ -78,7 +78,10 @@ export async function addAccount(
     sso,
     ...await newPassword(wish.password),
   };
-  const taken = new SkyringError("conflict", `Cannot create user ${name}: there is one already`);
+  const taken = new SkyringError(
+    "conflict",
+    `Cannot create user ${name}: that user already exists`,
+  );
   if ((await own.get(userRecords, name))?.value.user) throw taken;
   if (!wish.takesFolder) await assertFolderFree(ports, name);
   await accounts.options.switchOn();
@@ -138,7 +141,9 @@ export async function removeAccount(
   const { own, caller } = ports;
   assertAdmin(caller);
   if (heir !== undefined && (folder === "trash" || heir === name)) {
-    const text = `Cannot give ${name}/ to ${heir}: that needs a kept folder and another user`;
+    const text =
+      `Cannot give ${name}/ to ${heir}: the folder must be kept, and the new owner must be ` +
+      "another user";
     throw new SkyringError("bad_setting", text);
   }
   const key = ["user.remove", name];

@@ -127,7 +127,9 @@ class ConversionRun {
     try {
       const conversion = await this.#claim();
       if (conversion === null) return void this.#run.report({ note: "The files are converted" });
-      if (conversion.job !== this.#run.id) return `${nameOf(conversion.node)} goes on with them`;
+      if (conversion.job !== this.#run.id) {
+        return `${nameOf(conversion.node)} continues the conversion`;
+      }
       const lack = this.#hasLeft ? this.#lackOfNodes() : undefined;
       if (lack !== undefined) return lack.message;
       await this.#count();

@@ -132,7 +132,7 @@ export async function openBrake(options: BrakeOptions): Promise<Brake> {
         return false;
       }
       const reason = `${unreferenced.blocks} of its ${formatCount(held.blocks, "block")} ` +
-        `(${formatSize(unreferenced.bytes)}) lost their names without a delete`;
+        `(${formatSize(unreferenced.bytes)}) lost their names without being deleted`;
       const help = `skyring rescue ${options.folder} --to DIR copies them out, ` +
         "and skyring collect --force deletes them";
       if (waits === undefined) log.warn("collector_waits", { reason, help });

@@ -179,7 +179,10 @@ function assertWhole(
     const names = [...files.slice(0, filesNamed), ...filesLost > filesNamed ? ["..."] : []];
     const of = filesLost === 0 ? "" : ` of ${formatCount(filesLost, "file")} (${names.join(", ")})`;
     const what = `${formatCount(blocksLost, "block")}${of}`;
-    throw new SkyringError("corrupt", `Cannot repair ${what}: no node has a good copy; ${found}`);
+    throw new SkyringError(
+      "corrupt",
+      `Cannot repair ${what}: no node has an intact copy; ${found}`,
+    );
   }
   if (unread.length === 0) return;
   throw new SkyringError(

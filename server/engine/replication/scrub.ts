@@ -219,7 +219,7 @@ export class Scrub {
 
   #progress(): string {
     const oldest = this.#verifiedSince === undefined
-      ? "first round under way"
+      ? "first pass in progress"
       : `all verified since ${new Date(this.#verifiedSince).toISOString()}`;
     return `${oldest}; ${counted(this.#read, "block")} read back, ${this.#bad} bad`;
   }

@@ -106,7 +106,7 @@ export function createPoolRecords(ports: PoolRecordsPorts): PoolRecords {
     async page({ after, limit }) {
       await ports.assertReadable();
       if (after === null && !await ports.freshCatalog() || ports.catalog.rebuilding) {
-        const text = "Cannot list all records: this node may lack some of them now";
+        const text = "Cannot list all records: this node may not have all of them yet";
         throw new SkyringError("unavailable", text, { retriable: true });
       }
       const entries = ports.catalog.page({ after: pastSecrets(after), limit });
@@ -281,25 +281,28 @@ async function linkAll(
     if (need > 1) await ports.useFeature(erasureFeature, signal);
     const found = await linkContent(ports, { cid, replicas, need, signal });
     if (found.size !== size) {
-      throw new SkyringError("bad_request", `Cannot restore it: ${cid} has another size`);
+      throw new SkyringError("bad_request", `Cannot restore it: ${cid} has the wrong size`);
     }
     if (found.need !== need) {
-      throw new SkyringError("conflict", "Cannot restore it: too few nodes take its shards now");
+      throw new SkyringError(
+        "conflict",
+        "Cannot restore it: too few nodes can store its shards now",
+      );
     }
   }
 }
 
 function faultOf(record: SavedRecord): string | undefined {
   const { key: { kind, name }, value } = record;
-  if (isPoolRecord(record.key)) return "the name belongs to the pool itself";
-  if (!hasSoundBody(record)) return `it is no record of a ${kind}`;
+  if (isPoolRecord(record.key)) return "the name is reserved for the pool's internal records";
+  if (!hasSoundBody(record)) return `it is not a ${kind} record`;
   // The ring has no owners for it, so every node would fail at its blocks.
   if (allContentsOf(record).some(({ need = 1, replicas }) => need > 1 && replicas > spareMax + 1)) {
     return `no code has more than ${spareMax} spare shards`;
   }
   if (kind === "key") return keyFault(name);
   if (kind === "member") {
-    return ownerOfPage(name) && isPage(value.body) ? undefined : "it is no page of a set";
+    return ownerOfPage(name) && isPage(value.body) ? undefined : "it is not a page of a set";
   }
   const check = kind === "set" ? checkSetId(name) : checkOldName(name);
   return check.ok ? undefined : check.message;

@@ -160,7 +160,10 @@ async function requireWhole(path: string): Promise<void> {
     if (++records % recordsPerTurn === 0) await new Promise((next) => setTimeout(next));
   }
   if (findings.isWhole) return;
-  throw new SkyringError("disk_failed", `Cannot write ${path}: it reads back with other bytes`);
+  throw new SkyringError(
+    "disk_failed",
+    `Cannot write ${path}: it reads back with different content`,
+  );
 }
 
 function checksumOf(text: string): string {

@@ -112,7 +112,7 @@ async function* itemsOf(
     const read = () => {
       if (key.blocks !== undefined) return blocks.read({ cid: key.blocks.root, size: key.size });
       if (value.content !== undefined || key.size === 0) return [value.content ?? Buffer.alloc(0)];
-      throw new SkyringError("unavailable", "its value lies in the database of another node");
+      throw new SkyringError("unavailable", "its value is stored in the database of another node");
     };
     yield { kind: "key", path: `.skyring/keys/${encodeURIComponent(name)}`, size: key.size, read };
   }

@@ -69,7 +69,7 @@ export function startSnapshots(options: SnapshotOptions): () => Promise<void> {
   let hasBegun = false;
   /** What the newest snapshot says. */
   let wasAlone: boolean | undefined;
-  let progress = "none taken in this start";
+  let progress = "none taken since the node started";
   /** When a snapshot last found no room, and the free bytes from which another try makes sense. */
   let lacked = { at: -Infinity, bytes: 0 };
   const free = () => (options.freeBytes ?? freeBytes)(folder);
@@ -94,7 +94,7 @@ export function startSnapshots(options: SnapshotOptions): () => Promise<void> {
   }
 
   async function step(signal: AbortSignal): Promise<StepReport> {
-    if (members() === undefined) return { more: false, progress: "waiting for a whole catalog" };
+    if (members() === undefined) return { more: false, progress: "waiting for a complete catalog" };
     // Whether a renewed node may found a pool follows from this, so it is saved at once.
     const isAlone = members() === 1 || readAddresses(database).size === 0;
     if (!hasBegun) {
@@ -150,7 +150,7 @@ export async function takeSnapshot(
   if (roomBytes() < usualShare * bytes) return undefined;
   async function* pages(): AsyncGenerator<readonly SavedRecord[]> {
     for await (const page of pagesOf(database, signal)) {
-      if (roomBytes() < 0) throw new SkyringError("full", `Cannot go on: ${noRoom}`);
+      if (roomBytes() < 0) throw new SkyringError("full", `Cannot continue: ${noRoom}`);
       yield page;
     }
   }

@@ -39,7 +39,7 @@ export function assertSameLeaf(
   { there, leaf }: { readonly there: Uint8Array; readonly leaf: Uint8Array },
 ): void {
   if (leaf.every((byte, at) => byte === there[at])) return;
-  const text = `Cannot add member ${index} of set ${id}: another content has this index`;
+  const text = `Cannot add member ${index} of set ${id}: this index already has different content`;
   const data = { id, index, hash: `0x${toHex(there)}` };
   throw new SkyringError("set_index_taken", text, { data });
 }

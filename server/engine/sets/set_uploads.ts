@@ -108,7 +108,8 @@ export class SetUploads {
     const replicas = policyReplicas?.() ?? this.#ports.replicas;
     const { record, stale } = await registers.read(id, { count, replicas });
     if (stale) {
-      const text = `Cannot tell the present state of set ${id}: too few of its owners answered`;
+      const text =
+        `Cannot determine the current state of set ${id}: too few of its voters responded`;
       throw new SkyringError("no_quorum", text, { data: { id }, retriable: true });
     }
     if (record === undefined) throw unknownSet(id);

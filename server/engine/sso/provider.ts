@@ -93,7 +93,7 @@ export async function personOf(
       idTokenExpected: true,
     });
     const idToken = tokens.claims();
-    if (idToken === undefined) throw new TypeError("it has sent no ID token");
+    if (idToken === undefined) throw new TypeError("it sent no ID token");
     const userInfo = config.serverMetadata().userinfo_endpoint === undefined
       ? {}
       : await oidc.fetchUserInfo(config, tokens.access_token, idToken.sub);
@@ -119,15 +119,15 @@ function isSilence(error: unknown): boolean {
 /** Words for people, by what the message of the library says about an ID token. */
 const wrongTokens: readonly (readonly [RegExp, string])[] = [
   [/"nonce"/, "its ID token belongs to another login (wrong nonce)"],
-  [/"iss"|issuer/, "it names another issuer than the one that is set"],
+  [/"iss"|issuer/, "its issuer differs from the configured one"],
   [/"aud"|"azp"/, "its ID token is meant for another client (wrong audience)"],
   [/"exp"|"nbf"|"iat"/, "its ID token has expired, or the clock of one side is wrong"],
-  [/signature|verification key|"alg"|JWS/, "the signature of its ID token is not right"],
-  [/"sub"/, "its UserInfo is about another person than its ID token"],
+  [/signature|verification key|"alg"|JWS/, "the signature of its ID token is invalid"],
+  [/"sub"/, "its UserInfo and its ID token are for different people"],
 ];
 
 const refusals: Readonly<Record<string, string>> = {
-  invalid_grant: "this login was used before, or is too old",
+  invalid_grant: "this login has already been used, or has expired",
   invalid_client: "it does not accept the client's id and secret",
   access_denied: "the login was refused or cancelled there",
 };
@@ -135,11 +135,13 @@ const refusals: Readonly<Record<string, string>> = {
 function reasonOf(error: unknown): string {
   const causes = causesOf(error);
   if (causes.some(({ name }) => name === "TimeoutError")) {
-    return `it has not answered within ${timeoutSeconds} s`;
+    return `it did not respond within ${timeoutSeconds} s`;
   }
   if (error instanceof oidc.WWWAuthenticateChallengeError) return refusals["invalid_client"] ?? "";
   if (error instanceof oidc.ResponseBodyError || error instanceof oidc.AuthorizationResponseError) {
-    const words = Object.hasOwn(refusals, error.error) ? refusals[error.error] : "it has refused";
+    const words = Object.hasOwn(refusals, error.error)
+      ? refusals[error.error]
+      : "it refused the request";
     return `${words} (${[error.error, error.error_description].filter(Boolean).join(": ")})`.slice(
       0,
       400,
@@ -148,6 +150,6 @@ function reasonOf(error: unknown): string {
   const message = messageOf(causes.at(-1) ?? error);
   if (isSilence(error)) return `it cannot be reached (${message})`;
   const answer = causes.at(-1)?.cause;
-  if (answer instanceof Response) return `${answer.url} has answered with status ${answer.status}`;
+  if (answer instanceof Response) return `${answer.url} responded with status ${answer.status}`;
   return wrongTokens.find(([mark]) => mark.test(message))?.[1] ?? message;
 }

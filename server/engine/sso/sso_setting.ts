@@ -71,7 +71,7 @@ export async function changeSso(ports: PeoplePorts, change: SsoChange): Promise<
     edit(record) {
       const [found, next] = [record?.sso ?? undefined, { ...kept, ...sso }];
       if ([present, next].some((one) => isDeepStrictEqual(one, found))) return { sso: next };
-      throw new SkyringError("conflict", "Cannot set single sign-on: it was changed meanwhile");
+      throw new SkyringError("conflict", "Cannot set single sign-on: it was changed concurrently");
     },
   });
   const admitted = sso.everybody ? "everybody" : sso.allowGroups.join(" ") || "nobody else";
@@ -94,7 +94,7 @@ export async function removeSso(ports: PeoplePorts): Promise<void> {
 export async function requireSso({ accounts }: Pick<PeoplePorts, "accounts">): Promise<StoredSso> {
   const { sso } = await accounts.current();
   if (sso !== undefined) return sso;
-  throw new SkyringError("not_found", "Cannot use single sign-on: this pool has none");
+  throw new SkyringError("not_found", "Cannot use single sign-on: it is not set up for this pool");
 }
 
 /** The setting with its secret. @throws {SkyringError} conflict if no key of the pool opens that */
@@ -102,8 +102,9 @@ export function providerOf(sso: StoredSso, { accessKeys }: PeoplePorts): Provide
   const { issuer, client, url, scope, sealed } = sso;
   const secret = openSecret({ id: ssoId, sealed }, accessKeys());
   if (secret !== undefined) return { issuer, client, url, scope, secret };
-  const text = "Cannot read the client's secret: it was stored under an earlier secret of the " +
-    "pool. An admin must give it again";
+  const text =
+    "Cannot read the client's secret: it was stored under an earlier secret of the pool. An " +
+    "admin must enter it again";
   throw new SkyringError("conflict", text);
 }
 
@@ -132,7 +133,7 @@ function checked(wish: Partial<SsoSetting> & Pick<SsoSetting, keyof typeof defau
   const groups = [...rest.allowGroups, ...rest.adminGroups];
   if (groups.some((group) => group.trim() === "")) throw badSetting("a group has no name");
   if (!rest.everybody && groups.length === 0) {
-    throw badSetting("nobody could log in. Name an allowed group, or admit everybody");
+    throw badSetting("nobody could log in. Specify an allowed group, or allow everybody");
   }
   if (rest.scope !== "" && !rest.scope.split(" ").includes("openid")) {
     throw badSetting("the scope must include openid");

@@ -40,7 +40,8 @@ export async function admit(
   const directory = await ports.accounts.current();
   const { name: known, stored: { sso: { maker } = {} } = {} } = linkedUser(directory, person) ?? {};
   if (known !== undefined && maker !== undefined && !await ports.accounts.callerOf(maker)) {
-    const text = `Cannot log in as ${known}: the admin who linked you is gone. Ask for a new link`;
+    const text =
+      `Cannot log in as ${known}: the admin who linked you was removed. Ask for a new link`;
     throw new SkyringError("forbidden", text);
   }
   if (!verdict.isAdmitted) {
@@ -84,7 +85,7 @@ function ownGroups({ groups, sso }: StoredUser): string[] {
 /** The error for a person who is in no allowed group. */
 export function notAdmitted(): SkyringError {
   const text =
-    "Cannot log in: the provider knows you, but you are in no group that this pool admits";
+    "Cannot log in: your account at the provider is not in any group that this pool allows";
   return new SkyringError("forbidden", text);
 }
 
@@ -124,7 +125,7 @@ async function newUser(ports: FolderPorts, person: Person): Promise<string> {
       if (user && isLinked(user, person)) return name;
     }
   }
-  throw new SkyringError("conflict", "Cannot create your user: all names like yours are taken");
+  throw new SkyringError("conflict", "Cannot create your user: all similar user names are taken");
 }
 
 /**

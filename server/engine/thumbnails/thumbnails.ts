@@ -64,7 +64,9 @@ export class Thumbnails {
   async #make(file: Picture, signal: AbortSignal | undefined): Promise<Uint8Array> {
     const { cid, size } = file.info;
     if (this.#reads.waiting >= waitingMax) {
-      throw new SkyringError("busy", "Cannot make a thumbnail: too many wait", { retriable: true });
+      throw new SkyringError("busy", "Cannot make a thumbnail: too many requests are waiting", {
+        retriable: true,
+      });
     }
     const free = await this.#reads.take();
     try {

@@ -128,7 +128,7 @@ export class PastFolders {
     const [{ last, stale }] = await Promise.all([readRecord(ports, name), ports.freshCatalog()]);
     const state = await this.#decide((look) => stateAt({ name, entry: decodeEntry(last) }, look));
     if (state.kind !== "file") {
-      const why = state.kind === "absent" ? "there was none" : "its history has a hole there";
+      const why = state.kind === "absent" ? "there was none" : "its history has a gap at that time";
       const text = `Cannot find file ${name} as of ${utcText(this.#look.at)}: ${why}`;
       throw new SkyringError("not_found", text, { data: { name } });
     }

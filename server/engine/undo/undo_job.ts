@@ -124,7 +124,7 @@ export async function runUndo(ports: UndoPorts, run: BulkRun): Promise<void> {
   await patiently(work, async () => {
     await ports.assertReadable();
     if (await ports.freshCatalog()) return;
-    const text = `Cannot restore ${folder}: too few nodes answer to know all its names`;
+    const text = `Cannot restore ${folder}: too few nodes responded to list all its files`;
     throw new SkyringError("no_quorum", text, { retriable: true });
   });
   const progress = run.mark === ""
@@ -165,8 +165,8 @@ export async function runUndo(ports: UndoPorts, run: BulkRun): Promise<void> {
   const { total, failed, firstFailure } = progress;
   if (failed > 0) {
     const text =
-      `Cannot restore ${whole(failed)} of ${counted(total.files, "file")} in ${folder}. ` +
-      `The first: ${firstFailure}`;
+      `Cannot restore ${whole(failed)} of ${counted(total.files, "file")} in ${folder}. First ` +
+      `error: ${firstFailure}`;
     throw new SkyringError("conflict", text);
   }
   if (progress.unknown.met === 0) {
@@ -197,7 +197,7 @@ function lastNote(progress: Progress, { trashesNewer }: UndoOrder): string {
     ...newer === 0
       ? []
       : [trashesNewer ? `moved ${newerFiles} to the trash` : `kept ${newerFiles}`],
-    ...unknown === 0 ? [] : [`left ${counted(unknown, "file")} whose history has a hole`],
+    ...unknown === 0 ? [] : [`skipped ${counted(unknown, "file")} whose history has a gap`],
   ].join(", ");
 }
 

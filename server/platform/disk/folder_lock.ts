@@ -208,7 +208,7 @@ async function remedyOf(folder: string, error: unknown): Promise<string | undefi
     const paths = [join(folder, lockFile), folder];
     const owners = await Promise.all(paths.map((path) => Deno.stat(path).catch(() => undefined)));
     const owner = owners.find((info) => info !== undefined)?.uid;
-    if (owner === undefined) return `user ${user} may not create it; make it for that user`;
+    if (owner === undefined) return `user ${user} may not create it; create it for that user`;
     if (owner === user) return undefined;
     const other = owner === 0 ? "" : `, or run the node as its owner (--user ${owner} in Docker)`;
     return `it belongs to user ${owner}, and the node runs as user ${user}. Give it to that user ` +

@@ -21,8 +21,9 @@ const markSchema = v.object({ kept: v.pipe(v.string(), v.regex(/^damaged/)), mov
 type Mark = v.InferOutput<typeof markSchema>;
 
 /** The advice at the end of a message about a damaged file. */
-export const damageAdvice = "Start the node again with --renew: it keeps its blocks, and gets " +
-  "its names from what is readable, from its snapshots or from the other nodes";
+export const damageAdvice =
+  "Start the node again with --renew: it keeps its blocks, and recovers file names from the " +
+  "readable parts of its database, its snapshots or the other nodes";
 
 /** Whether a node ran in this folder before. @throws system errors */
 export async function holdsDatabase(folder: string): Promise<boolean> {

@@ -13,7 +13,10 @@ const phrases: ReadonlyMap<string, string> = new Map([
   ["looking_for_pool", "looking for the pool"],
   ["token_changed", "the pool has a new admin token"],
   ["node_left", "this node has left the pool"],
-  ["node_paused", "this node was suspended or overloaded, and catches up before it writes"],
+  [
+    "node_paused",
+    "this node was suspended or overloaded, and is catching up before it accepts writes",
+  ],
   ["node_resumed", "this node has caught up"],
 ]);
 /** These fields are sentences, and need no label. */

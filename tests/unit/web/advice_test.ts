@@ -2,11 +2,11 @@ import assert from "node:assert/strict";
 import { Advice } from "../../../web/pages/pool/advice.tsx";
 
 Deno.test("Advice() links to the page that has the button, and spells other commands for here", () => {
-  const text = "Run `skyring heal`. Run `skyring rescue` to see what they hold.";
+  const text = "Run `skyring heal`. Run `skyring rescue` to see what they contain.";
   assert.equal(
     String(Advice({ text })),
     'Use <a href="/ui/maintenance#heal">Heal</a>. ' +
-      "Run <code>deno task cli rescue</code> to see what they hold.",
+      "Run <code>deno task cli rescue</code> to see what they contain.",
   );
 });
 

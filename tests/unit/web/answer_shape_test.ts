@@ -15,8 +15,8 @@ Deno.test("fieldsOf() accepts new fields and new values, and needs only its own 
   const picked = { state: "resting", used: 0.5, workers };
   const later = { ...picked, more: 1, workers: workers.map((each) => ({ ...each, more: 1 })) };
   assert.deepEqual(readShape(shape, later), picked);
-  assert.throws(() => readShape(shape, { ...later, used: "0" }), /used is not as expected/);
-  assert.throws(() => readShape(shape, { used: 0, workers }), /state is not as expected/);
+  assert.throws(() => readShape(shape, { ...later, used: "0" }), /used is invalid/);
+  assert.throws(() => readShape(shape, { used: 0, workers }), /state is invalid/);
 });
 
 Deno.test("a field that a shape lacks fails the type check in handler and reader", () => {

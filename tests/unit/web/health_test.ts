@@ -64,9 +64,9 @@ Deno.test("headlineOf() is green only without a problem, and else tells the wors
   ]
     .map(headlineOf).map(({ tone, word, sentence }) => `${tone} | ${word} | ${sentence}`);
   assert.deepEqual(looks, [
-    "held | All well | Every block has 3 copies. Any one node can be off.",
-    "off | Counting | The nodes count the copies.",
-    "wanted | Waiting for c | c has not answered for 18 s.",
+    "held | Healthy | Every block has 3 copies. Any one node can be offline.",
+    "off | Counting | The nodes are counting the copies.",
+    "wanted | Waiting for c | c has not responded for 18 s.",
     "risk | Read-only | Nothing can be saved until b or c is back.",
   ]);
 });
@@ -91,10 +91,10 @@ Deno.test("headlineOf() tells how far a leave has come", () => {
 Deno.test("createSteadyHeadline() hides a moment of counting, but no bad news", () => {
   const steady = createSteadyHeadline();
   const word = (changes: Changes, at: number) => steady(headlineOf(view(changes)), at).word;
-  assert.equal(word({}, 1_000), "All well");
-  assert.equal(word({ count: null }, 2_900), "All well");
+  assert.equal(word({}, 1_000), "Healthy");
+  assert.equal(word({ count: null }, 2_900), "Healthy");
   assert.equal(word({ count: null }, 3_000), "Counting");
-  assert.equal(word({}, 3_100), "All well");
+  assert.equal(word({}, 3_100), "Healthy");
   assert.equal(word({ of: { c: dead } }, 3_200), "Waiting for c");
   assert.equal(word({ count: null }, 3_300), "Counting");
 });

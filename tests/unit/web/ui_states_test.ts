@@ -36,7 +36,7 @@ Deno.test("copies are not known, not none, before this node has heard from the o
   const fixture = createFixture({}, { status: () => fresh });
   await put(fixture);
   const list = await (await fixture.ask("/ui/files")).text();
-  assert.match(list, /not known yet, because this node has just started/);
+  assert.match(list, /not available yet, because this node has just started/);
   assert.ok(!/ of \d<\/span>/.test(list), "no count of copies");
   assert.match(await (await fixture.ask("/")).text(), /node-1<\/span> has just started\./);
   const nodes = await (await fixture.ask("/ui/nodes")).text();
@@ -92,12 +92,12 @@ Deno.test("the page of a node has what the node itself tells, and works for a si
   const { ask } = createFixture();
   const page = async (name: string) => await (await ask(`/ui/nodes/${name}`)).text();
   const alive = await page("node-1");
-  assert.match(alive, /node-1 still lacks 2 of 3 blocks\..*What it fetches next.*a\.txt/s);
+  assert.match(alive, /node-1 is still missing 2 of 3 blocks\..*Next blocks to fetch.*a\.txt/s);
   assert.match(alive, /connected with node-2.*running: 1 wanted/s);
   assert.match(alive, /Resize….*Stop…/s);
   const dead = await page("node-2");
   assert.match(dead, /node-2 does not answer\..*Forget…/s);
-  assert.doesNotMatch(dead, /What it fetches next/);
+  assert.doesNotMatch(dead, /Next blocks to fetch/);
   assert.match(dead, /Start it again.*deno task node.*systemctl.*docker restart/s);
   assert.doesNotMatch(alive, /Start it again/);
   const none = await ask("/ui/nodes/node-3");
@@ -156,7 +156,7 @@ Deno.test("a folder has at least the copies of the pool's weakest block", async 
     String(await FilesPart({ view: { ...base, copies } }));
   assert.match(await shown({ short: 0, least: 3 }), /Every block .* all its copies.*>all</s);
   assert.match(await shown({ short: 4, least: 2 }), /too few copies now.*>2 or more</s);
-  assert.match(await shown({ short: 4, least: 0 }), /may not be readable now.*>see inside</s);
+  assert.match(await shown({ short: 4, least: 0 }), /may be unreadable.*>see inside</s);
   assert.match(await shown(null), /The copies are being counted.*>counting…</s);
 });
 

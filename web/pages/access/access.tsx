@@ -25,7 +25,8 @@ export function AccessPage({ view, frame }: PageProps<AccessView>) {
         title={`${count}${next === null ? "" : " on this page"}.`}
         says={stale
           ? "Some nodes did not answer, so keys may be missing."
-          : "restic, rclone, aws and others store here with S3. A top folder is a bucket."}
+          : "Access keys let restic, rclone, aws and other S3 clients use the pool. Each " +
+            "top-level folder is a bucket."}
       />
       {made !== null && <NewKeyBox made={made} />}
       <MakeForm />
@@ -46,11 +47,11 @@ function NewKeyBox({ made }: { readonly made: NonNullable<AccessView["made"]> })
   return (
     <section class="share is-held block-s" aria-labelledby="made">
       <h2 id="made">New key: {rights}</h2>
-      <p>Copy the secret now. This page does not show it again.</p>
+      <p>Copy the secret now. It will not be shown again.</p>
       <CopyField label="Endpoint" value={endpoint} />
       <CopyField label="Access key" value={id} />
       <CopyField label="Secret" value={secret} />
-      <p>In a terminal, set the key first. Then run a program:</p>
+      <p>In a terminal, set the key and then run your S3 client:</p>
       {linesToPaste(made).map((line) => <Command text={line} />)}
     </section>
   );

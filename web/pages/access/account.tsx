@@ -33,7 +33,7 @@ export function AccountPage({ view, frame }: PageProps<AccountView>) {
     <Page view={frame} title="Account" page="account">
       <Head
         title={`You are logged in as ${name}.`}
-        says={`Your folder holds ${usedText(user)}. You reach ${reach}.`}
+        says={`Your folder contains ${usedText(user)}. You can access ${reach}.`}
       />
       <Outcome {...view} />
       {made !== null && <NewUserKeyBox made={made} name={name} />}
@@ -49,7 +49,7 @@ export function AccountPage({ view, frame }: PageProps<AccountView>) {
         />
         <NewKey />
       </Section>
-      <Section id="logins" title="Logins" small="Each lasts a week, unless you end it.">
+      <Section id="logins" title="Logins" small="A session lasts a week, unless you log out.">
         <LoginTable {...view} name={name} action="/ui/account/logout" />
       </Section>
       {view.sso && (
@@ -66,10 +66,10 @@ export function AccountPage({ view, frame }: PageProps<AccountView>) {
 
 function Password({ name }: { readonly name: string }) {
   return (
-    <Section id="password" title="Password" small="A change logs out your other browsers.">
+    <Section id="password" title="Password" small="Changing it logs out your other browsers.">
       <form method="post" action="/ui/account/password" class="form form-s">
         <label class="field">
-          <span>Present password</span>
+          <span>Current password</span>
           <input
             class="input"
             type="password"
@@ -93,7 +93,7 @@ function NewKey() {
         <input class="input" name="label" required maxlength={64} autocomplete="off" />
       </label>
       <label class="field">
-        <span>Only for the folder</span>
+        <span>Limit to folder</span>
         <input class="input" name="folder" placeholder="All your folders" autocapitalize="none" />
       </label>
       <label class="field">

@@ -20,27 +20,27 @@ const deeds: Readonly<Record<string, string>> = {
   "group.create": "created the group",
   "group.change": "changed the group",
   "group.remove": "deleted the group",
-  "key.create": "created a key of",
-  "backup.keys": "fetched the keys of the pool for a backup",
+  "key.create": "created a key for",
+  "backup.keys": "exported the pool's keys for a backup",
   "key.revoke": "revoked a key of",
   "folder.rename": "renamed the folder",
   "folder.share": "shared",
-  "folder.unshare": "ended a right on",
+  "folder.unshare": "revoked a permission on",
   "sharing.on": "allowed members to share",
-  "sharing.off": "switched off sharing by members",
-  "folder.detach": "ended what was attached to",
-  "notify.set": "set the address for notifications to",
-  "notify.remove": "removed the address for notifications",
+  "sharing.off": "disabled sharing by members",
+  "folder.detach": "removed the access and settings of",
+  "notify.set": "set the notification address to",
+  "notify.remove": "removed the notification address",
   "token.change": "changed the admin token",
-  "file.copies": "changed the copies of",
+  "file.copies": "changed the number of copies of",
   "link.create": "created a link to",
-  "link.end": "ended a link to",
+  "link.end": "revoked a link to",
   "hold.accept": "accepted the mass change in",
   "voters.set": "set the number of voters",
   "policy.set": "set the storage policy",
   "policy.unset": "unset the storage policy",
   "node.invite": "created an invite for a node",
-  "node.leave": "ordered to leave:",
+  "node.leave": "started the removal of the node",
   "node.stop": "stopped the node",
   "node.forget": "forgot the node",
   "node.resize": "resized the node",
@@ -52,7 +52,7 @@ export function AuditPage({ view: { items, next }, frame }: PageProps<AuditView>
     <Page view={frame} title="Audit log" page="audit">
       <Head
         title={items.length === 0 ? "The audit log is empty." : "Who changed what."}
-        says="Changes of users, rights, keys and nodes, from the first user on. It keeps two years."
+        says="Changes to users, permissions, keys and nodes since the first user was created. Entries are kept for two years."
       >
         {items.length > 0 && <a class="btn" href="/ui/audit/export" download>Export as CSV</a>}
       </Head>

@@ -21,13 +21,13 @@ export function DevicesPage({ view, frame }: PageProps<DevicesView>) {
     <Page view={frame} title="Connect a device" page="devices" look="order devices">
       <Head
         title="Connect a device"
-        says="Programs log in with a key, not with your password. Give each device its own key, so that you can end it under Account if the device is lost."
+        says="Programs log in with a key, not with your password. Give each device its own key, so that you can revoke it under Account if the device is lost."
       />
       <Outcome {...view} />
       {view.isLocal && (
         <Notice sign="looking" tone="wanted">
           <p>
-            <b>This pool answers only on this computer.</b> An admin can open it to others.
+            <b>This pool is reachable only from this computer.</b> An admin can open it to others.
           </p>
         </Notice>
       )}
@@ -44,7 +44,7 @@ export function DevicesPage({ view, frame }: PageProps<DevicesView>) {
         : (
           <section class="share is-held" aria-labelledby="made">
             <h2 id="made" class="said">The key for {made.label}</h2>
-            <p>Copy it now. This page does not show it again.</p>
+            <p>Copy it now. It will not be shown again.</p>
             <CopyField label="Key" value={made.secret} />
           </section>
         )}
@@ -57,15 +57,15 @@ export function DevicesPage({ view, frame }: PageProps<DevicesView>) {
       <Section id="sync" title="Keep a folder in sync" small="Its files also work offline.">
         <ol class="steps">
           <li>
-            Install the command <code>skyring</code> on the computer. Your admin has it.
+            Install the <code>skyring</code> command on the computer. Ask your admin for it.
           </li>
           <li>
             Log in, and paste the key when it asks for the token:
             <Command text={`skyring login ${url.slice(0, -1)}`} />
           </li>
           <li>
-            Keep your folder Documents and the pool the same, both ways, while this runs:
-            <Command text={`skyring sync Documents ${name}/Documents`} />
+            Sync your Documents folder with the pool, in both directions, while this command
+            runs:<Command text={`skyring sync Documents ${name}/Documents`} />
           </li>
         </ol>
       </Section>
@@ -80,8 +80,7 @@ function Drive({ url, name }: Pick<DevicesView, "url" | "name">) {
     <Section id="drive" title="A network drive" small="Nothing to install.">
       <ol class="steps">
         <li>
-          Open the dialog of your system.
-          <ul class="lines">
+          Open your system's connection dialog.<ul class="lines">
             <li>
               <b>Windows:</b> in the Explorer, right-click This PC, then Map network drive.
               {url.startsWith("http:") && " Windows needs HTTPS for that; ask your admin."}
@@ -118,13 +117,13 @@ function Phone({ url, name, isLocal }: DevicesView) {
               needs no key.
             </li>
             <li>
-              Choose Add to Home Screen in the browser's menu. Upload files then takes photos and
-              videos.
+              Choose Add to Home Screen in the browser's menu. You can then add photos and videos
+              with Upload files.
             </li>
             <li>
-              To upload new photos automatically, use an app that speaks WebDAV. Give it the address
-              {" "}
-              <code>{url}dav/{name}/</code>, the user <b>{name}</b>, and the key as the password.
+              To upload new photos automatically, use an app that supports WebDAV. Give it the
+              address <code>{url}dav/{name}/</code>, the user{" "}
+              <b>{name}</b>, and the key as the password.
             </li>
           </ol>
         </div>

@@ -22,7 +22,7 @@ export function GroupPage({ view, frame }: PageProps<GroupView>) {
       <Head
         above={<Crumbs href="/ui/people" group="People" here={name} />}
         title={`The group ${name} has ${counted(members.length, "member")}.`}
-        says="Its members have its rights, beside their own."
+        says="Members get the group's permissions in addition to their own."
       >
         <a class="btn btn-risk" href="#delete" data-sheet="delete">Delete…</a>
       </Head>
@@ -55,7 +55,7 @@ export function GroupPage({ view, frame }: PageProps<GroupView>) {
         id="delete"
         action="/ui/group/delete"
         title={`Delete the group ${name}?`}
-        says="Its members lose its rights. No file is deleted."
+        says="Its members lose the group's permissions. No files are deleted."
         given={{ name }}
         deed="Delete group"
         risky

@@ -13,7 +13,11 @@ export function InvitationPage({ style, name, displayName, refusal }: {
 }) {
   if (name === null) {
     return (
-      <LoneBox title="Invitation" heading="This invitation was used, or has expired." style={style}>
+      <LoneBox
+        title="Invitation"
+        heading="This invitation has already been used or has expired."
+        style={style}
+      >
         <p class="soft">
           If you have chosen your password,{" "}
           <a href="/login">log in</a>. Otherwise ask for a new one.
@@ -56,7 +60,7 @@ export function DisplayNameField(
 export function NewPassword({ name }: { readonly name: string }) {
   const labels = {
     password: `New password, at least ${passwordLengthMin} characters`,
-    again: "The same once more",
+    again: "Repeat the password",
   };
   return (
     <>

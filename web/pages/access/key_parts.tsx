@@ -42,9 +42,8 @@ export function KeyTable({ keys, now, action, showsOwner = false }: {
             {showsOwner && user !== undefined && <span class="soft">{` · key of ${user}`}</span>}
             {madeBy !== undefined && (madeWith !== undefined || madeBy !== user) && (
               <span class="soft">
-                {` · ends with ${
-                  keys.find((one) => one.id === madeWith)?.label || madeWith || madeBy
-                }`}
+                {" · revoked together with " +
+                  `${keys.find((one) => one.id === madeWith)?.label || madeWith || madeBy}`}
               </span>
             )}
           </td>
@@ -88,7 +87,7 @@ export function KeyLevels() {
       <option value="write">read and write</option>
       <option value="append-only">append-only: never replace or delete</option>
       <option value="read">read only</option>
-      <option value="none">only what is also allowed</option>
+      <option value="none">only the grants under “Also allow”</option>
     </>
   );
 }

@@ -7,11 +7,11 @@ const askAgain = "Ask the person who sent it for a new one.";
 const failures = {
   damaged: [
     "This link is not valid.",
-    "A part of it may have been lost on the way. Copy the whole address, or ask for it again.",
+    "Part of it may be missing. Copy the whole address, or ask for it again.",
   ],
   expired: ["This link has expired.", askAgain],
-  ended: ["This link was ended.", askAgain],
-  deleted: ["What this link opened was deleted.", askAgain],
+  ended: ["This link was revoked.", askAgain],
+  deleted: ["The shared content was deleted.", askAgain],
   missing: ["This is not in the shared folder.", "It may have been renamed or deleted. Go back."],
   large: [
     "There are too many files for one download.",
@@ -25,7 +25,7 @@ export type LinkFailure = keyof typeof failures;
 
 const refusals = {
   wrong: "This password is wrong.",
-  busy: "There were too many tries. Wait for a minute.",
+  busy: "Too many attempts. Try again in a minute.",
 } as const;
 
 /** The page of a link that opens nothing. */

@@ -36,9 +36,9 @@ export interface LinksView {
 }
 
 const kinds = [
-  ["files", "Files as they are now", "Later changes do not show."],
-  ["folder", "A folder as it changes", "Visitors always see what it holds."],
-  ["upload", "Uploads into a folder", "Visitors add files, and see nothing."],
+  ["files", "Current version of the files", "Visitors do not see later changes."],
+  ["folder", "Live view of a folder", "Visitors always see its current contents."],
+  ["upload", "Uploads into a folder", "Visitors can add files but cannot see any."],
 ] as const;
 
 /** The whole page. */
@@ -52,7 +52,7 @@ export function LinksPage({ view, frame }: PageProps<LinksView & FormOutcome>) {
         title={`${count}${next === null ? "" : " on this page"}.`}
         says={view.stale
           ? "Some nodes did not answer, so links may be missing."
-          : "A link opens files, or takes uploads, for people without a login."}
+          : "Links let people without an account download or upload files."}
       />
       <Outcome {...view} />
       {shown !== null && (
@@ -82,7 +82,7 @@ function titleOf({ names, files, kind }: LinkRow): string {
 function givesOf({ kind, files, bytes, bytesMax = 0, hasPassword }: LinkRow): string {
   const gives = {
     files: `${counted(files, "file")}, ${formatSize(bytes)}`,
-    folder: "the folder as it changes",
+    folder: "live view of the folder",
     upload: `${counted(files, "file")} received, ${sizeOf(bytes, bytesMax)}`,
   }[kind];
   return hasPassword ? `${gives}, with password` : gives;
@@ -116,7 +116,7 @@ function LinkTable({ view: { items, now, seesAll } }: { readonly view: LinksView
               <form method="post" action="/ui/links/end">
                 <input type="hidden" name="link" value={link.id} />
                 <button type="submit" class="btn btn-risk">
-                  End this link<span class="sr">: {titleOf(link)}</span>
+                  Revoke this link<span class="sr">: {titleOf(link)}</span>
                 </button>
               </form>
             </td>
@@ -148,11 +148,11 @@ function NewLink({ view: { form } }: { readonly view: LinksView }) {
         </fieldset>
         <div class="tools">
           <label class="field">
-            <span>Works for</span>
+            <span>Valid for</span>
             <LinkDays />
           </label>
           <label class="field for-upload">
-            <span>Uploads up to</span>
+            <span>Upload limit</span>
             <select class="select" name="size">
               {[1e8, 1e9, 1e10, 1e11, 1e12].map((bytes) => (
                 <option value={bytes} selected={bytes === 1e9}>{formatSize(bytes)}</option>
@@ -170,13 +170,13 @@ function NewLink({ view: { form } }: { readonly view: LinksView }) {
 function EndByAddress() {
   return (
     <details class="block">
-      <summary>End a link that is not in the list</summary>
+      <summary>Revoke a link that is not listed</summary>
       <form method="post" action="/ui/links/end" class="tools">
         <label class="field grow">
           <span>Its address. Links from Skyring 0.1.0 are not listed.</span>
           <input class="input" name="link" required autocomplete="off" />
         </label>
-        <button type="submit" class="btn btn-risk">End that link</button>
+        <button type="submit" class="btn btn-risk">Revoke that link</button>
       </form>
     </details>
   );

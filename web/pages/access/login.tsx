@@ -25,7 +25,9 @@ export function LoginPage(
   if (onward !== null) {
     return (
       <LoneBox title="Open this page" heading="Open this page?" style={style}>
-        <p>You are logged in. This address was not opened from the dashboard, so Skyring asks.</p>
+        <p>
+          You are logged in. This address was opened from outside the dashboard, so please confirm.
+        </p>
         <a class="btn btn-main" href={onward} autofocus>Continue</a>
       </LoneBox>
     );
@@ -122,7 +124,7 @@ function TokenForm({ next, hasFocus }: { readonly next: string; readonly hasFocu
       </form>
       <p class="caption">
         It is in the file <code>token</code>{" "}
-        of a node's data folder. On that node's machine, this prints an address that logs in once:
+        of a node's data folder. On that node's machine, this command prints a one-time login URL:
       </p>
       <Command text="deno task cli dashboard" />
     </>
@@ -132,10 +134,11 @@ function TokenForm({ next, hasFocus }: { readonly next: string; readonly hasFocu
 const refusals: Readonly<Record<LoginRefusal, readonly [string, string]>> = {
   token: ["This token is wrong.", "It may contain an extra space, or belong to another pool."],
   password: ["The name or the password is wrong.", "An admin can send you a new invitation."],
-  tries: ["Too many passwords were wrong.", "Try again in a minute."],
+  tries: ["Too many failed login attempts.", "Try again in a minute."],
   logout: [
     "Only this browser is logged out.",
-    "The pool cannot write now, so a copy of your cookie would still work. A new password or token ends it.",
+    "The pool is read-only right now, so a copy of your session cookie would still work. " +
+    "Changing the password or token invalidates it.",
   ],
   address: ["This address is no longer valid.", "Each one works once, for one hour."],
 };

@@ -32,12 +32,16 @@ export function PeoplePage({ view, frame }: PageProps<PeopleView>) {
     <Page view={frame} title="People" page="people">
       <Head
         title={users.length === 0 ? "No users yet." : `${counted(users.length, "user")}.`}
-        says="Each user has a login and a private folder. The admin token works beside them."
+        says="Each user has a login and a private folder. The admin token keeps working too."
       />
       <Outcome {...view} />
       {users.length > 0 && <UserTable users={users} />}
       <NewUser view={view} />
-      <Section id="groups" title="Groups" small="Give several users the same folders.">
+      <Section
+        id="groups"
+        title="Groups"
+        small="Groups give several users access to the same folders."
+      >
         {groups.length > 0 && <GroupTable groups={groups} />}
         <form method="post" action="/ui/people/group" class="tools block-s">
           <NameField label="Name of a new group" name="group" typed={view.typed} />
@@ -102,10 +106,14 @@ function GroupTable({ groups }: Pick<PeopleView, "groups">) {
 
 function NewUser({ view: { typed, takenFolder, hasFormerAccess } }: { readonly view: PeopleView }) {
   return (
-    <Section id="new-user" title="New user" small="You get a link at which they choose a password.">
+    <Section
+      id="new-user"
+      title="New user"
+      small="You get an invitation link that lets them choose a password."
+    >
       <form method="post" action="/ui/people" class="tools">
         <NameField label="Name" name="name" typed={typed} />
-        <DisplayNameField label="Shown as (optional)" value={typed.get("displayName") ?? ""} />
+        <DisplayNameField label="Display name (optional)" value={typed.get("displayName") ?? ""} />
         <RoleField role={typed.get("role") ?? "member"} />
         <QuotaField value={typed.get("quota") ?? ""} />
         {takenFolder !== null && (
@@ -115,8 +123,7 @@ function NewUser({ view: { typed, takenFolder, hasFormerAccess } }: { readonly v
               name="takes"
               value={takenFolder}
               checked={typed.get("takes") === takenFolder}
-            />
-            Give them {takenFolder} with all that it holds
+            />Give them {takenFolder} and all of its contents
           </label>
         )}
         {hasFormerAccess && <FormerAccessField />}

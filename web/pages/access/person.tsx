@@ -60,8 +60,8 @@ export function PersonPage({ view, frame }: PageProps<PersonView>) {
       <Outcome {...view} />
       {!isBucketName(name) && (
         <p class="soft block-end">
-          A bucket needs 3 characters. So {user.folder}{" "}
-          has no access by S3, and no settings besides its quota.
+          Bucket names need at least 3 characters, so {user.folder}{" "}
+          has no S3 access and no settings other than its quota.
         </p>
       )}
       {invitation !== null && (
@@ -69,19 +69,21 @@ export function PersonPage({ view, frame }: PageProps<PersonView>) {
           <h2 id="invitation">Send this link to {name}</h2>
           <Address {...invitation} label="Invitation link">
             Whoever opens it chooses the password. It works once, until{" "}
-            {exactTime(invitation.expires)}. This page does not show it again.
+            {exactTime(invitation.expires)}. It will not be shown again.
           </Address>
         </section>
       )}
       <Section
         id="rights"
         title="Folders"
-        small={role === "admin" ? "An admin reaches all folders, whatever is listed." : undefined}
+        small={role === "admin"
+          ? "Admins can access all folders, regardless of this list."
+          : undefined}
       >
         <Rights grants={[...user.grants, ...inherited]} action="/ui/person/rights" name={name} />
       </Section>
       <Settings view={view} />
-      <Section id="keys" title="Access keys" small={`${name} creates them on the page Account.`}>
+      <Section id="keys" title="Access keys" small={`${name} can create them on the Account page.`}>
         <KeyTable
           keys={keys.map((key) => shownUserKey(key, name))}
           now={now}
@@ -125,7 +127,7 @@ function Settings({ view: { user, groups } }: { readonly view: PersonView }) {
       <form method="post" action="/ui/person" class="form">
         <input type="hidden" name="name" value={user.name} />
         <div class="tools">
-          <DisplayNameField label="Shown as" value={user.displayName} />
+          <DisplayNameField label="Display name" value={user.displayName} />
           <RoleField role={user.role} />
           <QuotaField value={quotaText(user)} />
         </div>
@@ -170,7 +172,7 @@ function Removal({ view: { user, others, attached, madeKeys } }: { readonly view
     >
       <div class="form">
         <fieldset>
-          <legend>What becomes of {folder}, which holds {formatSize(user.used)}?</legend>
+          <legend>What should happen to {folder}, which contains {formatSize(user.used)}?</legend>
           <label class="check">
             <input type="radio" name="folder" value="keep" required />
             Keep it
@@ -182,13 +184,15 @@ function Removal({ view: { user, others, attached, madeKeys } }: { readonly view
         </fieldset>
         {lasting.length > 0 && (
           <div>
-            <p class="caption">This stays with a kept folder, and ends with one in the trash:</p>
+            <p class="caption">
+              The following is kept if you keep the folder, and removed if you move it to the trash:
+            </p>
             <AttachmentList items={lasting} />
           </div>
         )}
         {madeKeys.length > 0 && (
           <p>
-            <b>These keys end too,</b> because {name} has made them:{" "}
+            <b>These keys are revoked too,</b> because {name} created them:{" "}
             {madeKeys.map(({ label, id }) => label || id).join(", ")}. Give their programs new keys
             first.
           </p>
@@ -197,7 +201,7 @@ function Removal({ view: { user, others, attached, madeKeys } }: { readonly view
           <label class="field">
             <span>If it is kept, give it to</span>
             <select class="select" name="heir">
-              <option value="">nobody new</option>
+              <option value="">no new owner</option>
               {others.map((other) => <option>{other}</option>)}
             </select>
           </label>

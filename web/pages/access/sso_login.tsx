@@ -18,7 +18,7 @@ export function SsoOnward(
 /** After a login that has failed. */
 export function SsoFailure({ style, reason }: Readonly<Record<"style" | "reason", string>>) {
   return (
-    <LoneBox title="Log in" heading="The login has failed." style={style}>
+    <LoneBox title="Log in" heading="Login failed." style={style}>
       <Outcome told={null} refusal={reason} />
       <a class="btn btn-main" href="/login">Try again</a>
       <p class="caption">If it fails again, show this page to an admin.</p>
@@ -45,12 +45,12 @@ export function SsoTest({ style, view }: { readonly style: string; readonly view
   const who = user === undefined
     ? `a new user, ${newName} if that name is free`
     : `the user ${user}`;
-  const told = `They would log in as ${who}. Role: ${role ?? (user ? "as it is" : "member")}. ` +
+  const told = `They would log in as ${who}. Role: ${role ?? (user ? "unchanged" : "member")}. ` +
     `Groups of this pool: ${view.poolGroups.join(", ") || "none"}.`;
   return (
     <LoneBox
       title="Test of single sign-on"
-      heading={isAdmitted ? "The test has passed." : "This person would be refused."}
+      heading={isAdmitted ? "The test passed." : "This person would be refused."}
       style={style}
     >
       <Outcome told={isAdmitted ? told : null} refusal={isAdmitted ? null : whyRefused(view)} />
@@ -69,7 +69,7 @@ export function SsoTest({ style, view }: { readonly style: string; readonly view
         </details>
       ))}
       <a class="btn" href="/ui/people">Back to People</a>
-      <p class="caption">The test has logged nobody in, and has created no user.</p>
+      <p class="caption">The test did not log anyone in or create a user.</p>
     </LoneBox>
   );
 }
@@ -77,7 +77,7 @@ export function SsoTest({ style, view }: { readonly style: string; readonly view
 function whyRefused({ setting, verdict: { groups } }: TestView): string {
   const admitted = [...setting.allowGroups, ...setting.adminGroups].join(", ");
   return groups.length > 0
-    ? `None of their groups is admitted. This pool admits: ${admitted}.`
-    : `The provider has sent no group in the claim "${setting.groupsClaim}". ` +
-      "Let it add that claim, or ask for a scope that has it.";
+    ? `None of their groups may log in. Allowed groups: ${admitted}.`
+    : `The provider sent no groups in the claim "${setting.groupsClaim}". Configure it to add ` +
+      "that claim, or request a scope that includes it.";
 }

@@ -15,14 +15,14 @@ type TextField = Exclude<keyof SsoSetting, "everybody" | "passwords">;
 
 const labels: Readonly<Record<TextField, string>> = {
   issuer: "Issuer, such as https://id.example",
-  client: "Client id",
+  client: "Client ID",
   url: "Address of this pool",
-  allowGroups: "Groups that may log in, with commas",
-  adminGroups: "Groups that are admins",
-  label: "Name on the button",
-  groupsClaim: "Claim with the groups",
-  scope: "Scope, if not the usual one",
-  keyDays: "Days without a login until keys pause; 0 for never",
+  allowGroups: "Groups that may log in, separated by commas",
+  adminGroups: "Admin groups",
+  label: "Name on the login button",
+  groupsClaim: "Groups claim",
+  scope: "Scopes (optional)",
+  keyDays: "Suspend keys after this many days without a login; 0 for never",
 };
 
 /** The section. */
@@ -34,12 +34,12 @@ export function SsoSection({ part }: { readonly part: SsoPart }) {
       title="Single sign-on"
       small={setting
         ? `People log in with ${setting.label}.`
-        : "Log in with the team's own accounts, by OpenID Connect."}
+        : "Let people log in with their existing accounts, using OpenID Connect."}
     >
       {setting !== null && (
         <form method="post" action="/ui/people/sso/remove" class="tools block-s">
           <a class="btn" href="/ui/sso/test">Test a login</a>
-          <button type="submit" class="btn btn-risk">End single sign-on</button>
+          <button type="submit" class="btn btn-risk">Turn off single sign-on</button>
         </form>
       )}
       <details open={typed !== null}>
@@ -80,11 +80,11 @@ function SsoForm({ part: { setting, origin, typed } }: { readonly part: SsoPart 
       {field("issuer")}
       {field("client")}
       <label class="field">
-        <span>Client secret{setting && "; empty keeps it"}</span>
+        <span>Client secret{setting && "; leave empty to keep it"}</span>
         <input class="input" type="password" name="secret" autocomplete="off" required={!setting} />
       </label>
       {(["url", "allowGroups", "adminGroups"] as const).map(field)}
-      {check("everybody", "Admit everybody who has an account at the provider")}
+      {check("everybody", "Allow everyone who has an account at the provider")}
       {check("passwords", "People can also log in with a password")}
       {(["label", "keyDays", "groupsClaim", "scope"] as const).map(field)}
       <button type="submit" class="btn btn-main">Save</button>

@@ -21,7 +21,7 @@ export function NewUserKeyBox(
   return (
     <section class="share is-held" aria-labelledby="made">
       <h2 id="made" class="said">New key: {label}</h2>
-      <p>Copy the secret now. This page does not show it again.</p>
+      <p>Copy the secret now. It will not be shown again.</p>
       <CopyField label="Secret" value={secret} />
       <p>
         <b>Command line and sync:</b> run this, and paste the secret when it asks for the token.
@@ -32,11 +32,11 @@ export function NewUserKeyBox(
       </p>
       <CopyField label="Address of the drive" value={`${endpoint}/dav/`} />
       <p>
-        <b>S3 programs</b> also need the key's id.{" "}
-        {!isBucketName(name) && `They cannot reach ${name}/, since a bucket needs 3 characters. `}
+        <b>S3 programs</b> also need the key's id. {!isBucketName(name) &&
+          `They cannot access ${name}/, because bucket names need at least 3 characters. `}
         Set the key first, then run a program:
       </p>
-      <CopyField label="Access key id" value={id} />
+      <CopyField label="Access key ID" value={id} />
       {linesToPaste({ endpoint, id, secret, bucket: placeToShow(grantsOfUserKey(made)) ?? name })
         .map((line) => <Command text={line} />)}
     </section>

@@ -40,7 +40,7 @@ export function FindBox() {
 /** The list under the field. */
 export function FoundPart({ query, places, files }: FoundView) {
   if (query !== "" && places.length + files.length === 0) {
-    return <li class="soft">Nothing has these words in its name.</li>;
+    return <li class="soft">No names contain these words.</li>;
   }
   return (
     <>

@@ -239,7 +239,7 @@ function CutNotice({ name }: { readonly name: string }) {
         <Glyph sign="looking" tone="off" />
         <p>
           <b>{name} does not answer.</b> This page is <span data-cut-age>a few seconds</span>{"  "}
-          old. It tries again every 2 s.
+          old. Retrying every 2 s.
         </p>
         <button class="btn" type="button" data-try>Try now</button>
       </div>

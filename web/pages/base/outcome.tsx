@@ -27,10 +27,10 @@ export function Outcome({ told, refusal }: FormOutcome) {
 export function FormerAccessField() {
   return (
     <label class="field">
-      <span>Access from before</span>
+      <span>Existing access</span>
       <select class="select" name="formerAccess" required>
         <option value="">choose</option>
-        <option value="end">end it</option>
+        <option value="end">revoke it</option>
         <option value="keep">keep it</option>
       </select>
     </label>

@@ -178,7 +178,7 @@ export function MaybeOld(
   return (
     <Notice sign="looking">
       <p>
-        <b>This may be an older {what}.</b> Too few of the nodes that decide this {of} answer now.
+        <b>This may be an older {what}.</b> Too few voters for this {of} are responding.
       </p>
     </Notice>
   );

@@ -42,9 +42,10 @@ export function ApiDocsPage(
         title="The HTTP API."
         says={
           <>
-            Programs get the same as <a href="/api/openapi.json">OpenAPI 3.1</a>. Errors are{" "}
-            problem documents with a <code>code</code>. The admin token is in the file{" "}
-            <code>token</code> of a node's data folder.
+            This reference is also available as{" "}
+            <a href="/api/openapi.json">OpenAPI 3.1</a>. Errors are problem documents with a{" "}
+            <code>code</code>. The admin token is in the file <code>token</code>{" "}
+            of a node's data folder.
           </>
         }
       />

@@ -34,7 +34,7 @@ export function BucketsPage(
     <Page view={frame} title="Buckets" page="buckets">
       <Head
         title={`${buckets.length === 0 ? "No bucket" : counted(buckets.length, "bucket")}.`}
-        says="A top folder is a bucket. Its settings apply to S3, the network drive, the command line and these pages."
+        says="Each top-level folder is a bucket. Its settings apply to S3, WebDAV, the command line and the dashboard."
       />
       <Outcome {...outcome} />
       <form method="post" action="/ui/buckets/create" class="tools block-s">
@@ -46,7 +46,7 @@ export function BucketsPage(
             value={name}
             required
             pattern="[a-z0-9][a-z0-9.\-]{1,61}[a-z0-9]"
-            title="3 to 63 small letters, digits, dots and hyphens"
+            title="3 to 63 lowercase letters, digits, dots and hyphens"
           />
         </label>
         {asksForAccess && <FormerAccessField />}
@@ -115,7 +115,7 @@ export function BucketPage(
         )}
         {view.otherRules > 0 && (
           <p class="soft">
-            S3 programs have set{" "}
+            S3 clients have set{" "}
             {counted(view.otherRules, "more lifecycle rule")}, which may delete files, too.
           </p>
         )}
@@ -135,7 +135,7 @@ function BucketFields({ view }: { readonly view: BucketView }) {
   return (
     <>
       <Choice
-        label="Without a key"
+        label="Anonymous access"
         field="public"
         value={isCustom ? "" : view.public}
         choices={isCustom ? [["", `${publicWords.custom}, as set over S3`], ...levels] : levels}
@@ -153,7 +153,7 @@ function BucketFields({ view }: { readonly view: BucketView }) {
       )}
       <Days label="Delete files after (days)" field="expireDays" value={view.expireDays} />
       <Days
-        label="Old versions after (days)"
+        label="Delete old versions after (days)"
         field="expireVersionDays"
         value={view.expireVersionDays}
       />
@@ -170,10 +170,10 @@ function ObjectLock({ view: { name, lock } }: { readonly view: BucketView }) {
   return (
     <Section id="lock" title="Object lock" small={lock === null ? "off" : "on"}>
       <p class="block-end">
-        A locked version cannot be deleted until its time is over. In governance mode an admin can
-        end a lock early, and in compliance mode nobody can. While any bucket has object lock, the
-        pool makes no invites for nodes and takes no forced orders, except at a node that was
-        started with <code class="nowrap">--allow-despite-lock</code>.
+        A locked version cannot be deleted until its retention period ends. In governance mode an
+        admin can remove a lock early; in compliance mode nobody can. While any bucket has object
+        lock, node invites and forced operations are refused, except on a node started with{" "}
+        <code class="nowrap">--allow-despite-lock</code>.
       </p>
       <form method="post" action="/ui/buckets/lock" class="stack">
         <input type="hidden" name="name" value={name} />
@@ -183,24 +183,24 @@ function ObjectLock({ view: { name, lock } }: { readonly view: BucketView }) {
             field="mode"
             value={mode}
             choices={[
-              ["", "only if its upload asks for it"],
+              ["", "only if the upload requests it"],
               ["GOVERNANCE", "in governance mode"],
               ["COMPLIANCE", "in compliance mode"],
             ]}
           />
-          <Days label="For how many days" field="days" value={days + 365 * years || null} />
+          <Days label="Retention (days)" field="days" value={days + 365 * years || null} />
         </div>
         <label class="check">
           <input type="checkbox" name="sure" value="1" required />
           <span>
             {lock === null
-              ? "I know that object lock and versioning cannot be switched off again"
-              : "I know that versions which are locked already keep their time"}
+              ? "I understand that object lock and versioning cannot be disabled again"
+              : "I understand that versions that are already locked keep their retention date"}
           </span>
         </label>
         <div class="acts">
           <button type="submit" class="btn btn-risk">
-            {lock === null ? "Switch on object lock" : "Change the lock"}
+            {lock === null ? "Enable object lock" : "Change the lock"}
           </button>
         </div>
       </form>

@@ -17,18 +17,19 @@ export function KeysPage({ view, frame }: PageProps<KeysView>) {
         title={`${items.length === 0 ? "No key" : counted(items.length, "key")}${some}.`}
         says={view.stale
           ? "Some nodes did not answer, so keys may be missing."
-          : "Programs keep small values under keys. Every node shows a change at once."}
+          : "The key-value store keeps small values for programs. Changes are visible on " +
+            "every node immediately."}
       />
       <search>
         <form class="tools block-s" action="/ui/keys">
           <label class="grow">
-            <span class="sr">Beginning of the key</span>
+            <span class="sr">Key prefix</span>
             <input
               class="input"
               type="search"
               name="prefix"
               value={prefix}
-              placeholder="How the key begins …"
+              placeholder="Key prefix …"
               maxlength={1024}
             />
           </label>

@@ -58,7 +58,7 @@ export function SetPart({ view }: { readonly view: SetView }) {
         <Head
           above={above}
           title={`${id} is complete: ${counted(count, "member")}.`}
-          says="Its root stands for all members and their order. Whoever has it can check each of them."
+          says="Its Merkle root covers all members and their order. Anyone who has the root can verify each member."
         />
         <Command text={root} />
       </>
@@ -84,9 +84,8 @@ export function SetPart({ view }: { readonly view: SetView }) {
         <p>{missingWords(missing, lacking)}</p>
         {lacking > missing.length && (
           <p class="caption block-s">
-            Behind member{" "}
-            {whole(missing.at(-1) ?? 0)}, the picture is only a line: what is missing there is not
-            listed yet.
+            Missing members after member {whole(missing.at(-1) ?? 0)}{" "}
+            are not listed yet, so the chart shows only a line there.
           </p>
         )}
       </Section>

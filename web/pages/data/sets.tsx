@@ -103,7 +103,7 @@ function NoSets({ prefix }: { readonly prefix: string }) {
     <div class="empty">
       <h1>No file set yet.</h1>
       <p>
-        A set has a fixed number of members. When all are there, each one is served with a proof
+        A set has a fixed number of members. Once all are uploaded, each one is served with a proof
         that nobody has changed, added or swapped a member.
       </p>
       <Command text='curl -F 0=@a.jpg -F 1=@b.jpg "URL/api/sets/trip?count=2"' />

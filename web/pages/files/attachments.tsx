@@ -10,7 +10,7 @@ import { capital, counted, listed, type People } from "../base/words.ts";
 
 /** A folder with thousands of links must not slow its page down. `skyring stat` has all. */
 const rowsMax = 50;
-const hiddenText = "More is attached here, which only admins see.";
+const hiddenText = "This folder has more access or settings that only admins can see.";
 
 /** The page on which a folder is shared. */
 export function sharingHref(folder: string): string {
@@ -47,8 +47,10 @@ export function Reach(
   );
   return (
     <a class="reach" href={sharingHref(folder)}>
-      {isReadOnly && "You may only read. "}
-      {others.length === 0 ? alone : `${isReadOnly ? "Also open" : "Open"} to ${listed(others)}`}
+      {isReadOnly && "You have read-only access. "}
+      {others.length === 0
+        ? alone
+        : `${isReadOnly ? "Also accessible" : "Open"} to ${listed(others)}`}
       {isPartlyOpen && "; folders in it are shared"}
       {attachedWithin(attached, folder).some(({ kind }) => kind === "file-link") &&
         "; files in it have links"}
@@ -75,10 +77,17 @@ export function AttachedSection(
     <Section
       id="attached"
       title="Access and settings"
-      small={movable ? "A rename takes along what is on this folder and below it." : undefined}
+      small={movable
+        ? "Permissions, keys, links and settings on this folder and its subfolders move with it " +
+          "when it is renamed."
+        : undefined}
     >
       {rows.length > 0 && (
-        <Table label="What is attached" look="attached" columns={["What", "On"]}>
+        <Table
+          label="Permissions, keys, links and settings"
+          look="attached"
+          columns={["What", "On"]}
+        >
           {rows.slice(0, rowsMax).map((item) => (
             <tr>
               <td>{capital(item.text)}</td>
@@ -138,8 +147,10 @@ export function StillAttached({ attached, hasHidden }: AttachedView) {
     <Notice sign="leaving" tone="wanted">
       <div role="status">
         <p>
-          <b>Access or settings stay, and also hold for a new folder of the same name.</b>{" "}
-          {hasHidden ? hiddenText : "You can end them on the page of the empty folder."}
+          <b>
+            Its permissions and settings remain, and will apply to a new folder with the same name.
+          </b>{" "}
+          {hasHidden ? hiddenText : "You can remove them on the empty folder's page."}
         </p>
         <AttachmentList items={attached} />
       </div>

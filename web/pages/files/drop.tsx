@@ -29,7 +29,7 @@ export function Drop({ folder, nodes, room, writable, children }: {
       <span class={writable ? "hide-s" : undefined}>
         {writable
           ? `Or drop files anywhere on this page. ${formatSize(room)} are free${copies}.`
-          : "Nothing can be stored now, because too few nodes answer."}
+          : "Uploads are unavailable because too few nodes are responding."}
       </span>
       <noscript>
         <form

@@ -51,7 +51,7 @@ export function EditPage({ view, frame }: PageProps<EditView>) {
       </form>
       {theirs !== undefined && (
         <label class="field">
-          <span>The file as it is now</span>
+          <span>The current file</span>
           <textarea class="input editor" readonly spellcheck={false}>{`\n${theirs}`}</textarea>
         </label>
       )}
@@ -64,7 +64,7 @@ export function UnsavedPage({ style, ...edit }: Edited & { readonly style: strin
   return (
     <LoneBox title="Not saved yet" heading="Your text is not saved yet." style={style}>
       <p>
-        Your login has ended.{" "}
+        Your session has expired.{" "}
         <a href="/login" target="_blank" rel="noopener">Log in in a new tab</a>, then come back and
         save.
       </p>

@@ -109,7 +109,7 @@ function DecryptBox({ name, script }: { readonly name: string; readonly script: 
   return (
     <details class="fact" data-decrypt={name} data-script={script} hidden>
       <summary>Decrypt it in this browser…</summary>
-      <p>For files that were encrypted before the upload. The key stays here.</p>
+      <p>For files that were encrypted before the upload. The key never leaves this browser.</p>
       <form class="acts">
         <input
           class="input"
@@ -199,23 +199,23 @@ function fileSentence({ file, pieces, nodes, copiesKnown, whole: along }: FileVi
   }
   if (none > 0 && code !== undefined) {
     const where = isOnly ? "" : ` of ${whole(none)} of ${scope} blocks`;
-    return `${name} cannot be read${
-      isOnly ? "" : " completely"
-    }: fewer than ${need} shards${where} answer.`;
+    return `${name} cannot be read${isOnly ? "" : " completely"}: fewer than ${need} ` +
+      `shards${where} are available.`;
   }
   if (none > 0) {
     return isOnly
-      ? `${name} cannot be read: no copy answers.`
-      : `${name} cannot be read completely: no copy of ${whole(none)} of ${scope} blocks answers.`;
+      ? `${name} cannot be read: no copy is available.`
+      : `${name} cannot be read completely: no copy of ${whole(none)} of ${scope} blocks is ` +
+        "available.";
   }
   if (short > 0) {
     return isOnly
-      ? `${name} can be read everywhere. It has ${copies[0]} of ${counted(due, noun)}.`
-      : `${name} can be read everywhere. ${whole(short)} of ${scope} blocks ` +
+      ? `${name} is readable from every node. It has ${copies[0]} of ${counted(due, noun)}.`
+      : `${name} is readable from every node. ${whole(short)} of ${scope} blocks ` +
         `${agreeing(short, "has")} too few ${nouns}.`;
   }
   const each = isOnly ? "It has" : `All of ${scope} blocks have`;
-  const few = due < wanted ? ` ${wanted} are asked for: add ${counted(wanted - due, "node")}.` : "";
+  const few = due < wanted ? ` ${wanted} are required: add ${counted(wanted - due, "node")}.` : "";
   const isOneMachine = due > 1 && file.replicas.zones <= 1;
   return `${name} ${due === need || isOneMachine ? "can be read" : "is safe"}. ${each} ${
     due === 1 ? "a copy" : `${due} ${nouns}`
@@ -262,7 +262,7 @@ export function Preview(
       </iframe>
       <figcaption>
         {inTab}
-        {isText && <span>At most the first 256 KiB</span>}
+        {isText && <span>Shows up to the first 256 KiB</span>}
       </figcaption>
     </figure>
   );
@@ -281,7 +281,7 @@ function About({ view }: { readonly view: FileView }) {
         {code !== undefined && (
           <>
             <dt>Code</dt>
-            <dd>{code}: any {need} shards give a block</dd>
+            <dd>{code}: any {need} shards can rebuild a block</dd>
           </>
         )}
         <dt>{code === undefined ? "Copies" : "Shards"}</dt>
@@ -348,11 +348,11 @@ function DagPart({ view }: { readonly view: FileView }) {
         })}
       />
       <p class="caption">
-        The name of a block is its hash. An inner block lists the hashes of at most {whole(links)}
+        Each block is identified by its hash. An inner block lists the hashes of up to{" "}
+        {whole(links)} other blocks, so the root hash protects every byte. A leaf contains up to
         {" "}
-        others, so the hash of the root protects every byte. A leaf has up to{" "}
         {formatBinarySize(file.chunkBytes)}{" "}
-        and lies on its owners. Inner blocks are small, and every node has them.
+        and is stored on its owners. Inner blocks are small, and every node stores them.
       </p>
     </Section>
   );

@@ -44,7 +44,7 @@ export function FileSheets(
           id="copies"
           action="/ui/file/copies"
           title="How many copies?"
-          says={`Each copy or shard is on a different node, if possible in a different zone; ` +
+          says={"Each copy or shard is on a different node, in a different zone if possible; " +
             `there ${agreeing(nodes, "is")} ${counted(nodes, "node")} now.`}
           given={given}
           deed="Change"

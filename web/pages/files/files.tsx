@@ -273,7 +273,7 @@ function OtherSearches({ view: { prefix, query } }: { readonly view: FilesView }
   return (
     <>
       {prefix !== "" && <a href={filesHref({ q: query })}>Search all folders</a>}{" "}
-      <a href={filesHref({ prefix })}>End the search</a>
+      <a href={filesHref({ prefix })}>Clear the search</a>
     </>
   );
 }
@@ -311,17 +311,17 @@ function filesSentence(view: FilesView): string {
 
 function copiesSentence({ copiesKnown, copies, nodes }: FilesView): string {
   if (!copiesKnown) {
-    return "The numbers of copies are not known yet, because this node has just started.";
+    return "Copy counts are not available yet, because this node has just started.";
   }
   if (copies === null) return "The copies are being counted.";
   if (copies.short === 0) {
     return nodes < replicasDefault
-      ? `With ${counted(nodes, "node")}, a file has no more than ${counted(nodes, "copy")}.`
+      ? `With ${counted(nodes, "node")}, a file can have at most ${counted(nodes, "copy")}.`
       : "Every block of the pool has all its copies.";
   }
   return copies.least > 0
     ? "Every file can be read, but some blocks of the pool have too few copies now."
-    : "No copy of some blocks answers, so some files may not be readable now.";
+    : "Some blocks have no available copy, so some files may be unreadable.";
 }
 
 function NoFiles({ view }: { readonly view: FilesView }) {
@@ -330,9 +330,9 @@ function NoFiles({ view }: { readonly view: FilesView }) {
     return (
       <div class="empty">
         <h2>{next === null ? "No results for" : "No results so far for"} “{query}”.</h2>
-        <p>A name must contain every word. Capital letters and accents do not matter.</p>
+        <p>A name must contain every word. Case and accents are ignored.</p>
         {next !== null && (
-          <a class="btn" href={filesHref({ prefix, q: query, cursor: next })}>Search further</a>
+          <a class="btn" href={filesHref({ prefix, q: query, cursor: next })}>Continue searching</a>
         )}
         <p class="sum">
           <OtherSearches view={view} />
@@ -365,5 +365,5 @@ function emptyWords({ prefix, home, may }: FilesView): readonly [title: string, 
       "Nothing stored yet.",
       `${advice} With one node there is one copy; with three there are three.`,
     ]
-    : ["No folder is open to you.", "An admin can give you access to one."];
+    : ["You do not have access to any folder.", "An admin can give you access to one."];
 }

@@ -25,7 +25,7 @@ export function FolderPage({ title, items, cut, hasParent }: FolderView) {
         {hasParent && (
           <tr>
             <td>
-              <a href="../">the folder above</a>
+              <a href="../">parent folder</a>
             </td>
             <td></td>
           </tr>
@@ -40,7 +40,12 @@ export function FolderPage({ title, items, cut, hasParent }: FolderView) {
         ))}
       </table>
       {items.length === 0 && <p>This folder is empty.</p>}
-      {cut && <p>It has more names. A CAR has all: add ?format=car to this address.</p>}
+      {cut && (
+        <p>
+          This list is truncated. To download everything as a CAR file, add ?format=car to this
+          address.
+        </p>
+      )}
     </LonePage>
   );
 }

@@ -32,7 +32,7 @@ export function KeptVersionsPage({ view, frame }: PageProps<KeptView>) {
     <Page view={frame} title="Versions" page="buckets">
       <Head
         title={`${items.length === 0 ? "No versions" : "Versions"}${prefix && ` in ${prefix}`}`}
-        says="A bucket with versioning keeps every version, also of deleted files."
+        says="A bucket with versioning keeps every version, including those of deleted files."
       />
       <form method="get" action="/ui/versions" class="tools block-s">
         <label class="field grow">

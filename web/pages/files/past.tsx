@@ -42,7 +42,7 @@ export function PastPage({ view, frame }: PageProps<PastView>) {
         says={`As of ${exactTime(at)}.`}
       >
         <div class="acts">
-          <a class="btn" href={filesHref({ prefix })}>Back to now</a>
+          <a class="btn" href={filesHref({ prefix })}>Back to the current files</a>
           {view.mayRestore && (
             <a class="btn btn-main" href={undoHref(prefix, at)}>Restore this folder…</a>
           )}
@@ -54,8 +54,8 @@ export function PastPage({ view, frame }: PageProps<PastView>) {
       {level.unknown > 0 && (
         <Notice sign="looking" tone="wanted">
           <p>
-            <b>The history of {counted(level.unknown, "file")} has a hole at this time.</b>{" "}
-            The pool no longer keeps what they were, so this list may lack them.
+            <b>The history of {counted(level.unknown, "file")} has a gap at this time.</b>{" "}
+            Their versions from that time are no longer kept, so they may be missing from this list.
           </p>
         </Notice>
       )}

@@ -31,7 +31,9 @@ export function Pieces({ view }: { readonly view: FileView }) {
         small={`${counted(file.blocks, "block")} of ${
           formatBinarySize(file.chunkBytes)
         } in order, ` +
-          `one lane per ${noun}${code === undefined ? "" : `; any ${need} give a block (${code})`}`}
+          `one lane per ${noun}${
+            code === undefined ? "" : `; any ${need} can rebuild a block (${code})`
+          }`}
         look=""
       >
         {view.whole !== null && <WholeBar view={view} sections={view.whole} holders={holders} />}
@@ -50,19 +52,19 @@ export function Pieces({ view }: { readonly view: FileView }) {
         <Legend
           items={[
             [{ key: "whole" }, `all ${nouns}`],
-            [{ key: "coming" }, `a ${noun} on its way`],
+            [{ key: "coming" }, `a ${noun} being transferred`],
             ...(due > 1
               ? [[{ key: "risk" }, code ? "no shard to spare" : "one copy left"] as const]
               : []),
             [{ key: "lost" }, code ? "too few shards" : "no copy found"],
-            [{ key: "extra" }, "more than wanted"],
+            [{ key: "extra" }, "more than required"],
           ]}
         />
         <Windows view={view} />
       </Section>
       <Section
         id="holders"
-        title="Nodes that hold it"
+        title="Nodes that store it"
         small="one line per node, blocks in the same order"
       >
         <HolderRows view={view} />
@@ -87,7 +89,7 @@ function WholeBar({ view, sections, holders }: {
     : `The whole file, ${formatSize(file.size)}: ` + (least >= due
       ? `every block has all its ${nouns}.`
       : `its weakest block has ${least === 0 ? none : `${least} of ${counted(due, noun)}`}. ` +
-        "Each section is as bad as its worst block.");
+        "Each section shows the state of its weakest block.");
   return (
     <>
       {cells.length > 0 && (
@@ -103,7 +105,7 @@ function WholeBar({ view, sections, holders }: {
 export function BlockList({ view }: { readonly view: FileView }) {
   return (
     <details class="block-s">
-      <summary>Names of the blocks, from block {whole(view.from)} on</summary>
+      <summary>Block CIDs, starting at block {whole(view.from)}</summary>
       <BlockTable view={view} />
     </details>
   );
@@ -124,7 +126,7 @@ function barLabel(
   const said = [...counts].sort(([left], [right]) => right - left)
     .map(([copies, count]) => `${whole(count)} have ${copies} of ${due} ${nouns}`);
   const extra = cells.filter((cell) => cell.extra).length;
-  const more = extra > 0 ? `; ${whole(extra)} have more than wanted` : "";
+  const more = extra > 0 ? `; ${whole(extra)} have more than required` : "";
   return `${counted(cells.length, "block")}: ${said.join(", ")}${more}`;
 }
 
@@ -160,7 +162,7 @@ function HolderRows({ view }: { readonly view: FileView }) {
   const sides = sidesOf(pieces);
   const rows = [...nodes].filter(([id]) => sides.has(id))
     .sort(([, left], [, right]) => left.name < right.name ? -1 : 1);
-  if (rows.length === 0) return <p class="caption">No answering node has any of its blocks.</p>;
+  if (rows.length === 0) return <p class="caption">No online node has any of its blocks.</p>;
   return (
     <div class="holders">
       {rows.map(([id, { name, answers }]) => {
@@ -170,7 +172,7 @@ function HolderRows({ view }: { readonly view: FileView }) {
             <a href={`/ui/nodes/${id}`} class="clip" title={name}>{name}</a>
             <Picture
               svg={row(cells, {
-                label: `${name} holds ${counted(held, "block")}, lacks ${wanted}`,
+                label: `${name} stores ${counted(held, "block")}, is missing ${wanted}`,
               })}
             />
             <span class={wanted > 0 || !answers ? "is-wanted tone" : ""}>

@@ -36,8 +36,8 @@ export function RecentPart({ view }: { readonly view: RecentView }) {
   const says = changes.length === 0
     ? "Nothing has been stored yet. What you and others add or change appears here."
     : isWhole
-    ? "Who has saved or deleted what, in all folders that you can open."
-    : "There are too many files to look at all of them, so some changes may be missing.";
+    ? "Recent uploads and deletions in all folders that you can access."
+    : "There are too many files to scan, so some changes may be missing.";
   return (
     <>
       <Head title="Recent" says={says} />

@@ -46,7 +46,7 @@ export function ShareBox(
       >
         <input type="hidden" name="name" value={file.name} />
         <label class="field">
-          <span>Works for</span>
+          <span>Valid for</span>
           <LinkDays />
         </label>
         <LinkPassword />
@@ -83,8 +83,8 @@ export function LinkPassword() {
 
 const linkWords = {
   files: "It always shows this version, even if a file is renamed or changed.",
-  folder: "It shows the folder as it changes.",
-  upload: "Visitors can add files to the folder, and see nothing of it.",
+  folder: "It always shows the folder's current contents.",
+  upload: "Visitors can add files to the folder but cannot see its contents.",
 } as const;
 
 /** A link, with what it does. */

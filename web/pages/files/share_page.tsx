@@ -60,7 +60,7 @@ export function SharePage(
         </Head>
         <MediaPreview kind={view.preview} name={name} source={view.bytes} />
         <p class="caption">
-          Each block is checked by its hash before it is sent. The whole file is{" "}
+          Each block is verified against its hash before it is sent. The file's CID is{" "}
           <code class="hash">{cid}</code>
         </p>
       </main>

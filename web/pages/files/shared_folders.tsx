@@ -32,7 +32,7 @@ export function SharedPage({ view, frame }: PageProps<SharedView>) {
         ? (
           <div class="empty">
             <h2>Nobody has shared a folder with you yet.</h2>
-            <p>Folders that other people or an admin give you appear here.</p>
+            <p>Folders that other users or an admin share with you appear here.</p>
           </div>
         )
         : (

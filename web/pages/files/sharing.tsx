@@ -40,13 +40,13 @@ export function SharingPage({ view, frame }: PageProps<SharingView>) {
       <Section id="people" title="With a person or a group" look="block-s">
         <NewRight view={view} />
       </Section>
-      <Section id="link" title="With people who have no login" look="block-s">
+      <Section id="link" title="With people who have no account" look="block-s">
         <div class="acts">
           <a class="btn" href={linkHref("folder")}>Create a link…</a>
-          {view.mayWrite && <a class="btn" href={linkHref("upload")}>Ask for files…</a>}
+          {view.mayWrite && <a class="btn" href={linkHref("upload")}>Request files…</a>}
         </div>
       </Section>
-      <Section id="reach" title="Who can reach it" small="Admins reach every folder.">
+      <Section id="reach" title="Who has access" small="Admins can access every folder.">
         {ways.length > 0 && (
           <Table
             label="Access"
@@ -97,7 +97,7 @@ function NewRight({ view: { folder, whyNot, users, groups } }: { readonly view: 
         <button type="submit" class="btn btn-main">Share</button>
       </form>
       <p class="caption">
-        They see all that is in the folder, also earlier versions and its trash.
+        They can see everything in the folder, including earlier versions and its trash.
       </p>
     </>
   );

@@ -74,7 +74,7 @@ export function TimeControl({ view }: { readonly view: TimesView }) {
         </label>
         <button type="submit" class="btn">Show</button>
       </form>
-      {marks.length === 0 && <p class="caption">No large change has happened here lately.</p>}
+      {marks.length === 0 && <p class="caption">There have been no mass changes here recently.</p>}
       <ul class="marks">
         {marks.toReversed().map((mark) => (
           <li>
@@ -148,12 +148,12 @@ export function HoldNotice({ hold }: { readonly hold: Hold }) {
     >
       <p data-hold={folder}>
         <b>{holdWords(hold)}.</b>{" "}
-        {undoneAt === null ? "The earlier versions are held." : "That was undone."}
+        {undoneAt === null ? "The earlier versions are protected by a hold." : "That was undone."}
       </p>
       <div class="acts">
         <a class="btn" href={pastHref(folder, since - 1)}>Look</a>
         <a class="btn btn-main" href={undoHref(folder, since - 1)}>
-          {undoneAt === null ? "Undo or accept…" : "End the hold…"}
+          {undoneAt === null ? "Undo or accept…" : "Release the hold…"}
         </a>
       </div>
     </Notice>

@@ -47,7 +47,7 @@ export function UndoPage({ view, frame }: PageProps<UndoView>) {
           ? undefined
           : `${holdWords(hold)}.${hold.undoneAt === null ? "" : " That was undone."}`}
       >
-        <a class="btn" href={pastHref(folder, at)}>Look at that time</a>
+        <a class="btn" href={pastHref(folder, at)}>Browse the files at that time</a>
       </Head>
       {hold?.undoneAt === null && <StopCause view={view} />}
       <Restore view={view} />
@@ -60,7 +60,8 @@ function StopCause({ view: { cause, plan } }: { readonly view: UndoView }) {
   return (
     <Section id="cause" title="First stop the cause">
       <p>
-        A program that still runs changes the files again, also on a computer that syncs.{" "}
+        If the program is still running, here or on a synced computer, it will change the files
+        again.{" "}
         {cause.kind === "other" && "Stop it, and ask an admin to change the key or token it uses."}
         {cause.kind === "key" && cause.isRevoked && <b>That key no longer works.</b>}
       </p>
@@ -96,17 +97,19 @@ function Restore({ view: { plan, mayRestore } }: { readonly view: UndoView }) {
   return (
     <Section id="plan" title="What a restore does">
       {back === 0 && <p>No file has to be restored.</p>}
-      <Group files={replaced} says="replaced since then, to restore" />
-      <Group files={deleted} says="deleted since then, to restore" />
-      <Group files={renamed} says="renamed since then, to restore under the old name" />
-      <Group files={newer} says="newer, to keep unless you choose otherwise" />
-      <Group files={unknown} says="with a hole in the history at that time, to keep" />
+      <Group files={replaced} says="overwritten since then; will be restored" />
+      <Group files={deleted} says="deleted since then; will be restored" />
+      <Group files={renamed} says="renamed since then; will be restored under the old name" />
+      <Group files={newer} says="newer; will be kept unless you choose otherwise" />
+      <Group files={unknown} says="with a gap in the history at that time; will be kept" />
       {plan.mayLackNames && (
         <Notice sign="looking" tone="wanted">
-          <p>Files that were deleted since then may have left no trace, and do not come back.</p>
+          <p>Files deleted since then may no longer be recorded, and will not be restored.</p>
         </Notice>
       )}
-      {hasWork && !mayRestore && <p>You may only read this folder, so you cannot restore it.</p>}
+      {hasWork && !mayRestore && (
+        <p>You have read-only access to this folder, so you cannot restore it.</p>
+      )}
       {hasWork && mayRestore && (
         <form method="post" action="/ui/undo">
           <Place plan={plan} />
@@ -125,7 +128,7 @@ function Restore({ view: { plan, mayRestore } }: { readonly view: UndoView }) {
             <button type="submit" class="btn btn-main">
               {back === 0 ? "Restore" : `Restore ${counted(back, "file")}`}
             </button>
-            <span class="soft">What it replaces is kept, so you can take it back.</span>
+            <span class="soft">Replaced versions are kept, so you can undo the restore.</span>
           </div>
         </form>
       )}
@@ -156,23 +159,24 @@ function Group(
 function Accept({ hold, mayAccept }: { readonly hold: Hold; readonly mayAccept: boolean }) {
   const isUndone = hold.undoneAt !== null;
   return (
-    <Section id="accept" title={isUndone ? "End the hold" : "Or accept the change"}>
+    <Section id="accept" title={isUndone ? "Release the hold" : "Or accept the change"}>
       <p>
-        Until {exactTime(hold.until)}, nobody can delete the earlier versions of {hold.folder}{" "}
-        for good, even if the pool gets full. {!mayAccept && "An admin can end that sooner."}
+        Until {exactTime(hold.until)}, nobody can permanently delete the earlier versions of{" "}
+        {hold.folder}, even if the pool gets full.{" "}
+        {!mayAccept && "An admin can release the hold earlier."}
       </p>
       {mayAccept && (
         <form method="post" action="/ui/undo/accept">
           <input type="hidden" name="folder" value={hold.folder} />
           {!isUndone && (
             <label class="check">
-              <input type="checkbox" name="always" value="1" />
-              Always, for this folder: it changes like this every day
+              <input type="checkbox" name="always" value="1" />Always accept mass changes in this
+              folder
             </label>
           )}
           <div class="acts">
             <button type="submit" class="btn">
-              {isUndone ? "End the hold" : "Accept the change"}
+              {isUndone ? "Release the hold" : "Accept the change"}
             </button>
           </div>
         </form>
@@ -203,7 +207,7 @@ export function UndoJobPart({ view: { folder, job } }: { readonly view: UndoJobV
     : "The restore is running.";
   const says = jobEnded(job)
     ? error?.detail ?? capital(job.what)
-    : "It goes on if you close this page";
+    : "It continues if you close this page";
   return (
     <>
       <Head above={<Folders prefix={folder} />} title={title} says={`${says}.`} />
@@ -211,7 +215,7 @@ export function UndoJobPart({ view: { folder, job } }: { readonly view: UndoJobV
         ? (
           <div class="acts" data-state={state}>
             <a class="btn btn-main" href={filesHref({ prefix: folder })}>Open the folder</a>
-            <a class="btn" href={undoHref(folder, startedAt - 1)}>Take this back…</a>
+            <a class="btn" href={undoHref(folder, startedAt - 1)}>Undo this restore…</a>
           </div>
         )
         : (

@@ -27,8 +27,8 @@ const titles: Readonly<Record<BackupCondition, string>> = {
   failed: "A backup has failed.",
   overdue: "A backup is overdue.",
   running: "A backup is running.",
-  waiting: "A backup waits for its first run.",
-  ok: "The last backup has succeeded.",
+  waiting: "A backup is waiting for its first run.",
+  ok: "The last backup succeeded.",
 };
 const marks: Readonly<Record<ReportedRun["state"], readonly [Sign, Tone]>> = {
   running: ["fetching", "wanted"],
@@ -49,17 +49,17 @@ export function BackupPage({ view, frame }: PageProps<BackupView>) {
         look="block backup"
         id="setup"
         title="Set up a backup"
-        small="on any computer that reaches this pool"
+        small="on any computer that can reach this pool"
       >
         <p class="caption">
-          The target is a bucket of any S3 store, such as a friend's Skyring. For a disk, give a
-          folder, and leave out the id and the secret. The first run writes the key. Keep a copy of
-          it elsewhere: nobody can read the backup without it.
+          The target is a bucket in any S3 store, such as a friend's Skyring. For a disk, specify a
+          folder and omit the ID and secret. The first run creates the encryption key. Keep a copy
+          of it elsewhere: nobody can read the backup without it.
         </p>
         <Command text={asInstalled(`skyring backup --new-key ${access}`)} />
-        <p class="caption">Then let it run each day, and prune old runs:</p>
+        <p class="caption">Then schedule it daily, and prune old runs:</p>
         <Command text={`skyring service install backup --every 1d --keep 7d,4w,12mo ${access}`} />
-        <p class="caption">To get the files back, also without a pool:</p>
+        <p class="caption">To recover the files, even without a pool:</p>
         <Command text={asInstalled(`skyring rescue ${access} --to saved`)} />
       </Section>
     </Page>
@@ -84,7 +84,7 @@ export function BackupPart({ view: { items, now } }: { readonly view: BackupView
 function Backup({ report, now }: { report: BackupView["items"][number]; now: number }) {
   const { id, target, everyMs, keep, since, hasSucceeded } = report;
   const [runs, fault] = [runsAt(report, now), lastFault(report, now)];
-  const plan = everyMs === undefined ? "Runs by hand" : `Runs every ${sinceText(everyMs)}`;
+  const plan = everyMs === undefined ? "Runs manually" : `Runs every ${sinceText(everyMs)}`;
   return (
     <Section look="block backup" id={`backup-${id}`} title={<span class="said">{target}</span>}>
       <p>
@@ -95,17 +95,17 @@ function Backup({ report, now }: { report: BackupView["items"][number]; now: num
               The last complete run ended <Ago at={since} now={now} />.
             </>
           )
-          : "No run was complete yet."}
+          : "No run has completed yet."}
       </p>
       {fault !== undefined && (
         <Notice sign="dead" tone="risk">
-          <p class="said">{fault.error ?? "The last run has failed"}.</p>
+          <p class="said">{fault.error ?? "The last run failed"}.</p>
         </Notice>
       )}
       {conditionOf(report, now) === "overdue" && (
         <Notice sign="suspect" tone="risk">
           <p>
-            It is overdue. Look at <code>skyring service status</code> on the computer that runs it.
+            It is overdue. Check <code>skyring service status</code> on the computer that runs it.
           </p>
         </Notice>
       )}
@@ -123,7 +123,9 @@ function Backup({ report, now }: { report: BackupView["items"][number]; now: num
       <form method="post" action="/ui/backup/forget">
         <input type="hidden" name="id" value={id} />
         <button type="submit" class="btn">Forget this backup</button>{" "}
-        <span class="caption">Its data stay, and its next run lists it again.</span>
+        <span class="caption">
+          The backup's data is not deleted, and it is listed again after its next run.
+        </span>
       </form>
     </Section>
   );

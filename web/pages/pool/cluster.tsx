@@ -104,9 +104,9 @@ const toldWords: Readonly<Record<ClusterOrder, readonly [string, string]>> = {
   stop: ["was stopped", "It stays a member, and starts again only when you start it."],
   kill: [
     "was killed",
-    "If it stays offline, the others remove it from the pool and make its copies again.",
+    "If it stays offline, the others remove it from the pool and recreate its copies.",
   ],
-  remove: ["was removed", "Its data folder stays."],
+  remove: ["was removed", "Its data folder is kept."],
 };
 
 /** Processes that are not members, or are not running. No node's card shows them. */
@@ -118,7 +118,7 @@ export function Processes({ view }: { readonly view: PoolView }) {
   return (
     <Section
       id="processes"
-      title="Beside the ring"
+      title="Outside the pool"
       small="processes of this cluster that are not members"
     >
       <ul class="processes">
@@ -144,9 +144,9 @@ function stateWords({ state, port }: ClusterProcess): string {
     case "paused":
       return "is paused and was removed from the pool; it joins again when you resume it";
     case "waiting":
-      return "ended, and starts again in a moment";
+      return "exited, and will restart shortly";
     case "ended":
-      return "is stopped; its data are kept";
+      return "is stopped; its data is kept";
     default:
       return state satisfies never;
   }
@@ -173,7 +173,7 @@ export function ClusterOrderPage(
       {view.unknown !== null && (
         <Notice sign="fetching" tone="wanted">
           <p>
-            <b>The plan is not known:</b> {view.unknown}. <a href="">Ask again</a>
+            <b>The plan is unavailable:</b> {view.unknown}. <a href="">Retry</a>
           </p>
         </Notice>
       )}
@@ -223,30 +223,31 @@ const words: Readonly<Record<ClusterOrder, (name: string) => Words>> = {
   }),
   pause: (name) => ({
     title: `Pause ${name}?`,
-    says: `${name} stops working (SIGSTOP), but keeps its memory, ports and data. It answers ` +
-      "nobody. If it is paused for too long, the pool removes it and makes its copies again.",
+    says: `${name} is suspended (SIGSTOP), but keeps its memory, ports and data. It stops ` +
+      "responding. If it is paused for too long, the pool removes it and recreates its copies.",
     deed: "Pause it",
     risky: true,
   }),
   stop: (name) => ({
     title: `Stop ${name}?`,
-    says: `${name} stops at once, and the cluster does not start it again. It stays a ` +
-      "member. The others make its copies again after some days (--away), or if you forget it.",
+    says: `${name} stops immediately, and the cluster does not restart it. It remains a member. ` +
+      "The other nodes recreate its copies after some days (--away), or when you forget it.",
     deed: "Stop it",
     risky: true,
   }),
   kill: (name) => ({
     title: `Kill ${name}?`,
-    says: `${name} ends like in a power cut (SIGKILL), and stays down. Watch the ring: the ` +
-      "others miss it, remove it after the grace time and make its copies again. Then start " +
-      "it again.",
+    says: `${name} is killed as if by a power cut (SIGKILL), and stays down. Watch the ring: the ` +
+      "other nodes detect the failure, remove it after the grace period and recreate its " +
+      "copies. Then start it again.",
     deed: "Kill it",
     risky: true,
   }),
   remove: (name) => ({
     title: `Remove ${name}?`,
-    says: `${name} stops at once and leaves the cluster; its data folder stays. Its blocks are ` +
-      "not copied to others first: let it leave before, or forget it afterwards.",
+    says: `${name} stops immediately and is removed from the cluster; its data folder is kept. ` +
+      "Its blocks are not copied to other nodes: let it leave the pool first, or forget it " +
+      "afterwards.",
     deed: "Remove it",
     risky: true,
   }),

@@ -68,8 +68,8 @@ export function headlineOf(view: PoolView): Headline {
   if (paused.length > 0 && status !== "critical") return pausedHeadline(paused, problems);
   if (problem === undefined) {
     const count = view.nodes.length;
-    const because = count === 1 ? "This is the only node." : `All ${count} nodes answer.`;
-    const look = { tone: "held", sign: "seeding", word: "All well" } as const;
+    const because = count === 1 ? "This is the only node." : `All ${count} nodes are online.`;
+    const look = { tone: "held", sign: "seeding", word: "Healthy" } as const;
     return { ...look, sentence: summary, because, problem, others };
   }
   return {

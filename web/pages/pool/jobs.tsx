@@ -41,8 +41,8 @@ export function JobsPart({ view }: { readonly view: JobsView }) {
         says={jobs.length === 0
           ? "Leaving the pool, resizing and deleting unused blocks run as jobs, and are shown here."
           : jobs.length === open
-          ? "No other job has ended yet."
-          : `${counted(jobs.length - open, "job")} ended, the newest first.`}
+          ? "No other job has finished yet."
+          : `${counted(jobs.length - open, "job")} finished, newest first.`}
       />
       {jobs.length > 0 && (
         <ul class="jobs">{jobs.slice(0, 100).map((job) => <Job job={job} now={now} />)}</ul>

@@ -73,7 +73,8 @@ export function LastHour({ view, ago }: { readonly view: PoolView; readonly ago:
       )}
       <p class="caption">
         {known.length > 0 &&
-          "The last hour: one column for each minute, as high as the copies of the weakest block."}
+          "The last hour: one column per minute, showing the number of copies of the weakest " +
+            "block."}
         {minutes.length > 1 && " The slider shows the ring of a past minute."}
         {victim !== null && (
           <a

@@ -28,8 +28,8 @@ export function MaintenancePage({ view, frame }: PageProps<MaintenanceView>) {
   return (
     <Page view={frame} title="Maintenance" page="maintenance" look="settings">
       <Head
-        title={`The check has found ${listed(found) || "nothing wrong"}.`}
-        says={`${frame.node.name} has just checked the pool, and whether it reaches each node.`}
+        title={`The check found ${listed(found) || "no problems"}.`}
+        says={`${frame.node.name} has just checked the pool and its connection to each node.`}
       >
         <a class="btn" href="/ui/maintenance">Check again</a>
       </Head>
@@ -39,8 +39,8 @@ export function MaintenancePage({ view, frame }: PageProps<MaintenanceView>) {
       </ul>
       <Section id="heal" title="Missing and damaged copies">
         <p class="block-end">
-          The pool repairs itself. Healing fetches the missing blocks now. Reading all blocks also
-          finds those that a disk has damaged, and may take hours.
+          The pool repairs itself automatically. Healing fetches missing blocks immediately. Reading
+          all blocks also finds corrupt ones, and may take hours.
         </p>
         <form method="post" action="/ui/maintenance/read" class="acts">
           <HealButton />
@@ -97,8 +97,8 @@ function Collect() {
         <label class="check">
           <input type="checkbox" name="force" value="1" />
           <span>
-            Also the blocks of files that nobody deleted, but whose names a damaged database has
-            lost. Those files can then not be rescued.
+            Also delete the blocks of files whose names were lost through database damage. Those
+            files can then no longer be rescued.
           </span>
         </label>
         <div class="acts">

@@ -133,11 +133,11 @@ export function PhaseWords({ node, view }: NodeView) {
     : isAwaited(node, view)
     ? "this node has just started and has not heard from it yet"
     : node.refused !== undefined
-    ? `it runs, but cannot work with this node. Upgrade ${node.refused.mustUpgrade}`
+    ? `it is running, but is incompatible with this node. Upgrade ${node.refused.mustUpgrade}`
     : node.state === "left"
-    ? "it stays a member, and goes on when you start it"
+    ? "it remains a member, and resumes when you start it"
     : silent
-    ? "no node that answers hears from it"
+    ? "no online node can reach it"
     : node.phase.because.replace(/\d{4,}/g, (digits) => whole(Number(digits)));
   return (
     <p class="phase">
@@ -177,7 +177,7 @@ export function Figures({ node: { blocks } }: { readonly node: NodeSnapshot }) {
         <div>
           <dt>
             <Picture svg={keySample(kind)} />
-            {{ held: "held", wanted: "still wanted", surplus: "not needed" }[kind]}
+            {{ held: "held", wanted: "still missing", surplus: "not needed" }[kind]}
           </dt>
           <dd>{whole(blocks[kind])}</dd>
         </div>

@@ -116,7 +116,7 @@ function Inside({ look, view }: { readonly look: NodeLook; readonly view: PoolVi
   return (
     <>
       {files.length > 0 && (
-        <Section id="lacks" title="What it fetches next">
+        <Section id="lacks" title="Next blocks to fetch">
           <ul>
             {files.slice(0, 8).map((file) => (
               <li class="clip">
@@ -164,7 +164,9 @@ export function NodeGone({ name }: { readonly name: string }) {
 function nodeSentence({ node, view }: NodeView): string {
   const { name, blocks: { held, wanted }, phase: { phase } } = node;
   if (isPaused(node, view)) return `${name} is paused.`;
-  if (node.refused !== undefined) return `${name} runs a version that this node cannot work with.`;
+  if (node.refused !== undefined) {
+    return `${name} runs a version that is incompatible with this node.`;
+  }
   if (node.state === "left") return `${name} is stopped.`;
   if (!answers(node, view)) {
     return view.settled ? `${name} does not answer.` : `${name} has not been seen yet.`;
@@ -173,9 +175,9 @@ function nodeSentence({ node, view }: NodeView): string {
   const doing = doingWords[phase];
   if (doing !== undefined) return `${name} ${doing}.`;
   if (wanted > 0) {
-    return `${name} still lacks ${whole(wanted)} of ${counted(held + wanted, "block")}.`;
+    return `${name} is still missing ${whole(wanted)} of ${counted(held + wanted, "block")}.`;
   }
-  if (held === 0) return `${name} is ready, and holds no block yet.`;
+  if (held === 0) return `${name} is ready, and stores no blocks yet.`;
   return `${name} has ${held === 1 ? "its only block" : `all its ${whole(held)} blocks`}.`;
 }
 
@@ -188,8 +190,8 @@ function Disk({ node }: { readonly node: NodeSnapshot }) {
       </h2>
       <Picture svg={bar(barOf(node), { label: `${used} used, full at 90 %`, mark: 900 })} />
       <p>
-        It takes new blocks until 90 % of this space is used. Its database takes{" "}
-        {formatSize(node.metadata)} more.
+        It accepts new blocks until 90 % of this space is used. Its database uses another{" "}
+        {formatSize(node.metadata)}.
       </p>
     </section>
   );
@@ -202,7 +204,7 @@ function Blocks({ node, view }: NodeView) {
       <Figures node={node} />
       {answers(node, view) && node.blocks.wanted > 0 && (
         <p>
-          <a href={wantedHref(node.id)}>Which blocks it still wants</a>
+          <a href={wantedHref(node.id)}>Blocks that it still needs</a>
         </p>
       )}
     </section>
@@ -223,8 +225,11 @@ function About({ node, view }: NodeView) {
         <dd>{node.version === "" ? "unknown" : node.version}</dd>
         <dt>Ring</dt>
         <dd>
-          {percent(node.share)} of all copies belong to it{" "}
-          (<a href={`/ui/ring?${new URLSearchParams({ node: node.id })}`}>its place</a>)
+          {percent(node.share)} of all copies are assigned to it (<a
+            href={`/ui/ring?${new URLSearchParams({ node: node.id })}`}
+          >
+            ring position
+          </a>)
         </dd>
         {!isHere && (
           <>
@@ -253,7 +258,7 @@ function About({ node, view }: NodeView) {
         <dt>Address</dt>
         <dd>
           {isHere
-            ? "this page comes from it"
+            ? "it serves this page"
             : dashboard === undefined
             ? "unknown"
             : <a href={dashboard}>{dashboard}</a>}

@@ -10,15 +10,15 @@ export function NodeSettings({ settings }: { readonly settings: readonly NodeSet
   const given = settings?.filter(({ origin }) => origin !== null) ?? [];
   const others = settings?.filter(({ origin }) => origin === null) ?? [];
   return (
-    <Section id="settings" title="Settings" small="as it was started">
+    <Section id="settings" title="Settings" small="set at startup">
       {settings === null && (
         <p class="soft">
-          This node does not tell its settings: it is off, or of an earlier release.
+          This node's settings are unavailable: it is offline or runs an earlier release.
         </p>
       )}
       {given.length > 0 && (
         <Table
-          label="Given settings"
+          label="Custom settings"
           look="table-stack table-pairs"
           columns={["Setting", "Value", "From"]}
         >

@@ -108,7 +108,7 @@ function silentSentence(view: PoolView): string {
   if (silent.length === 0) {
     return nodes.length === 1
       ? "With three nodes, each file gets three copies."
-      : "You can use any of them: blocks that a node does not hold come from the others.";
+      : "You can use any of them: blocks that a node does not store are fetched from the others.";
   }
   if (!view.settled) return "This node has just started, and is waiting to hear from the others.";
   const said = silent.slice(0, 4).map((node) => {
@@ -192,7 +192,7 @@ function Heal() {
       <summary class="btn">Heal…</summary>
       <div class="invite-box">
         <p>
-          Fetches the blocks that nodes lack. To find damaged ones,{" "}
+          Fetches missing blocks. To find damaged ones,{" "}
           <a href="/ui/maintenance#heal">read all blocks</a>.
         </p>
         <div class="acts">
@@ -213,7 +213,7 @@ function Invite(
       <div class="invite-box">
         <p>
           Another machine joins with an invite, which contains the addresses and the secret of this
-          group. Anyone who has it can join, so keep it private.
+          pool. Anyone who has it can join, so keep it private.
         </p>
         {invite === null
           ? (

@@ -151,7 +151,7 @@ export function OrderPage({ view, frame }: PageProps<OrderView>) {
       {view.cutsOthers && refusal === null && (
         <Notice sign="dead" tone="risk">
           <p>
-            <b>{node.name} is the only way between other nodes.</b>{" "}
+            <b>{node.name} is the only relay between other nodes.</b>{" "}
             Without it they cannot reach each other, and saving may fail.
           </p>
         </Notice>
@@ -175,8 +175,9 @@ const words: Readonly<Record<OrderKind, (name: string) => OrderWords>> = {
   }),
   stop: (name) => ({
     title: `Stop ${name}?`,
-    says: `${name} stops at once and stays a member. The others make its copies again after ` +
-      "some days (--away), or if you forget it. You can start it again only on its machine.",
+    says: `${name} stops immediately and remains a member. The other nodes recreate its copies ` +
+      "after some days (--away), or when you forget it. You can restart it only on its own " +
+      "machine.",
     deed: "Stop it",
   }),
   resize: (name) => ({
@@ -186,8 +187,7 @@ const words: Readonly<Record<OrderKind, (name: string) => OrderWords>> = {
   }),
   forget: (name) => ({
     title: `Forget ${name}?`,
-    says: `${name} is no member from now on, without a further wait. The others make new copies ` +
-      "of its blocks.",
+    says: `${name} is removed from the pool immediately. The other nodes recreate its copies.`,
     deed: "Forget it",
   }),
 };
@@ -225,7 +225,7 @@ export function Plan(
         <dd>
           {counted(plan.held, "block")}, {formatSize(plan.heldBytes)}
         </dd>
-        <dt>{kind === "stop" ? "Copies to make again if it stays offline" : "What moves"}</dt>
+        <dt>{kind === "stop" ? "Copies to recreate if it stays offline" : "What moves"}</dt>
         <dd>
           {gained > 0
             ? `about ${formatSize(Math.round(gained))} from the others to ${node.name}`
@@ -257,7 +257,7 @@ function RoomChange({ plan: { roomBytes, roomAfterBytes } }: { readonly plan: Mo
   if (roomBytes === undefined || roomAfterBytes === undefined) return null;
   return (
     <>
-      <dt>Room for more files</dt>
+      <dt>Free space for files</dt>
       <dd class={roomAfterBytes < roomBytes / 2 ? "is-wanted tone" : ""}>
         {formatSize(roomBytes)} now, {formatSize(roomAfterBytes)} afterwards
       </dd>
@@ -277,7 +277,7 @@ function Risk({ kind, plan, bytes }: {
   if (below > 0) {
     const few = `${counted(below, "block")} would have fewer copies than they should`;
     return kind === "stop"
-      ? <dd class="is-wanted tone">{few} until it is back or they are made again</dd>
+      ? <dd class="is-wanted tone">{few} until it is back or they are recreated</dd>
       : <dd class="is-risk tone">{few}</dd>;
   }
   if (kind === "resize" && keptBytes > bytes) {
@@ -358,8 +358,8 @@ function Losses({ lost }: { readonly lost: NonNullable<OrderView["mayBeLost"]> }
       )}
       {lost.slotsUndecided > 0 && (
         <p>
-          For some names, most of the nodes that decide them are gone. The files stay, but changes
-          that only the lost nodes knew are lost.
+          For some files, most voters are lost. The files are kept, but changes recorded only on the
+          lost nodes are gone.
         </p>
       )}
       {lost.waitsFor.length > 0 && (
@@ -376,7 +376,7 @@ function LostBlocks({ lost }: { readonly lost: NonNullable<OrderView["mayBeLost"
     return (
       <Notice sign="seeding" tone="held">
         <p>
-          <b>No block is lost:</b> each has a copy on a node that answers.
+          <b>No block is lost:</b> each has a copy on an online node.
         </p>
       </Notice>
     );

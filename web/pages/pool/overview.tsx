@@ -54,7 +54,7 @@ export function OverviewPage({ frame, ...shown }: Overview & { readonly frame: F
 function FirstSteps({ view }: Pick<Overview, "view">) {
   const { nodes, status, health: { room } } = view;
   return (
-    <Section id="first" title="Upload a first file" look="stack">
+    <Section id="first" title="Upload your first file" look="stack">
       <Drop folder="" nodes={nodes.length} room={room.free} writable={takesChanges(status)} />
       {nodes.length < 3 && (
         <>
@@ -184,14 +184,14 @@ function EmptyRing() {
   return (
     <div class="empty">
       <h2>No ring yet.</h2>
-      <p>This node is not in a pool yet. It joins or founds one within seconds.</p>
+      <p>This node is not in a pool yet. It joins or creates one within seconds.</p>
     </div>
   );
 }
 
 function CapacityFact({ view, gain }: Pick<Overview, "view" | "gain">) {
   const { nodes, status, health: { room } } = view;
-  const limit = room.limitedBy === null ? "" : ` ${room.limitedBy} limits it.`;
+  const limit = room.limitedBy === null ? "" : ` ${room.limitedBy} is the limiting node.`;
   const total = nodes.reduce((sum, { capacity }) => sum + capacity, 0);
   const used = nodes.reduce((sum, node) => sum + node.used, 0);
   const silent = nodes.filter(({ state }) => state !== "alive");
@@ -323,7 +323,7 @@ function RepairFact({ view }: { readonly view: PoolView }) {
           svg={bar({
             held: held / (held + wanted) * 1_000,
             wanted: Math.max(4, wanted / (held + wanted) * 1_000),
-          }, { label: `${counted(held, "copy")} made, ${whole(wanted)} still wanted` })}
+          }, { label: `${counted(held, "copy")} made, ${whole(wanted)} still missing` })}
         />
       )}
       <p>
@@ -334,8 +334,8 @@ function RepairFact({ view }: { readonly view: PoolView }) {
           : isWaiting
           ? "Copies are missing. If their nodes stay offline, the others make new ones."
           : isShort
-          ? "The nodes look for missing copies."
-          : "Every node that answers holds all its blocks."} This node: {now}.
+          ? "The nodes are looking for missing copies."
+          : "Every online node has all its blocks."} This node: {now}.
       </p>
       {taken.length > 1 && (
         <Picture svg={spark([taken, given], { label: `Traffic of this node: ${now}` })} />

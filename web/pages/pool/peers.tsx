@@ -43,13 +43,13 @@ export function PeersPart({ view }: { readonly view: PeersView }) {
   const [tabs, strangers] = [are("tab"), are("stranger")];
   const others = [
     ...(tabs === 0 ? [] : [`${tabs} with tabs, which hold extra copies`]),
-    ...(strangers === 0 ? [] : [`${strangers} with peers outside the group`]),
+    ...(strangers === 0 ? [] : [`${strangers} with peers outside the pool`]),
   ];
   return (
     <>
       <Head
         title={`${pool.status.name} has ${counted(peers.length, "connection")}.`}
-        says={others.length === 0 ? "All are with nodes of the group." : `${others.join("; ")}.`}
+        says={others.length === 0 ? "All are with nodes of this pool." : `${others.join("; ")}.`}
       />
       <Table
         label="Connections"

@@ -45,13 +45,13 @@ export function PlaygroundPage(
 ) {
   const node = view.nodes.find(({ at }) => at === view.selected);
   return (
-    <LonePage title="The ring as a lesson" style={style}>
+    <LonePage title="Chord ring tutorial" style={style}>
       <main class="lesson">
         <section>
-          <h1>{view.isRight ? "Every pointer is right." : "The ring is finding its order."}</h1>
+          <h1>{view.isRight ? "Every pointer is right." : "The ring is stabilizing."}</h1>
           <p>
             A Chord ring with {2 ** view.bits}{" "}
-            places. A key belongs to the first node at its place or after it.
+            positions. A key belongs to the first node at or after its position.
           </p>
           {raw(lessonRing({
             places: 2 ** view.bits,
@@ -126,7 +126,7 @@ function Selected(
   return (
     <>
       <h2>Node {selected}</h2>
-      <p>Its strong line leads to its successor, the others to its fingers.</p>
+      <p>Its thick line leads to its successor, the others to its fingers.</p>
       <div class="acts">
         <Act view={view} kind="stabilise" at={selected} label="Stabilise" />
         <Act view={view} kind="finger" at={selected} label="Look up a finger" />

@@ -64,14 +64,14 @@ export function PoliciesPage({ view, frame }: PageProps<PoliciesPageView>) {
       <Live part="/ui/part/policies">
         <PoliciesPart view={view} />
       </Live>
-      <Section id="change" title="Set a policy" small="you see a plan first">
+      <Section id="change" title="Set a policy" small="you can review the plan first">
         <form action="/ui/policies/plan" class="tools">
           <label class="field grow">
             <span>Folder or bucket</span>
             <input class="input" name="folder" value={folder} placeholder="the whole pool" />
           </label>
           <label class="field grow">
-            <span>Copies, or a code</span>
+            <span>Copies or erasure code</span>
             <input
               class="input"
               name="form"
@@ -87,8 +87,8 @@ export function PoliciesPage({ view, frame }: PageProps<PoliciesPageView>) {
       </Section>
       <Section
         id="choices"
-        title="What this pool would hold"
-        small="with all files in one form, and what may fail for reading"
+        title="Capacity of this pool"
+        small="if all files were stored the same way, and the failures that reads tolerate"
       >
         <Table
           label="Forms"
@@ -106,9 +106,9 @@ export function PoliciesPage({ view, frame }: PageProps<PoliciesPageView>) {
           ))}
         </Table>
         <p class="caption block-s">
-          The code K+M cuts each block into K+M shards on as many nodes, and any K of them give the
-          block. Files under 1 MiB stay M+1 copies. A download costs more processor time, and a
-          repair more traffic, than with copies.
+          The erasure code K+M splits each block into K+M shards on separate nodes, and any K of
+          them can rebuild the block. Files under 1 MiB are stored as M+1 copies. Downloads use more
+          CPU time, and repairs more traffic, than with copies.
         </p>
       </Section>
       {voters && <VotersSection state={voters} />}
@@ -127,7 +127,7 @@ export function PoliciesPart({ view }: { readonly view: PoliciesView }) {
         title={`Files are stored as ${formWords(pools ?? usual)}${
           others ? ", except in some folders" : ""
         }.`}
-        says="A policy says whether files are whole copies or the shards of an erasure code. It holds for every way of uploading, and stored files are converted."
+        says="A storage policy sets whether files are stored as copies or with an erasure code. It applies to all uploads, and existing files are converted."
       />
       {items.length > 0 && (
         <Table
@@ -158,7 +158,7 @@ function Row({ policy }: { readonly policy: Policy }) {
         {conversion === null
           ? "converted"
           : conversion.isStopped
-          ? <a href={planHref(folder, isUnset ? undefined : policy)}>cancelled; go on…</a>
+          ? <a href={planHref(folder, isUnset ? undefined : policy)}>cancelled; resume…</a>
           : "converting"}
       </td>
       <td class="num">
@@ -210,7 +210,7 @@ export function PlanPage({ view: { plan, form }, frame }: PageProps<PlanView>) {
         </Table>
         {folder !== "" && (
           <p class="caption block-s">
-            The figures are those of a pool in which all files are stored so.
+            The figures assume that all files in the pool are stored this way.
           </p>
         )}
       </div>

@@ -17,7 +17,7 @@ export function ProblemList(
   },
 ) {
   if (problems.length + accepted.length === 0) return null;
-  const title = problems.length > 0 ? "More to know" : "Accepted";
+  const title = problems.length > 0 ? "Notices" : "Accepted";
   return (
     <Section id="problems" title={title} look="problems">
       {problems.slice(0, shownMax).map((problem) => <ProblemNotice problem={problem} />)}

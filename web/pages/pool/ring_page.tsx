@@ -109,7 +109,7 @@ export function RingPart({ view }: { readonly view: RingPageView }) {
       <div class="main">
         <div class="cols cols-21">
           <NodeTable view={view} />
-          <Section id="rosters" title="Nodes that came and went" look="">
+          <Section id="rosters" title="Membership history" look="">
             <IncidentList
               {...pool}
               incidents={pool.incidents.filter(({ kind }) => kind !== "files")}
@@ -132,8 +132,9 @@ function shareWords({ ring: shape }: RingPageView): string {
   const range = shape.arcs.length < 2
     ? ""
     : percent(least) === percent(most)
-    ? ` Each node comes first for ${percent(most)} of them.`
-    : ` By its capacity, a node comes first for ${percent(least)} to ${percent(most)} of them.`;
+    ? ` Each node is the first owner of ${percent(most)} of them.`
+    : ` Depending on its capacity, a node is the first owner of ${percent(least)} to ` +
+      `${percent(most)} of them.`;
   return `The ring has ${whole(shape.slotCount)} slots, each with ` +
     `${counted(shape.replicas, "owner")}.${range}`;
 }
@@ -196,10 +197,10 @@ function Lookup({ view }: { readonly view: RingPageView }) {
                 slot {whole(lookup.first.answer.slot)}, owned by{" "}
                 {ownersWords(lookup.first.answer.owners, nameOf)}
               </dd>
-              <dt>Held by</dt>
+              <dt>Stored on</dt>
               <dd>
                 {lookup.first.holders.length === 0
-                  ? "no answering node"
+                  ? "no online node"
                   : lookup.first.holders.map(nameOf).join(", ")}
               </dd>
             </>
@@ -303,7 +304,7 @@ function NodeTable({ view }: { readonly view: RingPageView }) {
     <Section
       id="order"
       title="Nodes in ring order"
-      small="by the member list; each one's successor is the next line"
+      small="from the roster; each node's successor is on the next line"
       look=""
     >
       <Table

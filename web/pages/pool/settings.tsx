@@ -22,12 +22,10 @@ export function SettingsPage({ view, frame }: PageProps<SettingsView>) {
   return (
     <Page view={frame} title="Settings" page="settings" look="settings">
       <Head
-        title={host === undefined
-          ? "Nobody is told of problems."
-          : `Problems are posted to ${host}.`}
+        title={host === undefined ? "Notifications are off." : `Problems are posted to ${host}.`}
         says={
           <>
-            These settings hold for the whole pool. Each node has{" "}
+            These settings apply to the whole pool. Each node has{" "}
             <a href={`/ui/nodes/${frame.node.id}#settings`}>its own settings</a>, too.
           </>
         }
@@ -39,8 +37,8 @@ export function SettingsPage({ view, frame }: PageProps<SettingsView>) {
       <Notifications {...view.notify} node={frame.node.name} />
       <Section id="token" title="Admin token">
         <p class="block-end">
-          Whoever has the admin token may do everything. A new one ends the earlier tokens on all
-          nodes, and all logins that were made with them. Users and their keys stay as they are.
+          The admin token grants full access. Creating a new one revokes the earlier tokens on all
+          nodes and logs out their sessions. Users and their keys are not affected.
         </p>
         {view.newToken === null
           ? (
@@ -58,8 +56,8 @@ function Notifications({ pool, own, node }: SettingsView["notify"] & { readonly 
   return (
     <Section id="notifications" title="Notifications">
       <p class="block-end">
-        The pool posts each new and each ended problem to one address: a topic of ntfy, or a webhook
-        of Slack, Discord or Mattermost. An address may contain a secret, so only its host is shown.
+        The pool reports new and resolved problems to one address: an ntfy topic, or a Slack,
+        Discord or Mattermost webhook. The address may contain a secret, so only its host is shown.
       </p>
       {own !== undefined && (
         <p class="block-end">
@@ -69,7 +67,7 @@ function Notifications({ pool, own, node }: SettingsView["notify"] & { readonly 
       )}
       <form method="post" action="/ui/settings/notify" class="tools">
         <label class="field grow">
-          <span>{pool === undefined ? "Address" : `Another address than ${pool}`}</span>
+          <span>{pool === undefined ? "Address" : `New address to replace ${pool}`}</span>
           <input
             class="input"
             type="url"
@@ -100,14 +98,14 @@ function TokenForm({ token }: { readonly token: string }) {
   return (
     <form method="post" action="/ui/token" class="stack">
       <input type="hidden" name="token" value={token} />
-      <CopyField label="The new token, which is shown only now" value={token} />
+      <CopyField label="The new token (shown only once)" value={token} />
       <label class="check">
         <input type="checkbox" required />
         <span>I have saved it</span>
       </label>
       <div class="acts">
         <button type="submit" class="btn btn-risk">Use the new token</button>
-        <a class="btn" href="/ui/settings">Keep the present one</a>
+        <a class="btn" href="/ui/settings">Keep the current token</a>
       </div>
     </form>
   );
@@ -116,8 +114,8 @@ function TokenForm({ token }: { readonly token: string }) {
 function changedWords(unconfirmed: readonly string[]): string {
   const late = unconfirmed.length === 0
     ? ""
-    : ` The earlier one still works at ${listed(unconfirmed)}. ` +
-      "A node gets the new one when it is back, unless it has --control self.";
+    : ` The old token still works at ${listed(unconfirmed)}. A node gets the new one when it ` +
+      "is back online, unless it has --control self.";
   return "The pool has the new token. Give it to your programs, and to other gateways and edge " +
     `nodes.${late}`;
 }

@@ -4,12 +4,12 @@ import type { NodeSnapshot } from "../../../shared/membership/status.ts";
 import { Command, Section } from "../base/picture.tsx";
 
 const ways = [
-  ["If it ran in a terminal, give the same flags as before, such as --data:", "deno task node"],
+  ["If it ran in a terminal, use the same flags as before, such as --data:", "deno task node"],
   [
-    "If it is a service (one of the system: with sudo, without --user):",
+    "If it is a service (for a system service, use sudo and omit --user):",
     "systemctl --user start skyring",
   ],
-  ["If it is a container, by the container's name:", "docker restart NAME"],
+  ["If it is a container, restart it by name:", "docker restart NAME"],
 ] as const;
 
 /** The section on the node's page. */

@@ -79,7 +79,7 @@ function Side({ names }: { readonly names: readonly string[] }) {
     <div class="facts">
       <form class="fact" id="tab-quota-form">
         <h2>
-          <label for="tab-quota">Space it may use</label>
+          <label for="tab-quota">Storage limit</label>
           <span id="tab-space"></span>
         </h2>
         <div id="tab-bar"></div>
@@ -122,7 +122,7 @@ function Side({ names }: { readonly names: readonly string[] }) {
           />
           <button class="btn" type="submit" id="tab-look-up" disabled>Look up</button>
         </div>
-        <p>While it seeds, this tab can ask node after node on the ring.</p>
+        <p>While it seeds, this tab can look up owners by querying nodes along the ring.</p>
         <dl class="kv" id="tab-found" aria-live="polite"></dl>
       </form>
       <section class="fact">

@@ -19,7 +19,7 @@ export function VotersSection({ state }: { readonly state: VotersState }) {
   const { count, whyNotFive, writing } = state;
   const offersThree = count === 5 || (writing.voters === 3 && writing.zonesNeeded.length > 0);
   return (
-    <Section id="voters" title="Voters" small="what may fail while files can still be saved">
+    <Section id="voters" title="Voters" small="the failures that writes tolerate">
       <Table label="Voters" columns={[["Fact", "sr"], ["Now", "sr"]]}>
         {writingRows([writing]).map(([label = "", now]) => (
           <tr>
@@ -50,8 +50,8 @@ export function VotersPlanPage({ view: { count, plan }, frame }: PageProps<Voter
     <Page view={frame} title="Voters" page="policies">
       <Head
         above={<Crumbs href="/ui/policies" group="Storage policies" here="voters" />}
-        title={`Give each name ${voters}?`}
-        says="They come from as many zones as the pool has. No file is moved, and files can be read and written meanwhile."
+        title={`Use ${voters} for each file name?`}
+        says="Voters are spread across the pool's zones. No file is moved, and files can be read and written meanwhile."
       />
       {plan.notes.map((text) => (
         <Notice sign="fetching" tone="wanted">

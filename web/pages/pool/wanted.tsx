@@ -82,21 +82,21 @@ export function WantedPart({ view }: { readonly view: WantedPageView }) {
         <div class="empty">
           <h1>{problem.message}</h1>
           <p>
-            No node fetches a copy now. <Advice text={problem.action} />
+            No node is fetching copies right now. <Advice text={problem.action} />
           </p>
         </div>
       );
     }
     return (
       <div class="empty">
-        <h1>No copy is wanted.</h1>
-        <p>Every node that answers has all the blocks that it should have.</p>
+        <h1>No copies are missing.</h1>
+        <p>Every online node has all the blocks that it should have.</p>
       </div>
     );
   }
   const held = nodes.reduce((sum, { blocks }) => sum + blocks.held, 0);
   const left = traffic.copiesPerSecond > 0
-    ? `At ${whole(Math.max(1, traffic.copiesPerSecond))} per second, the last one is made in ` +
+    ? `At ${whole(Math.max(1, traffic.copiesPerSecond))} per second, the repair finishes in ` +
       `about ${sinceText(wanted / traffic.copiesPerSecond * 1_000)}.`
     : "The nodes fetch the blocks with the fewest copies first.";
   return (
@@ -119,12 +119,12 @@ function List({ node, rows, view }: WantedList & { readonly view: WantedPageView
   return (
     <Section
       id={`list-${node.id}`}
-      title={`Blocks that ${node.name} wants`}
+      title={`Blocks that ${node.name} needs`}
       small={isCut ? `the first ${rows.length} of ${whole(node.blocks.wanted)}` : undefined}
     >
       {rows === null ? <p class="caption">{node.name} did not send its list.</p> : (
         <Table
-          label={`Blocks wanted by ${node.name}`}
+          label={`Blocks needed by ${node.name}`}
           look="table-stack"
           columns={["Block", "File", "Reason", "Source"]}
         >
@@ -154,7 +154,7 @@ function NodeBars({ pool }: { readonly pool: PoolView }) {
             <a href={wantedHref(node.id)} class="clip" title={node.name}>{node.name}</a>
             <Picture
               svg={bar({ held: held / all * 1_000, wanted: Math.max(4, wanted / all * 1_000) }, {
-                label: `${node.name} has ${counted(held, "block")} and wants ${whole(wanted)}`,
+                label: `${node.name} has ${counted(held, "block")} and needs ${whole(wanted)}`,
               })}
             />
             <span>{whole(wanted)} wanted</span>
@@ -197,8 +197,8 @@ function whyWords({ kind, slot, replicas }: WantedRow): string {
 
 /** The block comes from the holder that answers first. */
 function fromWords({ from, lost, againAt }: WantedRow, now: number): string {
-  const again = againAt === null ? "" : `; asked again in ${sinceText(againAt - now)}`;
+  const again = againAt === null ? "" : `; retrying in ${sinceText(againAt - now)}`;
   if (from.length > namesMax) return `the quickest of ${whole(from.length)} nodes${again}`;
   if (from.length > 0) return `${listed(from, "or")}${again}`;
-  return lost ? `no answering node has it${again}` : `no node asked so far has it${again}`;
+  return lost ? `no online node has it${again}` : `no node asked so far has it${again}`;
 }

@@ -40,9 +40,9 @@ export function routeAccountPage(app: App, ui: Ui): void {
     access: "member",
     done: {
       revoked: "The key was revoked, with all links and keys that were made with it.",
-      ended: "The login was ended.",
+      ended: "The session was signed out.",
       name: "Your name was saved.",
-      password: "Your password was changed. Your keys go on working.",
+      password: "Your password was changed. Your keys still work.",
     },
     async render({ frame, outcome, request, secret: made }) {
       const name = ownName();
@@ -110,7 +110,10 @@ function routeDevices(app: App, ui: Ui): void {
 
 function nameOf({ caller }: Services): string {
   if (caller.name !== undefined) return caller.name;
-  throw new SkyringError("bad_request", "Cannot show an account: the admin token has none");
+  throw new SkyringError(
+    "bad_request",
+    "Cannot show an account: the admin token does not belong to a user",
+  );
 }
 
 /** Logs in a user who has just chosen their password. */

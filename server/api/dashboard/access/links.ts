@@ -21,7 +21,7 @@ export function routeLinkPage(app: App, ui: Ui): void {
     ui,
     path: "/ui/links",
     access: "member",
-    done: { ended: "The link was ended. It opens nothing any more." },
+    done: { ended: "The link was revoked and no longer works." },
     render: async ({ frame, outcome, ...asked }) =>
       LinksPage({ frame, view: { ...outcome, ...await viewOf(ui, asked) } }),
   });

@@ -34,11 +34,11 @@ import { linkTo } from "../base/address.ts";
 import type { Ui } from "../base/page_routes.ts";
 
 const done = {
-  saved: "The change was saved. It holds at all nodes.",
+  saved: "The change was saved and applies to all nodes.",
   revoked: "The key was revoked.",
-  ended: "The login was ended.",
+  ended: "The session was signed out.",
   removed: "The user was removed. Their login, keys and links do not work any more.",
-  unset: "Single sign-on has ended. Users without a password need an invitation.",
+  unset: "Single sign-on was turned off. Users without a password need an invitation.",
   deleted: "The group was deleted.",
 };
 
@@ -182,7 +182,10 @@ function routePerson(app: App, ui: Ui): (asked: Asked) => Promise<Response> {
   form("/ui/person/remove", async (asked) => {
     const folder = fieldOf(asked, "folder");
     if (folder !== "keep" && folder !== "trash") {
-      throw new SkyringError("bad_setting", "Cannot remove a user: say what becomes of the folder");
+      throw new SkyringError(
+        "bad_setting",
+        "Cannot remove a user: choose whether to keep their folder",
+      );
     }
     const heir = fieldOf(asked, "heir") || undefined;
     await removeUser(services, { name: fieldOf(asked, "name"), folder, heir });
@@ -260,7 +263,10 @@ function grantIn(
   if (folder !== "" && access !== undefined) {
     return withOtherNames(services, { holder, change: { grants: [{ folder, access }] } });
   }
-  throw new SkyringError("bad_setting", "Cannot change rights: expected a folder and a right");
+  throw new SkyringError(
+    "bad_setting",
+    "Cannot change permissions: expected a folder and an access level",
+  );
 }
 
 function ssoChangeIn(asked: Asked): SsoChange {

@@ -51,10 +51,10 @@ export function failure(ui: Ui, request: Request, error: SkyringError): Response
   const isNode = new URL(request.url).pathname.startsWith("/ui/node");
   const advice = status === 404
     ? isNode
-      ? "It may have left the pool. The page of nodes shows who is there now."
+      ? "It may have left the pool. The Nodes page lists the current nodes."
       : "It may have been renamed or deleted. The list of files shows what exists now."
     : status === 403 && ui.services.caller.role !== "admin"
-    ? "The owner of the folder, or an admin, can give you more rights."
+    ? "Ask the folder's owner or an admin for permission."
     : error.retriable || status === 429 || status >= 503
     ? "Try again in a few seconds. The pool may be busy with repairs, or full."
     : "Go back, change your input, and try again.";

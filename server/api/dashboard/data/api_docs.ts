@@ -52,7 +52,7 @@ const headings: readonly (readonly [part: string, heading: string])[] = [
 /** Adds the page. */
 export function routeDocs(app: App, ui: Ui): void {
   route(app, "GET /api/docs", {
-    summary: "The same as a page to read",
+    summary: "This API reference as a web page",
     answers: "text/html",
     handle: ({ req }) =>
       page(ui, req.raw, (frame) => {

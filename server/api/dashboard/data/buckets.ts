@@ -59,9 +59,9 @@ function nameOf(form: URLSearchParams): string {
 function lockIn(asked: Asked): object {
   const [mode, days] = [fieldOf(asked, "mode"), fieldOf(asked, "days")];
   const fault = fieldOf(asked, "sure") !== "1"
-    ? "it cannot be taken back, so tick the box first"
+    ? "it cannot be undone, so tick the confirmation box first"
     : (mode === "") !== (days === "") &&
-      "to lock each new version, choose how and for how many days";
+      "to lock each new version, choose a mode and a number of days";
   if (fault) throw new SkyringError("bad_setting", `Cannot set object lock: ${fault}`);
   return { lock: mode === "" ? {} : { retention: { mode, days: Number(days) } } };
 }

@@ -37,7 +37,10 @@ export function routeEdit(app: App, ui: Ui): void {
     const text = file === undefined ? "" : (await readText(file, request.signal))?.text;
     if (text === undefined) {
       const limit = formatBinarySize(textBytesMax);
-      throw new SkyringError("bad_request", `Cannot edit ${name}: it is no text of up to ${limit}`);
+      throw new SkyringError(
+        "bad_request",
+        `Cannot edit ${name}: only text files of up to ${limit} can be edited`,
+      );
     }
     const view = { name, cid: file?.info.cid ?? "", text: typedOf(text) };
     return await page(ui, request, (frame) => EditPage({ view, frame }));
@@ -116,7 +119,7 @@ async function save(
   const mark = isUtf8 || before.startsWith(byteOrderMark) ? byteOrderMark : "";
   const bytes = encodeStored({ text: mark + lines, encoding: isUtf8 ? "utf-8" : encoding });
   if (typeof bytes === "string") {
-    const why = `Cannot save: this file is in Windows-1252, which has no “${bytes}”`;
+    const why = `Cannot save: this file is in Windows-1252, which cannot encode “${bytes}”`;
     throw new SkyringError("bad_request", why, { data: { needsUtf8: true } });
   }
   if (bytes.length > textBytesMax) {
@@ -147,7 +150,7 @@ async function afterRefusal(
     const refusal = file === undefined
       ? {
         why: "Not saved: somebody has deleted or renamed this file.",
-        advice: "Saving again creates it anew.",
+        advice: "Saving again recreates it.",
       }
       : {
         why: "Not saved: somebody has changed this file.",

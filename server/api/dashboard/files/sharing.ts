@@ -37,8 +37,8 @@ export function routeSharingPages(app: App, ui: Ui): void {
     path: "/ui/sharing",
     access: "member",
     done: {
-      shared: "The folder is shared. They find it under “Shared with me”.",
-      ended: "That access has ended.",
+      shared: "The folder is now shared. It appears under “Shared with me” for the recipient.",
+      ended: "The access was revoked.",
     },
     async render({ frame, outcome, fields }) {
       const view = await sharingView(services, checkedFolder(fields.get("name")));
@@ -51,7 +51,9 @@ export function routeSharingPages(app: App, ui: Ui): void {
     const access = [...accessLevels, "none" as const].find((one) =>
       one === fieldOf(asked, "access")
     );
-    if (access === undefined) throw new SkyringError("bad_setting", "Cannot share: choose a right");
+    if (access === undefined) {
+      throw new SkyringError("bad_setting", "Cannot share: choose an access level");
+    }
     const holder = kind === "group" ? { group: name } : { user: name };
     await changeRight(services, { folder: asked.fields.get("folder") ?? shown, access, ...holder });
     if (holder.user === services.caller.name && kind !== "group") return "/ui/shared?done=left";

@@ -30,11 +30,11 @@ export function routeCluster(app: App, ui: Ui): void {
 async function viewOf(ui: Ui, request: Request, query: URLSearchParams): Promise<ClusterOrderView> {
   const pool = ui.views.pool(request);
   if (pool.cluster === null) {
-    const message = "Cannot show that order: open this page through the cluster's gateway";
+    const message = "Cannot show that action: open this page through the cluster's gateway";
     throw new SkyringError("not_found", message);
   }
   const order = clusterOrders.find((each) => each === query.get("order"));
-  if (order === undefined) throw new SkyringError("bad_setting", "Cannot show that order");
+  if (order === undefined) throw new SkyringError("bad_setting", "Cannot show that action");
   const name = query.get("node") ?? "";
   const process = pool.cluster.processes.find((each) => each.name === name) ?? null;
   if (process === null && order !== "add") {

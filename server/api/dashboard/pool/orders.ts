@@ -37,7 +37,7 @@ export function routeOrders(app: App, ui: Ui): void {
     page(ui, req.raw, async (frame) => {
       const query = new URL(req.url).searchParams;
       const kind = kinds.find((each) => each === query.get("order"));
-      if (kind === undefined) throw new SkyringError("bad_setting", "Cannot show that order");
+      if (kind === undefined) throw new SkyringError("bad_setting", "Cannot show that action");
       const size = query.get("size") ?? "";
       const node = nodeOf(ui, query.get("node") ?? "");
       const process = processOf(node, ui.views.pool(req.raw));

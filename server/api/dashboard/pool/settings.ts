@@ -17,7 +17,7 @@ const path = "/ui/settings";
 const done = {
   saved: "The address is saved. Send a test message to see that it works.",
   removed: "The address is removed.",
-  tested: "The receiver has taken the test message.",
+  tested: "The test message was delivered.",
 };
 
 /** Adds the page. */
@@ -47,7 +47,9 @@ export function routeSettingsPage(app: App, ui: Ui): void {
   });
   page.form(`${path}/notify/test`, async ({ request: { signal } }) => {
     const urls = new Set([await poolNotifyUrl(own), notifyUrl].filter((url) => url !== undefined));
-    if (urls.size === 0) throw new SkyringError("conflict", "Cannot post: no address is set");
+    if (urls.size === 0) {
+      throw new SkyringError("conflict", "Cannot send a notification: no address is set");
+    }
     const { group, name: node } = services.status();
     for (const url of urls) {
       // With 504, a proxy would show its own page in the place of the reason.

@@ -38,11 +38,13 @@ export function readBackupWish({ flags, operands }: CliArguments): BackupWish {
     throw misuse(`Cannot use --${flag} ${why}`);
   }
   if (operands.length > 1 && action !== "restore") {
-    throw misuse("Cannot back up a part of the pool: a FOLDER is for --restore");
+    throw misuse("Cannot back up part of the pool: FOLDER can be used only with --restore");
   }
   if (action === "prune" && !flags.has("keep")) throw misuse("Cannot prune: give --keep RULE");
   if (flags.has("keep") && !flags.has("key-file")) {
-    throw misuse("Cannot use --keep: only an encrypted backup is pruned. Begin one with --new-key");
+    throw misuse(
+      "Cannot use --keep: only encrypted backups can be pruned. Start one with --new-key",
+    );
   }
   const keep = valueOf(flags, { flag: "keep", read: parseKeepRule, like: "7d,4w,12mo" });
   const everyMs = valueOf(flags, {
@@ -58,7 +60,7 @@ export function readBackupWish({ flags, operands }: CliArguments): BackupWish {
 /** `--limit-rate` in bytes a second. @throws {SkyringError} bad_setting */
 export function readRate(flags: CliArguments["flags"]): number | undefined {
   const read = (text: string) => atLeast(parseRate(text), 16 * KiB);
-  return valueOf(flags, { flag: "limit-rate", read, like: "2MB/s or 10Mbit/s, 16KiB/s at least" });
+  return valueOf(flags, { flag: "limit-rate", read, like: "2MB/s or 10Mbit/s, at least 16KiB/s" });
 }
 
 function valueOf<Value>(

@@ -131,7 +131,7 @@ async function openRun(
     *records() {
       const findings = noFindings();
       yield* readRecordFile(path, findings);
-      if (!findings.isWhole) onDamage(path, "it is damaged; --at takes an earlier run");
+      if (!findings.isWhole) onDamage(path, "it is damaged; use --at to select an earlier run");
     },
     async own() {
       const text = await textOf("own");

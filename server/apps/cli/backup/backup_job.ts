@@ -71,7 +71,9 @@ export async function backUp(command: Command, order: JobOrder): Promise<ExitCod
   terminal.give({ ...counts.json(), ...sums, checkedBytes: written.checkedBytes, pruned });
   const code = counts.exitCode("backed up") || (faults[0]?.exitCode ?? exitCodes.done);
   for (const { message } of faults) terminal.warn(message);
-  const error = failed > 0 ? `${formatCount(failed, "name")} not copied whole` : faults[0]?.message;
+  const error = failed > 0
+    ? `${formatCount(failed, "name")} not copied completely`
+    : faults[0]?.message;
   const state = failed > 0 ? "incomplete" : "done";
   await reporter.end({ state, files, bytes, newBytes: fetched.bytes, ...error && { error } });
   return code;
@@ -86,17 +88,18 @@ export function failureAt({ name, inBucket, encrypted }: Target, error: unknown)
     return new CliFailure(exitCodes.notAllowed, text);
   }
   if (!isOfTarget && !isDiskFull(error) && !isDiskFull(cause)) return failureOf(error);
-  const room = inBucket ? "Have its quota raised" : "Make room";
+  const room = inBucket ? "Increase its quota" : "Make room";
   const advice = encrypted ? `${room}, or drop old runs with --prune` : room;
-  const text = `Cannot back up to ${name}: it is full${isOfTarget ? ` (${error.message})` : ""}. ` +
-    `Earlier runs are unharmed. ${advice}. Then run the command again`;
+  const text =
+    `Cannot back up to ${name}: it is full${isOfTarget ? ` (${error.message})` : ""}. Earlier ` +
+    `runs are intact. ${advice}. Then run the command again`;
   return new CliFailure(exitCodes.notEnough, text, { cause: error });
 }
 
 /** A new backup must not fill the place of a disk that is not mounted, or hide a loss. */
 async function requireTarget({ target, reporter, everyMs }: Job): Promise<void> {
   const { name, inBucket } = target;
-  const question = inBucket ? "" : " Is its disk there?";
+  const question = inBucket ? "" : " Is its disk mounted?";
   const refusal = (why: string) =>
     new CliFailure(exitCodes.notFound, `Cannot back up to ${name}: ${why}`);
   const folder = everyMs === undefined ? dirname(name) : name;
@@ -106,7 +109,9 @@ async function requireTarget({ target, reporter, everyMs }: Job): Promise<void> 
   if (!await reporter.hasSucceeded()) return;
   using backup = await readBackup(target);
   if (backup.runs.length > 0) return;
-  throw refusal(`its runs are gone.${question} To begin anew there, first run backup --forget`);
+  throw refusal(
+    `its runs are missing.${question} To start a new backup there, first run backup --forget`,
+  );
 }
 
 async function toFolder(job: Job): Promise<Written> {
@@ -136,7 +141,7 @@ async function toEncrypted(job: Job, encrypted: Required<Target>["encrypted"]): 
   const hasDamage = isFaulty || written.badBlocks > 0;
   if (job.checkedShare > 0 || hasDamage) await attempt(requireWholeRuns(backup));
   if (keep === undefined) return written;
-  if (written.totals.failed > 0) terminal.warn("pruned nothing, since this run is incomplete");
+  if (written.totals.failed > 0) terminal.warn("skipped pruning because this run is incomplete");
   else await attempt(pruneBackup(job, { backup, lock, keep }).then((one) => written.pruned = one));
   return written;
 }
@@ -191,7 +196,8 @@ async function copyPool(
 async function requireWholeRuns(backup: PackBackup): Promise<void> {
   const damaged = (await backup.markNeeded(backup.runs)).map(timeText);
   if (damaged.length === 0) return;
-  const text = `Cannot repair ${formatCount(damaged.length, "run")} in ${backup.name}, since the ` +
-    `pool no longer has what is damaged: ${damaged.join(", ")}. rescue --list --at names the files`;
+  const text =
+    `Cannot repair ${formatCount(damaged.length, "run")} in ${backup.name}, since the pool no ` +
+    `longer has the damaged data: ${damaged.join(", ")}. rescue --list --at lists the files`;
   throw new CliFailure(exitCodes.notEnough, text);
 }

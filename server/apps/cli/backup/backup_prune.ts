@@ -32,12 +32,17 @@ export async function pruneBackup(
     new CliFailure(exitCodes.failed, `Cannot prune ${backup.name}: ${why}`);
   const { problems } = readShape(healthShape, await client.json("GET", "/api/health"));
   if (problems.some(({ code }) => code === "mass_change")) {
-    throw refusal("the pool holds a mass change. Undo or accept it first; see skyring holds");
+    throw refusal(
+      "the pool has a hold after a mass change. Undo or accept the change first; see skyring " +
+        "holds",
+    );
   }
   const runs = await runsOf(backup);
   if (runs.length === 0) throw refusal("it has no finished run");
   const doubt = runs[0]?.isComplete ? doubtAbout(runs, Date.now()) : "its last run is incomplete";
-  if (doubt !== undefined && !isForced) throw refusal(`${doubt}. --prune --force does it anyway`);
+  if (doubt !== undefined && !isForced) {
+    throw refusal(`${doubt}. Use --prune --force to prune anyway`);
+  }
   const order = { dropped: droppedRuns(runs, keep), lock, isForced, signal };
   const pruned = await prunePacks(backup, order).catch((error) => {
     if (hasCode(error, "corrupt")) throw refusal(error.message);

@@ -71,7 +71,7 @@ export class Reporter implements Disposable {
     const run = { id: this.#id, ...outcome, ...error && { error: error.slice(0, reportTextMax) } };
     const failure = await this.#send({ ...this.#head, run, onlyIfKnown });
     if (failure === undefined || isNotOffered(failure) || outcome.state === "failed") return;
-    this.#command.terminal.warn(`the pool has not heard of this run: ${messageOf(failure)}`);
+    this.#command.terminal.warn(`could not report this run to the pool: ${messageOf(failure)}`);
   }
 
   [Symbol.dispose](): void {
@@ -92,7 +92,9 @@ export async function forgetBackup(command: Command): Promise<void> {
   const isReported = !isStoreUrl(given) && /^[^/\\]{2,}:/.test(given);
   const target = isReported ? given : reportedName(placeOf(given, userFolder));
   await client.json("DELETE", `/api/backups/${backupIdOf(target)}`);
-  terminal.report(`the pool no longer watches the backup to ${target}; its data stay`, { target });
+  terminal.report(`the pool no longer monitors the backup to ${target}; its data is kept`, {
+    target,
+  });
 }
 
 function reportedName({ name, inBucket }: Place): string {

@@ -101,7 +101,7 @@ function tell(run: Run, at: number): ExitCode {
     leftOut: deleted,
   });
   for (const subject of added) terminal.remark(`added ${subject}`);
-  for (const subject of deleted) terminal.warn(`left out ${subject}: deleted after the backup`);
+  for (const subject of deleted) terminal.warn(`skipped ${subject}: deleted after the backup`);
   if (run.hasCopied) {
     terminal.remark("some files are stored as copies: this pool cannot store their erasure code");
   }
@@ -220,7 +220,7 @@ async function post(
   });
   const { items, needMax = 1, canReplace } = readShape(restoredAnswer, answer);
   if (replaces && !canReplace) {
-    const text = "Cannot use --replace: the node is of an earlier release; upgrade it first";
+    const text = "Cannot use --replace: the node runs an earlier release; upgrade it first";
     throw new CliFailure(exitCodes.failed, text);
   }
   run.needMax = needMax;
@@ -242,7 +242,9 @@ async function sendBlocks(
   { record, sender }: { readonly record: SavedRecord; readonly sender: BlockSender },
 ): Promise<SavedRecord | undefined> {
   const { key: { name }, value: { deleted } } = record;
-  if (lacksContent(record)) return void run.counts.fail(name, "the backup lacks its value");
+  if (lacksContent(record)) {
+    return void run.counts.fail(name, "its value is missing from the backup");
+  }
   const [present] = deleted ? [] : contentsOf(record);
   const damaged = new Set<Cid>();
   const fits = ({ need = 1 }: Content) => need <= run.needMax;

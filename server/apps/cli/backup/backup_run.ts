@@ -100,12 +100,12 @@ async function poolKeys(
     return isEncrypted || !hasSecret ? keys : undefined;
   } catch (error) {
     if (isEncrypted && hasCode(error, "forbidden")) {
-      const why = "without it, a restore would give no user, key or link back";
+      const why = "without it, users, keys and links could not be restored";
       throw new CliFailure(exitCodes.notAllowed, `Cannot back up: use the admin token; ${why}`);
     }
     if (!isNotOffered(error)) throw error;
     const needed = "a restore of users, keys and links needs the pool's secret";
-    return void terminal.remark(`the node does not give the keys of the pool, so ${needed}`);
+    return void terminal.remark(`the node does not export the pool's keys, so ${needed}`);
   }
 }
 
@@ -121,8 +121,9 @@ async function* savedPages(run: Run): AsyncGenerator<readonly SavedRecord[]> {
   }
   // The next restore would take this empty list.
   if (count === 0 && run.writer.hasContent) {
-    const text = `Cannot back up: the pool is empty, and ${run.name} is not. ` +
-      "To fill the pool, run this command with --restore";
+    const text =
+      `Cannot back up: the pool is empty, and ${run.name} is not. To restore the pool, run ` +
+      "this command with --restore";
     throw new CliFailure(exitCodes.failed, text);
   }
 }

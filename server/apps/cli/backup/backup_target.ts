@@ -81,7 +81,7 @@ export function targetOf(command: Pick<Command, "args" | "userFolder" | "signal"
   const [keyFile, rate] = [flags.get("key-file"), readRate(flags)];
   const pace = rate === undefined ? undefined : paceOf(rate, signal);
   if (inBucket === undefined && ["id", "secret-file", "region"].some((flag) => flags.has(flag))) {
-    throw misuse(`Cannot use an access key for the folder ${name}: a store begins with https://`);
+    throw misuse(`Cannot use an access key for the folder ${name}: an S3 URL begins with https://`);
   }
   if (keyFile === undefined) {
     if (inBucket === undefined && !flags.has("new-key") && !isEncryptedFolder(name)) {
@@ -90,7 +90,7 @@ export function targetOf(command: Pick<Command, "args" | "userFolder" | "signal"
     throw misuse(`Cannot use ${name} without a key: give its file with --key-file`);
   }
   if (inBucket === undefined && isPlainBackup(name)) {
-    const advice = "leave out --key-file, or take a new folder";
+    const advice = "omit --key-file, or use a new folder";
     throw misuse(`Cannot use a key for ${name}: that backup is not encrypted; ${advice}`);
   }
   const bucket = inBucket && { ...inBucket, login: storeLoginOf(command, inBucket.url) };
@@ -129,7 +129,7 @@ export async function lockBackup(
   await using undo = new AsyncDisposableStack();
   undo.use(backup);
   if (!await backup.find()) {
-    if (isForPrune) throw misuse(`Cannot use ${store.name}: it holds no backup`);
+    if (isForPrune) throw misuse(`Cannot use ${store.name}: it contains no backup`);
     if (flags.has("new-key") && !isNewKey) {
       throw misuse(`Cannot write a new key: ${keyPath} exists. To use it, leave out --new-key`);
     }
@@ -145,7 +145,7 @@ export async function lockBackup(
         `wrote a new key to ${keyPath}. Keep a copy elsewhere, such as in a password manager: ` +
           "without it, nobody can read this backup",
       );
-    } else terminal.remark(`began a new backup, since ${store.name} had none`);
+    } else terminal.remark(`started a new backup, because ${store.name} had none`);
     await backup.create();
   }
   const held = undo.move();

@@ -43,7 +43,9 @@ export async function chooseRun(
       yield record;
     }
     if (isFound) return;
-    const why = isDeleted ? ": it was deleted before that run. --at takes an earlier one" : "";
+    const why = isDeleted
+      ? ": it was deleted before that run. Use --at to select an earlier one"
+      : "";
     const message = `Cannot find ${folder} in the backup of ${timeText(at ?? 0)}${why}`;
     throw new CliFailure(exitCodes.notFound, message);
   }
@@ -53,7 +55,9 @@ export async function chooseRun(
 /** The error for a backup that has no run, or only later ones than were asked for. */
 export function noRunIn({ name, runs }: Backup): CliFailure {
   const first = runs.at(-1);
-  const state = first ? `its first run is of ${timeText(first)}` : "it holds no finished backup";
+  const state = first
+    ? `its first run was at ${timeText(first)}`
+    : "it contains no finished backup";
   return new CliFailure(exitCodes.notFound, `Cannot read ${name}: ${state}`);
 }
 

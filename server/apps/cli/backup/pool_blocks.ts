@@ -45,7 +45,10 @@ export class PoolBlocks {
       const answer = await this.#client.request("GET", `/api/blocks/${cid}`);
       const bytes = new Uint8Array(await answer.arrayBuffer());
       if (matches(cid, bytes)) return bytes;
-      throw new SkyringError("bad_block", `Cannot use block ${cid}: its bytes do not match`);
+      throw new SkyringError(
+        "bad_block",
+        `Cannot use block ${cid}: its content does not match its hash`,
+      );
     } finally {
       leave();
     }

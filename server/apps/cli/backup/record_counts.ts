@@ -50,7 +50,9 @@ export class RecordCounts {
   /** Says how many failed, if any. `done` is what happened to the others. */
   exitCode(done: string): ExitCode {
     if (this.#failed.length === 0) return exitCodes.done;
-    this.#terminal.warn(`${formatCount(this.#failed.length, "name")} not ${done} whole: see above`);
+    this.#terminal.warn(
+      `${formatCount(this.#failed.length, "name")} not ${done} completely: see above`,
+    );
     return exitCodes.notEnough;
   }
 }

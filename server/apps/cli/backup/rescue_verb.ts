@@ -107,14 +107,14 @@ async function rescueFolders(command: Command): Promise<ExitCode> {
     target,
     hasNames: searched.sources.some(({ isWhole }) => isWhole),
     badCopies: blocks.badCopies,
-    advice: "from these folders. Name the data folders of the other nodes, too",
+    advice: "from these folders. Specify the data folders of the other nodes too",
   });
 }
 
 /** Takes one run of one backup. */
 async function rescueRun(command: Command): Promise<ExitCode> {
   const { args: { flags, operands }, terminal } = command;
-  if (operands.length > 1) throw misuse("Cannot rescue a run of a backup: expected one backup");
+  if (operands.length > 1) throw misuse("Cannot select a backup run: expected exactly one backup");
   const source = targetOf(command);
   const target = await outputOf(command, source.inBucket ? [] : await pathsOf(command));
   using backup = await readBackup(source).catch((error) => {
@@ -205,7 +205,7 @@ async function outputOf(
   const target = await realPathOf(resolve(userFolder, to));
   for (const path of paths) {
     if (!`${target}${sep}`.startsWith(join(await Deno.realPath(path), sep))) continue;
-    throw misuse(`Cannot rescue to ${target}: it lies in ${path}, which must not change`);
+    throw misuse(`Cannot rescue to ${target}: it is inside ${path}, which must not change`);
   }
   if ((await statIfThere(target))?.isFile || namesIn(target).length > 0) {
     throw misuse(`Cannot rescue to ${target}: expected a new or empty folder`);
@@ -238,7 +238,7 @@ function stateOf({ isWhole, pages, at }: Source): string {
     : pages?.bad
     ? `${pages.bad} of ${formatCount(pages.pages, "page")} damaged`
     : "damaged";
-  return at === undefined ? state : `${state}, with the names of ${timeText(at)}`;
+  return at === undefined ? state : `${state}, with file names as of ${timeText(at)}`;
 }
 
 async function save(

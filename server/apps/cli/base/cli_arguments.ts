@@ -66,11 +66,11 @@ export function parseCliArguments(
     commonFlags,
   );
   const { flags, operands: [verb, ...operands] } = readArguments(args, known);
-  if (verb === undefined) throw misuse("Cannot run: the verb is missing; see --help");
+  if (verb === undefined) throw misuse("Cannot run: the command is missing; see --help");
   const of = Object.hasOwn(verbs, verb) ? verbs[verb] : undefined;
   if (of === undefined) {
     const near = hint(verb, Object.keys(verbs));
-    throw misuse(`Cannot run ${withoutSecrets(verb)}: unknown verb${near}`);
+    throw misuse(`Cannot run ${withoutSecrets(verb)}: unknown command${near}`);
   }
   const foreign = [...flags.keys()].find((flag) => !(flag in { ...commonFlags, ...of.flags }));
   if (foreign !== undefined) {

@@ -81,8 +81,9 @@ function factsOf({ needed, have, limit, freeBytes }: ErrorData): string[] {
   return facts;
 }
 
-const fullAdvice = "free some space (trash --empty), add a node, or wait: old versions make room " +
-  "within a quarter of an hour";
+const fullAdvice =
+  "free some space (trash --empty), add a node, or wait: old versions are purged within 15 " +
+  "minutes";
 
 function adviceOf(status: number): string[] {
   if (status === 401) {

@@ -28,7 +28,9 @@ export function newPassword(
     const lines = text.split("\n").map((line) => line.trimEnd()).filter((line) => line !== "");
     if (text.includes("\uFFFD")) throw misuse(`Cannot read ${file}: save it as UTF-8`);
     if (lines.length === 1) return lines[0];
-    const fault = lines.length === 0 ? "it is empty" : `it has ${lines.length} lines, and not one`;
+    const fault = lines.length === 0
+      ? "it is empty"
+      : `it has ${lines.length} lines instead of one`;
     throw misuse(`Cannot use --password-file ${file}: ${fault}`);
   }
   if (!isNeeded) return undefined;

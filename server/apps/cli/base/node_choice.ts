@@ -37,10 +37,12 @@ export interface NodeChoice extends Login {
 
 type Environment = (name: string) => string | undefined;
 
-const startAdvice = "no node runs under data/; start one with `deno task node`, five with " +
-  "`deno task cluster`, or name one with `deno task cli login URL` or --node URL";
-const loginAdvice = "no address of your login answers; `deno task cli login URL` changes them, " +
-  "and `deno task cli logout` deletes them";
+const startAdvice =
+  "no node is running under data/; start one with `deno task node`, five with `deno task " +
+  "cluster`, or connect to one with `deno task cli login URL` or --node URL";
+const loginAdvice =
+  "none of the saved addresses responds; change them with `deno task cli login URL`, or " +
+  "delete them with `deno task cli logout`";
 
 /** Chooses nodes. @throws {CliFailure} for a wrong address, or a folder in which no node runs */
 export async function chooseNode(options: {
@@ -136,7 +138,7 @@ async function holderAt(asked: string, places: PathPlaces): Promise<FolderHolder
   const holder = "path" in read ? await holderOf(read.path) : undefined;
   if ("path" in read && holder?.http) return { ...holder, folder: read.path };
   if (holder === undefined && !/^(?:[./~\\]|[a-z]:\\)/i.test(asked)) return undefined;
-  const state = holder ? `the one in ${asked} is still starting` : `none runs in ${asked}`;
+  const state = holder ? `the one in ${asked} is still starting` : `none is running in ${asked}`;
   throw new CliFailure(exitCodes.failed, `Cannot reach node: ${state}`);
 }
 

@@ -26,7 +26,9 @@ export async function pastFolderOf(
   if (isName) return undefined;
   // Today's date means the end of today, where nothing is left to restore.
   if (at > Date.now()) {
-    terminal.remark(`${text} means ${timeText(at)}, which is still to come: this is the present`);
+    terminal.remark(
+      `${text} means ${timeText(at)}, which is in the future: using the current state`,
+    );
   }
   return { folder, at: Math.max(0, Math.floor(at)) };
 }
@@ -40,7 +42,5 @@ export function pastFolderHint(operand: string): string {
 
 /** Says which names the pool cannot tell for a time. */
 export function holeWords(names: readonly string[]): string {
-  return `the history of ${counted(names.length, "file")} has a hole at that time: ${
-    someOf(names)
-  }`;
+  return `the history of ${counted(names.length, "file")} has a gap at that time: ${someOf(names)}`;
 }

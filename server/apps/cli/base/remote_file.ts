@@ -11,9 +11,9 @@ import { CliFailure, exitCodes, misuse } from "./cli_failure.ts";
 import type { Command } from "./command.ts";
 
 /** The warning for a single file that may have a newer version. */
-export const olderVersion = "too few nodes answer for this name, so this may be an older version";
+export const olderVersion = "too few voters responded, so this may be an older version";
 
-const fewNodes = "this node does not know all names yet; try again soon";
+const fewNodes = "this node is still loading the file list; try again soon";
 
 /** The name of a file, as it was written. @throws {CliFailure} usage */
 export function checkedName(name: string): string {
@@ -44,7 +44,7 @@ export async function statFile(client: SkyringClient, name: string): Promise<Fil
 /** A better error if the name is a folder and not a file. */
 export async function orFolder(
   client: SkyringClient,
-  { name, error, advice = "use -r if the command has it" }: {
+  { name, error, advice = "use -r if the command supports it" }: {
     readonly name: string;
     readonly error: unknown;
     readonly advice?: string;
@@ -77,7 +77,7 @@ export async function filesBelow(
     .filter((file) => kindOf(file) === "folder");
   for await (const file of client.files.list(`${bare}/`, { ...past, copies: false, onDoubts })) {
     if (!file.name.startsWith(`${bare}/`)) {
-      const message = `Cannot read the answer: ${file.name} does not lie in ${bare}/`;
+      const message = `Cannot read the response: ${file.name} is not in ${bare}/`;
       throw new CliFailure(exitCodes.failed, message);
     }
     files.push(file);
@@ -85,6 +85,6 @@ export async function filesBelow(
   if (files.length > 0) return files;
   const state = past?.at === undefined
     ? "it has no files"
-    : "none of its files of that time is kept";
+    : "no files from that time are still kept";
   throw new CliFailure(exitCodes.notFound, `Cannot find folder ${bare}/: ${state}`);
 }

@@ -25,7 +25,7 @@ export function encryptionOf(
   const to = flags.get("to");
   if (!flags.has("encrypt")) {
     if (to === undefined) return undefined;
-    throw misuse("Cannot use --to: it works with --encrypt only");
+    throw misuse("Cannot use --to: it requires --encrypt");
   }
   if (to === undefined) return { passphrase: readPassphrase() };
   const recipients = to.startsWith("age1")

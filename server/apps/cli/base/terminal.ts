@@ -104,7 +104,7 @@ function writeSync(stream: { writeSync(bytes: Uint8Array): number }, bytes: Uint
 
 function writeFailure(error: unknown): unknown {
   if (!(error instanceof Deno.errors.BrokenPipe)) return error;
-  return new ReaderGone("Cannot write: the reader has gone", { cause: error });
+  return new ReaderGone("Cannot write: the output pipe was closed", { cause: error });
 }
 
 /** Rows as aligned columns; the last column is not padded. @throws never */

@@ -60,7 +60,7 @@ export async function needing<T>(right: string, asked: Promise<T>): Promise<T> {
     const isDenied = statusOf(cause) === 403 && cause instanceof SkyringError &&
       /^(AccessDenied|status)/.test(String(cause.data["code"]));
     if (!isDenied) throw cause;
-    throw new SkyringError("forbidden", `the key lacks the right ${right}`, { cause });
+    throw new SkyringError("forbidden", `the key lacks the permission ${right}`, { cause });
   }
 }
 

@@ -15,9 +15,10 @@ import type { Command } from "../base/command.ts";
 const fileBytesMax = 64 * 2 ** 20;
 /** Errors that are about one key. A node of an older release makes a key with grants a conflict. */
 const keyRefusals = ["bad_setting", "bad_request", "bad_name", "exists", "conflict"] as const;
-const includedRights = "note: here, a right on files includes their versions, tags and locks, " +
-  "a right to list includes reading the bucket's settings, and all rights in a bucket include " +
-  "deleting it when it is empty. No key gets MinIO's admin API";
+const includedRights =
+  "note: in Skyring, a permission on files includes their versions, tags and locks, " +
+  "permission to list includes reading the bucket's settings, and full access to a bucket " +
+  "includes deleting it when it is empty. No key gets MinIO's admin API";
 
 /** Stores the keys. @throws {CliFailure} if one is left out, or has other rights than before */
 export async function importKeys(command: Command, path: string): Promise<void> {
@@ -59,8 +60,9 @@ export async function importKeys(command: Command, path: string): Promise<void> 
   for (const { id, why } of refused) terminal.warn(`not imported: ${id}: ${why}`);
   const count = changed.length + refused.length;
   if (count === 0) return;
-  const text = `Cannot import ${formatCount(count, "key")} with the same rights: see above. ` +
-    "access --id gives a key other rights";
+  const text =
+    `Cannot import ${formatCount(count, "key")} with the same permissions: see above. Use ` +
+    "access --id to give a key different permissions";
   throw new CliFailure(exitCodes.failed, text);
 }
 
@@ -73,9 +75,9 @@ async function exportAt(path: string): Promise<v.InferOutput<typeof minioExportS
     if (!files.some(([name]) => name === "users")) throw new Error("it has no users.json");
     const read = v.safeParse(minioExportShape, Object.fromEntries(files));
     if (read.success) return read.output;
-    throw new Error(`${v.getDotPath(read.issues[0])} has an unknown form`);
+    throw new Error(`${v.getDotPath(read.issues[0])} has an unknown format`);
   } catch (error) {
-    const why = error instanceof SyntaxError ? "it has damaged JSON" : messageOf(error);
+    const why = error instanceof SyntaxError ? "it contains invalid JSON" : messageOf(error);
     throw misuse(`Cannot read ${path} as a zip of mc admin cluster iam export: ${why}`);
   }
 }
@@ -83,7 +85,7 @@ async function exportAt(path: string): Promise<v.InferOutput<typeof minioExportS
 /** Source: PKWARE's APPNOTE.TXT, 4.3.7, 4.3.12 and 4.3.16 */
 function* filesOfZip(zip: Buffer): Generator<readonly [name: string, bytes: Buffer]> {
   const end = zip.lastIndexOf("PK\x05\x06");
-  if (end < 0) throw new Error("it is no zip file");
+  if (end < 0) throw new Error("it is not a zip file");
   let at = zip.readUInt32LE(end + 16);
   for (let left = zip.readUInt16LE(end + 10); left > 0; left--) {
     const [nameBytes, local] = [zip.readUInt16LE(at + 28), zip.readUInt32LE(at + 42)];

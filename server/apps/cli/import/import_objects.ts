@@ -89,7 +89,9 @@ async function importKey(
         leaveOut(error);
       });
     }
-    if (step === "covered") report.notes.add(`${name}: the pool has a later change, which stays`);
+    if (step === "covered") {
+      report.notes.add(`${name}: skipped, because the pool has a later change`);
+    }
   }
   for (const { version, step, inPool } of steps) {
     if (step !== "copy" && inPool && !version.isMarker) await labels.complete(version, inPool);
@@ -140,7 +142,7 @@ async function openVersion(
   });
   const right = run.withVersions ? "s3:GetObjectVersion" : "s3:GetObject";
   const answer = await ifThere(needing(right, asked));
-  if (answer === undefined) throw new SkyringError("not_found", "the old store no longer has it");
+  if (answer === undefined) throw new SkyringError("not_found", "the source no longer has it");
   try {
     if (bare(answer.headers.etag ?? "") !== etag) {
       throw new SkyringError("conflict", "it changed during the import: run this command again");

@@ -22,7 +22,9 @@ const keyMs = 30 * 86_400_000;
 /** Runs `import URL`. @throws {CliFailure} when something was not taken over */
 export async function importStore(command: Command): Promise<void> {
   const { args: { operands: [address = "", more], flags }, client, terminal, signal } = command;
-  if (more !== undefined) throw misuse("Cannot rename a bucket in an import: give its URL alone");
+  if (more !== undefined) {
+    throw misuse("Cannot rename a bucket during an import: specify only its URL");
+  }
   const { login, bucket } = sourceOf(command, address);
   const source = new S3Store(login, signal);
   const buckets = bucket === "" ? await allBuckets(source) : [bucket];

@@ -41,7 +41,7 @@ export async function prepareBucket(run: BucketImport): Promise<BucketFacts> {
   const root = parseXml(versioning ?? "");
   const status = root && textOf(root, "Status");
   if (/<Exclude(dPrefixes|Folders>true)/.test(versioning ?? "")) {
-    report.notes.add(`${bucket}: the pool keeps versions of all keys, also of the excluded ones`);
+    report.notes.add(`${bucket}: the pool keeps versions of all keys, including the excluded ones`);
   }
   const lock = status === "Enabled" ? await lockOf(run) : undefined;
   if (!isNewBucketName(bucket) && await inPool(run, "location") === undefined) {
@@ -132,12 +132,13 @@ async function importSetting(
   // Garage serves a website without a policy. Here that would also open the bucket to S3 requests.
   if (query === "policy" && !document && documents.get("website")) {
     const why = `it stays private until you run: skyring bucket ${bucket} --public download`;
-    if (stays) notes.add(`${name}: the old store has none, and the pool's opens the website`);
-    else lose(run, `website of ${bucket}`, why);
+    if (stays) {
+      notes.add(`${name}: the source has none, and the pool's setting makes the website public`);
+    } else lose(run, `website of ${bucket}`, why);
   } else if (stays && removal !== undefined) {
     const how = removal.replace("NAME", bucket);
-    lose(run, name, `the pool keeps one that the old store has not; \`${how}\` removes it`);
-  } else if (stays) notes.add(`${name}: the pool keeps one that the old store has not`);
+    lose(run, name, `the pool has one that the source does not; \`${how}\` removes it`);
+  } else if (stays) notes.add(`${name}: the pool has one that the source does not`);
 }
 
 /** Why a policy or an ACL would open more here than in the old store, or is refused here. */
@@ -147,11 +148,13 @@ function restrictionOn(
 ): string | undefined {
   if (query !== "policy" && query !== "acl") return undefined;
   const [block, policy] = [documents.get("publicAccessBlock"), documents.get("policy")];
-  if (block === null && !isMinio) return "a block of public access may close it, and was not read";
+  if (block === null && !isMinio) {
+    return "the public access block could not be read, and may restrict it";
+  }
   const blocking = query === "acl" ? /<BlockPublicAcls>true/i : /<BlockPublicPolicy>true/i;
   if (blocking.test(block ?? "")) return "the bucket blocks public access";
   const mayDeny = policy === null || /"Deny"/.test(policy ?? "");
-  return query === "acl" && mayDeny ? "a Deny of the policy may restrict it" : undefined;
+  return query === "acl" && mayDeny ? "a Deny statement in the policy may restrict it" : undefined;
 }
 
 /** A quota is left to the user: in the pool it could refuse the objects of the last run. */
@@ -160,7 +163,7 @@ async function checkQuota(run: BucketImport): Promise<void> {
   const ask = { bucket: "minio", key: "admin/v3/get-bucket-quota", query: { bucket } };
   const answer = await source.text(ask).catch((error) => {
     if (statusOf(error) === undefined) throw error;
-    const why = "the key lacks the right admin:GetBucketQuota";
+    const why = "the key lacks the permission admin:GetBucketQuota";
     if (statusOf(error) === 403) report.notes.add(`quota of ${bucket} was not checked: ${why}`);
     return "";
   });

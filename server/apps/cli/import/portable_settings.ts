@@ -74,8 +74,7 @@ export const settings: readonly Setting[] = [
     query: "encryption",
     right: "GetEncryptionConfiguration",
     isRare: true,
-    portable: (_, { note }) =>
-      void note("its objects are stored without the old store's encryption"),
+    portable: (_, { note }) => void note("its objects are stored without the source's encryption"),
   },
 ];
 
@@ -87,7 +86,7 @@ function portablePolicy(policy: string, { bucket, lose }: Reading): string | und
   const statements: readonly Record<string, unknown>[] = [document.Statement].flat();
   const policyOf = (Statement: readonly object[]) => JSON.stringify({ ...document, Statement });
   if (statements.some(({ Effect }) => Effect !== "Allow")) {
-    return void lose("it has a Deny, without which the rest would open too much");
+    return void lose("it has a Deny statement, and importing the rest would grant too much access");
   }
   const kept = statements.flatMap((statement, at) => {
     const Action = [statement["Action"]].flat().filter((Action) => {

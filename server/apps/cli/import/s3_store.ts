@@ -102,7 +102,7 @@ export class S3Store {
     if (root !== undefined) return root;
     throw new SkyringError(
       "bad_message",
-      `Cannot read ${this.#login.origin}: it does not speak S3`,
+      `Cannot read ${this.#login.origin}: it is not an S3 endpoint`,
     );
   }
 
@@ -209,7 +209,7 @@ export class S3Store {
       if ((bytes += piece.length) <= bytesMax) continue;
       throw new SkyringError(
         "too_large",
-        `Cannot read ${this.#login.origin}: its answer is too long`,
+        `Cannot read ${this.#login.origin}: its response is too long`,
       );
     }
     return Buffer.concat(pieces);
@@ -228,7 +228,7 @@ export class S3Store {
     const target = search === "" ? path : `${path}?${search}`;
     return new Promise((resolve, reject) => {
       const sent = send(url, { method, path: target, headers, signal: this.#signal }, resolve);
-      sent.setTimeout(quietMs, () => sent.destroy(new Error("it fell silent")));
+      sent.setTimeout(quietMs, () => sent.destroy(new Error("it stopped responding")));
       sent.on("error", (cause) => reject(this.#unreachable(cause)));
       if (method !== "PUT") sent.end();
       else if (typeof body === "string") sent.end(body);
@@ -239,7 +239,7 @@ export class S3Store {
   #unreachable(cause: unknown): unknown {
     if (this.#signal.aborted) return this.#signal.reason;
     const lacksTls = /InvalidContentType/.test(messageOf(cause));
-    const why = lacksTls ? "it does not speak TLS; try http://" : messageOf(cause);
+    const why = lacksTls ? "it does not support TLS; try http://" : messageOf(cause);
     const text = `Cannot reach ${this.#login.origin}: ${why}`;
     return new SkyringError("unreachable", text, {
       cause,

@@ -79,7 +79,7 @@ export class VersionLabels {
     if (legalHold && !isHeld) await put("legal-hold", element("LegalHold", text("Status", "ON")));
     if (!legalHold && isHeld) {
       report.notes.add(
-        `${bucket}/${key}: its legal hold has ended in the old store, and stays here`,
+        `${bucket}/${key}: its legal hold was released in the source, but remains in the pool`,
       );
     }
     if (retention === undefined || retention.until <= Date.now() + 1_000) return;
@@ -102,7 +102,11 @@ export class VersionLabels {
     // A failure of this one object says nothing about the others, and its own copy reports it.
     const acl = isMinio ? "" : await ask("acl").catch(() => "");
     if (acl.includes(allUsers)) {
-      lose(this.#run, `ACLs of objects in ${bucket}`, "only a policy makes objects public here");
+      lose(
+        this.#run,
+        `ACLs of objects in ${bucket}`,
+        "in Skyring, only a bucket policy can make objects public",
+      );
     }
     return await needing(subjects.tagging.right, ask("tagging")).then(() => true, (error) => {
       if (hasCode(error, "forbidden")) lose(this.#run, `tags of objects in ${bucket}`, error);
@@ -123,7 +127,7 @@ export class VersionLabels {
     const held = status ? { legalHold: status === "ON" } : {};
     if (retention === undefined) return held;
     if (retention.until <= Date.now() + lockMsMax) return { ...held, retention };
-    const why = "the pool locks only as long as its --lock-max: raise that, and import again";
+    const why = "the pool limits retention to --lock-max: increase it and import again";
     lose(this.#run, `the full retention of objects in ${bucket}`, why);
     return { ...held, retention: { ...retention, until: Date.now() + lockMsMax - marginMs } };
   }

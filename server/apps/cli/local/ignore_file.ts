@@ -54,7 +54,7 @@ export function patternLinesOf(bytes: Uint8Array, name: string): PatternLine[] {
     if (!isCut && /^(?:#|\s*$)/.test(typeof line === "string" ? line : legacy(line))) continue;
     const place = `${name}, line ${at + 1}`;
     if (isCut || lines.length === linesMax) {
-      const doubt = "the file is too long, and is not used from here on";
+      const doubt = "the file is too long; the rest is ignored";
       return [{ place, patterns: [], doubt }, ...lines];
     }
     lines.push(patternLineOf(line, place));

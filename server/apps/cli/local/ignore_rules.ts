@@ -76,7 +76,7 @@ export function ignoreRulesOf(
         const [pattern = ""] = line.patterns;
         const [, parent] = /^!\/?([^*?[\\]+\/)./.exec(pattern) ?? [];
         if (line.doubt !== undefined || !parent || !lists(folder + parent)) return line;
-        return { ...line, doubt: noMatch(pattern, `all of ${parent} is left out`) };
+        return { ...line, doubt: noMatch(pattern, `all of ${parent} is ignored`) };
       })));
     },
   };

@@ -125,7 +125,7 @@ export function requireAsFound(path: string, found: LocalEntry | undefined): voi
 
 /** The error for a local file that is to be replaced, moved or deleted. */
 export function changedMeanwhile(path: string): ChangedMeanwhile {
-  return new ChangedMeanwhile(`Cannot change ${path}: it changed meanwhile`);
+  return new ChangedMeanwhile(`Cannot change ${path}: it was modified in the meantime`);
 }
 
 /** The content of a link: its target in UTF-8. @throws the system's error */

@@ -36,10 +36,10 @@ export function localPath(
     if (["", ".", ".."].includes(segment)) refuse("it is not a path below a folder");
     const turning = turningCharacter(segment);
     if (turning !== undefined) refuse(`${turning} changes the direction of text`);
-    if (isOwnName(segment)) refuse(`names with ${ownPrefix} belong to this program`);
+    if (isOwnName(segment)) refuse(`names with ${ownPrefix} are reserved for Skyring`);
     if (system !== "windows") continue;
     if (windowsCharacters.test(segment) || windowsNames.test(segment)) {
-      refuse(`Windows allows no file "${printable(segment)}"`);
+      refuse(`Windows does not allow the file name "${printable(segment)}"`);
     }
   }
   return (system === "windows" ? win32 : posix).join(root, ...segments);

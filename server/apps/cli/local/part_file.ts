@@ -125,7 +125,7 @@ async function openLocked(
   }
   throw new CliFailure(
     exitCodes.failed,
-    `Cannot download to ${path}: another process is doing it now`,
+    `Cannot download to ${path}: another process is already downloading it`,
   );
 }
 
@@ -144,7 +144,8 @@ function refuseClaimed(
   if (!claims.has(identity)) return;
   throw new CliFailure(
     exitCodes.failed,
-    `Cannot download to ${path}: this disk treats its name and that of another downloaded file as one`,
+    `Cannot download to ${path}: this file system cannot distinguish its name from that of ` +
+      "another downloaded file",
   );
 }
 

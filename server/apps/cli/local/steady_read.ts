@@ -29,7 +29,8 @@ export async function* readSteady(
   { onGrown, mayHaveGrown }: Growth,
 ): AsyncGenerator<Uint8Array> {
   using file = await Deno.open(path, { read: true });
-  const changed = () => new ChangedMeanwhile(`Cannot upload ${path}: it changed while it was read`);
+  const changed = () =>
+    new ChangedMeanwhile(`Cannot upload ${path}: it changed while it was being read`);
   // The system has just read these facts, so another thread would cost more than the call.
   const before = stampOf(file.statSync());
   // Some network disks give an open file another date than its name.

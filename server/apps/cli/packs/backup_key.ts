@@ -32,7 +32,7 @@ export class BackupKey {
   static read(path: string): BackupKey {
     const text = readTextFile(path);
     if (text === undefined) {
-      throw misuse(`Cannot read the key ${path}: no such file. --new-key makes one`);
+      throw misuse(`Cannot read the key ${path}: no such file. Use --new-key to create one`);
     }
     // A key that was printed and typed again may have spaces.
     const digits = text.replace(/#.*/g, "").replace(/\s/g, "");
@@ -71,7 +71,7 @@ export class BackupKey {
     const plain = unseal(bytes, { key: this.keyFor(name) });
     const read = plain && v.safeParse(shape, JSON.parse(gunzipSync(plain).toString()));
     if (read?.success) return read.output;
-    throw new SkyringError("corrupt", `${name} was changed, or is of another backup`);
+    throw new SkyringError("corrupt", `${name} was modified, or belongs to a different backup`);
   }
 }
 

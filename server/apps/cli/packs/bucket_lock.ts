@@ -68,8 +68,8 @@ export async function lockBucket(
   const confirm = async () => {
     if (written.length === 0) await renew();
     if (!isLost()) return;
-    const why = "its lock has lapsed, as after a long sleep. Run the command again";
-    throw new SkyringError("locked", `Cannot go on in ${store.name}: ${why}`);
+    const why = "its lock has expired, for example after a long sleep. Run the command again";
+    throw new SkyringError("locked", `Cannot continue in ${store.name}: ${why}`);
   };
   return { confirm, release };
 }
@@ -96,8 +96,9 @@ async function requireAlone(
     const holder = await holderOf(store, { key, object: last });
     if (holder === undefined) continue;
     if (!isLeft(holder.file)) {
-      const text = `Cannot change ${store.name}: process ${holder.pid} of ${holder.host} is at ` +
-        `work there. If it was killed, its lock ends within ${staleMs / 60_000} minutes`;
+      const text = `Cannot change ${store.name}: it is locked by process ${holder.pid} on ` +
+        `${holder.host}. If that process was killed, the lock expires within ` +
+        `${staleMs / 60_000} minutes`;
       throw new SkyringError("locked", text);
     }
     if (await end(other, objects) && basename(holder.file).startsWith(filePrefix)) {

@@ -69,7 +69,10 @@ export class BucketStore implements ObjectStore {
       };
       // A prune would take what the list lacks for unused.
       if (JSON.stringify({ ...query, ...next }) === JSON.stringify(query)) {
-        throw new SkyringError("bad_message", `Cannot list ${this.name}: its list does not go on`);
+        throw new SkyringError(
+          "bad_message",
+          `Cannot list ${this.name}: the store does not return the next page`,
+        );
       }
       query = { ...query, ...next };
     }
@@ -141,7 +144,7 @@ export class BucketStore implements ObjectStore {
     } catch (error) {
       if (statusOf(error) !== 404) throw this.#failure(error);
       await this.#s3.text({ method: "PUT", bucket }).catch((cause) => {
-        const message = `Cannot use ${this.name}: there is no bucket ${bucket}; make it first`;
+        const message = `Cannot use ${this.name}: there is no bucket ${bucket}; create it first`;
         throw new SkyringError("bad_setting", message, { cause });
       });
     }

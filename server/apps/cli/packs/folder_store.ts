@@ -65,7 +65,7 @@ export function folderStore(folder: string, pace: Pace | undefined): ObjectStore
       if (lock === undefined) {
         throw new SkyringError(
           "locked",
-          `Cannot change ${folder}: another backup is at work there`,
+          `Cannot change ${folder}: another backup is running there`,
         );
       }
       for (const part of ["packs/", "index/", "runs/"]) {

@@ -98,7 +98,7 @@ export class PackBackup implements Backup, PackPorts {
     if (text.includes(this.#checkLine())) return true;
     // A lost or damaged mark must not cost the backup.
     for (const at of this.runs.slice(0, 3)) if (await this.#documentIfSound(at)) return true;
-    const message = `Cannot open ${this.name}: this is not the key of the backup there`;
+    const message = `Cannot open ${this.name}: the key does not match this backup`;
     throw new SkyringError("cannot_decrypt", message);
   }
 
@@ -121,7 +121,7 @@ export class PackBackup implements Backup, PackPorts {
   async open(at: number, onDamage: OnDamage): Promise<SavedRun> {
     const { keys, own, records } = await this.#document(at).catch((error) => {
       if (!isDamage(error)) throw error;
-      const text = `Cannot read ${this.name}: ${error.message}. --at takes an earlier run`;
+      const text = `Cannot read ${this.name}: ${error.message}. Use --at to select an earlier run`;
       throw new SkyringError("corrupt", text);
     });
     await this.loadIndex();

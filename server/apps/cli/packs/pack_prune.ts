@@ -39,7 +39,9 @@ export async function prunePacks(backup: PackBackup, order: PruneOrder): Promise
   const staying = backup.runs.filter((at) => !order.dropped.includes(at));
   // What a damaged run needs is not known, and a run that is to go may have what it lacks.
   if ((await backup.markNeeded(staying)).length > 0 && !order.isForced) {
-    const text = "a run that stays is damaged. --check names it, and --prune --force goes on";
+    const text =
+      "a run that would be kept is damaged. Use --check to identify it, or --prune --force to " +
+      "prune anyway";
     throw new SkyringError("corrupt", text);
   }
   for (const at of order.dropped) {

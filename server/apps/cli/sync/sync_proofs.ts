@@ -91,8 +91,8 @@ export async function forgetLostVersions(
   });
   if (lost.length === 0) return;
   terminal.warn(
-    `the pool no longer has what was synced as ${someOf(lost.sort())}; it may have been put ` +
-      "back to an earlier state, so the content from here is sent again",
+    `the pool no longer has what was synced as ${someOf(lost.sort())}; it may have been ` +
+      "restored to an earlier state, so the local content is uploaded again",
   );
 }
 

@@ -26,7 +26,7 @@ export async function requireNotRenamed(
   if (!move?.isMoved) return;
   const why = move.to === null
     ? "was moved to a folder that you cannot read"
-    : `was renamed to ${move.to}; sync with that name to go on`;
+    : `was renamed to ${move.to}; sync with that name to continue`;
   const message = `Cannot sync ${root}: ${folder}/ ${why}; --reset uploads the old folder again`;
   throw new CliFailure(exitCodes.failed, message);
 }

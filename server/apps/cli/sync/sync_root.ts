@@ -26,8 +26,9 @@ export function requireItsDisk(root: string): void {
   // in it, and with exFAT its top folder gets a new date at each mount.
   const isMounted = now.path === noted.path || !noted.path.startsWith(join(now.path, "/"));
   if (isSame || (isMounted && (hasState(root) || wasReadOnly(root)))) return;
-  const message = `Cannot sync ${root}: its disk is not mounted at ${noted.path}; mount it, or ` +
-    "start anew on this disk with --reset";
+  const message =
+    `Cannot sync ${root}: its disk is not mounted at ${noted.path}; mount it, or start over ` +
+    "on this disk with --reset";
   throw new CliFailure(exitCodes.failed, message);
 }
 
@@ -96,7 +97,10 @@ export async function lockRoot(root: string, signal: AbortSignal): Promise<Dispo
     await waitFor(lockPollMs, signal);
     signal.throwIfAborted();
   }
-  throw new CliFailure(exitCodes.failed, `Cannot sync ${root}: another process is doing it now`);
+  throw new CliFailure(
+    exitCodes.failed,
+    `Cannot sync ${root}: another process is already syncing it`,
+  );
 }
 
 function readNote(root: string): MountPoint | undefined {

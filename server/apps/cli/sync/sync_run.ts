@@ -100,8 +100,9 @@ export async function runSync(command: Command, session: SyncSession): Promise<R
   if (!session.resets) requireItsDisk(root);
   const seen = seeRoot(root);
   if (session.seen !== undefined && isSwapped(root, session.seen)) {
-    const message = `Cannot sync ${root}: it was replaced or unmounted; bring it back, or start ` +
-      "sync again to fill the folder that is there now";
+    const message =
+      `Cannot sync ${root}: it was replaced or unmounted; mount it again, or restart sync to ` +
+      "use the folder that is there now";
     throw new CliFailure(exitCodes.failed, message);
   }
   session.seen = seen;
@@ -116,7 +117,7 @@ export async function runSync(command: Command, session: SyncSession): Promise<R
     ? { state: emptyState() }
     : await stateAfterRename(command, { text, ...place });
   if (anew !== undefined) {
-    command.terminal.warn(`${root} is united with ${folder}/, and nothing is deleted: ${anew}`);
+    command.terminal.warn(`${root} is merged with ${folder}/, and nothing is deleted: ${anew}`);
   }
   state.isUnproven = read?.isUnproven === true;
   const problems: FailedFile[] = [];
@@ -130,7 +131,7 @@ export async function runSync(command: Command, session: SyncSession): Promise<R
       [saved, session.unsaved] = [session.unsaved, undefined];
       problems.length = 0;
     } catch (cause) {
-      const error = new Error(`cannot note what is synced: ${reasonOf(cause)}`, { cause });
+      const error = new Error(`cannot save the sync state: ${reasonOf(cause)}`, { cause });
       problems[0] = { name: root, error };
     }
   };
@@ -138,7 +139,7 @@ export async function runSync(command: Command, session: SyncSession): Promise<R
   try {
     noteItsDisk(root);
   } catch (error) {
-    remarks.push(`cannot note which disk ${root} lies on: ${reasonOf(error)}`);
+    remarks.push(`cannot record which disk ${root} is on: ${reasonOf(error)}`);
   }
   const run = { command, session, state, seen, startedAt: command.now(), attempts: new Map() };
   for (let round = 1;; round++) {
@@ -220,15 +221,14 @@ async function withConsent(
   const here = gone.filter(({ deed }) => deed === "delete there").length;
   const side = here === gone.length ? "this folder" : here === 0 ? "the pool" : "one side";
   const names = someOf(gone.map(({ name }) => `${session.folder}/${name}`));
-  const what = `${gone.length} of ${all} files are gone from ${side}: ${names}`;
+  const what = `${gone.length} of ${all} files are missing from ${side}: ${names}`;
   const isAllowed = gone.length === 0 || command.args.flags.has("force") ||
     (session.declined !== gone.length &&
       await agrees(command, `${what}. Delete them on the other side, too?`) === true);
   state.wereRefused = !isAllowed;
   session.declined = isAllowed ? 0 : gone.length;
   if (isAllowed) return { allowed: steps, refusal: undefined };
-  const message =
-    `${what}; --force deletes them on the other side, too, and --reset brings them back`;
+  const message = `${what}; --force deletes them on the other side, too, and --reset restores them`;
   return {
     allowed: withoutDeletions(steps, gone),
     refusal: new CliFailure(exitCodes.failed, message),

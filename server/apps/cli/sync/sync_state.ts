@@ -85,7 +85,7 @@ export function parseState(
     // Whatever the folder was synced with, the disks in it are the same.
     const empty = { ...emptyState(), mounts: new Map(read.mounts) };
     if (lineageBeginning(read.pool) !== lineageBeginning(binding.pool)) {
-      return { state: empty, anew: "it was synced with another pool" };
+      return { state: empty, anew: "it was synced with a different pool" };
     }
     if (folder !== binding.folder) {
       return { state: empty, anew: `it was synced with ${folder}/`, otherFolder: folder };

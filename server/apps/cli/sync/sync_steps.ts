@@ -93,7 +93,7 @@ export async function carryOut(round: Round, step: Step): Promise<string | undef
     case "keep both":
       return await keepBoth(round, name);
     case "set aside":
-      return `kept both versions of ${bare(name)}; the one from here is ${setAside(round, name)}`;
+      return `kept both versions of ${bare(name)}; the local one is ${setAside(round, name)}`;
     case "delete here":
       return await deleteHere(round, name);
     case "delete there":
@@ -137,7 +137,7 @@ function placeOf({ survey, pathOf }: Round, name: string): string {
 
 function sideOf<T>(side: ReadonlyMap<string, T>, name: string): T {
   const found = side.get(name);
-  if (found === undefined) throw new Error(`Cannot sync ${name}: the plan does not fit`);
+  if (found === undefined) throw new Error(`Cannot sync ${name}: the sync plan is inconsistent`);
   return found;
 }
 
@@ -250,7 +250,7 @@ async function requireCommon({ command, survey, common }: Round, name: string): 
 async function keepBoth(round: Round, name: string): Promise<string> {
   let copy = "";
   await fetchInto(round, { name, onPlace: () => void (copy = setAside(round, name)) });
-  return `kept both versions of ${name}; the one from here is ${copy}`;
+  return `kept both versions of ${name}; the local one is ${copy}`;
 }
 
 /** Gives a local file or folder the name of a conflict copy. @returns that name */

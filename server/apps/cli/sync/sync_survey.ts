@@ -105,7 +105,7 @@ export async function surveySides(command: Command, options: SurveyOptions): Pro
   const checked = await checkContents(command, sides);
   const ignoresCase = (name: string) => habitsAt(name).ignoresCase;
   const special = left.filter(({ kind }) => kind === "special")
-    .map(({ path }) => `${path} is left out: it is a FIFO, socket or device`);
+    .map(({ path }) => `${path} is skipped: it is a FIFO, socket or device`);
   const remarks = [...rules.warnings, ...special];
   return { ...sides, ...checked, ignoresCase, left, rules, unsent, remarks, device, mounts };
 }
@@ -117,8 +117,8 @@ interface OpenSides extends Pick<Survey, "here" | "there"> {
 
 function holdOf({ kind, error }: LeftOut): Hold {
   if (kind === "unread") return { why: reasonOf(error), isFault: true };
-  if (kind === "special") return { why: "a FIFO, socket or device has this name here" };
-  return { why: "something that is ignored has this name here" };
+  if (kind === "special") return { why: "a local FIFO, socket or device has this name" };
+  return { why: "an ignored local file or folder has this name" };
 }
 
 function localSide(
@@ -146,7 +146,8 @@ async function poolSide(
   const there = new Map<string, KnownFile>();
   const onDoubts = ({ stale }: { readonly stale: boolean }) => {
     if (!stale) return;
-    const text = "Cannot compare: some nodes do not answer, so names may be missing";
+    const text =
+      "Cannot compare: some nodes are not responding, so the file list may be incomplete";
     throw new SkyringError("no_quorum", text, { retriable: true });
   };
   for await (const listed of client.files.list(`${folder}/`, { copies: false, onDoubts })) {
@@ -200,8 +201,9 @@ function holdAbsentDisks(
   state.mounts = disks.mounts;
   for (const folder of disks.missing) {
     if (topOf(folder, held) !== undefined) continue;
-    const why = `the disk that was at ${join(root, folder)} is not there; mount it, or start ` +
-      "anew with --reset, which fetches its files";
+    const why =
+      `the disk that was at ${join(root, folder)} is not mounted; mount it, or start over ` +
+      "with --reset, which downloads its files";
     held.set(bare(folder), { why, isFault: true });
   }
   const links = [...here].filter(([, entry]) => kindOf(entry) === "link");
@@ -210,8 +212,9 @@ function holdAbsentDisks(
   for (const [name, { path }] of links) {
     if (!known.has(`${name}/`)) continue;
     if (leadsInside(Deno.readLinkSync(path), { folder: dirname(path), root })) continue;
-    const why = "this folder has become a link to another place, and links are not followed; " +
-      "ignore it, or delete the folder in the pool";
+    const why =
+      "this folder has become a symbolic link, and links are not followed; ignore it, or " +
+      "delete the folder in the pool";
     held.set(name, { why, isFault: true });
   }
 }

@@ -59,7 +59,7 @@ export function holdUnsent(survey: Survey): Pick<Survey, "held" | "remarks"> {
     const top = topOf(name, listed) ?? "";
     const list = listed.get(top);
     if (list === undefined || topOf(name, withheld) !== undefined) continue;
-    const why = `the pool has other content, and this one was ${whyUnsent(list)}`;
+    const why = `the pool has different content, and the local file was ${whyUnsent(list)}`;
     withheld.set(bare(name), { why });
     shown.add(top);
   }

@@ -62,7 +62,7 @@ async function sync(command: Command): Promise<ExitCode | void> {
   partBytesIn(flags); // a wrong value must not fail each file in turn
   const root = resolve(userFolder, dir);
   if (name === undefined && basename(root) === "") {
-    throw misuse(`Cannot sync ${root}: it has no name; add that of a folder in the pool`);
+    throw misuse(`Cannot sync ${root}: it has no name; specify a folder in the pool`);
   }
   const folder = checkedNewName((name ?? basename(root)).replace(/\/+$/, ""));
   const memory = { failures: new Map(), habits: new Map(), resets: flags.has("reset") };
@@ -81,7 +81,7 @@ function makeRoot({ root, resets }: SyncSession): void {
   try {
     Deno.mkdirSync(root, { recursive: true });
   } catch (cause) {
-    const why = cause instanceof Deno.errors.AlreadyExists ? "it is no folder" : reasonOf(cause);
+    const why = cause instanceof Deno.errors.AlreadyExists ? "it is not a folder" : reasonOf(cause);
     throw new CliFailure(exitCodes.failed, `Cannot sync ${root}: ${why}`, { cause });
   }
 }
@@ -95,7 +95,7 @@ async function keepInStep(command: Command, given: SyncSession): Promise<ExitCod
     for (const line of lines) if (!told.has(line)) terminal.warn(line);
     told = new Set(lines);
   };
-  terminal.say(`keeps ${session.root} and ${session.folder}/ the same; press Ctrl-C to stop`);
+  terminal.say(`syncing ${session.root} with ${session.folder}/; press Ctrl-C to stop`);
   while (!signal.aborted && !hasRoot(session, tell)) await waitFor(retryMs, signal);
   if (signal.aborted) return exitCodes.interrupted;
   const watch = watchSides(command, session);

@@ -64,8 +64,8 @@ export function watchSides(command: Command, { root, folder }: SyncedFolder): Sy
       // The system limits how many folders can be watched, and new folders count, too.
       close();
       terminal.warn(
-        `changes in ${root} are found every ${blindLookMs / 1000} seconds, because it cannot be ` +
-          `watched: ${reasonOf(error)}`,
+        `checking ${root} for changes every ${blindLookMs / 1000} seconds, because it cannot ` +
+          `be watched: ${reasonOf(error)}`,
       );
       note();
     }

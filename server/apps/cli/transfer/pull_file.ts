@@ -85,14 +85,18 @@ export async function pullFile(command: Command, options: PullOptions): Promise<
 /** Disks refuse names and links with errors that say something else. */
 function refusalOf(error: unknown): string {
   const text = String(error);
-  if (/\(os error (2|22|84)\): rename/.test(text)) return "this disk does not allow its name";
-  if (/\(os error (1|38|95|1314)\): symlink/.test(text)) return "this disk allows no links";
+  if (/\(os error (2|22|84)\): rename/.test(text)) {
+    return "this file system does not allow its name";
+  }
+  if (/\(os error (1|38|95|1314)\): symlink/.test(text)) {
+    return "this file system does not support symbolic links";
+  }
   return reasonOf(error);
 }
 
 async function pullLink(command: Command, options: PullOptions): Promise<void> {
   const { file, path, root, onAnswer, onPlace = () => undefined } = options;
-  if (file.size > linkBytesMax) throw new Error("it is a link with too long a target");
+  if (file.size > linkBytesMax) throw new Error("it is a symbolic link whose target is too long");
   const content = await command.client.files.get(file.name, {
     decrypt: decryptionOf(command),
     at: file.at,
@@ -167,8 +171,8 @@ export async function* bodyOf(
     if (hasCode(cause, "cannot_decrypt")) throw cause;
     throw new CliFailure(
       exitCodes.failed,
-      `Cannot download ${name}: the connection broke; run the same command again to continue. ` +
-        "If it stops at the same place, a block may be lost: see `skyring health`",
+      `Cannot download ${name}: the connection was lost; run the same command again to ` +
+        "continue. If it stops at the same place, a block may be lost: see `skyring health`",
       { cause },
     );
   }

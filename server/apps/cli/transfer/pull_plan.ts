@@ -50,7 +50,7 @@ export async function planPull(command: Command, all: readonly Target[]): Promis
     const local = entryAt(path);
     if (local === undefined) return checks.set(target, () => requireAsFound(path, undefined));
     if (kindOf(local) === "folder" && kindOf(file) !== "folder") {
-      throw new Error("a folder has this name here");
+      throw new Error("a local folder has this name");
     }
     const likeness = await likenessOf(command, { local, known: file });
     if (likeness === "dated") setAttributes(path, file);
@@ -120,8 +120,8 @@ async function mayReplace(command: Command, others: readonly Target[]): Promise<
   if (flags.has("skip-existing")) return false;
   const paths = others.map(({ path }) => path);
   const what = paths.length === 1
-    ? `${paths[0]} exists here and differs from the pool.`
-    : `${paths.length} files exist here and differ from the pool: ${someOf(paths)}.`;
+    ? `${paths[0]} exists locally and differs from the pool.`
+    : `${paths.length} files exist locally and differ from the pool: ${someOf(paths)}.`;
   const lost = paths.length === 1 ? "its content is" : "their contents are";
   return await agrees(command, `${what} Replace? Then ${lost} lost.`) ?? false;
 }

@@ -146,12 +146,12 @@ async function pullFolder(command: Command): Promise<void> {
     progress.end();
   }
   const bytes = pulled.reduce((sum, { size }) => sum + size, 0);
-  const others = same.length > 0 ? `; the other ${same.length} were there` : "";
+  const others = same.length > 0 ? `; the other ${same.length} were up to date` : "";
   const said = `${args.verb}ed ${pulled.length} files, ${formatSize(bytes)}, to ${root}${others}`;
   const kept = plan.kept.map(({ name }) => name);
   terminal.report(said, { items: pulled, same: same.length, kept });
   const ignored = files.length - placed.targets.length - placed.refused.length;
-  if (ignored > 0) terminal.remark(`left out by patterns: ${formatCount(ignored, "file")}`);
+  if (ignored > 0) terminal.remark(`skipped by ignore patterns: ${formatCount(ignored, "file")}`);
   requireNoneFailed(command, { verb: "download", failed, count: files.length - ignored });
   requireNoneKept(plan);
   requireSure(root, { doubted, unknown });
@@ -168,7 +168,7 @@ function requireSure(
     throw new CliFailure(exitCodes.failed, `Cannot download all files: ${holeWords(unknown)}`);
   }
   if (doubted.size === 0) return;
-  const message = `Cannot be sure that ${root} is up to date: too few nodes answer for ` +
+  const message = `Cannot be sure that ${root} is up to date: too few nodes responded for ` +
     `${someOf([...doubted])}; run the same command again when they are back`;
   throw new CliFailure(exitCodes.notEnough, message);
 }
@@ -179,7 +179,7 @@ function requireNoneKept({ kept, isAllowed }: PullPlan): void {
   const paths = someOf(kept.map(({ path }) => path));
   throw new CliFailure(
     exitCodes.failed,
-    `Cannot replace ${paths}: different content is there; --force replaces it`,
+    `Cannot replace ${paths}: the local content differs; use --force to overwrite it`,
   );
 }
 

@@ -104,13 +104,16 @@ async function mayReplace(
   const names = others.map(({ name }) => name);
   const [name = ""] = names;
   const what = names.length === 1
-    ? `The pool has another file ${name}.`
-    : `The pool has other versions of ${names.length} files: ${someOf(names)}.`;
-  const answer = await agrees(command, `${what} Replace? The old version stays for a while.`);
+    ? `The pool already has a different file named ${name}.`
+    : `The pool has different versions of ${names.length} files: ${someOf(names)}.`;
+  const answer = await agrees(
+    command,
+    `${what} Replace? The old version is kept as an earlier version.`,
+  );
   if (answer !== undefined || !isGuess) return answer ?? true;
   throw new CliFailure(
     exitCodes.failed,
-    `Cannot upload to ${name}: the pool has another file with this name, and here is none; ` +
-      "--force replaces it",
+    `Cannot upload to ${name}: the pool has a different file with this name, and there is no ` +
+      "local file of that name; use --force to overwrite it",
   );
 }

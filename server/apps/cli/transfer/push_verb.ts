@@ -115,7 +115,7 @@ async function push(command: Command): Promise<void> {
   }
   if (grown.size > 0) {
     terminal.warn(
-      `changed during the upload, and stored without the new end: ${someOf([...grown])}`,
+      `grew during the upload, and stored without the appended data: ${someOf([...grown])}`,
     );
   }
   if (!terminal.quiet) tellAll(command, { pushed, unsent, plan, isOne: sources.length === 1 });
@@ -143,16 +143,16 @@ function tellAll(
 ): void {
   if (!isOne) {
     const bytes = pushed.reduce((sum, { size }) => sum + size, 0);
-    const others = same > 0 ? `; the pool has the other ${same}` : "";
+    const others = same > 0 ? `; the pool already has the other ${same}` : "";
     terminal.say(`${verb}ed ${pushed.length} files, ${formatSize(bytes)}${others}`);
   }
   if (unsent > 0) {
     const what = isOne ? "this file" : formatCount(unsent, "file");
-    terminal.remark(`no bytes were sent for ${what}: the pool had the content`);
+    terminal.remark(`no bytes were sent for ${what}: the pool already had the content`);
   }
   if (same > 0 && flags.has("encrypt")) {
     const what = formatCount(same, "unchanged file");
-    terminal.remark(`${what} not encrypted again; --force does that, as new keys need it`);
+    terminal.remark(`${what} not encrypted again; use --force to encrypt with new keys`);
   }
   if (kept.length > 0) terminal.remark(`not replaced in the pool: ${someOf(kept)}`);
 }

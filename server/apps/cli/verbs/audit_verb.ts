@@ -32,5 +32,5 @@ async function audit({ client, terminal, args }: Command): Promise<void> {
     { at, by, action, subject, detail },
   ) => [timeText(at), by ?? "admin token", action, subject, detail]);
   terminal.table([["time", "by", "action", "subject", "detail"], ...rows], { items });
-  if (page.next !== null) terminal.remark("there are older entries: add --all");
+  if (page.next !== null) terminal.remark("use --all to show older entries");
 }

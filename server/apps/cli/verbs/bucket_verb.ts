@@ -84,7 +84,7 @@ async function bucket(command: Command): Promise<void> {
   });
   const isChange = asked.length > 0 || flags.has("create");
   if (name === undefined) {
-    if (isChange || flags.has("delete")) throw misuse("Cannot change a bucket: give its name");
+    if (isChange || flags.has("delete")) throw misuse("Cannot change a bucket: specify its name");
     return await list(command);
   }
   const path = `/api/buckets/${encodeURIComponent(name.replace(/\/$/, ""))}`;

@@ -73,7 +73,7 @@ async function missedWithout({ client }: Command, name: string): Promise<string 
   } catch (error) {
     if (!(error instanceof SkyringError)) throw error;
     if (error.code === "not_found") return undefined; // it never joined
-    return `files may become unreadable, since nobody can check (${error.message})`;
+    return `files may become unreadable, because the check failed (${error.message})`;
   }
 }
 

@@ -64,7 +64,7 @@ async function aboutNode(command: Command): Promise<Examined> {
     health = await client.request("GET", "/health");
     await health.body?.cancel();
   } catch (error) {
-    const todo = "start a node with `skyring node`, or name one with --node URL";
+    const todo = "start a node with `skyring node`, or specify one with --node URL";
     return { findings: [{ what: "node", state: "bad", found: messageOf(error), todo }] };
   }
   const clock = judgeClock(health.headers.get("date"), { from: askedAt, to: Date.now() });
@@ -87,11 +87,13 @@ export function judgeClock(
 ): Finding {
   const at = Date.parse(date ?? "");
   const what = "clock";
-  if (Number.isNaN(at)) return { what, state: "warning", found: "the node does not tell its time" };
+  if (Number.isNaN(at)) {
+    return { what, state: "warning", found: "the node does not report its time" };
+  }
   const offMs = Math.max(0, at - to, from - (at + 1_000));
   const found = `${formatDuration(offMs)} between this machine and the node`;
   if (offMs <= clockMsMax) return { what, state: "good", found };
-  const todo = "let the system set the clocks, for example with `timedatectl set-ntp true`";
+  const todo = "enable clock synchronization, for example with `timedatectl set-ntp true`";
   return { what, state: "bad", found, todo };
 }
 

@@ -88,10 +88,10 @@ async function ls(command: Command): Promise<void> {
 
 /** Says what a node does not know yet after its start, so that nobody takes it for a loss. */
 function tellDoubts(terminal: Terminal, { stale, copiesUnknown }: Doubts): void {
-  if (stale) terminal.remark("this node does not know all names yet: some may be missing");
+  if (stale) terminal.remark("this node is still loading the file list: some files may be missing");
   if (copiesUnknown) {
     terminal.remark(
-      "this node has not heard from all others yet: the numbers of copies are unknown",
+      "this node has not heard from all other nodes yet: copy counts are unknown",
     );
   }
 }
@@ -125,7 +125,7 @@ async function stat(command: Command): Promise<void> {
     ...file.need === undefined
       ? [["copies", copiesUnknown ? `not known yet, of ${wanted}` : copies]]
       : [
-        ["code", `${codeOf(file)}: any ${file.need} shards give a block`],
+        ["code", `${codeOf(file)}: any ${file.need} shards can rebuild a block`],
         [
           "shards",
           `${copiesUnknown ? "not known yet," : holdersOfFile(file).least} of ${
@@ -388,14 +388,16 @@ async function copies({ args, client, terminal }: Command): Promise<void> {
   const file = await client.files.setReplicas(name, form.replicas, isCoded ? form : {});
   const { least, wanted } = file.replicas;
   const state = file.need === undefined
-    ? `${wanted} copies wanted, ${least} now`
+    ? `${wanted} copies requested, ${least} now`
     : holdersText(file);
   terminal.report(`${text}: ${state}`, file);
-  if (form.need > 1 && file.need === undefined) terminal.remark("a file under 1 MiB stays copies");
+  if (form.need > 1 && file.need === undefined) {
+    terminal.remark("files under 1 MiB are always stored as copies");
+  }
   // Members may not list the nodes.
   const listed = terminal.quiet ? undefined : await undefinedIf("forbidden", client.nodes.list());
   const nodes = listed?.length ?? Infinity;
   if (nodes < wanted) {
-    terminal.remark(`the pool has only ${nodes} nodes: more copies follow when others join`);
+    terminal.remark(`the pool has only ${nodes} nodes: more copies are made when more nodes join`);
   }
 }

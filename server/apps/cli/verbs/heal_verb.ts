@@ -79,14 +79,14 @@ async function repair({ client, terminal, now }: Command): Promise<Report> {
       const line = v.parse(healLine, JSON.parse(text));
       if (line.kind === "report") return line;
       progress.label(
-        `${line.nodesDone} of ${line.nodes} nodes checked, ${line.blocksWanted} blocks wanted, ` +
-          `${line.blocksRestored} restored`,
+        `${line.nodesDone} of ${line.nodes} nodes checked, ${line.blocksWanted} blocks ` +
+          `missing, ${line.blocksRestored} restored`,
       );
     }
   } finally {
     progress.end();
   }
-  throw new CliFailure(exitCodes.failed, "Cannot heal: the answer ended before its report");
+  throw new CliFailure(exitCodes.failed, "Cannot heal: the response ended before the report");
 }
 
 /** What a healing without --read does not know. */
@@ -106,10 +106,10 @@ function lostRows(report: Report): string[][] {
   const blocks = [title, `${atLeast}${blocksLost}`];
   if (blocksLost === 0 || filesLost === undefined) return [blocks];
   const more = filesLost - files.length;
-  const onlyPast = filesLost === 0 && complete ? "; only earlier versions and trash have them" : "";
+  const onlyPast = filesLost === 0 && complete ? "; only earlier versions and trash use them" : "";
   return [
     blocks,
-    ["files with such blocks", `${atLeast}${filesLost}${onlyPast}`],
+    ["affected files", `${atLeast}${filesLost}${onlyPast}`],
     ...files.map((name) => ["", name]),
     ...more > 0 ? [["", `and ${more} more`]] : [],
   ];

@@ -37,7 +37,7 @@ export async function listKeptBelow({ client, terminal }: Command, folder: strin
 export async function changeKept({ args: { flags }, client, terminal }: Command, name: string) {
   const [id, hold] = [flags.get("id"), flags.get("hold")];
   if (id === undefined || flags.has("delete") === (hold !== undefined)) {
-    throw misuse("Cannot tell what to do: give --id with either --delete or --hold");
+    throw misuse("Cannot change a version: use --id with either --delete or --hold");
   }
   if (hold === undefined) {
     await client.files.kept.delete({ name, id }, { bypass: flags.has("bypass") });

@@ -72,5 +72,7 @@ export function remarkOnExpiry(
 ): void {
   // Keys and links keep whole seconds.
   if (typeof got !== "number" || got > (asked ?? Infinity) - 1_000) return;
-  terminal.remark(`it expires at ${timeText(got)}, with the key that you have used to make it`);
+  terminal.remark(
+    `it expires at ${timeText(got)}, together with the key that you used to create it`,
+  );
 }

@@ -107,7 +107,7 @@ async function giveRight({ client, terminal, args: { flags, operands } }: Comman
   }
   const ofLinks = Object.keys(shareVerb.flags ?? {})
     .find((flag) => flags.has(flag) && !rightFlags.includes(flag));
-  if (ofLinks !== undefined) throw misuse(`Cannot use --${ofLinks} here: it is for links`);
+  if (ofLinks !== undefined) throw misuse(`Cannot use --${ofLinks} here: it applies only to links`);
   if (flags.has("write") && flags.has("end")) throw misuse("Cannot use --write with --end");
   const [name = "", ...others] = operands;
   if (others.length > 0) throw misuse("Cannot share more than one folder with people at a time");
@@ -116,7 +116,7 @@ async function giveRight({ client, terminal, args: { flags, operands } }: Comman
   await client.request("PUT", "/api/rights", { json });
   const holder = user ?? `the group ${group}`;
   const line = access === "none"
-    ? `ended the right of ${holder} on ${json.folder}`
+    ? `revoked the access of ${holder} to ${json.folder}`
     : `${holder} may ${access === "write" ? "read and write" : "read"} ${json.folder}`;
   terminal.report(line, json);
 }

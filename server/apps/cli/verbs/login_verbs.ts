@@ -72,13 +72,17 @@ async function login(command: Command): Promise<void> {
   const tokens = Object.fromEntries(answers.map(({ url, token }) => [url, token ?? known[0]]));
   await writeLogin(homeFolder(), { urls, tokens });
   for (const answer of answers) {
-    if ("error" in answer) terminal.warn(`${failureOf(answer.error).message}; it is stored anyway`);
+    if ("error" in answer) {
+      terminal.warn(`${failureOf(answer.error).message}; the login is saved anyway`);
+    }
   }
   const isInClear = (url: string) => url.startsWith("http:") && !isLoopback(new URL(url).hostname);
   if (urls.some(isInClear)) {
     terminal.remark("http:// does not encrypt the token; use it only on a network that you trust");
   }
-  if (Deno.env.get("SKYRING_NODE")) terminal.warn("SKYRING_NODE is set, and wins over the login");
+  if (Deno.env.get("SKYRING_NODE")) {
+    terminal.warn("SKYRING_NODE is set, and overrides the saved login");
+  }
   terminal.report(`logged in to ${urls.join(", ")}`, { urls });
 }
 
@@ -130,7 +134,7 @@ function requireOnePool(answers: readonly Answer[]): void {
   const refusing = answers.find(isRefusal);
   if (refusing !== undefined) {
     const fault = refusing.token === undefined
-      ? "needs its token; give it with --token-stdin, --token or SKYRING_TOKEN"
+      ? "requires a token; pass it with --token-stdin, --token or SKYRING_TOKEN"
       : keyIdIn(refusing.token) !== undefined
       ? "does not accept this key; it is wrong, expired or revoked"
       : 'does not accept this token; each node has its own in the file "token" of its data folder';

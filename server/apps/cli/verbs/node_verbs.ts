@@ -69,7 +69,7 @@ async function status(command: Command): Promise<void> {
   const node = readShape(statusSchema, answer);
   const health = await readHealth(command);
   const rows = [
-    ["node", `${node.name} of group ${node.group}, version ${node.version}`],
+    ["node", `${node.name} of pool ${node.group}, version ${node.version}`],
     ["id", node.id],
     ["phase", `${node.phase.phase}: ${node.phase.because}`],
     ["dashboard", node.http ?? client.url],
@@ -156,9 +156,9 @@ async function walk({ client, terminal }: Command): Promise<ExitCode | void> {
     return exitCodes.failed;
   }
   const missing = rows.filter(({ id }) => steps.every(({ node }) => node !== id));
-  if (missing.length === 0) return terminal.say(`the ring is whole: ${steps.length} nodes`);
+  if (missing.length === 0) return terminal.say(`the ring is intact: ${steps.length} nodes`);
   const names = missing.map(({ name }) => name).join(", ");
-  terminal.say(`the ring has ${steps.length} of ${rows.length} nodes: it leaves out ${names}`);
+  terminal.say(`the ring has ${steps.length} of ${rows.length} nodes: it is missing ${names}`);
   return missing.some(({ state }) => state === "alive") ? exitCodes.failed : undefined;
 }
 
@@ -228,7 +228,7 @@ async function invite(command: Command): Promise<void> {
   terminal.say(token);
   terminal.give(answer);
   if (!terminal.quiet && !terminal.json && terminal.errorIsTerminal) {
-    terminal.complain("It contains the group secret: anyone who has it can join.\n");
+    terminal.complain("It contains the pool secret: anyone who has it can join.\n");
   }
 }
 
@@ -236,7 +236,10 @@ async function invite(command: Command): Promise<void> {
 async function inviteFrom(folder: string): Promise<string> {
   const holder = await holderOf(folder);
   if (holder === undefined || holder.p2p.length === 0) {
-    throw new CliFailure(exitCodes.failed, `Cannot make an invite: no node runs in ${folder}`);
+    throw new CliFailure(
+      exitCodes.failed,
+      `Cannot create an invite: no node is running in ${folder}`,
+    );
   }
   const addresses = addressesToInvite([
     ...holder.p2p,

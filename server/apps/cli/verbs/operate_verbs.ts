@@ -104,29 +104,31 @@ async function forget(command: Command): Promise<void> {
     const { message, problem } = failureOf(error);
     const isLost = typeof problem?.["blocksLost"] === "number";
     if (!isLost && typeof problem?.["filesUnknown"] !== "number") throw error;
-    const advice = isLost ? "; --force gives them up" : "; --force goes on without knowing";
+    const advice = isLost
+      ? "; use --force to accept their loss"
+      : "; use --force to continue without this check";
     throw new CliFailure(exitCodes.notEnough, `${message}${advice}`, { problem });
   });
   const { done, forced, mayBeLost: lost } = readShape(forgottenSchema, answer);
   const node = command.args.operands[0] ?? "";
   if (done) terminal.say(`${node} is forgotten${forced ? " by force" : ""}`);
-  else terminal.say(`${node} would be forgotten${forced ? ", by force only" : ""}`);
+  else terminal.say(`${node} would be forgotten${forced ? ", but only with --force" : ""}`);
   const checked = `${lost.blocksChecked}${lost.complete ? "" : " and more"}`;
   terminal.table([
-    ["blocks that nobody has", `${lost.blocksLost} of ${checked}`],
-    ["files with such blocks", String(lost.filesLost)],
+    ["blocks that no node has", `${lost.blocksLost} of ${checked}`],
+    ["affected files", String(lost.filesLost)],
     ...lost.filesUnknown
       ? [[
-        `files that are whole only if ${lost.silent?.join(" or ")} has them`,
+        `files that are complete only if ${lost.silent?.join(" or ")} has them`,
         String(lost.filesUnknown),
       ]]
       : [],
-    ["slots of names that may lack their last changes", `${lost.slotsUndecided} of ${lost.slots}`],
+    ["slots whose latest metadata changes may be lost", `${lost.slotsUndecided} of ${lost.slots}`],
     ...lost.files.map((name) => ["", name]),
   ], answer);
   if (lost.waitsFor.length > 0) {
     const names = lost.waitsFor.join(", ");
-    terminal.say(`some files cannot change until ${names} answer: start them, or forget them too`);
+    terminal.say(`some files cannot change until ${names} respond: start them, or forget them too`);
   }
 }
 
@@ -164,15 +166,15 @@ function rowsOf(plan: Plan): string[][] {
   const rows = [
     ["held here", `${plan.held} blocks, ${formatSize(plan.heldBytes)}`],
     ["will move", `${plan.blocks} blocks, ${formatSize(plan.bytes)}`],
-    ["with too few copies after it", `${plan.below} blocks`],
-    ["without any copy after it", `${plan.lost} blocks`],
+    ["with too few copies afterwards", `${plan.below} blocks`],
+    ["without any copy afterwards", `${plan.lost} blocks`],
     ["free space on the others", formatSize(plan.freeBytes)],
     ["nodes then", String(plan.remaining)],
   ];
   if (plan.action === "capacity") rows.push(["stays here", formatSize(plan.keptBytes)]);
   if (plan.roomBytes !== undefined && plan.roomAfterBytes !== undefined) {
     const [now, then] = [formatSize(plan.roomBytes), formatSize(plan.roomAfterBytes)];
-    rows.push(["room for more files", `${now} now, ${then} then`]);
+    rows.push(["free space for files", `${now} now, ${then} then`]);
   }
   if (plan.lost === 0 && plan.remaining < (plan.codeShards ?? 0)) {
     const shards = `${plan.remaining} of ${plan.codeShards}`;

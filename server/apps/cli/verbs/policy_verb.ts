@@ -91,7 +91,7 @@ async function show({ client, terminal }: Command, text = "/"): Promise<void> {
 }
 
 function stateWords({ state, job }: PolicyInfo): string {
-  if (state === "stopped") return "conversion was cancelled; repeat the order to go on";
+  if (state === "stopped") return "the conversion was cancelled; run the command again to resume";
   return state === "done" ? "converted" : `converting${job === null ? "" : `, job ${job}`}`;
 }
 
@@ -116,7 +116,7 @@ async function change(
   if (plan.warnings.length > 0 && !force) {
     throw new CliFailure(
       exitCodes.notEnough,
-      "Cannot change the policy: see above; --force goes on",
+      "Cannot change the policy: see above; use --force to continue anyway",
     );
   }
   const changed = await order({ force });

@@ -34,7 +34,7 @@ const orders: Orders = {
     takes: "",
     async run({ client, terminal }) {
       await client.request("DELETE", "/api/sso");
-      terminal.report("ended single sign-on; users without a password need `user invite`", {
+      terminal.report("turned off single sign-on; users without a password need `user invite`", {
         removed: true,
       });
     },
@@ -50,7 +50,10 @@ const orders: Orders = {
     takes: "USER",
     async run({ client, terminal }, [name = ""]) {
       await client.request("DELETE", linkPath(name));
-      terminal.report(`${name} is linked to nobody`, { name, subject: null });
+      terminal.report(`${name} is not linked to an account at the provider`, {
+        name,
+        subject: null,
+      });
     },
   },
 };
@@ -127,7 +130,8 @@ async function set(command: Command, [issuer]: readonly string[]): Promise<void>
   if (setting !== null) await warnOfUnlinked(command, setting);
   if (flags.has("url")) {
     terminal.remark(
-      'Give the provider the redirect address, and use "Test a login" on the page People.',
+      'Register the redirect address with the provider, then use "Test a login" on the ' +
+        "People page.",
     );
   }
 }
@@ -141,7 +145,7 @@ async function warnOfUnlinked(
   const names = items.filter(({ sso }) => sso === undefined).map(({ name }) => name);
   if (names.length === 0) return;
   const result = passwords
-    ? "A login there would give them a second user"
+    ? "Logging in through the provider would create a second user for them"
     : "Passwords are off, so they cannot log in to these users";
   terminal.warn(`not linked to the provider: ${names.join(", ")}. ${result}; see \`sso link\``);
 }
@@ -161,7 +165,7 @@ function print({ terminal }: Command, answer: unknown): void {
     ],
     ["admins", adminGroups.join(", ") || "as set in this pool"],
     ["groups claim", setting.groupsClaim],
-    ["scope", setting.scope || "the usual one"],
+    ["scope", setting.scope || "the default"],
     ["passwords", setting.passwords ? "on" : "off"],
     ["keys pause", keyDays === 0 ? "never" : `${keyDays} days after the last login`],
   ], answer);

@@ -49,8 +49,8 @@ async function changeToken(command: Command): Promise<void> {
   console.error("Give this token to your programs, and to gateways and edge nodes that need it.");
   if (unconfirmed.length === 0) return;
   console.error(
-    `The earlier token still works at ${listed(unconfirmed, "and")}. A node gets the new one ` +
-      "when it is back, unless it has --control self.",
+    `The old token still works at ${listed(unconfirmed, "and")}. A node gets the new one when ` +
+      "it is back online, unless it has --control self.",
   );
 }
 
@@ -71,7 +71,7 @@ async function tellOthers(token: string, { client, addresses, terminal, signal }
         });
     } catch (error) {
       if (hasCode(error, "forbidden")) return [url];
-      terminal.warn(`${url} was not told: ${messageOf(error)}`);
+      terminal.warn(`${url} was not updated: ${messageOf(error)}`);
       if (hasCode(error, "unauthorized")) return [url];
     }
     return [];

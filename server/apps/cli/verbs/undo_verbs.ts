@@ -35,7 +35,9 @@ async function holds(
 ): Promise<void> {
   const always = flags.has("always");
   if (flags.has("accept") !== (folder !== undefined)) {
-    throw misuse("Cannot run holds: --accept and a folder go together, as in holds --accept logs");
+    throw misuse(
+      "Cannot run holds: use --accept together with a folder, as in holds --accept logs",
+    );
   }
   if (folder !== undefined) {
     await client.files.undo.accept(folder, { always });
@@ -52,7 +54,7 @@ async function holds(
     ...hold.undoneAt === null ? [] : [["undone", timeText(hold.undoneAt)]],
   ]);
   terminal.table(rows, { items });
-  if (items.length === 0) terminal.remark("no folder is held");
+  if (items.length === 0) terminal.remark("no folder has a hold");
 }
 
 /** Runs `restore FOLDER/@TIME`. @throws {CliFailure} also for a hole in the history */
@@ -73,7 +75,9 @@ export async function restoreFolder(command: Command, asked: PastFolder): Promis
   const answer = flags.has("force") ||
     await agrees(command, `Restore ${counted(back, "file")}${trashed}?`);
   if (answer !== true) {
-    const advice = answer === undefined ? ": nobody can be asked here; --force does not ask" : "";
+    const advice = answer === undefined
+      ? ": there is no terminal to confirm; use --force to skip the confirmation"
+      : "";
     throw new CliFailure(exitCodes.failed, `Nothing was restored${advice}`);
   }
   const progress = startProgress({ label: "begins", total: undefined, terminal, now });
@@ -82,11 +86,11 @@ export async function restoreFolder(command: Command, asked: PastFolder): Promis
   const job = await client.files.undo.restore(folder, asked.at, { trashNewer, onProgress })
     .catch((error) => {
       if (!signal.aborted) throw error;
-      throw new CliFailure(exitCodes.interrupted, "Interrupted; the node goes on with the restore");
+      throw new CliFailure(exitCodes.interrupted, "Interrupted; the restore continues on the node");
     }).finally(progress.end);
   terminal.report(job.note, { plan, job: job.id });
   terminal.remark(
-    `to take this back, restore ${folder}@${new Date(job.startedAt - 1).toISOString()}`,
+    `to undo this, restore ${folder}@${new Date(job.startedAt - 1).toISOString()}`,
   );
   // Without a hold, versions may have been given up since the first plan.
   requireNoHoles(await client.files.undo.plan(folder, asked.at));
@@ -110,7 +114,7 @@ function planRows(plan: RestorePlan, trashNewer: boolean): string[][] {
     ...rows("renamed", plan.renamed),
     ...newNames > 0 ? [["new names", `${whole(newNames)} of renamed files: to the trash`]] : [],
     ...rows("newer", plan.newer, trashNewer ? "to the trash" : "to keep, without --trash-newer"),
-    ...rows("unknown", plan.unknown, "to keep, since the history has a hole at that time"),
+    ...rows("unknown", plan.unknown, "to keep, since the history has a gap at that time"),
     ...plan.mayLackNames ? [["note", "files that were deleted since then may be missing"]] : [],
   ];
 }
@@ -118,13 +122,16 @@ function planRows(plan: RestorePlan, trashNewer: boolean): string[][] {
 /** A misspelled folder has no changes either. */
 async function requireFolder({ client }: Command, folder: string): Promise<void> {
   if (!(await client.files.list(folder, { copies: false }).next()).done) return;
-  throw new CliFailure(exitCodes.notFound, `Cannot find folder ${folder}: it had no files then`);
+  throw new CliFailure(
+    exitCodes.notFound,
+    `Cannot find folder ${folder}: it had no files at that time`,
+  );
 }
 
 function requireNoHoles({ folder, unknown, mayLackNames }: RestorePlan): void {
   if (unknown.files === 0 && !mayLackNames) return;
   const why = unknown.files > 0
-    ? `the history of ${counted(unknown.files, "file")} has a hole at that time`
-    : "files that were deleted since then may have left no trace";
+    ? `the history of ${counted(unknown.files, "file")} has a gap at that time`
+    : "files deleted since then may no longer be recorded";
   throw new CliFailure(exitCodes.failed, `Cannot restore all of ${folder}: ${why}`);
 }

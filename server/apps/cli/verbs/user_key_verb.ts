@@ -60,7 +60,9 @@ export const userKeyVerb: Verb = {
 async function ownerOf({ client, args }: Command): Promise<{ name: string; path: string }> {
   const name = args.flags.get("user") ??
     readShape(fieldsOf(callerAnswer, ["name"]), await client.json("GET", "/api/me")).name;
-  if (name === undefined) throw misuse("The admin token is no user: say whose keys with --user");
+  if (name === undefined) {
+    throw misuse("The admin token does not belong to a user: specify the key owner with --user");
+  }
   return { name, path: `/api/users/${encodeURIComponent(name)}/keys` };
 }
 
@@ -110,5 +112,5 @@ async function revoke(command: Command, [id = ""]: readonly string[]): Promise<v
   const { name: user, path } = await ownerOf(command);
   const end = () => command.client.request("DELETE", `${path}/${encodeURIComponent(id)}`);
   await namingEndedKeys(command, { user, key: id, end });
-  command.terminal.report(`revoked ${id}, with the links that were made with it`, { revoked: id });
+  command.terminal.report(`revoked ${id} and the links that were created with it`, { revoked: id });
 }

@@ -122,7 +122,7 @@ async function add(command: Command, [name = ""]: readonly string[]): Promise<vo
     return terminal.report(`${created}. Passwords are off: link them with \`sso link\``, user);
   }
   const link = linkIn(invited, client);
-  terminal.report(`${created}. At this link they choose a password:`, { ...user, link });
+  terminal.report(`${created}. Send them this link to choose a password:`, { ...user, link });
   terminal.say(link);
 }
 
@@ -171,7 +171,7 @@ async function remove(command: Command, [name = ""]: readonly string[]): Promise
   const query = new URLSearchParams({ folder, ...(heir && { heir }) });
   const end = () => client.request("DELETE", `${pathOf(name)}?${query}`);
   await namingEndedKeys(command, { user: name, end });
-  const fate = folder === "trash" ? "is in the trash" : heir ? `is now ${heir}'s` : "stays";
+  const fate = folder === "trash" ? "is in the trash" : heir ? `now belongs to ${heir}` : "stays";
   const line = `removed ${name} with their keys and links; ${name}/ ${fate}`;
   const attached = await lastingAttachments(command, `${name}/`);
   terminal.report(line, { removed: name, folder, heir });
@@ -191,10 +191,10 @@ async function fateOfFolder(
   if (keeps && trashes) throw misuse("Cannot keep the folder and move it to the trash");
   if (keeps || trashes) return keeps ? "keep" : "trash";
   const { used } = readShape(userShape, await client.json("GET", pathOf(name)));
-  const question = `${name}/ holds ${formatSize(used)}. Keep it, or move it to the trash? `;
+  const question = `${name}/ contains ${formatSize(used)}. Keep it, or move it to the trash? `;
   const answer = (await terminal.ask(`${question}[keep/trash] `, signal))?.trim().toLowerCase();
   if (answer === "keep" || answer === "trash") return answer;
-  throw misuse(`Say what becomes of the folder ${name}/: add --keep-folder or --trash-folder`);
+  throw misuse(`Choose what happens to the folder ${name}/: add --keep-folder or --trash-folder`);
 }
 
 async function ownPassword(command: Command): Promise<void> {
@@ -214,7 +214,7 @@ async function switchSharing(
   await client.request("PUT", "/api/sharing", { json });
   const line = json.isOn
     ? "members may share from their own folders"
-    : "members cannot share any more; what they have shared stays shared";
+    : "members can no longer share; existing shares are kept";
   terminal.report(line, json);
 }
 

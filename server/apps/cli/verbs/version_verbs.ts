@@ -257,7 +257,7 @@ async function versionAsked(
   if (version !== undefined) return { name, version };
   throw new CliFailure(
     exitCodes.notFound,
-    `Cannot restore ${name}: it had no other version then; see deno task cli versions`,
+    `Cannot restore ${name}: it had no other version at that time; see deno task cli versions`,
   );
 }
 

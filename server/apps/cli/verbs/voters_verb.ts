@@ -62,7 +62,8 @@ async function change(command: Command, count: number): Promise<void> {
   for (;;) {
     const state = await stateOf(command);
     if (state.waitsFor.length > 0 || state.writing.voters !== count) {
-      const why = votersRemarks(state).join(". ") || "Another order has changed the voters since";
+      const why = votersRemarks(state).join(". ") ||
+        "Another command has changed the number of voters in the meantime";
       throw new CliFailure(exitCodes.notEnough, why);
     }
     if (state.pending.length === 0) {

@@ -70,7 +70,7 @@ const cases: readonly (readonly [policy: object[], key: string, named?: RegExp])
   ],
   [[allow("GetObject ListBucket", "*"), deny("ListBucket", "*-prod")], "write read:", /ListBucket/],
   [[allow("GetObject", "*-logs/*")], "write read:*-logs/", /has a slash/],
-  [[allow("GetObject", "one/*.jpg")], "none", /one\/\*\.jpg \(a grant takes only a prefix/],
+  [[allow("GetObject", "one/*.jpg")], "none", /one\/\*\.jpg \(a grant supports only a prefix/],
   [[allow("GetObject", "one/file")], "none", /only a prefix/],
   [[allow("GetObject", "home/${jwt:sub}/*")], "none", /variable/],
   [[allow("*", "*", { Condition: { IpAddress: { "aws:SourceIp": [] } } })], "none", /SourceIp/],

@@ -58,10 +58,10 @@ function homes(more: Readonly<Record<string, NodeReport | undefined>>): PoolFact
 
 /** The facts, all codes in their order, and the first message. */
 const table: readonly (readonly [PoolFacts, string, string])[] = [
-  [poolOf(three), "", "Every block has 3 copies. Any one node can be off."],
+  [poolOf(three), "", "Every block has 3 copies. Any one node can be offline."],
   [desk({ state: "suspect", lastSeenAt: now - 2_000 }), "", "Every block has 3 copies."],
-  [desk({ state: "suspect", lastSeenAt: now - 6_000 }), "node_down", "desk has not answered"],
-  [desk(dead, { count: short }), "node_down copies_missing", "desk has not answered for 18 s."],
+  [desk({ state: "suspect", lastSeenAt: now - 6_000 }), "node_down", "desk has not responded"],
+  [desk(dead, { count: short }), "node_down copies_missing", "desk has not responded for 18 s."],
   [
     { ...poolOf(three), holds: [hold] },
     "mass_change",
@@ -81,12 +81,12 @@ const table: readonly (readonly [PoolFacts, string, string])[] = [
   [
     poolOf("home attic"),
     "few_copies",
-    "Files have 2 of 3 copies, and nothing can be saved while home is off.",
+    "Files have 2 of 3 copies, and nothing can be saved while home is offline.",
   ],
   [
     poolOf("home attic", { replicas: 2 }),
     "",
-    "Every block has all its copies. But nothing can be saved while home is off.",
+    "Every block has all its copies. But nothing can be saved while home is offline.",
   ],
   [poolOf("home"), "few_copies", "home is the only node: if its disk fails, all files are lost."],
   [poolOf(three, { replicas: 1 }), "few_copies", "Files have one copy: if any disk fails"],
@@ -98,12 +98,13 @@ const table: readonly (readonly [PoolFacts, string, string])[] = [
   [
     poolOf(three, { of: { attic: { zone: "home" } } }),
     "zone_needed",
-    "attic and home are on one machine or in one zone: while it is off, nothing can be saved.",
+    "attic and home are on one machine or in one zone: while it is offline, nothing can be " +
+    "saved.",
   ],
   [
     poolOf("a b c d e", { of: { b: { zone: "a" }, c: { zone: "a" } } }),
     "zone_needed",
-    "a, b and c are on one machine or in one zone: while it is off, nothing can be saved.",
+    "a, b and c are on one machine or in one zone: while it is offline, nothing can be saved.",
   ],
   [
     poolOf(three, { of: { attic: dead, desk: dead } }),
@@ -126,7 +127,7 @@ const table: readonly (readonly [PoolFacts, string, string])[] = [
   [
     poolOf(three, { count: { blocks: [7, 0, 0, 93], short: 7 } }),
     "blocks_unavailable",
-    "Some files cannot be read: no node that answers has 7 blocks of them.",
+    "Some files cannot be read: no online node has 7 blocks of them.",
   ],
   [
     poolOf(three, {
@@ -138,10 +139,10 @@ const table: readonly (readonly [PoolFacts, string, string])[] = [
     "link_broken",
     "attic and desk cannot reach each other",
   ],
-  [homes({}), "single_relay", "home is the only way between attic and desk."],
+  [homes({}), "single_relay", "home is the only relay between attic and desk."],
   [homes({ cellar: {} }), "", "Every block has 3 copies."],
-  [homes({ cellar: { noRelay: true } }), "single_relay", "home is the only way"],
-  [homes({ cellar: undefined }), "single_relay", "home is the only way"],
+  [homes({ cellar: { noRelay: true } }), "single_relay", "home is the only relay"],
+  [homes({ cellar: undefined }), "single_relay", "home is the only relay"],
   [reports({ diskFull: true }), "disk_full space_low", "The disk of desk is full"],
   [
     reports({ diskFull: true, stoppedWorkers: ["catalog sync"] }),
@@ -188,7 +189,11 @@ const table: readonly (readonly [PoolFacts, string, string])[] = [
     "scrub_overdue",
     "desk has not checked all its blocks for 30 days.",
   ],
-  [reports({ collectorWaits: { since: now, reason: "of x" } }), "collector_waits", "desk deletes"],
+  [
+    reports({ collectorWaits: { since: now, reason: "of x" } }),
+    "collector_waits",
+    "desk is not deleting",
+  ],
   [reports({ stoppedWorkers: ["repair"] }), "worker_stopped", "Background work on desk"],
   [
     reports({ keysOfOldSecret: { count: 1, ids: ["app"] } }),
@@ -198,7 +203,7 @@ const table: readonly (readonly [PoolFacts, string, string])[] = [
   [
     reports({ certificateEndsAt: now + 9 * 86_400_000 }),
     "certificate_ends",
-    "The HTTPS certificate of desk ends in 9 days.",
+    "The HTTPS certificate of desk expires in 9 days.",
   ],
   [reports({ certificateUnusable: true }), "certificate_bad", "desk cannot use its new HTTPS"],
   [
@@ -210,7 +215,7 @@ const table: readonly (readonly [PoolFacts, string, string])[] = [
   [
     desk({ arriving: 9, report: { handoverStuck: { since: now - 120_000 } } }),
     "handover_stuck",
-    "desk has made no progress in taking over its names for 2 min",
+    "desk has made no progress in taking over file metadata for 2 min",
   ],
   [withCode(poolOf(three), "2+2"), "code_too_wide", "The pool's code 2+2 needs 4 nodes"],
   [
@@ -228,9 +233,9 @@ const table: readonly (readonly [PoolFacts, string, string])[] = [
   [
     withBackup({ runs: [{ id: "a", state: "running", startedAt: 0, seenAt: now - 3_600_000 }] }),
     "backup_failed",
-    "The last backup to usb has failed. It broke off",
+    "The last backup to usb has failed. It was interrupted",
   ],
-  [desk({ arriving: 9 }), "handover", "desk is taking over names"],
+  [desk({ arriving: 9 }), "handover", "desk is taking over file metadata"],
   [
     desk({ version: "1.1.0" }),
     "version_differs",
@@ -241,8 +246,12 @@ const table: readonly (readonly [PoolFacts, string, string])[] = [
   [desk({ ready: false }), "starting", "desk is not ready"],
   [desk({ ready: false, report: { clock: { aheadMs: 9e5 } } }), "clock_wrong", "The clock of"],
   [desk(dead, { settled: false }), "starting", "home has just started."],
-  [poolOf(three, { count: null }), "counting", "The nodes count the copies."],
-  [poolOf(three, { count: { blocks: [0, 0, 0, 0], short: 0 } }), "counting", "The nodes count"],
+  [poolOf(three, { count: null }), "counting", "The nodes are counting the copies."],
+  [
+    poolOf(three, { count: { blocks: [0, 0, 0, 0], short: 0 } }),
+    "counting",
+    "The nodes are counting",
+  ],
   [poolOf(three, { roster: undefined }), "node_read_only", "home has not found its pool"],
   [
     poolOf(three, { refusal: { code: "starting", reason: "this node is fetching the catalog" } }),
@@ -320,7 +329,7 @@ Deno.test("a node that is too old asks for its own upgrade, and for no forget", 
   const newer = { state: "left", refused: { version: "9.0.0", mustUpgrade: "this node" } } as const;
   const { problems } = healthOf(poolOf(three, { of: { attic: newer, desk: newer } }));
   assert.deepEqual(problems.map(({ action }) => action.split(".")[0]), [
-    "Upgrade the nodes with the older version",
+    "Upgrade the nodes that run the older version",
     "Upgrade home to that version",
     "Upgrade home to that version",
   ]);

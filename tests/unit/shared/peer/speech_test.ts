@@ -39,7 +39,7 @@ Deno.test("clashOf() lets programs meet until a pool needs what one of them lack
 });
 
 Deno.test("otherVersion() names the release that must come between, only for 0.1.0", () => {
-  assert.match(otherVersion(ownSpeech, first), /upgrade it\. Version 0\.4\.3 must come between/);
+  assert.match(otherVersion(ownSpeech, first), /upgrade it\. Upgrade to version 0\.4\.3 first/);
   assert.match(otherVersion(ownSpeech, { protocol: 7, version: "0.0.9" }), /upgrade it$/);
 });
 

@@ -41,13 +41,13 @@ Deno.test("NodeApi tells an answer that breaks off from one that is of no node",
   listener.close();
   await answering(() => new Response("<html>"), async (origin) => {
     await assert.rejects(createNodeApi(origin).rare({ limit: 1, seed: 1 }, never), {
-      message: /^Cannot read the answer of .*: it is not JSON$/,
+      message: /^Cannot read the response from .*: it is not JSON$/,
       retriable: false,
     });
   });
   await answering(() => new Response("<html>", { status: 502 }), async (origin) => {
     await assert.rejects(createNodeApi(origin).rare({ limit: 1, seed: 1 }, never), {
-      message: /the server answered 502$/,
+      message: /the server responded with 502$/,
       retriable: true,
     });
   });

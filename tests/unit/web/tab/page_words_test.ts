@@ -94,7 +94,7 @@ Deno.test("noticesMarkup() shows at most two, the worst first", () => {
   };
   const markup = noticesMarkup(worst, false);
   assert.equal(markup.match(/class="notice/g)?.length, 2);
-  assert.match(markup, /stores no more data.*does not store data/s);
+  assert.match(markup, /storage is full.*does not store data/s);
 });
 
 Deno.test("quotaStep() finds the slider's place for every step and for what lies between", () => {

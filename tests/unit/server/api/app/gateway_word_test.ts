@@ -79,7 +79,7 @@ Deno.test("pages through a cluster's gateway have its orders, others have none",
   assert.equal((await look("order=pause&node=node-1")).status, 404);
   const pause = await (await look("order=pause&node=node-1", { headers })).text();
   assert.match(pause, /Pause node-1\?/);
-  assert.match(pause, /Copies to make again if it stays offline/);
+  assert.match(pause, /Copies to recreate if it stays offline/);
   assert.doesNotMatch(pause, /deno task/, "the page has the button");
   assert.match(pause, /action="\/ui\/cluster\/pause"/);
   assert.ok(pause.includes("Cannot &lt;b&gt;."));
@@ -107,11 +107,11 @@ Deno.test("the page of an order to a process says why its plan is not known, and
   const unready = await pause(failing(new SkyringError("not_ready", "Cannot plan: it joins")));
   assert.equal(unready.status, 200);
   const page = await unready.text();
-  assert.match(page, /The plan is not known:<\/b> Cannot plan: it joins\./);
+  assert.match(page, /The plan is unavailable:<\/b> Cannot plan: it joins\./);
   assert.match(page, /action="\/ui\/cluster\/pause"/);
   assert.match(
     await (await pause(actions.stop, "dead")).text(),
-    /not known:<\/b> it does not answer/,
+    /unavailable:<\/b> it does not answer/,
   );
   assert.equal((await pause(failing(new TypeError("a bug")))).status, 500);
 });

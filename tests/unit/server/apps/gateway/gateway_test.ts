@@ -211,7 +211,10 @@ Deno.test("a small upload is sent again to another node, a large one fails in cl
     const response = await put({}, 3_000_000);
     const problem = await response.json();
     assert.deepEqual([response.status, problem.code], [503, "outcome_unknown"]);
-    assert.match(problem.detail, /Cannot tell whether PUT \/api\/files\/f was done: node http/);
+    assert.match(
+      problem.detail,
+      /Cannot tell whether PUT \/api\/files\/f was done: the connection to node http/,
+    );
   });
 });
 
@@ -276,7 +279,7 @@ Deno.test("an upload whose node dies in the middle of its body stored nothing", 
     socket.write(randomBytes(1_000_000));
     const text = await socket.until(/"code":"[a-z_]+"/);
     assert.match(text, /^HTTP\/1\.1 504 /);
-    assert.match(text, /broke off in the middle; nothing was stored/);
+    assert.match(text, /was interrupted; nothing was stored/);
     socket.socket.destroy();
   });
 });

@@ -171,9 +171,9 @@ Deno.test("resolveConfig() refuses a settings file that is missing or malformed"
   const file = (text: string) => ({ files: { "/skyring/skyring.json": text } });
   assert.match(refusal(() => resolve(["--config", "my.json"])), /\/home\/user\/my\.json: no such/);
   assert.match(refusal(() => resolve([], file("{"))), /Cannot read settings file/);
-  assert.match(refusal(() => resolve([], file("[1]"))), /holds no JSON object/);
+  assert.match(refusal(() => resolve([], file("[1]"))), /does not contain a JSON object/);
   assert.match(refusal(() => resolve([], file('{"replica": 3}'))), /did you mean replicas\?/);
-  assert.match(refusal(() => resolve([], file('{"join": {"a": 1}}'))), /expected text, number/);
+  assert.match(refusal(() => resolve([], file('{"join": {"a": 1}}'))), /expected a string, number/);
   assert.deepEqual(resolve([], file('{"allow-host": ["a.b", "c"]}')).allowHosts, ["a.b", "c"]);
 });
 
@@ -255,7 +255,7 @@ Deno.test("resolveConfig() refuses what has two meanings, with the reason", () =
     [["--public", "false"], /--public=false/],
     [["--data", "--public"], /--data: its value is missing/],
     [["--host=0.0.0.0:8080"], /port in --port/],
-    [["--data=$HOME/pool"], /variables are not replaced/],
+    [["--data=$HOME/pool"], /variables are not expanded/],
     [["--data=~anna/pool"], /write the whole path/],
     [["--data=C:\temp"], /control character/],
   ];
@@ -277,7 +277,7 @@ Deno.test("resolveConfig() reads comments in skyring.json, and names the line of
   const faults = {
     '{\n"port": 1\n"name": "a"}': /line 3 is not JSON; a comma/,
     '{\n"data": "D:\\pool"}': /line 2 is not JSON; write each \\ of a path/,
-    '{\n"token": hush-hush-hush-hush}': /line 2 is not JSON; names and texts need [^:]*: "name"$/,
+    '{\n"token": hush-hush-hush-hush}': /line 2 is not JSON; keys and strings need [^:]*: "name"$/,
     "": /it is empty/,
     '{"port": 1, "port": 2}': /"port" is given twice/,
     '{"token": 12345678901234567890}': /loses digits/,

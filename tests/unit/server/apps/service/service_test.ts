@@ -158,7 +158,7 @@ Deno.test("faultOfStart() does not take a proxy's refusal for the pool of a sync
   const manager = systemd({ isSystem: false, configFolder: "/", ...recorder(() => "running") });
   const account = await accountOf(undefined);
   const start = { service, manager, account, at: 0, log: () => Promise.resolve("") };
-  assert.match(await faultOfStart(start) ?? "", /the server answered 403/);
+  assert.match(await faultOfStart(start) ?? "", /the server responded with 403/);
 });
 
 Deno.test("isRefusedBySelinux() tells of a program in a home folder, where SELinux enforces", () => {
@@ -188,8 +188,8 @@ Deno.test("launchd runs the setup of npm first, and the program even if that fai
 
 Deno.test("planService() refuses what would fail or do harm at each boot", () => {
   assert.throws(() => plan(["--capacity=lots"]), /Cannot use capacity/);
-  assert.throws(() => plan(["--new-pool"]), /for one start by hand/);
-  assert.throws(() => plan(["sync", "a", "--force"]), /for one start by hand/);
+  assert.throws(() => plan(["--new-pool"]), /for a single manual start/);
+  assert.throws(() => plan(["sync", "a", "--force"]), /for a single manual start/);
   assert.throws(() => plan(["sync"]), /usage is sync/);
   assert.throws(() => plan(["sync", "a", "--hide-names"]), /needs SKYRING_PASSPHRASE/);
   assert.throws(() => plan(["sync", "a\nUser=root"]), /control character/);
@@ -282,7 +282,7 @@ Deno.test("writeFiles() leaves a unit alone that somebody else wrote", async () 
   const manager = systemd({ isSystem: true, configFolder: temp.path, run: recorder().run });
   await Deno.mkdir(manager.folder, { recursive: true });
   await Deno.writeTextFile(join(manager.folder, "skyring.service"), "[Service]\n");
-  await assert.rejects(writeFiles(manager.filesOf(odd)), /this command did not make it/);
+  await assert.rejects(writeFiles(manager.filesOf(odd)), /this command did not create it/);
   assert.deepEqual(installedIn(manager), []);
 });
 

@@ -59,7 +59,7 @@ Deno.test("collectAll() gives up at last, and at once where waiting is of no use
 
 Deno.test("collectAll() says what stays, and asks an earlier release in its own words", async () => {
   const done = { kind: "collected", blocks: 1, freedBytes: 5 } as const;
-  const unknown = new SkyringError("bad_message", "Cannot follow order to desk");
+  const unknown = new SkyringError("bad_message", "Cannot run the request to desk");
   const kept = await collectAll({ signal: new AbortController().signal }, {
     self: attic,
     others: () => [{ id: desk, state: "alive" }],
@@ -71,6 +71,6 @@ Deno.test("collectAll() says what stays, and asks an earlier release in its own 
     release: () => assert.fail("it was not forced"),
     clock: { now: () => 0, sleep: () => assert.fail("nothing is to wait for") },
   });
-  assert.match(kept, /^; 2(\.0+)? MB .* stay for about two more minutes/);
-  assert.ok(kept.endsWith(`; more may stay on ${desk}, whose version does not tell`), kept);
+  assert.match(kept, /^; 2(\.0+)? MB .* are kept for about two more minutes/);
+  assert.ok(kept.endsWith(`; more may remain on ${desk}, whose version does not report it`), kept);
 });

@@ -44,7 +44,7 @@ Deno.test("stop() and leave() of the only relay need force", async () => {
   const { stop, leave } = actionsOf(asked, ids[2]);
   for (const order of [stop, leave]) {
     const plain = async () => await order("node-3", { dryRun: false, force: false });
-    await rejects(plain, /node-3: it is the only way.*--force/);
+    await rejects(plain, /node-3 offline: it is the only relay.*--force/);
     deepStrictEqual(asked, []);
     await order("node-3", { dryRun: true, force: false });
     await order("node-3", { dryRun: false, force: true });
@@ -103,7 +103,7 @@ Deno.test("forget() counts losses with the nodes that other operators forgot mea
   [roster, silent] = [before, ["desk"]];
   await rejects(
     async () => await forget("node-1", { dryRun: false, force: false }),
-    /nobody can tell whether all files would stay whole while desk does not answer/,
+    /it is unknown whether all files would stay complete while desk does not answer/,
   );
   isOnlyCopy = true;
   await rejects(

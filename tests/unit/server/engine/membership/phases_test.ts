@@ -33,26 +33,26 @@ Deno.test("phaseOf() gives each phase from its facts", () => {
     [
       { isMember: false, peers: 0, members: 0 },
       "looking for peers",
-      "no member of the group is connected",
+      "no member of the pool is connected",
     ],
     [
       { isMember: false, founds: true, members: 0 },
       "looking for peers",
-      "it is in no pool: it looks for one, and founds one if there is none",
+      "it is looking for a pool, and creates one if there is none",
     ],
     [{ peers: 0 }, "looking for peers", "none of 4 other members is connected"],
     [{ isMember: false, peers: 1 }, "joining", "it asked 1 member to add it to the pool"],
     [{ catalog: { complete: false, records: 7 } }, "fetching metadata", "7 records so far"],
-    [{ wantedKnown: false }, "picking blocks", "it computes which blocks it should hold"],
+    [{ wantedKnown: false }, "picking blocks", "it is computing which blocks it should store"],
     [{ wanted: 3 }, "fetching blocks", "3 blocks wanted"],
     [{ full: true }, "full", "its capacity is used up: other nodes take new copies"],
     [
       { leaving: true },
       "leaving",
-      "it was told to leave, and hands its blocks and records to others",
+      "it is leaving, and is handing over its blocks and records",
     ],
     [{ council: { answering: 2, size: 5 } }, "read-only", "2 of 5 voting nodes answer"],
-    [{ paused: true }, "read-only", "it was paused, and compares with others first"],
+    [{ paused: true }, "read-only", "it was paused, and is catching up with the others"],
   ];
   for (const [facts, phase, because] of cases) {
     deepStrictEqual(phaseOf({ ...seeding, ...facts }), { phase, because });

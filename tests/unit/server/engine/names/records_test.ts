@@ -222,7 +222,7 @@ Deno.test("change() counts the time that its node slept after the request came",
     sleptMs += changeDeadlineMs;
     await assert.rejects(records.change(key, create, { sleptMs: 5_000 }), {
       code: "no_quorum",
-      message: /was paused after the request came/,
+      message: /was paused after the request arrived/,
     });
     assert.deepEqual(given, [changeDeadlineMs, changeDeadlineMs - 4_000]);
   } finally {

@@ -69,7 +69,7 @@ Deno.test("a policy converts stored files, the trash too, and back, and clients 
     await restoreFiles(pool, { prefix: "in/", limit: 9, signal });
     assert.equal(await formsOf(test, "in/gone"), "4+2");
 
-    await assert.rejects(order("in", undefined, { force: false }), /holds less/);
+    await assert.rejects(order("in", undefined, { force: false }), /pool's capacity decreases/);
     await order("in", undefined);
     await run();
     assert.equal(await formsOf(test, "in/a in/gone"), "3 3");
@@ -323,14 +323,14 @@ Deno.test("a plan tells of an empty folder and of the first policy, and unsets o
     await put("in/a", { size: 9 });
     const [empty, first] = (await order("nosuch", "2+2")).plan.notes;
     assert.match(empty ?? "", /^The folder nosuch\/ has no files yet/);
-    assert.match(first ?? "", /switches on the feature erasure for good/);
+    assert.match(first ?? "", /permanently enables the erasure feature/);
     hooks.hasErasure = true;
     assert.deepEqual((await order("in", "2+2")).plan.notes, [
-      "While 2 nodes are off, some files cannot be saved. With `skyring voters 5`, all can",
+      "While 2 nodes are offline, some files cannot be saved. With `skyring voters 5`, all can",
     ]);
     const { plan } = await order("nosuch", undefined, { force: false });
     assert.deepEqual([plan.warnings, plan.notes], [[], []]);
-    await assert.rejects(order("in", undefined, { force: false }), /holds less/);
+    await assert.rejects(order("in", undefined, { force: false }), /pool's capacity decreases/);
     await pool.remove("in/a");
     assert.deepEqual((await order("in", undefined, { force: false })).plan.warnings, []);
   }));

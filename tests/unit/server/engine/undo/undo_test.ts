@@ -93,8 +93,8 @@ Deno.test("a hole in the history is told, and its file is neither restored nor t
   const now = await files("d/");
   const plan = await undo.plan({ folder: "d/", at: before }, signal);
   assert.deepEqual(plan.unknown.names, ["d/emptied", "d/given up", "d/old node"]);
-  await assert.rejects(undo.at(before).open("d/given up"), /history has a hole/);
-  assert.match((await restore("d/", before, true)).note, /left 3 files whose history has a hole/);
+  await assert.rejects(undo.at(before).open("d/given up"), /history has a gap/);
+  assert.match((await restore("d/", before, true)).note, /skipped 3 files whose history has a gap/);
   assert.deepEqual(await files("d/"), now);
   assert.equal(plan.mayLackNames, false);
   pass(31 * dayMs);

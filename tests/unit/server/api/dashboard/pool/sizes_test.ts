@@ -13,7 +13,9 @@ const nodes = ["node-1", "b", "c"].map((name) => (
 async function page(size?: string): Promise<string> {
   const resize = (_node: string, bytes: number) =>
     bytes > 55.5e9
-      ? Promise.reject(new SkyringError("full", "Cannot offer it", { data: { have: 55.5e9 } }))
+      ? Promise.reject(
+        new SkyringError("full", "Cannot set the capacity to it", { data: { have: 55.5e9 } }),
+      )
       : Promise.resolve(
         {
           kind: "plan",

@@ -31,7 +31,7 @@ Deno.test("the page of wanted blocks says why each is wanted and who will give i
   assert.ok(found.includes("a &lt;b&gt;.txt"));
   assert.equal(asked, 1, "two looks within seconds ask the others once");
   const lost = await page([{ lost: true, triedAt: now - 4_000 }], []);
-  assert.match(lost, /no answering node has it; asked again in 6 s/);
+  assert.match(lost, /no online node has it; retrying in 6 s/);
 });
 
 Deno.test("the page of wanted blocks has the list of every node, or says who sent none", async () => {
@@ -47,9 +47,9 @@ Deno.test("the page of wanted blocks has the list of every node, or says who sen
     holders: (cids) => Promise.resolve(cids.map(() => ["n3"])),
   });
   const all = await (await ask("/ui/wanted")).text();
-  assert.match(all, /Blocks that 12D3KooWA wants.*Blocks that n2 wants.*of n2\.txt.*>n3</s);
+  assert.match(all, /Blocks that 12D3KooWA needs.*Blocks that n2 needs.*of n2\.txt.*>n3</s);
   assert.match(all, /n3 did not send its list/);
   const one = await (await ask("/ui/wanted?node=n2")).text();
-  assert.deepEqual(one.match(/Blocks that \w+ wants/g), ["Blocks that n2 wants"]);
+  assert.deepEqual(one.match(/Blocks that \w+ needs/g), ["Blocks that n2 needs"]);
   assert.match(one, /hx-get="\/ui\/part\/wanted\?node=n2"/);
 });

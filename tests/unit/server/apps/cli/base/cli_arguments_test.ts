@@ -45,7 +45,7 @@ Deno.test("parseCliArguments() takes a lone dash as an operand", () => {
 });
 
 Deno.test("parseCliArguments() refuses what it does not know, with the nearest", () => {
-  assert.match(refusal(["psuh", "a"]), /unknown verb; did you mean push\?/);
+  assert.match(refusal(["psuh", "a"]), /unknown command; did you mean push\?/);
   assert.match(refusal(["push", "--replica", "3"]), /did you mean --replicas\?/);
   assert.match(refusal(["ls", "-r"]), /Cannot use flag --recursive with ls: usage is ls$/);
   assert.match(refusal(["push"]), /usage is push FILE/);
@@ -53,7 +53,7 @@ Deno.test("parseCliArguments() refuses what it does not know, with the nearest",
   assert.match(refusal(["push", "a", "-r", "-r"]), /-r: it is given twice/);
   assert.match(refusal(["ls", "a", "b"]), /usage is ls/);
   assert.match(refusal(["push", "a", "--node"]), /--node: its value is missing/);
-  assert.match(refusal([]), /verb is missing/);
+  assert.match(refusal([]), /command is missing/);
 });
 
 Deno.test("parseCliArguments() shows no token in its refusal", () => {
@@ -75,7 +75,7 @@ Deno.test("failureOf() reads problems with their numbers, and survives what is n
   assert.equal(failure.exitCode, 4);
   assert.equal(failure.problem?.["code"], "x");
   const { message } = failureOf(errorOfAnswer(500, "<html>"));
-  assert.equal(message, "Cannot do this: the server answered 500");
+  assert.equal(message, "The request failed: the server responded with 500");
   const codes = [400, 401, 403, 404, 409, 412, 429, 500, 503, 504, 507];
   assert.deepEqual(
     codes.map((status) => failureOf(errorOfAnswer(status, "")).exitCode),

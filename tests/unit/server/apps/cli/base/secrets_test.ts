@@ -23,7 +23,7 @@ Deno.test("push --encrypt stores what only the key's owner can pull", async () =
     await Deno.writeTextFile(join(folder, "plain"), text);
     await run("push", "plain");
     await assert.rejects(run("pull", "--identity", "key", "plain", "x"), /not encrypted/);
-    await assert.rejects(run("push", "--to", recipient, "plain"), /works with --encrypt/);
+    await assert.rejects(run("push", "--to", recipient, "plain"), /requires --encrypt/);
   });
 });
 
@@ -40,7 +40,7 @@ Deno.test("push --encrypt stores nothing for a file without keys, and obeys new 
     await run("push", "-r", "--encrypt", "--to", recipient, "dir");
     for (const name of pool.files().keys()) await pool.redate(name, Date.now());
     const again = await run("push", "-r", "--encrypt", "--to", otherRecipient, "dir");
-    assert.match(again.complaints, /3 unchanged files not encrypted again; --force/);
+    assert.match(again.complaints, /3 unchanged files not encrypted again; use --force/);
     await run("push", "--encrypt", "--to", otherRecipient, "--as", "dir/a", "dir/a");
     await run("pull", "--identity", "key", "dir/a", "alone");
     await run("push", "-r", "--force", "--encrypt", "--to", otherRecipient, "dir");

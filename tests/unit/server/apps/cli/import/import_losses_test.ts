@@ -218,7 +218,10 @@ Deno.test("import opens no bucket further than the old store, and names one that
     );
     answers["box?policy"] = policyOf("Allow");
     answers["box?publicAccessBlock"] = 403;
-    assert.match(await failureOf(bench, ...line), /acl of box: a block[^]*policy of box: a block/);
+    assert.match(
+      await failureOf(bench, ...line),
+      /acl of box: the public[^]*policy of box: the public/,
+    );
     answers["box?publicAccessBlock"] = block;
     assert.match(await failureOf(bench, ...line, "--dry-run"), /policy of box: the bucket blocks/);
     assert.deepEqual(await opened(), []);
@@ -248,7 +251,7 @@ Deno.test("a later run removes the tags by which a rule would delete, and names 
     assert.equal((await pool.stat("box/db")).headers?.["skyring-tags"], "expire=1");
     answers["box/db?legal-hold"] = el("H", text("Status", "OFF"));
     answers["box/db?tagging"] = el("T", el("TagSet"));
-    assert.match((await bench.run(...line)).complaints, /box\/db: its legal hold has ended/);
+    assert.match((await bench.run(...line)).complaints, /box\/db: its legal hold was released/);
     const { headers: kept, legalHold } = await pool.stat("box/db");
     assert.deepEqual([kept?.["skyring-tags"], legalHold], [undefined, true]);
   }));

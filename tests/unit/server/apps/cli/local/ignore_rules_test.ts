@@ -100,7 +100,7 @@ Deno.test("push -r and pull -r leave out what patterns match, and no litter", as
     await store("dir/sub/e.log", "text");
     const { complaints } = await run("pull", "-r", "--exclude", ".DS_Store", "dir", "back");
     assert.deepEqual(Object.keys(textsOf(join(folder, "back"))), [".skyringignore", "a.txt"]);
-    assert.equal(complaints, "left out by patterns: 2 files");
+    assert.equal(complaints, "skipped by ignore patterns: 2 files");
     change(folder, "back/.skyringignore", "");
     await run("pull", "-r", "--skip-existing", "dir", "back");
     assert.equal(textsOf(join(folder, "back"))["sub/e.log"], "text");

@@ -17,7 +17,11 @@ Deno.test("localPath() lies below its root", () => {
 Deno.test("localPath() refuses what Windows reads as something else", () => {
   const names = ["..\\..\\evil.exe", "C:\\evil", "C:evil", "a:stream", "con", "AUX.txt", "lpt1 .x"];
   for (const name of [...names, "a. ", "a.", "com¹", "dir/nul/x", "what?"]) {
-    assert.throws(() => localPath("C:\\u", name, "windows"), /Windows allows no file/, name);
+    assert.throws(
+      () => localPath("C:\\u", name, "windows"),
+      /Windows does not allow the file/,
+      name,
+    );
   }
   for (const name of ["console.log", ".bashrc", "a b", "common", "com10"]) {
     assert.equal(localPath("C:\\u", name, "windows"), `C:\\u\\${name}`);
@@ -28,6 +32,9 @@ Deno.test("partName() gives names that no pulled file can have", () => {
   const part = partName("x".repeat(255));
   assert.ok(part.length < 100 && isOwnName(part) && isOwnName(`${part}.cid`));
   assert.notEqual(partName("a"), partName("A"));
-  assert.throws(() => localPath("/home/u", `dir/${part}`, "linux"), /belong to this program/);
-  assert.throws(() => localPath("/home/u", part.toUpperCase(), "linux"), /belong to this program/);
+  assert.throws(() => localPath("/home/u", `dir/${part}`, "linux"), /are reserved for Skyring/);
+  assert.throws(
+    () => localPath("/home/u", part.toUpperCase(), "linux"),
+    /are reserved for Skyring/,
+  );
 });

@@ -53,7 +53,7 @@ Deno.test("openPart() refuses a part that another process writes", () =>
   inFolder(async (folder) => {
     const path = join(folder, "f");
     const first = await open(path, "one");
-    await assert.rejects(open(path, "one"), /another process is doing it now/);
+    await assert.rejects(open(path, "one"), /another process is already downloading it/);
     first.close();
     (await open(path, "one")).close();
   }));
@@ -102,7 +102,10 @@ Deno.test("finish() replaces no file of the same command on a disk without inode
       const path = join(folder, "f");
       await Deno.writeTextFile(path, "from before");
       await pull(path, claims);
-      await assert.rejects(pull(join(folder, "F"), claims), /treats its name and that of another/);
+      await assert.rejects(
+        pull(join(folder, "F"), claims),
+        /file system cannot distinguish its name from that of another/,
+      );
       assert.equal(await Deno.readTextFile(path), path);
     })
   ));

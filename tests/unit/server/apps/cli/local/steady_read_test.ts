@@ -38,7 +38,7 @@ Deno.test("readSteady() holds back the last bytes of a file that changes", async
   ];
   for (const acts of changes) {
     const { bytes, error } = await read((file) => acts.forEach((act) => act(file)));
-    assert.match(error, /it changed while it was read/);
+    assert.match(error, /it changed while it was being read/);
     assert.ok(bytes < size);
   }
 });

@@ -109,7 +109,7 @@ Deno.test("sync comes to rest with FIFOs, links in loops and hard links", async 
     assert.equal(rest.said, "");
     assert.match(rest.complaints, /^Cannot make link .*out: its target \/etc/);
     await bench.store("shared/pipe", "text");
-    assert.match(await failureOf(bench, "sync", "--once", "one", "shared"), /pipe: a FIFO/);
+    assert.match(await failureOf(bench, "sync", "--once", "one", "shared"), /pipe: a local FIFO/);
     assert.ok(Deno.lstatSync(join(one, "pipe")).isFifo);
   });
 });
@@ -151,13 +151,13 @@ Deno.test("sync and pull -r name what a disk that ignores capitals cannot tell a
     await withDeno(ignoringCase(folder), async () => {
       for (let run = 0; run < 2; run++) {
         assert.deepEqual((await failureOf(bench, "sync", "--once", "dir")).split("\n"), [
-          "dir/docs: this disk cannot tell it from Docs; rename one of them",
-          "dir/new: this disk cannot tell it from NEW; rename one of them",
-          "dir/readme: this disk cannot tell it from README; rename one of them",
+          "dir/docs: this file system cannot distinguish it from Docs; rename one of them",
+          "dir/new: this file system cannot distinguish it from NEW; rename one of them",
+          "dir/readme: this file system cannot distinguish it from README; rename one of them",
           "Cannot sync 3 of 7 files: see above",
         ]);
         const told = await failureOf(bench, "pull", "-r", "--force", "dir", "back");
-        assert.match(told, /^dir\/readme: this disk cannot tell it from dir\/README/);
+        assert.match(told, /^dir\/readme: this file system cannot distinguish it from dir\/README/);
       }
     });
     assert.deepEqual(textsOf(join(folder, "dir")), {

@@ -147,7 +147,7 @@ Deno.test("sync leaves a folder alone while its disk is away, and goes on afterw
       for (const hasMountPoint of [false, true]) {
         if (hasMountPoint) Deno.mkdirSync(join(one, "scans"));
         const told = await failureOf(bench, "sync", "--once", "--force", "one", "shared");
-        assert.match(told, /^shared\/scans: the disk that was at .*scans\/ is not there/);
+        assert.match(told, /^shared\/scans: the disk that was at .*scans\/ is not mounted/);
         assert.deepEqual(textsOf(one), { note: "4" });
       }
       Deno.renameSync(join(folder, "disk"), join(one, "scans"));
@@ -177,7 +177,7 @@ Deno.test("sync moves files into a bind mount, and waits while it is away", () =
     assert.deepEqual(textsOf(one), { "my scans/a": "1", "my scans/note": "2" });
     rename(point, join(folder, "scans"));
     Deno.mkdirSync(point);
-    assert.match(await failureOf(bench, "sync", "--once", "one", "shared"), /is not there/);
+    assert.match(await failureOf(bench, "sync", "--once", "one", "shared"), /is not mounted/);
     assert.equal(storedNames(bench).length, 2);
   }));
 
@@ -209,7 +209,10 @@ Deno.test("sync deletes nothing of a folder that a link to another place has rep
   inStep({ "films/a": "1" }, async (bench) => {
     Deno.renameSync(join(bench.one, "films"), join(bench.folder, "films"));
     Deno.symlinkSync(join(bench.folder, "films"), join(bench.one, "films"));
-    assert.match(await failureOf(bench, "sync", "--once", "one", "shared"), /has become a link/);
+    assert.match(
+      await failureOf(bench, "sync", "--once", "one", "shared"),
+      /has become a symbolic link/,
+    );
     assert.equal(bench.asked.length, 0);
   }));
 
@@ -234,7 +237,7 @@ Deno.test("sync does all else while a mass deletion waits, and does not forget i
     }
     for (const all of [51, 51]) {
       const told = await failureOf(bench, "sync", "--once", "one", "shared");
-      assert.match(told, new RegExp(`21 of ${all} files are gone from this folder`));
+      assert.match(told, new RegExp(`21 of ${all} files are missing from this folder`));
       assert.equal(storedNames(bench).length, 51);
     }
     await bench.run("sync", "--once", "--reset", "one", "shared");

@@ -149,7 +149,7 @@ async function badDay(bench: VerbBench, kind: string): Promise<void> {
     Deno.renameSync(disk, away);
     Deno.mkdirSync(disk);
     const told = await failureOf(bench, "sync", "--once", "--force", "one", "shared");
-    assert.match(told, /the disk that was at .* is not there/);
+    assert.match(told, /the disk that was at .* is not mounted/);
     Deno.renameSync(away, disk);
     Deno.writeTextFileSync(join(one, ".skyring-sync"), state);
   } else if (kind === "other capitals" && infoAt(join(one, "b")) !== undefined) {

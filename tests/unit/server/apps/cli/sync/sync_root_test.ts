@@ -24,7 +24,7 @@ Deno.test("a running sync does not fill a new folder in the place of its own, an
       Deno.mkdirSync(root, { recursive: true });
       await bench.store("films/c", "3");
       change(folder, "unplugged/films/d", "4");
-      await until("the warning", () => warnings.some((line) => /bring it back/.test(line)));
+      await until("the warning", () => warnings.some((line) => /mount it again/.test(line)));
       assert.deepEqual([...Deno.readDirSync(root)], []);
       Deno.renameSync(join(folder, "unplugged/films"), root);
       await until("the next run", () => storedNames(bench).includes("films/d"));

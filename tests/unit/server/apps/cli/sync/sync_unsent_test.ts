@@ -115,7 +115,7 @@ Deno.test("sync brings the pool's files beside unsent ones, and replaces none of
     change(one, "app/modules/other", "public too");
     await run("sync", "--once", "one", "shared");
     const told = await failureOf(bench, "sync", "--once", "two", "shared");
-    assert.match(told, /app\/.env: the pool has other content/);
+    assert.match(told, /app\/.env: the pool has different content/);
     await run("sync", "--once", "one", "shared");
     assert.deepEqual(Object.values(textsOf(one)).filter((text) => /secret/.test(text)), []);
     const { "app/.env": own, "app/modules/other": other } = textsOf(two);

@@ -13,7 +13,10 @@ Deno.test("sync asks before it deletes most files, and unites a new folder with 
     for (let index = 0; index < 30; index++) change(join(folder, "one"), `${index}`, `${index}`);
     await run("sync", "--once", "one");
     for (let index = 0; index < 30; index++) change(join(folder, "one"), `${index}`, undefined);
-    await assert.rejects(run("sync", "--once", "one"), /30 of 30 files are gone from this folder/);
+    await assert.rejects(
+      run("sync", "--once", "one"),
+      /30 of 30 files are missing from this folder/,
+    );
     assert.equal(pool.files().size, 30);
     change(join(folder, "two"), "new", "new");
     await run("sync", "--once", "two", "one");

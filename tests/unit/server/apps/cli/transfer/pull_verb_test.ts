@@ -54,7 +54,7 @@ Deno.test("pull names the local file as the user did, whatever the node calls it
 Deno.test("pull -r takes no file that does not lie in the folder", async () => {
   for (const name of ["elsewhere/.bashrc", "docs", "docs/../.bashrc", "docs//etc/passwd"]) {
     await withVerbs(async ({ folder, run }) => {
-      await assert.rejects(run("pull", "-r", "docs"), /does not lie in docs\/|has .* segment/);
+      await assert.rejects(run("pull", "-r", "docs"), /is not in docs\/|has .* segment/);
       assert.deepEqual(await textsIn(folder), {}, name);
     }, renaming(name));
   }
@@ -86,7 +86,7 @@ Deno.test("pull -r writes what may be old, and fails", async () => {
       const stale = doubted === "file";
       records.read = async (...asked) => ({ ...await read(...asked), stale });
       listed = doubted === "list" ? file : undefined;
-      const message = /Cannot be sure that .* is up to date: too few nodes answer for .*dir\//;
+      const message = /Cannot be sure that .* is up to date: too few nodes responded for .*dir\//;
       await assert.rejects(run("pull", "-r", "dir"), { exitCode: 4, message });
       assert.deepEqual(await textsIn(folder), { "dir/a": "text" });
     }, ({ method, url }) => {

@@ -22,7 +22,7 @@ Deno.test("push -r sends only what has changed, and pull -r gets only that", asy
     await Deno.utime(join(folder, "dir/c"), 2, 2);
     asked.length = 0;
     const again = await run("push", "-r", "dir");
-    assert.match(again.said, /^pushed 2 files, 2 B; the pool has the other 1$/);
+    assert.match(again.said, /^pushed 2 files, 2 B; the pool already has the other 1$/);
     assert.deepEqual(asked.sort(), ["/api/files", "/api/files/dir/b", "/api/files/dir/c?from"]);
     assert.equal(pool.files().get("dir/c")?.mtime, 2_000);
     assert.match((await run("pull", "-r", "dir", "back")).said, /^pulled 3 files/);
@@ -108,7 +108,10 @@ Deno.test("push asks before it replaces another file, and obeys", async () => {
     await write(join(folder, "a"), "second");
     answers.push("n");
     const kept = await run("push", "a");
-    assert.match(kept.complaints, /The pool has another file a\. Replace\?.*not replaced .*: a/s);
+    assert.match(
+      kept.complaints,
+      /The pool already has a different file named a\. Replace\?.*not replaced .*: a/s,
+    );
     await run("push", "--skip-existing", "a");
     assert.equal(pool.files().get("a")?.cid, cid);
     answers.push("y");
@@ -124,7 +127,10 @@ Deno.test("push FILE NAME replaces no file because a local one is missing", asyn
   await withVerbs(async ({ folder, store, pool, run }) => {
     await store("b.txt", "precious");
     await write(join(folder, "a.txt"), "other");
-    await assert.rejects(run("push", "a.txt", "b.txt"), /another file with this name, and here/);
+    await assert.rejects(
+      run("push", "a.txt", "b.txt"),
+      /a different file with this name, and there/,
+    );
     assert.equal(pool.files().get("b.txt")?.size, 8);
     await run("push", "--force", "a.txt", "b.txt");
     assert.equal(pool.files().get("b.txt")?.size, 5);
@@ -136,13 +142,16 @@ Deno.test("pull replaces a changed local file only when somebody agrees", async 
     const text = () => Deno.readTextFile(join(folder, "note"));
     await store("note", "from the pool");
     await write(join(folder, "note"), "mine");
-    await assert.rejects(run("pull", "note"), /different content is there; --force replaces it/);
+    await assert.rejects(
+      run("pull", "note"),
+      /the local content differs; use --force to overwrite it/,
+    );
     answers.push("");
-    await assert.rejects(run("pull", "note"), /different content is there/);
+    await assert.rejects(run("pull", "note"), /the local content differs/);
     await run("pull", "--skip-existing", "note");
     assert.equal(await text(), "mine");
     answers.push("yes");
-    assert.match((await run("pull", "note")).complaints, /note exists here and differs/);
+    assert.match((await run("pull", "note")).complaints, /note exists locally and differs/);
     assert.equal(await text(), "from the pool");
     await store("note", "a newer version");
     await run("pull", "note"); // the pool still has what is here
@@ -181,7 +190,7 @@ Deno.test("pull keeps a local file that is written during the download", async (
     await store("note", "second");
     for (const isThere of [false, true]) {
       if (isThere) await write(path, "first");
-      await assert.rejects(run("pull", "note"), /it changed meanwhile/);
+      await assert.rejects(run("pull", "note"), /it was modified in the meantime/);
       assert.equal(await Deno.readTextFile(path), "mine!");
     }
   }, async ({ url }) => void (url.endsWith("/note") && await meanwhile()));

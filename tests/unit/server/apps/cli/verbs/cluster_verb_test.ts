@@ -14,7 +14,7 @@ Deno.test("cluster remove asks when others may lack the node's blocks", async ()
       const problem = { code: "read_only", detail: "no majority", title: "", status: 409 };
       return Response.json(problem, { status: 409 });
     };
-    await assert.rejects(remove(), /files may become unreadable, since nobody can check/);
+    await assert.rejects(remove(), /files may become unreadable, because the check/);
     assert.deepEqual(removed, []);
     answers.push("y");
     assert.match((await remove()).complaints, /Remove node-1\?/);

@@ -26,5 +26,5 @@ Deno.test("token --new names an address that refuses the order and the new token
       env: { SKYRING_HOME: folder, SKYRING_NODE: urls.join(), SKYRING_TOKEN: "earlier" },
     }).output();
     const text = new TextDecoder().decode(stderr);
-    assert.deepEqual(text.match(/\S+(?= was not told)/g), [urls[2]], text);
+    assert.deepEqual(text.match(/\S+(?= was not updated)/g), [urls[2]], text);
   }));

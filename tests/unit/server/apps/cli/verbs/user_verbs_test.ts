@@ -43,7 +43,7 @@ Deno.test("the verbs take a user from the invitation to the removal", () =>
         ["user show anna --admin", /Cannot use --admin with user show/],
         ["user grant anna all x", /expected read, write or none/],
         ["group grant ofice write x", /Cannot find group ofice/],
-        ["key", /say whose keys with --user/],
+        ["key", /specify the key owner with --user/],
       ] as const
     ) await assert.rejects(say(line), refusal);
     answers.push("keep");
