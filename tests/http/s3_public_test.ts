@@ -4,8 +4,9 @@ import * as sdk from "@aws-sdk/client-s3";
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import { createHmac } from "node:crypto";
-import { operationOf } from "../../server/api/s3/operations.ts";
+import { operationOf, operations } from "../../server/api/s3/operations.ts";
 import { S3Error } from "../../server/api/s3/s3_error.ts";
+import type { Operation } from "../../server/api/s3/operation.ts";
 import { pathOf } from "../../server/api/s3/s3_request.ts";
 import { s3RouteOf } from "../../server/api/http/s3_routing.ts";
 import { createFixture } from "./app_fixture.ts";
@@ -315,4 +316,23 @@ Deno.test("a form stores its file only within its policy, and CORS follows the r
     await s3.send(new sdk.PutBucketCorsCommand({ Bucket, CORSConfiguration: { CORSRules } }));
     assert.deepEqual(await asks("https://any.test"), [403, null]);
     assert.deepEqual(await asks("https://a.app.test"), [200, "https://a.app.test"]);
+  }));
+
+Deno.test("the pool of a public request reaches only the name that the policy allowed", () =>
+  withCat(async ({ s3, api, raw }) => {
+    await s3.send(new sdk.PutObjectCommand({ Bucket, Key: "dog.jpg", Body: "dog" }));
+    await api(`PATCH /api/buckets/${Bucket}`, { public: "download" });
+    const operation = operations.find(({ name }) => name === "GetObject") ?? assert.fail();
+    const { run } = operation;
+    const probe: Operation["run"] = async (request, ports) => {
+      const refused = { code: "forbidden" };
+      await assert.rejects(ports.pool.stat(`${Bucket}/dog.jpg`), refused);
+      await assert.rejects(ports.pool.remove(`${Bucket}/cat.jpg`), refused);
+      const answer = await run(request, ports);
+      answer.headers.set("x-probed", "yes");
+      return answer;
+    };
+    Object.assign(operation, { run: probe });
+    const answer = await raw(`/${Bucket}/cat.jpg`).finally(() => Object.assign(operation, { run }));
+    assert.deepEqual([answer.text, answer.headers.get("x-probed")], ["cat", "yes"]);
   }));

@@ -120,7 +120,11 @@ export function isSecure(headers: Headers, config: HttpConfig): boolean {
   return config.tls || headers.get("x-forwarded-proto") === "https";
 }
 
-/** The dashboard needs the admin token, because its pages hold forms that change things. */
+/**
+ * The dashboard needs the admin token, because its pages hold forms that change things. The paths
+ * are listed here and not declared by the routes, because gateways and edge nodes run this check
+ * too. They have no table of routes, and answer some requests without a node.
+ */
 function hasReadToken(question: AccessQuestion, token?: string): boolean {
   const { pathname } = question.url;
   const sent = sentToken(question);

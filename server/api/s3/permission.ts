@@ -1,6 +1,6 @@
 // Whether a request may run its operation: by the rights of its key, or else by what the bucket
-// opens to everybody. Every operation passes here, also those of forms. The pool of a key then
-// guards each file (engine/people/guarded_pool.ts), so this guards only what lies beside them.
+// opens to everybody. Every operation passes here, also those of forms. Every operation then
+// runs on a guarded pool (engine/people/guarded_pool.ts), including those that a policy allows.
 //
 // Invariant: without a key for the bucket, only an operation with an `action` runs, and only if a
 // grant names that action. A refusal is the same whether the bucket exists or not.
@@ -11,12 +11,14 @@ import { isBucketName } from "../../../shared/names/bucket_name.ts";
 import {
   type Action,
   type Caller,
+  type Grant,
   managesBuckets,
   may,
   sees,
   stranger,
 } from "../../../shared/people/rights.ts";
 import { openIfThere } from "../../engine/files/pool_reads.ts";
+import { guardedPool } from "../../engine/people/guarded_pool.ts";
 import type { Operation } from "./operation.ts";
 import { operationOf, operations } from "./operations.ts";
 import { denied, noBucket, noKey, S3Error } from "./s3_error.ts";
@@ -66,19 +68,38 @@ export async function runIfAllowed(
   if (!isOwn) await checkOpen(request, { operation, isSigned: signer !== undefined, ports });
   const isNamed = operation.on !== "service" && operation.name !== "CreateBucket";
   if (isNamed && !isBucketName(bucket)) throw noBucket(bucket);
-  const isCopy = operation.when?.includes("x-amz-copy-source");
+  const isCopy = operation.when?.includes("x-amz-copy-source") === true;
   const { caller = asker, headers } = isCopy
     ? await chooseSource(asker, { request, ports })
     : { headers: request.headers };
   if (caller.keyId !== undefined) ports.noteUse(caller.keyId);
-  // What the policy opens has been checked for this one name.
-  const answer = isOwn
-    ? operation.run({ ...request, ...signer, headers, caller }, {
-      ...ports,
-      pool: ports.poolOf(caller),
-    })
-    : operation.run({ ...request, ...signer, headers, caller: stranger }, ports);
+  const checked = { ...request, ...signer, headers };
+  const acting = isOwn ? caller : publicCaller(checked, { operation, isCopy });
+  // Each public request has another caller, which would push the keys' pools out of the cache.
+  const pool = isOwn ? ports.poolOf(acting) : guardedPool(ports.pool, acting).pool;
+  const answer = operation.run({ ...checked, caller: acting }, { ...ports, pool });
   return await (operation.mayBeSlow ? keptAlive(answer) : answer);
+}
+
+/** The caller of a request that a policy has allowed. It has grants only on the checked names. */
+function publicCaller(
+  request: UncheckedRequest,
+  { operation: { on, right }, isCopy }: { readonly operation: Operation; readonly isCopy: boolean },
+): Caller {
+  const { bucket } = request;
+  const access = right === "read" ? "read" : "write";
+  const target = grantOn({ bucket, key: policyKeyOf(request, on) }, access);
+  const sources = isCopy ? [grantOn(copySourceOf(request), "read")] : [];
+  return { ...stranger, mayWrite: access === "write", grants: [target, ...sources] };
+}
+
+function grantOn(place: Pick<UncheckedRequest, "bucket" | "key">, access: Grant["access"]): Grant {
+  return { folder: nameOf(place).normalize("NFC"), access };
+}
+
+/** What a policy is checked against: the object's key, or the prefix of a list. */
+function policyKeyOf({ key, query }: UncheckedRequest, on: Operation["on"]): string {
+  return on === "bucket" ? query.get("prefix") ?? "" : key;
 }
 
 /**
@@ -114,8 +135,7 @@ async function readerOfSource(
   if (may(caller, "read", nameOf(source))) return caller;
   const grants = grantsOf(await knownSettings(ports.own, source.bucket), source.bucket);
   if (query.size > 0 || !allows(grants, { action: "GetObject", ...source })) return undefined;
-  const grant = { folder: nameOf(source).normalize("NFC"), access: "read" } as const;
-  return { ...caller, grants: [...caller.grants, grant] };
+  return { ...caller, grants: [...caller.grants, grantOn(source, "read")] };
 }
 
 function operationFor(request: UncheckedRequest, signer: Signer | undefined): Operation {
@@ -173,7 +193,7 @@ async function checkOpen(
     (!isSigned && [...query.keys()].some((name) => name.startsWith("response-")));
   if (action === undefined || isGuarded) throw denied();
   const grants = grantsOf(settings, bucket);
-  const key = on === "bucket" ? query.get("prefix") ?? "" : request.key;
+  const key = policyKeyOf(request, on);
   const isVersion = query.has("versionId");
   if (allows(grants, { action, bucket, key, isVersion })) return;
   // Who may list a key may also learn that it is not there.

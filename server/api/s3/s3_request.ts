@@ -36,7 +36,7 @@ export interface Signer {
   readonly seal?: Seal;
 }
 
-/** A request that is allowed. If only the bucket's policy allows it, its caller is a stranger. */
+/** An allowed request. If only a policy allows it, its caller is a stranger with grants for it. */
 export interface S3Request extends UncheckedRequest, Signer {}
 
 /** Where keys are found. */
