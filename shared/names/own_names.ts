@@ -41,6 +41,9 @@ export const backupFolder = `${ownFolders.records}backups/` as const;
 /** The folder of the records of unfinished jobs that change many files. */
 export const jobFolder = `${ownFolders.records}jobs/` as const;
 
+/** The records of commands that have several writes and have not finished. */
+export const commandFolder = `${ownFolders.secret}pending-commands/` as const;
+
 /** The header in which a record has its value, as JSON. */
 export const valueHeader = "skyring-value";
 

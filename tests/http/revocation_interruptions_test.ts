@@ -1,8 +1,10 @@
-// Commands that revoke access, interrupted at each of their writes, and revocations during an
+// Commands that change access, interrupted at each of their writes, and revocations during an
 // unfinished rename.
 
 import assert from "node:assert/strict";
 import * as sdk from "@aws-sdk/client-s3";
+import { finishInterruptedCommands } from "../../server/engine/folders/interrupted_commands.ts";
+import { commandFolder } from "../../shared/names/own_names.ts";
 import type { FixturePool } from "./fixture_pool.ts";
 import { type Office, rename, statusFor, withOffice } from "./office.ts";
 import type { Ask } from "./team.ts";
@@ -164,6 +166,167 @@ for (const api of ["REST", "S3"]) {
       assert.equal((await admin("GET /api/buckets/old")).status, 404);
       assert.deepEqual(await attached("old/"), []);
       assert.equal((await order("GET /api/users/carl")).grants.length, 1);
+    }));
+}
+
+/** Lets the pool look for interrupted commands at a later time. @returns how many it finished */
+async function sweep({ accounts, services }: Office, afterMs: number = 60_000): Promise<number> {
+  const { now } = accounts.options;
+  Object.assign(accounts.options, { now: () => now() + afterMs });
+  return await finishInterruptedCommands(services);
+}
+
+/** Each prepares a revocation. It returns the command, and a test of whether the access is gone. */
+const abandoned: Record<
+  string,
+  (office: Office) => Promise<[() => Promise<unknown>, () => Promise<boolean>]>
+> = {
+  ...Object.fromEntries(
+    Object.entries(removals).map((
+      [action, requestFor],
+    ) => [action, (office: Office) =>
+      Promise.resolve([
+        () => office.admin(requestFor(office)),
+        async () => await statusFor(office.anna, "team/offers/a.txt") !== 200,
+      ])]
+    ),
+  ),
+  async "user.remove"(office) {
+    await shareTrip(office);
+    const isGone = async () =>
+      (await office.admin("GET /api/users/anna")).status === 404 &&
+      await statusFor(office.admin, `${trip}a.txt`) === 404;
+    return [() => office.admin("DELETE /api/users/anna?folder=trash"), isGone];
+  },
+  async "folder.unshare"(office) {
+    await shareTrip(office);
+    const isGone = async () => await statusFor(office.carl, `${trip}a.txt`) === 403;
+    return [() => share(office.anna, { access: "none" }), isGone];
+  },
+  async "login.end"({ accounts, admin, order }) {
+    const anna = (await accounts.directory()).users.get("anna") ?? assert.fail();
+    const { session } = await accounts.loginOf(anna, { address: "here", browser: "a browser" });
+    const [{ id }] = (await order("GET /api/users/anna/logins")).items;
+    const isGone = async () => await accounts.identify({ sessions: [session] }) === undefined;
+    return [() => admin(`DELETE /api/users/anna/logins/${id}`), isGone];
+  },
+};
+
+for (const [action, prepare] of Object.entries(abandoned)) {
+  Deno.test(`the pool finishes an interrupted ${action} that nobody repeats`, () =>
+    forEachWrite(async (office, interrupt) => {
+      const [command, isGone] = await prepare(office);
+      const hasCrashed = await interrupt(command);
+      const records = await office.ports.own.files.entries({ prefix: commandFolder, limit: 1 });
+      const hasStarted = !hasCrashed || records.items.length > 0;
+      assert.equal(await sweep(office, 0), 0, "a command that may still run is left alone");
+      await sweep(office);
+      assert.equal(await isGone(), hasStarted);
+      const entries = await audited(office, action);
+      assert.equal(entries.length, hasStarted ? 1 : 0);
+      assert.doesNotMatch(entries.join(), /not yet|interrupted/);
+      assert.equal(await sweep(office), 0);
+    }));
+}
+
+Deno.test("the pool keeps a share that was granted again after an interruption", async () => {
+  const grants = [{ folder: trip, access: "read" }];
+  const regrants = [
+    ({ anna }: Office) => share(anna, {}),
+    ({ order }: Office) => order("PATCH /api/users/carl", { grants }),
+  ];
+  for (const regrant of regrants) {
+    await forEachWrite(async (office, interrupt) => {
+      await shareTrip(office);
+      await interrupt(() => share(office.anna, { access: "none" }));
+      await regrant(office);
+      await sweep(office);
+      assert.equal(await statusFor(office.carl, `${trip}a.txt`), 200);
+    });
+  }
+});
+
+Deno.test("an interrupted removal spares a later user of that name, and their files", () =>
+  forEachWrite(async (office, interrupt) => {
+    await shareTrip(office);
+    await interrupt(() => office.admin("DELETE /api/users/anna?folder=trash"));
+    if ((await office.admin("GET /api/users/anna")).status === 200) return;
+    const anna = await office.add("anna", { takesFolder: true, formerAccess: "keep" });
+    await anna("PUT /api/files/anna/new.txt", { body: "new" });
+    await sweep(office);
+    assert.equal(await statusFor(anna, "anna/new.txt"), 200);
+  }));
+
+Deno.test("a removal that the pool cannot finish is tried once, and its record expires", () =>
+  forEachWrite(async (office, interrupt) => {
+    const { admin, order } = office;
+    await shareTrip(office);
+    const remove = () => admin("DELETE /api/users/anna?folder=trash");
+    await interrupt(remove);
+    if (!(await audited(office, "user.remove")).join().includes("not yet")) return;
+    await order("PUT /api/files/anna/later.txt", "later");
+    assert.equal(await sweep(office), 0);
+    assert.equal(await statusFor(admin, "anna/later.txt"), 200);
+    assert.match((await audited(office, "user.remove")).join(), /not yet/);
+    await sweep(office, 31 * 86_400_000);
+    assert.equal((await remove()).status, 404);
+  }));
+
+for (const finisher of ["a repeat", "the pool"]) {
+  Deno.test(`${finisher} finishes an interrupted user add`, () =>
+    forEachWrite(async (office, interrupt) => {
+      const { admin, order } = office;
+      const body = { name: "dora", quota: 5_000, grants: [{ folder: "pay", access: "read" }] };
+      const add = (more = {}) => admin("POST /api/users", { body: { ...body, ...more } });
+      const hasCrashed = await interrupt(add);
+      const exists = (await admin("GET /api/users/dora")).status === 200;
+      if (exists) {
+        assert.equal((await add({ role: "admin" })).status, 409);
+        assert.equal((await add({ password: "another password" })).status, 409);
+      }
+      if (finisher === "the pool") await sweep(office);
+      if (finisher === "the pool" ? !exists : hasCrashed) assert.equal((await add()).status, 201);
+      await sweep(office);
+      assert.equal((await add()).status, 409);
+      assert.equal((await order("GET /api/users/dora")).quota, 5_000);
+      assert.equal((await order("GET /api/folders?name=pay/")).files, 0);
+      const entries = await audited(office, "user.create");
+      assert.equal(entries.filter((detail) => detail.includes("quota")).length, 1);
+    }));
+}
+
+/** Audited requests of the admin, each with a request that shows whether it took effect. */
+const changes: Record<string, [request: string, body: object, shownBy: string]> = {
+  "user.change": ["PATCH /api/users/carl", { role: "admin" }, "GET /api/users/carl"],
+  "user.invite": ["POST /api/users/carl/invitation", {}, "GET /api/users/carl"],
+  "group.change": ["PATCH /api/groups/office", { add: ["carl", "bob"] }, "GET /api/groups"],
+  "key.create": ["POST /api/users/carl/keys", { label: "b" }, "GET /api/users/carl/keys"],
+  "access.create": ["POST /api/access", { bucket: "team" }, "GET /api/access"],
+  "link.create": ["POST /api/links", {
+    kind: "folder",
+    names: ["team/"],
+    expires: Date.now() + 86_400_000,
+  }, "GET /api/links"],
+  "folder.share": [
+    "PUT /api/rights",
+    { folder: "team/", user: "carl", access: "read" },
+    "GET /api/users/carl",
+  ],
+  "sharing.off": ["PUT /api/sharing", { isOn: false }, "GET /api/sharing"],
+};
+
+for (const [action, [request, body, shownBy]] of Object.entries(changes)) {
+  Deno.test(`an interrupted ${action} is never missing from the audit log`, () =>
+    forEachWrite(async (office, interrupt) => {
+      const { admin, order } = office;
+      const [before, earlier] = [(await admin(shownBy)).text, await audited(office, action)];
+      await interrupt(() => admin(request, { body }));
+      await sweep(office);
+      const added = (await audited(office, action)).filter((one) => !earlier.includes(one));
+      if ((await admin(shownBy)).text !== before) assert.equal(added.length, 1);
+      else assert.ok(added.every((detail) => detail.includes("interrupted")), added.join());
+      await order(request, body);
+      assert.equal(await sweep(office), 0);
     }));
 }
 

@@ -28,7 +28,7 @@ interface Sent {
   readonly body?: string;
 }
 
-export interface S3Server extends Pick<Fixture, "ask" | "app"> {
+export interface S3Server extends Pick<Fixture, "ask" | "app" | "services"> {
   readonly endpoint: string;
   readonly events: EventHub;
   readonly accounts: ReturnType<typeof testAccounts>;
@@ -120,6 +120,7 @@ export async function withS3Server(use: (server: S3Server) => Promise<void>): Pr
       api,
       ask,
       app,
+      services,
       events,
       accounts,
       raw,

@@ -7,7 +7,7 @@ import { restoredSecrets } from "../../engine/auth/restored_secrets.ts";
 import type { LinkOwner } from "../../engine/links/link_list.ts";
 import type { LinkPorts, MakerRights } from "../../engine/links/link_records.ts";
 import type { LinkMaker } from "../../engine/links/new_links.ts";
-import { audit } from "../../engine/people/audit.ts";
+import { withAudit } from "../../engine/people/pending_commands.ts";
 import { servicesOf } from "../app/caller_services.ts";
 import type { Services } from "../app/services.ts";
 
@@ -19,13 +19,15 @@ export function linkPortsOf(services: Services): LinkPorts {
     const caller = await accounts.callerOf(maker);
     return caller && rightsWith(servicesOf(services, caller).pool, caller);
   };
-  const onChange: LinkPorts["onChange"] = (verb, { id, kind, folder, name }) =>
-    audit(services, { action: `link.${verb}`, subject: folder + name, detail: `${kind}, ${id}` });
+  const audited: LinkPorts["audited"] = ({ verb, id, kind, folder, name }, change) => {
+    const deed = { action: `link.${verb}`, subject: folder + name, detail: `${kind}, ${id}` };
+    return withAudit(services, deed, change);
+  };
   const keyOf: LinkPorts["keyOf"] = async (id) => {
     const [restored] = await restoredSecrets({ own, poolKeys }, id);
     return restored === undefined ? shareKey() : Buffer.from(restored, "base64");
   };
-  return { ...links, own, keyOf, now, rightsOf, onChange };
+  return { ...links, own, keyOf, now, rightsOf, audited };
 }
 
 /** The caller as the maker of a link. */

@@ -19,7 +19,7 @@ import { staleHeader } from "./file_pull.ts";
 import { visitedOrigin } from "../app/gateway_word.ts";
 import { type App, pageQuery, route } from "../app/routes.ts";
 import type { Services } from "../app/services.ts";
-import { audit } from "../../engine/people/audit.ts";
+import { withAudit } from "../../engine/people/pending_commands.ts";
 
 /**
  * A wish for a key: `expires` in ms since the epoch; without a bucket it opens all. With `id` and
@@ -39,11 +39,11 @@ const accessBody = v.strictObject({
 /** What access keys need of a node. @throws never */
 export function keyPortsOf(services: Services): KeyPorts {
   const { accessKeys, accounts, own, now, rootKey } = services;
-  const onChange: KeyPorts["onChange"] = async (verb, subject) => {
-    await audit(services, { action: `access.${verb}`, subject });
+  const audited: KeyPorts["audited"] = async ({ verb, id: subject }, change) => {
+    await withAudit(services, { action: `access.${verb}`, subject }, change);
     if (verb === "revoke") await own.remove(keyUseRecords, subject);
   };
-  return { own, accounts, poolKeys: accessKeys, now, rootKey, onChange };
+  return { own, accounts, poolKeys: accessKeys, now, rootKey, audited };
 }
 
 /** Adds the routes. */

@@ -57,6 +57,7 @@ type NodeOptions = Pick<NodeNetworkOptions, "config" | "seat" | "log" | "speaks"
 /** All parts, made and not started. */
 interface NodeParts extends Omit<NodeFacesOptions, "http"> {
   readonly app: App;
+  readonly startCommandSweep: () => void;
   /** HTTP base URLs for others and for this machine, once it listens. */
   readonly reach: { http: string | null; local: string; line: string | null };
   /** The loops over the registers and over small values of keys, once they run. */
@@ -214,9 +215,9 @@ async function makeParts(
   const faces = { ...shared, engines, view, health, ...await makeVisitorParts(shared) };
   const offered = () => engines.offers.done();
   const control = makeControl({ ...faces, nodes: view.nodes, offered, end: given.end });
-  const app = makeApp({ ...faces, control, http: () => reach.http });
-  network.serve(app, makeS3Face(faces));
-  return { ...faces, app, control, reach, sweeping, restored, fail, again: given.again };
+  const front = makeApp({ ...faces, control, http: () => reach.http });
+  network.serve(front.app, makeS3Face(faces));
+  return { ...faces, ...front, control, reach, sweeping, restored, fail, again: given.again };
 }
 
 /** What only the faces of a node use. */
@@ -274,6 +275,7 @@ async function startParts(parts: NodeParts, stopping: (() => unknown)[]): Promis
   await startLine(parts, stopping);
   stopping.push(() => parts.control.stop());
   parts.control.start();
+  parts.startCommandSweep();
   disk.check.start(() => consensus.wake());
   stopping.push(every(viewEveryMs, () => refresh(parts)), () => parts.events.stop());
   parts.log.info("node_started", {

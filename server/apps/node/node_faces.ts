@@ -1,6 +1,7 @@
 // Makes the HTTP app and the line protocol of a node over its parts.
 
 import type { PoolHistory } from "../../../shared/membership/pool_history.ts";
+import { isRefusal } from "../../../shared/base/errors.ts";
 import { asNodeId } from "../../../shared/base/ids.ts";
 import {
   addressesToInvite,
@@ -39,6 +40,7 @@ import { releaseBucket } from "../../engine/folders/reused_names.ts";
 import { tokenHolder } from "../../../shared/people/rights.ts";
 import { registerCopyJob } from "../../engine/folders/folder_copies.ts";
 import { registerFolderJobs } from "../../engine/folders/folder_jobs.ts";
+import { finishInterruptedCommands } from "../../engine/folders/interrupted_commands.ts";
 import { servicesOf } from "../../api/app/caller_services.ts";
 import { systemClock } from "../../platform/work/clock.ts";
 
@@ -55,9 +57,12 @@ export interface NodeFacesOptions extends CommonParts, NodeTokens {
 }
 
 const providersMax = 20;
+const commandSweepMs = 15_000;
 
 /** The HTTP app of a node. It also registers the jobs that act for the app's callers. */
-export function makeApp(options: NodeFacesOptions): App {
+export function makeApp(
+  options: NodeFacesOptions,
+): { readonly app: App; readonly startCommandSweep: () => void } {
   const [{ config }, services] = [options, makeServices(options)];
   for (const register of [registerFolderJobs, registerCopyJob]) {
     register(options.control.bulkJobs, {
@@ -65,9 +70,27 @@ export function makeApp(options: NodeFacesOptions): App {
       clock: systemClock,
     });
   }
-  return createApp(
+  const app = createApp(
     config.allowDespiteLock ? services : { ...services, ...guardedOrders(services) },
   );
+  return { app, startCommandSweep: () => sweepCommands(options, services) };
+}
+
+function sweepCommands({ workers, network, engines }: NodeFacesOptions, services: Services): void {
+  const step = async () => {
+    const { member, readOnly } = network.consensus.status();
+    if (!member || readOnly || !engines.sync.synced) {
+      return { more: false, progress: "waits until the pool can write" };
+    }
+    try {
+      const finished = await finishInterruptedCommands(services);
+      return { more: false, progress: `finished ${finished} interrupted` };
+    } catch (error) {
+      if (!isRefusal(error)) throw error;
+      return { more: false, progress: error.message }; // The next step tries again.
+    }
+  };
+  workers.start({ name: "commands", everyMs: commandSweepMs, step });
 }
 
 function makeServices(options: NodeFacesOptions): Services {

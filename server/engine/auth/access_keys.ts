@@ -86,8 +86,11 @@ export interface KeyPorts {
   readonly poolKeys: () => readonly Uint8Array[];
   readonly now: () => number;
   readonly rootKey?: AccessKey | undefined;
-  /** Hears of each key that was made or revoked, for the audit log. */
-  readonly onChange?: (verb: "create" | "revoke", id: string) => Promise<void>;
+  /** Runs the write that creates or revokes a key, and records it in the audit log. */
+  readonly audited?: (
+    key: { readonly verb: "create" | "revoke"; readonly id: string },
+    change: () => Promise<void>,
+  ) => Promise<void>;
 }
 
 /**
@@ -111,11 +114,12 @@ export async function makeKey(
   const isDerived = chosen === undefined && grants === undefined && buckets.length <= 1;
   const [poolKey = new Uint8Array(0)] = ports.poolKeys();
   const key = chosen ?? (isDerived ? makeAccessKey(facts, poolKey) : randomAccessKey());
-  if (isDerived) {
-    const value = { ...isAdmin && { isAdmin }, label: facts.label, maker: facts.maker };
-    await ports.own.change(madeKeys, { id: key.id, edit: () => value });
-  } else await storeKey(ports, { key, facts });
-  await ports.onChange?.("create", key.id);
+  const value = { ...isAdmin && { isAdmin }, label: facts.label, maker: facts.maker };
+  const store = () =>
+    isDerived
+      ? ports.own.change(madeKeys, { id: key.id, edit: () => value })
+      : storeKey(ports, { key, facts });
+  await (ports.audited?.({ verb: "create", id: key.id }, store) ?? store());
   return { ...key, expiresAt: facts.expiresAt };
 }
 
@@ -253,8 +257,8 @@ async function findKey(
 
 /** Ends a key at once, on every node. @throws {SkyringError} not_found, and as Pool.push() */
 export async function revokeKey(ports: KeyPorts, id: string): Promise<void> {
-  await endKey(ports, id);
-  await ports.onChange?.("revoke", id);
+  const revoke = () => endKey(ports, id);
+  await (ports.audited?.({ verb: "revoke", id }, revoke) ?? revoke());
 }
 
 async function endKey({ own, rootKey }: KeyPorts, id: string): Promise<void> {

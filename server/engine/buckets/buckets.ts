@@ -88,8 +88,9 @@ export async function removeBucket(
   const page = await pool.kept.list({ prefix: mark, after: { name: mark }, limit: 1, fresh: true });
   if (page.items.length > 0) return false;
   requireWhole(page);
-  await own.remove(bucketRecords, bucket);
+  // The bucket exists until its settings and mark are gone, so an interrupted run can be repeated.
   await dropUploadsTo(own, bucket);
+  await own.remove(bucketRecords, bucket);
   await undefinedIf("not_found", pool.remove(mark, { moved: true }));
   return true;
 }

@@ -80,14 +80,15 @@ export async function detachFolder(ports: FolderPorts, folder: string): Promise<
  */
 export async function removeUser(
   ports: FolderPorts,
-  removal: UserRemoval & { readonly name: string },
+  { startedAt, ...removal }: UserRemoval & { readonly name: string; readonly startedAt?: number },
 ): Promise<void> {
   const names = [`${removal.name}/`];
   await removeAccount(ports, {
     ...removal,
     closeFolder: () => closeUserFolder(ports, removal.name),
     async trashFolder() {
-      orRefusal(await deleteAll(ports, { names, caller: {}, ends: () => true }));
+      const since = startedAt === undefined ? {} : { startedAt };
+      orRefusal(await deleteAll(ports, { names, caller: {}, ends: () => true, ...since }));
     },
   });
 }

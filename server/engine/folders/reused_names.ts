@@ -4,7 +4,7 @@
 import * as v from "valibot";
 import type { FormerAccess, NewUser, UserRow } from "../../../shared/api/people_answers.ts";
 import type { StoredUser } from "../people/account_records.ts";
-import { audit } from "../people/audit.ts";
+import { withAudit } from "../people/pending_commands.ts";
 import { addAccount } from "../people/users.ts";
 import { isMember, tokenHolder } from "../../../shared/people/rights.ts";
 import { SkyringError } from "../../../shared/base/errors.ts";
@@ -131,8 +131,10 @@ async function endFormer(
   { name, found }: { readonly name: string; readonly found: readonly Attachment[] },
 ): Promise<void> {
   const [folder, items] = [`${name}/`, found.filter(({ kind }) => kind !== "setting")];
-  await releaseAccess(ports, { from: folder, items });
-  if (items.length < found.length) {
+  const deed = { action: "folder.detach", subject: folder, detail: auditWords("ended", found) };
+  await withAudit(ports, deed, async () => {
+    await releaseAccess(ports, { from: folder, items });
+    if (items.length === found.length) return;
     const edit = () => ({
       policy: undefined,
       acl: undefined,
@@ -140,10 +142,5 @@ async function endFormer(
       lifecycle: undefined,
     });
     await changeSettings(ports, { bucket: name, edit });
-  }
-  await audit(ports, {
-    action: "folder.detach",
-    subject: folder,
-    detail: auditWords("ended", found),
   });
 }

@@ -17,14 +17,15 @@ import {
   sharingRecords,
   type StoredUser,
 } from "../people/account_records.ts";
-import { audit } from "../people/audit.ts";
 import { plainGrants } from "../people/directory.ts";
 import { requireGroup } from "../people/groups.ts";
 import {
-  beginRevocation,
-  findRevocation,
-  finishRevocation,
-} from "../people/pending_revocations.ts";
+  beginCommand,
+  discardCommand,
+  findCommand,
+  finishCommand,
+  withAudit,
+} from "../people/pending_commands.ts";
 import {
   assertAdmin,
   editUser,
@@ -70,8 +71,12 @@ export async function viewSharing({ accounts, caller }: PeoplePorts): Promise<Sh
 /** Allows or forbids new shares by members. Those that exist stay. @throws as assertAdmin() */
 export async function switchSharing(ports: PeoplePorts, isOn: boolean): Promise<void> {
   assertAdmin(ports.caller);
-  await ports.own.change(sharingRecords, { id: sharingId, edit: () => ({ isOn }) });
-  await audit(ports, { action: isOn ? "sharing.on" : "sharing.off", subject: "" });
+  const deed = { action: isOn ? "sharing.on" : "sharing.off", subject: "" };
+  await withAudit(
+    ports,
+    deed,
+    () => ports.own.change(sharingRecords, { id: sharingId, edit: () => ({ isOn }) }),
+  );
 }
 
 /**
@@ -121,16 +126,17 @@ export async function changeRight(ports: FolderPorts, order: RightOrder): Promis
     if (await resumeRevocation(ports, { holder, folder })) return;
     throw refusal("not_found", "there is none on this folder");
   }
-  if (next.length > grants.length) await resumeRevocation(ports, { holder, folder });
-  await editGrants(ports, { holder, edit });
+  await settleRevocation(ports, { holder, folder, grants });
   const detail = `${holder.kind} ${name} may ${access}`;
-  await audit(ports, { action: "folder.share", subject: folder, detail });
+  const deed = { action: "folder.share", subject: folder, detail };
+  await withAudit(ports, deed, () => editGrants(ports, { holder, edit }));
   await makeFolders(pool, [{ folder, access }]);
 }
 
 /**
  * Extends an admin's change of a user or group, so that a permission that it revokes or reduces
- * also changes on the folder's other name in an unfinished rename.
+ * also changes on the folder's other name in an unfinished rename. A permission that it grants
+ * supersedes an interrupted revocation.
  * @throws {SkyringError} forbidden, bad_name, no_quorum
  */
 export async function withOtherNames<Change extends Pick<UserChange, "grants">>(
@@ -142,8 +148,9 @@ export async function withOtherNames<Change extends Pick<UserChange, "grants">>(
   const grants = await undefinedIf("not_found", grantsOf(ports, holder)) ?? [];
   const added: GrantChange[] = [];
   for (const { access, ...given } of change.grants) {
-    if (access === "write") continue;
     const folder = folderOfRight(given.folder);
+    if (access !== "none") await settleRevocation(ports, { holder, folder, grants });
+    if (access === "write") continue;
     const others = await otherNamesOf(ports, folder);
     const copies = copiesOf(grants, { caller: ports.caller, folder, others });
     added.push(...copies.map((copy) => ({ folder: copy.folder, access })));
@@ -181,7 +188,7 @@ async function revoke(
   { holder, folder, edit, revoked }: HolderChange & { readonly revoked: Grants },
 ): Promise<void> {
   const shares = revoked.some(({ isShared }) => isShared) ? revoked.map((one) => one.folder) : [];
-  const pending = await beginRevocation(ports, {
+  const pending = await beginCommand(ports, {
     key: revocationKey({ holder, folder }),
     deed: { action: "folder.unshare", subject: folder, detail: `${holder.kind} ${holder.name}` },
     cleanup: shares,
@@ -190,7 +197,7 @@ async function revoke(
   await editGrants(ports, { holder, edit });
   // The holder could create links and keys until the previous write.
   await revokeDependents(ports, { folders: shares });
-  await finishRevocation(ports, pending);
+  await finishCommand(ports, pending);
 }
 
 /** Finishes a revocation whose permission is already gone. @returns whether there was one */
@@ -198,11 +205,22 @@ async function resumeRevocation(
   ports: FolderPorts,
   target: Omit<HolderChange, "edit">,
 ): Promise<boolean> {
-  const pending = await findRevocation(ports, revocationKey(target));
+  const pending = await findCommand(ports, revocationKey(target));
   if (pending === undefined) return false;
   await revokeDependents(ports, { folders: pending.cleanup });
-  await finishRevocation(ports, pending);
+  await finishCommand(ports, pending);
   return true;
+}
+
+/** Call it before granting a permission, so that the pool does not revoke it afterwards. */
+async function settleRevocation(
+  ports: FolderPorts,
+  { grants, ...target }: Omit<HolderChange, "edit"> & { readonly grants: Grants },
+): Promise<void> {
+  if (!grants.some(({ folder }) => folder === target.folder)) await resumeRevocation(ports, target);
+  else if (await findCommand(ports, revocationKey(target)) !== undefined) {
+    await discardCommand(ports, revocationKey(target));
+  }
 }
 
 function revocationKey({ holder, folder }: Omit<HolderChange, "edit">): string[] {

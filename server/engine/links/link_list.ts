@@ -87,8 +87,9 @@ export async function endLink(
     (isUnlisted(id) ? { kind: "files" as const, ...none } : undefined);
   if (record === undefined || !isOf(record, owner)) throw unknownLink();
   await ports.useFeature(linksFeature, signal);
-  await ports.own.change(linkRecords, { id, edit: (last = record) => ({ ...last, endedAt: now }) });
-  await ports.onChange("end", { id, ...record });
+  const edit = (last: LinkRecord = record) => ({ ...last, endedAt: now });
+  const revoke = () => ports.own.change(linkRecords, { id, edit });
+  await ports.audited({ ...record, verb: "end", id }, revoke);
   await dropUnfinished(ports, { id, ...record });
 }
 

@@ -80,8 +80,11 @@ export interface LinkPorts extends LinkEngine {
   /** The key of a link: the pool's, unless the link was restored from another pool. */
   readonly keyOf: (id: string) => Promise<Uint8Array>;
   readonly now: () => number;
-  /** Hears of each link that was created or ended, for the audit log. */
-  readonly onChange: (verb: "create" | "end", link: { id: string } & LinkRecord) => Promise<void>;
+  /** Runs the write that creates or revokes a link, and records it in the audit log. */
+  readonly audited: (
+    link: { readonly verb: "create" | "end"; readonly id: string } & LinkRecord,
+    change: () => Promise<void>,
+  ) => Promise<void>;
   /** The rights of a maker, or of the admin token; undefined once that user or key has ended. */
   readonly rightsOf: (maker: Maker | undefined) => Promise<MakerRights | undefined>;
 }

@@ -81,7 +81,8 @@ export async function createLink(
     password: password && await hashLinkPassword(password, { id, key: await ports.keyOf(id) }),
   };
   try {
-    await ports.own.change(linkRecords, { id, edit: () => record });
+    const store = () => ports.own.change(linkRecords, { id, edit: () => record });
+    await ports.audited({ ...record, verb: "create", id }, store);
   } catch (error) {
     const mayLackRecord = isPlain && maker.user === undefined;
     if (!mayLackRecord || !hasCode(error, "full", "metadata_full", "read_only")) throw error;
@@ -89,7 +90,6 @@ export async function createLink(
     const url = linkPath({ ...target, id: id.replace(/-.*/, "") }, await ports.keyOf(id));
     return { ...await listedLink(ports, { id: linkIdIn(url) ?? id, value: record }), url };
   }
-  await ports.onChange("create", { id, ...record });
   await removeExpired(ports);
   return { ...await listedLink(ports, { id, value: record }), expiresAt };
 }

@@ -1,7 +1,7 @@
 // The pool's own records in a backup. Those with secrets leave a node only sealed with the pool's
 // key, so they can be restored only where that key is known or given. A restore adds what a pool
 // has never had. It replaces no record, and brings back none that was deleted, such as a revoked
-// key. Unfinished uploads and jobs, and the reports of backups are left out.
+// key. Unfinished uploads, jobs and commands, and the reports of backups are left out.
 
 import { Buffer } from "node:buffer";
 import { createHmac } from "node:crypto";
@@ -17,6 +17,7 @@ import { subjectOfRecord } from "../../../shared/names/own_subjects.ts";
 import type { RestoredRecord } from "../../../shared/api/access_answers.ts";
 import {
   backupFolder,
+  commandFolder,
   isOwnRecord,
   isSecretName,
   jobFolder,
@@ -30,6 +31,7 @@ import type { OwnRecords } from "./own_records.ts";
 const pageBytes = 4 * MiB;
 /** In the order of their names. */
 const savedFolders = Object.values(ownFolders).filter((one) => one !== ownFolders.uploads).sort();
+const unsavedFolders = [backupFolder, jobFolder, commandFolder];
 
 const plainShape = v.object({
   name: v.string(),
@@ -71,7 +73,7 @@ export async function saveRecords(
     requireWhole(page);
     for (const { info } of page.items.filter((entry) => entry.kind === "file")) {
       try {
-        const isSaved = ![backupFolder, jobFolder].some((folder) => info.name.startsWith(folder));
+        const isSaved = !unsavedFolders.some((folder) => info.name.startsWith(folder));
         if (isSaved) items.push(await savedRecordOf(info, ports));
       } catch (error) {
         // A record that was deleted after the listing is left out.

@@ -32,7 +32,8 @@ interface PreparedEntry {
   readonly entry: v.InferOutput<typeof auditEntryShape>;
 }
 
-interface AuditPorts {
+/** The accounts that hold the log, and who acts. */
+export interface AuditPorts {
   readonly accounts: Accounts;
   readonly caller: Pick<Caller, "name">;
 }
@@ -70,14 +71,27 @@ export async function storeAuditEntry(
   const { own, log } = accounts.options;
   const { action, subject, detail } = entry;
   try {
-    const { isUsed, groups } = await accounts.directory();
-    if (!isUsed && groups.size === 0) return;
+    if (!await hasAuditLog(accounts)) return;
     log.info("audit", { by: entry.by, action, subject, detail });
     await own.change(auditRecords, { id: auditId, edit: () => entry });
   } catch (error) {
     if (!isRefusal(error)) throw error;
     log.warn("audit_not_stored", { by: entry.by, action, subject, error });
   }
+}
+
+/** Whether the pool keeps an audit log. @throws {SkyringError} not_ready */
+export async function hasAuditLog(accounts: Accounts): Promise<boolean> {
+  const { isUsed, groups } = await accounts.directory();
+  return isUsed || groups.size > 0;
+}
+
+/** Whether a prepared entry has been stored. @throws {SkyringError} no_quorum */
+export async function hasAuditEntry(
+  accounts: Accounts,
+  { auditId }: PreparedEntry,
+): Promise<boolean> {
+  return await accounts.options.own.get(auditRecords, auditId) !== undefined;
 }
 
 /** A page of entries, the newest first. @throws {SkyringError} forbidden */

@@ -5,9 +5,8 @@ import type { GroupChange, GroupRow } from "../../../shared/api/people_answers.t
 import { SkyringError, undefinedIf } from "../../../shared/base/errors.ts";
 import { isAccountName } from "../../../shared/people/account_forms.ts";
 import { groupRecords, type StoredGroup } from "./account_records.ts";
-import { audit } from "./audit.ts";
 import { plainGrants } from "./directory.ts";
-import { beginRevocation, findRevocation, finishRevocation } from "./pending_revocations.ts";
+import { beginCommand, findCommand, finishCommand, withAudit } from "./pending_commands.ts";
 import { randomId } from "../auth/credentials.ts";
 import {
   assertAccountName,
@@ -39,31 +38,31 @@ export async function changeGroup(
   const made: StoredGroup = { id: randomId(), grants: withGrants([], grants) };
   let group = made;
   await accounts.options.switchOn();
-  // Members leave first, so that an interruption never gives them the group's new permissions.
   const before = await undefinedIf("not_found", requireGroup(own, name));
-  if (before !== undefined) {
-    withGrants(before.grants, grants); // Rejects invalid permissions before the first write.
-    for (const member of remove) await setMembership(own, { member, id: before.id, isIn: false });
-  }
-  await own.change(groupRecords, {
-    id: name,
-    edit(record) {
-      const known = record?.group;
-      return {
-        group: group = known ? { ...known, grants: withGrants(known.grants, grants) } : made,
-      };
-    },
-  });
+  withGrants(before?.grants ?? [], grants); // Rejects invalid permissions before the first write.
   const detail = [
     ...add.map((user) => `${user} added`),
     ...remove.map((user) => `${user} removed`),
     ...grantWords(grants),
   ].join(", ");
-  for (const member of add.filter((user) => !remove.includes(user))) {
-    await setMembership(own, { member, id: group.id, isIn: true });
-  }
-  const action = group.id === made.id ? "group.create" : "group.change";
-  await audit(ports, { action, subject: name, detail });
+  const action = before === undefined ? "group.create" : "group.change";
+  await withAudit(ports, { action, subject: name, detail }, async () => {
+    // Members leave first, so that an interruption never gives them the group's new permissions.
+    if (before !== undefined) {
+      for (const member of remove) await setMembership(own, { member, id: before.id, isIn: false });
+    }
+    await own.change(groupRecords, {
+      id: name,
+      edit(record) {
+        const known = record?.group;
+        group = known ? { ...known, grants: withGrants(known.grants, grants) } : made;
+        return { group };
+      },
+    });
+    for (const member of add.filter((user) => !remove.includes(user))) {
+      await setMembership(own, { member, id: group.id, isIn: true });
+    }
+  });
   await makeFolders(ports.pool, grants);
   return await rowOf(ports, { name, group });
 }
@@ -72,12 +71,14 @@ export async function changeGroup(
 export async function removeGroup(ports: PeoplePorts, name: string): Promise<void> {
   assertAdmin(ports.caller);
   const key = ["group.remove", name];
-  const pending = await undefinedIf("not_found", requireGroup(ports.own, name)) === undefined
-    ? await findRevocation(ports, key)
-    : await beginRevocation(ports, { key, deed: { action: "group.remove", subject: name } });
+  const group = await undefinedIf("not_found", requireGroup(ports.own, name));
+  const deed = { action: "group.remove", subject: name };
+  const pending = group === undefined
+    ? await findCommand(ports, key)
+    : await beginCommand(ports, { key, deed, cleanup: [group.id] });
   if (pending === undefined) throw noGroup(name);
   await ports.own.change(groupRecords, { id: name, edit: () => ({ group: null }) });
-  await finishRevocation(ports, pending);
+  await finishCommand(ports, pending);
 }
 
 /** The present record of a group, read through a quorum. @throws {SkyringError} not_found */

@@ -5,7 +5,7 @@ import { tidyDisplayName } from "../../../shared/people/account_forms.ts";
 import { isSame } from "../auth/signing.ts";
 import { SkyringError, undefinedIf } from "../../../shared/base/errors.ts";
 import type { StoredUser } from "./account_records.ts";
-import { audit } from "./audit.ts";
+import { withAudit } from "./pending_commands.ts";
 import { hashOf, nameIn, randomId, type SessionOwner } from "../auth/credentials.ts";
 import {
   assertAdmin,
@@ -35,8 +35,11 @@ export async function inviteUser(
   const expiresAt = expiryWithin(ports.caller, ports.now() + invitationMs);
   const invitation = { hash: hashOf(code), expiresAt };
   const inviter = { hash: invitation.hash, maker: makerOf(ports.caller, ports.now()) };
-  await editUser(ports.own, { name, edit: (user) => ({ ...user, invitation, inviter }) });
-  await audit(ports, { action: "user.invite", subject: name });
+  await withAudit(
+    ports,
+    { action: "user.invite", subject: name },
+    () => editUser(ports.own, { name, edit: (user) => ({ ...user, invitation, inviter }) }),
+  );
   return { path: `/invitation/${code}`, expires: invitation.expiresAt };
 }
 
@@ -65,15 +68,19 @@ export async function acceptInvitation(
   if (name === undefined) throw ended;
   await ports.accounts.assertPasswordsOn();
   const fields = await newPassword(password);
-  const stored = await editUser(ports.own, {
-    name,
-    edit(user) {
-      if (!isInvited(user, { code, now: ports.now() })) throw ended;
-      return { ...user, ...fields, displayName: tidyDisplayName(displayName) ?? user.displayName };
-    },
-  });
   const deed = { action: "user.password", subject: name, detail: "by invitation" };
-  await audit({ ...ports, caller: { name } }, deed);
+  const stored = await withAudit({ ...ports, caller: { name } }, deed, () =>
+    editUser(ports.own, {
+      name,
+      edit(user) {
+        if (!isInvited(user, { code, now: ports.now() })) throw ended;
+        return {
+          ...user,
+          ...fields,
+          displayName: tidyDisplayName(displayName) ?? user.displayName,
+        };
+      },
+    }));
   return { name, stored };
 }
 
@@ -99,14 +106,15 @@ export async function changePassword(
   const attempt = { client: `session of ${name}`, target: name, stored: was };
   if (!await accounts.passwords.check(old, attempt)) throw wrong;
   const fields = await newPassword(password);
-  const stored = await editUser(own, {
-    name,
-    edit(user) {
-      if (user.password !== was) throw wrong;
-      return { ...user, ...fields };
-    },
-  });
-  await audit(ports, { action: "user.password", subject: name });
+  const deed = { action: "user.password", subject: name };
+  const stored = await withAudit(ports, deed, () =>
+    editUser(own, {
+      name,
+      edit(user) {
+        if (user.password !== was) throw wrong;
+        return { ...user, ...fields };
+      },
+    }));
   return { name, stored };
 }
 

@@ -15,8 +15,7 @@ import { expiryWithin, type Grant, makerOf, may, sees } from "../../../shared/pe
 import { resealed, sealSecret } from "../auth/stored_keys.ts";
 import { keyUseRecords, type StoredKey, type StoredUser, userRecords } from "./account_records.ts";
 import { Accounts } from "./accounts.ts";
-import { audit } from "./audit.ts";
-import { beginRevocation, findRevocation, finishRevocation } from "./pending_revocations.ts";
+import { beginCommand, findCommand, finishCommand, withAudit } from "./pending_commands.ts";
 import { checkedLabel, hashOf, randomKey } from "../auth/credentials.ts";
 import {
   assertSelfOrAdmin,
@@ -73,24 +72,24 @@ export async function makeUserKey(
     throw new SkyringError("forbidden", text);
   }
   await own.prepareForValue(userRecords, { user: { keys: [key] } });
-  await editUser(own, {
-    name,
-    edit(user) {
-      const others = keptKeys(user, directory, ports).filter((other) => other.id !== id);
-      if (others.length < keysMax) return { ...user, keys: [...others, key] };
-      throw new SkyringError("too_large", `Cannot create a key: ${name} already has ${keysMax}`);
-    },
-  });
+  const rights = key.grants
+    ? keyRightsText(grants)
+    : `${key.access} on ${key.folder ?? "all own folders"}`;
+  const detail = `${id} "${key.label}", ${rights}`;
+  await withAudit(ports, { action: "key.create", subject: name, detail }, () =>
+    editUser(own, {
+      name,
+      edit(user) {
+        const others = keptKeys(user, directory, ports).filter((other) => other.id !== id);
+        if (others.length < keysMax) return { ...user, keys: [...others, key] };
+        throw new SkyringError("too_large", `Cannot create a key: ${name} already has ${keysMax}`);
+      },
+    }));
   const isFolder = ({ folder, isPattern }: Grant) => !isPattern && folder.endsWith("/");
   await makeFolders(
     ports.pool,
     grants.filter((grant) => isFolder(grant) && owner && may(owner, "write", grant.folder)),
   );
-  const rights = key.grants
-    ? keyRightsText(grants)
-    : `${key.access} on ${key.folder ?? "all own folders"}`;
-  const detail = `${id} "${key.label}", ${rights}`;
-  await audit(ports, { action: "key.create", subject: name, detail });
   return { ...await userKeyRow(key, accounts), secret };
 }
 
@@ -127,15 +126,15 @@ export async function revokeUserKey(
   const command = ["key.revoke", name, id];
   const deed = { action: "key.revoke", subject: name, detail: `${id} "${key?.label}"` };
   const pending = key === undefined
-    ? await findRevocation(ports, command)
-    : await beginRevocation(ports, { key: command, deed });
+    ? await findCommand(ports, command)
+    : await beginCommand(ports, { key: command, deed });
   if (!pending) throw new SkyringError("not_found", `Cannot find key ${id} of ${name}`);
   await editUser(ports.own, {
     name,
     edit: (user) => ({ ...user, keys: user.keys.filter((one) => one.id !== id) }),
   });
   await ports.own.remove(keyUseRecords, id);
-  await finishRevocation(ports, pending);
+  await finishCommand(ports, pending);
 }
 
 /** Seals all secrets with the pool's present keys, so that they outlive a change of its secret. */

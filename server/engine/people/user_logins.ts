@@ -2,7 +2,7 @@
 
 import type { LoginRow } from "../../../shared/api/people_answers.ts";
 import { expiryOfSession } from "../auth/credentials.ts";
-import { beginRevocation, findRevocation, finishRevocation } from "./pending_revocations.ts";
+import { beginCommand, findCommand, finishCommand } from "./pending_commands.ts";
 import { assertSelfOrAdmin, type PeoplePorts, requireUser } from "./user_changes.ts";
 import { SkyringError } from "../../../shared/base/errors.ts";
 
@@ -28,11 +28,11 @@ export async function endLogin(
   const key = ["login.end", name, id];
   const detail = `${login?.browser} at ${login?.address}`.trim();
   const pending = login === undefined
-    ? await findRevocation(ports, key)
-    : await beginRevocation(ports, { key, deed: { action: "login.end", subject: name, detail } });
+    ? await findCommand(ports, key)
+    : await beginCommand(ports, { key, deed: { action: "login.end", subject: name, detail } });
   if (pending === undefined) {
     throw new SkyringError("not_found", `Cannot find login ${id} of ${name}`);
   }
   await ports.accounts.logins.end((await requireUser(ports.own, name)).id, [id]);
-  await finishRevocation(ports, pending);
+  await finishCommand(ports, pending);
 }

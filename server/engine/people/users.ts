@@ -15,9 +15,16 @@ import { assertPasswordFits, tidyDisplayName } from "../../../shared/people/acco
 import { hasTopFolder } from "../buckets/buckets.ts";
 import { changeSettings, knownSettings } from "../buckets/settings.ts";
 import { keyUseRecords, type StoredUser, userRecords } from "./account_records.ts";
-import { audit, storeAuditEntry } from "./audit.ts";
+import { storeAuditEntry } from "./audit.ts";
 import { plainGrants } from "./directory.ts";
-import { beginRevocation, findRevocation, finishRevocation } from "./pending_revocations.ts";
+import {
+  beginCommand,
+  discardIfRejected,
+  findCommand,
+  finishCommand,
+  keepClaimed,
+  type PendingCommand,
+} from "./pending_commands.ts";
 import { randomId } from "../auth/credentials.ts";
 import { hashPassword } from "../auth/passwords.ts";
 import {
@@ -32,6 +39,9 @@ import {
   requireUser,
   withGrants,
 } from "./user_changes.ts";
+
+/** The detail of the audit entry of a removal, by what happens to the user's folder. */
+export const removalDetails = { keep: "folder kept", trash: "folder moved to the trash" } as const;
 
 /** All users, by name. Only admins may ask. */
 export async function listUsers(ports: PeoplePorts): Promise<readonly UserRow[]> {
@@ -50,7 +60,8 @@ export async function findUser(ports: PeoplePorts, name: string): Promise<UserRo
 }
 
 /**
- * Creates a user with a folder of that name. `claimFolder` runs when all else is checked.
+ * Creates a user with a folder of that name, or finishes an interrupted run of the same command.
+ * `claimFolder` runs after all other checks.
  * @throws {SkyringError} bad_name, bad_setting, forbidden; conflict if the name or the folder is in
  * use, or a node is too old
  */
@@ -60,7 +71,7 @@ export async function addAccount(
     readonly claimFolder: () => Promise<void>;
   },
 ): Promise<UserRow> {
-  const { accounts, own, pool } = ports;
+  const { accounts, own } = ports;
   const { name, role = "member", maySeed = false } = wish;
   assertAdmin(ports.caller);
   assertAccountName(name);
@@ -82,20 +93,51 @@ export async function addAccount(
     "conflict",
     `Cannot create user ${name}: that user already exists`,
   );
-  if ((await own.get(userRecords, name))?.value.user) throw taken;
+  const deed = { action: "user.create", subject: name, detail: wordsOf({ ...wish, role }) };
+  const existing = (await own.get(userRecords, name))?.value.user;
+  if (existing) {
+    const pending = await findCommand(ports, [deed.action, name, existing.id]);
+    const attempt = { client: "user.create", target: name, stored: existing.password };
+    // A first login through the provider looks for its own user, and must not get another's.
+    const isRepeat = pending?.entry.detail === deed.detail && sso === undefined &&
+      (wish.password === undefined || await accounts.passwords.check(wish.password, attempt));
+    if (!isRepeat) throw taken;
+    await finishNewUser(ports, { pending, user: existing });
+    return await rowOf(ports, { name, stored: existing });
+  }
   if (!wish.takesFolder) await assertFolderFree(ports, name);
   await accounts.options.switchOn();
   await claimFolder();
-  await own.change(userRecords, {
+  const quotas = [wish.quota, (await knownSettings(own, name)).quota];
+  const pending = await beginCommand(ports, {
+    key: [deed.action, name, stored.id],
+    deed,
+    cleanup: wish.quota === undefined ? [] : quotas.map((quota) => String(quota ?? "")),
+  });
+  const step = own.change(userRecords, {
     id: name,
     edit(record) {
       if (record?.user && record.user.id !== stored.id) throw taken;
       return { user: stored };
     },
   });
-  await setQuotaAndAudit(ports, { action: "user.create", name, change: { ...wish, role } });
-  await makeFolders(pool, grants);
+  await discardIfRejected(ports, { pending, step });
+  await finishNewUser(ports, { pending, user: stored });
   return await rowOf(ports, { name, stored });
+}
+
+/** Gives a user who was just stored their quota and folders, and writes the audit entry. */
+export async function finishNewUser(
+  ports: PeoplePorts,
+  { pending, user }: { readonly pending: PendingCommand; readonly user: StoredUser },
+): Promise<void> {
+  const { cleanup: [wanted, previous], entry: { subject: name } } = pending;
+  // A quota that somebody has set since the command started stays.
+  if (String((await knownSettings(ports.own, name)).quota ?? "") === previous) {
+    await setQuota(ports, { name, quota: wanted ? Number(wanted) : null });
+  }
+  await makeFolders(ports.pool, user.grants);
+  await finishCommand(ports, pending);
 }
 
 /**
@@ -109,7 +151,10 @@ export async function changeUser(
   if (Object.keys(change).join() === "displayName") assertSelfOrAdmin(ports.caller, name);
   else assertAdmin(ports.caller);
   const password = await newPassword(change.password);
-  const stored = await editUser(ports.own, {
+  await requireUser(ports.own, name);
+  const deed = { action: "user.change", subject: name, detail: wordsOf(change) };
+  const pending = await beginCommand(ports, { key: Object.values(deed), deed });
+  const step = editUser(ports.own, {
     name,
     edit: (user) => ({
       ...user,
@@ -120,7 +165,15 @@ export async function changeUser(
       grants: withGrants(user.grants, change.grants),
     }),
   });
-  await setQuotaAndAudit(ports, { action: "user.change", name, change });
+  const stored = await discardIfRejected(ports, { pending, step });
+  const { quota, ...others } = change;
+  try {
+    await setQuota(ports, { name, quota });
+  } catch (error) {
+    await finishCommand(ports, pending, wordsOf(others));
+    throw error;
+  }
+  await finishCommand(ports, pending);
   await makeFolders(ports.pool, change.grants);
   return await rowOf(ports, { name, stored });
 }
@@ -147,19 +200,19 @@ export async function removeAccount(
     throw new SkyringError("bad_setting", text);
   }
   const key = ["user.remove", name];
-  const detail = folder === "trash" ? "folder moved to the trash" : "folder kept";
+  const detail = removalDetails[folder];
   const user = await undefinedIf("not_found", requireUser(own, name));
-  const interrupted = user === undefined ? await findRevocation(ports, key) : undefined;
+  const interrupted = user === undefined ? await findCommand(ports, key) : undefined;
   if (user === undefined && interrupted?.entry.detail !== detail) throw noUser(name);
   if (heir !== undefined) {
     await changeUser(ports, { name: heir, grants: [{ folder: name, access: "write" }] });
   }
-  if (folder === "trash") await closeFolder();
-  const pending = interrupted ?? await beginRevocation(ports, {
+  const pending = interrupted ?? await beginCommand(ports, {
     key,
     deed: { action: "user.remove", subject: name, detail },
     cleanup: user === undefined ? [] : [user.id, ...user.keys.map(({ id }) => id)],
   });
+  if (folder === "trash") await discardIfRejected(ports, { pending, step: closeFolder() });
   if (user !== undefined) await editUser(own, { name, edit: () => null });
   if (folder === "trash") {
     // Emptying the folder can take long or fail. The final entry replaces this one.
@@ -169,8 +222,8 @@ export async function removeAccount(
   const [userId = "", ...keyIds] = pending.cleanup;
   for (const id of keyIds) await own.remove(keyUseRecords, id);
   await ports.accounts.logins.forget(userId);
-  if (folder === "trash") await trashFolder();
-  await finishRevocation(ports, pending);
+  if (folder === "trash") await keepClaimed(ports, { pending, step: trashFolder() });
+  await finishCommand(ports, pending);
 }
 
 /** The fields of a user that a role replaces. */
@@ -206,24 +259,6 @@ export async function isOpenInvitation(
   if (invitation === undefined || now() >= invitation.expiresAt) return false;
   const maker = inviter?.hash === invitation.hash ? inviter.maker : undefined;
   return maker === undefined || await accounts.callerOf(maker) !== undefined;
-}
-
-/** Completes a change of a user. The audit entry mentions the quota only if it was stored. */
-async function setQuotaAndAudit(
-  ports: PeoplePorts,
-  { action, name, change: { quota, ...change } }: {
-    readonly action: string;
-    readonly name: string;
-    readonly change: UserChange;
-  },
-): Promise<void> {
-  let applied: UserChange = change;
-  try {
-    await setQuota(ports, { name, quota });
-    if (quota !== undefined) applied = { ...change, quota };
-  } finally {
-    await audit(ports, { action, subject: name, detail: wordsOf(applied) });
-  }
 }
 
 async function setQuota(

@@ -7,7 +7,7 @@ import * as v from "valibot";
 import { checkedLabel, randomId } from "../auth/credentials.ts";
 import { openSecret, sealSecret } from "../auth/stored_keys.ts";
 import { ssoId, ssoRecords, type StoredSso } from "../people/account_records.ts";
-import { audit } from "../people/audit.ts";
+import { withAudit } from "../people/pending_commands.ts";
 import { assertAdmin, type PeoplePorts } from "../people/user_changes.ts";
 import { ssoCallbackPath } from "../../../shared/people/sso.ts";
 import { SkyringError } from "../../../shared/base/errors.ts";
@@ -66,18 +66,25 @@ export async function changeSso(ports: PeoplePorts, change: SsoChange): Promise<
   };
   await accounts.options.switchOn();
   if (kept === undefined) await keepPauses(ports);
-  await own.change(ssoRecords, {
-    id: ssoId,
-    edit(record) {
-      const [found, next] = [record?.sso ?? undefined, { ...kept, ...sso }];
-      if ([present, next].some((one) => isDeepStrictEqual(one, found))) return { sso: next };
-      throw new SkyringError("conflict", "Cannot set single sign-on: it was changed concurrently");
-    },
-  });
   const admitted = sso.everybody ? "everybody" : sso.allowGroups.join(" ") || "nobody else";
   const detail = `admins: ${sso.adminGroups.join(" ") || "none"}, admitted: ${admitted}, ` +
     `passwords ${sso.passwords ? "on" : "off"}`;
-  await audit(ports, { action: "sso.set", subject: sso.issuer, detail });
+  await withAudit(
+    ports,
+    { action: "sso.set", subject: sso.issuer, detail },
+    () =>
+      own.change(ssoRecords, {
+        id: ssoId,
+        edit(record) {
+          const [found, next] = [record?.sso ?? undefined, { ...kept, ...sso }];
+          if ([present, next].some((one) => isDeepStrictEqual(one, found))) return { sso: next };
+          throw new SkyringError(
+            "conflict",
+            "Cannot set single sign-on: it was changed concurrently",
+          );
+        },
+      }),
+  );
   return viewOf(sso);
 }
 
@@ -86,8 +93,11 @@ export async function removeSso(ports: PeoplePorts): Promise<void> {
   assertAdmin(ports.caller);
   const { issuer } = await requireSso(ports);
   await keepPauses(ports);
-  await ports.own.change(ssoRecords, { id: ssoId, edit: () => ({ sso: null }) });
-  await audit(ports, { action: "sso.remove", subject: issuer });
+  await withAudit(
+    ports,
+    { action: "sso.remove", subject: issuer },
+    () => ports.own.change(ssoRecords, { id: ssoId, edit: () => ({ sso: null }) }),
+  );
 }
 
 /** The setting. @throws {SkyringError} not_found; not_ready until this node has caught up */

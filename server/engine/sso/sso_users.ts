@@ -5,6 +5,7 @@ import { makerOf } from "../../../shared/people/rights.ts";
 import { randomId, type SessionOwner } from "../auth/credentials.ts";
 import { type StoredUser, userRecords } from "../people/account_records.ts";
 import { audit } from "../people/audit.ts";
+import { withAudit } from "../people/pending_commands.ts";
 import type { Directory, KnownUser } from "../people/directory.ts";
 import { editUser, type PeoplePorts } from "../people/user_changes.ts";
 import { roleChange } from "../people/users.ts";
@@ -94,19 +95,20 @@ async function shutOut(
   ports: PeoplePorts,
   { name, verdict: { role } }: { readonly name: string; readonly verdict: Verdict },
 ): Promise<void> {
-  await editUser(ports.own, {
-    name,
-    edit: (user) => ({
-      ...user,
-      ...roleChange(user, { role, now: ports.now() }),
-      sessionKey: randomId(),
-      invitation: undefined,
-      keysPaused: true,
-      groups: ownGroups(user),
-      sso: user.sso && { ...user.sso, groups: [] },
-    }),
-  });
-  await audit(ports, { action: "user.change", subject: name, detail: "refused by the provider" });
+  const deed = { action: "user.change", subject: name, detail: "refused by the provider" };
+  await withAudit(ports, deed, () =>
+    editUser(ports.own, {
+      name,
+      edit: (user) => ({
+        ...user,
+        ...roleChange(user, { role, now: ports.now() }),
+        sessionKey: randomId(),
+        invitation: undefined,
+        keysPaused: true,
+        groups: ownGroups(user),
+        sso: user.sso && { ...user.sso, groups: [] },
+      }),
+    }));
 }
 
 /** Takes the first name that no user has, and that nothing is stored under or attached to. */
@@ -143,25 +145,22 @@ export async function linkUser(
     throw new SkyringError("conflict", text);
   }
   const [issuer = "", subject = ""] = [person?.issuer, person?.subject];
-  await editUser(ports.own, {
-    name,
-    edit(user) {
-      const maker = caller.name === name ? undefined : makerOf(caller, now);
-      if (person && user.sso && isLinked(user, person)) {
-        return { ...user, sso: { ...user.sso, maker: user.sso.maker && maker } };
-      }
-      const sso = person ? { issuer, subject, seenAt: now, groups: [], maker } : undefined;
-      const keysPaused = now >= (keysPauseAt(user, directory.sso) ?? Infinity) || undefined;
-      // Whoever was linked before must not stay logged in.
-      const ended = user.sso && { sessionKey: randomId(), groups: ownGroups(user) };
-      return { ...user, sso, keysPaused, ...ended };
-    },
-  });
-  await audit(ports, {
-    action: person ? "sso.link" : "sso.unlink",
-    subject: name,
-    detail: subject,
-  });
+  const deed = { action: person ? "sso.link" : "sso.unlink", subject: name, detail: subject };
+  await withAudit(ports, deed, () =>
+    editUser(ports.own, {
+      name,
+      edit(user) {
+        const maker = caller.name === name ? undefined : makerOf(caller, now);
+        if (person && user.sso && isLinked(user, person)) {
+          return { ...user, sso: { ...user.sso, maker: user.sso.maker && maker } };
+        }
+        const sso = person ? { issuer, subject, seenAt: now, groups: [], maker } : undefined;
+        const keysPaused = now >= (keysPauseAt(user, directory.sso) ?? Infinity) || undefined;
+        // Whoever was linked before must not stay logged in.
+        const ended = user.sso && { sessionKey: randomId(), groups: ownGroups(user) };
+        return { ...user, sso, keysPaused, ...ended };
+      },
+    }));
 }
 
 /** Call it before the pool leaves its provider, which would otherwise resume all paused keys. */

@@ -4,7 +4,7 @@ import { messageOf, SkyringError } from "../../../../shared/base/errors.ts";
 import { SettingsPage } from "../../../../web/pages/pool/settings.tsx";
 import { poolNotifyUrl, setPoolNotifyUrl } from "../../../engine/health/notify_address.ts";
 import { postTest } from "../../../engine/health/webhook.ts";
-import { audit } from "../../../engine/people/audit.ts";
+import { withAudit } from "../../../engine/people/pending_commands.ts";
 import { randomSecret } from "../../../platform/disk/secret_file.ts";
 import { visitedOrigin } from "../../app/gateway_word.ts";
 import type { App } from "../../app/routes.ts";
@@ -36,13 +36,13 @@ export function routeSettingsPage(app: App, ui: Ui): void {
   });
   page.form(`${path}/notify`, async (asked) => {
     const url = fieldOf(asked, "url");
-    await setPoolNotifyUrl(own, url);
-    await audit(services, { action: "notify.set", subject: hostOf(url) ?? "" });
+    const deed = { action: "notify.set", subject: hostOf(url) ?? "" };
+    await withAudit(services, deed, () => setPoolNotifyUrl(own, url));
     return `${path}?done=saved`;
   });
   page.form(`${path}/notify/remove`, async () => {
-    await setPoolNotifyUrl(own, undefined);
-    await audit(services, { action: "notify.remove", subject: "" });
+    const deed = { action: "notify.remove", subject: "" };
+    await withAudit(services, deed, () => setPoolNotifyUrl(own, undefined));
     return `${path}?done=removed`;
   });
   page.form(`${path}/notify/test`, async ({ request: { signal } }) => {

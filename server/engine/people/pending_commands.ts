@@ -1,0 +1,192 @@
+// Records of commands that change accounts, keys, links or settings and have not finished yet. A
+// command stores its record before its first write, and deletes it after its audit entry.
+//
+// The record lets a repeated command tell an interrupted run from a wrong name, and lets any node
+// finish a command whose node has crashed (folders/interrupted_commands.ts).
+//
+// Invariant: access never depends on such a record, so a command also runs if the pool refuses it.
+
+import * as v from "valibot";
+import { type ErrorCode, hasCode, isRefusal, undefinedIf } from "../../../shared/base/errors.ts";
+import { sha256Text, toHex } from "../../../shared/base/hash.ts";
+import { commandFolder } from "../../../shared/names/own_names.ts";
+import {
+  audit,
+  auditEntryShape,
+  type AuditPorts,
+  type Deed,
+  hasAuditLog,
+  newAuditEntry,
+  storeAuditEntry,
+} from "./audit.ts";
+
+/** A command counts as interrupted once no node has worked on it for this long. */
+const claimMs = 30_000;
+/** A command that the pool could not finish can be repeated for this long. */
+const keepMs = 30 * 86_400_000;
+
+const finalCodes: readonly ErrorCode[] = [
+  "bad_name",
+  "bad_request",
+  "bad_setting",
+  "conflict",
+  "exists",
+  "forbidden",
+  "not_found",
+  "precondition_failed",
+  "too_large",
+];
+
+const shape = v.object({
+  /** The action and its target, such as `["group.remove", "office"]`. */
+  key: v.array(v.string()),
+  auditId: v.string(),
+  entry: auditEntryShape,
+  /** What finishing needs to know once the target has changed, such as ids or folder names. */
+  cleanup: v.array(v.string()),
+  /** When a node last worked on it, in ms since the epoch. */
+  claimedAt: v.number(),
+  /** Set if the pool tried to finish it and was refused. It does not try again. */
+  hasFailed: v.optional(v.boolean()),
+});
+
+const pendingRecords = { folder: commandFolder, shape } as const;
+
+/** A command that has started, with the audit entry to write when it has taken effect. */
+export type PendingCommand = v.InferOutput<typeof shape>;
+
+/** Records a command, replacing an earlier run with this key. Call it before the first write. */
+export async function beginCommand(
+  ports: AuditPorts,
+  { key, deed, cleanup = [] }: {
+    readonly key: readonly string[];
+    readonly deed: Deed;
+    readonly cleanup?: readonly string[];
+  },
+): Promise<PendingCommand> {
+  const { own, now } = ports.accounts.options;
+  const prepared = newAuditEntry(ports, deed);
+  const pending = { key: [...key], ...prepared, cleanup: [...cleanup], claimedAt: now() };
+  await logRefusal(ports, own.change(pendingRecords, { id: idOf(key), edit: () => pending }));
+  return pending;
+}
+
+/** The unfinished command with this key, if any. @throws {SkyringError} no_quorum */
+export async function findCommand(
+  { accounts }: AuditPorts,
+  key: readonly string[],
+): Promise<PendingCommand | undefined> {
+  return (await accounts.options.own.get(pendingRecords, idOf(key)))?.value;
+}
+
+/** Writes the audit entry of a command, optionally with another detail, and deletes its record. */
+export async function finishCommand(
+  ports: AuditPorts,
+  { key, auditId, entry }: PendingCommand,
+  detail: string = entry.detail,
+): Promise<void> {
+  await storeAuditEntry(ports.accounts, { auditId, entry: { ...entry, detail } });
+  await discardCommand(ports, key);
+}
+
+/** Deletes the record of a command without writing an audit entry. */
+export async function discardCommand(ports: AuditPorts, key: readonly string[]): Promise<void> {
+  await logRefusal(ports, ports.accounts.options.own.remove(pendingRecords, idOf(key)));
+}
+
+/** Awaits a step of a command. If the step is rejected for certain, the command is discarded. */
+export async function discardIfRejected<Result>(
+  ports: AuditPorts,
+  { pending, step }: { readonly pending: PendingCommand; readonly step: Promise<Result> },
+): Promise<Result> {
+  try {
+    return await step;
+  } catch (error) {
+    if (isFinalRefusal(error)) await discardCommand(ports, pending.key);
+    throw error;
+  }
+}
+
+/** Makes a change and writes its audit entry. A crash in between leaves a record of the attempt. */
+export async function withAudit<Result>(
+  ports: AuditPorts,
+  deed: Deed,
+  change: () => Promise<Result>,
+): Promise<Result> {
+  if (!await undefinedIf("not_ready", hasAuditLog(ports.accounts))) {
+    const result = await change();
+    await audit(ports, deed); // The change may have created the first group.
+    return result;
+  }
+  const key = [deed.action, deed.subject, deed.detail ?? ""];
+  const pending = await beginCommand(ports, { key, deed });
+  const result = await discardIfRejected(ports, { pending, step: change() });
+  await finishCommand(ports, pending);
+  return result;
+}
+
+/** Awaits a long step of a command, and keeps other nodes from taking the command over. */
+export async function keepClaimed(
+  ports: AuditPorts,
+  { pending, step }: { readonly pending: PendingCommand; readonly step: Promise<void> },
+): Promise<void> {
+  const { own, now, log } = ports.accounts.options;
+  const renew = () =>
+    own.changeIfThere(pendingRecords, {
+      id: idOf(pending.key),
+      edit: (record) => ({ ...record, claimedAt: now() }),
+    }).catch((error) => log.warn("command_claim_not_renewed", { error }));
+  const timer = setInterval(renew, claimMs / 3);
+  await step.finally(() => clearInterval(timer));
+}
+
+/**
+ * Calls `finish` for each interrupted command that this node can claim, and deletes expired
+ * records. @returns how many commands were finished @throws as OwnRecords.change()
+ */
+export async function takeOverCommands(
+  ports: AuditPorts,
+  finish: (pending: PendingCommand) => Promise<void>,
+): Promise<number> {
+  const { own, now, log } = ports.accounts.options;
+  const isIdle = ({ claimedAt }: PendingCommand) => Math.abs(now() - claimedAt) > claimMs;
+  let finished = 0;
+  for (const { id, value } of await Array.fromAsync(own.all(pendingRecords))) {
+    if (value.hasFailed && now() - value.claimedAt > keepMs) await own.remove(pendingRecords, id);
+    if (value.hasFailed || !isIdle(value)) continue;
+    const claim: { won?: PendingCommand | undefined } = {};
+    const edit = (record: PendingCommand) => {
+      claim.won = isIdle(record) ? { ...record, claimedAt: now() } : undefined;
+      return claim.won ?? record;
+    };
+    if (!await own.changeIfThere(pendingRecords, { id, edit }) || !claim.won) continue;
+    try {
+      await finish(claim.won);
+      finished++;
+    } catch (error) {
+      if (!isRefusal(error)) throw error;
+      log.warn("command_not_finished", { action: value.entry.action, error });
+      if (!isFinalRefusal(error)) continue;
+      await own.changeIfThere(pendingRecords, { id, edit: (one) => ({ ...one, hasFailed: true }) });
+    }
+  }
+  return finished;
+}
+
+/** After any other error, the write may have taken effect, or may succeed later. */
+function isFinalRefusal(error: unknown): boolean {
+  return hasCode(error, ...finalCodes) && !error.retriable;
+}
+
+async function logRefusal({ accounts }: AuditPorts, write: Promise<void>): Promise<void> {
+  try {
+    await write;
+  } catch (error) {
+    if (!isRefusal(error)) throw error;
+    accounts.options.log.warn("command_record_not_written", { error });
+  }
+}
+
+function idOf(key: readonly string[]): string {
+  return toHex(sha256Text(JSON.stringify(key))).slice(0, 32);
+}
