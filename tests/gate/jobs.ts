@@ -26,6 +26,9 @@ export interface Jobs {
   readonly waiting: readonly Job[];
 }
 
+/** Hears how many seconds a job took. */
+export type OnDone = (job: Job, seconds: number) => void;
+
 /** Priority of jobs that compute: they take the time that the others leave. */
 const computingNice = 10;
 /**
@@ -39,7 +42,7 @@ const sameFlags = { DENO_V8_FLAGS: nodeV8Flags().join() };
  * that wait, and one lane more begins with those that compute.
  * @throws when a run of tests leaves no report
  */
-export async function runJobs(jobs: Jobs): Promise<TestReport> {
+export async function runJobs(jobs: Jobs, onDone?: OnDone): Promise<TestReport> {
   const computing = jobs.computing.map((job) => ({ job, nice: computingNice }));
   const waiting = jobs.waiting.map((job) => ({ job, nice: 0 }));
   let report = emptyReport;
@@ -47,7 +50,12 @@ export async function runJobs(jobs: Jobs): Promise<TestReport> {
     const [first, second] = index === 0 ? [computing, waiting] : [waiting, computing];
     const take = () => first.shift() ?? second.shift();
     for (let next = take(); next !== undefined; next = take()) {
+      const startedAt = performance.now();
       const done = await runJob(next.job, { lane: index, nice: next.nice });
+      const seconds = (performance.now() - startedAt) / 1000;
+      const verdict = done.failed.length === 0 ? "passed" : "FAILED";
+      console.log(`${verdict} ${seconds.toFixed(1).padStart(6)} s  ${next.job.name}`);
+      onDone?.(next.job, seconds);
       report = joinReports(report, done);
     }
   };
@@ -63,13 +71,9 @@ interface Place {
 }
 
 async function runJob({ name, check, tests }: Job, place: Place): Promise<TestReport> {
-  const startedAt = performance.now();
-  const report = tests === undefined
+  return tests === undefined
     ? await runCheck(name, { args: check ?? [], nice: place.nice })
     : await runTests(tests, place);
-  const seconds = ((performance.now() - startedAt) / 1000).toFixed(1).padStart(6);
-  console.log(`${report.failed.length === 0 ? "passed" : "FAILED"} ${seconds} s  ${name}`);
-  return report;
 }
 
 async function runCheck(

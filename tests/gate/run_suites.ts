@@ -3,7 +3,8 @@
 
 import { join, relative, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
-import { type Job, runJobs, runTests } from "./jobs.ts";
+import { longestFirst, recordSeconds } from "./job_seconds.ts";
+import { type Job, type OnDone, runJobs, runTests } from "./jobs.ts";
 import { longTests } from "./long_tests.ts";
 import type { TestReport } from "./test_report.ts";
 
@@ -33,48 +34,34 @@ const groups = [
   "tests/http",
   "tests/gate",
 ];
-/** The longest, longest first. They begin, so that no lane ends long after the others. */
-const longest = [
-  "tests/release/upgrade_test.ts",
-  "tests/browser/dashboard_test.ts",
-  "tests/browser/tab_test.ts",
-  "tests/e2e/documents_test.ts",
-  "tests/e2e/programs_test.ts",
-  "tests/pool/stories/stories_test.ts",
-  "tests/release/stored_data_test.ts",
-  "tests/e2e/references_test.ts",
-  "tests/e2e/return_test.ts",
-  "tests/e2e/cut_test.ts",
-  "tests/e2e/repair_test.ts",
-  "tests/pool/life_test.ts",
-  "tests/pool/large_pool_test.ts",
-  "types",
-  "tests/unit",
-  "tests/unit/server/engine",
+/** What `--quick` runs without paths, chosen from seconds.json to take about three minutes. */
+const quickPaths = ["tests/unit", "tests/gate", "tests/manual", "tests/http/rights_table_test.ts"];
+const tooSlowForQuick = [
+  "tests/unit/server/apps",
   "tests/unit/server/engine/consensus",
   "tests/unit/server/platform",
-  "tests/unit/server/apps",
-  "tests/sim/mutants_test.ts",
 ];
-const quickFolders = ["tests/unit", "tests/gate"];
 const root = fileURLToPath(new URL("../..", import.meta.url));
 
-/** The whole gate. @throws when a run of tests leaves no report */
-export async function runGate(): Promise<TestReport> {
-  return await runAllTests([types, simulator, ...checks]);
+/** The whole gate. With `records`, it saves the seconds. @throws when a run leaves no report */
+export async function runGate({ records }: { readonly records: boolean }): Promise<TestReport> {
+  const seconds: Record<string, number> = {};
+  const report = await runAllTests(
+    [types, simulator, ...checks],
+    (job, took) => seconds[job.name] = took,
+  );
+  if (records) recordSeconds(seconds);
+  return report;
 }
 
-/**
- * The checks, and the tests under `paths`. Without paths, the unit tests and some runs of the
- * simulator. @throws as runGate()
- */
+/** The checks, and the tests under `paths` or else the quick ones. @throws as runGate() */
 export async function runQuickGate(paths: readonly string[]): Promise<TestReport> {
   await makeBundle();
-  const [folders, runs] = paths.length > 0 ? [paths, []] : [quickFolders, [simulator]];
-  const tests = jobsOf(gateFiles([...folders, "tests/tidy_test.ts"]));
+  const tests = jobsOf(gateFiles([...paths.length > 0 ? paths : quickPaths, "tests/tidy_test.ts"]))
+    .filter(({ name }) => paths.length > 0 || !tooSlowForQuick.includes(name));
   return await runJobs({
     computing: [],
-    waiting: longestFirst([types, ...tests, ...runs, ...checks]),
+    waiting: longestFirst([types, ...tests, ...checks]),
   });
 }
 
@@ -94,19 +81,14 @@ export function gateFiles(paths: readonly string[]): string[] {
   );
 }
 
-async function runAllTests(before: readonly Job[]): Promise<TestReport> {
+async function runAllTests(before: readonly Job[], onDone?: OnDone): Promise<TestReport> {
   await makeBundle();
   const files = gateFiles(["tests"]);
   const waits = (path: string) => /^tests\/(browser|e2e|pool|release)\//.test(path);
   return await runJobs({
     computing: longestFirst([...before, ...jobsOf(files.filter((path) => !waits(path)))]),
     waiting: longestFirst(jobsOf(files.filter(waits))),
-  });
-}
-
-function longestFirst(jobs: readonly Job[]): Job[] {
-  const rank = ({ name }: Job) => longest.includes(name) ? longest.indexOf(name) : longest.length;
-  return jobs.toSorted((one, other) => rank(one) - rank(other));
+  }, onDone);
 }
 
 /** A job for each group that has some of the files, and for each file of no group. */

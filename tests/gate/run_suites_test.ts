@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { longestFirst } from "./job_seconds.ts";
 import { longTests, soakArguments } from "./long_tests.ts";
 import { gateFiles } from "./run_suites.ts";
 
@@ -9,6 +10,12 @@ Deno.test("gateFiles() gives the tests under files and folders, but no long ones
   }
   assert.ok(gateFiles(["tests/gate"]).every((file) => file.startsWith("tests/gate/")));
   assert.deepEqual(gateFiles(["tests/gat", "server", ...longTests]), []);
+});
+
+Deno.test("longestFirst() starts with new jobs, and then with the slowest", () => {
+  const jobs = ["short", "new", "long"].map((name) => ({ name }));
+  const order = longestFirst(jobs, { short: 1, long: 90 }).map(({ name }) => name);
+  assert.deepEqual(order, ["new", "long", "short"]);
 });
 
 Deno.test("soakArguments() passes on what follows --, with paths and without", () => {
