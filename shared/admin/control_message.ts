@@ -97,7 +97,7 @@ const request = v.variant("kind", [
   v.strictObject({ kind: v.literal("look") }),
   /** How the asked node was started. Earlier releases refuse it. */
   v.strictObject({ kind: v.literal("settings") }),
-  /** Delete unreferenced blocks now. Earlier releases refuse `tellsKept`, and its answer. */
+  /** Delete unreferenced blocks now. Nodes of 0.5.0 report `keptBytes` only with `tellsKept`. */
   v.strictObject({ kind: v.literal("collect"), tellsKept: v.exactOptional(v.literal(true)) }),
   /** Give up blocks that have lost their names. */
   v.strictObject({ kind: v.literal("release") }),

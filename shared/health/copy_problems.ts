@@ -22,11 +22,8 @@ function unavailable(pool: Survey): Problem[] {
   const { away, layout, unreadableFiles: files } = pool;
   const none = unreadableBlocks(pool);
   const isAway = new Set(away.map(({ id }) => id));
-  // The placement gives a guess until there is a count. Earlier releases leave out of their count
-  // the blocks of which no owner answers.
-  const isCounted = pool.copies !== undefined &&
-    new Set(pool.present.map(({ version }) => version)).size === 1;
-  const uncovered = isCounted
+  // The placement gives a guess until there is a count.
+  const uncovered = pool.copies !== undefined
     ? []
     : layout.owners.filter(({ nodes }) => nodes.every((id) => isAway.has(id)));
   if (none === 0 && (uncovered.length === 0 || !pool.hasFiles)) return [];

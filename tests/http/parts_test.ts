@@ -9,7 +9,6 @@ import {
 import { MiB } from "../../shared/base/limits.ts";
 import { PartUploads, yieldsAfterMs } from "../../server/engine/buckets/part_uploads.ts";
 import { dropIdleUploads } from "../../server/engine/buckets/uploads.ts";
-import { createFixture } from "./app_fixture.ts";
 import { type Office, withOffice } from "./office.ts";
 import { type Ask, asking } from "./team.ts";
 
@@ -305,17 +304,3 @@ Deno.test("a link takes a part only twice at a time, and a file once however oft
     const [{ files, bytes }] = (await anna("GET /api/links")).json.items;
     assert.deepEqual([files, bytes], [1, size]);
   }));
-
-Deno.test("a file must come in one request while a node of 0.4.3 runs", async () => {
-  const row = createFixture().services.nodes()[0] ?? assert.fail();
-  for (const [state, status] of [["alive", 409], ["suspect", 409], ["dead", 200]] as const) {
-    const nodes = () => [row, { ...row, state, version: "0.4.3" }];
-    const answer = await createFixture({}, { nodes }).ask("/api/parts", {
-      method: "POST",
-      headers: { "content-type": "application/json" },
-      body: JSON.stringify({ name: "film" }),
-    });
-    const { sendWhole = false } = await answer.json();
-    assert.deepEqual([answer.status, sendWhole], [status, status === 409]);
-  }
-});

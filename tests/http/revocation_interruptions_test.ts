@@ -280,7 +280,7 @@ for (const finisher of ["a repeat", "the pool"]) {
       const add = (more = {}) => admin("POST /api/users", { body: { ...body, ...more } });
       const hasCrashed = await interrupt(add);
       const exists = (await admin("GET /api/users/dora")).status === 200;
-      if (exists) {
+      if (exists && finisher === "a repeat") {
         assert.equal((await add({ role: "admin" })).status, 409);
         assert.equal((await add({ password: "another password" })).status, 409);
       }

@@ -46,7 +46,7 @@
   }
 
   /**
-   * Resolves with nothing if the file must go in a single request, as to an older node.
+   * Resolves with nothing if the file must go in a single request.
    * @param {Sending} sending @returns {Promise<Answer | undefined>}
    */
   async function sendParts(sending) {
@@ -56,8 +56,7 @@
       sending,
       () => ask("POST", partsUrl + query, { body, headers, signal }),
     );
-    const isOlder = [404, 405].includes(begun.status) || begun.json?.fault === "damaged";
-    if (isOlder || begun.json?.sendWhole) return undefined;
+    if (begun.json?.sendWhole) return undefined;
     if (begun.status !== 200) return begun;
     const url = `${partsUrl}/${begun.json.id}`;
     let answer = await sendEach(sending, { url, stored: begun.json.parts });

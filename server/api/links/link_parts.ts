@@ -1,5 +1,4 @@
-// /s/parts/<grant>: uploads in parts through an upload link, with the requests of /api/parts. They
-// are not below the link's own address, where an older node would store each part as a file.
+// /s/parts/<grant>: uploads in parts through an upload link, with the requests of /api/parts.
 
 import type { Context } from "hono";
 import { linkUploadAnswer } from "../../../shared/api/link_answers.ts";
@@ -12,16 +11,15 @@ import {
 import type { LinkUploads } from "../../engine/links/link_uploads.ts";
 import type { OpenLink } from "../../engine/links/open_link.ts";
 import { type App, bytesType, route } from "../app/routes.ts";
-import type { Services } from "../app/services.ts";
 import type { Connection } from "../http/http_sockets.ts";
 import { readJson } from "../http/requests.ts";
 import { jsonResponse } from "../http/responses.ts";
-import { assertAllTakeParts, cidsIn, partIn, partParams } from "../rest/parts.ts";
+import { cidsIn, partIn, partParams } from "../rest/parts.ts";
 
 /** Adds the routes. `open` checks the grant of a request, and the link's password. */
 export function routeLinkParts(
   app: App,
-  { uploads, open, nodes }: Pick<Services, "nodes"> & {
+  { uploads, open }: {
     readonly uploads: LinkUploads;
     readonly open: (context: Context<{ Bindings: Connection }>) => Promise<OpenLink>;
   },
@@ -34,7 +32,6 @@ export function routeLinkParts(
     handle: async (context) => {
       const [link, { raw }] = [await open(context), context.req];
       const wish = { ...await readJson(raw, partsWish), signal: raw.signal };
-      assertAllTakeParts({ nodes });
       return jsonResponse(await uploads.begin(link, wish));
     },
   });

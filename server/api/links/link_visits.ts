@@ -49,7 +49,6 @@ export function routeLinkVisits(app: App, services: Services): void {
     }
   };
   routeLinkParts(app, {
-    nodes: services.nodes,
     uploads,
     async open({ req, env: connection }) {
       const address = { grant: req.param("grant") ?? "", name: "" };

@@ -11,8 +11,6 @@ import {
   partsWish,
   partUploadAnswer,
 } from "../../../shared/api/part_answers.ts";
-import { SkyringError } from "../../../shared/base/errors.ts";
-import type { NodeSnapshot } from "../../../shared/membership/status.ts";
 import { PartUploads, type SentPart } from "../../engine/buckets/part_uploads.ts";
 import { type App, bytesType, route } from "../app/routes.ts";
 import type { Services } from "../app/services.ts";
@@ -25,7 +23,6 @@ import { attributesIn, formIn, formQuery, pushAnswer } from "./file_push.ts";
 
 /** A CID with its quotes and a comma, and room for spaces. */
 const listBytesMax = partsMax * 80;
-const lastWithoutParts = "0.4.3";
 
 /** The number of a part in a path. */
 export const partParams: Readonly<Record<"number", v.GenericSchema>> = {
@@ -44,7 +41,6 @@ export function routeParts(app: App, services: Services): void {
     gives: partUploadAnswer,
     handle: async ({ req: { raw } }) => {
       const { name, ...wish } = await readJson(raw, partsWish);
-      assertAllTakeParts(services);
       const form = formIn(urlOf(raw).searchParams);
       const asked = { condition: writeCondition(raw.headers), signal: raw.signal };
       return jsonResponse(
@@ -95,18 +91,6 @@ export function routeParts(app: App, services: Services): void {
       return new Response(null, { status: 204 });
     },
   });
-}
-
-/**
- * Behind a gateway, any node may get the next part, and the release before has no route for it.
- * @throws {SkyringError} conflict, with `sendWhole`
- */
-export function assertAllTakeParts({ nodes }: Pick<Services, "nodes">): void {
-  const isOlder = ({ state, version }: NodeSnapshot) =>
-    version === lastWithoutParts && state !== "dead" && state !== "left";
-  if (!nodes().some(isOlder)) return;
-  const text = "Cannot upload in parts until all nodes are upgraded: send the file in one request";
-  throw new SkyringError("conflict", text, { data: { sendWhole: true } });
 }
 
 /** The part that a request brings. @throws {SkyringError} bad_setting, bad_request */

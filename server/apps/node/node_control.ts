@@ -275,10 +275,7 @@ function limitVersions(
   const { config, engines, workers, nodes } = options;
   const { holds } = engines.files;
   const idle = { more: false, progress: "another member does this" };
-  let steps = 0;
-  // The others look now and then, since the member on duty may be of a release without holds.
-  const step = async (signal: AbortSignal) =>
-    isOnDuty(options) || ++steps % 15 === 0 && !holds.isAny() ? await holds.look(signal) : idle;
+  const step = async (signal: AbortSignal) => isOnDuty(options) ? await holds.look(signal) : idle;
   workers.start({ name: "holds", everyMs: holdsMs, step });
   startVersionLimit({
     holds,

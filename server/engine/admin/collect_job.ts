@@ -5,10 +5,10 @@
 // A node refuses for some seconds after each start and each join, until all members have checked
 // their metadata (settlement.ts), and for a minute after a restart. Such a refusal is waited out.
 
-import { hasCode, messageOf, SkyringError, undefinedIf } from "../../../shared/base/errors.ts";
+import { hasCode, messageOf, SkyringError } from "../../../shared/base/errors.ts";
 import type { NodeId } from "../../../shared/base/ids.ts";
 import { formatSize } from "../../../shared/base/units.ts";
-import { counted, listed } from "../../../shared/base/words.ts";
+import { counted } from "../../../shared/base/words.ts";
 import { isGone, type Liveness } from "../../../shared/membership/status.ts";
 import type { Clock } from "../../platform/work/clock.ts";
 import type { Collected, Control } from "./control.ts";
@@ -52,9 +52,7 @@ export async function collectAll(run: CollectRun, ports: CollectPorts): Promise<
     ...ports.others().filter((one) => !isOffline(one)).map(({ id }) => id),
   ];
   const freed = { nodes: 0, blocks: 0, bytes: 0, kept: 0 };
-  const untold: string[] = [];
-  const add = (node: NodeId, done: Collected) => {
-    if (done.keptBytes === undefined) untold.push(ports.nameOf(node));
+  const add = (done: Collected) => {
     freed.nodes += 1;
     freed.blocks += done.blocks;
     freed.bytes += done.freedBytes;
@@ -63,7 +61,7 @@ export async function collectAll(run: CollectRun, ports: CollectPorts): Promise<
       state: "running",
       note:
         `${counted(freed.blocks, "block")} (${freed.bytes} bytes) removed on ${freed.nodes} of ` +
-        `${counted(nodes.length, "node")}${keptWords(freed.kept, untold)}`,
+        `${counted(nodes.length, "node")}${keptWords(freed.kept)}`,
       blocks: { done: freed.blocks, total: freed.blocks },
       bytes: { done: freed.bytes, total: freed.bytes },
     });
@@ -78,7 +76,7 @@ export async function collectAll(run: CollectRun, ports: CollectPorts): Promise<
   await Promise.all(nodes.map(async (node) => {
     while (!signal.aborted) {
       try {
-        return add(node, await collectOn(node, { ports, isForced, signal }));
+        return add(await collectOn(node, { ports, isForced, signal }));
       } catch (error) {
         // While a member is offline, no node collects, however long it waits.
         const mayWait = isPassing(error) && !ports.others().some(isOffline) && clock.now() < until;
@@ -90,7 +88,7 @@ export async function collectAll(run: CollectRun, ports: CollectPorts): Promise<
   }));
   signal.throwIfAborted();
   const [first] = failures;
-  if (first === undefined) return keptWords(freed.kept, untold);
+  if (first === undefined) return keptWords(freed.kept);
   const { node, error } = first;
   const others = failures.length > 1 ? ` and ${counted(failures.length - 1, "other node")}` : "";
   throw new SkyringError(
@@ -100,16 +98,11 @@ export async function collectAll(run: CollectRun, ports: CollectPorts): Promise<
   );
 }
 
-/** The end of a note. `untold` are nodes of the last release, which may keep blocks silently. */
-function keptWords(bytes: number, untold: readonly string[]): string {
-  const unknown = untold.length === 0
-    ? ""
-    : `; more may remain on ${listed(untold.toSorted())}, whose version does not report it`;
-  if (bytes === 0) return unknown;
-  return `; ${
-    formatSize(bytes)
-  } that were recently in use are kept for about two more minutes, or ` +
-    `until the running uploads and imports finish${unknown}`;
+/** The end of a note, which says how many bytes cannot be deleted yet. */
+function keptWords(bytes: number): string {
+  if (bytes === 0) return "";
+  return `; ${formatSize(bytes)} that were recently in use are kept for about two more ` +
+    "minutes, or until the running uploads and imports finish";
 }
 
 async function collectOn(
@@ -126,9 +119,7 @@ async function collectOn(
   }
   const options = { timeoutMs: collectMsMax, signal };
   if (isForced) await ports.control.ask(node, { kind: "release" }, options);
-  const told = ports.control.ask(node, { kind: "collect", tellsKept: true }, options);
-  const reply = await undefinedIf("bad_message", told) ??
-    await ports.control.ask(node, { kind: "collect" }, options);
+  const reply = await ports.control.ask(node, { kind: "collect", tellsKept: true }, options);
   if (reply.kind === "collected") return reply;
   throw new SkyringError("bad_message", `Cannot read answer: unexpected ${reply.kind}`);
 }

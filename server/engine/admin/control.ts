@@ -154,11 +154,7 @@ export class Control {
           ),
         };
       case "collect":
-        return this.#options.collect().then(({ keptBytes, ...done }) => ({
-          kind: "collected",
-          ...done,
-          ...request.tellsKept && keptBytes !== undefined && { keptBytes },
-        }));
+        return this.#options.collect().then((done) => ({ kind: "collected", ...done }));
       case "release":
         this.#options.release();
         return { kind: "done" };

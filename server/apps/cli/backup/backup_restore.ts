@@ -120,12 +120,8 @@ async function restoreOwn(run: Run, saved: ChosenRun): Promise<void> {
     try {
       const json = { ...JSON.parse(line), keys: saved.keys };
       name = String(json.name);
-      const answer = await run.client.request("POST", "/api/records", { json, isRepeatable: true });
-      // A node of 0.4.3 answers with a status alone.
-      const told = JSON.parse(await answer.text() || "null");
-      const { outcome, subject } = told === null
-        ? { outcome: answer.status === 201 ? "added" : "present", subject: null } as const
-        : readShape(restoredRecordAnswer, told);
+      const answer = await run.client.json("POST", "/api/records", { json, isRepeatable: true });
+      const { outcome, subject } = readShape(restoredRecordAnswer, answer);
       if (outcome === "added") run.counts.own++;
       if (outcome === "present") run.present++;
       else if (subject !== null) run.subjects[outcome].push(subject);

@@ -284,9 +284,8 @@ async function repeatedVersion(
   },
 ): Promise<PastVersion | undefined> {
   if (!versions.items.some(({ writtenAt }) => writtenAt > at)) return undefined;
-  // A node of 0.4.3 cannot list an earlier time.
-  const first = await undefinedIf("conflict", files.list(name, { at: Math.max(0, at) }).next());
-  const then = first?.done === false && first.value.name === name ? first.value : undefined;
+  const first = await files.list(name, { at: Math.max(0, at) }).next();
+  const then = !first.done && first.value.name === name ? first.value : undefined;
   const version = versions.items.find(({ cid }) => cid === then?.cid);
   return version && then && { ...version, writtenAt: then.modifiedAt };
 }

@@ -57,20 +57,18 @@ Deno.test("collectAll() gives up at last, and at once where waiting is of no use
   for (const one of lasting) assert.deepEqual([one.time, typeof one.failure], [0, "string"]);
 });
 
-Deno.test("collectAll() says what stays, and asks an earlier release in its own words", async () => {
-  const done = { kind: "collected", blocks: 1, freedBytes: 5 } as const;
-  const unknown = new SkyringError("bad_message", "Cannot run the request to desk");
+Deno.test("collectAll() adds up the bytes that stay on all nodes", async () => {
+  const done = { kind: "collected", blocks: 1, freedBytes: 5, keptBytes: 1_000_000 } as const;
   const kept = await collectAll({ signal: new AbortController().signal }, {
     self: attic,
     others: () => [{ id: desk, state: "alive" }],
     nameOf: (id) => id,
     control: {
-      ask: (_, asked) => "tellsKept" in asked ? Promise.reject(unknown) : Promise.resolve(done),
+      ask: () => Promise.resolve(done),
     },
     collect: () => Promise.resolve({ ...done, keptBytes: 2_000_000 }),
     release: () => assert.fail("it was not forced"),
     clock: { now: () => 0, sleep: () => assert.fail("nothing is to wait for") },
   });
-  assert.match(kept, /^; 2(\.0+)? MB .* are kept for about two more minutes/);
-  assert.ok(kept.endsWith(`; more may remain on ${desk}, whose version does not report it`), kept);
+  assert.match(kept, /^; 3(\.0+)? MB .* are kept for about two more minutes/);
 });
