@@ -36,7 +36,7 @@ export function routeSettingsPage(app: App, ui: Ui): void {
   });
   page.form(`${path}/notify`, async (asked) => {
     const url = fieldOf(asked, "url");
-    const deed = { action: "notify.set", subject: hostOf(url) ?? "" };
+    const deed = { action: "notify.set", subject: URL.parse(url)?.host ?? "" };
     await withAudit(services, deed, () => setPoolNotifyUrl(own, url));
     return `${path}?done=saved`;
   });
