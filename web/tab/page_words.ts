@@ -86,7 +86,8 @@ export function noticesMarkup(state: TabState, mine: boolean): string {
   if (state.storage.refused) {
     notices.push(notice(
       "This browser's storage is full.",
-      "Its disk or its own limit is full. Lower the limit below, or remove some files.",
+      "The disk is full, or the storage quota is reached. Lower the limit below, or remove " +
+        "some files.",
     ));
   }
   if (state.storage.kept === "memory") {

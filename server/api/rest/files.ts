@@ -55,7 +55,7 @@ export function routeFiles(app: App, services: Services): void {
     },
   });
   route(app, "POST /api/files", {
-    summary: "What the pool has under the given names",
+    summary: "Looks up several files by name",
     access: "member",
     body: findBody,
     gives: foundFilesAnswer,

@@ -255,8 +255,8 @@ function Fingers({ view: { selected, pool } }: { readonly view: RingPageView }) 
           <p>
             {nameOf(selected.node)} knows {selected.fingers.length === 0
               ? "no other node yet"
-              : selected.fingers.map(nameOf).join(", ")}. Lookups start with the one nearest before
-            the key.
+              : selected.fingers.map(nameOf).join(", ")}. Lookups start with the one that most
+            closely precedes the key.
           </p>
         )}
       <p>

@@ -41,6 +41,8 @@ export function grantOf([access = "", folder = ""]: readonly string[]): object {
     throw misuse(`Cannot grant ${access}: expected read, write or none`);
   }
   // An empty variable in a script must not open the whole pool.
-  if (folder === "") throw misuse("Cannot grant an empty name: write / for all folders");
+  if (folder === "") {
+    throw misuse("Cannot grant access to an empty folder name: write / for all folders");
+  }
   return { grants: [{ folder, access }] };
 }

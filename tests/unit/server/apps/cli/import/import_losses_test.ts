@@ -232,7 +232,7 @@ Deno.test("import opens no bucket further than the old store, and names one that
     Object.assign(answers, { "box?policy": 404, "box?acl": 404 });
     assert.match(
       await failureOf(bench, ...line),
-      /acl of box: the pool keeps[^]*policy of box: the/,
+      /acl of box: the pool has[^]*policy of box: the/,
     );
     await bench.run("bucket", "box", "--public", "none");
     await bench.run(...line);
