@@ -13,6 +13,8 @@ import { modeMax, mtimeMax } from "./file_attributes.ts";
 /** Who began a state, and how. */
 export interface Cause {
   readonly by?: string | undefined;
+  /** The id of the user's key that made the change. Nodes of 0.5.0 drop it. */
+  readonly keyId?: string | undefined;
   /** The other name of a rename or copy: where the file came from, or where it went. */
   readonly other?: string | undefined;
   /** True if the file is a copy of `other`. */
@@ -55,9 +57,9 @@ export function placeAt(timeline: readonly NameState[], at: number): number {
 
 /** A state as it is stored. */
 export function wireOfState(state: NameState): readonly unknown[] {
-  const { from, content, mtime, mode, by, other, isCopy, isRoutine } = state;
+  const { from, content, mtime, mode, by, other, isCopy, isRoutine, keyId } = state;
   const flags = (isCopy ? copyFlag : 0) | (isRoutine ? routineFlag : 0);
-  const fields = [from, content, mtime, mode, by, other, flags || undefined];
+  const fields = [from, content, mtime, mode, by, other, flags || undefined, keyId];
   return fields.slice(0, fields.findLastIndex((one) => one !== undefined) + 1)
     .map((one) => one ?? null);
 }
@@ -67,7 +69,7 @@ export function timelineOfWire(wire: unknown): readonly NameState[] | undefined 
   if (!Array.isArray(wire) || wire.length > statesMax) return undefined;
   const states: NameState[] = [];
   for (const item of wire) {
-    const [from, content, mtime, mode, by, other, flags]: unknown[] = Array.isArray(item)
+    const [from, content, mtime, mode, by, other, flags, keyId]: unknown[] = Array.isArray(item)
       ? item
       : [];
     if (!isWhole(from, 0) || typeof content !== "string") return undefined;
@@ -81,6 +83,7 @@ export function timelineOfWire(wire: unknown): readonly NameState[] | undefined 
       ...typeof other === "string" && { other },
       ...(set & copyFlag) !== 0 && { isCopy: true },
       ...(set & routineFlag) !== 0 && { isRoutine: true },
+      ...isText(keyId, 64) && { keyId },
     });
   }
   return states;

@@ -60,7 +60,7 @@ export function withTimeline(before: FileEntry, after: FileEntry, change: TimedC
   // Most files never change, and their record says all by itself.
   const writtenAt = after.current?.writtenAt ?? changedAt;
   const isPlain = earlier.length + after.expiring.length === 0 && first?.other === undefined &&
-    first?.from === writtenAt;
+    first?.keyId === undefined && first?.from === writtenAt;
   if (first === undefined || isPlain) return { ...after, timeline: undefined };
   return { ...after, timeline: [{ ...first, mtime: undefined, mode: undefined }, ...earlier] };
 }

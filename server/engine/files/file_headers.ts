@@ -17,7 +17,8 @@ export function createFileHeaders(histories: Histories): Pick<Pool, "setHeaders"
           const headers = editHeaders(file.headers ?? {});
           return headers && { ...file, headers, mtime: mtime ?? file.mtime };
         });
-      const change = { edit, cause: () => ({ by: caller.by }), ...changeOf(caller, "headers") };
+      const cause = () => ({ by: caller.by, keyId: caller.keyId });
+      const change = { edit, cause, ...changeOf(caller, "headers") };
       const written = await histories.change(name, change);
       if (!written.ok) throw conditionFailed(name, written.value);
       const { value } = written;

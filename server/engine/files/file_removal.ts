@@ -102,7 +102,8 @@ export function createFileRemoval(
       };
       const cause = () => {
         const other = renamed === undefined ? options.returnsTo : movedTo;
-        return { by, other, isRoutine: options.isRoutine, takesVersions: renamed?.skipsTrash };
+        const { keyId, isRoutine } = options;
+        return { by, keyId, other, isRoutine, takesVersions: renamed?.skipsTrash };
       };
       const change = { edit, cause, ...changeOf(options, "delete") };
       const written = await ports.histories.change(name, change);

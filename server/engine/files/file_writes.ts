@@ -336,7 +336,7 @@ async function decideName(
     holdsFor(condition, { name, entry })
       ? putVersion(entry, { ...put, brought: [...brought, ...predecessors], open })
       : undefined;
-  const cause = () => ({ ...origin, by, isRoutine: options.isRoutine });
+  const cause = () => ({ ...origin, by, keyId: options.keyId, isRoutine: options.isRoutine });
   const change = { edit, cause, wasChecked: true, ...changeOf(options, what) };
   const written = await ports.histories.change(name, change);
   if (!written.ok) throw conditionFailed(name, written.value);

@@ -65,6 +65,8 @@ export interface ChangePorts {
 export interface ChangeCaller {
   /** The user who asks. Their pool sets it (people/guarded_pool.ts). */
   readonly by?: string | undefined;
+  /** The id of that user's key, if the request came with one. */
+  readonly keyId?: string | undefined;
   /** True for an upload through a link. It has the rights of the link's maker, but not the name. */
   readonly isVisitor?: boolean | undefined;
   /** True for a user who is no admin. */

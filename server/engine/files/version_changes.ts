@@ -32,7 +32,7 @@ export function createVersionChanges(
         if (allows?.({ ...removed, isAlone: found.history.length === 1 }) === false) return;
         return removeVersion(entry, { found, open, now });
       };
-      const cause = () => ({ by: caller.by });
+      const cause = () => ({ by: caller.by, keyId: caller.keyId });
       const change = {
         edit,
         cause,

@@ -103,6 +103,7 @@ function signed(pool: Pool, caller: Caller): Pool {
   const sign = <Options extends ChangeCaller>(options: Options): Options => ({
     ...options,
     by: options.isVisitor ? visitorName : author,
+    keyId: options.isVisitor || caller.name === undefined ? undefined : caller.keyId,
     isMember: isMember(caller),
   });
   return {
@@ -115,6 +116,8 @@ function signed(pool: Pool, caller: Caller): Pool {
     join: (parts, options) => pool.join(parts, sign(options)),
     remove: (name, options = {}) => pool.remove(name, sign(options)),
     setReplicas: (name, count, options = {}) => pool.setReplicas(name, count, sign(options)),
+    setHeaders: (name, edit, options = {}) => pool.setHeaders(name, edit, sign(options)),
+    kept: { ...pool.kept, remove: (name, order) => pool.kept.remove(name, sign(order)) },
   };
 }
 
