@@ -83,16 +83,26 @@ export const versionsShape = v.object({
   items: v.array(v.object(version)),
 });
 
-/** What became of a move. */
+/** What every answer about an operation on a folder says. */
+export const operationFields = {
+  files: count,
+  stayed: v.pipe(
+    v.array(v.object({ name: text, code: text, detail: text })),
+    v.description("Files that were left as they were, and why"),
+  ),
+  failed: v.pipe(v.optional(count), v.description("How many they are, if these are not all")),
+  isDone: v.pipe(v.boolean(), v.description("If false, repeat the request to wait for the end")),
+  job: v.pipe(
+    v.optional(v.object({ id: text, done: count, total: count })),
+    v.description("The job that is still running, with its progress in files"),
+  ),
+};
+
+/** The result of a move, or its progress. */
 export const movedAnswer = answer(
   "Moved",
   v.object({
-    files: count,
-    stayed: v.pipe(
-      v.array(v.object({ name: text, code: text, detail: text })),
-      v.description("Files of a folder that still have their old names, and why"),
-    ),
-    isDone: v.pipe(v.boolean(), v.description("If false, repeat the request to continue")),
+    ...operationFields,
     carried: v.pipe(v.optional(texts), v.description("What was attached, and has moved along")),
     ended: v.pipe(v.optional(texts), v.description("What was attached, and could not move")),
   }),

@@ -4,6 +4,7 @@ import * as v from "valibot";
 import { attachmentKinds } from "../folders/attachment.ts";
 import { accessLevels } from "../people/rights.ts";
 import { answer, bytes, count, type Shaped, text } from "./fields.ts";
+import { operationFields } from "./file_answers.ts";
 
 const attachments = v.array(v.object({
   kind: v.picklist(attachmentKinds),
@@ -43,6 +44,12 @@ export type FolderView = Shaped<typeof folderAnswer>;
 
 /** What was ended on the name of a deleted folder. */
 export const detachedAnswer = answer("Detached", v.object({ ended: attachments }));
+
+/** The result of a deletion, or its progress. */
+export const deletedFolderAnswer = answer(
+  "DeletedFolder",
+  v.object({ ...operationFields, ended: attachments }),
+);
 
 /** Whether a folder was moved since a time. */
 export const folderMoveAnswer = answer(

@@ -5,7 +5,7 @@
 //   refused   no confirmation helps
 //
 // Invariant: no attachment that moves applies to a file that it did not apply to before. The plan
-// is made again for each turn of a rename, and is the same for all that is still on the old name.
+// is made again for each step of a rename, and is the same for all that is still on the old name.
 
 import { SkyringError } from "../base/errors.ts";
 import { sha256Text, toHex } from "../base/hash.ts";
@@ -44,8 +44,10 @@ export interface RenameFacts {
   /** Those of the two top folders. */
   readonly settings: { readonly source: BucketSettings; readonly target: BucketSettings };
   readonly targetHeld: typeof targetContents[number];
-  /** Whether an earlier turn has given all files their new names. */
+  /** Whether all files have their new names. */
   readonly hasAllFiles: boolean;
+  /** Hashes of what was attached at the start. Anything newer moves if it can, and else stays. */
+  readonly planned?: readonly string[];
   /** What counts only before the first change; undefined for a rename that has begun. */
   readonly start: {
     readonly targetExists: boolean;
@@ -73,7 +75,12 @@ export function planRename(facts: RenameFacts): RenamePlan {
   const isLeftover = (item: Attachment) =>
     facts.hasAllFiles && item.kind === "setting" && parentOf(from) === "" && mayEnd(caller, item);
   const leftovers = facts.source.filter(isLeftover);
-  const attached = attachedWithin(facts.source, from).filter((item) => !isLeftover(item));
+  const planned = facts.planned && new Set(facts.planned);
+  const isPlanned = (item: Attachment): boolean =>
+    planned === undefined || planned.has(attachmentHash(item, from)) ||
+    item.kind !== "own-folder" && whyUnmovable(item, facts) === undefined && mayMove(item, facts);
+  const attached = attachedWithin(facts.source, from)
+    .filter((item) => !isLeftover(item) && isPlanned(item));
   assertPossible(facts, attached);
   const reasons = new Map(attached.map((item) => [item, whyUnmovable(item, facts)]));
   const ends = attached.filter((item) => reasons.get(item) !== undefined);
@@ -106,8 +113,7 @@ export function changesOfCopies(
   { from, to, source, target, hasAllFiles }: RenameFacts,
   { moves, copied }: { readonly moves: readonly Attachment[]; readonly copied: readonly string[] },
 ): { readonly missing: Attachment[]; readonly stale: Attachment[]; readonly copied: string[] } {
-  const hash = ({ kind, id, folder, access }: Attachment, below: string) =>
-    toHex(sha256Text(JSON.stringify([kind, id, access, folder.slice(below.length)]))).slice(0, 8);
+  const hash = attachmentHash;
   const hashesIn = (items: readonly Attachment[], folder: string) =>
     new Set(attachedWithin(items, folder).map((item) => hash(item, folder)));
   const [known, old, present] = [new Set(copied), hashesIn(source, from), hashesIn(target, to)];
@@ -120,6 +126,12 @@ export function changesOfCopies(
   );
   const added = hashesIn(missing, from).difference(present);
   return { missing, stale, copied: [...copied.filter((one) => old.has(one)), ...added] };
+}
+
+/** Identifies an attachment within a folder, whatever that folder is called. */
+export function attachmentHash({ kind, id, folder, access }: Attachment, within: string): string {
+  const fields = [kind, id, access, folder.slice(within.length)];
+  return toHex(sha256Text(JSON.stringify(fields))).slice(0, 8);
 }
 
 function assertPossible({ from, start, settings }: RenameFacts, attached: Attachment[]): void {

@@ -50,7 +50,8 @@ export const poolCases: readonly ClientTest[] = [
       same(await codeOf(folders.detach("seen")), "conflict");
       same(await folders.copy("seen", "seen-too"), { files: 1 });
       same(await codeOf(folders.copy("seen", "seen-too")), "exists");
-      await files.delete("seen-too/a");
+      same(await folders.delete("seen-too"), { files: 1, stayed: [], ended: [] });
+      same(await codeOf(folders.delete("seen-too")), "not_found");
       await files.trash.empty("seen-too/");
       await files.delete("seen/a");
       same((await folders.detach("seen")).map((one) => one.id), [id]);

@@ -19,7 +19,6 @@ import { createKeyPool } from "../unit/server/engine/keys/key_pool.ts";
 import { createFakePolicies, createFakeVoters } from "./fake_policies.ts";
 import { createFakeActions, healLines } from "./fake_actions.ts";
 import { createPool } from "../../server/engine/files/pool_service.ts";
-import { dropMovedVersions } from "../../server/engine/folders/old_versions.ts";
 import { createFindContents } from "../../server/engine/links/kept_contents.ts";
 import { createFixturePool, type FixturePool } from "./fixture_pool.ts";
 import { testToken } from "./token_fetch.ts";
@@ -28,9 +27,7 @@ import { fixtureHealth } from "./fixture_health.ts";
 import { Accounts, type AccountsOptions } from "../../server/engine/people/accounts.ts";
 import { tokenHolder } from "../../shared/people/rights.ts";
 import { servicesOf } from "../../server/api/app/caller_services.ts";
-import { registerCopyJob } from "../../server/engine/folders/folder_copies.ts";
-import { registerFolderJobs } from "../../server/engine/folders/folder_jobs.ts";
-import { fixtureJobs } from "./fixture_undo.ts";
+import { fixtureJobs, fixtureOperations } from "./fixture_undo.ts";
 
 export const fixturePort = 7_000;
 /** Shared by all tests, because its key is slow to compute. */
@@ -197,14 +194,16 @@ export function createFixture(
   const own = services.own ?? new OwnRecords(createPool({ ...ports, isOwn: true }));
   const accounts = services.accounts ??
     testAccounts({ own, catalog: ports.catalog, now: ports.now });
-  const { jobs: _jobs, database: _database, ...bulk } = fixtureJobs(ports, { pool, own, accounts });
+  const { bulkJobs, undoFor, findJob } = fixtureJobs(ports, { pool, own, accounts });
   const full: Services = {
     caller: tokenHolder,
     accounts,
     pool,
     own,
     buckets: ports.buckets,
-    ...bulk,
+    undoFor,
+    findJob,
+    operations: fixtureOperations(ports, { bulkJobs, portsOf: (one) => servicesOf(full, one) }),
     poolRecords: noPoolRecords,
     hasSecret: true,
     sets: noSets,
@@ -233,7 +232,7 @@ export function createFixture(
     wanted: () => ({ items: [], next: null }),
     holds: (cid) => pool.holds(cid),
     providers: () => Promise.resolve([{ id: "12D3KooWB", addresses: ["/ip4/127.0.0.1/tcp/1"] }]),
-    ...wholePoolServices(ports, () => full.now()),
+    ...wholePoolServices(ports),
     shareKey: () => new Uint8Array(32).fill(7),
     accessKeys: () => [new Uint8Array(32).fill(8)],
     nodeActions: createFakeActions(),
@@ -247,7 +246,6 @@ export function createFixture(
     metrics: () => [],
     ...services,
   };
-  registerJobs(bulk.bulkJobs, { portsOf: (one) => servicesOf(full, one), clock: ports.clock });
   const app = createApp(full);
   const askAsStranger: Fixture["ask"] = async (path, init = {}) => {
     const url = path.startsWith("http") ? path : `http://127.0.0.1:${fixturePort}${path}`;
@@ -261,21 +259,14 @@ export function createFixture(
   return { app, pool, services: full, logged, ask, askAsStranger };
 }
 
-function registerJobs(...args: Parameters<typeof registerFolderJobs>): void {
-  registerFolderJobs(...args);
-  registerCopyJob(...args);
-}
-
 /** The services that a node builds on the pool that reaches every name. */
 function wholePoolServices(
   ports: FixturePool["ports"],
-  now: () => number,
-): Pick<Services, "links" | "dropMovedVersions"> {
+): Pick<Services, "links"> {
   const pool = createPool({ ...ports, isOwn: true });
   const findContents = createFindContents({ ...ports, kept: pool.kept });
   return {
     links: { useFeature: () => Promise.resolve(), findContents, openContent: pool.openCid },
-    dropMovedVersions: (folder) => dropMovedVersions({ pool, now }, folder),
   };
 }
 

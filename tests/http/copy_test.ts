@@ -2,13 +2,9 @@
 
 import assert from "node:assert/strict";
 import { jobEnded, type JobSnapshot } from "../../shared/admin/job.ts";
-import { tokenHolder } from "../../shared/people/rights.ts";
-import type { BulkRun } from "../../server/engine/bulk/bulk_jobs.ts";
-import { registerCopyJob } from "../../server/engine/folders/folder_copies.ts";
 import { SkyringClient } from "../../web/client/skyring_client.ts";
 import { until } from "../e2e/until.ts";
 import { createFixture } from "./app_fixture.ts";
-import { createFixturePool } from "./fixture_pool.ts";
 import { withVerbs } from "../unit/server/apps/cli/verb_bench.ts";
 import { withOffice } from "./office.ts";
 import type { Ask } from "./team.ts";
@@ -82,7 +78,7 @@ Deno.test("a folder copy is validated before it starts", () =>
 
 Deno.test("a copy stops before its next page when its user loses access", () =>
   withOffice(async ({ bob, order, ports, names }) => {
-    for (let at = 0; at < 300; at++) {
+    for (let at = 0; at < 9; at++) {
       await ports.pool.push(new Blob(["x"]).stream(), { name: `team/offers/${at}` });
     }
     const held = holdFirstCopy(ports);
@@ -91,41 +87,8 @@ Deno.test("a copy stops before its next page when its user loses access", () =>
     await order("PATCH /api/users/bob", { grants: [{ folder: "team", access: "none" }] });
     release();
     assert.equal((await job).error?.code, "forbidden");
-    assert.ok((await names()).filter((name) => name.startsWith("bob/all/")).length <= 256);
+    assert.ok((await names()).filter((name) => name.startsWith("bob/all/")).length <= 3);
   }));
-
-Deno.test("a copy that runs again keeps later writes and deletions, and reports them", async () => {
-  let time = 1_700_000_000_000;
-  const pool = createFixturePool(() => time);
-  const put = (name: string, text: string) => pool.push(new Blob([text]).stream(), { name });
-  for (const name of ["deleted", "same", "written"]) await put(`a/${name}`, name);
-  let work = (_run: BulkRun): Promise<void> => Promise.resolve();
-  registerCopyJob({ register: (_kind, given) => void (work = given) }, {
-    portsOf: () => ({ pool }),
-    clock: pool.ports.clock,
-  });
-  const job = { folders: [{ from: "a/", to: "b/" }], replace: true, startedAt: time += 1_000 };
-  const runFromStart = () =>
-    work({
-      id: "0123456789abcdef",
-      params: { job: JSON.stringify(job) },
-      signal: new AbortController().signal,
-      mark: "",
-      isCancelled: () => false,
-      report: () => undefined,
-      setMark: () => Promise.resolve(),
-      activeCaller: () => Promise.resolve(tokenHolder),
-    });
-  time += 1_000;
-  await runFromStart();
-  await runFromStart();
-  await pool.remove("b/deleted");
-  await put("b/written", "later");
-  const { cid } = await pool.stat("b/written");
-  await assert.rejects(runFromStart(), /Cannot copy 2 of 3 files.*b\/deleted was written or/);
-  assert.equal(await pool.peek("b/deleted"), undefined);
-  assert.equal((await pool.stat("b/written")).cid, cid);
-});
 
 Deno.test("the client refuses to copy a folder with hidden names", () =>
   withOffice(async ({ endpoint }) => {

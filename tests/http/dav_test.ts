@@ -199,7 +199,7 @@ Deno.test("a move that broke off goes on, and what was moved stays as it is now"
   }
   const move = { headers: { destination: "/dav/b", overwrite: "F" } };
   assert.equal(await statusOf(fixture, "MOVE", "/dav/a", move), 207);
-  assert.deepEqual([...pool.files().keys()].sort(), ["a/", "a/2", "b/", "b/1", "b/2", "b/3"]);
+  assert.equal([...pool.files().keys()].sort().join(" "), "a/ a/2 a/3 b/ b/1 b/2 b/3");
   isBroken = false;
   await statusOf(fixture, "PUT", "/dav/b/2", { body: "changed" });
   await statusOf(fixture, "PUT", "/dav/a/4", { body: "4" });

@@ -3,6 +3,9 @@
 import { SkyringError } from "../../shared/base/errors.ts";
 import { jobMigrations, Jobs } from "../../server/engine/admin/jobs.ts";
 import { BulkJobs, type BulkPorts } from "../../server/engine/bulk/bulk_jobs.ts";
+import { unlocksWith } from "../../server/api/dav/locks.ts";
+import { createPool } from "../../server/engine/files/pool_service.ts";
+import { type OperationPorts, Operations } from "../../server/engine/folders/operations.ts";
 import { createUndo, type UndoOptions } from "../../server/engine/undo/undo.ts";
 import { type createPoolPorts, memoryDatabase } from "../unit/server/engine/files/real_pool.ts";
 
@@ -38,4 +41,19 @@ export function fixtureJobs(
   };
   const undoFor = createUndo({ ...ports, ...parts, jobs: bulkJobs, findJob });
   return { jobs, database, bulkJobs, undoFor, findJob };
+}
+
+/** The operations on folders of one node. Small pages make every test cross their boundaries. */
+export function fixtureOperations(
+  ports: ReturnType<typeof createPoolPorts>,
+  { bulkJobs, ...parts }: Pick<OperationPorts, "portsOf" | "pageSize"> & { bulkJobs: BulkJobs },
+) {
+  return new Operations({
+    jobs: bulkJobs,
+    names: ports,
+    wholePool: createPool({ ...ports, isOwn: true }),
+    unlocksWith: (tokens) => unlocksWith(tokens, ports.now),
+    pageSize: 3,
+    ...parts,
+  });
 }

@@ -2,9 +2,6 @@
 
 import assert from "node:assert/strict";
 import { policyRecords } from "../../shared/policies/policy.ts";
-import { tokenHolder } from "../../shared/people/rights.ts";
-import { renameAll } from "../../server/engine/folders/folder_renames.ts";
-import { dropMovedVersions, type MovedFolder } from "../../server/engine/folders/old_versions.ts";
 import { rename, setPolicy, statusFor, withOffice } from "./office.ts";
 
 const offers = { from: "team/offers/", to: "team/2026/" };
@@ -66,7 +63,7 @@ Deno.test("rights stay while a file cannot move, and a change meanwhile counts f
 Deno.test("a rename that breaks off after any write opens nothing, and the same order ends it", async () => {
   for (let writes = 0, hasBroken = true; hasBroken; writes++) {
     await withOffice(async (office) => {
-      const { admin, anna, carl, order, attached, ports: { pool, own }, accounts } = office;
+      const { admin, anna, carl, order, attached, ports: { pool, own } } = office;
       await order("PATCH /api/buckets/team", { versioning: "Enabled", quota: 999, expireDays: 9 });
       await setPolicy(office, "team/");
       const before = await attached("team/");
@@ -79,23 +76,9 @@ Deno.test("a rename that breaks off after any write opens nothing, and the same 
           throw new Error("killed");
         })
       );
-      const links = { useFeature: () => Promise.resolve() };
-      const ports = {
-        pool,
-        own,
-        accounts,
-        buckets: { usedBy: () => Promise.resolve(0) },
-        links,
-        dropMovedVersions: (folder: MovedFolder) =>
-          dropMovedVersions({ pool, now: Date.now }, folder),
-        caller: tokenHolder,
-        now: Date.now,
-        accessKeys: () => [],
-      };
       const pair = { from: "team/", to: "crew/" };
-      await renameAll(ports, { pairs: [pair], onTaken: "refuse", caller: {} }).catch((error) => {
-        assert.equal(error.message, "killed");
-      });
+      const { status } = await rename(admin, pair);
+      assert.ok(status === 200 || status === 500 && hasBroken);
       restore.forEach((undo) => undo());
 
       const at = `after ${writes} writes`;

@@ -70,6 +70,7 @@ const requests: readonly (readonly [operation: string, path: string, json?: unkn
   ["POST /api/moves", "/api/moves", { from: "anna/in/", to: "anna/out/" }],
   ["GET /api/moves", "/api/moves?folder=anna/in/&at=0"],
   ["GET /api/folders", "/api/folders?name=anna/"],
+  ["DELETE /api/folders", "/api/folders?name=anna/out/&detach=1"],
   ["DELETE /api/attachments", "/api/attachments?folder=media/"],
   ["DELETE /api/files/{name}", "/api/files/b"],
   ["GET /api/trash", "/api/trash"],

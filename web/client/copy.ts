@@ -7,6 +7,7 @@ import { hasCode, SkyringError } from "../../shared/base/errors.ts";
 import { waitFor } from "../../shared/peer/wait.ts";
 import { readShape } from "./answer_shape.ts";
 import type { CallOptions, Connection } from "./connection.ts";
+import type { JobProgress } from "./operations.ts";
 
 const jobShape = fieldsOf(jobAnswer, ["id", "state", "blocks", "error"]);
 const startShape = v.object({ job: v.nullable(jobShape) });
@@ -20,9 +21,7 @@ export interface CopyOptions extends CallOptions {
   /** Replaces existing files, and merges two folders. By default an existing target is an error. */
   readonly replace?: boolean | undefined;
   /** Called while a folder is copied, with the number of copied files and of all files. */
-  readonly onProgress?:
-    | ((files: { readonly done: number; readonly total: number }) => void)
-    | undefined;
+  readonly onProgress?: ((job: JobProgress) => void) | undefined;
 }
 
 /** The result of a copy. */
@@ -47,7 +46,7 @@ export async function copyAtNode(
   if (job === null) return { files: 1 };
   const path = `/api/copy/${job.id}`;
   for (let heardAt = Date.now(); job.state === "running" || job.state === "waiting";) {
-    onProgress?.(job.blocks);
+    onProgress?.({ id: job.id, ...job.blocks });
     await waitFor(pollMs, call.signal);
     try {
       job = readShape(jobShape, (await connection.askJson("GET", path, call)).value);
@@ -57,7 +56,7 @@ export async function copyAtNode(
       if (isFinal || Date.now() - heardAt > silenceMsMax) throw error;
     }
   }
-  onProgress?.(job.blocks);
+  onProgress?.({ id: job.id, ...job.blocks });
   if (job.state === "done") return { files: job.blocks.done };
   const text = job.error?.detail ?? `Cannot copy ${from}: the job was ${job.state}`;
   throw new SkyringError("conflict", text, { data: { id: job.id } });

@@ -1,12 +1,12 @@
 // Moves a folder. A node does it if it can. Nodes of earlier releases cannot, and no node can with
 // hidden names, because each of them depends on its folder. Then the client renames file by file.
 
-import type * as v from "valibot";
 import { movedAnswer } from "../../shared/api/file_answers.ts";
 import { hasCode, SkyringError, undefinedIf } from "../../shared/base/errors.ts";
 import { readShape } from "./answer_shape.ts";
 import type { CallOptions, Connection } from "./connection.ts";
 import type { FileInfo } from "./file_info.ts";
+import { type JobProgress, runAtNode, type Stayed } from "./operations.ts";
 
 /** How a file or a folder is moved. */
 export interface MoveOptions extends CallOptions {
@@ -17,19 +17,17 @@ export interface MoveOptions extends CallOptions {
    * the error `conflict` names those things in `data.obstacles`.
    */
   readonly confirm?: boolean | undefined;
-  /** Called with the number of files that are done. */
-  readonly onProgress?: ((files: number) => void) | undefined;
+  /** Called with the number of files that are done, and the job of a large folder. */
+  readonly onProgress?: ((files: number, job?: JobProgress) => void) | undefined;
 }
 
 /** What became of a move. */
 export interface Moved {
   readonly files: number;
   /** Files of a folder that still have their old names, and why. */
-  readonly stayed: readonly {
-    readonly name: string;
-    readonly code: string;
-    readonly detail: string;
-  }[];
+  readonly stayed: readonly Stayed[];
+  /** How many they are, if `stayed` lists only the first. */
+  readonly failed?: number;
   /** The attachments of a folder that have moved with it, and that have ended; absent if none. */
   readonly carried?: readonly string[];
   readonly ended?: readonly string[];
@@ -48,24 +46,25 @@ export async function moveAtNode(
 ): Promise<Moved | undefined> {
   let files = 0;
   const [carried, ended] = [new Set<string>(), new Set<string>()];
-  for (;;) {
-    let turn: v.InferOutput<typeof movedAnswer>;
-    try {
-      // Nodes of earlier releases refuse a field that they do not know.
-      const ask = { ...call, json: { from, to, replace, confirm: confirm || undefined } };
-      turn = readShape(movedAnswer, (await connection.askJson("POST", "/api/moves", ask)).value);
-    } catch (error) {
-      if (hasCode(error, "not_found") && error.data["name"] === undefined) return undefined;
-      throw error;
-    }
-    files += turn.files;
-    onProgress?.(files);
-    for (const line of turn.carried ?? []) carried.add(line);
-    for (const line of turn.ended ?? []) ended.add(line);
-    if (!turn.isDone) continue;
-    const attached = carried.size + ended.size > 0 && { carried: [...carried], ended: [...ended] };
-    return { files, stayed: turn.stayed, ...attached };
-  }
+  const last = await runAtNode(connection, {
+    ...call,
+    method: "POST",
+    path: "/api/moves",
+    // Nodes of earlier releases refuse a field that they do not know.
+    json: { from, to, replace, confirm: confirm || undefined },
+    read: (value) => readShape(movedAnswer, value),
+    // Nodes of 0.5.0 report a part of the result in each answer.
+    onAnswer(answer) {
+      files += answer.files;
+      onProgress?.(answer.job?.done ?? files, answer.job);
+      for (const line of answer.carried ?? []) carried.add(line);
+      for (const line of answer.ended ?? []) ended.add(line);
+    },
+  });
+  if (last === undefined) return undefined;
+  const { stayed, failed } = last;
+  const attached = carried.size + ended.size > 0 && { carried: [...carried], ended: [...ended] };
+  return { files, stayed, ...failed !== undefined && { failed }, ...attached };
 }
 
 /** Renames each file of the folder by `rename`. After a break, `replace` lets it go on. */
@@ -86,7 +85,7 @@ export async function moveEach(
   if (!replace && !(await files.list(to, listed).next()).done) {
     throw new SkyringError("exists", `Cannot use ${to}: the name is taken`);
   }
-  const stayed: Moved["stayed"][number][] = [];
+  const stayed: Stayed[] = [];
   // A node also lists the folder in its other Unicode form, which has another length.
   const depth = from.split("/").length - 1;
   let [count, isThere] = [0, false];

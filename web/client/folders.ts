@@ -2,11 +2,17 @@
 // attached to them. To rename one, use `files.move()`.
 
 import { allFieldsOf } from "../../shared/api/fields.ts";
-import { detachedAnswer, folderAnswer, folderMoveAnswer } from "../../shared/api/folder_answers.ts";
+import {
+  deletedFolderAnswer,
+  detachedAnswer,
+  folderAnswer,
+  folderMoveAnswer,
+} from "../../shared/api/folder_answers.ts";
 import { SkyringError } from "../../shared/base/errors.ts";
 import { readShape } from "./answer_shape.ts";
 import type { CallOptions, Connection } from "./connection.ts";
 import { type Copied, copyAtNode, type CopyOptions } from "./copy.ts";
+import { type JobProgress, runAtNode, type Stayed } from "./operations.ts";
 
 /** Something that is attached to a folder, and holds for all names below it. */
 export interface FolderAttachment {
@@ -37,6 +43,26 @@ export interface FolderInfo {
   readonly unfinishedRename?: { readonly from: string; readonly to: string } | undefined;
 }
 
+/** How a folder is deleted. */
+export interface DeleteFolderOptions extends CallOptions {
+  /** Also removes the permissions, keys, links and settings that are attached to the folder. */
+  readonly detach?: boolean | undefined;
+  /** Keeps the files whose `modifiedAt` is later, such as those that a user has not seen. */
+  readonly until?: number | undefined;
+  /** Called while a large folder is deleted. */
+  readonly onProgress?: ((job: JobProgress) => void) | undefined;
+}
+
+/** The result of a deletion. */
+export interface DeletedFolder {
+  readonly files: number;
+  /** Files that were kept, and why. `failed` says how many they are, if these are not all. */
+  readonly stayed: readonly Stayed[];
+  readonly failed?: number | undefined;
+  /** The attachments that were removed. */
+  readonly ended: readonly FolderAttachment[];
+}
+
 /** The folders of a pool. All methods throw SkyringError, or the reason of an abort. */
 export class Folders {
   readonly #connection: Connection;
@@ -63,6 +89,33 @@ export class Folders {
     }
     const folder = (name: string): string => `${name.replace(/\/+$/, "")}/`;
     return await copyAtNode(this.#connection, { ...options, from: folder(from), to: folder(to) });
+  }
+
+  /**
+   * Moves a folder to the trash, and waits until the node has finished. The deletion continues
+   * after an abort. It keeps files that are written after it has started.
+   * @returns undefined if no node can do that: names are hidden, or the node is of release 0.5.0
+   */
+  async delete(
+    name: string,
+    { detach, until, onProgress, ...call }: DeleteFolderOptions = {},
+  ): Promise<DeletedFolder | undefined> {
+    if (this.#hidesNames) return undefined;
+    const last = await runAtNode(this.#connection, {
+      ...call,
+      method: "DELETE",
+      path: "/api/folders",
+      query: {
+        name,
+        ...detach && { detach: "1" },
+        ...until !== undefined && { until: `${until}` },
+      },
+      read: (value) => readShape(allFieldsOf(deletedFolderAnswer), value),
+      onAnswer: ({ job }) => job && onProgress?.(job),
+    });
+    if (last === undefined) return undefined;
+    const { isDone: _isDone, job: _job, ...deleted } = last;
+    return deleted;
   }
 
   /** Ends what is attached to a folder that has no files. @returns what has ended */

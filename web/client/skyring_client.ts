@@ -27,7 +27,14 @@ export type { DecryptWith, EncryptFor } from "./encryption.ts";
 export type { FileContent, Files, GetOptions, PutOptions } from "./files.ts";
 export type { Copied, CopyOptions } from "./copy.ts";
 export type { Moved, MoveOptions } from "./folder_moves.ts";
-export type { FolderAttachment, FolderInfo, Folders } from "./folders.ts";
+export type { JobProgress } from "./operations.ts";
+export type {
+  DeletedFolder,
+  DeleteFolderOptions,
+  FolderAttachment,
+  FolderInfo,
+  Folders,
+} from "./folders.ts";
 export type { FileInfo } from "./file_info.ts";
 export type { KeptVersion, KeptVersions, Retention } from "./kept_versions.ts";
 export type { KeyInfo, Keys, KeyValue } from "./keys.ts";

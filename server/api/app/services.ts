@@ -18,7 +18,7 @@ import type { Voters } from "../../engine/membership/voters.ts";
 import type { Policies } from "../../engine/policies/policy_service.ts";
 import type { PoolRecords } from "../../engine/rescue/pool_records.ts";
 import type { AccessKey } from "../../engine/auth/derived_keys.ts";
-import type { DropMovedVersions } from "../../engine/folders/old_versions.ts";
+import type { Operations } from "../../engine/folders/operations.ts";
 import type { LinkEngine } from "../../engine/links/link_records.ts";
 import type { OwnRecords } from "../../engine/own/own_records.ts";
 import type { Sets } from "../../engine/sets/sets.ts";
@@ -38,7 +38,6 @@ import type { PoolHealth } from "../../engine/health/pool_health.ts";
 import { Accounts } from "../../engine/people/accounts.ts";
 import type { Caller } from "../../../shared/people/rights.ts";
 import type { Buckets } from "../../engine/buckets/bucket_rules.ts";
-import type { BulkJobs } from "../../engine/bulk/bulk_jobs.ts";
 import type { UndoFor } from "../../engine/undo/undo.ts";
 
 /** One page of a list whose cursor is the last item's own key. */
@@ -123,12 +122,11 @@ export interface Services {
   readonly pool: Pool;
   readonly buckets: Buckets;
   readonly undoFor: UndoFor;
-  /** Starts jobs that change many files. Each runs with the permissions of its caller. */
-  readonly bulkJobs: Pick<BulkJobs, "start">;
+  /** Moves, copies and deletes many files. Each operation has the permissions of its caller. */
+  readonly operations: Pick<Operations, "run" | "start" | "follow">;
   /** A job of any node. Only admins and the user who started a job know its id. */
   readonly findJob: NodeActions["job"];
   readonly own: OwnRecords;
-  readonly dropMovedVersions: DropMovedVersions;
   /** The access key of this node's settings. */
   readonly rootKey?: AccessKey | undefined;
   /** All other records, for a backup. */

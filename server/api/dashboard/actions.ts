@@ -12,7 +12,7 @@ import { NodesPage } from "../../../web/pages/pool/nodes.tsx";
 import { filesHref } from "../../../web/pages/files/file_list.tsx";
 import { fileHref, folderOf } from "../../../web/pages/base/words.ts";
 import { ShareBox } from "../../../web/pages/files/share_box.tsx";
-import { copyAll, moveAll, orRefusal } from "../../engine/files/moves.ts";
+import { transferFile } from "../../engine/bulk/file_transfer.ts";
 import { parseCid } from "../http/requests.ts";
 import { type App, openTo } from "../app/routes.ts";
 import { isSecure } from "../http/auth.ts";
@@ -74,7 +74,7 @@ function routeFileForms(app: App, ui: Ui): void {
         return await refused(ui, { request: req.raw, error, name: form.name });
       }
     });
-  for (const [verb, transfer] of [["rename", moveAll], ["copy", copyAll]] as const) {
+  for (const [verb, kind] of [["rename", "move"], ["copy", "copy"]] as const) {
     deed(`/ui/file/${verb}`, async ({ name: from, cid, fields, signal }) => {
       const to = newNameIn(fields, "to");
       // A folder takes its attachments along, and has a form of its own (picked.ts).
@@ -82,8 +82,8 @@ function routeFileForms(app: App, ui: Ui): void {
       if (to === from) {
         throw new SkyringError("bad_name", "Cannot use name: the file already has it");
       }
-      const order = { caller: { signal }, condition: { kind: "matches", cids: [cid] } } as const;
-      orRefusal(await transfer(pool, { pairs: [{ from, to }], onTaken: "refuse", ...order }));
+      const condition = { kind: "matches", cids: [cid] } as const;
+      await transferFile(pool, { kind, from, to, replaces: false, condition, signal });
       return fileHref(to);
     });
   }

@@ -5,7 +5,7 @@ import { SkyringError } from "../../../shared/base/errors.ts";
 import { allowed, checkOldName, encodeName } from "../../../shared/base/name.ts";
 import { isOwnName, ownNameRefused } from "../../../shared/names/own_names.ts";
 import type { ChangeCaller, Pool } from "../../engine/files/pool.ts";
-import type { FolderPorts } from "../../engine/folders/attachments.ts";
+import type { Services } from "../app/services.ts";
 import type { Log } from "../../platform/work/log.ts";
 import { callerOf, decodeSegments, readSmall } from "../http/requests.ts";
 import { type Element, parseXml, unreadXmlReason } from "../http/xml.ts";
@@ -27,8 +27,8 @@ export interface DavRequest {
 
 /** What the operations need. */
 export interface DavPorts {
-  /** For renames and deletions of folders. */
-  readonly folders: FolderPorts;
+  /** For moves, copies and deletions of folders. */
+  readonly folders: Pick<Services, "operations" | "caller">;
   readonly pool: Pool;
   /** Wall time in milliseconds. */
   readonly now: () => number;

@@ -84,6 +84,7 @@ export async function locksOver(
 
 /** What the lock tokens of a client let it do. */
 export interface Keyring {
+  readonly tokens: readonly string[];
   /** Whether the client has a token of each locked record among these. */
   opens(locks: readonly Lock[]): boolean;
   /** Whether a record has no lock of others. */
@@ -130,11 +131,18 @@ export async function requireAccess(
 }
 
 function keyringOf(tokens: readonly string[], { now }: DavPorts): Keyring {
-  const opens = (locks: readonly Lock[]) =>
-    locks.every(({ record }) =>
-      locks.some((lock) => lock.record === record && tokens.includes(lock.token))
-    );
-  return { opens, unlocks: (current) => opens(locksIn(current, now())) };
+  return { tokens, opens: (locks) => opensAll(tokens, locks), unlocks: unlocksWith(tokens, now) };
+}
+
+/** A test of whether a client with these lock tokens may change a record. */
+export function unlocksWith(tokens: readonly string[], now: () => number): Keyring["unlocks"] {
+  return (current) => opensAll(tokens, locksIn(current, now()));
+}
+
+function opensAll(tokens: readonly string[], locks: readonly Lock[]): boolean {
+  return locks.every(({ record }) =>
+    locks.some((lock) => lock.record === record && tokens.includes(lock.token))
+  );
 }
 
 /** The refusal of a change because of locks. @throws never */

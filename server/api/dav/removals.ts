@@ -1,12 +1,11 @@
 // DELETE of a file, or of a folder with all below it. Source: RFC 4918, 9.6
 
 import { SkyringError } from "../../../shared/base/errors.ts";
-import { type Attachment, isOfBucket, opensFolder } from "../../../shared/folders/attachment.ts";
 import { isBucketName } from "../../../shared/names/bucket_name.ts";
 import { dateOf } from "../../../shared/files/file_attributes.ts";
 import { keepFolder } from "../../engine/files/folder_marks.ts";
-import { orRefusal, type Outcome as Changed, removeAll } from "../../engine/files/moves.ts";
-import { deleteAll } from "../../engine/folders/folder_removal.ts";
+import { guarded } from "../../engine/bulk/work.ts";
+import type { Operation } from "../../engine/folders/operations.ts";
 import { writeCondition } from "../http/conditions.ts";
 import { failureOf, type Outcome } from "./dav_answers.ts";
 import { type DavPorts, type DavRequest, hrefOf, lastingCaller, parentOf } from "./dav_request.ts";
@@ -22,17 +21,16 @@ export async function deleteResource(request: DavRequest, ports: DavPorts): Prom
   }
   const keyring = await requireAccess(request, [{ name, isMember: true }], ports);
   await keepParent(name, ports);
-  const order = { caller: lastingCaller(request), unlocks: keyring.unlocks };
   if (resource.kind === "folder") {
     const locked = await lockedBelow(name, keyring, ports);
     if (locked.length > 0) return { status: 204, failures: locked };
     // A drive cannot tell anybody what stays attached. A bucket keeps its settings and keys.
-    const ends = (item: Attachment) => opensFolder(item) && !isOfBucket(item);
-    const deleted = await deleteAll(ports.folders, { names: [`${name}/`], ends, ...order });
-    return { status: 204, failures: failuresOf(deleted) };
+    const deletion = { kind: "delete", names: [`${name}/`], detaches: "access" } as const;
+    const failures = await runOperation(ports, { ...deletion, lockTokens: keyring.tokens });
+    return { status: 204, failures };
   }
-  const condition = writeCondition(request.raw.headers, dateOf);
-  orRefusal(await removeAll(ports.pool, { names: [name], condition, ...order }));
+  const condition = guarded(keyring, writeCondition(request.raw.headers, dateOf));
+  await ports.pool.remove(name, { ...lastingCaller(request), condition });
   return { status: 204, failures: [] };
 }
 
@@ -41,7 +39,14 @@ export async function keepParent(name: string, { pool }: DavPorts): Promise<void
   if (!isBucketName(parentOf(name))) await keepFolder(parentOf(name), pool);
 }
 
-/** The responses of the names that stayed. */
-export function failuresOf({ stayed }: Pick<Changed, "stayed">): readonly string[] {
-  return stayed.map(({ name, error }) => failureOf(hrefOf({ name, kind: "file" }), error));
+/** Waits for an operation. @returns the responses for the names that it left as they were */
+export async function runOperation(
+  { folders: { operations, caller } }: DavPorts,
+  operation: Operation,
+  onChecked?: () => Promise<void>,
+): Promise<readonly string[]> {
+  const { stayed } = await operations.run(caller, operation, { onChecked });
+  return stayed.map(({ name, code, detail }) =>
+    failureOf(hrefOf({ name, kind: "file" }), new SkyringError(code, detail))
+  );
 }

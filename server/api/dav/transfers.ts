@@ -6,8 +6,8 @@ import { allowed, checkName } from "../../../shared/base/name.ts";
 import { conditionHolds } from "../../engine/files/file_info.ts";
 import { dateOf } from "../../../shared/files/file_attributes.ts";
 import { keepFolder } from "../../engine/files/folder_marks.ts";
-import { copyAll, moveBegunAt, orRefusal, removeAll } from "../../engine/files/moves.ts";
-import { renameAll } from "../../engine/folders/folder_renames.ts";
+import { transferFile } from "../../engine/bulk/file_transfer.ts";
+import { isMoveUnfinished } from "../../engine/bulk/move_marks.ts";
 import { writeCondition } from "../http/conditions.ts";
 import { targetReader } from "../http/target.ts";
 import { DavError, type Outcome } from "./dav_answers.ts";
@@ -20,7 +20,7 @@ import {
 } from "./dav_request.ts";
 import { lockedBelow, requireAccess } from "./locks.ts";
 import { propertiesHeader } from "./properties.ts";
-import { failuresOf, keepParent } from "./removals.ts";
+import { keepParent, runOperation } from "./removals.ts";
 import { existing, findResource, requireParent, type Resource } from "./resources.ts";
 
 /** COPY. @throws {DavError}, {SkyringError} */
@@ -57,7 +57,7 @@ async function transfer(
     ? { from: `${source.name}/`, to: `${name}/` }
     : { from: source.name, to: name };
   const hasBegun = kind === "move" && isFolder && before !== undefined &&
-    await moveBegunAt(ports.pool, pair) !== undefined;
+    await isMoveUnfinished(ports.pool, pair);
   const replaces = headers.get("overwrite")?.toUpperCase() !== "F";
   if (before !== undefined && !hasBegun && !replaces) {
     throw new SkyringError("exists", `Cannot ${kind} to ${name}: the name is taken`);
@@ -80,23 +80,24 @@ async function transfer(
     const text = `Cannot ${kind} ${source.name}: it has another version now`;
     throw new SkyringError("precondition_failed", text);
   }
-  const common = { caller: lastingCaller(request), unlocks: keyring.unlocks };
-  // A refused request must not have deleted its destination.
-  const beforeChange = async () => {
-    if (kind === "move") await keepParent(source.name, ports);
-    const names = doomed ? [doomed.kind === "folder" ? `${doomed.name}/` : doomed.name] : [];
-    return (await removeAll(ports.pool, { names, ...common })).stayed;
-  };
+  const clears = doomed && (doomed.kind === "folder" ? `${doomed.name}/` : doomed.name);
+  const { tokens: lockTokens, unlocks } = keyring;
   if (isFolder && depth === "0") {
-    const failures = failuresOf({ stayed: await beforeChange() });
+    const deletion = clears && { kind: "delete", names: [clears], lockTokens } as const;
+    const failures = deletion ? await runOperation(ports, deletion) : [];
     if (failures.length === 0) await copyFolderAlone(source, name, ports);
     return { status, failures };
   }
+  const keep = async () => void (kind === "move" && await keepParent(source.name, ports));
+  if (!isFolder && !doomed) {
+    await keep();
+    const change = { ...lastingCaller(request), unlocks, condition };
+    await transferFile(ports.pool, { ...change, ...pair, kind, replaces });
+    return { status, failures: [] };
+  }
   const onTaken = doomed ? "remove" : replaces ? "replace" : "keep";
-  const order = { ...common, pairs: [pair], onTaken, condition, beforeChange } as const;
-  const outcome =
-    await (kind === "move" ? renameAll(ports.folders, order) : copyAll(ports.pool, order));
-  return { status, failures: failuresOf(isFolder || doomed ? outcome : orRefusal(outcome)) };
+  const operation = { kind, pairs: [pair], onTaken, clears, lockTokens } as const;
+  return { status, failures: await runOperation(ports, operation, keep) };
 }
 
 /** COPY of a folder without what is in it: it keeps its properties. */

@@ -3,9 +3,10 @@
 import * as v from "valibot";
 import { copyAnswer } from "../../../shared/api/copy_answers.ts";
 import { jobAnswer } from "../../../shared/api/job_answers.ts";
+import { SkyringError } from "../../../shared/base/errors.ts";
 import { allowed, checkOldName } from "../../../shared/base/name.ts";
-import { orRefusal } from "../../engine/files/moves.ts";
-import { findCopyJob, startCopy } from "../../engine/folders/folder_copies.ts";
+import { transferFile } from "../../engine/bulk/file_transfer.ts";
+import { assertCopyable } from "../../engine/folders/folder_copies.ts";
 import { type App, route } from "../app/routes.ts";
 import type { Services } from "../app/services.ts";
 import { readJson } from "../http/requests.ts";
@@ -30,17 +31,27 @@ export function routeCopy(app: App, services: Services): void {
     statuses: [200, 202],
     handle: async ({ req: { raw } }) => {
       const { from, to, replace } = await readJson(raw, copyBody);
-      const pairs = [{ from: allowed(checkOldName(from)), to }];
-      const outcome = await startCopy(services, { pairs, replace, caller: { signal: raw.signal } });
-      orRefusal(outcome);
-      const { job = null } = outcome;
-      return jsonResponse({ job }, { status: job === null ? 200 : 202 });
+      const pair = { from: allowed(checkOldName(from)), to };
+      const { operations, caller, pool } = services;
+      if (pair.from.endsWith("/")) {
+        const onTaken = replace ? "replace" : "refuse";
+        const job = await operations.start(caller, { kind: "copy", pairs: [pair], onTaken });
+        return jsonResponse({ job }, { status: 202 });
+      }
+      assertCopyable(caller, pair);
+      await transferFile(pool, { ...pair, kind: "copy", replaces: replace, signal: raw.signal });
+      return jsonResponse({ job: null });
     },
   });
   route(app, "GET /api/copy/:id", {
     summary: "The job that copies a folder",
     access: "member",
     gives: jobAnswer,
-    handle: async ({ req }) => jsonResponse(await findCopyJob(services, req.param("id"))),
+    handle: async ({ req }) => {
+      // Only admins and the user who started a job know its id.
+      const job = await services.findJob(req.param("id"));
+      if (job.kind !== "copy") throw new SkyringError("not_found", "Cannot find that job");
+      return jsonResponse(job);
+    },
   });
 }

@@ -121,7 +121,8 @@ export function routeFiles(app: App, services: Services): void {
       const moved = context.req.query("moved") === "1";
       const to = context.req.query("to");
       const movedTo = to && allowed(checkOldName(to));
-      await pool.remove(name, { ...callerOf(context.req.raw), condition, moved, movedTo });
+      const reason = moved && { renamed: { to: movedTo }, isMarker: true };
+      await pool.remove(name, { ...callerOf(context.req.raw), condition, ...reason });
       return new Response(null, { status: 204 });
     },
   });

@@ -1,13 +1,18 @@
-// /api/folders and /api/attachments: a folder with what is attached to it, and the order that ends
-// those attachments once the folder is deleted.
+// /api/folders and /api/attachments: a folder with what is attached to it, its deletion, and the
+// removal of those attachments.
 
-import { text } from "../../../shared/api/fields.ts";
-import { detachedAnswer, folderAnswer } from "../../../shared/api/folder_answers.ts";
-import { allowed, checkMark } from "../../../shared/base/name.ts";
+import { count, isOn, text } from "../../../shared/api/fields.ts";
+import {
+  deletedFolderAnswer,
+  detachedAnswer,
+  folderAnswer,
+} from "../../../shared/api/folder_answers.ts";
+import { allowed, checkMark, checkOldName } from "../../../shared/base/name.ts";
 import { isOwnName, ownNameRefused } from "../../../shared/names/own_names.ts";
-import { detachFolder } from "../../engine/folders/folder_removal.ts";
 import { attachmentRow, viewFolder } from "../../engine/folders/folder_view.ts";
 import { jsonResponse } from "../http/responses.ts";
+import { queryInteger } from "../http/requests.ts";
+import { progressFields, runOrFollow, waitQuery } from "./operation_answers.ts";
 import { type App, route } from "../app/routes.ts";
 import type { Services } from "../app/services.ts";
 
@@ -21,14 +26,38 @@ export function routeFolders(app: App, services: Services): void {
     handle: async ({ req }) =>
       jsonResponse(await viewFolder(services, checkedFolder(req.query("name")))),
   });
+  route(app, "DELETE /api/folders", {
+    summary: "Moves a folder to the trash, except files that are newer than the request or `until`",
+    access: "member",
+    query: { name: text, detach: isOn, until: count, ...waitQuery },
+    gives: deletedFolderAnswer,
+    handle: async ({ req }) => {
+      // S3 clients may have stored the name in another Unicode form.
+      const name = allowed(checkOldName((req.query("name") ?? "").replace(/\/?$/, "/")));
+      const limits = { name: "until", min: 0, max: Number.MAX_SAFE_INTEGER };
+      const until = req.query("until");
+      const operation = {
+        kind: "delete",
+        names: [name],
+        detaches: req.query("detach") === "1" ? "all" : undefined,
+        seenUntil: until === undefined ? undefined : queryInteger(until, limits),
+        mustExist: true,
+      } as const;
+      const outcome = await runOrFollow(services, { url: req.url, operation });
+      const ended = outcome.detached?.map(attachmentRow) ?? [];
+      return jsonResponse({ ...progressFields(outcome), ended });
+    },
+  });
   route(app, "DELETE /api/attachments", {
     summary: "Removes the permissions, keys, links and settings on a folder that has no files",
     access: "member",
     query: { folder: text },
     gives: detachedAnswer,
     handle: async ({ req }) => {
-      const ended = await detachFolder(services, checkedFolder(req.query("folder")));
-      return jsonResponse({ ended: ended.map(attachmentRow) });
+      const names = [checkedFolder(req.query("folder"))];
+      const operation = { kind: "delete", names, detaches: "all", keepsNames: true } as const;
+      const { detached = [] } = await services.operations.run(services.caller, operation);
+      return jsonResponse({ ended: detached.map(attachmentRow) });
     },
   });
 }

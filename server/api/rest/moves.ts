@@ -1,22 +1,19 @@
-// /api/moves: renames a file or a folder, and tells where a folder went. A large folder takes
-// several requests.
+// /api/moves: renames a file or a folder, and tells where a folder went. A folder is moved by a
+// job, for which the client may have to wait in several requests.
 
 import * as v from "valibot";
 import { movedAnswer } from "../../../shared/api/file_answers.ts";
 import { text, time } from "../../../shared/api/fields.ts";
 import { folderMoveAnswer } from "../../../shared/api/folder_answers.ts";
 import { allowed, checkOldName } from "../../../shared/base/name.ts";
-import { orRefusal, timeLimit } from "../../engine/files/moves.ts";
-import { renameAll } from "../../engine/folders/folder_renames.ts";
+import { transferFile } from "../../engine/bulk/file_transfer.ts";
 import { findMove } from "../../engine/folders/folder_view.ts";
 import { queryInteger, readJson } from "../http/requests.ts";
 import { jsonResponse } from "../http/responses.ts";
 import { checkedFolder } from "./folders.ts";
+import { progressFields, runOrFollow, waitQuery } from "./operation_answers.ts";
 import { type App, route } from "../app/routes.ts";
 import type { Services } from "../app/services.ts";
-
-/** Proxies and clients give up on a silent node after 30 to 60 seconds. */
-const turnMs = 15_000;
 
 const moveBody = v.strictObject({
   from: v.pipe(v.string(), v.description("A file, or a folder with a slash at its end")),
@@ -36,26 +33,23 @@ export function routeMoves(app: App, services: Services): void {
   route(app, "POST /api/moves", {
     summary: "Renames a file or a folder, with dates, versions and all that is attached",
     access: "member",
+    query: waitQuery,
     body: moveBody,
     gives: movedAnswer,
     handle: async ({ req: { raw } }) => {
       const { from, to, replace, confirm } = await readJson(raw, moveBody);
-      const outcome = await renameAll(services, {
-        pairs: [{ from: allowed(checkOldName(from)), to }],
-        onTaken: replace ? "replace" : "refuse",
-        isConfirmed: confirm,
-        caller: { signal: raw.signal },
-        goesOn: timeLimit(turnMs),
-      });
-      const { files, stayed, isDone } = from.endsWith("/") ? outcome : orRefusal(outcome);
-      const told = stayed.map(({ name, error }) => ({
-        name,
-        code: error.code,
-        detail: error.message,
-      }));
-      const { carried, ended } = outcome;
+      const pair = { from: allowed(checkOldName(from)), to };
+      if (!from.endsWith("/")) {
+        const file = { ...pair, replaces: replace, signal: raw.signal };
+        const files = Number(await transferFile(services.pool, { ...file, kind: "move" }));
+        return jsonResponse({ files, stayed: [], isDone: true });
+      }
+      const onTaken = replace ? "replace" : "refuse";
+      const operation = { kind: "move", pairs: [pair], onTaken, isConfirmed: confirm } as const;
+      const outcome = await runOrFollow(services, { url: raw.url, operation });
+      const { carried = [], ended = [] } = outcome;
       const attached = carried.length + ended.length > 0 && { carried, ended };
-      return jsonResponse({ files, stayed: told, isDone, ...attached });
+      return jsonResponse({ ...progressFields(outcome), ...attached });
     },
   });
   route(app, "GET /api/moves", {

@@ -34,7 +34,7 @@ import {
 import { inviteUser } from "../../engine/people/invitations.ts";
 import { listUserKeys, makeUserKey, revokeUserKey } from "../../engine/people/user_keys.ts";
 import { changeUser, findUser, listUsers } from "../../engine/people/users.ts";
-import { removeUser } from "../../engine/folders/folder_removal.ts";
+import { removeUser } from "../../engine/folders/user_removal.ts";
 import { addUser } from "../../engine/folders/reused_names.ts";
 import { placeOf } from "../http/auth.ts";
 import { encodeCursor, pageOf, readJson } from "../http/requests.ts";

@@ -1,7 +1,6 @@
 // Replaced and deleted files over HTTP: the versions of a name, and the trash. A change of many
 // files ends after a page, and the answer says where to go on.
 
-import { SkyringError } from "../../../shared/base/errors.ts";
 import {
   deletedListAnswer,
   trashDoneAnswer,
@@ -9,7 +8,7 @@ import {
 } from "../../../shared/api/file_answers.ts";
 import { type Shaped, text } from "../../../shared/api/fields.ts";
 import type { Pool, TrashCursor } from "../../engine/files/pool.ts";
-import { emptyTrash, restoreFiles } from "../../engine/files/trash.ts";
+import { changeOnePage, parseTrashCursor, trashCursorText } from "../../engine/bulk/trash_pages.ts";
 import { encodeCursor, pageOf } from "../http/requests.ts";
 import { type JsonResponse, jsonResponse } from "../http/responses.ts";
 import { staleHeader } from "./file_pull.ts";
@@ -33,20 +32,14 @@ export function routeTrash(app: App, { pool }: Services): void {
     access: "member",
     query: { prefix: text, ...pageQuery },
     gives: trashDoneAnswer,
-    handle: async ({ req }) => {
-      const done = await restoreFiles(pool, { ...trashPage(req.raw), signal: req.raw.signal });
-      return jsonResponse({ ...done, next: wireCursor(done.next) });
-    },
+    handle: ({ req }) => changePage(pool, { kind: "restore", request: req.raw }),
   });
   route(app, "DELETE /api/trash", {
     summary: "Deletes a page of the trash permanently",
     access: "member",
     query: { prefix: text, ...pageQuery },
     gives: trashDoneAnswer,
-    handle: async ({ req }) => {
-      const done = await emptyTrash(pool, { ...trashPage(req.raw), signal: req.raw.signal });
-      return jsonResponse({ ...done, next: wireCursor(done.next) });
-    },
+    handle: ({ req }) => changePage(pool, { kind: "purge", request: req.raw }),
   });
 }
 
@@ -63,15 +56,17 @@ export async function versionsResponse(
 function trashPage({ url }: Request) {
   const { limit, after } = pageOf(url);
   const prefix = (new URL(url).searchParams.get("prefix") ?? "").normalize("NFC");
-  return { prefix, limit, ...(after === undefined ? {} : { after: readCursor(after) }) };
+  return { prefix, limit, after: parseTrashCursor(after) };
+}
+
+async function changePage(
+  pool: Pool,
+  { kind, request }: { readonly kind: "restore" | "purge"; readonly request: Request },
+) {
+  const done = await changeOnePage(pool, { ...trashPage(request), kind, signal: request.signal });
+  return jsonResponse({ ...done, next: wireCursor(done.next) });
 }
 
 function wireCursor(next: TrashCursor | null): string | null {
-  return encodeCursor(next === null ? null : next.join(" "));
-}
-
-function readCursor(text: string): TrashCursor {
-  const [, ms, name] = /^(\d{1,15}) (.*)$/s.exec(text) ?? [];
-  if (ms !== undefined && name !== undefined) return [Number(ms), name];
-  throw new SkyringError("bad_request", "Cannot read cursor: it does not belong to this list");
+  return encodeCursor(trashCursorText(next));
 }

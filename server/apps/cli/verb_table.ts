@@ -10,15 +10,7 @@ import { clusterVerb } from "./verbs/cluster_verb.ts";
 import { completionVerb } from "./verbs/completion_verb.ts";
 import { doctorVerb } from "./verbs/doctor_verb.ts";
 import { healthVerb } from "./verbs/health_verb.ts";
-import {
-  copiesVerb,
-  cpVerb,
-  linkVerb,
-  lsVerb,
-  mvVerb,
-  rmVerb,
-  statVerb,
-} from "./verbs/file_verbs.ts";
+import { copiesVerb, cpVerb, linkVerb, lsVerb, mvVerb, statVerb } from "./verbs/file_verbs.ts";
 import { healVerb } from "./verbs/heal_verb.ts";
 import { collectVerb, jobsVerb, lookupVerb } from "./verbs/job_verbs.ts";
 import { auditVerb } from "./verbs/audit_verb.ts";
@@ -27,6 +19,7 @@ import { groupVerb } from "./verbs/group_verb.ts";
 import { userKeyVerb } from "./verbs/user_key_verb.ts";
 import { userVerb } from "./verbs/user_verb.ts";
 import { linksVerb, shareVerb } from "./verbs/link_verbs.ts";
+import { rmVerb } from "./verbs/rm_verb.ts";
 import { kvVerb } from "./verbs/kv_verb.ts";
 import { loginVerb, logoutVerb } from "./verbs/login_verbs.ts";
 import {

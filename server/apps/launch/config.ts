@@ -43,6 +43,8 @@ export interface Config extends Omit<Values, "secretFile" | "tokenFile" | "group
   readonly isLogChosen: boolean;
   /** Each setting as it was given, for people. It has no secret. */
   readonly settings: readonly NodeSetting[];
+  /** The names that a bulk job handles between checkpoints. No setting changes it; tests do. */
+  readonly bulkPageSize?: number;
 }
 
 /** The sources of the settings. `readFile` returns undefined when there is no such file. */

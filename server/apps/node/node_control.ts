@@ -159,7 +159,7 @@ export function makeControl(options: NodeControlOptions): NodeControl {
       policies.start();
       options.network.report.add(startGrowth(ports.resize, options.workers));
     },
-    stop: () => jobs.stop(),
+    stop: async () => void await Promise.all([jobs.stop(), bulkJobs.stop()]),
   };
 }
 

@@ -19,7 +19,6 @@ import { Mesh } from "../../engine/membership/mesh.ts";
 import type { Pool } from "../../engine/files/pool.ts";
 import { Holds, type HoldsPorts } from "../../engine/undo/holds.ts";
 import { createPool, type PoolPorts } from "../../engine/files/pool_service.ts";
-import { type DropMovedVersions, dropMovedVersions } from "../../engine/folders/old_versions.ts";
 import { createFindContents } from "../../engine/links/kept_contents.ts";
 import type { LinkEngine } from "../../engine/links/link_records.ts";
 import { losesReaders } from "../../engine/people/directory.ts";
@@ -59,7 +58,6 @@ export interface NodeEngines extends NodeCatalog {
   readonly pool: Pool;
   /** Also reaches the pool's own records. It must not become part of `Services`. */
   readonly wholePool: Pool;
-  readonly dropMovedVersions: DropMovedVersions;
   /** What the pool is made of. */
   readonly files: PoolPorts & { readonly holds: Holds };
   readonly buckets: Buckets;
@@ -138,7 +136,6 @@ export async function makeEngines(options: EngineParts): Promise<NodeEngines> {
     chord: makeRing(options),
     pool,
     wholePool,
-    dropMovedVersions: (folder) => dropMovedVersions({ pool: wholePool, now: Date.now }, folder),
     files,
     own,
     buckets: files.buckets,

@@ -38,11 +38,10 @@ import { isLoopback } from "../../platform/net/loopback.ts";
 import type { NodeHealth } from "./node_health.ts";
 import { releaseBucket } from "../../engine/folders/reused_names.ts";
 import { tokenHolder } from "../../../shared/people/rights.ts";
-import { registerCopyJob } from "../../engine/folders/folder_copies.ts";
-import { registerFolderJobs } from "../../engine/folders/folder_jobs.ts";
 import { finishInterruptedCommands } from "../../engine/folders/interrupted_commands.ts";
+import { Operations } from "../../engine/folders/operations.ts";
+import { unlocksWith } from "../../api/dav/locks.ts";
 import { servicesOf } from "../../api/app/caller_services.ts";
-import { systemClock } from "../../platform/work/clock.ts";
 
 export interface NodeFacesOptions extends CommonParts, NodeTokens {
   readonly engines: NodeEngines;
@@ -63,13 +62,16 @@ const commandSweepMs = 15_000;
 export function makeApp(
   options: NodeFacesOptions,
 ): { readonly app: App; readonly startCommandSweep: () => void } {
-  const [{ config }, services] = [options, makeServices(options)];
-  for (const register of [registerFolderJobs, registerCopyJob]) {
-    register(options.control.bulkJobs, {
-      portsOf: (caller) => servicesOf(services, caller),
-      clock: systemClock,
-    });
-  }
+  const { config, engines: { files, wholePool } } = options;
+  const operations: Operations = new Operations({
+    jobs: options.control.bulkJobs,
+    portsOf: (caller) => servicesOf(services, caller),
+    names: files,
+    wholePool,
+    unlocksWith: (tokens) => unlocksWith(tokens, files.now),
+    pageSize: config.bulkPageSize,
+  });
+  const services: Services = { ...makeServices(options), operations };
   const app = createApp(
     config.allowDespiteLock ? services : { ...services, ...guardedOrders(services) },
   );
@@ -93,7 +95,7 @@ function sweepCommands({ workers, network, engines }: NodeFacesOptions, services
   workers.start({ name: "commands", everyMs: commandSweepMs, step });
 }
 
-function makeServices(options: NodeFacesOptions): Services {
+function makeServices(options: NodeFacesOptions): Omit<Services, "operations"> {
   const { config, seat, log, disk, network, engines, workers, view, events } = options;
   return {
     caller: tokenHolder,
@@ -151,7 +153,6 @@ function makeServices(options: NodeFacesOptions): Services {
     health: options.health,
     notifyUrl: config.notify,
     links: engines.links,
-    dropMovedVersions: engines.dropMovedVersions,
     shareKey: () => network.shareKey(),
     accessKeys: () => network.accessKeys(),
     hasSecret: options.seat.secrets?.[0] !== undefined,
@@ -160,7 +161,6 @@ function makeServices(options: NodeFacesOptions): Services {
     policies: options.control.policies,
     voters: network.voters,
     undoFor: options.control.undoFor,
-    bulkJobs: options.control.bulkJobs,
     findJob: options.control.actions.job,
     lookup: (key, cid) => options.control.lookup(key, cid),
     heal: (signal) => engines.repair.heal(signal),

@@ -91,6 +91,6 @@ export async function removeBucket(
   // The bucket exists until its settings and mark are gone, so an interrupted run can be repeated.
   await dropUploadsTo(own, bucket);
   await own.remove(bucketRecords, bucket);
-  await undefinedIf("not_found", pool.remove(mark, { moved: true }));
+  await undefinedIf("not_found", pool.remove(mark, { isMarker: true }));
   return true;
 }

@@ -1,103 +1,138 @@
-// Jobs that change many files. They belong to the pool and not to one node: a record holds the
-// job's parameters, the user who started it, and the node that runs it. Another node can therefore
-// take a job over, under the same id, by changing that record.
+// Jobs that change many files. They belong to the pool and not to one node: another node takes a
+// job over, under the same id, by changing its record (job_records.ts).
 //
-// Invariants: the record exists before the first change, and is removed after the last. Before each
-// page a job reads the record through a quorum, and stops unless the record names its node and its
-// user still exists. So a node that returns never resumes a job that was finished or cancelled.
+// Invariant: the record exists before the first change, and is removed after the last.
 
-import * as v from "valibot";
-import { jobEnded, type JobSnapshot } from "../../../shared/admin/job.ts";
-import { hasCode, isRefusal, SkyringError, undefinedIf } from "../../../shared/base/errors.ts";
-import { jobFolder } from "../../../shared/names/own_names.ts";
-import { type Caller, type Maker, makerOf, tokenHolder } from "../../../shared/people/rights.ts";
-import type { Clock } from "../../platform/work/clock.ts";
+import type { JobSnapshot } from "../../../shared/admin/job.ts";
+import {
+  type ErrorCode,
+  hasCode,
+  isRefusal,
+  messageOf,
+  SkyringError,
+} from "../../../shared/base/errors.ts";
+import type { Caller } from "../../../shared/people/rights.ts";
+import { within } from "../../platform/work/until_aborted.ts";
 import { type JobRun, type Jobs, newJobId } from "../admin/jobs.ts";
-import type { OwnKind, OwnRecords } from "../own/own_records.ts";
-import { retryUntilReady } from "./runner.ts";
+import type { OwnRecords } from "../own/own_records.ts";
+import { BulkRun, JobLeft, type RunPorts } from "./bulk_run.ts";
+import { type BulkParams, type JobRecord, JobRecords } from "./job_records.ts";
 
 /** What bulk jobs need of their node. */
-export interface BulkPorts {
-  /** This node's id. */
-  readonly node: string;
+export interface BulkPorts extends Omit<RunPorts, "records"> {
   readonly jobs: Pick<Jobs, "register" | "start" | "get" | "addCancelled">;
   readonly own: OwnRecords;
-  readonly accounts: { callerOf(maker: Maker): Promise<Caller | undefined> };
   /** Whether a node answers. */
   readonly isUp: (node: string) => boolean;
-  readonly clock: Pick<Clock, "sleep">;
   readonly now: () => number;
 }
 
-/** A running job, as the code of its kind sees it. */
-export interface BulkRun extends JobRun {
-  /**
-   * Call it before each page. @returns whoever started the job, with their current permissions
-   * @throws if the job has left this node; {SkyringError} forbidden if its user or key is gone
-   */
-  activeCaller(): Promise<Caller>;
-}
-
 /** A job to start. */
-export interface BulkRequest {
-  /** Its title in lists of jobs. */
-  readonly what: string;
-  readonly params: Readonly<Record<string, string>>;
+export interface BulkRequest extends Pick<JobRecord, "what" | "key"> {
+  readonly params: BulkParams;
   readonly caller: Caller;
 }
 
-const makerShape = v.object({ id: v.string(), name: v.string(), key: v.optional(v.string()) });
-const recordShape = v.object({
-  kind: v.string(),
-  what: v.string(),
-  params: v.record(v.string(), v.string()),
-  node: v.string(),
-  maker: v.optional(makerShape),
-});
-type JobRecord = v.InferOutput<typeof recordShape>;
+/** How far a job has come. `error` is why it has failed. */
+export interface BulkState {
+  readonly id: string;
+  readonly params: BulkParams;
+  readonly mark: string;
+  readonly isEnded: boolean;
+  readonly error?: unknown;
+}
 
-const jobRecords: OwnKind<JobRecord> = { folder: jobFolder, shape: recordShape };
+interface Running {
+  readonly run: BulkRun;
+  /** Never rejects. */
+  readonly ended: Promise<End>;
+}
 
-/** Long enough for a restart, after which a node resumes from its own checkpoint. */
+interface End {
+  readonly error?: unknown;
+  /** Whether the record was kept for a client that polls. */
+  readonly isKept?: boolean;
+}
+
+/** Long enough for a restart, after which a node resumes its own jobs. */
 export const takeOverAfterMs = 30_000;
-/** Jobs of one kind on one node. */
+/** Listed jobs of one kind on one node. Further ones run, and are listed when there is room. */
 const runningMax = 4;
-
-/** Thrown into a job whose record is gone or names another node. */
-class JobLeft extends Error {}
+/** Shorter work never appears in the list of jobs. */
+const listedAfterMs = 1_000;
+/** A request waits this long for a pool that is not ready. Its job waits without a limit. */
+const stallMsMax = 5_000;
+const pollMs = 250;
+const resultKeptMs = 60_000;
 
 /** The bulk jobs of one node. Register all kinds before Jobs.resume(). */
 export class BulkJobs {
-  readonly #ports: BulkPorts;
-  readonly #kinds = new Set<string>();
+  readonly #ports: BulkPorts & RunPorts;
+  readonly #kinds = new Map<string, (run: BulkRun) => Promise<void>>();
+  readonly #running = new Map<string, Running>();
+  /** Jobs whose records are being written or claimed, which therefore are no orphans. */
+  readonly #recording = new Set<string>();
+  /** Jobs that have ended here, but whose records the pool has not removed yet. */
+  readonly #unremoved = new Set<string>();
   /** When this node first saw that nobody runs a job, by job id. */
   #orphanedSince = new Map<string, number>();
+  #isStopping = false;
 
   constructor(ports: BulkPorts) {
-    this.#ports = ports;
+    this.#ports = { ...ports, records: new JobRecords(ports.own) };
   }
 
-  /** Sets the work of one kind. It must be safe to run again from its start. */
+  /** Sets the work of one kind. It must be safe to run again from any checkpoint. */
   register(kind: string, work: (run: BulkRun) => Promise<void>): void {
-    this.#kinds.add(kind);
-    this.#ports.jobs.register(kind, (run) => this.#run(run, work), { runningMax });
+    this.#kinds.set(kind, work);
+    this.#ports.jobs.register(kind, (job) => this.#runListed(kind, job), { runningMax });
   }
 
-  /** Records a job in the pool, and starts it here. @throws {SkyringError} busy, no_quorum */
-  async start(kind: string, { what, params, caller }: BulkRequest): Promise<JobSnapshot> {
-    const { own, node } = this.#ports;
-    const id = newJobId();
-    const record: JobRecord = { kind, what, params, node, maker: makerOf(caller) };
+  /** Starts a job that is listed at once. @throws {SkyringError} busy, no_quorum */
+  async start(kind: string, request: BulkRequest): Promise<JobSnapshot> {
+    const { run } = await this.#record(kind, request);
     try {
-      await own.change(jobRecords, { id, edit: () => record });
-      return await this.#startHere(id, record);
+      return await this.#list(run, { kind, what: request.what });
     } catch (error) {
-      // Otherwise a job that its caller saw refused would be started later by sweep().
-      await this.#forget(id);
-      if (!hasCode(error, "full", "metadata_full")) throw error;
-      // A full pool must still restore and delete. Such a job runs only on this node.
-      const maker = record.maker && { maker: JSON.stringify(record.maker) };
-      return await this.#ports.jobs.start(kind, { id, what, params: { ...params, ...maker } });
+      await this.#forget(run.id);
+      throw error;
+    } finally {
+      this.#recording.delete(run.id);
+    }
+  }
+
+  /** Starts a job, and waits for it as wait() does. @throws {SkyringError} no_quorum */
+  async run(kind: string, request: BulkRequest, waitMs: number): Promise<BulkState> {
+    const { run, record } = await this.#record(kind, request);
+    [run.isResumed, run.isDetached] = [false, false];
+    this.#begin(run, record);
+    this.#recording.delete(run.id);
+    return await this.wait(run.id, { waitMs, caller: request.caller });
+  }
+
+  /** The job that an identical request of the same user has started, if any. */
+  async find(key: string, caller: Caller): Promise<string | undefined> {
+    const records = await this.#ports.records.all({ fresh: true });
+    return records.find(({ id, value }) =>
+      value.key === key && value.user === caller.id && !this.#unremoved.has(id)
+    )?.id;
+  }
+
+  /**
+   * Waits until a job has ended, or for `waitMs`. It takes the job over if its node is down.
+   * @throws {SkyringError} conflict if it was cancelled or its result is gone; no_quorum
+   */
+  async wait(
+    id: string,
+    { waitMs, caller }: { readonly waitMs: number; readonly caller: Caller },
+  ): Promise<BulkState> {
+    for (const endsAt = performance.now() + waitMs;;) {
+      const pauseMs = Math.max(0, Math.min(pollMs, endsAt - performance.now()));
+      const local = this.#running.get(id);
+      const state = local?.run.params["caller"] && local.run.initialCaller.id === caller.id
+        ? await this.#watch(local, { pauseMs, isLast: pauseMs < pollMs })
+        : await this.#poll(id, { pauseMs, caller });
+      if (state.isEnded || pauseMs < pollMs) return state;
     }
   }
 
@@ -106,98 +141,232 @@ export class BulkJobs {
    * @returns undefined if this is no such job @throws {SkyringError} no_quorum
    */
   async cancelOrphan(id: string): Promise<JobSnapshot | undefined> {
-    const { own, jobs, node, isUp } = this.#ports;
-    const record = (await own.peek(jobRecords, id))?.value;
-    if (record === undefined) return undefined;
-    if (record.node === node ? jobs.get(id) !== undefined : isUp(record.node)) return undefined;
-    await own.remove(jobRecords, id);
+    const { records, jobs } = this.#ports;
+    const record = (await records.all()).find((one) => one.id === id)?.value;
+    if (record === undefined || !this.#isOrphan(id, record)) return undefined;
+    await records.remove(id, record);
     return await jobs.addCancelled(record.kind, { id, what: record.what });
   }
 
   /**
-   * Takes over the jobs that nobody has run for a while, and removes the records that jobs of this
-   * node could not remove at their end. @returns how many jobs it took over
+   * Takes over the jobs that nobody has run for a while, and removes the records of ended ones.
+   * @returns how many jobs it took over
    */
   async sweep({ isOnDuty }: { readonly isOnDuty: boolean }): Promise<number> {
-    const { own, jobs, node, isUp, now } = this.#ports;
+    const { records, node, now } = this.#ports;
+    for (const id of [...this.#unremoved]) await this.#forget(id);
     const [known, orphans] = [this.#orphanedSince, new Map<string, number>()];
-    const records = await Array.fromAsync(own.all(jobRecords));
+    const all = await records.all();
     this.#orphanedSince = orphans;
     let taken = 0;
-    for (const { id, value: record } of records) {
-      const local = jobs.get(id);
-      if (local !== undefined) {
-        if (record.node === node && jobEnded(local)) await this.#forget(id);
-      } else if (record.node === node || !isUp(record.node)) {
+    for (const { id, value: record } of all) {
+      if (record.ended !== undefined) {
+        if (Math.abs(now() - record.ended.at) > resultKeptMs) await records.remove(id, record);
+      } else if (this.#isOrphan(id, record)) {
         const since = known.get(id) ?? now();
         orphans.set(id, since);
         // The others wait longer, and act only if the member on duty is of an earlier release.
-        const waitMs = takeOverAfterMs * (isOnDuty || record.node === node ? 1 : 2);
-        const isDue = this.#kinds.has(record.kind) && now() - since >= waitMs;
-        if (isDue && await undefinedIf("busy", this.#takeOver(id, record))) taken++;
+        const waitMs = record.node === node ? 0 : takeOverAfterMs * (isOnDuty ? 1 : 2);
+        if (now() - since >= waitMs && await this.#takeOver(id, record)) taken++;
       }
     }
     return taken;
   }
 
-  async #takeOver(id: string, record: JobRecord): Promise<boolean> {
-    const { own, node } = this.#ports;
-    let isTaken = false;
-    const edit = (current: JobRecord): JobRecord => {
-      isTaken = current.node === record.node;
-      return isTaken ? { ...current, node } : current;
-    };
-    if (!await own.changeIfThere(jobRecords, { id, edit }) || !isTaken) return false;
-    await this.#startHere(id, record);
-    return true;
+  /** Interrupts all runs. Their records stay, so that they resume. */
+  async stop(): Promise<void> {
+    this.#isStopping = true;
+    const running = [...this.#running.values()];
+    for (const { run } of running) run.interrupt();
+    await Promise.all(running.map(({ ended }) => ended));
   }
 
-  #startHere(id: string, { kind, what, params }: JobRecord): Promise<JobSnapshot> {
-    return this.#ports.jobs.start(kind, { id, what, params: { ...params, isRecorded: true } });
+  #isOrphan(id: string, record: JobRecord): boolean {
+    const { node, isUp } = this.#ports;
+    if (record.ended !== undefined) return false;
+    if ([this.#running, this.#recording, this.#unremoved].some((ids) => ids.has(id))) return false;
+    return record.node === node || !isUp(record.node);
   }
 
-  async #run(run: JobRun, work: (run: BulkRun) => Promise<void>): Promise<void | "left"> {
-    const { signal } = run;
-    const retry = { clock: this.#ports.clock, signal };
-    const activeCaller = () => retryUntilReady(() => this.#activeCaller(run), retry);
+  async #record(
+    kind: string,
+    { what, key, caller, ...request }: BulkRequest,
+  ): Promise<{ readonly run: BulkRun; readonly record: JobRecord }> {
+    const { records, node } = this.#ports;
+    const run = new BulkRun(newJobId(), this.#ports);
+    run.params = { ...request.params, caller: JSON.stringify(caller) };
+    const record = { kind, what, key, node, user: caller.id, params: run.params };
+    this.#recording.add(run.id);
     try {
-      await activeCaller();
-      await work({ ...run, activeCaller });
+      await records.create(run.id, record);
     } catch (error) {
-      if (error instanceof JobLeft) return "left";
-      // A node that shuts down leaves the record, so that the job resumes.
-      if (!signal.aborted || run.isCancelled()) await this.#forget(run.id);
+      // Otherwise sweep() would start a job that its caller saw refused.
+      await this.#forget(run.id);
+      // A full pool must still restore and delete.
+      run.isRecorded = false;
+      if (hasCode(error, "full", "metadata_full")) return { run, record };
+      this.#recording.delete(run.id);
       throw error;
     }
-    await this.#forget(run.id);
+    return { run, record };
   }
 
-  async #makerOf({ id, params }: JobRun): Promise<Maker | undefined> {
-    // A job has no record if the pool was full, or if release 0.5.0 started it.
-    if (params["isRecorded"] !== true) {
-      const { maker } = params;
-      return typeof maker === "string" ? v.parse(makerShape, JSON.parse(maker)) : undefined;
+  #list({ id, isRecorded, params }: BulkRun, { kind, what }: Pick<JobRecord, "kind" | "what">) {
+    return this.#ports.jobs.start(kind, { id, what, params: isRecorded ? { isRecorded } : params });
+  }
+
+  async #takeOver(id: string, { node: previous, kind }: JobRecord): Promise<boolean> {
+    if (!this.#kinds.has(kind) || this.#isStopping || this.#recording.has(id)) return false;
+    const { records, node } = this.#ports;
+    this.#recording.add(id);
+    try {
+      const record = await records.update(id, { node: previous, change: { node } });
+      if (record === undefined || record.ended !== undefined) return false;
+      this.#begin(new BulkRun(id, this.#ports), record);
+      return true;
+    } finally {
+      this.#recording.delete(id);
     }
-    const record = (await this.#ports.own.get(jobRecords, id))?.value;
-    if (record?.node !== this.#ports.node) throw new JobLeft();
-    return record.maker;
   }
 
-  async #activeCaller(run: JobRun): Promise<Caller> {
-    const maker = await this.#makerOf(run);
-    const caller = maker === undefined ? tokenHolder : await this.#ports.accounts.callerOf(maker);
-    if (caller !== undefined) return caller;
-    const text = `Cannot continue the job: user ${maker?.name} or their key has been removed`;
-    throw new SkyringError("forbidden", text);
+  /** Runs a job, and lists it once it turns out to be long. A resumed one is listed at once. */
+  #begin(run: BulkRun, record: JobRecord): void {
+    const ended = this.#drive(run, record.kind);
+    const list = async (): Promise<void> => {
+      for (let isDue = run.isResumed;; isDue = false) {
+        if (!isDue && await within(ended, listedAfterMs) !== undefined) return;
+        run.isDetached = true;
+        // If the list is full, or the disk, the job runs all the same.
+        if (await this.#list(run, record).catch(() => undefined) !== undefined) return;
+      }
+    };
+    this.#track({ run, ended }, Promise.resolve().then(list));
+  }
+
+  #track(running: Running, listing?: Promise<void>): Running {
+    const { id } = running.run;
+    this.#running.set(id, running);
+    if (this.#isStopping) running.run.interrupt();
+    void Promise.all([running.ended, listing]).then(() => this.#running.delete(id));
+    return running;
+  }
+
+  /** Follows the run behind an entry of the list. After a restart, the entry starts that run. */
+  async #runListed(kind: string, job: JobRun): Promise<void | "left"> {
+    let running = this.#running.get(job.id);
+    if (running === undefined) {
+      const run = new BulkRun(job.id, this.#ports);
+      if (job.params["isRecorded"] !== true) {
+        [run.isRecorded, run.params, run.mark] = [false, job.params as BulkParams, job.mark];
+      }
+      running = this.#track({ run, ended: Promise.resolve().then(() => this.#drive(run, kind)) });
+    }
+    running.run.attach(job);
+    const { error } = await running.ended;
+    if (error instanceof JobLeft) return "left";
+    if (error !== undefined) throw error;
+  }
+
+  async #drive(run: BulkRun, kind: string): Promise<End> {
+    let error: unknown;
+    try {
+      if (run.isResumed && run.isRecorded) await run.retry(() => this.#load(run));
+      await this.#kinds.get(kind)?.(run);
+    } catch (thrown) {
+      error = run.signal.aborted ? run.signal.reason : thrown;
+      if (error instanceof JobLeft || run.isInterrupted) return { error };
+    }
+    return { error, isKept: run.isRecorded && await this.#end(run, error) };
+  }
+
+  async #load(run: BulkRun): Promise<void> {
+    const { records, node } = this.#ports;
+    const record = await records.get(run.id);
+    if (record?.node !== node || record.ended !== undefined) throw new JobLeft();
+    const params = await records.paramsOf(run.id, record);
+    if (params === undefined) {
+      throw new SkyringError("conflict", "The job was interrupted before it began. Run it again");
+    }
+    [run.params, run.mark] = [params, record.mark ?? ""];
+  }
+
+  /** Leaves the result for a client that polls. Otherwise it removes the record. */
+  async #end({ id, mark }: BulkRun, error: unknown): Promise<boolean> {
+    const { records, node, now } = this.#ports;
+    const code = error instanceof SkyringError ? error.code : "internal";
+    const failure = error === undefined ? {} : { error: { code, detail: messageOf(error) } };
+    const change = { mark, ended: { at: now(), ...failure } };
+    const record = await records.update(id, { node, change }).catch(() => undefined);
+    if (record?.isPolled) return true;
+    await this.#forget(id, record);
+    return false;
   }
 
   /** Removes the record of a job of this node. If the pool refuses, sweep() tries again. */
-  async #forget(id: string): Promise<void> {
-    const { own, node } = this.#ports;
+  async #forget(id: string, known?: JobRecord): Promise<void> {
+    const { records, node } = this.#ports;
+    this.#unremoved.add(id);
     try {
-      if ((await own.get(jobRecords, id))?.value.node === node) await own.remove(jobRecords, id);
-    } catch (error) {
-      if (!isRefusal(error)) throw error;
+      const record = known ?? await records.get(id);
+      if (record?.node === node) await records.remove(id, record);
+      this.#unremoved.delete(id);
+    } catch {
+      // The job's own result matters more than this error, and sweep() will meet it again.
     }
+  }
+
+  /** Waits a moment for a run of this node. */
+  async #watch(
+    { run, ended }: Running,
+    { pauseMs, isLast }: { readonly pauseMs: number; readonly isLast: boolean },
+  ): Promise<BulkState> {
+    const { id } = run;
+    let end = await within(ended, pauseMs);
+    if (end === undefined && run.stall !== undefined && run.stall.ms > stallMsMax) {
+      const { code, message, data } = run.stall.error;
+      const text = `${message}. Job ${id} continues when the pool is ready`;
+      throw new SkyringError(code, text, { data, retriable: true });
+    }
+    if (end === undefined && isLast) {
+      // No other request could find a job that has no record, or whose record is being removed.
+      const change = { isPolled: true };
+      const record = run.isRecorded ? await this.#ports.records.update(id, { change }) : undefined;
+      if (record === undefined || record.ended !== undefined) end = await ended;
+    }
+    const state = { id, params: run.params, mark: run.mark };
+    if (end === undefined) return { ...state, isEnded: false };
+    if (end.error instanceof JobLeft) return await this.#poll(id, { pauseMs: 0 });
+    if (end.isKept) await this.#forget(id);
+    return { ...state, isEnded: true, error: end.error };
+  }
+
+  /** Reads the record of a job that does not run here, and waits a moment if it has not ended. */
+  async #poll(
+    id: string,
+    { pauseMs, caller }: { readonly pauseMs: number; readonly caller?: Caller },
+  ): Promise<BulkState> {
+    const { records, clock } = this.#ports;
+    let record = await records.get(id);
+    if (caller !== undefined && record?.user !== caller.id) record = undefined;
+    if (record !== undefined && !record.isPolled) {
+      record = await records.update(id, { change: { isPolled: true } });
+    }
+    if (record === undefined) {
+      const text = `Cannot find job ${id}: it was cancelled, or has ended some time ago`;
+      throw new SkyringError("conflict", text, { data: { id } });
+    }
+    const { mark = "", ended } = record;
+    if (ended === undefined) {
+      const isTaken = this.#isOrphan(id, record) && await this.#takeOver(id, record);
+      if (!isTaken) await clock.sleep(pauseMs);
+      return { id, params: record.params ?? {}, mark, isEnded: false };
+    }
+    const params = await records.paramsOf(id, record) ?? {};
+    await records.remove(id, record).catch((error) => {
+      if (!isRefusal(error)) throw error;
+    });
+    const error = ended.error &&
+      new SkyringError(ended.error.code as ErrorCode, ended.error.detail);
+    return { id, params, mark, isEnded: true, error };
   }
 }

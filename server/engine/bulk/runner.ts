@@ -1,16 +1,17 @@
 // The loop of an operation on many files: a list of passes, each of which handles one page of names
 // at a time. Memory does not grow with the folder.
 //
-// Invariants: running a page twice does no harm, so the checkpoint only saves time. No page begins
-// unless the job may still continue.
-
-import { isRefusal } from "../../../shared/base/errors.ts";
-import type { Clock } from "../../platform/work/clock.ts";
+// Invariants: running a page twice does no harm, and no page begins unless the job may continue.
+// A checkpoint only saves time, except the one after a pass that commits.
 
 /** One walk over the names of an operation. */
 export interface Pass {
   /** Handles the page of names after `after`. @returns the next `after`, or null at the end */
   page(after: string | undefined): Promise<string | null>;
+  /** The end of this pass is stored in the pool, because the next one must never run it again. */
+  readonly commits?: boolean;
+  /** The pass runs with the permissions that its user had at the start, even if they are gone. */
+  readonly mustFinish?: boolean;
 }
 
 /** Where an operation resumes: the index of a pass, and the last name that it has handled. */
@@ -22,41 +23,45 @@ export interface Checkpoint {
 /** How a job starts, checks and saves its passes. */
 export interface RunOptions {
   readonly from: Checkpoint;
+  /** Whether a failure has ended the operation early. */
+  readonly isStopped?: () => boolean;
   /** Throws if the job must stop. */
-  readonly assertActive: () => Promise<void>;
-  readonly save: (checkpoint: Checkpoint) => Promise<void>;
+  readonly assertActive: (pass: Pass) => Promise<void>;
+  readonly save: (checkpoint: Checkpoint, options: { readonly commits: boolean }) => Promise<void>;
 }
-
-/** A pool that has just started, or has lost a node, gets this long to recover. */
-const retryMsMax = 60_000;
-const retryPauseMs = 500;
 
 /** Runs the passes in order. @throws what a pass or an option throws */
 export async function runPasses(
   passes: readonly Pass[],
-  { from, assertActive, save }: RunOptions,
+  { from, isStopped, assertActive, save }: RunOptions,
 ): Promise<void> {
   let { pass: index, after } = from;
   for (let pass = passes[index]; pass !== undefined; pass = passes[index]) {
-    await assertActive();
+    if (isStopped?.()) return;
+    await assertActive(pass);
     const next = await pass.page(after);
     [index, after] = next === null ? [index + 1, undefined] : [index, next];
-    await save({ pass: index, after });
+    await save({ pass: index, after }, { commits: next === null && pass.commits === true });
   }
 }
 
-/** Repeats work while the pool is not ready for it. Missing blocks are not worth the wait. */
-export async function retryUntilReady<Result>(
-  work: () => Promise<Result>,
-  { clock, signal }: { readonly clock: Pick<Clock, "sleep">; readonly signal: AbortSignal },
-): Promise<Result> {
-  for (let waitedMs = 0;; waitedMs += retryPauseMs) {
-    try {
-      return await work();
-    } catch (error) {
-      const isTemporary = isRefusal(error) && error.retriable && error.code !== "unavailable";
-      if (!isTemporary || waitedMs >= retryMsMax) throw error;
-      await clock.sleep(retryPauseMs, signal);
-    }
-  }
+/** A pass that consists of a single step. */
+export function step(work: () => Promise<unknown>, flags: Omit<Pass, "page"> = {}): Pass {
+  return { ...flags, page: () => work().then(() => null) };
+}
+
+/** A pass over a list that is part of the job's parameters. */
+export function listPass<Item>(
+  items: readonly Item[],
+  { pageSize, handle }: {
+    readonly pageSize: number;
+    readonly handle: (page: readonly Item[]) => Promise<unknown>;
+  },
+): Pass[] {
+  const page = async (after = "0"): Promise<string | null> => {
+    const end = Number(after) + pageSize;
+    await handle(items.slice(Number(after), end));
+    return end < items.length ? String(end) : null;
+  };
+  return items.length === 0 ? [] : [{ page }];
 }

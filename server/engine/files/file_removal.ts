@@ -80,9 +80,7 @@ export function createFileRemoval(
     async remove(name, options = {}) {
       const { condition, marksAbsent, imported, by } = options;
       const known = ports.catalog.get(fileKey(name))?.value;
-      const movedTo = options.moved
-        ? options.movedTo ?? claimedName(ports, name, known)
-        : undefined;
+      const movedTo = options.renamed && (options.renamed.to ?? claimedName(ports, name, known));
       if (known !== undefined) await keepBucket(name, known);
       const settings = await ports.buckets.settingsFor(name, options.signal);
       const judgeRename = await renameCheck(ports, name, { ...options, movedTo });
@@ -101,7 +99,7 @@ export function createFileRemoval(
         return deleteFile(entry, { ...deletion, open, renamed });
       };
       const cause = () => {
-        const other = renamed === undefined ? options.returnsTo : movedTo;
+        const other = renamed === undefined ? options.otherName : movedTo;
         const { keyId, isRoutine } = options;
         return { by, keyId, other, isRoutine, takesVersions: renamed?.skipsTrash };
       };
@@ -147,15 +145,16 @@ function claimedName(
 async function renameCheck(
   ports: RemovalPorts,
   name: string,
-  { moved, movedTo: to, isMember, by }: RemoveOptions,
+  { movedTo: to, isMarker, isOwn, isMember, by }: RemoveOptions & {
+    readonly movedTo: string | undefined;
+  },
 ): Promise<(entry: FileEntry, time: ChangeTime) => Renamed | undefined> {
-  if (!moved) return () => undefined;
   if (to === undefined || to === name) {
     // The pool's own records and empty folder markers have no content that anybody could miss.
     return ({ current: file, expiring }) => {
-      const isMarker = file?.size === 0 && (name.endsWith("/") || kindOf(file) === "folder");
-      const isEmpty = isMarker && expiring.every(({ size }) => size === 0);
-      return ports.isOwn || isEmpty ? { skipsTrash: true } : undefined;
+      const isFolder = file?.size === 0 && (name.endsWith("/") || kindOf(file) === "folder");
+      const isEmpty = isFolder && expiring.every(({ size }) => size === 0);
+      return isOwn && ports.isOwn || isMarker && isEmpty ? { skipsTrash: true } : undefined;
     };
   }
   const [from, into] = [topFolderOf(name), topFolderOf(to)];

@@ -240,13 +240,17 @@ export interface BlockPage {
 export interface RemoveOptions extends ChangeCaller {
   readonly condition?: WriteCondition | undefined;
   /**
-   * The caller says that the file was renamed to `movedTo`. It then skips the trash, but only if
-   * that name has all its contents, and every user who could read it still can.
+   * Finishes a rename. The file skips the trash, but only if the new name has all its contents, and
+   * every user who could read it still can. Without `to`, it is the name that the client has just
+   * given the file through this node.
    */
-  readonly moved?: boolean;
-  readonly movedTo?: string | undefined;
-  /** The old name to which an undo has brought the file back. It goes to the trash all the same. */
-  readonly returnsTo?: string | undefined;
+  readonly renamed?: { readonly to: string | undefined } | undefined;
+  /** Removes a folder marker. It skips the trash if it is empty, and has never had content. */
+  readonly isMarker?: boolean | undefined;
+  /** Removes one of the pool's own records. It skips the trash. Other pools ignore this. */
+  readonly isOwn?: boolean | undefined;
+  /** The name that has the file now, for its timeline. This does not keep it out of the trash. */
+  readonly otherName?: string | undefined;
   /** Whether the name gets a delete marker in any bucket. Its tombstone then never expires. */
   readonly isForGood?: boolean | undefined;
   /** Whether a name without a file gets a delete marker, too, if its bucket keeps versions. */
@@ -338,7 +342,7 @@ export interface Pool {
   copy(source: FileInfo, options: NameOptions): Promise<PushResult>;
   /**
    * Gives a file its new name, with its labels, date, mode and earlier versions. remove() with
-   * `movedTo` then ends the old name. With `isClaimed`, a client sends that in a later request.
+   * `renamed` then deletes the old name. With `isClaimed`, a client sends that in a later request.
    */
   rename(
     from: Pick<FileInfo, "name" | "cid">,
@@ -436,7 +440,7 @@ export interface Pool {
   deleted(
     options: {
       readonly prefix?: string;
-      readonly after?: TrashCursor;
+      readonly after?: TrashCursor | undefined;
       readonly limit: number;
       /** True: the first page asks the other nodes for their last changes. */
       readonly fresh?: boolean;

@@ -2,6 +2,8 @@
 // reads the name through a quorum and then streams blocks.
 
 import { hasCode, SkyringError } from "../../../shared/base/errors.ts";
+import { formatSize } from "../../../shared/base/units.ts";
+import { heldWords } from "../../../shared/undo/hold.ts";
 import { RecentMap } from "../../../shared/base/recent_map.ts";
 import type { Cid, NodeId } from "../../../shared/base/ids.ts";
 import { requireVersion } from "../../../shared/files/entry_changes.ts";
@@ -15,7 +17,6 @@ import { holdersOf, weakest } from "../blocks/holders.ts";
 import { batchesOf, blocksOf } from "../blocks/dag_blocks.ts";
 import type { Durations } from "../../platform/work/durations.ts";
 import type { Activity } from "./activity.ts";
-import { withTrashSize } from "./trash.ts";
 import { blockRows } from "./block_rows.ts";
 import { createFileHeaders } from "./file_headers.ts";
 import { fileOf, infoOf, ownersUsable } from "./file_info.ts";
@@ -31,7 +32,7 @@ import { fetchBlock, type OpenDag, openDag, type PullPorts } from "../blocks/pul
 import { storeBlocks } from "../blocks/store_blocks.ts";
 import type { Records } from "../names/records.ts";
 import { createFileWrites } from "./file_writes.ts";
-import { Histories } from "./history_changes.ts";
+import { Histories, type HoldRules } from "./history_changes.ts";
 import type { BucketRules } from "./new_versions.ts";
 import { createVersionChanges } from "./version_changes.ts";
 import { createVersionLists } from "./version_lists.ts";
@@ -160,6 +161,23 @@ export function createPool(given: PoolPorts): Pool {
       return await fetchBlock(ports, cid, { signal });
     },
   };
+}
+
+/** Adds to the refusal of a full pool what would make room: the end of a hold, or of the trash. */
+async function withTrashSize(
+  error: unknown,
+  pool: Pick<Pool, "trashSize"> & { readonly holds: Pick<HoldRules, "isAny"> },
+): Promise<unknown> {
+  if (!hasCode(error, "full") || "quota" in error.data) return error;
+  if (pool.holds.isAny()) {
+    const data = { ...error.data, held: true };
+    return new SkyringError("full", `${error.message}; ${heldWords}`, { data, cause: error });
+  }
+  const { bytes } = await pool.trashSize("");
+  if (bytes === 0) return error;
+  const message = `${error.message}; the trash holds ${formatSize(bytes)}`;
+  const data = { ...error.data, trashBytes: bytes };
+  return new SkyringError("full", message, { data, cause: error });
 }
 
 /** The present file, or a kept version. @throws {SkyringError} not_found, no_quorum */

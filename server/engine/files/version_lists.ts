@@ -49,9 +49,8 @@ export function createVersionLists(ports: ListPorts): Pick<KeptVersions, "list">
 /** All versions below a prefix, page by page. @throws {SkyringError} no_quorum, as list() */
 export async function* versionPages(
   kept: Pick<KeptVersions, "list">,
-  { fresh = false, ...query }: Pick<VersionQuery, "prefix" | "fresh" | "isExact">,
+  { fresh = false, after, ...query }: Pick<VersionQuery, "prefix" | "fresh" | "isExact" | "after">,
 ): AsyncGenerator<readonly VersionInfo[]> {
-  let after: VersionQuery["after"];
   do {
     const page = await kept.list({
       ...query,

@@ -21,7 +21,7 @@ import { chosenKeys } from "../auth/stored_keys.ts";
 import { revokeKey } from "../auth/access_keys.ts";
 import { changeSettings, currentSettings } from "../buckets/settings.ts";
 import { dropUploadsTo } from "../buckets/uploads.ts";
-import type { Pair } from "../files/moves.ts";
+import type { Pair } from "../bulk/work.ts";
 import { linkRecords, linksFeature } from "../links/link_records.ts";
 import {
   groupRecords,

@@ -21,12 +21,10 @@ import {
 } from "../links/link_records.ts";
 import { callerOfKey, callerOfMaker, type Directory } from "../people/directory.ts";
 import type { PeoplePorts } from "../people/user_changes.ts";
-import type { DropMovedVersions } from "./old_versions.ts";
 
 /** A node's records, and who asks. `pool` applies the caller's rights. */
 export interface FolderPorts extends PeoplePorts, Pick<KeyPorts, "rootKey"> {
   readonly links: Pick<LinkEngine, "useFeature">;
-  readonly dropMovedVersions: DropMovedVersions;
 }
 
 const keysAtOnce = 500;

@@ -7,131 +7,169 @@ import {
   attachedWithin,
   type Attachment,
   isKnownTo,
+  isOfBucket,
   mayEnd,
   opensFolder,
 } from "../../../shared/folders/attachment.ts";
-import type { UserRemoval } from "../../../shared/api/people_answers.ts";
-import { changeSettings } from "../buckets/settings.ts";
-import { filePages } from "../files/pool_reads.ts";
+import { may } from "../../../shared/people/rights.ts";
+import { deletePasses, type Deletion } from "../bulk/delete_passes.ts";
+import { assertNotOwn } from "../bulk/file_transfer.ts";
+import { step } from "../bulk/runner.ts";
+import { hasFolder, isFolder, survey } from "../bulk/work.ts";
 import { keepFolder } from "../files/folder_marks.ts";
-import { type Order, orRefusal, type Outcome, removeAll } from "../files/moves.ts";
-import { audit } from "../people/audit.ts";
+import { filePages } from "../files/pool_reads.ts";
+import { newAuditEntry, type PreparedEntry, storeAuditEntry } from "../people/audit.ts";
 import { assertMay } from "../people/guarded_pool.ts";
-import { removeAccount } from "../people/users.ts";
 import { auditWords, releaseAccess, releaseSettings } from "./attachment_changes.ts";
 import { attachmentsOf, type FolderPorts } from "./attachments.ts";
+import { type OperationKind, type Plan, shownNames } from "./operation_kind.ts";
 
-/** What became of a deletion. */
-export interface RemovalOutcome extends Outcome {
-  /** What is still attached to the deleted folders, as far as the caller may know it. */
-  readonly attached: readonly Attachment[];
-  /** Whether there is more. */
-  readonly hasHidden: boolean;
+/** What to put into the trash. */
+export interface DeleteRequest extends Deletion {
+  readonly kind: "delete";
+  /** Which attachments of the folders to remove. "access" leaves what belongs to a bucket. */
+  readonly detaches?: "access" | "all" | undefined;
+  /** When the command began that this deletion finishes, in ms. Newer files are kept. */
+  readonly startedAt?: number | undefined;
+  /** Only removes the attachments. The folders must have no files. */
+  readonly keepsNames?: boolean;
+  /** Whether a folder that has neither files nor attachments to remove is an error. */
+  readonly mustExist?: boolean;
 }
 
-/** Chooses the attachments that end, of those that the caller may end. */
+/** The attachments to remove from one folder. Those that somebody adds later stay. */
+interface Detachment {
+  readonly folder: string;
+  readonly items: readonly Attachment[];
+  readonly audit: PreparedEntry;
+}
+
+interface DeletePlan extends Plan, Deletion {
+  readonly folders: readonly Detachment[];
+}
+
+/** Chooses the attachments to remove, of those that the caller may remove. */
 type Choice = (item: Attachment) => boolean;
 
-/**
- * Puts files and folders into the trash. An emptied folder that is still open to somebody stays in
- * sight, so that nobody takes its name unawares. @throws as removeAll()
- */
-export async function deleteAll(
-  ports: FolderPorts,
-  { ends = () => false, ...order }: Order & {
-    readonly names: readonly string[];
-    readonly ends?: Choice;
-    /** As in removeAll(). */
-    readonly startedAt?: number;
-  },
-): Promise<RemovalOutcome> {
-  const outcome = await removeAll(ports.pool, order);
-  const left: Attachment[] = [];
-  const isComplete = outcome.isDone && outcome.stayed.length === 0;
-  for (const name of isComplete ? order.names.filter((one) => one.endsWith("/")) : []) {
-    const folder = name.normalize("NFC");
-    const { stay } = await endChosen(ports, { folder, ends });
-    for (const open of new Set(stay.filter(opensFolder).map((item) => item.folder))) {
-      await keepFolder(open.slice(0, -1), ports.pool, { implied: true });
+const choices: Record<NonNullable<DeleteRequest["detaches"]>, Choice> = {
+  access: (item) => opensFolder(item) && !isOfBucket(item),
+  all: () => true,
+};
+
+/** The checks and passes of a deletion. */
+export const deleteKind: OperationKind<DeleteRequest, DeletePlan> = {
+  verb: "deleted",
+
+  async plan({ ports, names: known }, { names: given, seenUntil, detaches, ...request }) {
+    given.forEach(assertNotOwn);
+    const folders: Detachment[] = [];
+    for (const name of given.filter(isFolder)) {
+      if (request.keepsNames) await assertEmpty(ports, name);
+      const exists = await hasFolder(ports.pool, name);
+      const folder = name.normalize("NFC");
+      const chosen = await planDetachment(ports, { folder, ends: detaches && choices[detaches] });
+      if (request.mustExist && !exists && chosen.items.length === 0) {
+        const text = `Cannot find folder ${name}: it has no files`;
+        throw new SkyringError("not_found", text, { data: { name } });
+      }
+      folders.push(chosen);
     }
-    left.push(...stay);
-  }
-  const attached = left.filter((item) => isKnownTo(ports.caller, item));
-  return { ...outcome, attached, hasHidden: attached.length < left.length };
-}
+    await ports.pool.find([]); // This brings the catalog up to date.
+    const names = request.keepsNames ? [] : given;
+    const found = await survey(known, names, (name) => may(ports.caller, "list", name));
+    const what = `${request.keepsNames ? "detach" : "delete"} ${shownNames(given)}`;
+    return {
+      ...found,
+      begunAt: request.startedAt ?? found.begunAt,
+      what,
+      names,
+      seenUntil,
+      folders,
+    };
+  },
 
-/**
- * Ends what the caller may end of all that is attached to a folder without files, or below it.
- * @returns what has ended @throws {SkyringError} forbidden; conflict if the folder has files
- */
-export async function detachFolder(ports: FolderPorts, folder: string): Promise<Attachment[]> {
-  assertMay(ports.caller, "write", folder);
-  for await (const page of filePages(ports.pool, { prefix: folder, fresh: true })) {
-    if (page.every(({ name }) => name.endsWith("/"))) continue;
-    const text = `Cannot end what is attached to ${folder}: it still has files`;
-    throw new SkyringError("conflict", text, { data: { name: folder } });
-  }
-  return (await endChosen(ports, { folder, ends: () => true })).ended;
-}
+  passes: (work, plan) => [
+    ...deletePasses(work, plan),
+    ...plan.folders.map((chosen) =>
+      // The caller's own key may be among the attachments.
+      step(async () => {
+        if (work.tally.failed > 0) return;
+        const { stay } = await detach(work.ports, chosen);
+        // A folder that is still open to somebody stays visible, so that nobody reuses it unawares.
+        const open = plan.names.length === 0 ? [] : stay.filter(opensFolder);
+        for (const folder of new Set(open.map((item) => item.folder))) {
+          await keepFolder(folder.slice(0, -1), work.pool, { implied: true });
+        }
+      }, { mustFinish: true })
+    ),
+  ],
 
-/**
- * Removes a user. If their folder goes to the trash, all that is attached to it ends too.
- * @throws as removeAccount() and removeAll()
- */
-export async function removeUser(
-  ports: FolderPorts,
-  { startedAt, ...removal }: UserRemoval & { readonly name: string; readonly startedAt?: number },
-): Promise<void> {
-  const names = [`${removal.name}/`];
-  await removeAccount(ports, {
-    ...removal,
-    closeFolder: () => closeUserFolder(ports, removal.name),
-    async trashFolder() {
-      const since = startedAt === undefined ? {} : { startedAt };
-      orRefusal(await deleteAll(ports, { names, caller: {}, ends: () => true, ...since }));
-    },
-  });
-}
+  async remarks(ports, { plan, failed }) {
+    const [detached, left] = [new Array<Attachment>(), new Array<Attachment>()];
+    for (const { folder, items } of failed === 0 ? plan.folders : []) {
+      const stay = await lastingAttachments(ports, folder);
+      detached.push(...items.filter((item) => !isAmong(stay, item)));
+      left.push(...stay);
+    }
+    const attached = left.filter((item) => isKnownTo(ports.caller, item));
+    return { detached, attached, hasHidden: attached.length < left.length };
+  },
+};
 
-/**
- * Revokes everyone else's access to a user's folder, so that an interrupted removal leaves no file
- * shared. Versioning and locks stay, since they protect the files that are still there.
- */
-async function closeUserFolder(ports: FolderPorts, name: string): Promise<void> {
-  const endsWithAccount = ({ kind, users }: Attachment) =>
-    (kind === "link" || kind === "user-key") && users?.[0] === name;
-  const { stay } = await endChosen(ports, {
-    folder: `${name}/`,
-    ends: (item) => opensFolder(item) && item.kind !== "setting" && !endsWithAccount(item),
-  });
-  if (!stay.some((item) => item.kind === "setting" && opensFolder(item))) return;
-  const edit = () => ({ policy: undefined, acl: undefined, website: undefined });
-  await changeSettings(ports, { bucket: name, edit });
-}
-
-/** Ends the chosen attachments of a folder, as far as the caller may. */
+/** Removes the chosen attachments of a folder, as far as the caller may. */
 export async function endChosen(
   ports: FolderPorts,
-  { folder, ends }: { readonly folder: string; readonly ends: Choice },
-): Promise<{ readonly ended: Attachment[]; readonly stay: Attachment[] }> {
-  // A link to fixed files opens nothing that takes the name next, and outlives the trash by design.
-  const read = async () =>
-    attachedWithin(await attachmentsOf(ports, { folder, isSure: true }), folder)
-      .filter(({ kind }) => kind !== "file-link");
-  const before = await read();
+  choice: { readonly folder: string; readonly ends: Choice },
+): Promise<{ readonly stay: Attachment[] }> {
+  return await detach(ports, await planDetachment(ports, choice));
+}
+
+async function assertEmpty({ caller, pool }: FolderPorts, folder: string): Promise<void> {
+  assertMay(caller, "write", folder);
+  for await (const page of filePages(pool, { prefix: folder, fresh: true })) {
+    if (page.every(({ name }) => isFolder(name))) continue;
+    const text = `Cannot detach ${folder}: it still has files`;
+    throw new SkyringError("conflict", text, { data: { name: folder } });
+  }
+}
+
+async function planDetachment(
+  ports: FolderPorts,
+  { folder, ends }: { readonly folder: string; readonly ends: Choice | undefined },
+): Promise<Detachment> {
+  const all = ends === undefined ? [] : await lastingAttachments(ports, folder);
   // A user's quota is a setting of their folder, and lasts as long as they do.
-  const isOwn = before.some(({ kind }) => kind === "own-folder");
-  const items = before.filter((item) =>
-    mayEnd(ports.caller, item) && ends(item) && !(isOwn && item.kind === "setting")
+  const isOwn = all.some(({ kind }) => kind === "own-folder");
+  const items = all.filter((item) =>
+    mayEnd(ports.caller, item) && ends?.(item) && !(isOwn && item.kind === "setting")
   );
-  if (items.length === 0) return { ended: [], stay: before };
+  const audit = newAuditEntry(ports, { action: "folder.detach", subject: folder });
+  return { folder, items, audit };
+}
+
+/** It can be repeated, and then replaces its own audit entry. */
+async function detach(
+  ports: FolderPorts,
+  { folder, items: chosen, audit }: Detachment,
+): Promise<{ readonly stay: Attachment[] }> {
+  const before = await lastingAttachments(ports, folder);
+  if (chosen.length === 0) return { stay: before };
+  const items = before.filter((item) => isAmong(chosen, item));
   await releaseAccess(ports, { from: folder, items });
   await releaseSettings(ports, { folder, items });
-  const stay = await read();
-  const ended = items.filter(({ kind, text }) =>
-    !stay.some((other) => other.kind === kind && other.text === text)
-  );
-  const detail = auditWords("ended", ended);
-  if (detail !== "") await audit(ports, { action: "folder.detach", subject: folder, detail });
-  return { ended, stay };
+  const stay = await lastingAttachments(ports, folder);
+  const detail = auditWords("ended", chosen.filter((item) => !isAmong(stay, item)));
+  const entry = { ...audit.entry, detail };
+  if (detail !== "") await storeAuditEntry(ports.accounts, { ...audit, entry });
+  return { stay };
+}
+
+/** A link to fixed files opens nothing that takes the name next, and is meant to stay. */
+async function lastingAttachments(ports: FolderPorts, folder: string): Promise<Attachment[]> {
+  const all = await attachmentsOf(ports, { folder, isSure: true });
+  return attachedWithin(all, folder).filter(({ kind }) => kind !== "file-link");
+}
+
+function isAmong(items: readonly Attachment[], { kind, folder, text }: Attachment): boolean {
+  return items.some((item) => item.kind === kind && item.folder === folder && item.text === text);
 }

@@ -1,19 +1,10 @@
-// Renames files and folders for all APIs, and takes along what is attached to the folders
-// (shared/folders/rename_plan.ts). The steps of one folder:
-//
-//   1. plan, and refuse or ask                     nothing has changed
-//   2. mark both folders                           the new name is taken
-//   3. copy settings, policies and rights          both names are open to the same people
-//   4. give all files their new names
-//   5. move keys and links, end the old rights     only the new name is open, and it has all files
-//   6. delete the old names
-//   7. end the old settings and policies
-//   8. delete the old mark                         the old name is free, and nothing is on it
-//
-// Each step can be repeated, so the same order finishes a rename that broke off at any point.
+// Takes the attachments of a folder along when it is renamed (shared/folders/rename_plan.ts).
+// folder_moves.ts says in which order. Each step reads both names again, because people may grant
+// or revoke access while a large folder is moving.
 
 import { SkyringError } from "../../../shared/base/errors.ts";
 import {
+  attachedWithin,
   type Attachment,
   attachmentLine,
   isKnownTo,
@@ -22,20 +13,16 @@ import {
   topOf,
 } from "../../../shared/folders/attachment.ts";
 import {
+  attachmentHash,
   changesOfCopies,
   planRename,
   type RenameFacts,
+  type RenamePlan,
+  targetContents,
 } from "../../../shared/folders/rename_plan.ts";
 import { knownSettings } from "../buckets/settings.ts";
-import {
-  type FolderMove,
-  moveAll,
-  type MoveStages,
-  type Outcome,
-  type Pair,
-  type TransferOrder,
-} from "../files/moves.ts";
-import { audit } from "../people/audit.ts";
+import type { Pair } from "../bulk/work.ts";
+import { newAuditEntry, type PreparedEntry, storeAuditEntry } from "../people/audit.ts";
 import { assertMay } from "../people/guarded_pool.ts";
 import {
   auditWords,
@@ -44,116 +31,198 @@ import {
   releaseSettings,
 } from "./attachment_changes.ts";
 import { attachmentsOf, type FolderPorts } from "./attachments.ts";
+import { dropMovedVersions } from "./old_versions.ts";
+import type { FolderWork } from "./operation_kind.ts";
 import { lastRename, noteRename, type RenameRecord } from "./rename_records.ts";
 
-/** An order to rename. */
-export interface RenameOrder extends TransferOrder {
-  readonly pairs: readonly Pair[];
-  /** Whether it goes on although something cannot move. That then ends or stays behind. */
-  readonly isConfirmed?: boolean;
-}
-
-/** What became of it. Both lists have one line for each attachment that the caller may know. */
-export interface RenameOutcome extends Outcome {
+/** What the checks of a rename have found, and what its user has confirmed. Names are in NFC. */
+export interface RenameCheck extends Pair, Pick<RenameFacts, "targetHeld"> {
+  /** Whether the folder that has the new name is deleted first. */
+  readonly replaces: boolean;
+  readonly obstacles: readonly string[];
+  /** Hashes of what was attached to the old name. */
+  readonly planned: readonly string[];
+  readonly hasAttachments: boolean;
+  /** One line for each attachment that the caller may know. */
   readonly carried: readonly string[];
   readonly ended: readonly string[];
-}
-
-interface Report {
-  readonly carried: string[];
-  readonly ended: string[];
-  readonly obstacles: string[];
+  readonly audit: PreparedEntry | undefined;
+  /** When an earlier request began this rename, in ms since the epoch. */
+  readonly resumesFrom: number | undefined;
 }
 
 /** A message names so many obstacles. Its data has all. */
 const obstaclesShown = 5;
 
 /**
- * Gives files and folders new names.
- * @throws {SkyringError} conflict, with `data.obstacles` if a confirmation would help; as moveAll()
+ * Plans the rename of one folder. @returns undefined if only its Unicode form changes
+ * @throws {SkyringError} forbidden, conflict
  */
-export async function renameAll(
+export async function checkRename(
   ports: FolderPorts,
-  { isConfirmed = false, ...order }: RenameOrder,
-): Promise<RenameOutcome> {
-  const report: Report = { carried: [], ended: [], obstacles: [] };
-  const replaces = order.onTaken === "remove";
-  const outcome = await moveAll(ports.pool, {
-    ...order,
-    async prepare(folders) {
-      const stages: (MoveStages | undefined)[] = [];
-      for (const folder of folders) {
-        const sharesTarget = folders.some((other) => other !== folder && other.to === folder.to);
-        stages.push(await prepare(ports, { ...folder, sharesTarget, replaces, report }));
-      }
-      // One question names the obstacles of all folders, since one answer confirms them all.
-      if (report.obstacles.length > 0 && !isConfirmed) throw needsConfirmation(folders, report);
-      return stages;
-    },
-  });
-  return { ...outcome, carried: report.carried, ended: report.ended };
-}
-
-async function prepare(
-  ports: FolderPorts,
-  { begunAt, sharesTarget, replaces, report, ...given }: FolderMove & {
-    /** Whether the order moves another folder to the same name. */
+  { hasBegun, sharesTarget, replaces, ...given }: Pair & {
+    readonly hasBegun: boolean;
+    /** Whether the request moves another folder to the same name. */
     readonly sharesTarget: boolean;
-    /** Whether it deletes the folder that has the new name. */
     readonly replaces: boolean;
-    readonly report: Report;
   },
-): Promise<MoveStages | undefined> {
-  const { own, caller, now } = ports;
-  // Attachments name their folders in NFC, and hold for both Unicode forms.
+): Promise<RenameCheck | undefined> {
+  const { own, caller } = ports;
+  // Attachments name their folders in NFC, and apply to both Unicode forms.
   const pair = { from: given.from.normalize("NFC"), to: given.to };
   const { from, to } = pair;
   if (from === to) return undefined;
   for (const name of [from, to]) assertMay(caller, "write", name);
-  const hasBegun = begunAt !== undefined;
-  const last = hasBegun ? await lastRename(own, from) : undefined;
-  const begun = last?.to === to ? last : undefined;
+  const begun = hasBegun ? await recordOf(own, pair) : undefined;
   const found = await factsOf(ports, { ...pair, hasBegun, begun, replaces });
   const facts: RenameFacts = sharesTarget ? { ...found, targetHeld: "files" } : found;
-  const { moves, ends, obstacles, leftovers } = planRename(facts);
-  report.obstacles.push(...obstacles);
-  const record = { ...pair, targetHeld: facts.targetHeld, begunAt: begun?.begunAt ?? now() };
-  const all = [...moves, ...ends];
-  return {
-    needsAllFiles: all.length > 0,
-    beforeMarks: () => noteRename(own, record),
-    async beforeFiles() {
-      const copies = changesOfCopies(facts, { moves, copied: begun?.copied ?? [] });
-      await releaseAccess(ports, { from: to, items: copies.stale });
-      await copyAttachments(ports, { ...pair, items: copies.missing });
-      if (copies.missing.length > 0) await noteRename(own, { ...record, copied: copies.copied });
-      if (hasBegun || all.length === 0) return;
-      const detail = [`to ${to}`, auditWords("moved", moves), auditWords("ended", ends)];
-      const deed = { action: "folder.rename", subject: from };
-      await audit(ports, { ...deed, detail: detail.filter(Boolean).join("; ") });
-    },
-    async beforeRemoval() {
-      await noteRename(own, { ...record, movedAt: now() });
-      await releaseAccess(ports, { from, items: ends });
-      await releaseAccess(ports, { ...pair, items: moves });
-      const lines = (items: readonly Attachment[], move: (name: string) => string) =>
-        items.filter((item) => isKnownTo(caller, item))
-          .map((item) => attachmentLine({ ...item, folder: move(item.folder) }));
-      report.carried.push(...lines(moves, (name) => renamed(name, pair)));
-      report.ended.push(...lines(ends, (name) => name));
-      // A file that somebody stored under the old name meanwhile would be out of their reach now.
-      return moves.length > 0 && !facts.hasAllFiles;
-    },
-    async beforeEnd(goesOn) {
-      const hadVersioning = [...all, ...leftovers].some(({ kind, id }) =>
-        kind === "setting" && id === "versioning"
-      );
-      if (hadVersioning && !await ports.dropMovedVersions({ ...pair, goesOn })) return false;
-      await releaseSettings(ports, { folder: from, items: [...all, ...leftovers] });
-      await noteRename(own, { ...record, movedAt: now() });
-      return true;
-    },
+  const { moves, ends, obstacles } = planRename(facts);
+  const hasAttachments = moves.length + ends.length > 0;
+  const lines = (items: readonly Attachment[], move: (name: string) => string): string[] =>
+    items.filter((item) => isKnownTo(caller, item))
+      .map((item) => attachmentLine({ ...item, folder: move(item.folder) }));
+  const detail = [`to ${to}`, auditWords("moved", moves), auditWords("ended", ends)];
+  const deed = {
+    action: "folder.rename",
+    subject: from,
+    detail: detail.filter(Boolean).join("; "),
   };
+  return {
+    ...pair,
+    replaces,
+    targetHeld: facts.targetHeld,
+    obstacles,
+    planned: attachedWithin(facts.source, from).map((item) => attachmentHash(item, from)),
+    hasAttachments,
+    carried: lines(moves, (name) => renamed(name, pair)),
+    ended: lines(ends, (name) => name),
+    audit: hasAttachments && !hasBegun ? newAuditEntry(ports, deed) : undefined,
+    resumesFrom: begun?.begunAt,
+  };
+}
+
+/** The steps of a rename that concern attachments. Each can be repeated. */
+export class FolderRename {
+  readonly #work: FolderWork;
+  readonly #check: RenameCheck & { readonly begunAt: number };
+  readonly #pair: Pair;
+  #hadVersioning: boolean | undefined;
+
+  constructor(work: FolderWork, check: RenameCheck & { readonly begunAt: number }) {
+    this.#work = work;
+    this.#check = check;
+    this.#pair = { from: check.from, to: check.to };
+  }
+
+  /** Records the rename. @throws {SkyringError} conflict if it now needs another confirmation */
+  async begin(): Promise<void> {
+    const { ports, id: job } = this.#work;
+    const { replaces, planned, begunAt, targetHeld: expected } = this.#check;
+    const found = await factsOf(ports, { ...this.#pair, hasBegun: false, replaces });
+    const targetHeld =
+      targetContents.findLast((one) => [expected, found.targetHeld].includes(one)) ??
+        expected;
+    const { obstacles } = planRename({ ...found, targetHeld, planned });
+    if (obstacles.length > this.#check.obstacles.length) {
+      throw needsConfirmation([this.#pair], obstacles);
+    }
+    await noteRename(ports.own, { ...this.#pair, targetHeld, begunAt, job });
+  }
+
+  /** Opens the new name to the same people as the old one. */
+  async copyAttachments(): Promise<void> {
+    await this.#updateCopies();
+    const { audit } = this.#check;
+    if (audit !== undefined) await storeAuditEntry(this.#work.ports.accounts, audit);
+  }
+
+  /** Records that all files have their new names, so that the new folder counts from now on. */
+  async commit(): Promise<void> {
+    const { own, now } = this.#work.ports;
+    await noteRename(own, { ...await this.#updateCopies(), copied: undefined, movedAt: now() });
+  }
+
+  /** Whether this or any other request has committed the rename. */
+  async isCommitted(): Promise<boolean> {
+    const last = await lastRename(this.#work.ports.own, this.#pair.from);
+    const moves = [...last?.earlier ?? [], ...last === undefined ? [] : [last]];
+    return moves.some(({ to, movedAt = 0 }) =>
+      to === this.#pair.to && movedAt >= this.#check.begunAt
+    );
+  }
+
+  /** Moves keys and links, and revokes all other access to the old name. */
+  async releaseAccess(): Promise<void> {
+    const { ports } = this.#work;
+    const { moves, ends } = await this.#plan();
+    await releaseAccess(ports, { from: this.#pair.from, items: ends });
+    await releaseAccess(ports, { ...this.#pair, items: moves });
+  }
+
+  /** Handles one page of the old names in a bucket that keeps versions. */
+  async dropVersions(after: string | undefined): Promise<string | null> {
+    this.#hadVersioning ??= (await this.#settings()).some(({ kind, id }) =>
+      kind === "setting" && id === "versioning"
+    );
+    if (!this.#hadVersioning) return null;
+    const { wholePool: pool, ports: { now }, pageSize } = this.#work;
+    return await dropMovedVersions({ pool, now }, { ...this.#pair, after, pageSize });
+  }
+
+  /** Removes the settings and policies of the old name, once its files are gone. */
+  async releaseSettings(): Promise<void> {
+    const { ports } = this.#work;
+    await releaseSettings(ports, { folder: this.#pair.from, items: await this.#settings() });
+    await noteRename(ports.own, { ...await this.#record(), movedAt: ports.now() });
+  }
+
+  async #settings(): Promise<Attachment[]> {
+    const { moves, ends, leftovers } = await this.#plan();
+    return [...moves, ...ends, ...leftovers];
+  }
+
+  async #updateCopies(): Promise<RenameRecord> {
+    const { ports } = this.#work;
+    const { moves, facts, record } = await this.#plan();
+    const { stale, missing, copied } = changesOfCopies(facts, {
+      moves,
+      copied: record.copied ?? [],
+    });
+    await releaseAccess(ports, { from: this.#pair.to, items: stale });
+    await copyAttachments(ports, { ...this.#pair, items: missing });
+    if (missing.length > 0) await noteRename(ports.own, { ...record, copied });
+    return record;
+  }
+
+  async #plan(): Promise<
+    RenamePlan & { readonly facts: RenameFacts; readonly record: RenameRecord }
+  > {
+    const { replaces, planned } = this.#check;
+    const begun = await this.#record();
+    const found = await factsOf(this.#work.ports, {
+      ...this.#pair,
+      hasBegun: true,
+      begun,
+      replaces,
+    });
+    const facts = { ...found, planned };
+    return { ...planRename(facts), facts, record: begun };
+  }
+
+  /** Without a record, a node of an earlier release has begun the rename, perhaps as a merge. */
+  async #record(): Promise<RenameRecord> {
+    const { ports: { own }, id: job } = this.#work;
+    const assumed = { ...this.#pair, targetHeld: "files", begunAt: this.#check.begunAt } as const;
+    return { ...await recordOf(own, this.#pair) ?? assumed, job };
+  }
+}
+
+async function recordOf(
+  own: FolderPorts["own"],
+  { from, to }: Pair,
+): Promise<RenameRecord | undefined> {
+  const last = await lastRename(own, from);
+  return last?.to === to ? last : undefined;
 }
 
 async function factsOf(
@@ -161,7 +230,7 @@ async function factsOf(
   { hasBegun, begun, replaces, ...pair }: Pair & {
     readonly replaces: boolean;
     readonly hasBegun: boolean;
-    readonly begun: RenameRecord | undefined;
+    readonly begun?: RenameRecord | undefined;
   },
 ): Promise<RenameFacts> {
   const { own, caller } = ports;
@@ -174,7 +243,6 @@ async function factsOf(
   };
   const hasAllFiles = begun?.movedAt !== undefined;
   const common = { ...pair, caller, source, target, settings, hasAllFiles };
-  // Without a record, a node of an earlier release has begun it, perhaps as a merge.
   if (hasBegun) return { ...common, targetHeld: begun?.targetHeld ?? "files", start: undefined };
   const { exists, hasFiles } = await own.facts.usageOf(to);
   const hasQuota = parentOf(from) === "" && settings.source.quota !== undefined;
@@ -197,7 +265,11 @@ async function hasForeignDeleted({ own }: FolderPorts, { from, to }: Pair): Prom
   return away?.to !== from || (deletedAt ?? 0) > (away.movedAt ?? 0);
 }
 
-function needsConfirmation(folders: readonly Pair[], { obstacles }: Report): SkyringError {
+/** The error that asks for a confirmation. */
+export function needsConfirmation(
+  folders: readonly Pair[],
+  obstacles: readonly string[],
+): SkyringError {
   const names = folders.map(({ from }) => from).join(", ");
   const more = obstacles.length - obstaclesShown;
   const named = [...obstacles.slice(0, obstaclesShown), ...more > 0 ? [`and ${more} more`] : []];

@@ -18,12 +18,11 @@ import { requireUser } from "../people/user_changes.ts";
 import { revokeUserKey } from "../people/user_keys.ts";
 import { endLogin } from "../people/user_logins.ts";
 import { finishNewUser, removalDetails } from "../people/users.ts";
-import type { FolderPorts } from "./attachments.ts";
-import { removeUser } from "./folder_removal.ts";
 import { presentName } from "./rename_records.ts";
 import { changeRight } from "./sharing.ts";
+import { type RemovalPorts, removeUser } from "./user_removal.ts";
 
-type Finisher = (ports: FolderPorts, pending: PendingCommand) => Promise<unknown>;
+type Finisher = (ports: RemovalPorts, pending: PendingCommand) => Promise<unknown>;
 
 /** By action. A finisher throws `not_found`, or does nothing, if its target is gone. */
 const finishers: Readonly<Record<string, Finisher>> = {
@@ -59,7 +58,7 @@ const finishers: Readonly<Record<string, Finisher>> = {
  * Finishes all interrupted commands. `ports` must have the permissions of the admin token.
  * @returns how many were finished @throws {SkyringError} while the pool cannot write
  */
-export function finishInterruptedCommands(ports: FolderPorts): Promise<number> {
+export function finishInterruptedCommands(ports: RemovalPorts): Promise<number> {
   return takeOverCommands(ports, async (pending) => {
     const { key, entry: { action, by, detail } } = pending;
     const finisher = finishers[action];

@@ -5,30 +5,24 @@ import { undefinedIf } from "../../../shared/base/errors.ts";
 import { isLocked } from "../../../shared/files/object_lock.ts";
 import { renamed } from "../../../shared/folders/attachment.ts";
 import { forEachConcurrent } from "../../platform/work/semaphore.ts";
-import type { Order, Pair } from "../files/moves.ts";
+import type { Pair } from "../bulk/work.ts";
 import type { Pool, VersionInfo } from "../files/pool.ts";
 import { versionPages } from "../files/version_lists.ts";
 
 const removedAtOnce = 16;
 
-/** A folder whose files have all been given their new names. */
-export interface MovedFolder extends Pair {
-  readonly goesOn: Order["goesOn"] | undefined;
-}
-
-/** dropMovedVersions(), bound to a node's pool. */
-export type DropMovedVersions = (folder: MovedFolder) => Promise<boolean>;
-
 /**
  * Purges each deleted old name whose only version is now stored under the new name. Otherwise the
  * old bucket would keep every file forever. `pool` must reach every name, because the caller has
- * already lost access to the old folder. @returns false if the time budget ran out first
+ * already lost access to the old folder. @returns the next `after`
  */
 export async function dropMovedVersions(
   { pool, now }: { readonly pool: Pool; readonly now: () => number },
-  { goesOn = () => true, ...pair }: MovedFolder,
-): Promise<boolean> {
-  let isDone = true;
+  { after, pageSize, ...pair }: Pair & {
+    readonly after: string | undefined;
+    readonly pageSize: number;
+  },
+): Promise<string | null> {
   const clear = async (versions: readonly VersionInfo[]): Promise<void> => {
     const [latest] = versions;
     if (latest === undefined || latest.file !== undefined) return;
@@ -38,20 +32,25 @@ export async function dropMovedVersions(
     const hasMoved = name.endsWith("/") ||
       contents.length <= 1 && contents.every(({ cid }) => cid === moved?.cid);
     if (!hasMoved || contents.some((file) => isLocked(file, now()))) return;
-    if (!(isDone &&= goesOn())) return;
     // The marker goes last, or the file would be there again.
     for (const { versionId } of versions.toReversed()) {
       await undefinedIf("not_found", pool.kept.remove(name, { versionId }));
     }
     if (contents.length > 0) await undefinedIf("not_found", pool.giveUp(name, now()));
   };
-  let unfinished: readonly VersionInfo[] = [];
-  for await (const page of versionPages(pool.kept, { prefix: pair.from, fresh: true })) {
-    const byName = [...Map.groupBy([...unfinished, ...page], ({ name }) => name).values()];
-    unfinished = byName.pop() ?? []; // The next page may have more versions of the last name.
-    await forEachConcurrent(byName, removedAtOnce, clear);
-    if (!isDone) return false;
+  const names: VersionInfo[][] = [];
+  const cursor = after === undefined ? undefined : { name: after };
+  for await (
+    const page of versionPages(pool.kept, { prefix: pair.from, fresh: true, after: cursor })
+  ) {
+    for (const version of page) {
+      if (names.at(-1)?.[0]?.name !== version.name) names.push([]);
+      names.at(-1)?.push(version);
+    }
+    // One more name shows that the list has all versions of those before it.
+    if (names.length > pageSize) break;
   }
-  await clear(unfinished);
-  return isDone;
+  const page = names.slice(0, pageSize);
+  await forEachConcurrent(page, removedAtOnce, clear);
+  return names.length > pageSize ? page.at(-1)?.[0]?.name ?? null : null;
 }

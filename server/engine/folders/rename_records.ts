@@ -8,7 +8,7 @@ import { parentOf, renamed } from "../../../shared/folders/attachment.ts";
 import { targetContents } from "../../../shared/folders/rename_plan.ts";
 import { ownFolders } from "../../../shared/names/own_names.ts";
 import { type Caller, may } from "../../../shared/people/rights.ts";
-import { moveBegunAt } from "../files/moves.ts";
+import { isMoveUnfinished } from "../bulk/move_marks.ts";
 import type { Pool } from "../files/pool.ts";
 import type { OwnRecords } from "../own/own_records.ts";
 
@@ -17,6 +17,8 @@ const shape = v.object({
   to: v.string(),
   targetHeld: v.picklist(targetContents),
   begunAt: v.number(),
+  /** The id of the job that runs it, or that ran it last. */
+  job: v.optional(v.string()),
   /** Since when the new name counts, in ms since the epoch. Absent while files still get it. */
   movedAt: v.optional(v.number()),
   /** Short hashes of the attachments that it has copied, until all files have their new names. */
@@ -106,7 +108,7 @@ export async function otherNamesOf(
     if (targetHeld === "files" || !isNew && !folder.startsWith(to)) continue;
     // The folder marks are exact, but a member may not be allowed to read both.
     const isUnfinished = may(caller, "read", from) && may(caller, "read", to)
-      ? await moveBegunAt(pool, { from, to }) !== undefined
+      ? await isMoveUnfinished(pool, { from, to })
       : movedAt === undefined;
     if (!isUnfinished) continue;
     names.push({ folder: renamed(folder, isNew ? { from, to } : { from: to, to: from }), isNew });

@@ -189,7 +189,7 @@ export class OwnRecords {
 
   /** Deletes a record, which may be gone already. It does not go to the trash. */
   async remove(kind: Omit<OwnKind<Fields>, "shape">, id: string): Promise<void> {
-    const removal = { moved: true, isForGood: kind.endsForGood };
+    const removal = { isOwn: true, isForGood: kind.endsForGood };
     await undefinedIf("not_found", this.files.remove(kind.folder + id, removal));
     await this.#changed(kind, id);
   }

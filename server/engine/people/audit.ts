@@ -27,7 +27,7 @@ export const auditEntryShape = v.object({
 const auditRecords = { folder: `${ownFolders.secret}audit/`, shape: auditEntryShape } as const;
 
 /** An entry and the id of its record. Storing it twice leaves one entry. */
-interface PreparedEntry {
+export interface PreparedEntry {
   readonly auditId: string;
   readonly entry: v.InferOutput<typeof auditEntryShape>;
 }

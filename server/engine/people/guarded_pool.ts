@@ -219,7 +219,7 @@ function guardedChanges(
     join: (parts, options) => written(options, (checked) => pool.join(parts, checked)),
     async remove(name, options = {}) {
       if (options.imported !== undefined) throw forAdmins("import a version");
-      if (options.movedTo) allowed("read", allowed("create", options.movedTo));
+      if (options.renamed?.to) allowed("read", allowed("create", options.renamed.to));
       const removal = await pool.remove(allowed("delete", name), options);
       // Without its folder, a drive or an S3 client would have no place for this member's files.
       const isTop = name.endsWith("/") && !may(caller, "delete", name.slice(0, -1));

@@ -38,7 +38,7 @@ export class PolicyStore {
     const allows = (record: KnownFile | undefined) =>
       record !== undefined && isIt(JSON.parse(record.headers?.[valueHeader] ?? "{}"));
     const removal = {
-      moved: true,
+      isOwn: true,
       isForGood: true,
       condition: { kind: "judged", allows },
     } as const;

@@ -16,7 +16,7 @@ import { counted, whole } from "../../../shared/base/words.ts";
 import { decodeEntry } from "../../../shared/files/file_entry.ts";
 import { isImplied } from "../../../shared/files/file_labels.ts";
 import { fileKey, type FileRecord } from "../../../shared/files/file_record.ts";
-import { timelineOf } from "../../../shared/files/timeline_changes.ts";
+import { isChangedAfter } from "../../../shared/files/later_changes.ts";
 import type { UndoPlan } from "../../../shared/api/undo_answers.ts";
 import {
   type Named,
@@ -25,8 +25,8 @@ import {
   versionsBefore,
 } from "../../../shared/undo/past_state.ts";
 import { forEachConcurrent } from "../../platform/work/semaphore.ts";
-import type { BulkRun } from "../bulk/bulk_jobs.ts";
-import { type Pass, retryUntilReady, runPasses } from "../bulk/runner.ts";
+import type { BulkRun } from "../bulk/bulk_run.ts";
+import { type Pass, runPasses } from "../bulk/runner.ts";
 import type { KnownFile } from "../files/pool.ts";
 import { assertMay } from "../people/guarded_pool.ts";
 import type { Holds } from "./holds.ts";
@@ -68,6 +68,7 @@ interface Work {
   readonly ports: UndoPorts;
   readonly order: UndoOrder;
   readonly past: PastFolders;
+  readonly run: BulkRun;
   readonly signal: AbortSignal;
 }
 
@@ -80,8 +81,6 @@ const walks: readonly (readonly UndoStep["kind"][])[] = [
 const namesAtOnce = 64;
 /** A plan names so many files of each kind. */
 const examplesMax = 100;
-/** More than the clocks of nodes that accept writes can differ. */
-const clockSkewMsMax = 60_000;
 
 /** What an undo would do. @throws {SkyringError} as Pool.list() */
 export async function planUndo(
@@ -120,8 +119,8 @@ export async function runUndo(ports: UndoPorts, run: BulkRun): Promise<void> {
   const order = v.parse(orderShape, JSON.parse(String(run.params["order"])));
   const { folder, at, begunAt } = order;
   const { signal } = run;
-  const work = { ports, order, signal, past: new PastFolders(ports, order) };
-  await patiently(work, async () => {
+  const work = { ports, order, run, signal, past: new PastFolders(ports, order) };
+  await work.run.retry(async () => {
     await ports.assertReadable();
     if (await ports.freshCatalog()) return;
     const text = `Cannot restore ${folder}: too few nodes responded to list all its files`;
@@ -140,7 +139,7 @@ export async function runUndo(ports: UndoPorts, run: BulkRun): Promise<void> {
       bytes,
     });
   };
-  await run.setMark(JSON.stringify(progress), { final: false });
+  await run.save(JSON.stringify(progress));
   const passes = walks.map((kinds): Pass => ({
     async page(after) {
       for await (const page of work.past.names(folder, { after, isChanged: true, signal })) {
@@ -159,7 +158,7 @@ export async function runUndo(ports: UndoPorts, run: BulkRun): Promise<void> {
     assertActive: async () => assertMay(await run.activeCaller(), "write", folder),
     save({ pass, after }) {
       [progress.walk, progress.after] = [pass, after];
-      return run.setMark(JSON.stringify(progress), { final: false });
+      return run.save(JSON.stringify(progress));
     },
   });
   const { total, failed, firstFailure } = progress;
@@ -170,7 +169,7 @@ export async function runUndo(ports: UndoPorts, run: BulkRun): Promise<void> {
     throw new SkyringError("conflict", text);
   }
   if (progress.unknown.met === 0) {
-    await patiently(work, () => ports.holds.noteUndo(folder, { at, begunAt }));
+    await work.run.retry(() => ports.holds.noteUndo(folder, { at, begunAt }));
   }
   run.report({ note: lastNote(progress, order) });
 }
@@ -212,7 +211,7 @@ async function undoName(
 ): Promise<void> {
   const { past, order: { folder } } = work;
   try {
-    await patiently(work, async () => {
+    await work.run.retry(async () => {
       const named = current(work, name);
       const step = await past.stepOf(named, folder);
       if (step.kind === "unknown" && progress.walk === 1) progress.unknown.met++;
@@ -224,8 +223,7 @@ async function undoName(
     });
   } catch (error) {
     work.signal.throwIfAborted();
-    // A pool that has not answered for so long would make each further name wait as well.
-    if (!isRefusal(error) || error.code === "no_quorum" || error.code === "read_only") throw error;
+    if (!isRefusal(error) || error.code === "read_only") throw error;
     progress.failed++;
     progress.firstFailure ??= `${name}: ${error.message}`;
   }
@@ -237,10 +235,8 @@ async function take(work: Work, { name, entry }: Named, step: UndoStep): Promise
     isImplied(file) ? undefined : file?.cid;
   const allows = (file: KnownFile | undefined) => cidOf(file) === cidOf(entry.current);
   const options = { by, signal, isRoutine: true, condition: { kind: "judged", allows } } as const;
-  const changedAt = timelineOf(entry)[0]?.from ?? 0;
-  const isLater = changedAt > begunAt;
-  // A time far in the future comes from a clock that was wrong, and must not block a recovery.
-  if (isLater && step.kind !== "newer" && changedAt <= work.ports.now() + clockSkewMsMax) {
+  const isLater = isChangedAfter(entry, { at: begunAt, now: work.ports.now() });
+  if (isLater && step.kind !== "newer") {
     // A folder's marker has no content, and drives rewrite it on their own.
     if (name.endsWith("/")) return;
     throw new SkyringError("conflict", "it was changed after the restore started, and is kept");
@@ -259,7 +255,7 @@ async function take(work: Work, { name, entry }: Named, step: UndoStep): Promise
   } else if (step.kind === "new name") {
     const origin = current(work, step.origin.name);
     const { kind } = await past.stepOf(origin, folder);
-    if (kind === "same") await pool.remove(name, { ...options, returnsTo: origin.name });
+    if (kind === "same") await pool.remove(name, { ...options, otherName: origin.name });
   } else if (!isLater) {
     await pool.remove(name, { ...options, isRoutine: !work.order.countsNewer });
   }
@@ -271,8 +267,4 @@ function current({ ports: { catalog } }: Work, name: string): Named {
 
 function bytesOf({ entry }: Named, step: UndoStep): number {
   return ("past" in step ? step.past.file : entry.current)?.size ?? 0;
-}
-
-function patiently({ ports: { clock }, signal }: Work, work: () => Promise<void>): Promise<void> {
-  return retryUntilReady(work, { clock, signal });
 }

@@ -19,7 +19,7 @@ import { inviteUser } from "../../../engine/people/invitations.ts";
 import { listUserKeys, revokeUserKey } from "../../../engine/people/user_keys.ts";
 import { changeUser, findUser, listUsers } from "../../../engine/people/users.ts";
 import type { FolderPorts } from "../../../engine/folders/attachments.ts";
-import { removeUser } from "../../../engine/folders/folder_removal.ts";
+import { removeUser } from "../../../engine/folders/user_removal.ts";
 import { addUser } from "../../../engine/folders/reused_names.ts";
 import { knownAttachments } from "../../../engine/folders/folder_view.ts";
 import { allKeys } from "./key_rows.ts";

@@ -1,7 +1,7 @@
 // Orders about the files and folders that a visitor selected in the list: move or rename, delete,
 // download as one archive. They are plain forms, so they work without script.
 
-import { hasCode, isRefusal, SkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
+import { hasCode, SkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
 import { allowed, checkName } from "../../../../shared/base/name.ts";
 import { FilesPage } from "../../../../web/pages/files/files.tsx";
 import type { ShareLink } from "../../../../web/pages/base/file_view.ts";
@@ -10,10 +10,7 @@ import { MovePage } from "../../../../web/pages/files/move.tsx";
 import { baseOf, counted } from "../../../../web/pages/base/words.ts";
 import type { AttachedView } from "../../../../web/pages/files/files_view.ts";
 import { parentOf } from "../../../../shared/folders/attachment.ts";
-import { moveBegunAt, type Outcome, type Pair, timeLimit } from "../../../engine/files/moves.ts";
-import { deleteAll, detachFolder } from "../../../engine/folders/folder_removal.ts";
-import { type FolderJob, startFolderJob } from "../../../engine/folders/folder_jobs.ts";
-import { renameAll } from "../../../engine/folders/folder_renames.ts";
+import type { Operation, Outcome } from "../../../engine/folders/operations.ts";
 import { checkedFolder } from "../../rest/folders.ts";
 import { keepFolder } from "../../../engine/files/folder_marks.ts";
 import type { Pool } from "../../../engine/files/pool.ts";
@@ -26,13 +23,10 @@ import { readForm } from "../../app/form_fields.ts";
 import { seeOther, uiResponse } from "../../app/page_answer.ts";
 import { page, type Ui } from "../base/page_routes.ts";
 
-/** The page must answer before the browser gives up. A job does what is left after this time. */
-const orderMs = 20_000;
+/** The page must answer before the browser gives up. The job continues after this time. */
+const waitMs = 10_000;
 /** The names of a folder in which all is selected come back from the page "Move". */
 const picksBytesMax = 8 * 1_024 * 1_024;
-
-/** A job's record has room for a selection of so many names. */
-const jobNamesMax = 32;
 
 /** The folder's page lists all that has moved with it. */
 const linesTold = 5;
@@ -51,7 +45,7 @@ export function routePicked(app: App, ui: Ui): void {
   openTo(app, "member").post("/ui/files/detach", async ({ req }) => {
     const fields = await readForm(req.raw);
     const folder = checkedFolder(fields.get("folder"));
-    await detachFolder(ui.services, folder);
+    await run(ui, { kind: "delete", names: [folder], detaches: "all", keepsNames: true });
     return await remove(ui, {
       fields,
       picks: [folder],
@@ -124,46 +118,26 @@ interface Order {
   readonly request: Request;
 }
 
-/** The caller has no signal, because closing the browser must not leave a folder half changed. */
-function untilLate() {
-  return { caller: {}, goesOn: timeLimit(orderMs) };
+function run({ services: { operations, caller } }: Ui, operation: Operation): Promise<Outcome> {
+  return operations.run(caller, operation, { waitMs });
 }
 
-/** Hands an unfinished operation to a job, if it can. @returns what to tell the user */
-async function continueAsJob(ui: Ui, job: FolderJob | undefined, files: number): Promise<string> {
-  const isMove = job?.kind !== "delete";
-  const progress = files === 0 ? "" : ` ${counted(files, "file", "was")} done so far.`;
-  const fits = job !== undefined && (job.kind === "move" || job.names.length <= jobNamesMax);
-  if (!fits || !await tryToStart(ui, job)) {
-    return `The ${isMove ? "move" : "deletion"} is not finished.${progress} ` +
-      "Select the remaining items and repeat it.";
-  }
-  return `The ${isMove ? "move" : "deletion"} continues in the background.${progress} ` +
+function backgroundWords(what: string, { job }: Outcome): string {
+  return `The ${what} of ${counted(job.total, "file")} continues in the background. ` +
     "You can close this page.";
 }
 
-/** A refusal is no error here, because the page must still say how far the operation came. */
-async function tryToStart(ui: Ui, job: FolderJob): Promise<boolean> {
-  try {
-    await startFolderJob(ui.services, job);
-    return true;
-  } catch (error) {
-    if (isRefusal(error)) return false;
-    throw error;
-  }
-}
-
 async function remove(ui: Ui, order: Order): Promise<Response> {
-  const job: FolderJob = { kind: "delete", names: [...order.picks], startedAt: ui.services.now() };
-  const change = await deleteAll(ui.services, { names: order.picks, ...untilLate() });
+  const change = await run(ui, { kind: "delete", names: order.picks });
+  const { attached = [], hasHidden = false } = change;
   if (!change.isDone) {
-    const told = await continueAsJob(ui, job, change.files);
+    const told = backgroundWords("deletion", change);
     return await listAfter(ui, order, { folder: order.folder, told });
   }
   const rest = restWords(change);
   return await listAfter(ui, order, {
     folder: order.folder,
-    left: change,
+    left: { attached, hasHidden },
     // The list says it itself of a single file.
     ...(change.files === 1 && rest === "" ? {} : {
       told: `${wasWords(change)} deleted.${rest} The trash keeps deleted files for a while.`,
@@ -188,10 +162,10 @@ async function move(ui: Ui, order: Order): Promise<Response> {
   }));
   const wish = { pairs, onTaken: "keep", isConfirmed: fields.has("confirm") } as const;
   try {
-    const change = await renameAll(ui.services, { ...wish, ...untilLate() });
+    const change = await run(ui, { kind: "move", ...wish });
     const progress = change.isDone
       ? `${wasWords(change)} moved.${restWords(change)}`
-      : await continueAsJob(ui, await moveJobOf(ui, wish), change.files);
+      : backgroundWords("move", change);
     const told = progress +
       sentence("Moved along", change.carried) + sentence("Ended", change.ended);
     // After a move by drag and drop, the page still shows the folder that the files came from.
@@ -206,21 +180,7 @@ async function move(ui: Ui, order: Order): Promise<Response> {
   }
 }
 
-/** Only the move of a single folder can resume, since its markers say that it has begun. */
-async function moveJobOf(
-  { services: { pool } }: Ui,
-  { pairs: [pair, ...others], isConfirmed }: {
-    readonly pairs: readonly Pair[];
-    readonly isConfirmed: boolean;
-  },
-): Promise<FolderJob | undefined> {
-  if (pair === undefined || others.length > 0 || !pair.from.endsWith("/")) return undefined;
-  const folders = { from: pair.from, to: `${pair.to.replace(/\/+$/, "").normalize("NFC")}/` };
-  if (await moveBegunAt(pool, folders) === undefined) return undefined;
-  return { kind: "move", ...folders, onTaken: "keep", isConfirmed };
-}
-
-function sentence(label: string, lines: readonly string[]): string {
+function sentence(label: string, lines: readonly string[] = []): string {
   const more = lines.length > linesTold ? ` and ${lines.length - linesTold} more` : "";
   return lines.length === 0 ? "" : ` ${label}: ${lines.slice(0, linesTold).join(", ")}${more}.`;
 }
@@ -230,12 +190,12 @@ function wasWords({ files, stayed }: Outcome): string {
   return `${counted(files, "file")} ${files === 1 ? "was" : "were"}`;
 }
 
-function restWords({ stayed }: Outcome): string {
+function restWords({ stayed, failed }: Outcome): string {
   const [first] = stayed;
-  const others = stayed.length > 1 ? ` and ${counted(stayed.length - 1, "other")} stay` : " stays";
-  const why = ["exists", "precondition_failed"].includes(first?.error.code ?? "")
+  const others = failed > 1 ? ` and ${counted(failed - 1, "other")} stay` : " stays";
+  const why = ["exists", "precondition_failed"].includes(first?.code ?? "")
     ? ": the name is taken, or the file has changed"
-    : `. ${first?.error.message}`;
+    : `. ${first?.detail}`;
   return first === undefined ? "" : ` ${first.name}${others}${why}.`;
 }
 

@@ -6,7 +6,8 @@ import { heldWords } from "../../../../shared/undo/hold.ts";
 import { formatSize } from "../../../../shared/base/units.ts";
 import { counted, fileHref } from "../../../../web/pages/base/words.ts";
 import { TrashPage, TrashPart, type TrashView } from "../../../../web/pages/files/trash.tsx";
-import { emptyTrash, restoreFiles, type TrashChange } from "../../../engine/files/trash.ts";
+import { assertNoFailure } from "../../../../shared/files/tally.ts";
+import type { Outcome } from "../../../engine/folders/operations.ts";
 import { parseCid, queryInteger } from "../../http/requests.ts";
 import { type App, openTo } from "../../app/routes.ts";
 import { seeOther } from "../../app/page_answer.ts";
@@ -14,7 +15,8 @@ import { nameIn, readForm } from "../../app/form_fields.ts";
 import { page, routeLive, type Ui } from "../base/page_routes.ts";
 
 const shownMax = 200;
-const filesAtOnce = 200;
+/** The page must answer before the browser gives up. The job continues after this time. */
+const waitMs = 10_000;
 
 /** Adds the routes. @throws never */
 export function routeTrashPages(app: App, ui: Ui): void {
@@ -38,15 +40,14 @@ export function routeTrashPages(app: App, ui: Ui): void {
   openTo(app, "member").post("/ui/trash/:verb{restore|empty}", async ({ req }) => {
     const prefix = (await readForm(req.raw)).get("prefix") ?? "";
     const isRestore = req.param("verb") === "restore";
-    const order = { prefix, limit: filesAtOnce, signal: req.raw.signal };
-    const done = await untilDone((after) => {
-      const next = { ...order, ...(after === null ? {} : { after }) };
-      return isRestore ? restoreFiles(pool, next) : emptyTrash(pool, next);
-    });
+    const operation = { kind: isRestore ? "restore" : "purge", prefix } as const;
+    const done = await services.operations.run(services.caller, operation, { waitMs });
+    assertNoFailure(done.stayed.filter(({ code }) => code !== "exists"));
     if (!isRestore && services.caller.role === "admin") await services.nodeActions.collect();
+    const rest = done.isDone ? "" : " The rest continues in the background.";
     const told = `${isRestore ? "Restored" : "Deleted"} ${counted(done.files, "file")}, ${
       formatSize(done.bytes)
-    }.${takenWords(done.taken)}${keptWords(done)}`;
+    }.${takenWords(done.failed)}${keptWords(done)}${rest}`;
     return await page(ui, req.raw, async (frame) => (
       TrashPage({ view: await view(req.raw, told), frame: { ...frame, here: "/ui/trash" } })
     ));
@@ -54,34 +55,16 @@ export function routeTrashPages(app: App, ui: Ui): void {
   routeRestoreForms(app, ui);
 }
 
-function keptWords({ held = 0 }: TrashChange): string {
+function keptWords({ held }: Outcome): string {
   return held === 0 ? "" : ` Kept ${counted(held, "file")}: ${heldWords}.`;
 }
 
-function takenWords(taken: readonly string[]): string {
-  if (taken.length === 0) return "";
-  const one = taken.length === 1;
-  return ` ${counted(taken.length, "file")} ${one ? "stays" : "stay"} here, because ${
+function takenWords(taken: number): string {
+  if (taken === 0) return "";
+  const one = taken === 1;
+  return ` ${counted(taken, "file")} ${one ? "stays" : "stay"} here, because ${
     one ? "its name is" : "their names are"
   } in use.`;
-}
-
-/** Repeats an order until the last page is done. */
-async function untilDone(
-  order: (after: TrashChange["next"]) => Promise<TrashChange>,
-): Promise<TrashChange> {
-  let all: TrashChange = { files: 0, bytes: 0, taken: [], next: null };
-  do {
-    const { files, bytes, taken, held = 0, next } = await order(all.next);
-    all = {
-      files: all.files + files,
-      bytes: all.bytes + bytes,
-      taken: [...all.taken, ...taken],
-      held: (all.held ?? 0) + held,
-      next,
-    };
-  } while (all.next !== null);
-  return all;
 }
 
 /** One deleted file, which comes back only under a free name, and one earlier version. */

@@ -1,34 +1,22 @@
-// `ls`, `stat`, `rm`, `mv`, `cp`, `link`, `copies`: names of files, and what they point to. No
+// `ls`, `stat`, `mv`, `cp`, `link`, `copies`: names of files, and what they point to. No
 // content is transferred: to move a file, its content gets the new name, then the old name is
 // deleted. `link` also restores a deleted file while its blocks are kept.
 
 import { hasCode, type SkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
 import { formatBinarySize, formatCount, formatSize } from "../../../../shared/base/units.ts";
 import { dateOf, type FileAttributes, kindOf } from "../../../../shared/files/file_attributes.ts";
-import { attachmentLine } from "../../../../shared/folders/attachment.ts";
 import type { Doubts, FileInfo } from "../../../../web/client/file_info.ts";
 import { CliFailure, type ExitCode, exitCodes, misuse } from "../base/cli_failure.ts";
-import { forEachConcurrent } from "../../../platform/work/semaphore.ts";
-import { changesAtOnce, type Command, operandsMax, type Verb } from "../base/command.ts";
+import type { Command, Verb } from "../base/command.ts";
 import { holdersOfFile } from "../../../../shared/policies/form.ts";
 import { codeOf, formIn, holdersText } from "../base/file_form.ts";
-import { folderRows, ifKnown, lastingAttachments, withConfirmation } from "./folder_reports.ts";
+import { folderRows, ifKnown, withConfirmation } from "./folder_reports.ts";
 import { copyFolder } from "./folder_copy.ts";
 import { holeWords, pastFolderHint, pastFolderOf } from "../base/past_folder.ts";
-import { startProgress } from "../base/progress.ts";
-import { agrees, someOf } from "../base/question.ts";
-import {
-  checkedName,
-  checkedNewName,
-  filesBelow,
-  olderVersion,
-  orFolder,
-  statFile,
-} from "../base/remote_file.ts";
+import { warnOfStayed, withJobProgress } from "../base/job_progress.ts";
+import type { JobProgress } from "../../../../web/client/operations.ts";
+import { checkedName, checkedNewName, olderVersion, statFile } from "../base/remote_file.ts";
 import { type Terminal, timeText } from "../base/terminal.ts";
-
-/** `rm` asks before it removes more files than this. */
-const askedFrom = 100;
 
 /** The verb `ls`. */
 export const lsVerb: Verb = {
@@ -148,88 +136,6 @@ function sizeInFull(bytes: number): string {
   return `${formatSize(bytes)} (${formatBinarySize(bytes)}, ${bytes} bytes)`;
 }
 
-/** The verb `rm`. */
-export const rmVerb: Verb = {
-  group: "Files",
-  usage: "rm [-r [--detach]] [--force] NAME...",
-  help: "moves files, or folders with -r, to the trash",
-  examples: ["rm photo.jpg", "rm -r Pictures"],
-  operands: [1, operandsMax],
-  flags: { recursive: "switch", force: "switch", detach: "switch" },
-  flagHelp: { "--detach": "also removes the folders' permissions, keys, links, settings" },
-  run: rm,
-};
-
-/** Runs `rm NAME...` and `rm -r FOLDER...`. @throws {CliFailure} */
-async function rm(command: Command): Promise<ExitCode | void> {
-  const { args, client, terminal } = command;
-  const names: string[] = [];
-  const marks = args.flags.has("recursive")
-    ? args.operands.map((one) => one.replace(/\/*$/, "/"))
-    : [];
-  const detaches = args.flags.has("detach");
-  if (detaches && marks.length === 0) throw misuse("Cannot use --detach without -r");
-  if (marks.length === 0) names.push(...args.operands.map(checkedName));
-  for (const mark of marks) {
-    const files = await filesBelow(command, mark).catch(async (error) => {
-      // No list has a bucket whose files were all deleted.
-      const found = error instanceof CliFailure ? await client.files.find([mark]) : [];
-      if (error.exitCode !== exitCodes.notFound) throw error;
-      const isLeft = found.length > 0 ||
-        detaches && (await lastingAttachments(command, mark)).length > 0;
-      if (!isLeft) throw error;
-      return found;
-    });
-    for (const { name } of files) names.push(name);
-  }
-  if (names.length > askedFrom && !args.flags.has("force")) {
-    const question = `Move ${names.length} files to the trash: ${someOf(names)}?`;
-    if (await agrees(command, question) === false) {
-      throw new CliFailure(exitCodes.failed, "Nothing was removed");
-    }
-  }
-  const removed: string[] = [];
-  const label = () => `${removed.length} of ${formatCount(names.length, "file")}`;
-  const progress = startProgress({ label: label(), total: undefined, terminal, now: command.now });
-  try {
-    await forEachConcurrent(names, changesAtOnce, async (name) => {
-      await client.files.delete(name).catch(async (error) => {
-        throw await orFolder(client, { name, error });
-      });
-      removed.push(name);
-      progress.label(label());
-    });
-    // A bucket outlives its files, unless its mark goes too.
-    for (const mark of marks) await undefinedIf("not_found", client.files.delete(mark));
-  } finally {
-    progress.end();
-  }
-  const [what = ""] = names.length === 1 ? names : [formatCount(names.length, "file")];
-  const [operand, other] = args.operands;
-  const hint = other === undefined ? `; restore ${operand} undoes it` : "";
-  const ended = [];
-  for (const mark of detaches ? marks : []) ended.push(...await client.folders.detach(mark));
-  const said = names.length === 0 ? "no file was left" : `moved ${what} to the trash${hint}`;
-  terminal.report(said, { removed, ...(detaches && { ended }) });
-  if (!terminal.quiet) { for (const item of ended) terminal.say(`ended: ${attachmentLine(item)}`); }
-  return await tellAttached(command, marks);
-}
-
-/** With --detach, anything that stays is a failure. */
-async function tellAttached(command: Command, marks: readonly string[]): Promise<ExitCode | void> {
-  const detaches = command.args.flags.has("detach");
-  let isClean = true;
-  for (const mark of marks) {
-    const lines = await lastingAttachments(command, mark);
-    if (lines.length === 0) continue;
-    isClean = false;
-    for (const line of lines) command.terminal.warn(`still attached: ${line}`);
-    const advice = detaches ? "" : `; rm -r --detach ${mark} ends it`;
-    command.terminal.warn(`this also holds for a new folder named ${mark}${advice}`);
-  }
-  if (detaches && !isClean) return exitCodes.failed;
-}
-
 /** The verb `mv`. */
 export const mvVerb: Verb = {
   group: "Files",
@@ -276,13 +182,12 @@ async function moveFolder(
   command: Command,
   { from, to, replace }: { readonly from: string; readonly to: string; readonly replace: boolean },
 ): Promise<ExitCode | void> {
-  const { client, terminal, now } = command;
-  const rename = (confirm: boolean) => {
-    const progress = startProgress({ label: "0 files", total: undefined, terminal, now });
-    const onProgress = (files: number) => progress.label(formatCount(files, "file"));
-    const options = { replace, confirm, onProgress };
-    return client.files.move(`${from}/`, to, options).finally(progress.end);
-  };
+  const { client, terminal } = command;
+  const rename = (confirm: boolean) =>
+    withJobProgress(command, (show) => {
+      const onProgress = (done: number, job?: JobProgress): void => show({ ...job, done });
+      return client.files.move(`${from}/`, to, { replace, confirm, onProgress });
+    });
   const moved = await withConfirmation(command, { from: `${from}/`, rename }).catch((error) => {
     if (hasCode(error, "not_found")) {
       const message = `Cannot find ${from}: there is no such file or folder`;
@@ -298,8 +203,7 @@ async function moveFolder(
   ];
   terminal.report(`moved ${formatCount(moved.files, "file")} from ${from}/ to ${to}/`, moved);
   if (!terminal.quiet) { for (const line of lines) terminal.say(line); }
-  for (const { name, detail } of moved.stayed) terminal.warn(`${name} stays: ${detail}`);
-  return moved.stayed.length === 0 ? undefined : exitCodes.failed;
+  return warnOfStayed(command, moved);
 }
 
 function isRefused(error: unknown): error is SkyringError {

@@ -7,10 +7,10 @@ import { decodeEntry } from "../../../../../shared/files/file_entry.ts";
 import { fileKey } from "../../../../../shared/files/file_record.ts";
 import { contentsOf } from "../../../../../shared/replication/contents.ts";
 import { blocksOf } from "../../../../../server/engine/blocks/dag_blocks.ts";
-import { moveAll, removeAll } from "../../../../../server/engine/files/moves.ts";
+import { transferFile } from "../../../../../server/engine/bulk/file_transfer.ts";
 import type { VersionCursor } from "../../../../../server/engine/files/pool.ts";
 import { createPool } from "../../../../../server/engine/files/pool_service.ts";
-import { emptyTrash, restoreFiles } from "../../../../../server/engine/files/trash.ts";
+import { changeOnePage } from "../../../../../server/engine/bulk/trash_pages.ts";
 import { pieces } from "../blocks/test_pool.ts";
 import { withBucket } from "./versioned_bucket.ts";
 
@@ -35,7 +35,7 @@ Deno.test("versions and markers stack up, and the version null is replaced while
     assert.deepEqual(await texts(), ["-", "one", "one"]);
     await set({});
     await put("by a node that knows no settings");
-    await pool.remove("box/a", { moved: true });
+    await pool.remove("box/a", { renamed: { to: undefined } });
     await pool.kept.remove("box/a", { versionId: one });
     assert.deepEqual(await texts(), ["-", "one"]);
   }));
@@ -53,7 +53,7 @@ Deno.test("older versions lie in pages that keep all their blocks, and can be ch
       needed.push((await pool.open("box/a")).info.cid);
     }
     await pool.remove("box/a");
-    await emptyTrash(pool, { prefix: "", limit: 9, signal });
+    await changeOnePage(pool, { kind: "purge", prefix: "", limit: 9, signal });
     const entry = ports.catalog.getAny(fileKey("box/a")) ?? assert.fail();
     const kept = decodeEntry(entry.value).objectVersions;
     assert.ok(kept.length <= 22 && kept.filter(({ kind }) => kind === "page").length === 1);
@@ -98,9 +98,9 @@ Deno.test("a locked version stays through every change of the pool, also inside 
     const mild = await put("mild", { lock: { retention: { mode: "GOVERNANCE", until } } });
     const held = await put("held", { lock: { legalHold: true } });
     for (let count = 0; count < 21; count++) await put("later");
-    await moveAll(pool, { pairs: [{ from: "box/", to: "away/" }], caller: {}, onTaken: "refuse" });
-    await removeAll(pool, { names: ["box/", "away/"], caller: {} });
-    await emptyTrash(pool, { prefix: "", limit: 9, signal });
+    await transferFile(pool, { kind: "move", from: "box/a", to: "away/a", replaces: false });
+    await pool.remove("away/a");
+    await changeOnePage(pool, { kind: "purge", prefix: "", limit: 9, signal });
     await set({});
     await put("without settings");
     await set({ versioning: "Enabled", lock });
@@ -142,7 +142,7 @@ Deno.test("a quota counts files, kept versions and parts, and never stops a dele
     await full(pool.adopt(large, { name: "box/b" }));
     await pool.remove("box/c");
     await put("1234567890");
-    await moveAll(pool, { pairs: [{ from: "box/a", to: "box/b" }], caller: {}, onTaken: "refuse" });
+    await transferFile(pool, { kind: "move", from: "box/a", to: "box/b", replaces: false });
     await pool.remove("box/b");
     assert.equal(await ports.buckets.usedBy("box"), 0);
     await set({ quota: 10, versioning: "Enabled" });
@@ -164,7 +164,7 @@ Deno.test("the trash restores the deleted file, not an older version that was re
     await pool.remove("box/a");
     clock.time++;
     await pool.kept.remove("box/a", { versionId });
-    await restoreFiles(pool, { prefix: "box/", limit: 9, signal });
+    await changeOnePage(pool, { kind: "restore", prefix: "box/", limit: 9, signal });
     assert.deepEqual(await texts(), ["new", "-", "new"]);
   }));
 

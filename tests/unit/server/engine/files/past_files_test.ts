@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { writtenAtOf } from "../../../../../server/engine/files/file_info.ts";
 import { createPool } from "../../../../../server/engine/files/pool_service.ts";
-import { emptyTrash, restoreFiles } from "../../../../../server/engine/files/trash.ts";
+import { changeOnePage } from "../../../../../server/engine/bulk/trash_pages.ts";
 import { pieces } from "../blocks/test_pool.ts";
 import { withPoolPorts } from "./real_pool.ts";
 
@@ -26,7 +26,7 @@ Deno.test("a replaced and a deleted file come back, and an emptied trash stays e
     assert.deepEqual(await sizes("a/one"), [2], "the wrong version stays, too");
     await pool.setReplicas("a/one", 1);
     await pool.rename({ name: "a/one", cid: first }, { name: "b", isClaimed: true });
-    await pool.remove("a/one", { moved: true });
+    await pool.remove("a/one", { renamed: { to: undefined } });
     assert.deepEqual(await sizes("b"), [2], "versions follow a renamed file");
     assert.deepEqual(await pool.trashSize(""), { files: 0, bytes: 0 });
     await assert.rejects(pool.versions("a/one"), { code: "not_found" });
@@ -40,11 +40,11 @@ Deno.test("a replaced and a deleted file come back, and an emptied trash stays e
     assert.deepEqual((await pool.deleted({ limit: 9, prefix: "a/" })).items.length, 1);
     await push("b", 9);
     await pool.remove("b");
-    const { next, ...one } = await restoreFiles(pool, all);
+    const { next, ...one } = await changeOnePage(pool, { kind: "restore", ...all });
     assert.deepEqual(one, { files: 1, bytes: 9, taken: [] }, "the last deleted file");
     assert.deepEqual(await sizes("b"), [1, 2]);
     assert.ok(next !== null);
-    const two = await emptyTrash(pool, { ...all, after: next });
+    const two = await changeOnePage(pool, { kind: "purge", ...all, after: next });
     assert.deepEqual([two.files, two.bytes], [1, 5]);
     assert.deepEqual(await pool.trashSize(""), { files: 0, bytes: 0 });
     await assert.rejects(pool.versions("a/two"), { code: "not_found" });
@@ -66,7 +66,12 @@ Deno.test("a file comes back from the trash with its ETag and headers", () => {
     const changed = await pool.setHeaders("a", (all) => all);
     assert.deepEqual([writtenAtOf(changed), changed.modifiedAt], [info.modifiedAt, now]);
     await pool.remove("a");
-    await restoreFiles(pool, { prefix: "", limit: 9, signal: new AbortController().signal });
+    await changeOnePage(pool, {
+      kind: "restore",
+      prefix: "",
+      limit: 9,
+      signal: new AbortController().signal,
+    });
     const back = await pool.stat("a");
     assert.deepEqual([back.etag, back.headers], ["abc", headers]);
   });

@@ -10,9 +10,9 @@ import { formText } from "../../../../../shared/policies/form.ts";
 import { policiesMax } from "../../../../../shared/policies/policy.ts";
 import { contentsOf } from "../../../../../shared/replication/contents.ts";
 import type { JobReport, JobRunner } from "../../../../../server/engine/admin/jobs.ts";
-import { moveAll } from "../../../../../server/engine/files/moves.ts";
+import { transferFile } from "../../../../../server/engine/bulk/file_transfer.ts";
 import { createPool } from "../../../../../server/engine/files/pool_service.ts";
-import { restoreFiles } from "../../../../../server/engine/files/trash.ts";
+import { changeOnePage } from "../../../../../server/engine/bulk/trash_pages.ts";
 import { Batches } from "../../../../../server/engine/policies/batches.ts";
 import { registerConversions } from "../../../../../server/engine/policies/conversion_job.ts";
 import { ConversionLoop } from "../../../../../server/engine/policies/conversion_loop.ts";
@@ -66,7 +66,7 @@ Deno.test("a policy converts stored files, the trash too, and back, and clients 
     assert.equal(await formsOf(test, "in/a in/small out"), "4+2 3 3");
     assert.equal((await pool.versions("in/a")).items[0]?.need, 4);
     assert.deepEqual([await seen(), news], [before, []]);
-    await restoreFiles(pool, { prefix: "in/", limit: 9, signal });
+    await changeOnePage(pool, { kind: "restore", prefix: "in/", limit: 9, signal });
     assert.equal(await formsOf(test, "in/gone"), "4+2");
 
     await assert.rejects(order("in", undefined, { force: false }), /pool's capacity decreases/);
@@ -229,7 +229,7 @@ Deno.test("the loop converts moved files and fall-backs, leaves chosen ones, and
     await runDry(loop);
     await Promise.all([put("out"), put("in/own", { replicas: 2 })]);
     const pairs = [{ from: "out", to: "in/moved" }, { from: "in/own", to: "in/chosen" }];
-    await moveAll(pool, { pairs, onTaken: "refuse", caller: {} });
+    for (const pair of pairs) await transferFile(pool, { ...pair, kind: "move", replaces: false });
     setManner(test, 2, "dead");
     await Promise.all([put("in/late", { seed: 2 }), put("asked", { seed: 2, need: 4 })]);
     await runDry(loop);

@@ -4,7 +4,7 @@ import { tokenHolder } from "../../../../../shared/people/rights.ts";
 import { expireIn } from "../../../../../server/engine/buckets/expiry.ts";
 import { changeSettings } from "../../../../../server/engine/buckets/settings.ts";
 import { trimFolder } from "../../../../../server/engine/files/spare_versions.ts";
-import { emptyTrash } from "../../../../../server/engine/files/trash.ts";
+import { changeOnePage } from "../../../../../server/engine/bulk/trash_pages.ts";
 import { Holds } from "../../../../../server/engine/undo/holds.ts";
 import { dayMs, times, undoPool } from "./undo_pool.ts";
 
@@ -70,7 +70,7 @@ Deno.test("nobody gives up held versions, also before the watch has looked", asy
     giveUp: pool.giveUp,
   };
   assert.equal(await trimFolder({ ...ports, holds }, trim), 1);
-  const emptied = await emptyTrash(pool, { prefix: "", limit: 100, signal });
+  const emptied = await changeOnePage(pool, { kind: "purge", prefix: "", limit: 100, signal });
   assert.deepEqual([emptied.files, emptied.held], [0, 10]);
   await times(60, (round) => put("docs/w/50.txt", `junk again ${round}`));
   await given.move("docs/w/60.txt", "other/60.txt");
@@ -81,7 +81,10 @@ Deno.test("nobody gives up held versions, also before the watch has looked", asy
   assert.deepEqual(await files("docs/", before), whole);
 
   await undo.accept("docs", { always: false });
-  assert.equal((await emptyTrash(pool, { prefix: "", limit: 100, signal })).held, undefined);
+  assert.equal(
+    (await changeOnePage(pool, { kind: "purge", prefix: "", limit: 100, signal })).held,
+    undefined,
+  );
   assert.deepEqual(await given.held(), []);
 });
 

@@ -5,12 +5,12 @@ import { jobEnded } from "../../../../../shared/admin/job.ts";
 import { joined, utf8Of } from "../../../../../shared/base/bytes.ts";
 import { labelsOfContent } from "../../../../../shared/files/file_labels.ts";
 import { tokenHolder } from "../../../../../shared/people/rights.ts";
-import { moveAll } from "../../../../../server/engine/files/moves.ts";
+import { transferFile } from "../../../../../server/engine/bulk/file_transfer.ts";
 import type { OpenFile, PushOptions } from "../../../../../server/engine/files/pool.ts";
 import { createPool } from "../../../../../server/engine/files/pool_service.ts";
 import { OwnRecords } from "../../../../../server/engine/own/own_records.ts";
 import { until } from "../../../../e2e/until.ts";
-import { fixtureJobs } from "../../../../http/fixture_undo.ts";
+import { fixtureNode } from "../../../../http/fixture_node.ts";
 import { createPoolPorts } from "../files/real_pool.ts";
 
 export const dayMs = 86_400_000;
@@ -21,7 +21,7 @@ export function undoPool({ tickMs = 1 } = {}) {
   const ports = { ...createPoolPorts(() => time += tickMs), keepVersionsMs: 30 * dayMs };
   const pool = createPool(ports);
   const own = new OwnRecords(createPool({ ...ports, isOwn: true }));
-  const { undoFor } = fixtureJobs(ports, { pool, own });
+  const { undoFor, operations } = fixtureNode(ports, { pool, own });
   const undo = undoFor(tokenHolder);
   const { signal } = new AbortController();
   const describe = async ({ info, read }: OpenFile) => {
@@ -41,11 +41,11 @@ export function undoPool({ tickMs = 1 } = {}) {
     put: (name: string, text: string, options: Partial<PushOptions> = {}) =>
       pool.push(ReadableStream.from([utf8Of(text)]), { ...options, name }),
     async move(from: string, to: string) {
-      const { stayed } = await moveAll(pool, {
-        pairs: [{ from, to }],
-        caller: {},
-        onTaken: "replace",
-      });
+      if (!from.endsWith("/")) {
+        return void await transferFile(pool, { kind: "move", from, to, replaces: true });
+      }
+      const move = { kind: "move", pairs: [{ from, to }], onTaken: "replace" } as const;
+      const { stayed } = await operations.run(tokenHolder, move);
       assert.deepEqual(stayed, []);
     },
     /** The files below a prefix with all that an undo must bring back; now, or at a time. */

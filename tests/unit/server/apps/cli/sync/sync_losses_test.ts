@@ -63,7 +63,7 @@ Deno.test("sync deletes nothing when its folder has another name, here or in the
       assert.deepEqual(textsOf(join(bench.folder, "Post")), { a: "1", b: "2", empty: "" });
       assert.equal(storedNames(bench).length, 6);
       for (const name of ["a", "b", "empty"]) {
-        await bench.pool.remove(`shared/${name}`, { moved: true, movedTo: `Post/${name}` });
+        await bench.pool.remove(`shared/${name}`, { renamed: { to: `Post/${name}` } });
       }
       await bench.run("sync", "--once", "two", "shared");
       assert.deepEqual(textsOf(bench.two), { a: "1", b: "2", empty: "" });

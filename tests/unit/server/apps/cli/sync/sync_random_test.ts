@@ -139,7 +139,9 @@ async function badDay(bench: VerbBench, kind: string): Promise<void> {
     Deno.renameSync(away, one);
     Deno.writeTextFileSync(join(one, ".skyring-sync"), state);
     for (const name of pool.files().keys()) {
-      if (name.startsWith("away/")) await pool.remove(name, { moved: true });
+      if (name.startsWith("away/")) {
+        await pool.remove(name, { renamed: { to: undefined }, isMarker: true });
+      }
     }
   } else if (kind === "unmounted" && foldersOf(one).includes("d")) {
     const disk = join(one, "d");

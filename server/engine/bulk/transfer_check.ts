@@ -3,15 +3,20 @@
 
 import { hasCode } from "../../../shared/base/errors.ts";
 import { topFolderOf } from "../../../shared/files/quota.ts";
-import type { FileInfo, Pool } from "./pool.ts";
-import { filePages } from "./pool_reads.ts";
+import type { FileInfo, Pool } from "../files/pool.ts";
+import { filePages } from "../files/pool_reads.ts";
+import type { Pair } from "./work.ts";
 
-/** A copy or a move. A name that ends with a slash is a folder. */
-export interface PlannedTransfer {
-  readonly pairs: readonly { readonly from: string; readonly to: string }[];
+/**
+ * What happens when a new name is in use. "keep" and "replace" merge two folders, and decide for
+ * each file. A replaced file becomes an earlier version. "remove" deletes what is there first.
+ */
+export type OnTaken = "refuse" | "keep" | "replace" | "remove";
+
+interface PlannedTransfer {
+  readonly pairs: readonly Pair[];
   readonly isMove: boolean;
-  /** As in TransferOrder. With "remove", all that is at a new name is deleted first. */
-  readonly onTaken: "refuse" | "keep" | "replace" | "remove";
+  readonly onTaken: OnTaken;
 }
 
 type Sized = Pick<FileInfo, "name" | "size" | "cid" | "versionId">;

@@ -1,0 +1,140 @@
+// `rm`: moves files and folders to the trash. A node deletes a folder as a job. The command deletes
+// file by file only if names are hidden, or if the node is of release 0.5.0.
+
+import { hasCode, undefinedIf } from "../../../../shared/base/errors.ts";
+import { formatCount } from "../../../../shared/base/units.ts";
+import { attachmentLine } from "../../../../shared/folders/attachment.ts";
+import type { KnownFile } from "../../../../web/client/file_info.ts";
+import type { DeletedFolder } from "../../../../web/client/folders.ts";
+import { forEachConcurrent } from "../../../platform/work/semaphore.ts";
+import { CliFailure, type ExitCode, exitCodes, misuse } from "../base/cli_failure.ts";
+import { changesAtOnce, type Command, operandsMax, type Verb } from "../base/command.ts";
+import { warnOfStayed, withJobProgress } from "../base/job_progress.ts";
+import { agrees, someOf } from "../base/question.ts";
+import { checkedName, filesBelow, orFolder } from "../base/remote_file.ts";
+import { lastingAttachments } from "./folder_reports.ts";
+
+/** `rm` asks before it removes more files than this. */
+const askedFrom = 100;
+
+/** The verb `rm`. */
+export const rmVerb: Verb = {
+  group: "Files",
+  usage: "rm [-r [--detach]] [--force] NAME...",
+  help: "moves files, or folders with -r, to the trash",
+  examples: ["rm photo.jpg", "rm -r Pictures"],
+  operands: [1, operandsMax],
+  flags: { recursive: "switch", force: "switch", detach: "switch" },
+  flagHelp: { "--detach": "also removes the folders' permissions, keys, links, settings" },
+  run: rm,
+};
+
+/** What one operand, or all files together, have put into the trash. */
+interface Removal extends Omit<DeletedFolder, "files"> {
+  readonly removed: readonly string[];
+}
+
+/** Runs `rm NAME...` and `rm -r FOLDER...`. @throws {CliFailure} */
+async function rm(command: Command): Promise<ExitCode | void> {
+  const { args: { operands, flags }, terminal } = command;
+  const folders = flags.has("recursive") ? operands.map((one) => one.replace(/\/*$/, "/")) : [];
+  const detaches = flags.has("detach");
+  if (detaches && folders.length === 0) throw misuse("Cannot use --detach without -r");
+  const listed = new Map<string, KnownFile[]>();
+  for (const folder of folders) listed.set(folder, await filesToRemove(command, folder));
+  const names = folders.length === 0
+    ? operands.map(checkedName)
+    : [...listed.values()].flat().map(({ name }) => name);
+  if (names.length > askedFrom && !flags.has("force")) {
+    const question = `Move ${names.length} files to the trash: ${someOf(names)}?`;
+    if (await agrees(command, question) === false) {
+      throw new CliFailure(exitCodes.failed, "Nothing was removed");
+    }
+  }
+  const removals: Removal[] = folders.length === 0 ? [await removeEach(command, names)] : [];
+  for (const [folder, files] of listed) removals.push(await removeFolder(command, folder, files));
+  const removed = removals.flatMap((one) => one.removed);
+  const ended = removals.flatMap((one) => one.ended);
+  const [what = ""] = removed.length === 1 ? removed : [formatCount(removed.length, "file")];
+  const [operand, other] = operands;
+  const hint = other === undefined ? `; restore ${operand} undoes it` : "";
+  const said = names.length === 0 ? "no file was left" : `moved ${what} to the trash${hint}`;
+  terminal.report(said, { removed, ...(detaches && { ended }) });
+  if (!terminal.quiet) { for (const item of ended) terminal.say(`ended: ${attachmentLine(item)}`); }
+  const codes = removals.map((removal) => warnOfStayed(command, removal));
+  return await tellAttached(command, folders) ?? codes.find((code) => code !== undefined);
+}
+
+async function filesToRemove(command: Command, folder: string): Promise<KnownFile[]> {
+  try {
+    return await filesBelow(command, folder);
+  } catch (error) {
+    if (!(error instanceof CliFailure) || error.exitCode !== exitCodes.notFound) throw error;
+    // No list has a bucket whose files were all deleted.
+    const found = await command.client.files.find([folder]);
+    const isLeft = found.length > 0 ||
+      command.args.flags.has("detach") && (await lastingAttachments(command, folder)).length > 0;
+    if (!isLeft) throw error;
+    return [...found];
+  }
+}
+
+/** Deletes the listed files of a folder. A file that was written after the list is kept. */
+async function removeFolder(
+  command: Command,
+  folder: string,
+  files: readonly KnownFile[],
+): Promise<Removal> {
+  const { client } = command;
+  const detach = command.args.flags.has("detach");
+  const names = files.map(({ name }) => name);
+  const until = files.reduce((last, { modifiedAt }) => Math.max(last, modifiedAt), 0);
+  const deleted = await withJobProgress(
+    command,
+    (onProgress) => client.folders.delete(folder, { detach, until, onProgress }),
+  ).catch((error) => {
+    // Somebody has been faster, or an earlier operand contained this folder.
+    if (hasCode(error, "not_found")) return { stayed: [], ended: [] };
+    throw error;
+  });
+  if (deleted === undefined) {
+    const removal = await removeEach(command, names);
+    // A bucket outlives its files, unless its marker is deleted too.
+    await undefinedIf("not_found", client.files.delete(folder));
+    return { ...removal, ended: detach ? await client.folders.detach(folder) : [] };
+  }
+  const left = new Set<string>();
+  if (deleted.stayed.length > 0) {
+    for await (const { name } of client.files.list(folder, { copies: false })) left.add(name);
+  }
+  return { ...deleted, removed: names.filter((name) => !left.has(name)) };
+}
+
+function removeEach(command: Command, names: readonly string[]): Promise<Removal> {
+  const { client } = command;
+  const removed: string[] = [];
+  return withJobProgress(command, async (show) => {
+    await forEachConcurrent(names, changesAtOnce, async (name) => {
+      await client.files.delete(name).catch(async (error) => {
+        throw await orFolder(client, { name, error });
+      });
+      show({ done: removed.push(name), total: names.length });
+    });
+    return { removed, stayed: [], ended: [] };
+  });
+}
+
+/** With --detach, anything that stays is a failure. */
+async function tellAttached(command: Command, marks: readonly string[]): Promise<ExitCode | void> {
+  const detaches = command.args.flags.has("detach");
+  let isClean = true;
+  for (const mark of marks) {
+    const lines = await lastingAttachments(command, mark);
+    if (lines.length === 0) continue;
+    isClean = false;
+    for (const line of lines) command.terminal.warn(`still attached: ${line}`);
+    const advice = detaches ? "" : `; rm -r --detach ${mark} ends it`;
+    command.terminal.warn(`this also holds for a new folder named ${mark}${advice}`);
+  }
+  if (detaches && !isClean) return exitCodes.failed;
+}

@@ -1,0 +1,70 @@
+// The passes that put files and folders into the trash. They keep whatever somebody wrote after the
+// operation started.
+
+import { hasCode, SkyringError } from "../../../shared/base/errors.ts";
+import type { FileEntry } from "../../../shared/files/file_entry.ts";
+import { isImplied } from "../../../shared/files/file_labels.ts";
+import { beginFolder, hasFolderFailed } from "../../../shared/files/tally.ts";
+import type { KnownFile } from "../files/pool.ts";
+import { listPass, type Pass } from "./runner.ts";
+import { changeEach, guarded, isCounted, isFolder, isLater, listPage, type Work } from "./work.ts";
+
+/** What to delete. */
+export interface Deletion {
+  readonly names: readonly string[];
+  /** The latest `modifiedAt` of the files that the user has seen. Newer ones are kept. */
+  readonly seenUntil?: number | undefined;
+}
+
+/** The passes that delete the files, and then each folder with its marker. */
+export function deletePasses(work: Work, { names, seenUntil }: Deletion): Pass[] {
+  const files = names.filter((name) => !isFolder(name)).map((name) => ({ name }));
+  // After a crash, a selected file may be gone because this job has deleted it.
+  const removeSelected = ({ name }: { readonly name: string }): Promise<void> =>
+    remove(work, { name, seenUntil, mustExist: !work.isResumed });
+  const handle = (page: Readonly<typeof files>): Promise<void> =>
+    changeEach(work, page, removeSelected);
+  const folderPass = (folder: string): Pass => ({
+    async page(after) {
+      if (after === undefined) beginFolder(work.tally);
+      const { files, next } = await listPage(work, { folder, after });
+      const below = files.filter(({ name }) => name !== folder);
+      await changeEach(work, below, (file) => remove(work, { ...file, seenUntil }));
+      if (next !== null || hasFolderFailed(work.tally)) return next;
+      // Only now, because a bucket gets its marker when a file is deleted.
+      const mark = await work.pool.peek(folder);
+      await changeEach(work, mark ? [mark] : [], () => remove(work, { name: folder }));
+      return null;
+    },
+  });
+  const { pageSize } = work;
+  return [...listPass(files, { pageSize, handle }), ...names.filter(isFolder).map(folderPass)];
+}
+
+async function remove(
+  work: Work,
+  { seenUntil = Infinity, mustExist = false, ...file }:
+    & Pick<KnownFile, "name" | "mode">
+    & Pick<Deletion, "seenUntil">
+    & { readonly mustExist?: boolean },
+): Promise<void> {
+  const { name } = file;
+  let isKept = false;
+  const allows = (current: KnownFile | undefined, entry?: FileEntry): boolean => {
+    const isUnseen = !isFolder(name) && (current?.modifiedAt ?? 0) > seenUntil;
+    isKept = !isImplied(current) && (isUnseen || isLater(work, entry));
+    return !isKept;
+  };
+  const condition = guarded(work, { kind: "judged", allows });
+  try {
+    await work.pool.remove(name, { signal: work.signal, condition });
+    if (isCounted(file)) work.tally.files++;
+  } catch (error) {
+    if (hasCode(error, "not_found") && !mustExist) return;
+    if (!isKept || !hasCode(error, "precondition_failed")) throw error;
+    // Drives write markers on their own, so a new one is kept without a report.
+    if (isFolder(name)) return;
+    const text = `Cannot delete ${name}: it was written after the deletion started`;
+    throw new SkyringError("precondition_failed", text, { data: { name } });
+  }
+}

@@ -1,0 +1,101 @@
+// The records of bulk jobs in the pool. A record holds a job's parameters, its checkpoint, and the
+// node that runs it, so that any other node can show, finish or cancel the job.
+
+import * as v from "valibot";
+import { joined, utf8Of } from "../../../shared/base/bytes.ts";
+import { undefinedIf } from "../../../shared/base/errors.ts";
+import { jobFolder } from "../../../shared/names/own_names.ts";
+import { openIfThere } from "../files/pool_reads.ts";
+import type { OwnKind, OwnRecord, OwnRecords } from "../own/own_records.ts";
+
+const recordShape = v.object({
+  kind: v.string(),
+  what: v.string(),
+  /** Absent if they are too large for the record. They are then stored in a file. */
+  params: v.optional(v.record(v.string(), v.string())),
+  node: v.string(),
+  /** The id of the user who started it. */
+  user: v.optional(v.string()),
+  /** Identical requests have the same key, by which a repeated one finds its job. */
+  key: v.optional(v.string()),
+  mark: v.optional(v.string()),
+  /** A client will ask for the result, so the record outlives the job for a while. */
+  isPolled: v.optional(v.boolean()),
+  ended: v.optional(v.object({
+    at: v.number(),
+    error: v.optional(v.object({ code: v.string(), detail: v.string() })),
+  })),
+});
+
+/** A job as the pool stores it. */
+export type JobRecord = v.InferOutput<typeof recordShape>;
+/** The parameters of a job. */
+export type BulkParams = Readonly<Record<string, string>>;
+
+const records: OwnKind<JobRecord> = { folder: `${jobFolder}running/`, shape: recordShape };
+const paramsFolder = `${jobFolder}params/`;
+/** A record has 64 KiB. The rest is for the checkpoint. */
+const inlineBytesMax = 16 * 1024;
+
+/** The store of job records. Its methods throw as those of OwnRecords. */
+export class JobRecords {
+  readonly #own: OwnRecords;
+
+  constructor(own: OwnRecords) {
+    this.#own = own;
+  }
+
+  /** Stores a new job. The record comes first, so that a crash leaves no file without one. */
+  async create(id: string, record: JobRecord & { readonly params: BulkParams }): Promise<void> {
+    const bytes = utf8Of(JSON.stringify(record.params));
+    const isLarge = bytes.length > inlineBytesMax;
+    const stored = isLarge ? { ...record, params: undefined } : record;
+    await this.#own.change(records, { id, edit: () => stored });
+    if (!isLarge) return;
+    const file = { name: paramsFolder + id, contentLength: bytes.length };
+    await this.#own.files.push(ReadableStream.from([bytes]), file);
+  }
+
+  /** Reads a record through a quorum. */
+  async get(id: string): Promise<JobRecord | undefined> {
+    return (await this.#own.get(records, id))?.value;
+  }
+
+  /** All records. With `fresh`, the list includes every job that any node has started. */
+  all({ fresh = false } = {}): Promise<OwnRecord<JobRecord>[]> {
+    return Array.fromAsync(this.#own.all(records, { fresh }));
+  }
+
+  /** The parameters of a job; undefined if its node failed before it had stored them. */
+  async paramsOf(id: string, record: JobRecord): Promise<BulkParams | undefined> {
+    if (record.params !== undefined) return record.params;
+    const file = await openIfThere(paramsFolder + id, this.#own.files);
+    if (file === undefined) return undefined;
+    const pieces = await Array.fromAsync(file.read({ start: 0, end: file.info.size }));
+    return JSON.parse(new TextDecoder().decode(joined(pieces))) as BulkParams;
+  }
+
+  /**
+   * Changes a record. With `node`, it does so only if the job belongs to that node.
+   * @returns the new record; undefined if there is none, or if it belongs to another node
+   */
+  async update(
+    id: string,
+    { node, change }: { readonly node?: string; readonly change: Partial<JobRecord> },
+  ): Promise<JobRecord | undefined> {
+    let updated: JobRecord | undefined;
+    const edit = (record: JobRecord): JobRecord => {
+      updated = node === undefined || record.node === node ? { ...record, ...change } : undefined;
+      return updated ?? record;
+    };
+    return await this.#own.changeIfThere(records, { id, edit }) ? updated : undefined;
+  }
+
+  /** Removes a record, which may be gone already. */
+  async remove(id: string, record: JobRecord): Promise<void> {
+    if (record.params === undefined) {
+      await undefinedIf("not_found", this.#own.files.remove(paramsFolder + id, { isOwn: true }));
+    }
+    await this.#own.remove(records, id);
+  }
+}

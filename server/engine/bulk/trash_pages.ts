@@ -1,0 +1,99 @@
+// Restores or purges one page of the trash. `/api/trash` runs one page for each request, and a job
+// runs all of them.
+
+import { hasCode, SkyringError } from "../../../shared/base/errors.ts";
+import { assertNoFailure, newTally } from "../../../shared/files/tally.ts";
+import type { DeletedFile, Pool, TrashCursor } from "../files/pool.ts";
+import { nameTaken } from "./file_transfer.ts";
+import { changeEach, type Work } from "./work.ts";
+
+/** What to do with which page. */
+export interface TrashPageChange {
+  readonly kind: "restore" | "purge";
+  readonly prefix: string;
+  readonly after?: TrashCursor | undefined;
+  /** Gets the names that other files have now. Without it, they count as failures. */
+  readonly onTaken?: (name: string) => void;
+}
+
+/** What became of the files of one page. */
+interface TrashPageResult {
+  readonly files: number;
+  readonly bytes: number;
+  /** Names that were not restored, because other files have them now. */
+  readonly taken: readonly string[];
+  /** Files that were not purged, because a hold keeps them. */
+  readonly held?: number;
+  readonly next: TrashCursor | null;
+}
+
+/**
+ * Restores or purges the files of a page, except those that were deleted after the work began.
+ * @returns the next `after`
+ */
+export async function changeTrashPage(
+  work: Pick<Work, "pool" | "tally" | "signal" | "pageSize" | "retry">,
+  { kind, prefix, after, onTaken }: TrashPageChange,
+): Promise<TrashCursor | null> {
+  const { pool, tally, signal, pageSize: limit } = work;
+  const { items, next } = await pool.deleted({ prefix, limit, after, fresh: true });
+  const restore = async ({ name, cid }: DeletedFile): Promise<boolean> => {
+    try {
+      await pool.restore(name, { cid }, { condition: { kind: "absent" }, signal });
+      return true;
+    } catch (error) {
+      if (!hasCode(error, "exists", "precondition_failed")) throw error;
+      // A repeated attempt may find the file that the first one has restored.
+      if ((await pool.peek(name))?.cid === cid) return true;
+      if (onTaken === undefined) throw nameTaken(name);
+      onTaken(name);
+      return false;
+    }
+  };
+  const due = items.filter(({ deletedAt }) => deletedAt <= tally.begunAt);
+  await changeEach(work, due, async (file) => {
+    if (kind === "restore" && !await restore(file)) return;
+    if (kind === "purge" && await pool.giveUp(file.name, file.deletedAt) === "held") {
+      return void tally.held++;
+    }
+    tally.files++;
+    tally.bytes += file.size;
+  });
+  return next;
+}
+
+/**
+ * Changes one page without a job. The client continues after `next`, and repeats a failed page.
+ * @throws {SkyringError} as Pool.restore() and Pool.giveUp()
+ */
+export async function changeOnePage(
+  pool: Pool,
+  { limit: pageSize, signal, ...page }: TrashPageChange & {
+    readonly limit: number;
+    readonly signal: AbortSignal;
+  },
+): Promise<TrashPageResult> {
+  const [tally, taken] = [newTally(Infinity), new Array<string>()];
+  const retry = <Result>(work: () => Promise<Result>): Promise<Result> => work();
+  const onTaken = (name: string): void => void taken.push(name);
+  const next = await changeTrashPage({ pool, tally, pageSize, retry, signal }, {
+    ...page,
+    onTaken,
+  });
+  assertNoFailure(tally.failures);
+  const { files, bytes, held } = tally;
+  return { files, bytes, taken, ...held > 0 && { held }, next };
+}
+
+/** A cursor as text. */
+export function trashCursorText(cursor: TrashCursor | null): string | null {
+  return cursor?.join(" ") ?? null;
+}
+
+/** Reads a cursor. @throws {SkyringError} bad_request */
+export function parseTrashCursor(text: string | undefined): TrashCursor | undefined {
+  if (text === undefined) return undefined;
+  const [, ms, name] = /^(\d{1,15}) (.*)$/s.exec(text) ?? [];
+  if (ms !== undefined && name !== undefined) return [Number(ms), name];
+  throw new SkyringError("bad_request", "Cannot read cursor: it does not belong to this list");
+}

@@ -1,0 +1,230 @@
+// The one way to change many files for a caller. Every API describes what it wants, and this file
+// checks it, records it in the pool, and runs its passes (engine/bulk/).
+
+import type { JobSnapshot } from "../../../shared/admin/job.ts";
+import { hasCode, SkyringError } from "../../../shared/base/errors.ts";
+import { sha256Text, toHex } from "../../../shared/base/hash.ts";
+import { counted, whole } from "../../../shared/base/words.ts";
+import { type Failure, newTally, type Tally } from "../../../shared/files/tally.ts";
+import type { Caller } from "../../../shared/people/rights.ts";
+import type { BulkJobs, BulkRequest, BulkState } from "../bulk/bulk_jobs.ts";
+import type { BulkRun } from "../bulk/bulk_run.ts";
+import { type Checkpoint, type Pass, runPasses } from "../bulk/runner.ts";
+import type { NamePorts, Unlocks } from "../bulk/work.ts";
+import type { Pool } from "../files/pool.ts";
+import type { FolderPorts } from "./attachments.ts";
+import { copyKind, type CopyRequest } from "./folder_copies.ts";
+import { moveKind, type MoveRequest } from "./folder_moves.ts";
+import { deleteKind, type DeleteRequest } from "./folder_removal.ts";
+import type { FolderWork, OperationKind, Plan, Remarks } from "./operation_kind.ts";
+import { purgeKind, restoreKind, type TrashRequest } from "./trash_changes.ts";
+
+/** An operation as an API requests it. */
+export type Operation = (MoveRequest | CopyRequest | DeleteRequest | TrashRequest) & {
+  /** The WebDAV lock tokens of the client. With them, files that others have locked are kept. */
+  readonly lockTokens?: readonly string[];
+};
+
+/** What an operation has done. It may still be running. */
+export interface Outcome extends Pick<Tally, "files" | "bytes" | "failed" | "held">, Remarks {
+  /** The first of the names that were left as they were. */
+  readonly stayed: readonly Failure[];
+  readonly isDone: boolean;
+  /** Its job, with the progress in files. */
+  readonly job: { readonly id: string; readonly done: number; readonly total: number };
+}
+
+/** What operations need of their node. */
+export interface OperationPorts {
+  readonly jobs: Pick<BulkJobs, "register" | "start" | "run" | "find" | "wait">;
+  readonly portsOf: (caller: Caller) => FolderPorts;
+  readonly names: NamePorts;
+  /** It reaches every name, for the versions that a finished move leaves behind. */
+  readonly wholePool: Pool;
+  readonly unlocksWith: (lockTokens: readonly string[]) => Unlocks;
+  readonly pageSize?: number | undefined;
+}
+
+/** How long to wait for the end. By default there is no limit. The job continues either way. */
+interface Waiting {
+  readonly waitMs?: number | undefined;
+}
+
+interface Progress extends Checkpoint {
+  readonly tally: Tally;
+}
+
+type AnyKind = OperationKind<Operation, Plan>;
+
+const kinds = {
+  move: moveKind,
+  copy: copyKind,
+  delete: deleteKind,
+  restore: restoreKind,
+  purge: purgeKind,
+} as Record<Operation["kind"], AnyKind>;
+
+/** A page takes about a second, which is how long a job may outlive its user's permission. */
+const pageSizeDefault = 512;
+/** A job's title and its error have room for so much. */
+const [titleLengthMax, failuresShownMax] = [240, 3];
+
+/** The operations of one node. All methods throw SkyringError. */
+export class Operations {
+  readonly #ports: OperationPorts;
+
+  /** Call it before Jobs.resume(). */
+  constructor(ports: OperationPorts) {
+    this.#ports = ports;
+    for (const [name, kind] of Object.entries(kinds)) {
+      ports.jobs.register(name, (run) => runKind(run, { ...ports, kind }));
+    }
+  }
+
+  /**
+   * Checks an operation, starts it, and waits. A repeated move joins the job of the first request.
+   * `onChecked` runs when all checks have passed.
+   */
+  async run(
+    caller: Caller,
+    operation: Operation,
+    { waitMs = Infinity, onChecked }: Waiting & {
+      readonly onChecked?: (() => Promise<void>) | undefined;
+    } = {},
+  ): Promise<Outcome> {
+    const { jobs } = this.#ports;
+    const key = operation.kind === "move"
+      ? toHex(sha256Text(JSON.stringify(operation.pairs))).slice(0, 32)
+      : undefined;
+    const earlier = key === undefined ? undefined : await this.#findEarlier(caller, key);
+    if (earlier?.isEnded === false) return await this.follow(caller, { id: earlier.id, waitMs });
+    if (earlier !== undefined) {
+      const outcome = await this.#outcomeOf(caller, earlier);
+      if (!outcome.isRenewed) return outcome;
+    }
+    const request = await this.#check(caller, operation);
+    await onChecked?.();
+    return await this.#outcomeOf(
+      caller,
+      await jobs.run(operation.kind, { ...request, key }, waitMs),
+    );
+  }
+
+  /** Checks an operation, and starts it as a listed job. */
+  async start(caller: Caller, operation: Operation): Promise<JobSnapshot> {
+    return await this.#ports.jobs.start(operation.kind, await this.#check(caller, operation));
+  }
+
+  /** Waits for an operation that this caller has started, on any node. */
+  async follow(
+    caller: Caller,
+    { id, waitMs = Infinity }: Waiting & { readonly id: string },
+  ): Promise<Outcome> {
+    return await this.#outcomeOf(caller, await this.#ports.jobs.wait(id, { caller, waitMs }));
+  }
+
+  async #findEarlier(caller: Caller, key: string): Promise<BulkState | undefined> {
+    const { jobs } = this.#ports;
+    const id = await jobs.find(key, caller);
+    if (id === undefined) return undefined;
+    try {
+      return await jobs.wait(id, { caller, waitMs: 0 });
+    } catch (error) {
+      // It has just ended, and another request has taken its result.
+      if (hasCode(error, "conflict") && error.data["id"] === id) return undefined;
+      throw error;
+    }
+  }
+
+  async #check(caller: Caller, operation: Operation): Promise<BulkRequest> {
+    const { portsOf, names } = this.#ports;
+    const { kind, lockTokens } = operation;
+    const plan = await kinds[kind].plan({ ports: portsOf(caller), names }, operation);
+    const params = { kind, plan: JSON.stringify({ ...plan, lockTokens }) };
+    return { what: plan.what.slice(0, titleLengthMax), caller, params };
+  }
+
+  async #outcomeOf(
+    caller: Caller,
+    { id, params, mark, isEnded, error }: BulkState,
+  ): Promise<Outcome> {
+    const progress = mark === "" ? undefined : JSON.parse(mark) as Progress & Summary;
+    if (error !== undefined && progress?.isComplete !== true) throw error;
+    const { files, bytes, failed, held, failures } = progress?.tally ?? newTally(0);
+    const job = { id, ...progress?.shown ?? { done: 0, total: 0 } };
+    const outcome = { files, bytes, failed, held, stayed: failures, isDone: isEnded, job };
+    const kind = kinds[params["kind"] as Operation["kind"]];
+    if (!isEnded || kind?.remarks === undefined) return outcome;
+    const plan = JSON.parse(params["plan"] ?? "") as Plan;
+    return { ...outcome, ...await kind.remarks(this.#ports.portsOf(caller), { plan, failed }) };
+  }
+}
+
+/** What a checkpoint tells a waiting client. */
+interface Summary {
+  readonly shown: { readonly done: number; readonly total: number };
+  /** Whether the operation has reached its end, so that the tally is its result. */
+  readonly isComplete: boolean;
+}
+
+async function runKind(
+  run: BulkRun,
+  { kind, ...node }: OperationPorts & { readonly kind: AnyKind },
+): Promise<void> {
+  const plan = JSON.parse(run.params["plan"] ?? "") as Plan & Pick<Operation, "lockTokens">;
+  const saved = run.mark === "" ? undefined : JSON.parse(run.mark) as Progress;
+  const tally = saved?.tally ?? newTally(plan.begunAt);
+  let ports = node.portsOf(run.initialCaller);
+  const work: FolderWork = {
+    get ports() {
+      return ports;
+    },
+    get pool() {
+      return ports.pool;
+    },
+    id: run.id,
+    names: node.names,
+    wholePool: node.wholePool,
+    tally,
+    signal: run.signal,
+    pageSize: node.pageSize ?? pageSizeDefault,
+    isResumed: run.isResumed,
+    unlocks: plan.lockTokens && node.unlocksWith(plan.lockTokens),
+    retry: (attempt) => run.retry(attempt),
+  };
+  const passes = kind.passes(work, plan).map((pass): Pass => ({
+    ...pass,
+    page: (after) => run.retry(() => pass.page(after)),
+  }));
+  const report = (): Summary["shown"] => {
+    const done = kind.doneOf?.(tally) ?? tally.files;
+    const blocks = { done, total: Math.max(done, plan.total) };
+    const note = `${kind.verb} ${whole(tally.files)} of ${counted(blocks.total, "file")}`;
+    run.report({ note, blocks });
+    return blocks;
+  };
+  report();
+  await runPasses(passes, {
+    from: saved ?? { pass: 0 },
+    isStopped: () => tally.isStopped,
+    async assertActive({ mustFinish }) {
+      if (mustFinish) await run.assertOwned();
+      ports = node.portsOf(mustFinish ? run.initialCaller : await run.activeCaller());
+    },
+    save(checkpoint, options) {
+      const isComplete = checkpoint.pass === passes.length || tally.isStopped;
+      const progress: Progress & Summary = { ...checkpoint, tally, shown: report(), isComplete };
+      return run.save(JSON.stringify(progress), options);
+    },
+  });
+  if (tally.failed > 0) throw incomplete(tally, kind);
+}
+
+function incomplete({ failed, failures, isStopped }: Tally, { verb }: AnyKind): SkyringError {
+  const reasons = failures.slice(0, failuresShownMax).map(({ detail }) => detail).join("; ");
+  const summary = isStopped
+    ? "The job has stopped"
+    : `${counted(failed, "item")} could not be ${verb}`;
+  const code = isStopped ? failures[0]?.code : undefined;
+  return new SkyringError(code ?? "conflict", `${summary}. ${reasons}`);
+}

@@ -1,0 +1,50 @@
+// Removes a user together with their folder.
+
+import type { UserRemoval } from "../../../shared/api/people_answers.ts";
+import { assertNoFailure } from "../../../shared/files/tally.ts";
+import { type Attachment, opensFolder } from "../../../shared/folders/attachment.ts";
+import { changeSettings } from "../buckets/settings.ts";
+import { removeAccount } from "../people/users.ts";
+import type { FolderPorts } from "./attachments.ts";
+import { endChosen } from "./folder_removal.ts";
+import type { Operations } from "./operations.ts";
+
+/** What the removal of a user needs. */
+export interface RemovalPorts extends FolderPorts {
+  readonly operations: Pick<Operations, "run">;
+}
+
+/**
+ * Removes a user. If their folder goes to the trash, all that is attached to it ends too.
+ * @throws as removeAccount() and Operations.run()
+ */
+export async function removeUser(
+  ports: RemovalPorts,
+  { startedAt, ...removal }: UserRemoval & { readonly name: string; readonly startedAt?: number },
+): Promise<void> {
+  const names = [`${removal.name}/`];
+  await removeAccount(ports, {
+    ...removal,
+    closeFolder: () => closeUserFolder(ports, removal.name),
+    async trashFolder() {
+      const deletion = { kind: "delete", names, detaches: "all", startedAt } as const;
+      assertNoFailure((await ports.operations.run(ports.caller, deletion)).stayed);
+    },
+  });
+}
+
+/**
+ * Revokes everyone else's access to a user's folder, so that an interrupted removal leaves no file
+ * shared. Versioning and locks stay, since they protect the files that are still there.
+ */
+async function closeUserFolder(ports: FolderPorts, name: string): Promise<void> {
+  const endsWithAccount = ({ kind, users }: Attachment) =>
+    (kind === "link" || kind === "user-key") && users?.[0] === name;
+  const { stay } = await endChosen(ports, {
+    folder: `${name}/`,
+    ends: (item) => opensFolder(item) && item.kind !== "setting" && !endsWithAccount(item),
+  });
+  if (!stay.some((item) => item.kind === "setting" && opensFolder(item))) return;
+  const edit = () => ({ policy: undefined, acl: undefined, website: undefined });
+  await changeSettings(ports, { bucket: name, edit });
+}

@@ -1,0 +1,29 @@
+// The jobs and folder operations of one node over a pool in memory, without an HTTP app.
+
+import type { Caller } from "../../shared/people/rights.ts";
+import type { Pool } from "../../server/engine/files/pool.ts";
+import { createPool } from "../../server/engine/files/pool_service.ts";
+import { OwnRecords } from "../../server/engine/own/own_records.ts";
+import { guardedPool } from "../../server/engine/people/guarded_pool.ts";
+import { testAccounts } from "./app_fixture.ts";
+import { fixtureJobs, fixtureOperations } from "./fixture_undo.ts";
+
+type Parts = Partial<Parameters<typeof fixtureJobs>[1]> & { pool: Pool; pageSize?: number };
+
+export function fixtureNode(ports: Parameters<typeof fixtureJobs>[0], parts: Parts) {
+  const { pool, own = new OwnRecords(createPool({ ...ports, isOwn: true })), pageSize = 2 } = parts;
+  const accounts = testAccounts({ own, catalog: ports.catalog, now: ports.now });
+  const jobs = fixtureJobs(ports, { accounts, ...parts, own });
+  const portsOf = (caller: Caller) => ({
+    caller,
+    pool: guardedPool(pool, caller).pool,
+    own,
+    accounts,
+    buckets: ports.buckets,
+    links: { useFeature: () => Promise.resolve() },
+    accessKeys: () => [],
+    now: ports.now,
+  });
+  const operations = fixtureOperations(ports, { bulkJobs: jobs.bulkJobs, portsOf, pageSize });
+  return { ...jobs, own, operations };
+}

@@ -1,0 +1,61 @@
+// Waits for a job that changes a folder. The node answers within a second, and the client repeats
+// its request until the job is done.
+
+import { hasCode } from "../../shared/base/errors.ts";
+import type { CallOptions, Connection } from "./connection.ts";
+
+/** The job of an operation, with its progress in files. */
+export interface JobProgress {
+  readonly id: string;
+  readonly done: number;
+  readonly total: number;
+}
+
+/** A name that an operation left as it was, and why. */
+export interface Stayed {
+  readonly name: string;
+  readonly code: string;
+  readonly detail: string;
+}
+
+interface Answer {
+  readonly isDone: boolean;
+  readonly job?: JobProgress | undefined;
+}
+
+interface OperationRequest<Read> extends CallOptions {
+  readonly method: string;
+  readonly path: string;
+  readonly query?: Readonly<Record<string, string>>;
+  readonly json?: unknown;
+  readonly read: (value: unknown) => Read;
+  /** Gets each answer. */
+  readonly onAnswer: (answer: Read) => void;
+}
+
+const waitMs = 1_000;
+
+/** Runs an operation. @returns the last answer; undefined if the node does not know the route */
+export async function runAtNode<Read extends Answer>(
+  connection: Connection,
+  { method, path, query, read, onAnswer, ...request }: OperationRequest<Read>,
+): Promise<Read | undefined> {
+  const search = new URLSearchParams({ ...query, wait: String(waitMs) });
+  for (;;) {
+    let answer: Read;
+    try {
+      answer = read((await connection.askJson(method, `${path}?${search}`, request)).value);
+    } catch (error) {
+      if (search.has("job") || !isUnknownRoute(error)) throw error;
+      return undefined;
+    }
+    onAnswer(answer);
+    if (answer.isDone) return answer;
+    if (answer.job !== undefined) search.set("job", answer.job.id);
+  }
+}
+
+function isUnknownRoute(error: unknown): boolean {
+  return hasCode(error, "method_not_allowed") ||
+    hasCode(error, "not_found") && error.data["name"] === undefined;
+}
