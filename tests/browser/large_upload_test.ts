@@ -23,8 +23,10 @@ interface Journey {
 }
 
 async function storedParts({ ports: { own } }: Office): Promise<number> {
+  // After a cut, parts grow in several requests. Only whole ones count.
+  const sizes = [partBytesUsual, size % partBytesUsual];
   const { items } = await own.files.entries({ prefix: ".skyring/uploads/", limit: 1_000 });
-  return items.filter((one) => one.kind === "file" && one.info.size > 0).length;
+  return items.filter((one) => one.kind === "file" && sizes.includes(one.info.size)).length;
 }
 
 /** @returns the bytes of the file as it is at the end */

@@ -28,4 +28,5 @@ export const entryPoints: ReadonlySet<string> = new Set<string>([
   "web/tab/cipher.ts",
   "web/tab/decrypt.ts",
   "web/tab/check.ts",
+  "web/tab/send.ts",
 ]);

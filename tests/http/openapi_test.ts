@@ -148,10 +148,13 @@ async function* partRequests(
   const begin = async () =>
     await (await ask(path, { method: "POST", headers, body: JSON.stringify(wish) })).json();
   const { id } = await begin();
+  yield [`PATCH ${at}/{id}/{number}`, `${path}/${id}/1`];
   yield [`PUT ${at}/{id}/{number}`, `${path}/${id}/1`];
   if (at === path) yield [`GET ${at}/{id}`, `${path}/${id}`];
   yield [`POST ${at}/{id}`, `${path}/${id}`, { parts: [(await begin()).parts[0].cid] }];
 }
+
+const oneByte = { body: "x", headers: { "content-length": "1" } };
 
 function nameOf(operation: Operation): string {
   return `${operation.at.split(" ")[0]} ${Object.keys(pathsOf([operation]))[0]}`;
@@ -186,7 +189,7 @@ Deno.test("the description says exactly which fields the answers have", async ()
       const [method = ""] = operation.split(" ");
       const answer = await ask(path, {
         method,
-        ...(json === undefined ? method === "PUT" ? { body: "x" } : {} : {
+        ...(json === undefined ? ["PUT", "PATCH"].includes(method) ? oneByte : {} : {
           body: typeof json === "string" ? json : JSON.stringify(json),
           headers: { "content-type": "application/json" },
         }),

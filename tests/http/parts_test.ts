@@ -304,3 +304,28 @@ Deno.test("a link takes a part only twice at a time, and a file once however oft
     const [{ files, bytes }] = (await anna("GET /api/links")).json.items;
     assert.deepEqual([files, bytes], [1, size]);
   }));
+
+Deno.test("a part can be sent in slices, but not beyond its size or after other bytes", () =>
+  withOffice(async (office) => {
+    const { anna, admin } = office;
+    const { base } = await uploadLink(office, { bytesMax: size });
+    for (const [ask, name, way] of [[anna, "anna/film", {}], [anna, "film", { base }]] as const) {
+      const upload = await begin(ask, { name }, way);
+      const [first = ""] = film;
+      const append = (text: string, after?: string) =>
+        ask(`PATCH ${upload.path}/1${after ? `?after=${after}` : ""}`, { body: text });
+      const start = (await append(first.slice(0, 1_000))).json;
+      assert.equal(start.size, 1_000);
+      assert.equal((await append(first, start.cid)).status, 400);
+      const { cid } = (await append(first.slice(1_000), start.cid)).json;
+      const { status, json } = await append("x", start.cid);
+      assert.deepEqual([status, json.cid, json.size], [412, cid, MiB]);
+      assert.equal((await ask(`PATCH ${upload.path}/4`, { body: "x" })).status, 400);
+      const rest = [(await upload.put(2)).json.cid, (await upload.put(3)).json.cid];
+      assert.equal((await upload.complete([cid, ...rest])).status, 201);
+    }
+    const whole = (await admin("PUT /api/files/whole", { body: film.join("") })).json;
+    for (const name of ["anna/film", "anna/in/film"]) {
+      assert.equal((await anna(`GET /api/files/${name}?view=info`)).json.cid, whole.cid);
+    }
+  }));

@@ -12,16 +12,27 @@ const codes: Readonly<Record<number, ErrorCode>> = {
   401: "unauthorized",
   403: "forbidden",
   404: "not_found",
+  408: "timeout",
   409: "conflict",
   412: "precondition_failed",
   413: "too_large",
   416: "range_unsatisfiable",
   429: "busy",
+  499: "timeout",
   502: "unavailable",
   503: "unavailable",
   504: "timeout",
   507: "full",
+  524: "timeout",
 };
+
+/**
+ * Whether a status reports a temporary failure of a proxy: a request that took too long (408, and
+ * Traefik's 499), or Cloudflare's failure to reach the node (520 to 530).
+ */
+export function isProxyFailure(status: number): boolean {
+  return status === 408 || status === 499 || (status >= 520 && status <= 530);
+}
 
 /**
  * The error that an answer describes. `code` is the node's own, which may be newer than this
@@ -30,12 +41,14 @@ const codes: Readonly<Record<number, ErrorCode>> = {
 export function errorOfAnswer(status: number, body: string): SkyringError {
   const problem = parseProblem(body);
   const { detail, code, ...rest } = problem ?? {};
-  const known = typeof code === "string" ? code as ErrorCode : codes[status] ?? "internal";
+  const other = codes[status] ?? (isProxyFailure(status) ? "unreachable" : "internal");
+  const known = typeof code === "string" ? code as ErrorCode : other;
   const text = typeof detail === "string" && detail !== ""
     ? detail
     : `The request failed: the server responded with ${status}`;
   const data = { ...dataOf(rest), status };
-  return new SkyringError(known, text, { data, retriable: passing.has(status) });
+  const retriable = passing.has(status) || isProxyFailure(status);
+  return new SkyringError(known, text, { data, retriable });
 }
 
 function parseProblem(body: string): Readonly<Record<string, unknown>> | undefined {

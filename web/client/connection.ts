@@ -5,10 +5,12 @@
 
 import { SkyringError } from "../../shared/base/errors.ts";
 import { toHex } from "../../shared/base/hash.ts";
+import { MiB } from "../../shared/base/limits.ts";
 import { waitFor } from "../../shared/peer/wait.ts";
-import { errorOfAnswer, unreachable } from "./answer_error.ts";
+import { errorOfAnswer, isProxyFailure, unreachable } from "./answer_error.ts";
 import { type QuietWatch, startWatch } from "./quiet_watch.ts";
 import { BodyFailure, type Progress, sendBody, type SentBody } from "./sent_body.ts";
+import { cutMsMin } from "./upload_window.ts";
 
 /** How long a node may be silent before the next one is asked, in milliseconds. */
 const readQuietMs = 30_000;
@@ -197,6 +199,7 @@ interface Failure {
 async function askOne(base: string, request: Request): Promise<WholeAnswer | Failure> {
   const quietMs = request.quietMs ?? (isRead(request) ? readQuietMs : request.body && writeQuietMs);
   const watch = startWatch(quietMs, request.signal);
+  const startedAt = performance.now();
   try {
     const response = await send(base, request, watch);
     if (response.ok) {
@@ -205,7 +208,10 @@ async function askOne(base: string, request: Request): Promise<WholeAnswer | Fai
     }
     const error = errorOfAnswer(response.status, await response.text());
     const after = response.headers.get("retry-after");
-    return { error, waitMs: after === null ? undefined : waitOf(after) };
+    // A large body that was cut off would be cut off again. Its sender tries a smaller one.
+    const isTooSlow = (request.body?.size ?? 0) > MiB && performance.now() - startedAt >= cutMsMin;
+    const usualMs = isProxyFailure(response.status) && !isTooSlow ? retryAfterMsDefault : undefined;
+    return { error, waitMs: after === null ? usualMs : waitOf(after) };
   } catch (cause) {
     request.signal?.throwIfAborted();
     if (cause instanceof BodyFailure) throw cause.cause;

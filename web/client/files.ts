@@ -352,10 +352,11 @@ export class Files {
     };
     const upload = { name: hidden, query: Object.fromEntries(given), headers };
     const sendWhole = (body: SentBody) => sendAlone({ headers, body });
+    const infoPath = `/api/files/${encodeName(hidden)}?view=info`;
     const answer = batched
       ? this.#batches.add({ ...upload, sendAlone, bytes: batched })
       : sent
-      ? this.#parts.put({ ...upload, ...call, ...sent, sendWhole })
+      ? this.#parts.put({ ...upload, ...call, ...sent, sendWhole, infoPath })
       : sendAlone({ headers });
     return await this.#infoOf(await answer);
   }

@@ -3,7 +3,6 @@
 
 import { SkyringError } from "../../shared/base/errors.ts";
 import { sha256 } from "../../shared/base/hash.ts";
-import { joined } from "../../shared/base/bytes.ts";
 import { KiB } from "../../shared/base/limits.ts";
 import { cidOfDigest } from "../../shared/blocks/cid.ts";
 import { createDagBuilder } from "../../shared/blocks/dag_builder.ts";
@@ -64,6 +63,17 @@ export async function* partsOf(body: SentBody, partBytes: number): AsyncGenerato
   yield cut(true);
 }
 
+/** The bytes [start, end) of a part. They share its buffers. */
+export function sliceOf(part: CutPart, start: number, end: number): CutPart {
+  const pieces = part.pieces
+    .map((piece, at) => {
+      const offset = at * pieceBytes;
+      return piece.subarray(Math.max(0, start - offset), Math.max(0, end - offset));
+    })
+    .filter(({ length }) => length > 0);
+  return { ...part, pieces, size: Math.min(end, part.size) - start };
+}
+
 /** A part as the body of a request, which can be sent again. */
 export function bodyOfPart({ pieces, size }: CutPart): SentBody {
   const stream = () => {
@@ -80,12 +90,16 @@ export function bodyOfPart({ pieces, size }: CutPart): SentBody {
 }
 
 /** The CID of a part that is not empty, in blocks of `chunkBytes`. */
-export async function cidOfPart(part: CutPart, chunkBytes: number): Promise<string> {
+export function cidOfPart(part: CutPart, chunkBytes: number): Promise<string> {
+  return cidOfBody(bodyOfPart(part), chunkBytes);
+}
+
+/** The CID of a body that is not empty, in blocks of `chunkBytes`. @throws as partsOf() */
+export async function cidOfBody(body: SentBody, chunkBytes: number): Promise<string> {
   const dag = createDagBuilder({ linksMax: linksMaxOf(chunkBytes), hash: sha256 });
-  const bytes = joined(part.pieces);
-  for (let at = 0; at < bytes.length; at += chunkBytes) {
-    const leaf = bytes.subarray(at, at + chunkBytes);
-    dag.add({ cid: cidOfDigest(await hashPieces([leaf]), "raw"), size: leaf.length });
+  for await (const { pieces, size, release } of partsOf(body, chunkBytes)) {
+    dag.add({ cid: cidOfDigest(await hashPieces(pieces), "raw"), size });
+    release();
   }
   return dag.finish().root;
 }

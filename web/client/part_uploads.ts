@@ -1,6 +1,9 @@
 // Sends a large file in parts (/api/parts), a few at a time. A part that fails is sent again, to
 // whichever node answers. If the pool has parts of an earlier attempt, those with the right CID are
 // not sent, so a file that has changed meanwhile still arrives as it is now.
+//
+// On a slow connection (upload_window.ts), a part is sent in several requests that each append to
+// it. The size of the parts stays the same, so the upload can be resumed at any speed.
 
 import { allFieldsOf, type Shaped } from "../../shared/api/fields.ts";
 import {
@@ -22,8 +25,10 @@ import {
   mayHaveHappened,
   newRequestKey,
 } from "./connection.ts";
-import { bodyOfPart, cidOfPart, type CutPart, partsOf } from "./part_cutter.ts";
+import { doubtsOf, readKnownFile } from "./file_info.ts";
+import { bodyOfPart, cidOfBody, cidOfPart, type CutPart, partsOf, sliceOf } from "./part_cutter.ts";
 import { bodyOf, type Progress, type SentBody } from "./sent_body.ts";
+import { isCutOff, requestBytesMin, UploadWindow } from "./upload_window.ts";
 
 /** Of all files together, but each file has one. While a part waits for disks, others travel. */
 const partsAtOnce = 3;
@@ -32,11 +37,31 @@ const patienceMsDefault = 60_000;
 const pauseMs = { first: 250, most: 5_000 } as const;
 /** To complete an upload, the node asks for the holders of each block. */
 const completeQuietMs = { least: 120_000, perPart: 100 } as const;
-const abortQuietMs = 5_000;
+/** How often a part starts again because its stored bytes have changed. */
+const restartsMax = 4;
+/** For requests that are made after an upload has failed. */
+const afterFailure = { patienceMs: 0, quietMs: 5_000 } as const;
 
 const uploadShape = allFieldsOf(partUploadAnswer);
 const partShape = allFieldsOf(partAnswer);
-type Begun = Shaped<typeof partUploadAnswer>;
+type StoredPart = Shaped<typeof partAnswer>;
+
+/** An upload that the pool has begun. */
+interface Begun extends Shaped<typeof partUploadAnswer> {
+  /** The path of the upload itself. */
+  readonly path: string;
+  /** False once a node of an earlier release has refused to append to a part. */
+  canAppend: boolean;
+}
+
+/** One part on its way. */
+interface PartSending extends CallOptions {
+  readonly begun: Begun;
+  readonly part: CutPart;
+  readonly number: number;
+  /** Called with the bytes of the part that were sent or were already stored. */
+  readonly onSent: (bytes: number) => void;
+}
 
 /** One file. `query` and `headers` are those of its single request. */
 export interface LargeUpload extends CallOptions {
@@ -50,11 +75,20 @@ export interface LargeUpload extends CallOptions {
   readonly onProgress: Progress | undefined;
   /** Sends the file in a single request, and gives the answer's JSON. */
   readonly sendWhole: (body: SentBody) => Promise<unknown>;
+  /** Retries the first request too. Without it, a node that is down fails the upload at once. */
+  readonly insists?: boolean;
+  /** Where the upload begins. Default: /api/parts. */
+  readonly partsPath?: string;
+  /** Describes the stored file, if the caller may read it. It is asked after a lost response. */
+  readonly infoPath: string | undefined;
+  /** Whether the parts stay after an error that is not temporary. Default: after an abort. */
+  readonly keepsParts?: (error: unknown) => boolean;
 }
 
 /** The uploads in parts of one connection. */
 export class PartUploads {
   readonly #connection: Connection;
+  readonly #window = new UploadWindow();
   #running = 0;
 
   constructor(connection: Connection) {
@@ -62,19 +96,17 @@ export class PartUploads {
   }
 
   /** Stores a file, in parts if it has more than one. @returns the node's description of it */
-  async put(upload: LargeUpload): Promise<unknown> {
-    const { body, sendWhole } = upload;
+  async put(given: LargeUpload): Promise<unknown> {
+    const { body } = given;
     const least = Math.ceil((body.size ?? 0) / partsMax / MiB) * MiB;
-    const partBytes = Math.max(least, upload.partBytes ?? partBytesUsual);
-    if ((body.size ?? Infinity) <= partBytes) return await sendWhole(body);
+    const upload = { ...given, partBytes: Math.max(least, given.partBytes ?? partBytesUsual) };
     try {
-      return await this.#attempt({ ...upload, partBytes });
+      return await this.#attempt(upload);
     } catch (error) {
       // Another program has used the same upload, or the pool has dropped it.
-      const isLost = hasCode(error, "not_found") ||
-        (hasCode(error, "conflict") && "upload" in error.data);
+      const isLost = hasCode(error, "not_found", "conflict") && "upload" in error.data;
       if (!isLost || body.isSpent) throw error;
-      return await this.#attempt({ ...upload, partBytes, key: undefined });
+      return await this.#attempt({ ...upload, key: undefined });
     } finally {
       body.end();
     }
@@ -86,8 +118,11 @@ export class PartUploads {
     if (body.size === undefined) {
       // Only its end tells whether a stream is large.
       const { value: first } = await untilAborted(parts.next(), this.#signalOf(upload));
-      if (first.isLast) return await sendWhole(bodyOfPart(first));
+      if (first.isLast) return await this.#attempt({ ...upload, body: bodyOfPart(first) });
       parts = prepended(first, parts);
+    } else if (body.size <= partBytes) {
+      const stored = await this.#sendSmall(upload, body.size);
+      if (stored !== undefined) return stored;
     }
     const begun = await this.#begin(upload);
     if (begun === undefined) {
@@ -99,27 +134,59 @@ export class PartUploads {
         cids: await this.#sendAll(upload, { begun, parts }),
       });
     } catch (error) {
-      const mayGoOn = upload.key !== undefined && this.#signalOf(upload)?.aborted;
-      // After a failure that may pass, no node would take this request either.
-      if (!mayGoOn && !mayPass(error)) await this.#abort(begun);
+      const isKept = upload.keepsParts?.(error) ?? this.#signalOf(upload)?.aborted;
+      // After a temporary failure, no node would take this request either.
+      if (!(isKept && upload.key !== undefined) && !mayPass(error)) await this.#abort(begun);
       throw error;
+    }
+  }
+
+  /** Sends a single request. @returns undefined if the connection is too slow for that */
+  async #sendSmall(upload: LargeUpload, size: number): Promise<unknown> {
+    const { body } = upload;
+    const lease = await this.#window.take(size, this.#signalOf(upload));
+    if (lease.bytes < size) return void lease.fail();
+    try {
+      const stored = await upload.sendWhole(keptOpen(body));
+      lease.succeed();
+      return stored;
+    } catch (error) {
+      const isTooSlow = lease.fail(error);
+      const stored = await this.#storedDespite(error, upload);
+      if (stored !== undefined || (isTooSlow && !body.isSpent)) return stored;
+      throw error;
+    }
+  }
+
+  /** The stored file's description, if only the response was lost and the file has this content. */
+  async #storedDespite(error: unknown, upload: LargeUpload): Promise<unknown> {
+    const { body, infoPath, query: { mtime }, signal } = upload;
+    if (!isCutOff(error) || infoPath === undefined || body.isSpent) return undefined;
+    try {
+      const ask = { ...afterFailure, signal };
+      const { value, headers } = await this.#connection.askJson("GET", infoPath, ask);
+      const { cid, size, chunkBytes = MiB, mtime: storedMtime } = readKnownFile(value);
+      const isLike = size === (body.size ?? size) && storedMtime?.toString() === mtime &&
+        !doubtsOf(headers).stale;
+      return isLike && cid === await cidOfBody(body, chunkBytes) ? value : undefined;
+    } catch {
+      return undefined; // the caller reports the error of the upload
     }
   }
 
   /** @returns undefined if the file must go in a single request, as to an older node */
   async #begin(upload: LargeUpload): Promise<Begun | undefined> {
-    const { name, body: { size }, partBytes, query, headers, signal, patienceMs, onWait } = upload;
+    const { name, body: { size }, partBytes, query, headers, partsPath = "/api/parts" } = upload;
     const key = upload.key ?? toHex(crypto.getRandomValues(new Uint8Array(16)));
+    const { signal, patienceMs, onWait } = upload;
     const ask = { json: { name, size, partBytes, key }, headers, signal, patienceMs, onWait };
     try {
-      const path = `/api/parts?${new URLSearchParams(query)}`;
-      const quietMs = completeQuietMs.least;
-      const { value } = await this.#connection.askJson("POST", path, {
-        ...ask,
-        quietMs,
-        isRepeatable: true,
-      });
-      return readShape(uploadShape, value);
+      const path = `${partsPath}?${new URLSearchParams(query)}`;
+      const request = { ...ask, quietMs: completeQuietMs.least, isRepeatable: true };
+      const begin = (more: Ask) => this.#connection.askJson("POST", path, { ...request, ...more });
+      const { value } = await (upload.insists ? this.#insist(upload, begin) : begin({}));
+      const begun = readShape(uploadShape, value);
+      return { ...begun, path: `${partsPath}/${begun.id}`, canAppend: true };
     } catch (error) {
       if (hasCode(error, "not_found", "method_not_allowed")) return undefined;
       if (error instanceof SkyringError && error.data["sendWhole"] === true) return undefined;
@@ -132,7 +199,6 @@ export class PartUploads {
     upload: LargeUpload,
     { begun, parts }: { readonly begun: Begun; readonly parts: AsyncGenerator<CutPart> },
   ): Promise<readonly string[]> {
-    const stored = new Map(begun.parts.map(({ number, cid }) => [number, cid]));
     const cids: string[] = [];
     const sending = new Set<Promise<unknown>>();
     const failure = new AbortController();
@@ -140,16 +206,14 @@ export class PartUploads {
     let done = 0;
     const send = async (part: CutPart, number: number) => {
       let sent = 0;
-      const onSent: Progress = (state) => {
-        done += state.done - sent;
-        sent = state.done;
+      const onSent = (bytes: number) => {
+        done += bytes - sent;
+        sent = bytes;
         upload.onProgress?.({ done, total: upload.body.size });
       };
-      const known = stored.get(number);
-      const isThere = known !== undefined && known === await cidOfPart(part, begun.chunkBytes);
-      if (isThere) onSent({ done: part.size, total: part.size });
-      const ask = { ...upload, signal, onSent, body: bodyOfPart(part) };
-      cids[number - 1] = isThere ? known : await this.#sendPart(`${begun.id}/${number}`, ask);
+      const { patienceMs, onWait } = upload;
+      const call = { patienceMs, onWait, signal };
+      cids[number - 1] = await this.#sendPart({ ...call, begun, part, number, onSent });
       part.release();
     };
     this.#running++;
@@ -176,25 +240,75 @@ export class PartUploads {
     }
   }
 
-  /** @returns the part's CID */
-  async #sendPart(
-    path: string,
-    { body, onSent, ...call }: CallOptions & { readonly body: SentBody; readonly onSent: Progress },
-  ): Promise<string> {
-    const send = (ask: Ask) =>
-      this.#connection.askJson("PUT", `/api/parts/${path}`, { ...ask, body, onSent });
-    // No file changes by a part, so the caller is left in no doubt.
-    const { value } = await this.#insist(call, send).catch((error) =>
-      Promise.reject(causeOf(error))
-    );
-    return readShape(partShape, value).cid;
+  /** Sends what the pool lacks of a part. @returns the part's CID */
+  async #sendPart(sending: PartSending): Promise<string> {
+    const { begun, part, number } = sending;
+    let stored = await ifPrefix(sending, begun.parts.find((one) => one.number === number));
+    for (let restarts = 0; stored?.size !== part.size;) {
+      const before = stored;
+      // No file changes by a part, so the caller is left in no doubt.
+      stored = await this.#insist(sending, (ask) => this.#sendMore(sending, { ask, before }))
+        .catch((error) => Promise.reject(causeOf(error)));
+      if (stored !== undefined || before === undefined || ++restarts <= restartsMax) continue;
+      const text = "Cannot continue the upload: another program is writing the same parts";
+      throw new SkyringError("conflict", text, { data: { upload: begun.id } });
+    }
+    sending.onSent(part.size);
+    return stored.cid;
+  }
+
+  /**
+   * One request with as much of a part as the window allows.
+   * @returns what the pool has of the part now; undefined if the part must start again
+   */
+  async #sendMore(
+    sending: PartSending,
+    { ask, before }: { readonly ask: Ask; readonly before: StoredPart | undefined },
+  ): Promise<StoredPart | undefined> {
+    const { begun, part, number, onSent, onWait } = sending;
+    const start = begun.canAppend ? before?.size ?? 0 : 0;
+    const lease = await this.#window.take(part.size - start, ask.signal);
+    const slice = begun.canAppend ? sliceOf(part, start, start + lease.bytes) : part;
+    const method = slice.size === part.size ? "PUT" : "PATCH";
+    const path = `${begun.path}/${number}${start > 0 ? `?after=${before?.cid}` : ""}`;
+    try {
+      const { value } = await this.#connection.askJson(method, path, {
+        ...ask,
+        body: bodyOfPart(slice),
+        onSent: ({ done }) => onSent(start + done),
+      });
+      const stored = readShape(partShape, value);
+      if (stored.size !== start + slice.size) {
+        throw new SkyringError("bad_message", "Cannot upload: the node stored a different length");
+      }
+      lease.succeed();
+      return stored;
+    } catch (error) {
+      // A smaller request is a new attempt, and does not count against the patience.
+      if (lease.fail(error) && begun.canAppend && slice.size > requestBytesMin) {
+        onWait?.(error as SkyringError);
+        return before;
+      }
+      const cause = causeOf(error);
+      if (method === "PUT" || !(cause instanceof SkyringError)) throw error;
+      // The part is not as this client left it, for example after a lost response.
+      if (cause.code === "precondition_failed") {
+        const { cid, size } = cause.data;
+        return await ifPrefix(sending, { number, cid: String(cid), size: Number(size) });
+      }
+      const isUnknownRoute = hasCode(cause, "not_found", "method_not_allowed") &&
+        !("upload" in cause.data);
+      if (!isUnknownRoute) throw error;
+      begun.canAppend = false;
+      return undefined;
+    }
   }
 
   async #complete(
     upload: LargeUpload,
     { begun, cids }: { readonly begun: Begun; readonly cids: readonly string[] },
   ): Promise<unknown> {
-    const path = `/api/parts/${begun.id}?${new URLSearchParams(upload.query)}`;
+    const path = `${begun.path}?${new URLSearchParams(upload.query)}`;
     const request = {
       json: { parts: cids },
       headers: { ...upload.headers, ...newRequestKey() },
@@ -208,7 +322,11 @@ export class PartUploads {
         if (cause instanceof SkyringError && mayHaveHappened(cause)) doubt = { doubt: cause };
         throw error;
       });
-    return (await this.#insist(upload, complete)).value;
+    try {
+      return (await this.#insist(upload, complete)).value;
+    } catch (error) {
+      return await this.#storedDespite(doubt.doubt, upload) ?? await Promise.reject(error);
+    }
   }
 
   /** Repeats a request until it has failed for the whole patience. */
@@ -229,15 +347,38 @@ export class PartUploads {
     }
   }
 
-  async #abort({ id }: Begun): Promise<void> {
-    const ask = { patienceMs: 0, quietMs: abortQuietMs, isCleanup: true };
+  async #abort({ path }: Begun): Promise<void> {
+    const ask = { ...afterFailure, isCleanup: true };
     // The caller gets the error that ended the upload. Parts that stay here expire.
-    await this.#connection.ask("DELETE", `/api/parts/${id}`, ask).catch(() => undefined);
+    await this.#connection.ask("DELETE", path, ask).catch(() => undefined);
   }
 
   #signalOf({ signal }: CallOptions): AbortSignal | undefined {
     return bothOf(this.#connection.signal, signal);
   }
+}
+
+/** What the pool has of a part, if the part begins with those bytes. */
+async function ifPrefix(
+  { part, begun }: PartSending,
+  stored: StoredPart | undefined,
+): Promise<StoredPart | undefined> {
+  if (stored === undefined || !(stored.size > 0 && stored.size <= part.size)) return undefined;
+  const cid = await cidOfPart(sliceOf(part, 0, stored.size), begun.chunkBytes);
+  return cid === stored.cid ? stored : undefined;
+}
+
+/** A body whose source stays open after a request, so that it can be read again. */
+function keptOpen(body: SentBody): SentBody {
+  return {
+    ...body.blob && { blob: body.blob },
+    size: body.size,
+    get isSpent() {
+      return body.isSpent;
+    },
+    open: () => body.open(),
+    end: () => undefined,
+  };
 }
 
 /** The failure itself, if the connection has wrapped it in a doubt. */

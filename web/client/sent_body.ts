@@ -30,6 +30,8 @@ export interface SentBody {
   readonly size: number | undefined;
   /** True when its beginning is gone, so that no other node can get it. */
   readonly isSpent: boolean;
+  /** The content, if it is a Blob. A browser sends that without reading it first. */
+  readonly blob?: Blob;
   /** The bytes from the beginning. */
   open(): ReadableStream<Uint8Array>;
   /** Tells the source that nobody reads it any more. */
@@ -44,7 +46,8 @@ export function bodyOf(content: Content, size?: number): SentBody {
     return { ...whole, size: content.length, open: () => slicesOf(content) };
   }
   if ("stream" in content) {
-    return { ...whole, size: content.size, open: () => content.stream() };
+    const blob = content instanceof Blob && { blob: content };
+    return { ...whole, ...blob, size: content.size, open: () => content.stream() };
   }
   return new StreamBody(content, size);
 }
@@ -158,7 +161,7 @@ export async function sendBody(url: string, sending: Sending): Promise<Response>
   const stream = counted(reader, { sending, failed });
   try {
     if (isBrowser) {
-      const blob = await new Response(stream).blob();
+      const blob = sending.content.blob ?? await new Response(stream).blob();
       return await uploadBlob(url, { ...sending, blob });
     }
     const { method, headers, signal, content: { size } } = sending;

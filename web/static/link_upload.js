@@ -1,4 +1,4 @@
-// The page of an upload link: sends files as soon as they are chosen or dropped, through parts.js.
+// The page of an upload link: sends files as soon as they are chosen or dropped, through send.ts.
 // The page contains both scripts.
 
 (() => {
@@ -7,11 +7,12 @@
   /** @param {string} selector */
   const part = (selector) => /** @type {HTMLElement} */ (document.querySelector(selector));
   const form = /** @type {HTMLFormElement} */ (part("form"));
+  const action = new URL(form.action).pathname;
   const input = /** @type {HTMLInputElement} */ (part("form [name=file]"));
   const list = part(".ups");
   const status = part("[role=status]");
   const left = part("[data-left]");
-  /** @type {import("./parts.js").SendFile} */
+  /** @type {import("../tab/send.ts").SendFile} */
   const sendFile = Reflect.get(globalThis, "skyringSendFile");
   const atOnce = 2;
   const triesMax = 4;
@@ -60,9 +61,9 @@
     return sendFile({
       file,
       name: file.name,
-      wholeUrl: form.action + encodeURIComponent(file.name),
-      partsUrl: form.action.replace(/([^/]+)\/$/, "parts/$1"),
-      query: "",
+      wholePath: action + encodeURIComponent(file.name),
+      partsPath: action.replace(/([^/]+)\/$/, "parts/$1"),
+      query: {},
       headers: {},
       key: `${visitor} ${file.lastModified}`,
       signal: new AbortController().signal,
@@ -81,7 +82,8 @@
     for (let tries = 1;; tries++) {
       const { status: code, json, isRepeated } = await put(upload);
       if (code === 201) return undefined;
-      const mayPass = [0, 429, 502, 503, 504].includes(code) && !isRepeated;
+      const mayPass = ([0, 408, 429, 499, 502, 503, 504].includes(code) || code >= 520) &&
+        !isRepeated;
       const other = code === 413
         ? "The server refuses a file of this size"
         : "The connection was lost";

@@ -1,6 +1,6 @@
 // Uploads files and folders that the user drops on the page or chooses, a few at a time. Many of
 // them share one line; of the others only those that run or need an answer have their own. They
-// stand in a window that stays on all pages (visit.js). parts.js sends each file. An existing file
+// stand in a window that stays on all pages (visit.js). send.ts sends each file. An existing file
 // is replaced only after the user agrees.
 
 (() => {
@@ -9,7 +9,7 @@
   const folderHere = () => area()?.getAttribute("data-drop")?.replace(/\/$/, "") ?? "";
   const list = document.getElementById("uploads");
   if (list === null) return;
-  /** @type {import("./parts.js").SendFile} */
+  /** @type {import("../tab/send.ts").SendFile} */
   const sendFile = Reflect.get(globalThis, "skyringSendFile");
   const smallBytes = 4e6;
   const [loaded] = /** @type {PerformanceNavigationTiming[]} */ (
@@ -49,6 +49,8 @@
   let sentBefore = 0;
   /** @type {ReturnType<typeof row> | undefined} */
   let total;
+  /** @type {HTMLInputElement | undefined} */
+  let picker;
 
   // ---- choosing
   addEventListener("dragover", (event) => {
@@ -68,14 +70,19 @@
   document.addEventListener("click", (event) => {
     const button = event.target instanceof Element ? event.target.closest("[data-pick]") : null;
     if (button === null) return;
-    const input = document.createElement("input");
+    picker?.remove();
+    const input = picker = document.createElement("input");
+    input.hidden = true;
     input.type = "file";
     input.multiple = true;
     input.webkitdirectory = button.getAttribute("data-pick") === "folder";
     input.addEventListener("change", () => {
       const chosen = [...input.files ?? []];
       add(chosen.map((file) => ({ file, path: file.webkitRelativePath })), folderHere());
+      input.remove();
     });
+    // Safari on iOS may fire no change event for an input that is not in the document.
+    document.body.append(input);
     input.click();
   });
 
@@ -232,9 +239,9 @@
     sendFile({
       file,
       name,
-      wholeUrl: `/api/files/${name.split("/").map(encodeURIComponent).join("/")}`,
-      partsUrl: "/api/parts",
-      query: `?mtime=${file.lastModified}`,
+      wholePath: `/api/files/${name.split("/").map(encodeURIComponent).join("/")}`,
+      partsPath: "/api/parts",
+      query: { mtime: String(file.lastModified) },
       headers: upload.replace ? {} : { "if-none-match": "*" },
       key: `at ${file.lastModified}`,
       signal: request.signal,
@@ -258,7 +265,7 @@
     if (bytes > 65_536) document.dispatchEvent(new CustomEvent("skyring-sent"));
   }
 
-  /** @param {Upload} upload @param {import("./parts.js").Answer} result */
+  /** @param {Upload} upload @param {import("../tab/send.ts").Answer} result */
   function finish(upload, { status, json: answer }) {
     lineOf(upload).bar.classList.remove("waits");
     running.delete(upload);
@@ -268,7 +275,7 @@
       upload.state = "stored";
       upload.sent = upload.file.size;
       lineOf(upload).bar.value = 100;
-      const { least, zones } = answer?.replicas ?? {};
+      const { least = 0, zones } = answer?.replicas ?? {};
       say(
         upload,
         list?.hasAttribute("data-member")
@@ -326,7 +333,9 @@
   function numbered(name) {
     const dot = name.lastIndexOf(".");
     const cut = dot > name.lastIndexOf("/") + 1 ? dot : name.length;
-    return `${name.slice(0, cut)} (${new Date().toISOString().slice(11, 19)})${name.slice(cut)}`;
+    // Windows allows no colon in a name.
+    const time = new Date().toTimeString().slice(0, 8).replaceAll(":", "-");
+    return `${name.slice(0, cut)} (${time})${name.slice(cut)}`;
   }
 
   /** @param {Upload} upload @param {string} words */

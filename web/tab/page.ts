@@ -121,11 +121,15 @@ function wireFiles(signal: AbortSignal): void {
     event.preventDefault();
     add([...event.dataTransfer.files]);
   }, { signal });
+  const chooser = document.createElement("input");
+  Object.assign(chooser, { type: "file", multiple: true, hidden: true });
+  chooser.addEventListener("change", () => {
+    add([...chooser.files ?? []]);
+    chooser.value = "";
+  });
   byId("tab-choose").addEventListener("click", () => {
-    const chooser = document.createElement("input");
-    chooser.type = "file";
-    chooser.multiple = true;
-    chooser.addEventListener("change", () => add([...chooser.files ?? []]));
+    // Safari on iOS may fire no change event for an input that is not in the document.
+    drop.append(chooser);
     chooser.click();
   });
 }
@@ -179,7 +183,9 @@ function chosenQuota(slider: HTMLInputElement): number {
 function numbered(name: string): string {
   const dot = name.lastIndexOf(".");
   const cut = dot > name.lastIndexOf("/") + 1 ? dot : name.length;
-  return `${name.slice(0, cut)} (${new Date().toISOString().slice(11, 19)})${name.slice(cut)}`;
+  // Windows allows no colon in a name.
+  const time = new Date().toTimeString().slice(0, 8).replaceAll(":", "-");
+  return `${name.slice(0, cut)} (${time})${name.slice(cut)}`;
 }
 
 function fill(id: string, markup: string): void {

@@ -8,7 +8,6 @@ import find from "../../../web/static/find.js" with { type: "text" };
 import icon from "../../../web/static/icon.svg" with { type: "text" };
 import list from "../../../web/static/list.js" with { type: "text" };
 import live from "../../../web/static/live.js" with { type: "text" };
-import parts from "../../../web/static/parts.js" with { type: "text" };
 import photos from "../../../web/static/photos.js" with { type: "text" };
 import seed from "../../../web/static/seed.js" with { type: "text" };
 import slider from "../../../web/static/slider.js" with { type: "text" };
@@ -19,6 +18,7 @@ import upload from "../../../web/static/upload.js" with { type: "text" };
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { type App, openTo } from "./routes.ts";
 import { compressed, hasTag } from "./page_answer.ts";
+import { senderScript } from "./tab_bundle.ts";
 
 interface Asset {
   readonly bytes: Uint8Array;
@@ -38,7 +38,10 @@ const assets: ReadonlyMap<string, Asset> = new Map([
   // All pages need these, and one file costs one request.
   [
     "files.js",
-    asset([find, list, parts, upload, photos, seed, slider, times, visit].join("\n"), script),
+    asset(
+      [find, list, senderScript(), upload, photos, seed, slider, times, visit].join("\n"),
+      script,
+    ),
   ],
   ["icon.svg", asset(icon, "image/svg+xml")],
 ]);

@@ -14,8 +14,8 @@ export const bundlePath: string = fileURLToPath(
   new URL("../../../built/tab_bundle.json", import.meta.url),
 );
 /**
- * The scripts of page and worker, the cipher that the worker loads later, decryption, and the check
- * of proofs.
+ * The scripts of page and worker, the cipher that the worker loads later, decryption, the check of
+ * proofs, and uploads.
  */
 export const bundleNames = [
   "page.js",
@@ -23,6 +23,7 @@ export const bundleNames = [
   "cipher.js",
   "decrypt.js",
   "check.js",
+  "send.js",
 ] as const;
 export type BundleName = typeof bundleNames[number];
 
@@ -86,4 +87,17 @@ export function decryptAddress(): string | null {
 /** Whether this node has the page. @throws never */
 export function canSeed(): boolean {
   return readTabBundle() !== undefined;
+}
+
+/** Without the bundle, pages send each file in a single request. */
+const plainSender = `globalThis.skyringSendFile = ({ file, wholePath, query, headers, signal }) =>
+  fetch(wholePath + "?" + new URLSearchParams(query),
+    { method: "PUT", body: file, headers, signal })
+    .then(async (got) => ({ status: got.status, json: await got.json().catch(() => undefined) }))
+    .catch(() => ({ status: 0 }));`;
+
+/** The script that defines `skyringSendFile`, which pages include in their own. @throws never */
+export function senderScript(): string {
+  const bundled = readTabBundle()?.get("send.js")?.plain;
+  return bundled === undefined ? plainSender : new TextDecoder().decode(bundled);
 }

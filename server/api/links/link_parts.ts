@@ -14,7 +14,7 @@ import { type App, bytesType, route } from "../app/routes.ts";
 import type { Connection } from "../http/http_sockets.ts";
 import { readJson } from "../http/requests.ts";
 import { jsonResponse } from "../http/responses.ts";
-import { cidsIn, partIn, partParams } from "../rest/parts.ts";
+import { cidsIn, partIn, partParams, sliceIn, sliceQuery } from "../rest/parts.ts";
 
 /** Adds the routes. `open` checks the grant of a request, and the link's password. */
 export function routeLinkParts(
@@ -44,6 +44,18 @@ export function routeLinkParts(
     handle: async (context) => {
       const [link, { id, number }] = [await open(context), context.req.param()];
       return jsonResponse(await uploads.put(link, { id, ...partIn(context.req.raw, number) }));
+    },
+  });
+  route(app, "PATCH /s/parts/:grant/:id/:number", {
+    summary: "Starts a part, or appends to it, through an upload link",
+    access: "public",
+    params: partParams,
+    query: sliceQuery,
+    takes: bytesType,
+    gives: partAnswer,
+    handle: async (context) => {
+      const [link, { id, number }] = [await open(context), context.req.param()];
+      return jsonResponse(await uploads.put(link, { id, ...sliceIn(context.req.raw, number) }));
     },
   });
   route(app, "POST /s/parts/:grant/:id", {

@@ -1,7 +1,6 @@
 // An upload link over HTTP: its page, one file by PUT, and the form of a browser without script.
 
 import page from "../../../web/static/link_upload.js" with { type: "text" };
-import parts from "../../../web/static/parts.js" with { type: "text" };
 import { isRefusal, SkyringError } from "../../../shared/base/errors.ts";
 import { LinkUploadPage } from "../../../web/pages/access/link_upload.tsx";
 import { expiryOfId } from "../../engine/links/link_grant.ts";
@@ -16,8 +15,7 @@ import { jsonResponse } from "../http/responses.ts";
 import { wantsPage } from "./link_request.ts";
 import { type LinkVisit, visitorPage } from "./link_visit.ts";
 import { styleSheet } from "../app/static_files.ts";
-
-const script = `${parts}\n${page}`;
+import { senderScript } from "../app/tab_bundle.ts";
 
 /** Answers any request for an upload link. @throws {SkyringError} as LinkUploads.store() */
 export async function answerUpload(visit: LinkVisit, uploads: LinkUploads): Promise<Response> {
@@ -63,6 +61,7 @@ async function uploadPage(
     stored,
     refusal: error === undefined ? null : `${error.message}.`,
   };
+  const script = `${senderScript()}\n${page}`;
   const html = LinkUploadPage({ style: styleSheet.text, script, view });
   return visitorPage(html, { script, status: error === undefined ? 200 : statusOf(error.code) });
 }

@@ -11,7 +11,7 @@ import {
   partsWish,
   partUploadAnswer,
 } from "../../../shared/api/part_answers.ts";
-import { PartUploads, type SentPart } from "../../engine/buckets/part_uploads.ts";
+import { type PartSlice, PartUploads, type SentPart } from "../../engine/buckets/part_uploads.ts";
 import { type App, bytesType, route } from "../app/routes.ts";
 import type { Services } from "../app/services.ts";
 import { writeCondition } from "../http/conditions.ts";
@@ -28,6 +28,9 @@ const listBytesMax = partsMax * 80;
 export const partParams: Readonly<Record<"number", v.GenericSchema>> = {
   number: whole(1, partsMax),
 };
+
+/** The query of a request that appends to a part. */
+export const sliceQuery: Readonly<Record<"after", v.GenericSchema>> = { after: text };
 
 /** Adds the routes. */
 export function routeParts(app: App, services: Services): void {
@@ -54,15 +57,7 @@ export function routeParts(app: App, services: Services): void {
     gives: partUploadAnswer,
     handle: async ({ req }) => jsonResponse(await uploads.list(req.param("id"))),
   });
-  route(app, "PUT /api/parts/:id/:number", {
-    summary: "Stores one part of an upload",
-    access: "member",
-    params: partParams,
-    takes: bytesType,
-    gives: partAnswer,
-    handle: async ({ req }) =>
-      jsonResponse(await uploads.put(req.param("id"), partIn(req.raw, req.param("number")))),
-  });
+  routePartContent(app, uploads);
   route(app, "POST /api/parts/:id", {
     summary: "Completes an upload: its parts become the file",
     access: "member",
@@ -91,6 +86,36 @@ export function routeParts(app: App, services: Services): void {
       return new Response(null, { status: 204 });
     },
   });
+}
+
+function routePartContent(app: App, uploads: PartUploads): void {
+  route(app, "PUT /api/parts/:id/:number", {
+    summary: "Stores one part of an upload",
+    access: "member",
+    params: partParams,
+    takes: bytesType,
+    gives: partAnswer,
+    handle: async ({ req }) =>
+      jsonResponse(await uploads.put(req.param("id"), partIn(req.raw, req.param("number")))),
+  });
+  route(app, "PATCH /api/parts/:id/:number", {
+    summary: "Starts a part, or appends to the part whose CID is `after`",
+    access: "member",
+    params: partParams,
+    query: sliceQuery,
+    takes: bytesType,
+    gives: partAnswer,
+    handle: async ({ req }) =>
+      jsonResponse(await uploads.append(req.param("id"), sliceIn(req.raw, req.param("number")))),
+  });
+}
+
+/** The bytes that a request appends to a part. @throws as partIn() */
+export function sliceIn(request: Request, number: string): PartSlice {
+  return {
+    ...partIn(request, number),
+    after: urlOf(request).searchParams.get("after") ?? undefined,
+  };
 }
 
 /** The part that a request brings. @throws {SkyringError} bad_setting, bad_request */

@@ -21,6 +21,7 @@ import { checkOldName } from "../../../shared/base/name.ts";
 import { topFolderOf } from "../../../shared/files/quota.ts";
 import { ownFolder } from "../../../shared/names/own_names.ts";
 import type { FileInfo, NameOptions, Pool, PushOptions } from "../files/pool.ts";
+import { openIfThere } from "../files/pool_reads.ts";
 import type { OwnRecords } from "../own/own_records.ts";
 import {
   beginUpload,
@@ -67,6 +68,12 @@ export type PartsWish =
 export interface SentPart extends Pick<PushOptions, "contentLength" | "digests" | "signal"> {
   readonly number: number;
   readonly bytes: AsyncIterable<Uint8Array>;
+}
+
+/** Some bytes of a part, from a client whose connection is too slow for all of them at once. */
+export interface PartSlice extends SentPart {
+  /** The CID of the part so far. Without it, these bytes start the part. */
+  readonly after: string | undefined;
 }
 
 export interface PartUploadPorts {
@@ -139,16 +146,60 @@ export class PartUploads {
 
   /** Stores a part, or replaces it. @throws {SkyringError} bad_request for a wrong size */
   async put(id: string, part: SentPart): Promise<Shaped<typeof partAnswer>> {
-    const { own, pool } = this.#ports;
-    const { number, digests, signal } = part;
     const upload = await this.#open(id);
-    const contentLength = lengthOf(part, upload);
+    return await this.#store({ id, upload }, { ...part, contentLength: lengthOf(part, upload) });
+  }
+
+  /**
+   * Appends to a part. It is stored again with the bytes that it had, so its blocks are the same as
+   * after put(). @throws {SkyringError} bad_request; precondition_failed unless its CID is `after`
+   */
+  async append(id: string, { after, ...slice }: PartSlice): Promise<Shaped<typeof partAnswer>> {
+    const { number } = slice;
+    const upload = await this.#open(id);
+    const name = partName(upload, number);
+    const before = after === undefined ? undefined : await openIfThere(name, this.#ports.own.files);
+    if (before?.info.cid !== after) {
+      const text = `Cannot append to part ${number}: its CID is not ${after}`;
+      const present = before && { cid: before.info.cid, size: before.info.size };
+      throw new SkyringError("precondition_failed", text, { data: { upload: id, ...present } });
+    }
+    const kept = before?.info.size ?? 0;
+    const left = (upload.size === undefined ? upload.partBytes : sizeOfPart(number, upload)) - kept;
+    if (!slice.contentLength || slice.contentLength > left) {
+      throw partRefusal(number, `expected a Content-Length of 1 to ${left}`);
+    }
+    async function* bytes(): AsyncGenerator<Uint8Array> {
+      if (before !== undefined) yield* before.read({ start: 0, end: kept }, slice.signal);
+      yield* slice.bytes;
+    }
+    const condition = before && { kind: "matches", cids: [before.info.cid] } as const;
+    const part = { ...slice, bytes: bytes(), contentLength: kept + slice.contentLength, condition };
+    return await this.#store({ id, upload }, part);
+  }
+
+  async #store(
+    { id, upload }: { readonly id: string; readonly upload: OwnUpload },
+    part: SentPart & Pick<PushOptions, "condition">,
+  ): Promise<Shaped<typeof partAnswer>> {
+    const { own, pool } = this.#ports;
+    const { number, contentLength, digests, condition, signal } = part;
     const partOf = this.#targetOf(upload.name);
     await assertMayPush(pool, { name: partOf, signal });
     const { replicas, need } = upload;
     // A first part that is small is the whole file, and gets the blocks of a small file.
-    const chunkBytes = upload.chunkBytes ?? (number === 1 ? undefined : chunkBytesLarge);
-    const stored = { partOf, replicas, need, chunkBytes, contentLength, digests, signal };
+    const mayBeSmall = number === 1 && (upload.size ?? 0) < chunkBytesLarge;
+    const chunkBytes = upload.chunkBytes ?? (mayBeSmall ? undefined : chunkBytesLarge);
+    const stored = {
+      partOf,
+      replicas,
+      need,
+      chunkBytes,
+      contentLength,
+      digests,
+      condition,
+      signal,
+    };
     const { info } = await own.files.push(part.bytes, {
       name: partName(upload, number),
       ...stored,
@@ -316,18 +367,26 @@ function digestOf(value: unknown): string {
 }
 
 /** The bytes that a part must have. @throws {SkyringError} bad_request */
-function lengthOf({ number, contentLength }: SentPart, { size, partBytes }: Terms): number {
-  const refusal = (why: string) =>
-    new SkyringError("bad_request", `Cannot store part ${number}: ${why}`);
+function lengthOf({ number, contentLength }: SentPart, terms: Terms): number {
+  const { size, partBytes } = terms;
   if (size === undefined) {
     if (contentLength !== undefined && contentLength <= partBytes) return contentLength;
-    throw refusal(`expected a Content-Length of at most ${partBytes}`);
+    throw partRefusal(number, `expected a Content-Length of at most ${partBytes}`);
   }
-  const last = Math.max(1, Math.ceil(size / partBytes));
-  if (number > last) throw refusal(`the last part of this upload is ${last}`);
-  const length = Math.min(partBytes, size - (number - 1) * partBytes);
-  if ((contentLength ?? length) !== length) throw refusal(`expected ${length} bytes`);
+  const length = sizeOfPart(number, terms);
+  if ((contentLength ?? length) !== length) throw partRefusal(number, `expected ${length} bytes`);
   return length;
+}
+
+/** The size of a part of an upload whose size is known. @throws {SkyringError} bad_request */
+function sizeOfPart(number: number, { size = 0, partBytes }: Terms): number {
+  const last = Math.max(1, Math.ceil(size / partBytes));
+  if (number > last) throw partRefusal(number, `the last part of this upload is ${last}`);
+  return Math.min(partBytes, size - (number - 1) * partBytes);
+}
+
+function partRefusal(number: number, why: string): SkyringError {
+  return new SkyringError("bad_request", `Cannot store part ${number}: ${why}`);
 }
 
 /**

@@ -14,6 +14,7 @@ import { allowed, checkName } from "../../../shared/base/name.ts";
 import { formatCount, formatSize } from "../../../shared/base/units.ts";
 import {
   noUpload,
+  type PartSlice,
   type PartsWish,
   PartUploads,
   type SentPart,
@@ -112,16 +113,18 @@ export class LinkUploads {
     }
   }
 
-  /** Stores a part. @throws as store(), and as PartUploads.put() */
+  /** Stores a part, or appends to it. @throws as store(), and as PartUploads.put() */
   async put(
     link: OpenLink,
-    { id, ...part }: SentPart & { readonly id: string },
+    { id, ...part }: (SentPart | PartSlice) & { readonly id: string },
   ): Promise<Shaped<typeof partAnswer>> {
     if (!isUnfinished(recordOf(link), id)) throw noUpload(id);
     const key = `${id}/${part.number}`;
     try {
       if (addTo(this.#attempts, key, 1) > attemptsAtOnceMax) throw isUnderWay("this part");
-      return await this.#partsOf(link).put(id, part).catch(throwForVisitor);
+      const parts = this.#partsOf(link);
+      const storing = "after" in part ? parts.append(id, part) : parts.put(id, part);
+      return await storing.catch(throwForVisitor);
     } finally {
       addTo(this.#attempts, key, -1);
     }

@@ -28,7 +28,7 @@ import {
 import { compressed, hasTag, takes } from "../../app/page_answer.ts";
 import { page, type Ui } from "../base/page_routes.ts";
 
-const paths: Readonly<Record<BundleName, string>> = {
+const paths: Readonly<Partial<Record<BundleName, string>>> = {
   "page.js": "/static/tab.js",
   "worker.js": "/static/tab-peer.js",
   "cipher.js": "/static/tab-cipher.js",
@@ -55,7 +55,9 @@ export function routeTabPage(app: App, ui: Ui): void {
       return TabPage({ view: { script: address, names }, frame });
     }));
   for (const name of bundleNames) {
-    openTo(app, "seeder").get(paths[name], ({ req }) => {
+    const path = paths[name];
+    if (path === undefined) continue;
+    openTo(app, "seeder").get(path, ({ req }) => {
       const lasting = req.query("v") === scriptOf(name).hash;
       return scriptResponse(scriptOf(name), { request: req.raw, lasting });
     });
