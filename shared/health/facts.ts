@@ -1,5 +1,6 @@
 // The facts from which the health of a pool follows. A node gathers them from its parts.
 
+import type { PoolJob, UnfinishedRename } from "../admin/pool_job.ts";
 import type { BackupReport } from "../backup/backup_report.ts";
 import type { Acceptance, NodeReport } from "../membership/node_report.ts";
 import type { NodeSnapshot } from "../membership/status.ts";
@@ -70,6 +71,9 @@ export interface PoolFacts {
   readonly connected: readonly string[];
   readonly acceptance: Acceptance | undefined;
   readonly backups?: readonly BackupReport[];
+  readonly jobs?: readonly PoolJob[];
+  /** Renames of folders that have begun and not ended, with the job that ran each one last. */
+  readonly renames?: readonly UnfinishedRename[];
   readonly hasFiles: boolean;
   /** Files with a block that this node has looked for and found nowhere. */
   readonly unreadableFiles: readonly string[];

@@ -11,6 +11,7 @@ import { codeZoneProblems, narrowProblems } from "./code_problems.ts";
 import { copyProblems, designProblems, wellSummary } from "./copy_problems.ts";
 import type { PoolFacts } from "./facts.ts";
 import { holdProblems } from "./hold_problems.ts";
+import { jobProblems } from "./job_problems.ts";
 import { singleRelays } from "./link_problems.ts";
 import { memberProblems } from "./member_problems.ts";
 import { nodeProblems, ownProblems, unreadyProblems } from "./node_problems.ts";
@@ -33,6 +34,7 @@ export function healthOf(facts: PoolFacts): HealthReport {
     ...narrowProblems(pool),
     ...nodeProblems(pool, room),
     ...backupProblems(facts.backups ?? [], facts.now),
+    ...jobProblems(facts),
     ...design.filter((one) => !accepted.includes(one)),
   ];
   const unready = isKnown ? [...ownProblems(facts, found), ...unreadyProblems(pool, found)] : [];

@@ -39,6 +39,7 @@ export const problemKinds = {
   disk_slow: { severity: "warning", title: "Slow disk" },
   backup_failed: { severity: "warning", title: "Backup failed" },
   backup_overdue: { severity: "warning", title: "Backup overdue" },
+  rename_unfinished: { severity: "warning", title: "Rename unfinished" },
   collector_waits: { severity: "warning", title: "Collector waits" },
   scrub_overdue: { severity: "warning", title: "Scrub overdue" },
   worker_stopped: { severity: "warning", title: "Worker stopped" },
@@ -55,6 +56,7 @@ export const problemKinds = {
   starting: { severity: "info", title: "Starting" },
   node_leaving: { severity: "info", title: "Node leaving" },
   handover: { severity: "info", title: "Moving names" },
+  job_waiting: { severity: "info", title: "Job waiting" },
   moving_copies: { severity: "info", title: "Moving copies" },
   counting: { severity: "info", title: "Counting" },
 } as const satisfies Record<string, { severity: Severity; title: string }>;

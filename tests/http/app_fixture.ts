@@ -27,7 +27,7 @@ import { fixtureHealth } from "./fixture_health.ts";
 import { Accounts, type AccountsOptions } from "../../server/engine/people/accounts.ts";
 import { tokenHolder } from "../../shared/people/rights.ts";
 import { servicesOf } from "../../server/api/app/caller_services.ts";
-import { fixtureJobs, fixtureOperations } from "./fixture_undo.ts";
+import { fixtureJobs, fixtureOperations, withRealJobs } from "./fixture_undo.ts";
 
 export const fixturePort = 7_000;
 /** Shared by all tests, because its key is slow to compute. */
@@ -194,7 +194,7 @@ export function createFixture(
   const own = services.own ?? new OwnRecords(createPool({ ...ports, isOwn: true }));
   const accounts = services.accounts ??
     testAccounts({ own, catalog: ports.catalog, now: ports.now });
-  const { bulkJobs, undoFor, findJob } = fixtureJobs(ports, { pool, own, accounts });
+  const { bulkJobs, undoFor, jobs } = fixtureJobs(ports, { pool, own, accounts });
   const full: Services = {
     caller: tokenHolder,
     accounts,
@@ -202,7 +202,6 @@ export function createFixture(
     own,
     buckets: ports.buckets,
     undoFor,
-    findJob,
     operations: fixtureOperations(ports, { bulkJobs, portsOf: (one) => servicesOf(full, one) }),
     poolRecords: noPoolRecords,
     hasSecret: true,
@@ -235,7 +234,7 @@ export function createFixture(
     ...wholePoolServices(ports),
     shareKey: () => new Uint8Array(32).fill(7),
     accessKeys: () => [new Uint8Array(32).fill(8)],
-    nodeActions: createFakeActions(),
+    nodeActions: withRealJobs(createFakeActions(), { jobs, catalog: ports.catalog }),
     policies: createFakePolicies(),
     voters: createFakeVoters(),
     lookup,

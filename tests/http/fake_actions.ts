@@ -112,6 +112,7 @@ export function createFakeActions(): FakeActions {
       };
     },
     jobs: () => [job, { ...job, id: "fedcba9876543210", startedAt: job.startedAt + 1 }],
+    jobsOf: () => [],
     job: async (id) => await Promise.resolve(known(id)),
     cancel: async (id) => await Promise.resolve({ ...known(id), state: "cancelled" as const }),
     collect: () => Promise.resolve({ ...job, kind: "collect" }),

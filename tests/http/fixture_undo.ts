@@ -1,6 +1,11 @@
 // The real undo and bulk jobs over a pool in memory.
 
 import { SkyringError } from "../../shared/base/errors.ts";
+import { asNodeId } from "../../shared/base/ids.ts";
+import type { Control } from "../../server/engine/admin/control.ts";
+import { knownJobs } from "../../server/engine/admin/known_jobs.ts";
+import type { NodeActions } from "../../server/engine/admin/node_actions.ts";
+import { followJobs } from "../../server/engine/bulk/job_records.ts";
 import { jobMigrations, Jobs } from "../../server/engine/admin/jobs.ts";
 import { BulkJobs, type BulkPorts } from "../../server/engine/bulk/bulk_jobs.ts";
 import { unlocksWith } from "../../server/api/dav/locks.ts";
@@ -41,6 +46,28 @@ export function fixtureJobs(
   };
   const undoFor = createUndo({ ...ports, ...parts, jobs: bulkJobs, findJob });
   return { jobs, database, bulkJobs, undoFor, findJob };
+}
+
+/** Adds the jobs of a real node to fake actions. */
+export function withRealJobs(
+  fake: NodeActions,
+  { jobs, catalog }: { jobs: Jobs; catalog: Parameters<typeof followJobs>[0] },
+): NodeActions {
+  const real = knownJobs({
+    self: asNodeId("12D3KooWA"),
+    nodes: () => [],
+    peers: () => [],
+    nameOf: (id) => id,
+    control: { told: () => [] } as unknown as Control,
+    jobs,
+    poolJobs: followJobs(catalog),
+  });
+  return {
+    ...fake,
+    jobsOf: real.jobsOf,
+    job: (id) => real.job(id).catch(() => fake.job(id)),
+    cancel: (id) => jobs.get(id) ? jobs.cancel(id) : fake.cancel(id),
+  };
 }
 
 /** The operations on folders of one node. Small pages make every test cross their boundaries. */

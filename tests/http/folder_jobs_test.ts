@@ -1,7 +1,10 @@
-// Renames that are repeated after an interruption, and what people do meanwhile.
+// Unfinished operations on folders: who sees them, and what people can do meanwhile.
 
 import assert from "node:assert/strict";
-import { rename, statusFor, withOffice } from "./office.ts";
+import { followUnfinishedRenames } from "../../server/engine/folders/unfinished_renames.ts";
+import { until } from "../e2e/until.ts";
+import { type Office, rename, statusFor, withOffice } from "./office.ts";
+import type { Ask } from "./team.ts";
 
 Deno.test("a repeated rename does not bring back files that were deleted or moved meanwhile", () =>
   withOffice(async ({ anna, bob, order, ports: { pool } }) => {
@@ -26,4 +29,59 @@ Deno.test("a repeated rename does not bring back files that were deleted or move
     const statuses = [...names, "other"].map((name) => statusFor(anna, `team/2026/${name}`));
     assert.deepEqual(await Promise.all(statuses), [404, 404, 404, 200, 200]);
     assert.deepEqual((await pool.entries({ prefix: offers.from, limit: 9 })).items, []);
+  }));
+
+/** Holds back every deletion until the returned function is called. */
+function holdDeletions({ ports: { pool } }: Office): () => void {
+  const [{ remove }, gate] = [pool, Promise.withResolvers<void>()];
+  pool.remove = (name, options) =>
+    Promise.race([gate.promise, aborted(options?.signal)]).then(() => remove(name, options));
+  return gate.resolve;
+}
+
+function aborted(signal: AbortSignal | undefined): Promise<never> {
+  return new Promise((_, reject) => signal?.addEventListener("abort", () => reject(signal.reason)));
+}
+
+Deno.test("a member follows and cancels their own job, which nobody else can see", () =>
+  withOffice(async (office) => {
+    const { anna, bob, keyOf, names } = office;
+    const release = holdDeletions(office);
+    const { job: { id }, isDone } =
+      (await bob("DELETE /api/folders?name=team/offers/&wait=1500")).json;
+    assert.equal(isDone, false);
+    const listed = async (ask: Ask) =>
+      (await ask("GET /api/jobs")).json.items.map(({ what }: { what: string }) => what);
+    assert.deepEqual(await listed(bob), ["delete team/offers/"]);
+    const limited = await keyOf("bob", { grants: [{ prefix: "bob/", actions: ["create"] }] });
+    for (const other of [anna, limited]) {
+      assert.deepEqual(await listed(other), []);
+      assert.equal((await other(`DELETE /api/jobs/${id}`)).status, 404);
+    }
+    assert.match((await bob("GET /ui/files?prefix=team/")).text, /Delete team\/offers\/:/);
+    assert.match((await bob(`GET /ui/job?id=${id}`)).text, /<progress max="2" value="0"/);
+    await until(
+      "the listed job",
+      async () => (await bob(`GET /api/jobs/${id}`)).json.note.includes("0 of 2"),
+    );
+    assert.equal((await bob(`DELETE /api/jobs/${id}`)).json.state, "cancelled");
+    release();
+    assert.match((await bob(`GET /ui/job?id=${id}`)).text, /Cancelled: delete team/);
+    assert.deepEqual(await names(), ["team/offers/a.txt", "team/offers/sub/b.txt"]);
+  }));
+
+Deno.test("an unfinished rename is reported, and another rename of the folder asks first", () =>
+  withOffice(async ({ bob, ports }) => {
+    const unfinished = followUnfinishedRenames(ports);
+    const { remove } = ports.pool;
+    ports.pool.remove = () => Promise.reject(new Error("killed"));
+    const offers = { from: "team/offers/", to: "team/2026/" };
+    assert.equal((await rename(bob, offers)).status, 500);
+    ports.pool.remove = remove;
+    assert.deepEqual(unfinished().map(({ from, to }) => ({ from, to })), [offers]);
+    const { status, json } = await rename(bob, { from: offers.from, to: "team/other/" });
+    assert.equal(status, 409);
+    assert.match(json.obstacles.join(), /rename of team\/offers\/ to team\/2026\/ is unfinished/);
+    assert.equal((await rename(bob, offers)).status, 200);
+    assert.deepEqual(unfinished(), []);
   }));

@@ -296,7 +296,10 @@ Deno.test("the dashboard asks before it merges two selected folders, and goes on
     assert.equal(asked.status, 409);
     assert.match(asked.text, /name="confirm"[^]*group office may write/);
     body.set("confirm", "1");
-    assert.match((await admin("POST /ui/files/move", { body })).text, /3 files were moved. Ended/);
+    assert.match(
+      (await admin("POST /ui/files/move", { body })).text,
+      /3 files were moved. Removed/,
+    );
     assert.equal(await statusFor(anna, "all/offers/secret"), 403);
   }));
 

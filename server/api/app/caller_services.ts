@@ -1,6 +1,8 @@
 // The services as one caller has them. Routes are built over these, so a member's routes hold
 // nothing that reaches a foreign file, and the orders of an admin go into the audit log.
 
+import { isFileJob } from "../../../shared/admin/pool_job.ts";
+import { SkyringError } from "../../../shared/base/errors.ts";
 import type { Cid } from "../../../shared/base/ids.ts";
 import { formatSize } from "../../../shared/base/units.ts";
 import { PoolHistory } from "../../../shared/membership/pool_history.ts";
@@ -8,7 +10,7 @@ import { type Caller, may, sees } from "../../../shared/people/rights.ts";
 import { formOfFile } from "../../engine/files/file_info.ts";
 import type { Pool } from "../../engine/files/pool.ts";
 import { formOf, formWords } from "../../../shared/policies/form.ts";
-import type { OrderOptions } from "../../engine/admin/node_actions.ts";
+import type { NodeActions, OrderOptions } from "../../engine/admin/node_actions.ts";
 import { audit, type Deed } from "../../engine/people/audit.ts";
 import { assertMay, forAdmins, guardedPool } from "../../engine/people/guarded_pool.ts";
 import { inEitherForm } from "../http/name_forms.ts";
@@ -56,7 +58,7 @@ export function servicesOf(node: Services, caller: Caller): Services {
     keys: closed(node.keys, "use the key-value store"),
     sets: closed(node.sets, "use file sets"),
     poolRecords: closed(node.poolRecords, "read a backup"),
-    nodeActions: { ...closed(node.nodeActions, "give orders"), jobs: () => [] },
+    nodeActions: ownJobsOnly(node.nodeActions, caller),
     policies: { ...node.policies, change: () => Promise.reject(forAdmins("change a policy")) },
     voters: { ...node.voters, change: () => Promise.reject(forAdmins("change the voters")) },
     invite: () => Promise.reject(forAdmins("invite a node")),
@@ -75,6 +77,25 @@ function bucketsOf(buckets: Buckets, caller: Caller): Buckets {
     quotaOf: async (bucket) =>
       sees(caller, `${bucket}/`) ? await buckets.quotaOf(bucket) : undefined,
     editFor: () => Promise.reject(forAdmins("change the versioning of a bucket")),
+  };
+}
+
+/** A member lists and cancels the jobs that they have started, and manages no node. */
+function ownJobsOnly(actions: NodeActions, caller: Caller): NodeActions {
+  const jobs = () => actions.jobsOf(caller);
+  const missing = () => new SkyringError("not_found", "Cannot find that job");
+  return {
+    ...closed(actions, "manage nodes"),
+    jobs,
+    jobsOf: jobs,
+    // An ended job has no owner on record, but only that user and admins know its id.
+    async job(id) {
+      const job = await actions.job(id);
+      if (!isFileJob(job)) throw missing();
+      return job;
+    },
+    cancel: (id) =>
+      jobs().some((job) => job.id === id) ? actions.cancel(id) : Promise.reject(missing()),
   };
 }
 

@@ -124,8 +124,6 @@ export interface Services {
   readonly undoFor: UndoFor;
   /** Moves, copies and deletes many files. Each operation has the permissions of its caller. */
   readonly operations: Pick<Operations, "run" | "start" | "follow">;
-  /** A job of any node. Only admins and the user who started a job know its id. */
-  readonly findJob: NodeActions["job"];
   readonly own: OwnRecords;
   /** The access key of this node's settings. */
   readonly rootKey?: AccessKey | undefined;

@@ -29,6 +29,7 @@ import { routeOrders } from "./pool/orders.ts";
 import { routeWanted } from "./pool/wanted.ts";
 import { routeOverview } from "./pool/overview.ts";
 import { failure, type Ui } from "./base/page_routes.ts";
+import { routeFileJobs } from "./files/jobs.ts";
 import { routePicked } from "./files/picked.ts";
 import { routeBackupPages } from "./pool/backups.ts";
 import { routePolicyPages } from "./pool/policies.ts";
@@ -84,6 +85,7 @@ export function routeUi(
   routeMaintenancePage(pages, ui);
   routeActions(pages, ui);
   routePicked(pages, ui);
+  routeFileJobs(pages, ui);
   routeEdit(pages, ui);
   routeTrashPages(pages, ui);
   routeVersionPages(pages, ui);

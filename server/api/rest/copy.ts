@@ -48,8 +48,7 @@ export function routeCopy(app: App, services: Services): void {
     access: "member",
     gives: jobAnswer,
     handle: async ({ req }) => {
-      // Only admins and the user who started a job know its id.
-      const job = await services.findJob(req.param("id"));
+      const job = await services.nodeActions.job(req.param("id"));
       if (job.kind !== "copy") throw new SkyringError("not_found", "Cannot find that job");
       return jsonResponse(job);
     },

@@ -109,7 +109,8 @@ function flagOf(query: URLSearchParams, name: string): boolean {
 export function routeJobs(app: App, services: Services): void {
   const { nodeActions: actions, heal } = services;
   route(app, "GET /api/jobs", {
-    summary: "Jobs on all nodes",
+    summary: "Jobs on all nodes. A member gets their own unfinished jobs",
+    access: "member",
     query: pageQuery,
     gives: jobListAnswer,
     handle: ({ req }) => {
@@ -120,11 +121,13 @@ export function routeJobs(app: App, services: Services): void {
   });
   route(app, "GET /api/jobs/:id", {
     summary: "One job",
+    access: "member",
     gives: jobAnswer,
     handle: async ({ req }) => jsonResponse(await actions.job(req.param("id"))),
   });
   route(app, "DELETE /api/jobs/:id", {
     summary: "Cancels a job",
+    access: "member",
     gives: jobAnswer,
     handle: async ({ req }) => jsonResponse(await actions.cancel(req.param("id"))),
   });

@@ -39,6 +39,7 @@ import type { Policies } from "../../engine/policies/policy_service.ts";
 import { makePolicies } from "./node_policies.ts";
 import { startAccountWork } from "../../engine/people/account_work.ts";
 import { BulkJobs } from "../../engine/bulk/bulk_jobs.ts";
+import { followJobs } from "../../engine/bulk/job_records.ts";
 import { createUndo, type UndoFor, type UndoOptions } from "../../engine/undo/undo.ts";
 
 export interface NodeControlOptions extends CommonParts {
@@ -112,10 +113,7 @@ export function makeControl(options: NodeControlOptions): NodeControl {
     resize: ports.resize,
     stop: () => void setTimeout(options.end, answerFirstMs),
   });
-  const collecting = collectPorts(options, control);
-  const collect: Collect = (signal) => collectAll({ signal }, collecting);
-  jobs.register("collect", async (run) => void await collectAll(run, collecting), unsaved);
-  jobs.register("heal", (run) => engines.repair.checkAll(run), unsaved);
+  const collect = registerMaintenance(options, { jobs, control });
   const changed = (job: JobSnapshot) => {
     events.publish("job", { ...job });
     if (job.kind === "leave" && job.state === "done") void farewell(options, control, job);
@@ -125,6 +123,7 @@ export function makeControl(options: NodeControlOptions): NodeControl {
   const actions = createNodeActions({
     ...about,
     cancelOrphan: (id) => bulkJobs.cancelOrphan(id),
+    poolJobs: followJobs(engines.catalog),
     self,
     consensus,
     control,
@@ -219,6 +218,17 @@ function policiesOf(
   parts: { readonly jobs: Jobs; readonly actions: NodeActions; readonly collect: Collect },
 ): ReturnType<typeof makePolicies> {
   return makePolicies({ ...options, ...parts, isOnDuty: () => isOnDuty(options) });
+}
+
+/** Registers the jobs `collect` and `heal`. @returns a collection that runs without a job */
+function registerMaintenance(
+  options: NodeControlOptions,
+  { jobs, control }: { readonly jobs: Jobs; readonly control: Control },
+): Collect {
+  const collecting = collectPorts(options, control);
+  jobs.register("collect", async (run) => void await collectAll(run, collecting), unsaved);
+  jobs.register("heal", (run) => options.engines.repair.checkAll(run), unsaved);
+  return (signal) => collectAll({ signal }, collecting);
 }
 
 function bulkJobsOf({ engines, network }: NodeControlOptions, jobs: Jobs): BulkJobs {

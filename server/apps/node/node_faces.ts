@@ -161,7 +161,6 @@ function makeServices(options: NodeFacesOptions): Omit<Services, "operations"> {
     policies: options.control.policies,
     voters: network.voters,
     undoFor: options.control.undoFor,
-    findJob: options.control.actions.job,
     lookup: (key, cid) => options.control.lookup(key, cid),
     heal: (signal) => engines.repair.heal(signal),
     providers: (cid, signal) =>

@@ -1,11 +1,14 @@
 // Connects the health report and --notify with the parts of a node that know the facts.
 
+import { backupRecords } from "../../../shared/backup/backup_report.ts";
 import { idEnding } from "../../../shared/base/ids.ts";
 import { type NodeReport, reportedNodesMax } from "../../../shared/membership/node_report.ts";
 import type { PeerInfo } from "../../platform/net/network.ts";
 import { Notifier } from "../../engine/health/notifier.ts";
 import { poolNotifyUrl } from "../../engine/health/notify_address.ts";
-import { followBackups } from "../../engine/own/backup_reports.ts";
+import { followJobs } from "../../engine/bulk/job_records.ts";
+import { followUnfinishedRenames } from "../../engine/folders/unfinished_renames.ts";
+import { followRecords } from "../../engine/own/followed_records.ts";
 import { HealthWatch, type PoolHealth } from "../../engine/health/pool_health.ts";
 import { postNotice } from "../../engine/health/webhook.ts";
 import { copiesKnown } from "../../api/rest/copies_known.ts";
@@ -31,7 +34,9 @@ export function makeHealth(parts: HealthParts): NodeHealth {
   const { config, seat, log, network, engines, view, workers } = parts;
   const { netmap, report } = network;
   let settled = false;
-  const backups = followBackups(engines.catalog);
+  const backups = followRecords(engines.catalog, backupRecords);
+  const jobs = followJobs(engines.catalog);
+  const renames = followUnfinishedRenames({ catalog: engines.catalog, now: Date.now });
   const watch = new HealthWatch({
     netmap,
     workers,
@@ -52,7 +57,9 @@ export function makeHealth(parts: HealthParts): NodeHealth {
       settled: settled ||= copiesKnown({ ...view, now: Date.now }),
       refusal: view.refusal(),
       connected: network.host.connected(),
-      backups: backups(),
+      backups: backups().map(({ value }) => value),
+      jobs: jobs(),
+      renames: renames(),
       hasFiles: view.fileCount() > 0,
       holds: engines.files.holds.all(),
       unreadableFiles: engines.repair.lostFiles(filesNamedMax),

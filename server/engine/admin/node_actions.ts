@@ -19,14 +19,15 @@ import {
 import type { Roster } from "../../../shared/ring/roster.ts";
 import { isNamed } from "../../../shared/membership/netmap.ts";
 import { stateWord } from "../../../shared/membership/state_word.ts";
-import { isGone, type NodeSnapshot } from "../../../shared/membership/status.ts";
+import { isGone } from "../../../shared/membership/status.ts";
 import type { ControlReply, NodeLook, NodeSetting } from "../../../shared/admin/control_message.ts";
 import { toHex } from "../../../shared/base/hash.ts";
 import type { ConsensusDriver } from "../consensus/consensus_driver.ts";
 import type { Clock } from "../../platform/work/clock.ts";
-import type { Control, Order } from "./control.ts";
+import type { Order } from "./control.ts";
 import { assertDecidable } from "./hand_off.ts";
 import type { Jobs } from "./jobs.ts";
+import { type KnownJobPorts, type KnownJobs, knownJobs } from "./known_jobs.ts";
 import { assertOrder } from "./local_actions.ts";
 import type { Losses } from "../replication/losses.ts";
 
@@ -54,15 +55,11 @@ export interface OrderOptions {
  * All methods take a node's id, the end of its id, or its name.
  * @throws {SkyringError} not_found, conflict and more
  */
-export interface NodeActions {
+export interface NodeActions extends KnownJobs {
   leave(node: string, options: OrderOptions): Promise<Ordered>;
   stop(node: string, options: OrderOptions): Promise<Ordered>;
   resize(node: string, bytes: number, options: OrderOptions): Promise<Ordered>;
   forget(node: string, options: OrderOptions): Promise<Forgotten>;
-  /** Jobs of this node and known jobs of others; the newest is last. */
-  jobs(): readonly JobSnapshot[];
-  /** A job of any node. @throws {SkyringError} not_found; unavailable: a silent node may have it */
-  job(id: string): Promise<JobSnapshot>;
   cancel(id: string): Promise<JobSnapshot>;
   /** Starts to remove unreferenced blocks on all nodes. `force` releases their brakes. */
   collect(options?: { readonly force?: boolean }): Promise<JobSnapshot>;
@@ -74,24 +71,16 @@ export interface NodeActions {
   settings(node: NodeId): Promise<readonly NodeSetting[]>;
 }
 
-export interface NodeActionsOptions {
-  readonly self: NodeId;
+export interface NodeActionsOptions extends KnownJobPorts {
   /** This node's own name, known even before the list of nodes has it. */
   readonly name: string;
-  readonly nodes: () => readonly NodeSnapshot[];
   readonly consensus: Pick<ConsensusDriver, "status" | "propose" | "roster" | "history">;
-  readonly control: Control;
-  readonly jobs: Jobs;
   /** Cancels a job whose node is down, if it is recorded in the pool. */
   readonly cancelOrphan?: (id: string) => Promise<JobSnapshot | undefined>;
   readonly look: () => NodeLook;
   readonly settings: readonly NodeSetting[];
   readonly obey: (order: Order) => Promise<ControlReply>;
-  /** Peers that can be asked about jobs: members, and leaving nodes that still run. */
-  readonly peers: () => readonly NodeId[];
   readonly losses: (rosters: readonly Roster[], gone: ReadonlySet<NodeId>) => Promise<Losses>;
-  /** The name of a present or former member. */
-  readonly nameOf: (id: NodeId) => string;
   /** Whether some members reach each other only through this one. */
   readonly isOnlyRelay: (id: NodeId) => boolean;
   /** What it does to the pool's room if a member offers so much; 0 if it leaves. */
@@ -113,7 +102,7 @@ const collectsWaitingMax = 4;
 
 /** Creates the actions of one node. @throws never */
 export function createNodeActions(options: NodeActionsOptions): NodeActions {
-  const { self, control, jobs, obey, peers } = options;
+  const { self, control, jobs, obey } = options;
 
   const order = async (to: NodeId, given: Order): Promise<Ordered> => {
     const result = ordered(await (to === self ? obey(given) : send(options, to, given)));
@@ -122,35 +111,7 @@ export function createNodeActions(options: NodeActionsOptions): NodeActions {
     return { kind: "plan", plan: { ...result.plan, ...room, ...refusalOf(result.plan, given) } };
   };
 
-  const mayAnswer = (peer: NodeId) =>
-    options.nodes().some(({ id, state }) => id === peer && !isGone(state));
-
-  const find = async (id: string): Promise<JobSnapshot> => {
-    const own = jobs.get(id);
-    if (own !== undefined) return own;
-    if (!v.is(jobId, id)) throw new SkyringError("not_found", "Cannot find that job");
-    const told = control.told().find((job) => job.id === id);
-    const asked = told === undefined ? peers() : [asNodeId(told.node)];
-    const answers = await Promise.allSettled(
-      asked.map((peer) => control.ask(peer, { kind: "jobs", id }, { timeoutMs: askMsMax })),
-    );
-    for (const answer of answers) {
-      if (answer.status !== "fulfilled" || answer.value.kind !== "jobs") continue;
-      const [job] = answer.value.jobs;
-      if (job === undefined) continue;
-      control.note(job);
-      return job;
-    }
-    if (told !== undefined) return told;
-    const silent = asked.filter((peer, at) =>
-      answers[at]?.status === "rejected" && mayAnswer(peer)
-    );
-    if (silent.length > 0) {
-      const text = `Cannot find that job: no answer from ${listed(silent.map(options.nameOf))}`;
-      throw new SkyringError("unavailable", text, { retriable: true });
-    }
-    throw new SkyringError("not_found", "Cannot find that job");
-  };
+  const known = knownJobs(options);
 
   return {
     leave: (node, { dryRun, force }) =>
@@ -160,13 +121,7 @@ export function createNodeActions(options: NodeActionsOptions): NodeActions {
     resize: (node, bytes, { dryRun, force }) =>
       order(resolve(options, node), { kind: "resize", bytes, dryRun, force }),
     forget: (node, given) => forget(options, node, given),
-    jobs: () => {
-      const own = jobs.list();
-      // A job that this node has taken over is still known under its former node.
-      const others = control.told().filter(({ id, node }) => node !== self && !jobs.get(id));
-      return [...own, ...others].sort((one, other) => one.startedAt - other.startedAt);
-    },
-    job: find,
+    ...known,
     look: async (node) => {
       if (node === self) return options.look();
       const reply = await control.ask(node, { kind: "look" }, { timeoutMs: askMsMax });
@@ -185,7 +140,7 @@ export function createNodeActions(options: NodeActionsOptions): NodeActions {
     cancel: async (id) => {
       const orphan = v.is(jobId, id) ? await options.cancelOrphan?.(id) : undefined;
       if (orphan !== undefined) return orphan;
-      const job = await find(id);
+      const job = await known.job(id);
       const given: Order = { kind: "cancel", id };
       const reply = job.node === self
         ? await obey(given)

@@ -192,10 +192,11 @@ export class BulkJobs {
     kind: string,
     { what, key, caller, ...request }: BulkRequest,
   ): Promise<{ readonly run: BulkRun; readonly record: JobRecord }> {
-    const { records, node } = this.#ports;
+    const { records, node, now } = this.#ports;
     const run = new BulkRun(newJobId(), this.#ports);
     run.params = { ...request.params, caller: JSON.stringify(caller) };
-    const record = { kind, what, key, node, user: caller.id, params: run.params };
+    const { id: user, keyId } = caller;
+    const record = { kind, what, key, node, startedAt: now(), user, keyId, params: run.params };
     this.#recording.add(run.id);
     try {
       await records.create(run.id, record);
@@ -236,7 +237,7 @@ export class BulkJobs {
       for (let isDue = run.isResumed;; isDue = false) {
         if (!isDue && await within(ended, listedAfterMs) !== undefined) return;
         run.isDetached = true;
-        // If the list is full, or the disk, the job runs all the same.
+        // The job keeps running even if the list or the disk is full.
         if (await this.#list(run, record).catch(() => undefined) !== undefined) return;
       }
     };

@@ -97,8 +97,9 @@ export class BulkRun {
     if (!this.isRecorded) return await this.#job?.setMark(mark, { final: false });
     if (!this.isDetached && !commits) return;
     const { records, node } = this.#ports;
+    const change = { mark, progress: this.#report.blocks };
     try {
-      const saved = await this.retry(() => records.update(this.id, { node, change: { mark } }));
+      const saved = await this.retry(() => records.update(this.id, { node, change }));
       if (saved === undefined) throw new JobLeft();
     } catch (error) {
       // Deleting must still work when the pool has become full.

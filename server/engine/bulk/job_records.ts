@@ -2,10 +2,12 @@
 // node that runs it, so that any other node can show, finish or cancel the job.
 
 import * as v from "valibot";
+import type { PoolJob } from "../../../shared/admin/pool_job.ts";
 import { joined, utf8Of } from "../../../shared/base/bytes.ts";
 import { undefinedIf } from "../../../shared/base/errors.ts";
 import { jobFolder } from "../../../shared/names/own_names.ts";
 import { openIfThere } from "../files/pool_reads.ts";
+import { type FollowedCatalog, followRecords } from "../own/followed_records.ts";
 import type { OwnKind, OwnRecord, OwnRecords } from "../own/own_records.ts";
 
 const recordShape = v.object({
@@ -14,11 +16,14 @@ const recordShape = v.object({
   /** Absent if they are too large for the record. They are then stored in a file. */
   params: v.optional(v.record(v.string(), v.string())),
   node: v.string(),
-  /** The id of the user who started it. */
+  startedAt: v.optional(v.number(), 0),
+  /** The id of the user who started it, and of the key that they used. */
   user: v.optional(v.string()),
+  keyId: v.optional(v.string()),
   /** Identical requests have the same key, by which a repeated one finds its job. */
   key: v.optional(v.string()),
   mark: v.optional(v.string()),
+  progress: v.optional(v.object({ done: v.number(), total: v.number() })),
   /** A client will ask for the result, so the record outlives the job for a while. */
   isPolled: v.optional(v.boolean()),
   ended: v.optional(v.object({
@@ -36,6 +41,12 @@ const records: OwnKind<JobRecord> = { folder: `${jobFolder}running/`, shape: rec
 const paramsFolder = `${jobFolder}params/`;
 /** A record has 64 KiB. The rest is for the checkpoint. */
 const inlineBytesMax = 16 * 1024;
+
+/** Returns the unfinished jobs of all nodes, as this node's catalog has them. */
+export function followJobs(catalog: FollowedCatalog): () => PoolJob[] {
+  const known = followRecords(catalog, records);
+  return () => known().flatMap(({ id, value }) => value.ended ? [] : [{ ...value, id }]);
+}
 
 /** The store of job records. Its methods throw as those of OwnRecords. */
 export class JobRecords {

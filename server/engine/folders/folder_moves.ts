@@ -16,6 +16,7 @@
 import { isRefusal, SkyringError } from "../../../shared/base/errors.ts";
 import type { MoveTimes } from "../../../shared/files/later_changes.ts";
 import { addFailure, beginFolder, hasFolderFailed, newTally } from "../../../shared/files/tally.ts";
+import { may } from "../../../shared/people/rights.ts";
 import { isTemporary } from "../bulk/bulk_run.ts";
 import { assertNotOwn, removeOldName } from "../bulk/file_transfer.ts";
 import {
@@ -53,7 +54,7 @@ import {
   type RenameCheck,
 } from "./folder_renames.ts";
 import type { CheckPorts, FolderWork, OperationKind } from "./operation_kind.ts";
-import { lastRename } from "./rename_records.ts";
+import { lastRename, otherNamesOf } from "./rename_records.ts";
 import {
   checkFolderPair,
   clearPasses,
@@ -106,6 +107,7 @@ export const moveKind: OperationKind<MoveRequest, MovePlan> = {
     for (const pair of plan.folders) folders.push(await checkFolder(check, { plan, pair }));
     // One question names the obstacles of all folders, since one answer confirms them all.
     const obstacles = folders.flatMap(({ rename }) => rename?.obstacles ?? []);
+    for (const folder of folders) obstacles.push(...await unfinishedRenames(check.ports, folder));
     if (obstacles.length > 0 && !request.isConfirmed) throw needsConfirmation(folders, obstacles);
     return { ...plan, folders, startedAt };
   },
@@ -157,6 +159,19 @@ async function checkFolder(
   });
   const resumesFrom = hasBegun ? rename?.resumesFrom ?? Math.min(markedAt, names.now()) : undefined;
   return { ...pair, ids, id: (hasBegun && ids[0]) || crypto.randomUUID(), resumesFrom, rename };
+}
+
+/** A second rename abandons an unfinished one, and leaves its files under the other name. */
+async function unfinishedRenames(
+  ports: CheckPorts["ports"],
+  { from, ids, resumesFrom }: FolderMove,
+): Promise<string[]> {
+  if (ids[0] === null || resumesFrom !== undefined) return [];
+  return (await otherNamesOf(ports, from.normalize("NFC"))).map(({ folder, isNew }) => {
+    const other = may(ports.caller, "read", folder) ? folder : "another folder";
+    const rename = isNew ? `${from} to ${other}` : `${other} to ${from}`;
+    return `the rename of ${rename} is unfinished, and files would stay in ${other}`;
+  });
 }
 
 async function moveFiles(

@@ -151,11 +151,12 @@ export class Operations {
     const progress = mark === "" ? undefined : JSON.parse(mark) as Progress & Summary;
     if (error !== undefined && progress?.isComplete !== true) throw error;
     const { files, bytes, failed, held, failures } = progress?.tally ?? newTally(0);
-    const job = { id, ...progress?.shown ?? { done: 0, total: 0 } };
+    // The parameters of a large selection are only read at the end.
+    const plan = JSON.parse(params["plan"] ?? '{"total":0}') as Plan;
+    const job = { id, ...progress?.shown ?? { done: 0, total: plan.total } };
     const outcome = { files, bytes, failed, held, stayed: failures, isDone: isEnded, job };
     const kind = kinds[params["kind"] as Operation["kind"]];
     if (!isEnded || kind?.remarks === undefined) return outcome;
-    const plan = JSON.parse(params["plan"] ?? "") as Plan;
     return { ...outcome, ...await kind.remarks(this.#ports.portsOf(caller), { plan, failed }) };
   }
 }

@@ -30,7 +30,8 @@ const shape = v.object({
 /** A rename that has begun or ended. */
 export type RenameRecord = v.InferOutput<typeof shape>;
 
-const renameRecords = { folder: `${ownFolders.records}renames/`, shape } as const;
+/** Where the records are, and their shape. */
+export const renameRecords = { folder: `${ownFolders.records}renames/`, shape } as const;
 
 /** A computer that syncs a folder may be switched off for months. */
 const keepMs = 366 * dayMs;

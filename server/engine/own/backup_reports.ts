@@ -1,7 +1,6 @@
 // The reports that `backup` sends, as records of the pool. So every node can warn of a backup that
 // has stopped, also when the computer that ran it is gone.
 
-import * as v from "valibot";
 import {
   backupIdOf,
   type BackupNews,
@@ -10,14 +9,7 @@ import {
   withNews,
 } from "../../../shared/backup/backup_report.ts";
 import { SkyringError } from "../../../shared/base/errors.ts";
-import { decodeEntry } from "../../../shared/files/file_entry.ts";
-import { fileKey } from "../../../shared/files/file_record.ts";
-import { valueHeader } from "../../../shared/names/own_names.ts";
-import type { Catalog } from "../names/catalog.ts";
 import type { OwnRecords } from "./own_records.ts";
-
-const pageRows = 32;
-const reportJson = v.pipe(v.string(), v.parseJson(), backupRecords.shape);
 
 /** Adds news to the report of its target. @throws as OwnRecords.change() */
 export async function noteBackup(
@@ -43,28 +35,4 @@ export async function removeBackupReport(own: OwnRecords, id: string): Promise<v
     return await own.remove(backupRecords, id);
   }
   throw new SkyringError("not_found", "Cannot find that backup: it has never reported to the pool");
-}
-
-/** The reports as a catalog has them, for the health report, which cannot wait. */
-export function followBackups(
-  catalog: Pick<Catalog, "page" | "onChange">,
-): () => readonly BackupReport[] {
-  const { folder } = backupRecords;
-  let known: BackupReport[] | undefined;
-  catalog.onChange((changes) => {
-    if (changes.some(({ entry }) => entry.key.name.startsWith(folder))) known = undefined;
-  });
-  function* read(): Generator<BackupReport> {
-    for (let after = fileKey(folder);;) {
-      const page = catalog.page({ after, limit: pageRows });
-      for (const { key, value } of page) {
-        if (key.kind !== "file" || !key.name.startsWith(folder)) return;
-        const report = v.safeParse(reportJson, decodeEntry(value).current?.headers?.[valueHeader]);
-        if (report.success) yield report.output;
-        after = key;
-      }
-      if (page.length < pageRows) return;
-    }
-  }
-  return () => known ??= [...read()];
 }

@@ -32,7 +32,7 @@ Deno.test("a selection moves, and a folder keeps what is in it", async () => {
 Deno.test("a folder gets another name, and no file is overwritten", async () => {
   const fixture = await fixtureWith(["a/1", "a/2", "b/1"]);
   const told = await (await order(fixture, "move", ["a/"], { into: "", as: "b" })).text();
-  assert.match(told, /1 file was moved\. a\/1 stays: the name is taken/);
+  assert.match(told, /1 file was moved\. a\/1 was not moved\. .* the name is taken/);
   assert.deepEqual(namesOf(fixture), ["a/1", "b/1", "b/2"]);
   assert.equal(await (await fixture.ask("/api/files/b/1")).text(), "b/1");
 });
@@ -108,4 +108,13 @@ Deno.test("a folder is made empty, is named like its parent's row, moves, and go
     /The empty folder was deleted/,
   );
   assert.deepEqual(namesOf(fixture), ["a/1"]);
+});
+
+Deno.test("a selection is copied, and no file is overwritten", async () => {
+  const fixture = await fixtureWith(["a/1", "a/2", "b/a/1", "c.txt"]);
+  assert.match(await (await order(fixture, "copy", ["c.txt"])).text(), /value="c copy\.txt"/);
+  const told = await (await order(fixture, "copy", ["a/", "c.txt"], { into: "b" })).text();
+  assert.match(told, /2 files were copied\. a\/1 was not copied\./);
+  assert.deepEqual(namesOf(fixture), ["a/1", "a/2", "b/a/1", "b/a/2", "b/c.txt", "c.txt"]);
+  assert.equal(await (await fixture.ask("/api/files/b/a/1")).text(), "b/a/1");
 });

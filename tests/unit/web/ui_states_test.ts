@@ -145,6 +145,7 @@ Deno.test("a folder has at least the copies of the pool's weakest block", async 
     from: 0,
     order: "name",
     deleted: [],
+    jobs: [],
     holds: [],
     nodes: 3,
     room: 1,

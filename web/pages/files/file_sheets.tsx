@@ -86,7 +86,8 @@ function NameField({ label, value }: { readonly label: string; readonly value: s
 }
 
 /** `a/b.txt` becomes `a/b copy.txt`. */
-function copyName(name: string): string {
+/** The name that a copy of a file gets by default. */
+export function copyName(name: string): string {
   const slash = name.lastIndexOf("/") + 1;
   const dot = name.lastIndexOf(".");
   return dot > slash ? `${name.slice(0, dot)} copy${name.slice(dot)}` : `${name} copy`;

@@ -16,6 +16,7 @@ import { AttachedSection, Reach, sharingHref, StillAttached } from "./attachment
 import { parentOf } from "../../../shared/folders/attachment.ts";
 import { newTextName } from "./edit.tsx";
 import { Drop } from "./drop.tsx";
+import { FileJobNotice } from "./job.tsx";
 import { Head, Live, Page, pageOfName, type PageProps } from "../base/frame.tsx";
 import { EarlierTimes, HoldNotice } from "./times.tsx";
 import { UndeleteButton } from "./trash.tsx";
@@ -190,6 +191,7 @@ function Picked({ view }: { readonly view: FilesView }) {
       <input type="hidden" name="folder" value={folderOf(view.prefix)} />
       <span class="soft" data-picked aria-live="polite">What is selected:</span>
       {mayChange && <button type="submit" class="btn" data-order="move">Move or rename…</button>}
+      <button type="submit" class="btn" formaction="/ui/files/copy">Copy…</button>
       <span class="field-line">
         <button type="submit" class="btn" formaction="/ui/files/share">Share for</button>
         <LinkDays label="How long the link works" />
@@ -215,7 +217,8 @@ export function FilesPart({ view }: { readonly view: FilesView }) {
   return (
     <>
       {view.holds.map((hold) => <HoldNotice hold={hold} />)}
-      {view.holds.length === 0 && <JustDeleted view={view} />}
+      {view.jobs.map((job) => <FileJobNotice folder={folderOf(view.prefix)} job={job} />)}
+      {view.holds.length + view.jobs.length === 0 && <JustDeleted view={view} />}
       {items.length + (view.level?.rows ?? 0) === 0
         ? <NoFiles view={view} />
         : <FileList view={view} />}

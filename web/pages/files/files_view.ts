@@ -1,5 +1,6 @@
 // The data for the list of files.
 
+import type { JobSnapshot } from "../../../shared/admin/job.ts";
 import type { FolderView } from "../../../shared/api/folder_answers.ts";
 import type { FolderRow, LevelOrder } from "../../../shared/names/folder_level.ts";
 import type { DeletedRow, FileRow, ListView } from "../base/pool_view.ts";
@@ -46,6 +47,8 @@ export interface FilesView extends ListView<FileRow> {
   readonly deleted: readonly DeletedRow[];
   /** The mass changes that concern this folder. */
   readonly holds: readonly Hold[];
+  /** The unfinished jobs that the visitor has started. */
+  readonly jobs: readonly JobSnapshot[];
   /** The number of nodes, and the free bytes for new files, after copies. */
   readonly nodes: number;
   readonly room: number;

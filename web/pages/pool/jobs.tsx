@@ -2,6 +2,7 @@
 
 import { formatDuration, formatSize } from "../../../shared/base/units.ts";
 import { jobEnded, type JobSnapshot } from "../../../shared/admin/job.ts";
+import { isFileJob } from "../../../shared/admin/pool_job.ts";
 import type { Sign, Tone } from "../../charts/glyph.ts";
 import { Advice } from "./advice.tsx";
 import { IncidentList } from "./incident_list.tsx";
@@ -39,7 +40,7 @@ export function JobsPart({ view }: { readonly view: JobsView }) {
       <Head
         title={open === 0 ? "No job is running." : `${counted(open, "job")} running.`}
         says={jobs.length === 0
-          ? "Leaving the pool, resizing and deleting unused blocks run as jobs, and are shown here."
+          ? "Long operations on folders and nodes run as jobs, and are shown here."
           : jobs.length === open
           ? "No other job has finished yet."
           : `${counted(jobs.length - open, "job")} finished, newest first.`}
@@ -58,7 +59,7 @@ export function JobsPart({ view }: { readonly view: JobsView }) {
 export function Job({ job, now }: { readonly job: JobSnapshot; readonly now: number }) {
   const [sign, tone] = marks[job.state];
   const ended = jobEnded(job);
-  const { done, total } = job.bytes;
+  const { done, total } = isFileJob(job) ? job.blocks : job.bytes;
   return (
     <li class={`up is-${tone}`} id={`job-${job.id}`}>
       <span class="clip">
@@ -71,13 +72,13 @@ export function Job({ job, now }: { readonly job: JobSnapshot; readonly now: num
       {!ended && (
         <progress
           {...(total > 0 ? { max: String(total), value: String(done) } : {})}
-          aria-label={`${job.what}: ${formatSize(done)} of ${formatSize(total)}`}
+          aria-label={job.what}
         >
         </progress>
       )}
       <span class="soft">
         <Advice text={job.error === null ? job.note : `${job.error.detail}.`} />
-        {job.blocks.total > 0 && job.kind !== "undo" &&
+        {job.blocks.total > 0 && !isFileJob(job) &&
           ` · ${whole(job.blocks.done)} of ${counted(job.blocks.total, "block")}, ` +
             `${formatSize(done)} of ${formatSize(total)}`}
       </span>

@@ -1,16 +1,16 @@
-// Orders about the files and folders that a visitor selected in the list: move or rename, delete,
-// download as one archive. They are plain forms, so they work without script.
+// Actions on the files and folders that a visitor selected in the list: move or rename, copy,
+// delete, share, and download as one archive. They are plain forms, so they work without script.
 
 import { hasCode, SkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
 import { allowed, checkName } from "../../../../shared/base/name.ts";
 import { FilesPage } from "../../../../web/pages/files/files.tsx";
 import type { ShareLink } from "../../../../web/pages/base/file_view.ts";
 import { filesHref } from "../../../../web/pages/files/file_list.tsx";
-import { MovePage } from "../../../../web/pages/files/move.tsx";
+import { TransferPage } from "../../../../web/pages/files/transfer.tsx";
 import { baseOf, counted } from "../../../../web/pages/base/words.ts";
 import type { AttachedView } from "../../../../web/pages/files/files_view.ts";
 import { parentOf } from "../../../../shared/folders/attachment.ts";
-import type { Operation, Outcome } from "../../../engine/folders/operations.ts";
+import type { Outcome } from "../../../engine/folders/operations.ts";
 import { checkedFolder } from "../../rest/folders.ts";
 import { keepFolder } from "../../../engine/files/folder_marks.ts";
 import type { Pool } from "../../../engine/files/pool.ts";
@@ -22,9 +22,8 @@ import { formParts } from "../../http/form_parts.ts";
 import { readForm } from "../../app/form_fields.ts";
 import { seeOther, uiResponse } from "../../app/page_answer.ts";
 import { page, type Ui } from "../base/page_routes.ts";
+import { runOrShowJob } from "./jobs.ts";
 
-/** The page must answer before the browser gives up. The job continues after this time. */
-const waitMs = 10_000;
 /** The names of a folder in which all is selected come back from the page "Move". */
 const picksBytesMax = 8 * 1_024 * 1_024;
 
@@ -45,7 +44,9 @@ export function routePicked(app: App, ui: Ui): void {
   openTo(app, "member").post("/ui/files/detach", async ({ req }) => {
     const fields = await readForm(req.raw);
     const folder = checkedFolder(fields.get("folder"));
-    await run(ui, { kind: "delete", names: [folder], detaches: "all", keepsNames: true });
+    const { operations, caller } = ui.services;
+    const detachment = { names: [folder], detaches: "all", keepsNames: true } as const;
+    await operations.run(caller, { kind: "delete", ...detachment });
     return await remove(ui, {
       fields,
       picks: [folder],
@@ -53,7 +54,8 @@ export function routePicked(app: App, ui: Ui): void {
       request: req.raw,
     });
   });
-  openTo(app, "member").post("/ui/files/:order{move|delete|archive|share}", async ({ req }) => {
+  const selected = "/ui/files/:order{move|copy|delete|archive|share}";
+  openTo(app, "member").post(selected, async ({ req }) => {
     const fields = await readForm(req.raw, picksBytesMax);
     const picks = await picksOf(fields, ui.services.pool);
     const folder = fields.get("folder") ?? "";
@@ -74,7 +76,7 @@ export function routePicked(app: App, ui: Ui): void {
       case "delete":
         return await remove(ui, order);
       default:
-        return await move(ui, order);
+        return await transfer(ui, order, req.param("order") === "copy" ? "copy" : "move");
     }
   });
 }
@@ -118,40 +120,30 @@ interface Order {
   readonly request: Request;
 }
 
-function run({ services: { operations, caller } }: Ui, operation: Operation): Promise<Outcome> {
-  return operations.run(caller, operation, { waitMs });
+function remove(ui: Ui, order: Order): Promise<Response> {
+  const { folder, picks: names } = order;
+  const answer = (change: Outcome): Promise<Response> => {
+    const { attached = [], hasHidden = false } = change;
+    const rest = restWords(change, "deleted");
+    return listAfter(ui, order, {
+      folder,
+      left: { attached, hasHidden },
+      // The list itself reports the deletion of a single file.
+      ...(change.files === 1 && rest === "" ? {} : {
+        told: `${wasWords(change)} deleted.${rest} The trash keeps deleted files for a while.`,
+      }),
+    });
+  };
+  return runOrShowJob(ui, { kind: "delete", names }, { folder, answer });
 }
 
-function backgroundWords(what: string, { job }: Outcome): string {
-  return `The ${what} of ${counted(job.total, "file")} continues in the background. ` +
-    "You can close this page.";
-}
-
-async function remove(ui: Ui, order: Order): Promise<Response> {
-  const change = await run(ui, { kind: "delete", names: order.picks });
-  const { attached = [], hasHidden = false } = change;
-  if (!change.isDone) {
-    const told = backgroundWords("deletion", change);
-    return await listAfter(ui, order, { folder: order.folder, told });
-  }
-  const rest = restWords(change);
-  return await listAfter(ui, order, {
-    folder: order.folder,
-    left: { attached, hasHidden },
-    // The list says it itself of a single file.
-    ...(change.files === 1 && rest === "" ? {} : {
-      told: `${wasWords(change)} deleted.${rest} The trash keeps deleted files for a while.`,
-    }),
-  });
-}
-
-/** Without a target, the answer is the page that asks for it. */
-async function move(ui: Ui, order: Order): Promise<Response> {
+/** Moves or copies the selection. Without a target, it returns the page that asks for one. */
+async function transfer(ui: Ui, order: Order, kind: "move" | "copy"): Promise<Response> {
   const { fields, picks, folder, request } = order;
   const into = fields.get("into");
   if (into === null) {
     return await page(ui, request, (frame) => (
-      MovePage({ picks, folder, frame: { ...frame, here: "/ui/files" } })
+      TransferPage({ kind, picks, folder, frame: { ...frame, here: "/ui/files" } })
     ));
   }
   const target = into.normalize("NFC").replace(/^\/+|\/+$/g, "");
@@ -160,23 +152,24 @@ async function move(ui: Ui, order: Order): Promise<Response> {
     from,
     to: [target, as ?? baseOf(from)].filter((part) => part !== "").join("/"),
   }));
-  const wish = { pairs, onTaken: "keep", isConfirmed: fields.has("confirm") } as const;
+  // After a move by drag and drop, the page still shows the folder that the files came from.
+  const shown = fields.has("stay") ? folder : target === "" ? "" : `${target}/`;
+  const answer = (change: Outcome): Promise<Response> => {
+    const told = `${wasWords(change)} ${kind === "move" ? "moved" : "copied"}.` +
+      restWords(change, kind === "move" ? "moved" : "copied") +
+      sentence("Moved along", change.carried) + sentence("Removed", change.ended);
+    return listAfter(ui, order, { folder: shown, told });
+  };
+  const operation = { kind, pairs, onTaken: "keep", isConfirmed: fields.has("confirm") } as const;
   try {
-    const change = await run(ui, { kind: "move", ...wish });
-    const progress = change.isDone
-      ? `${wasWords(change)} moved.${restWords(change)}`
-      : backgroundWords("move", change);
-    const told = progress +
-      sentence("Moved along", change.carried) + sentence("Ended", change.ended);
-    // After a move by drag and drop, the page still shows the folder that the files came from.
-    const shown = fields.has("stay") ? folder : target === "" ? "" : `${target}/`;
-    return await listAfter(ui, order, { folder: shown, told });
+    return await runOrShowJob(ui, operation, { folder: shown, answer });
   } catch (error) {
     const obstacles = hasCode(error, "conflict") ? error.data["obstacles"] : undefined;
     if (!Array.isArray(obstacles)) throw error;
     const asked = { into: target, as, obstacles };
     const frame = { ...ui.views.frame(request), here: "/ui/files" };
-    return uiResponse(String(MovePage({ picks, folder, asked, frame })), { request, status: 409 });
+    const html = String(TransferPage({ kind, picks, folder, asked, frame }));
+    return uiResponse(html, { request, status: 409 });
   }
 }
 
@@ -190,13 +183,10 @@ function wasWords({ files, stayed }: Outcome): string {
   return `${counted(files, "file")} ${files === 1 ? "was" : "were"}`;
 }
 
-function restWords({ stayed, failed }: Outcome): string {
-  const [first] = stayed;
-  const others = failed > 1 ? ` and ${counted(failed - 1, "other")} stay` : " stays";
-  const why = ["exists", "precondition_failed"].includes(first?.code ?? "")
-    ? ": the name is taken, or the file has changed"
-    : `. ${first?.detail}`;
-  return first === undefined ? "" : ` ${first.name}${others}${why}.`;
+function restWords({ stayed: [first], failed }: Outcome, verb: string): string {
+  if (first === undefined) return "";
+  const others = failed > 1 ? ` and ${counted(failed - 1, "other")} were` : " was";
+  return ` ${first.name}${others} not ${verb}. ${first.detail}.`;
 }
 
 /** The list of a folder, with what the order did. */

@@ -4,7 +4,7 @@
 import { replicasMax } from "../../../../shared/base/limits.ts";
 import { heldWords } from "../../../../shared/undo/hold.ts";
 import { formatSize } from "../../../../shared/base/units.ts";
-import { counted, fileHref } from "../../../../web/pages/base/words.ts";
+import { counted, fileHref, folderOf } from "../../../../web/pages/base/words.ts";
 import { TrashPage, TrashPart, type TrashView } from "../../../../web/pages/files/trash.tsx";
 import { assertNoFailure } from "../../../../shared/files/tally.ts";
 import type { Outcome } from "../../../engine/folders/operations.ts";
@@ -13,10 +13,9 @@ import { type App, openTo } from "../../app/routes.ts";
 import { seeOther } from "../../app/page_answer.ts";
 import { nameIn, readForm } from "../../app/form_fields.ts";
 import { page, routeLive, type Ui } from "../base/page_routes.ts";
+import { runOrShowJob } from "./jobs.ts";
 
 const shownMax = 200;
-/** The page must answer before the browser gives up. The job continues after this time. */
-const waitMs = 10_000;
 
 /** Adds the routes. @throws never */
 export function routeTrashPages(app: App, ui: Ui): void {
@@ -41,16 +40,17 @@ export function routeTrashPages(app: App, ui: Ui): void {
     const prefix = (await readForm(req.raw)).get("prefix") ?? "";
     const isRestore = req.param("verb") === "restore";
     const operation = { kind: isRestore ? "restore" : "purge", prefix } as const;
-    const done = await services.operations.run(services.caller, operation, { waitMs });
-    assertNoFailure(done.stayed.filter(({ code }) => code !== "exists"));
-    if (!isRestore && services.caller.role === "admin") await services.nodeActions.collect();
-    const rest = done.isDone ? "" : " The rest continues in the background.";
-    const told = `${isRestore ? "Restored" : "Deleted"} ${counted(done.files, "file")}, ${
-      formatSize(done.bytes)
-    }.${takenWords(done.failed)}${keptWords(done)}${rest}`;
-    return await page(ui, req.raw, async (frame) => (
-      TrashPage({ view: await view(req.raw, told), frame: { ...frame, here: "/ui/trash" } })
-    ));
+    const answer = async (done: Outcome): Promise<Response> => {
+      assertNoFailure(done.stayed.filter(({ code }) => code !== "exists"));
+      if (!isRestore && services.caller.role === "admin") await services.nodeActions.collect();
+      const told = `${isRestore ? "Restored" : "Deleted"} ${counted(done.files, "file")}, ${
+        formatSize(done.bytes)
+      }.${takenWords(done.failed)}${keptWords(done)}`;
+      return await page(ui, req.raw, async (frame) => (
+        TrashPage({ view: await view(req.raw, told), frame: { ...frame, here: "/ui/trash" } })
+      ));
+    };
+    return await runOrShowJob(ui, operation, { folder: folderOf(prefix), answer });
   });
   routeRestoreForms(app, ui);
 }

@@ -109,6 +109,7 @@ export function createFileViews(services: Services, views: Views): FileViews {
         deleted: (await pool.deleted({ limit: 1 })).items,
         holds: services.undoFor(services.caller).holds()
           .filter(({ folder }) => prefix === "" || prefix.startsWith(folder)),
+        jobs: services.nodeActions.jobsOf(caller),
         next: encodeCursor(page.next),
         copies: copies === undefined ? null : {
           short: copies.short + uncovered,

@@ -70,7 +70,7 @@ export async function withConfirmation<Result>(
     if (!Array.isArray(obstacles)) throw error;
     for (const line of obstacles) command.terminal.warn(line);
     const isConfirmed = command.args.flags.has("yes") ||
-      await agrees(command, `Rename ${from} all the same?`);
+      await agrees(command, `Rename ${from} anyway?`);
     if (isConfirmed) return await rename(true);
     const message =
       `Cannot rename ${from} without a confirmation: nothing was moved; --yes goes on`;

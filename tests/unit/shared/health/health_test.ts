@@ -41,6 +41,14 @@ const hold = {
   renamed: 0,
   deleted: 240,
 };
+const rename = { from: "a/", to: "b/", begunAt: now - 60_000, job: "1" };
+const jobOn = (name: string) => ({
+  id: "1",
+  kind: "move",
+  what: "move a/ to b/",
+  node: named(name).id,
+  startedAt: now,
+});
 const codesOf = (facts: PoolFacts) => healthOf(facts).problems.map(({ code }) => code).join(" ");
 
 /** Attic and desk reach each other through home. They also reach the nodes with these reports. */
@@ -60,6 +68,9 @@ function homes(more: Readonly<Record<string, NodeReport | undefined>>): PoolFact
 const table: readonly (readonly [PoolFacts, string, string])[] = [
   [poolOf(three), "", "Every block has 3 copies. Any one node can be offline."],
   [desk({ state: "suspect", lastSeenAt: now - 2_000 }), "", "Every block has 3 copies."],
+  [{ ...poolOf(three), renames: [rename] }, "rename_unfinished", "The rename of a/ to b/"],
+  [{ ...poolOf(three), renames: [rename], jobs: [jobOn("desk")] }, "", "Every block has 3"],
+  [{ ...poolOf(three), renames: [rename], jobs: [jobOn("gone")] }, "job_waiting", 'The job "move'],
   [desk({ state: "suspect", lastSeenAt: now - 6_000 }), "node_down", "desk has not responded"],
   [desk(dead, { count: short }), "node_down copies_missing", "desk has not responded for 18 s."],
   [

@@ -1,23 +1,29 @@
-// Asks where selected files go, and under which name if it is only one.
+// Asks where to move or copy the selected files, and under which name if there is only one.
 
 import { Lines } from "./attachments.tsx";
+import { copyName } from "./file_sheets.tsx";
 import { type FrameView, Page } from "../base/frame.tsx";
 import { Notice } from "../base/picture.tsx";
-import { baseOf, counted } from "../base/words.ts";
+import { baseOf, capital, counted } from "../base/words.ts";
+
+/** The target of a move that needs a confirmation, and why it does. */
+interface Asked {
+  readonly into: string;
+  readonly as: string | null;
+  readonly obstacles: readonly string[];
+}
+
+const namesShownMax = 12;
 
 /** The whole page. A pick that ends with a slash is a folder. */
-export function MovePage(
-  { picks, folder, frame, asked }: {
+export function TransferPage(
+  { kind, picks, folder, frame, asked }: {
+    readonly kind: "move" | "copy";
     readonly picks: readonly string[];
     /** The folder that the list showed, with its slash, or "". */
     readonly folder: string;
     readonly frame: FrameView;
-    /** The target of an order that needs a confirmation, and why it does. */
-    readonly asked?: {
-      readonly into: string;
-      readonly as: string | null;
-      readonly obstacles: readonly string[];
-    };
+    readonly asked?: Asked;
   },
 ) {
   const [only = ""] = picks;
@@ -30,22 +36,26 @@ export function MovePage(
       </Page>
     );
   }
+  const isCopy = kind === "copy";
+  const verb = isCopy ? "Copy" : isOne ? "Move or rename" : "Move";
+  const copy = only.endsWith("/") ? `${baseOf(only)} copy` : copyName(baseOf(only));
   return (
-    <Page view={frame} title="Move" page="files">
-      <form method="post" action="/ui/files/move" class="order stack">
-        <h1>{isOne ? `Move or rename ${only}` : `Move ${counted(picks.length, "item")}`}.</h1>
+    <Page view={frame} title={capital(kind)} page="files">
+      <form method="post" action={`/ui/files/${kind}`} class="order stack">
+        <h1>{verb} {isOne ? only : counted(picks.length, "item")}.</h1>
         <input type="hidden" name="folder" value={folder} />
         {picks.map((pick) => <input type="hidden" name="pick" value={pick} />)}
-        {!isOne && (
-          <ul class="caption">
-            {picks.slice(0, 12).map((pick) => <li>{pick}</li>)}
-            {picks.length > 12 && <li>and {counted(picks.length - 12, "other")}</li>}
-          </ul>
-        )}
+        {!isOne && <PickedNames picks={picks} />}
         {isOne && (
           <label class="field">
             <span>Name</span>
-            <input class="input" name="as" value={baseOf(only)} required autofocus />
+            <input
+              class="input"
+              name="as"
+              value={isCopy ? copy : baseOf(only)}
+              required
+              autofocus
+            />
           </label>
         )}
         <label class="field">
@@ -59,27 +69,36 @@ export function MovePage(
           />
         </label>
         <p class="caption">
-          A folder that does not exist is made.
-          {picks.some((pick) => pick.endsWith("/")) &&
-            " A folder takes its rights, keys, links and settings along."}
+          The folder is created if it does not exist. No file is replaced.
+          {isCopy
+            ? " Permissions, links and earlier versions are not copied."
+            : picks.some((pick) => pick.endsWith("/")) &&
+              " Permissions, keys, links and settings move with a folder."}
         </p>
         <div class="acts">
-          <a class="btn" href={back}>Leave {isOne ? "it" : "them"} here</a>
-          <button type="submit" class="btn btn-main">{isOne ? "Rename" : "Move"}</button>
+          <a class="btn" href={back}>Cancel</a>
+          <button type="submit" class="btn btn-main">{isOne && !isCopy ? "Rename" : verb}</button>
         </div>
       </form>
     </Page>
   );
 }
 
+function PickedNames({ picks }: { readonly picks: readonly string[] }) {
+  const hidden = picks.length - namesShownMax;
+  return (
+    <ul class="caption">
+      {picks.slice(0, namesShownMax).map((pick) => <li>{pick}</li>)}
+      {hidden > 0 && <li>and {counted(hidden, "other")}</li>}
+    </ul>
+  );
+}
+
 /** The target cannot be edited here, so the confirmation is for exactly these obstacles. */
 function Confirmation(
-  { picks, back, into, as, obstacles }: {
+  { picks, back, into, as, obstacles }: Asked & {
     readonly picks: readonly string[];
     readonly back: string;
-    readonly into: string;
-    readonly as: string | null;
-    readonly obstacles: readonly string[];
   },
 ) {
   const what = picks.length === 1 ? picks[0] : counted(picks.length, "item");
@@ -94,14 +113,14 @@ function Confirmation(
       <Notice sign="leaving" tone="wanted">
         <div role="alert">
           <p>
-            <b>Nothing was moved yet.</b> If you go on:
+            <b>Nothing has been moved yet.</b> If you continue:
           </p>
           <Lines lines={obstacles} />
         </div>
       </Notice>
       <div class="acts">
         <a class="btn" href={back}>Cancel</a>
-        <button type="submit" class="btn btn-risk">Move all the same</button>
+        <button type="submit" class="btn btn-risk">Move anyway</button>
       </div>
     </form>
   );

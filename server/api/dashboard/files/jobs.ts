@@ -1,0 +1,53 @@
+// Operations on many files in the dashboard. A short one is answered with its result, and a long
+// one with the page that follows its job.
+
+import {
+  fileJobHref,
+  FileJobPage,
+  FileJobPart,
+  type FileJobView,
+} from "../../../../web/pages/files/job.tsx";
+import type { Operation, Outcome } from "../../../engine/folders/operations.ts";
+import { readForm } from "../../app/form_fields.ts";
+import { seeOther } from "../../app/page_answer.ts";
+import { type App, openTo } from "../../app/routes.ts";
+import { routeLive, type Ui } from "../base/page_routes.ts";
+
+/** By this time a job is listed, so its page can show it. */
+const firstWaitMs = 1_500;
+/** So few files take longer only on a busy node. Their result says more than the job's page. */
+const [fewFilesMax, fewFilesWaitMs] = [200, 15_000];
+
+/** Adds the routes. */
+export function routeFileJobs(app: App, ui: Ui): void {
+  const { nodeActions: actions } = ui.services;
+  const read = async ({ url }: Request): Promise<FileJobView> => {
+    const query = new URL(url).searchParams;
+    return { folder: query.get("folder") ?? "", job: await actions.job(query.get("id") ?? "") };
+  };
+  routeLive(app, ui, { path: "job", access: "member", read, Page: FileJobPage, Part: FileJobPart });
+  openTo(app, "member").post("/ui/job/cancel", async ({ req }) => {
+    const fields = await readForm(req.raw);
+    const id = fields.get("id") ?? "";
+    // The job may have ended since the page was shown.
+    if ((await actions.job(id)).cancellable) await actions.cancel(id);
+    return seeOther(fileJobHref(fields.get("folder") ?? "", id));
+  });
+}
+
+/** Runs an operation. The job's page leads to `folder`, and `answer` gets a finished result. */
+export async function runOrShowJob(
+  { services: { operations, caller } }: Ui,
+  operation: Operation,
+  { folder, answer }: {
+    readonly folder: string;
+    readonly answer: (outcome: Outcome) => Promise<Response>;
+  },
+): Promise<Response> {
+  let outcome = await operations.run(caller, operation, { waitMs: firstWaitMs });
+  const { id, total } = outcome.job;
+  if (!outcome.isDone && total <= fewFilesMax) {
+    outcome = await operations.follow(caller, { id, waitMs: fewFilesWaitMs });
+  }
+  return outcome.isDone ? await answer(outcome) : seeOther(fileJobHref(folder, id));
+}
