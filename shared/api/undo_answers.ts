@@ -25,12 +25,30 @@ export const holdListAnswer = answer(
 
 const group = v.object({ files: count, bytes, names: v.pipe(texts, v.description("The first")) });
 
+const onlyBy = v.pipe(
+  v.optional(text),
+  v.description("Undoes only the changes of this user name or key id"),
+);
+
 /** What the restore of a folder would do. */
 export const undoPlanAnswer = answer(
   "UndoPlan",
   v.object({
     folder: text,
     at: time,
+    by: onlyBy,
+    isAuthorFound: v.pipe(
+      v.optional(v.boolean()),
+      v.description("With `by`: whether that author has changed anything since `at`"),
+    ),
+    authors: v.pipe(
+      v.optional(v.array(v.object({ by: text, keyIds: texts, undone: group, kept: group }))),
+      v.description("Who changed files since `at`, and which of their changes are undone or kept"),
+    ),
+    changedLater: v.pipe(
+      v.optional(v.object({ after: text, ...group.entries })),
+      v.description("Files that someone else changed after `by`, or after the first of `authors`"),
+    ),
     replaced: group,
     deleted: group,
     renamed: group,
@@ -51,5 +69,6 @@ export type UndoPlan = Shaped<typeof undoPlanAnswer>;
 export const undoOrderShape = v.strictObject({
   folder: text,
   at: time,
+  by: onlyBy,
   trashNewer: v.optional(v.boolean()),
 });

@@ -53,7 +53,7 @@ export function withTimeline(before: FileEntry, after: FileEntry, change: TimedC
     last.mtime === present.mtime && last.mode === present.mode;
   if (!isSame) {
     // The empty file with which a drive begins an upload was never a file of its own.
-    if (last && isPlaceholder(before.current)) states[0] = { from: last.from, content: noFile };
+    if (last && isPlaceholder(before.current)) states[0] = emptied([last], noFile);
     states.unshift({ ...cause, ...present, from });
   }
   const [first, ...earlier] = shortened(withHoles(states, after), change);
@@ -106,14 +106,26 @@ function withHoles(states: readonly NameState[], entry: FileEntry): NameState[] 
   for (const state of states) {
     mayBeElsewhere ||= state.content === noFile && state.other !== undefined;
     const isLost = hasFile(state) && !mayBeElsewhere && !kept.has(state.content);
-    const next = isLost ? { from: state.from, content: unknownFile } : state;
+    const next = isLost ? emptied([state], unknownFile) : state;
     const isRepeated = !hasFile(next) && next.other === undefined &&
       result.at(-1)?.content === next.content && result.at(-1)?.other === undefined;
-    if (isRepeated) result.pop();
-    result.push(next);
+    const newer = isRepeated ? result.pop() : undefined;
+    result.push(newer?.content === unknownFile ? emptied([newer, next], unknownFile) : next);
   }
   // Before its first state a name had no file anyway.
   return result.at(-1)?.content === noFile && result.length > 1 ? result.slice(0, -1) : result;
+}
+
+/** One state without a file in the place of several. It keeps an author that they all have. */
+function emptied(states: readonly NameState[], content: string): NameState {
+  const { from = 0, by, keyId } = states.at(-1) ?? {};
+  const isOfOne = (field: "by" | "keyId") => new Set(states.map((one) => one[field])).size === 1;
+  return {
+    from,
+    content,
+    ...by && isOfOne("by") && { by },
+    ...keyId && isOfOne("keyId") && { keyId },
+  };
 }
 
 /** Turns pairs of states into holes: first those with few files, then the shortest by age. */
@@ -129,7 +141,7 @@ function shortened(states: NameState[], { now, heldSince }: TimedChange): readon
       return [state, older].filter(hasFile).length + share;
     });
     const at = costs.indexOf(Math.min(...costs));
-    states.splice(at, 2, { from: states[at + 1]?.from ?? 0, content: unknownFile });
+    states.splice(at, 2, emptied(states.slice(at, at + 2), unknownFile));
   }
   return states;
 }

@@ -5,6 +5,7 @@ import * as v from "valibot";
 import { sha256Text, toHex } from "../base/hash.ts";
 import { counted, listed } from "../base/words.ts";
 import { ownFolders } from "../names/own_names.ts";
+import { tokenAuthor } from "./authors.ts";
 import { type MassChange, massWindowMs } from "./mass_change.ts";
 
 /** A mass change whose earlier versions stay. Times in ms since the epoch. */
@@ -105,12 +106,20 @@ export function withChange(
   return { ...record, changes: changes.with(-1, { ...last, ...change, since }) };
 }
 
-/** The record after an undo of the whole folder to the time `at`, which began at `begunAt`. */
+/**
+ * The record after an undo of the whole folder to the time `at`, which began at `begunAt`. With
+ * `by`, only that author's changes were undone.
+ */
 export function withUndo(
   record: HoldRecord,
-  { at, begunAt }: { readonly at: number; readonly begunAt: number },
+  { at, begunAt, by }: {
+    readonly at: number;
+    readonly begunAt: number;
+    readonly by?: string | undefined;
+  },
 ): HoldRecord {
   const changes = record.changes.map((change) => {
+    if (by !== undefined && by !== (change.by ?? tokenAuthor)) return change;
     if (at < change.since && change.lastAt <= begunAt) return { ...change, undoneAt: begunAt };
     // A restore to a time between the change and its undo takes that undo back.
     return at <= (change.undoneAt ?? 0) ? { ...change, undoneAt: null } : change;

@@ -7,12 +7,15 @@ import { labelsOfContent } from "../files/file_labels.ts";
 import type { ExpiringVersion, FileRecord } from "../files/file_record.ts";
 import type { OpenPage } from "../files/kept_list.ts";
 import { shortCid } from "../files/renames.ts";
-import { emptyCid, hasFile, type NameState, noFile, placeAt } from "../files/timeline.ts";
+import { emptyCid, hasFile, type NameState, noFile } from "../files/timeline.ts";
 import { timelineOf } from "../files/timeline_changes.ts";
+import { isMadeBy } from "./authors.ts";
 
 /** A look into the past. Times in ms since the epoch. */
 export interface Look {
   readonly at: number;
+  /** Looks past only this author's changes. A name then stops at anybody else's last change. */
+  readonly author?: string | undefined;
   /** Versions that were replaced until then have expired. */
   readonly expiredUntil: number;
   /** Names that were deleted until then may have left no record. */
@@ -60,7 +63,7 @@ const renamesMax = 16;
 /** What a name held at a time. @throws what `open` throws */
 export function stateAt({ name, entry }: Named, look: Look): PastState {
   const timeline = timelineOf(entry);
-  const place = placeAt(timeline, look.at);
+  const place = timeline.findIndex((state) => !isUndone(state, look));
   const state = timeline[place];
   if (state === undefined) return { kind: look.at > look.forgottenUntil ? "absent" : "unknown" };
   if (!hasFile(state)) return { kind: state.content === noFile ? "absent" : "unknown" };
@@ -92,6 +95,11 @@ export function stateAt({ name, entry }: Named, look: Look): PastState {
 export function undoStep(named: Named, look: Look & { readonly folder: string }): UndoStep {
   const [present] = timelineOf(named.entry);
   if (present === undefined || present.from <= look.at) return { kind: "same" };
+  if (!isUndone(present, look)) {
+    const entry = beforeRenames(named, look);
+    const step = entry === named.entry ? undefined : undoStep({ ...named, entry }, look);
+    return step?.kind === "replaced" || step?.kind === "unknown" ? step : { kind: "same" };
+  }
   const past = stateAt(named, look);
   if (past.kind === "file") {
     const { cid, mtime, mode } = past.file;
@@ -108,9 +116,41 @@ export function undoStep(named: Named, look: Look & { readonly folder: string })
   return origin === undefined ? { kind: "newer" } : { kind: "new name", origin };
 }
 
+/** The changes of a name since the time, and of its file under other names. The newest first. */
+export function changesSince(named: Named, look: Omit<Look, "open">): readonly NameState[] {
+  const entry = beforeRenames(named, look);
+  const inherited = entry === named.entry ? [] : statesAfter(entry, look.at);
+  return [...statesAfter(named.entry, look.at), ...inherited]
+    .sort((one, other) => other.from - one.from);
+}
+
 /** The earlier versions that a renamed file had at a time. They come back with it. */
 export function versionsBefore({ keptBy }: PastFile, at: number): readonly ExpiringVersion[] {
   return keptBy?.entry.expiring.filter(({ replacedAt }) => replacedAt <= at) ?? [];
+}
+
+function isUndone(state: NameState, { at, author }: Pick<Look, "at" | "author">): boolean {
+  return state.from > at && (author === undefined || isMadeBy(state, author));
+}
+
+/**
+ * The entry with the timeline of the file's earlier name, if people whose changes stay have only
+ * renamed it. The author's damage is then undone under the new name.
+ */
+function beforeRenames(named: Named, look: Omit<Look, "open">): FileEntry {
+  let { name, entry } = named;
+  for (let count = 0; count < renamesMax; count++) {
+    const [state] = timelineOf(entry);
+    if (state?.other === undefined || !hasFile(state) || state.isCopy || state.isRoutine) break;
+    const origin = state.from > look.at && !isUndone(state, look) && look.entryOf(state.other);
+    const states = origin ? timelineOf(origin) : [];
+    const left = states.findIndex((one) => isDeparture(one) && one.other === name);
+    const timeline = states.slice(left + 1);
+    if (left === -1 || timeline[0]?.content !== state.content) break;
+    [name, entry] = [state.other, { ...entry, timeline }];
+  }
+  const [first] = timelineOf(entry);
+  return first !== undefined && isUndone(first, look) ? entry : named.entry;
 }
 
 function keptIn(

@@ -14,6 +14,18 @@ const pageMsMax = 120_000;
 /** These programs run until they are stopped. */
 const lasting = /^skyring (node|cluster|gateway|edge)( -|$)/;
 
+/** What a page assumes about the pool, as commands that run before its own. */
+const preparations: Readonly<Record<string, readonly string[]>> = {
+  "docs/undo.md": [
+    "skyring upload -r Documents",
+    "earlier=$(date -u +%FT%T.%3NZ)",
+    "date > Documents/notes.txt",
+    "skyring upload -r --force Documents",
+    // No file of a new pool is two hours old.
+    'skyring() { command skyring "${@//@2h/@$earlier}"; }',
+  ],
+};
+
 /** The commands of a page, or of a part of it. */
 interface Part {
   readonly name: string;
@@ -101,7 +113,10 @@ async function runPages(script: string, msMax: number): Promise<void> {
 const parts = readPages().flatMap(({ path, text }) =>
   text.split("<!-- test: start again -->").map((part, index) => ({
     name: index === 0 ? path : `${path} (part ${index + 1})`,
-    commands: commandsOf(part, "sh"),
+    commands: [
+      ...index === 0 && preparations[path] ? ["skyring cluster", ...preparations[path]] : [],
+      ...commandsOf(part, "sh"),
+    ],
   }))
 ).filter(({ commands }) => commands.length > 0);
 const groups = Map.groupBy(

@@ -68,3 +68,24 @@ Deno.test("the pages tell of a mass change, and only an admin accepts it", () =>
 function isOfTeam({ name }: { name: string }): boolean {
   return name.startsWith("team/");
 }
+
+Deno.test("the plan names the authors, and the form undoes the changes of one", () =>
+  withOffice(async ({ admin, anna, bob }) => {
+    const at = await moment();
+    await anna("PUT /api/files/team/offers/a.txt", { body: "junk" });
+    await bob("PUT /api/files/team/offers/sub/b.txt", { body: "edit" });
+    const query = `folder=team/&at=${at}`;
+    assert.match((await admin(`GET /ui/undo?${query}`)).text, /Undo only anna.*Undo only bob/s);
+    const page = await bob(`GET /ui/undo?${query}&by=anna`);
+    assert.match(page.text, /by anna; will be undone.*by bob[^;]*; will be kept.*value="anna"/s);
+    assert.equal((await admin(`GET /api/undo?${query}&by=ana`)).json.isAuthorFound, false);
+    assert.equal(
+      (await admin("POST /api/undo", { body: { folder: "team", at, by: "" } })).status,
+      422,
+    );
+    const begun = await form(bob, "/ui/undo", { folder: "team/", at: String(at), by: "anna" });
+    const job = `GET ${begun.headers.get("location")}`;
+    await until("the restore", async () => /Restored 1 file\./.test((await bob(job)).text));
+    assert.equal((await bob("GET /api/files/team/offers/a.txt")).text, "a.txt");
+    assert.equal((await bob("GET /api/files/team/offers/sub/b.txt")).text, "edit");
+  }));

@@ -44,7 +44,7 @@ export type { Policies, PolicyChange, PolicyInfo, PolicyOptions } from "./polici
 export { fileStore } from "./file_store.ts";
 export { browserStore, memoryStore, type SetRoot, type SetStore } from "./set_store.ts";
 export type { SetInfo, Sets } from "./sets.ts";
-export type { Hold, RestoreOptions, RestorePlan, Undo } from "./undo.ts";
+export type { Hold, PlanAuthor, PlanOptions, RestoreOptions, RestorePlan, Undo } from "./undo.ts";
 export type { SkyringEvent };
 
 /** How a client reaches its pool. */

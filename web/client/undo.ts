@@ -42,10 +42,27 @@ export interface PlannedFiles {
   readonly names: readonly string[];
 }
 
+/** The files that one user or key has changed since the time of a plan. */
+export interface PlanAuthor {
+  /** A user, `key ID` for an access key, or `admin token`. */
+  readonly by: string;
+  /** The keys that the user has used. Only they and admins see them. */
+  readonly keyIds: readonly string[];
+  readonly undone: PlannedFiles;
+  readonly kept: PlannedFiles;
+}
+
 /** What a restore would do. Replaced, deleted and renamed files come back. */
 export interface RestorePlan {
   readonly folder: string;
   readonly at: number;
+  readonly by?: string | undefined;
+  /** With `by`: false if that author has changed nothing in the folder since `at`. */
+  readonly isAuthorFound?: boolean | undefined;
+  /** The author with the most undone changes first. */
+  readonly authors?: readonly PlanAuthor[] | undefined;
+  /** Files that someone else changed after `by`, or else after the first of `authors`. */
+  readonly changedLater?: PlannedFiles & { readonly after: string } | undefined;
   readonly replaced: PlannedFiles;
   readonly deleted: PlannedFiles;
   readonly renamed: PlannedFiles;
@@ -59,8 +76,14 @@ export interface RestorePlan {
   readonly mayLackNames: boolean;
 }
 
+/** Which changes a restore undoes. */
+export interface PlanOptions extends CallOptions {
+  /** A user name or the id of a key. Everyone else's changes are kept. */
+  readonly by?: string | undefined;
+}
+
 /** How a folder is restored. */
-export interface RestoreOptions extends CallOptions {
+export interface RestoreOptions extends PlanOptions {
   readonly trashNewer?: boolean | undefined;
   /** Called with the files that are done, and all files. */
   readonly onProgress?:
@@ -104,13 +127,19 @@ export class Undo {
   }
 
   /** What restore() would do. `at` in ms since the epoch. */
-  async plan(folder: string, at: number, call: CallOptions = {}): Promise<RestorePlan> {
+  async plan(folder: string, at: number, { by, ...call }: PlanOptions = {}): Promise<RestorePlan> {
     const query = new URLSearchParams({ folder: await this.#hidden(folder), at: String(at) });
+    if (by !== undefined) query.set("by", by);
     const { value } = await this.#connection.askJson("GET", `/api/undo?${query}`, call);
     const plan = { ...readShape(planShape, value) };
-    for (const kind of ["replaced", "deleted", "renamed", "newer", "unknown"] as const) {
-      const names = await Promise.all(plan[kind].names.map((name) => this.#shown(name)));
-      plan[kind] = { ...plan[kind], names };
+    if (plan.by !== by) {
+      const text = `Cannot undo only the changes of ${by}: this node runs an older release`;
+      throw new SkyringError("conflict", text);
+    }
+    const { replaced, deleted, renamed, newer, unknown, changedLater, authors = [] } = plan;
+    const ofAuthors = authors.flatMap(({ undone, kept }) => [undone, kept]);
+    for (const group of [replaced, deleted, renamed, newer, unknown, changedLater, ...ofAuthors]) {
+      if (group) group.names = await Promise.all(group.names.map((name) => this.#shown(name)));
     }
     return { ...plan, folder: await this.#shown(plan.folder) };
   }
@@ -122,9 +151,9 @@ export class Undo {
   async restore(
     folder: string,
     at: number,
-    { trashNewer, onProgress, ...call }: RestoreOptions = {},
+    { by, trashNewer, onProgress, ...call }: RestoreOptions = {},
   ): Promise<{ readonly id: string; readonly note: string; readonly startedAt: number }> {
-    const json = { folder: await this.#hidden(folder), at, trashNewer };
+    const json = { folder: await this.#hidden(folder), at, by, trashNewer };
     const ask = async (method: "GET" | "POST", path: string, given = {}) =>
       readShape(
         jobShape,

@@ -40,11 +40,11 @@ export function routeUndo(app: App, services: Services): void {
   route(app, "GET /api/undo", {
     summary: "The plan for restoring a folder to an earlier time",
     access: "member",
-    query: { folder: text, at: time },
+    query: { folder: text, at: time, by: text },
     gives: undoPlanAnswer,
     handle: async ({ req }) => {
       const asked = { folder: req.query("folder") ?? "", at: readAt(req.query("at") ?? "") };
-      return jsonResponse(await undo.plan(asked, req.raw.signal));
+      return jsonResponse(await undo.plan({ ...asked, by: req.query("by") }, req.raw.signal));
     },
   });
   route(app, "POST /api/undo", {
@@ -54,8 +54,8 @@ export function routeUndo(app: App, services: Services): void {
     gives: jobAnswer,
     statuses: [202],
     handle: async ({ req }) => {
-      const { folder, at, trashNewer = false } = await readJson(req.raw, undoOrderShape);
-      const job = await undo.start({ folder, at: readAt(String(at)), trashesNewer: trashNewer });
+      const { at, trashNewer = false, ...asked } = await readJson(req.raw, undoOrderShape);
+      const job = await undo.start({ ...asked, at: readAt(String(at)), trashesNewer: trashNewer });
       return jsonResponse(job, { status: 202 });
     },
   });

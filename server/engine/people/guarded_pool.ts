@@ -18,6 +18,7 @@ import {
   sees,
 } from "../../../shared/people/rights.ts";
 import { visitorName } from "../../../shared/people/account_forms.ts";
+import { keyAuthor } from "../../../shared/undo/authors.ts";
 import { notFound } from "../../../shared/files/entry_changes.ts";
 import type {
   ChangeCaller,
@@ -93,9 +94,9 @@ type Changes = Pick<
 >;
 type Reads = Omit<Pool, keyof Changes | "kept">;
 
-/** Whom records name for a change. They have room for the start of a key's id, which is unique. */
+/** Whom records name for a change. */
 export function authorOf({ name, keyId }: Pick<Caller, "name" | "keyId">): string | undefined {
-  return name ?? (keyId && `key ${keyId}`.slice(0, 64));
+  return name ?? (keyId && keyAuthor(keyId));
 }
 
 function signed(pool: Pool, caller: Caller): Pool {

@@ -8,11 +8,13 @@ import { kindOf } from "../../../shared/files/file_attributes.ts";
 import { decodeEntry } from "../../../shared/files/file_entry.ts";
 import { fileKey } from "../../../shared/files/file_record.ts";
 import type { OpenPage } from "../../../shared/files/kept_list.ts";
+import type { NameState } from "../../../shared/files/timeline.ts";
 import { type FolderLevel, LevelCount } from "../../../shared/names/folder_level.ts";
 import { isOwnName } from "../../../shared/names/own_names.ts";
 import { compareAsListed } from "../../../shared/people/rights.ts";
 import { utcText } from "../../../shared/undo/hold.ts";
 import {
+  changesSince,
   type Look,
   type Named,
   type PastFile,
@@ -38,6 +40,8 @@ export interface Viewpoint {
   readonly at: number;
   /** The prefixes that the caller may read. A file that was moved elsewhere is unknown. */
   readonly readable: readonly string[];
+  /** As Look.author. */
+  readonly author?: string | undefined;
 }
 
 /** A page of the files of a time. */
@@ -62,7 +66,7 @@ export class PastFolders {
   readonly #histories: Histories;
   readonly #look: Omit<Look, "open">;
 
-  constructor(ports: PastPorts, { at, readable }: Viewpoint) {
+  constructor(ports: PastPorts, { at, readable, author }: Viewpoint) {
     this.#ports = ports;
     this.#histories = new Histories(ports);
     const now = ports.now();
@@ -71,7 +75,7 @@ export class PastFolders {
         ? decodeEntry(ports.catalog.getAny(fileKey(name))?.value)
         : undefined;
     const [expiredUntil, forgottenUntil] = [now - ports.keepVersionsMs, now - tombstoneAgeMs];
-    this.#look = { at, expiredUntil, forgottenUntil, entryOf };
+    this.#look = { at, author, expiredUntil, forgottenUntil, entryOf };
   }
 
   /** Whether the time is so long ago that files which were deleted since may have left no trace. */
@@ -92,6 +96,11 @@ export class PastFolders {
       }
     }
     return step;
+  }
+
+  /** The changes of a name since the time, the newest first. */
+  changesOf(named: Named): readonly NameState[] {
+    return changesSince(named, this.#look);
   }
 
   /** Runs pure work on the past, which may need pages of kept versions. */

@@ -18,7 +18,8 @@ import type { OwnRecords } from "../own/own_records.ts";
 import { assertMay, authorOf, forAdmins } from "../people/guarded_pool.ts";
 import { findMarks, type Mark } from "./folder_losses.ts";
 import { PastFolders, type PastLevel, type PastPage } from "./past_folder.ts";
-import { planUndo, runUndo, type UndoOrder, type UndoPorts } from "./undo_job.ts";
+import { runUndo, type UndoOrder, type UndoPorts } from "./undo_job.ts";
+import { planUndo } from "./undo_plan.ts";
 import { readRange } from "../names/catalog_scan.ts";
 
 export interface UndoOptions extends UndoPorts {
@@ -32,6 +33,8 @@ export interface UndoOptions extends UndoPorts {
 export interface FolderAt {
   readonly folder: string;
   readonly at: number;
+  /** Undoes only the changes of this user or key (shared/undo/authors.ts). */
+  readonly by?: string | undefined;
 }
 
 /** The pool as it was at one time. */
@@ -65,8 +68,10 @@ export interface Undo {
 export type UndoFor = (caller: Caller, onOpen?: (file: FileInfo) => void) => Undo;
 
 const jobKind = "undo";
-/** A job's title has room for a folder of this length. */
-const shownFolderMax = 200;
+/** A job's title has room for a folder and an author of these lengths. */
+const [shownFolderMax, shownAuthorMax] = [140, 40];
+/** No id of a key is longer. */
+const authorLengthMax = 256;
 
 /** Lets a node run undos. @returns what each caller may ask */
 export function createUndo(options: UndoOptions): UndoFor {
@@ -83,13 +88,15 @@ export function createUndo(options: UndoOptions): UndoFor {
       return { from, marks: await findMarks(options, { folders, from, signal }) };
     },
 
-    async plan({ at, ...asked }, signal) {
+    async plan({ at, by, ...asked }, signal) {
       const folder = storedFolder(options, asked.folder);
       assertMay(caller, "list", folder);
-      return await planUndo(options, { folder, at, readable: readable(caller, folder), signal });
+      const showsKeysOf = (user: string) => caller.role === "admin" || user === caller.name;
+      const viewpoint = { at, author: checkedAuthor(by), readable: readable(caller, folder) };
+      return await planUndo(options, { ...viewpoint, folder, showsKeysOf, signal });
     },
 
-    async start({ at, trashesNewer, ...asked }) {
+    async start({ at, by, trashesNewer, ...asked }) {
       const folder = storedFolder(options, asked.folder);
       assertMay(caller, "write", folder);
       options.assertWritable();
@@ -98,11 +105,16 @@ export function createUndo(options: UndoOptions): UndoFor {
         at,
         readable: readable(caller, folder),
         trashesNewer,
+        author: checkedAuthor(by),
         by: authorOf(caller),
+        keyId: caller.name && caller.keyId,
         countsNewer: caller.role !== "admin" && holds.since(folder) === undefined,
         begunAt: now(),
       };
-      const what = `restore ${folder.slice(0, shownFolderMax)} as of ${utcText(at)}`;
+      const shown = folder.slice(0, shownFolderMax);
+      const what = by === undefined
+        ? `restore ${shown} as of ${utcText(at)}`
+        : `undo the changes of ${by.slice(0, shownAuthorMax)} in ${shown} since ${utcText(at)}`;
       return await jobs.start(jobKind, { what, caller, params: { order: JSON.stringify(order) } });
     },
 
@@ -149,6 +161,12 @@ function pastPool(
       await past(prefix).list(listable(caller, storedForm(ports, prefix)), page),
     level: async (folder) => await past(folder).level(folder, listable(caller, folder)),
   };
+}
+
+/** An empty variable in a script must not undo everybody's work. @throws {SkyringError} */
+function checkedAuthor(by: string | undefined): string | undefined {
+  if (by === undefined || by !== "" && by.length <= authorLengthMax) return by;
+  throw new SkyringError("bad_setting", "Cannot use by: expected a user name or the id of a key");
 }
 
 /** Where a caller may follow a renamed file. A pattern of buckets counts for that of `place`. */

@@ -1,5 +1,5 @@
-// The plan of an undo, and the job that carries it out. Both walk the catalog page by page, so
-// their memory does not grow with the folder. The job goes through the folder three times:
+// The job that carries out the plan of a restore (undo_plan.ts). It reads the catalog page by page,
+// so its memory does not grow with the folder, and goes through the folder three times:
 //
 //   1. on request, newer files go to the trash, which makes room in a quota
 //   2. replaced, deleted and renamed files come back
@@ -18,19 +18,15 @@ import { isImplied } from "../../../shared/files/file_labels.ts";
 import { fileKey, type FileRecord } from "../../../shared/files/file_record.ts";
 import { isChangedAfter } from "../../../shared/files/later_changes.ts";
 import type { UndoPlan } from "../../../shared/api/undo_answers.ts";
-import {
-  type Named,
-  undoKinds,
-  type UndoStep,
-  versionsBefore,
-} from "../../../shared/undo/past_state.ts";
+import { type Named, type UndoStep, versionsBefore } from "../../../shared/undo/past_state.ts";
 import { forEachConcurrent } from "../../platform/work/semaphore.ts";
 import type { BulkRun } from "../bulk/bulk_run.ts";
 import { type Pass, runPasses } from "../bulk/runner.ts";
 import type { KnownFile } from "../files/pool.ts";
 import { assertMay } from "../people/guarded_pool.ts";
 import type { Holds } from "./holds.ts";
-import { PastFolders, type PastPorts, type Viewpoint } from "./past_folder.ts";
+import { PastFolders, type PastPorts } from "./past_folder.ts";
+import { bytesOf, planUndo } from "./undo_plan.ts";
 
 export interface UndoPorts extends PastPorts {
   readonly holds: Holds;
@@ -41,7 +37,11 @@ const orderShape = v.object({
   at: v.number(),
   readable: v.array(v.string()),
   trashesNewer: v.boolean(),
+  /** The only author whose changes are undone. */
+  author: v.optional(v.string()),
+  /** Who restores, and with which of their keys. */
   by: v.optional(v.string()),
+  keyId: v.optional(v.string()),
   /** Whether the newer files count like any deleted ones, so that a hold can keep them. */
   countsNewer: v.boolean(),
   /** Later changes are in no plan that anybody has seen, so the job keeps them. */
@@ -59,6 +59,8 @@ const progressShape = v.object({
   /** Names with a hole: in the plan, and when their turn came. */
   unknown: v.object({ planned: v.number(), met: v.number() }),
   newer: v.number(),
+  /** The name that records have for the order's `author`. */
+  authorName: v.optional(v.string()),
   failed: v.number(),
   firstFailure: v.optional(v.string()),
 });
@@ -79,40 +81,6 @@ const walks: readonly (readonly UndoStep["kind"][])[] = [
 ];
 /** Changes that wait at the same time share their messages and their writes to disk. */
 const namesAtOnce = 64;
-/** A plan names so many files of each kind. */
-const examplesMax = 100;
-
-/** What an undo would do. @throws {SkyringError} as Pool.list() */
-export async function planUndo(
-  ports: PastPorts,
-  { folder, signal, ...viewpoint }: Viewpoint & {
-    readonly folder: string;
-    readonly signal: AbortSignal | undefined;
-  },
-): Promise<UndoPlan> {
-  await ports.assertReadable();
-  const isFresh = await ports.freshCatalog();
-  const past = new PastFolders(ports, viewpoint);
-  const group = () => ({ files: 0, bytes: 0, names: new Array<string>() });
-  const groups = Object.fromEntries(undoKinds.map((kind) => [kind, group()])) as Record<
-    typeof undoKinds[number],
-    ReturnType<typeof group>
-  >;
-  let newNames = 0;
-  for await (const { names } of past.names(folder, { isChanged: true, signal })) {
-    for (const named of names) {
-      const step = await past.stepOf(named, folder);
-      if (step.kind === "new name") newNames++;
-      if (step.kind === "same" || step.kind === "new name") continue;
-      const sum = groups[step.kind];
-      sum.files++;
-      sum.bytes += bytesOf(named, step);
-      if (sum.names.length < examplesMax) sum.names.push(named.name);
-    }
-  }
-  const mayLackNames = past.mayLackNames || !isFresh;
-  return { folder, at: viewpoint.at, ...groups, newNames, mayLackNames };
-}
 
 /** Runs the job of an undo. @throws {SkyringError} conflict if files could not be changed */
 export async function runUndo(ports: UndoPorts, run: BulkRun): Promise<void> {
@@ -169,7 +137,8 @@ export async function runUndo(ports: UndoPorts, run: BulkRun): Promise<void> {
     throw new SkyringError("conflict", text);
   }
   if (progress.unknown.met === 0) {
-    await work.run.retry(() => ports.holds.noteUndo(folder, { at, begunAt }));
+    const by = progress.authorName ?? order.author;
+    await work.run.retry(() => ports.holds.noteUndo(folder, { at, begunAt, by }));
   }
   run.report({ note: lastNote(progress, order) });
 }
@@ -183,6 +152,7 @@ function firstProgress(plan: UndoPlan, { trashesNewer }: UndoOrder): Progress {
     done: { files: 0, bytes: 0 },
     unknown: { planned: plan.unknown.files, met: 0 },
     newer: plan.newer.files,
+    authorName: plan.by && plan.authors?.find(({ undone }) => undone.files > 0)?.by,
     failed: 0,
   };
 }
@@ -230,11 +200,12 @@ async function undoName(
 }
 
 async function take(work: Work, { name, entry }: Named, step: UndoStep): Promise<void> {
-  const { ports: { pool }, order: { folder, at, by, begunAt }, past, signal } = work;
+  const { ports: { pool }, order: { folder, at, by, keyId, begunAt }, past, signal } = work;
   const cidOf = (file: Pick<FileRecord, "cid" | "headers"> | undefined) =>
     isImplied(file) ? undefined : file?.cid;
   const allows = (file: KnownFile | undefined) => cidOf(file) === cidOf(entry.current);
-  const options = { by, signal, isRoutine: true, condition: { kind: "judged", allows } } as const;
+  const condition = { kind: "judged", allows } as const;
+  const options = { by, keyId, signal, isRoutine: true, condition };
   const isLater = isChangedAfter(entry, { at: begunAt, now: work.ports.now() });
   if (isLater && step.kind !== "newer") {
     // A folder's marker has no content, and drives rewrite it on their own.
@@ -263,8 +234,4 @@ async function take(work: Work, { name, entry }: Named, step: UndoStep): Promise
 
 function current({ ports: { catalog } }: Work, name: string): Named {
   return { name, entry: decodeEntry(catalog.getAny(fileKey(name))?.value) };
-}
-
-function bytesOf({ entry }: Named, step: UndoStep): number {
-  return ("past" in step ? step.past.file : entry.current)?.size ?? 0;
 }

@@ -5,6 +5,7 @@ import { jobEnded, type JobSnapshot } from "../../../shared/admin/job.ts";
 import type { UndoPlan } from "../../../shared/api/undo_answers.ts";
 import { formatSize } from "../../../shared/base/units.ts";
 import { type Hold, holdWords } from "../../../shared/undo/hold.ts";
+import { authorWords, changedLaterWords } from "../../../shared/words/restore_words.ts";
 import { Head, Live, Page, pageOfName, type PageProps } from "../base/frame.tsx";
 import { Notice, Section } from "../base/picture.tsx";
 import { capital, counted, exactTime, whole } from "../base/words.ts";
@@ -42,7 +43,9 @@ export function UndoPage({ view, frame }: PageProps<UndoView>) {
     <Page view={frame} title="Restore a folder" page={pageOfName(folder, frame)} look="undo">
       <Head
         above={<Folders prefix={folder} home={frame.user?.home} />}
-        title={`Restore ${folder} as of ${exactTime(at)}.`}
+        title={plan.by === undefined
+          ? `Restore ${folder} as of ${exactTime(at)}.`
+          : `Undo the changes of ${plan.by} in ${folder} since ${exactTime(at)}.`}
         says={hold === null
           ? undefined
           : `${holdWords(hold)}.${hold.undoneAt === null ? "" : " That was undone."}`}
@@ -50,6 +53,7 @@ export function UndoPage({ view, frame }: PageProps<UndoView>) {
         <a class="btn" href={pastHref(folder, at)}>Browse the files at that time</a>
       </Head>
       {hold?.undoneAt === null && <StopCause view={view} />}
+      <Authors plan={plan} />
       <Restore view={view} />
       {hold !== null && <Accept hold={hold} mayAccept={view.mayAccept} />}
     </Page>
@@ -90,6 +94,32 @@ function Place({ plan: { folder, at } }: { readonly plan: UndoPlan }) {
   );
 }
 
+function Authors({ plan }: { readonly plan: UndoPlan }) {
+  const { folder, at, by, authors = [], changedLater } = plan;
+  if (authors.length === 0 && by === undefined) return null;
+  const href = (author: string) => `${undoHref(folder, at)}&by=${encodeURIComponent(author)}`;
+  const choices = authors.flatMap((one) => one.keyIds.length > 1 ? [one.by, ...one.keyIds] : one.by)
+    .filter((one, _, all) => one !== by && (all.length > 1 || by !== undefined));
+  return (
+    <Section id="authors" title="Who changed what">
+      {plan.isAuthorFound === false && <p>{by} has changed nothing here since that time.</p>}
+      {authors.map((author) => (
+        <>
+          <Group files={author.undone} says={`changed by ${authorWords(author)}; will be undone`} />
+          <Group files={author.kept} says={`changed by ${authorWords(author)}; will be kept`} />
+        </>
+      ))}
+      {changedLater && (
+        <Group files={changedLater} says={changedLaterWords(plan, changedLater.after)} />
+      )}
+      <div class="acts">
+        {choices.map((one) => <a class="btn" href={href(one)}>Undo only {one}</a>)}
+        {by !== undefined && <a class="btn" href={undoHref(folder, at)}>Undo everyone</a>}
+      </div>
+    </Section>
+  );
+}
+
 function Restore({ view: { plan, mayRestore } }: { readonly view: UndoView }) {
   const { replaced, deleted, renamed, newer, unknown } = plan;
   const back = replaced.files + deleted.files + renamed.files;
@@ -113,12 +143,14 @@ function Restore({ view: { plan, mayRestore } }: { readonly view: UndoView }) {
       {hasWork && mayRestore && (
         <form method="post" action="/ui/undo">
           <Place plan={plan} />
+          {plan.by !== undefined && <input type="hidden" name="by" value={plan.by} />}
           {newer.files > 0 && (
             <label class="check">
               <input
                 type="checkbox"
                 name="trash-newer"
                 value="1"
+                checked={plan.by !== undefined}
                 required={back + plan.newNames === 0}
               />
               Move the {counted(newer.files, "newer file")} to the trash

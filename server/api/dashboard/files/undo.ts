@@ -51,8 +51,8 @@ export function routeUndoPages(app: App, ui: Ui): void {
   });
   members.post("/ui/undo", async ({ req }) => {
     const fields = await readForm(req.raw);
-    const asked = placeOf(fields);
-    const { id } = await undo.start({ ...asked, trashesNewer: fields.has("trash-newer") });
+    const [asked, by] = [placeOf(fields), fields.get("by") ?? undefined];
+    const { id } = await undo.start({ ...asked, by, trashesNewer: fields.has("trash-newer") });
     return seeOther(`/ui/undo-job?${new URLSearchParams({ folder: asked.folder, id })}`);
   });
   const read = async ({ url }: Request) => {
@@ -116,7 +116,7 @@ async function undoView(services: Services, { url, signal }: Request): Promise<U
   const hold = undo.holds().find((one) => `${folder}/`.startsWith(one.folder)) ?? null;
   // The link of a problem has no time: it means the moment before the change.
   const at = readAt(query.get("at") ?? String(hold === null ? services.now() : hold.since - 1));
-  const plan = await undo.plan({ folder, at }, signal);
+  const plan = await undo.plan({ folder, at, by: query.get("by") || undefined }, signal);
   return {
     plan,
     hold,

@@ -1,9 +1,10 @@
 // `holds`, and `restore FOLDER/@TIME`: mass changes, and a folder as it was before one.
 
 import { formatSize } from "../../../../shared/base/units.ts";
-import { counted, whole } from "../../../../shared/base/words.ts";
+import { counted, listed, whole } from "../../../../shared/base/words.ts";
 import { changeWords } from "../../../../shared/undo/hold.ts";
-import type { PlannedFiles, RestorePlan } from "../../../../web/client/undo.ts";
+import { authorWords, changedLaterWords } from "../../../../shared/words/restore_words.ts";
+import type { PlanAuthor, PlannedFiles, RestorePlan } from "../../../../web/client/undo.ts";
 import { CliFailure, exitCodes, misuse } from "../base/cli_failure.ts";
 import type { Command, Verb } from "../base/command.ts";
 import type { PastFolder } from "../base/past_folder.ts";
@@ -61,7 +62,9 @@ async function holds(
 export async function restoreFolder(command: Command, asked: PastFolder): Promise<void> {
   const { args: { flags }, client, terminal, now, signal } = command;
   const [folder, trashNewer] = [`${checkedName(asked.folder)}/`, flags.has("trash-newer")];
-  const plan = await client.files.undo.plan(folder, asked.at);
+  const by = flags.get("by");
+  const plan = await client.files.undo.plan(folder, asked.at, { by });
+  if (plan.isAuthorFound === false) throw noChangesOf(plan);
   const back = plan.replaced.files + plan.deleted.files + plan.renamed.files;
   const changes = back + plan.newNames + (trashNewer ? plan.newer.files : 0);
   if (changes + plan.newer.files + plan.unknown.files === 0) await requireFolder(command, folder);
@@ -83,7 +86,7 @@ export async function restoreFolder(command: Command, asked: PastFolder): Promis
   const progress = startProgress({ label: "begins", total: undefined, terminal, now });
   const onProgress = ({ done, total }: { readonly done: number; readonly total: number }) =>
     progress.label(`${whole(done)} of ${counted(total, "file")}`);
-  const job = await client.files.undo.restore(folder, asked.at, { trashNewer, onProgress })
+  const job = await client.files.undo.restore(folder, asked.at, { by, trashNewer, onProgress })
     .catch((error) => {
       if (!signal.aborted) throw error;
       throw new CliFailure(exitCodes.interrupted, "Interrupted; the restore continues on the node");
@@ -93,7 +96,7 @@ export async function restoreFolder(command: Command, asked: PastFolder): Promis
     `to undo this, restore ${folder}@${new Date(job.startedAt - 1).toISOString()}`,
   );
   // Without a hold, versions may have been given up since the first plan.
-  requireNoHoles(await client.files.undo.plan(folder, asked.at));
+  requireNoHoles(await client.files.undo.plan(folder, asked.at, { by }));
 }
 
 function planRows(plan: RestorePlan, trashNewer: boolean): string[][] {
@@ -106,17 +109,38 @@ function planRows(plan: RestorePlan, trashNewer: boolean): string[][] {
     const sum = `${counted(files, "file")}, ${formatSize(bytes)}: ${fate ?? "to restore"}`;
     return [[label, sum], ...[...shown, ...more].map((name) => ["", `  ${name}`])];
   };
-  const { newNames } = plan;
+  const { newNames, by, changedLater } = plan;
+  const authors = plan.authors ?? [];
+  // The files of the main author are those that the rows above show.
+  const ofAuthor = (author: PlanAuthor, place: number) => [
+    ...rows("undone", author.undone, `changed by ${authorWords(author)}`)
+      .slice(0, place === 0 ? 1 : undefined),
+    ...rows("kept", author.kept, `changed by ${authorWords(author)}`).slice(0, 1),
+  ];
   return [
     ["folder", `${plan.folder} as of ${timeText(plan.at)}`],
+    ...by === undefined ? [] : [["only", `the changes of ${by}`]],
     ...rows("replaced", plan.replaced),
     ...rows("deleted", plan.deleted),
     ...rows("renamed", plan.renamed),
     ...newNames > 0 ? [["new names", `${whole(newNames)} of renamed files: to the trash`]] : [],
     ...rows("newer", plan.newer, trashNewer ? "to the trash" : "to keep, without --trash-newer"),
     ...rows("unknown", plan.unknown, "to keep, since the history has a gap at that time"),
+    ...authors.flatMap(ofAuthor),
+    ...changedLater ? rows("check", changedLater, changedLaterWords(plan, changedLater.after)) : [],
+    ...by === undefined && authors.length > 1
+      ? [["note", "to undo one author's changes and keep all others, add --by USER|KEY"]]
+      : [],
     ...plan.mayLackNames ? [["note", "files that were deleted since then may be missing"]] : [],
   ];
+}
+
+function noChangesOf({ folder, at, by, authors = [] }: RestorePlan): CliFailure {
+  const others = authors.length === 0
+    ? ""
+    : `; it was changed by ${listed(authors.map(authorWords))}`;
+  const text = `Cannot find changes of ${by} in ${folder} since ${timeText(at)}${others}`;
+  return new CliFailure(exitCodes.notFound, text);
 }
 
 /** A misspelled folder has no changes either. */

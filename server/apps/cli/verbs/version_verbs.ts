@@ -73,14 +73,26 @@ async function versions(command: Command): Promise<void> {
 export const restoreVerb: Verb = {
   group: "Files",
   usage: "restore NAME[@TIME] | restore NAME --id ID | " +
-    "restore FOLDER/@TIME [--dry-run | --force] [--trash-newer]",
+    "restore FOLDER/@TIME [--by USER|KEY] [--dry-run | --force] [--trash-newer]",
   help: "restores a deleted file, an earlier version or a whole folder",
-  examples: ["restore notes.txt", "restore notes.txt@2h", "restore Documents/@2h"],
+  examples: [
+    "restore notes.txt",
+    "restore notes.txt@2h",
+    "restore Documents/@2h",
+    "restore office/@2h --by anna --trash-newer",
+  ],
   operands: [1, 1],
-  flags: { "id": "value", "dry-run": "switch", "force": "switch", "trash-newer": "switch" },
+  flags: {
+    "id": "value",
+    "by": "value",
+    "dry-run": "switch",
+    "force": "switch",
+    "trash-newer": "switch",
+  },
   flagHelp: {
     "@TIME": "point in time, such as @2h or @2026-12-31 (default: the last version)",
     "--id ID": "version ID in a versioned bucket, from `versions`",
+    "--by USER|KEY": "undoes only the changes of this user or key ID, and keeps all others",
     "--dry-run": "only shows the plan for a folder",
     "--force": "no prompt",
     "--trash-newer": "moves files created after that time to the trash",
@@ -94,9 +106,11 @@ async function restore(command: Command): Promise<ExitCode | void> {
   const { flags } = command.args;
   const past = flags.has("id") ? undefined : await pastFolderOf(command, operand);
   if (past !== undefined) return await restoreFolder(command, past);
-  if (flags.has("dry-run") || flags.has("trash-newer")) {
+  if (["by", "dry-run", "trash-newer"].some((flag) => flags.has(flag))) {
     requireTime(operand);
-    throw misuse("Cannot use --dry-run or --trash-newer without FOLDER/@TIME, such as photos/@2h");
+    throw misuse(
+      "Cannot use --by, --dry-run or --trash-newer without FOLDER/@TIME, such as photos/@2h",
+    );
   }
   const kept = await keptAsked(command, operand);
   if (kept !== undefined) return await restoreKept(command, kept);

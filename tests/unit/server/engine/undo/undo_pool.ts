@@ -58,8 +58,13 @@ export function undoPool({ tickMs = 1 } = {}) {
       return Object.fromEntries(await Promise.all(all));
     },
     /** Runs an undo to its end. @returns its job */
-    async restore(folder: string, at: number, trashesNewer = false) {
-      const { id } = await undo.start({ folder, at, trashesNewer });
+    async restore(
+      folder: string,
+      at: number,
+      trashesNewer = false,
+      by: string | undefined = undefined,
+    ) {
+      const { id } = await undo.start({ folder, at, trashesNewer, by });
       await until("the end of the undo", async () => jobEnded(await undo.job(id)), { everyMs: 1 });
       return await undo.job(id);
     },

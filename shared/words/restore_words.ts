@@ -1,0 +1,21 @@
+// How the dashboard and the command line describe the authors in the plan of a restore.
+
+import type { UndoPlan } from "../api/undo_answers.ts";
+import { listed } from "../base/words.ts";
+
+/** Such as "anna (key SKYABCDEFGHIJKLMN)". */
+export function authorWords(
+  { by, keyIds }: { readonly by: string; readonly keyIds: readonly string[] },
+): string {
+  return keyIds.length === 0
+    ? by
+    : `${by} (${keyIds.length > 1 ? "keys" : "key"} ${listed(keyIds)})`;
+}
+
+/** What becomes of the files that somebody else changed after the main author. */
+export function changedLaterWords({ by }: Pick<UndoPlan, "by">, after: string): string {
+  const fate = by === undefined
+    ? "their changes are undone too"
+    : "their version is kept, so check it";
+  return `changed by someone else after ${after}; ${fate}`;
+}

@@ -1,0 +1,83 @@
+import assert from "node:assert/strict";
+import { transferFile } from "../../../../../server/engine/bulk/file_transfer.ts";
+import { times, undoPool } from "./undo_pool.ts";
+
+const [laptop, desktop] = ["SKYAAAAAAAAAAAAAA", "SKYBBBBBBBBBBBBBB"];
+const [anna, ben] = [{ by: "anna", keyId: laptop }, { by: "ben" }];
+
+/** Anna's laptop damages a folder, while Ben and her desktop keep working in it. */
+async function attacked() {
+  const given = undoPool();
+  const { pool, put, pass } = given;
+  const move = (from: string, to: string, author: object) =>
+    transferFile(pool, { ...author, kind: "move", from, to, replaces: true });
+  const names = ["after", "before", "between", "deleted", "dropped", "hers", "locked", "moved"];
+  for (const name of [...names, "often", "untouched"]) await put(`d/${name}`, name);
+  const at = pass();
+  await put("d/before", "ben", ben);
+  await put("d/his new", "ben", ben);
+  for (const name of ["after", "before", "between", "his new", "moved", "note"]) {
+    await put(`d/${name}`, "junk", anna);
+  }
+  await pool.remove("d/deleted", anna);
+  await move("d/locked", "d/locked.x", anna);
+  await put("d/locked.x", "junk", anna);
+  await put("d/often", "ben", ben);
+  await times(3, (turn) => put("d/often", `junk ${turn % 2}`, anna));
+  for (const name of ["after", "between"]) await put(`d/${name}`, "ben", ben);
+  await put("d/between", "more junk", anna);
+  await pool.remove("d/dropped", ben);
+  await move("d/moved", "d/moved 2", ben);
+  await put("d/hers", "desktop", { by: "anna", keyId: desktop });
+  const texts = async () =>
+    Object.fromEntries(
+      Object.entries(await given.files("d/")).map(([name, { text }]) => [name.slice(2), text]),
+    );
+  return { ...given, at, texts };
+}
+
+Deno.test("a restore by one key keeps all other changes, and can be repeated", async () => {
+  const { undo, signal, restore, at, texts } = await attacked();
+  const plan = await undo.plan({ folder: "d/", at, by: laptop }, signal);
+  assert.deepEqual(plan.changedLater?.names, ["d/after", "d/between", "d/moved"]);
+  assert.deepEqual(plan.newer.names, ["d/note"]);
+  assert.deepEqual(
+    plan.authors?.map(({ by, undone, kept }) => [by, undone.files, kept.files]),
+    [["anna", 8, 1], ["ben", 0, 8]],
+  );
+  assert.equal((await restore("d/", at, true, laptop)).state, "done");
+  assert.deepEqual(await texts(), {
+    "after": "ben",
+    "before": "ben",
+    "between": "ben",
+    "deleted": "deleted",
+    "hers": "desktop",
+    "his new": "ben",
+    "locked": "locked",
+    "moved 2": "moved",
+    "often": "ben",
+    "untouched": "untouched",
+  });
+  assert.equal((await restore("d/", at, true, laptop)).note, "restored 0 files");
+  assert.equal((await restore("d/", at, true, "anna")).note, "restored 1 file");
+  assert.equal((await texts())["hers"], "hers");
+});
+
+Deno.test("a plan for everyone lists what others changed after the main author", async () => {
+  const { undo, signal, at } = await attacked();
+  const { authors = [], changedLater } = await undo.plan({ folder: "d/", at }, signal);
+  assert.deepEqual(authors.map(({ by, keyIds }) => [by, keyIds.toSorted()]), [
+    ["anna", [laptop, desktop]],
+    ["ben", []],
+  ]);
+  assert.deepEqual(changedLater?.names, ["d/after", "d/between", "d/moved"]);
+});
+
+Deno.test("a restore by one author passes the versions that were thinned out", async () => {
+  const { put, pass, restore, files } = undoPool();
+  await put("d/a", "first");
+  const at = pass();
+  await times(70, (turn) => put("d/a", `junk ${turn}`, { by: "key AKIA1" }));
+  await restore("d/", at, false, "AKIA1");
+  assert.equal((await files("d/"))["d/a"]?.text, "first");
+});
