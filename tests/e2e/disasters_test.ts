@@ -195,7 +195,7 @@ async function lateFile(node: NodeChild): Promise<void> {
   await assertFilled(node);
   await until("the warning", () => node.output().slice(said).includes("collector_waits"));
   assert.match((await skyring(node, "collect")).text, /lost their names without being deleted/);
-  for (const line of commandsFor("The collector waits", { saved: "found" })) {
+  for (const line of commandsFor("Garbage collection is paused", { saved: "found" })) {
     await type(node, line);
   }
   const found = join(node.options.folder, "found/lost+found");

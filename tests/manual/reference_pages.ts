@@ -36,7 +36,7 @@ async function commandsPage(): Promise<string> {
   );
   return `# Commands
 
-\`skyring --help\` lists all commands, and \`skyring VERB --help\` describes one.
+\`skyring --help\` lists all commands, and \`skyring COMMAND --help\` describes one.
 
 ${all.map(([name]) => `[${name}](#${name})`).join(" · ")}
 
@@ -46,7 +46,7 @@ ${all.map(([name]) => `[${name}](#${name})`).join(" · ")}
 
 ${block([cluster?.split("\n\n")[0], ...others].join("\n\n"))}
 
-## Flags of every verb
+## Global flags
 
 ${table(["flag", "meaning"], flagRows(commonFlagHelp))}
 
@@ -62,7 +62,7 @@ ${
     )
   }
 
-## Verbs
+## Subcommands
 
 ${all.map(([name, verb]) => verbSection(name, verb)).join("\n\n")}
 `;

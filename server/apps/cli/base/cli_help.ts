@@ -50,7 +50,7 @@ export function helpText(verbs: Readonly<Record<string, Verb>>): string {
     return `${heading}:\n${helpRows(Object.fromEntries(rows), width)}`;
   });
   return [
-    "Usage: deno task node [FLAGS]\n       deno task cli VERB [FLAGS] ...",
+    "Usage: deno task node [FLAGS]\n       deno task cli COMMAND [FLAGS] ...",
     `Run:\n${helpRows(programHelp, width)}`,
     ...groups,
     `Common flags:\n${helpRows(commonFlagHelp)}`,
@@ -59,6 +59,6 @@ export function helpText(verbs: Readonly<Record<string, Verb>>): string {
       "0 done, 1 failed, 2 usage, 3 not found, 4 not enough nodes, copies or space, " +
         "5 not allowed, 130 interrupted",
     ),
-    "For flags and examples: deno task cli VERB --help",
+    "For flags and examples: deno task cli COMMAND --help",
   ].join("\n\n");
 }
