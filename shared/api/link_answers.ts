@@ -18,6 +18,9 @@ const linkShape = v.object({
   bytes,
   bytesMax: v.nullable(v.pipe(bytes, v.description("The limit of an upload link, in bytes"))),
   hasPassword: v.boolean(),
+  crowd: v.optional(
+    v.pipe(v.boolean(), v.description("Whether visitors pass its files to each other")),
+  ),
   createdBy: v.nullable(v.pipe(text, v.description("A user's name; null for the admin token"))),
   createdAt: time,
   expires: time,

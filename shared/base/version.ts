@@ -30,6 +30,7 @@ export const knownFeatures: readonly string[] = [
   "short-names",
   "sso",
   votersFeature,
+  "crowds",
 ];
 
 /** What to know about a node of a release that is too far back; "" for any other version. */

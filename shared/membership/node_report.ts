@@ -19,6 +19,8 @@ export const reportedKeyCharactersMax = 40;
 export const reportedTabsMax = 4;
 /** Characters of the name of each. */
 export const reportedTabCharactersMax = 24;
+/** Crowd links that a report names. */
+export const reportedCrowdsMax = 4;
 
 const count = v.pipe(v.number(), v.safeInteger(), v.minValue(0));
 /** Milliseconds since the epoch, on the member's own clock. */
@@ -54,6 +56,21 @@ const namedTab = v.object({
 
 /** A seeding tab that has told its node who it is. */
 export type NamedTab = Readonly<v.InferOutput<typeof namedTab>>;
+
+const crowdCounts = v.object({
+  /** The link's id. */
+  link: v.pipe(v.string(), v.maxLength(24)),
+  /** Pages that take part now. */
+  visitors: count,
+  /** Downloads that were completed. */
+  finished: count,
+  /** Bytes that visitors received from each other, and from nodes. */
+  savedBytes: count,
+  nodeBytes: count,
+});
+
+/** What the visitors of a crowd link have reported. */
+export type CrowdCounts = Readonly<v.InferOutput<typeof crowdCounts>>;
 
 /** The shape of a report. */
 export const nodeReportShape = v.object({
@@ -114,6 +131,8 @@ export const nodeReportShape = v.object({
   })),
   /** Tabs whose pages come from this member. */
   tabs: fact(v.pipe(v.array(namedTab), v.maxLength(reportedTabsMax))),
+  /** Crowd links whose visitors meet at this member. */
+  crowds: fact(v.pipe(v.array(crowdCounts), v.maxLength(reportedCrowdsMax))),
   /** The newest acceptance that this member knows. */
   accepted: fact(acceptanceShape),
   /**
@@ -131,7 +150,7 @@ export const nodeReportShape = v.object({
 export type NodeReport = Readonly<v.InferOutput<typeof nodeReportShape>>;
 
 /** The report for a profile that is too long. Every fault stays in it, with fewer details. */
-export function briefReport({ tabs: _, ...report }: NodeReport): NodeReport {
+export function briefReport({ tabs: _, crowds: __, ...report }: NodeReport): NodeReport {
   const { awaited, collectorWaits, keysOfOldSecret, refused, stoppedWorkers } = report;
   const reason = "they may have lost their names";
   return {

@@ -11,6 +11,7 @@ import { parseArgs } from "node:util";
 import { lastRelease, presentProgram, programOf } from "../release/releases.ts";
 import { backupRates, listRates } from "./backup_rates.ts";
 import { coderRates } from "./coder_rates.ts";
+import { crowdCosts } from "./crowd_bench.ts";
 import { erasureCost } from "./erasure_cost.ts";
 import { folderCosts } from "./folder_costs.ts";
 import { diskRate, hashRate } from "./machine_rates.ts";
@@ -72,7 +73,10 @@ const { values: args } = parseArgs({
     "last-release": { type: "boolean", default: false },
     /** For pools: their numbers of nodes. */
     pools: { type: "string", default: "3,12,25" },
-    /** For versus: which rows, and the length of one round of reads. */
+    /** For crowd: the size of the class, and the rate of its connection. */
+    visitors: { type: "string", default: "30" },
+    mbit: { type: "string", default: "1" },
+    /** For versus and crowd: which rows. For versus: the length of one round of reads. */
     rows: { type: "string" },
     "round-ms": { type: "string", default: "1500" },
   },
@@ -84,6 +88,12 @@ const wants = (section: string) =>
 /** Sections that start their own nodes and take minutes. They run only when --only names them. */
 const longParts: Readonly<Record<string, (bench: Bench) => Promise<void>>> = {
   coder: ({ report }) => Promise.resolve(coderRates(report)),
+  crowd: ({ report }) =>
+    crowdCosts(report, {
+      rows: args.rows?.split(","),
+      visitors: Number(args.visitors),
+      mbit: Number(args.mbit),
+    }),
   erasure: erasureCost,
   folders: async (bench) =>
     folderCosts(bench, {
@@ -183,7 +193,7 @@ async function run(): Promise<void> {
 const bound = setTimeout(() => {
   console.error("bench: ended after its time limit");
   Deno.exit(1); // the nodes end with the pipes that this process holds
-}, chosen?.includes("size") || chosen?.includes("folders") ? fillMsMax : runMsMax);
+}, chosen?.some((name) => ["size", "folders", "crowd"].includes(name)) ? fillMsMax : runMsMax);
 await run();
 clearTimeout(bound);
 Deno.exit(0); // libp2p's listener keeps the process alive after its stop

@@ -22,6 +22,11 @@ const offByDriver = [
   ...["ThirdPartyStoragePartitioning", "AvoidCorsURLLoaderRestartOnRedirect", "OptimizationHints"],
   ...["NetworkTimeServiceQuerying", "AimEnabled", "PreconnectToSearch"],
 ];
+/** The flags of a browser that the driver starts. */
+export const launchFlags: readonly string[] = [
+  ...chromiumFlags,
+  `--disable-features=${[...offByDriver, ...hiddenPages]}`,
+];
 const shotsFolder = fileURLToPath(new URL("../../shots/", import.meta.url));
 
 /** A page with all errors it printed or threw. */
@@ -45,7 +50,7 @@ export async function withBrowser(
 ): Promise<void> {
   const browser = await chromium.launch({
     executablePath: chromiumPath(),
-    args: [...chromiumFlags, `--disable-features=${[...offByDriver, ...hiddenPages]}`, ...more],
+    args: [...launchFlags, ...more],
   });
   try {
     await use(browser);

@@ -29,4 +29,5 @@ export const entryPoints: ReadonlySet<string> = new Set<string>([
   "web/tab/decrypt.ts",
   "web/tab/check.ts",
   "web/tab/send.ts",
+  "web/crowd/crowd.ts",
 ]);

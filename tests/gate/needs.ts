@@ -19,6 +19,7 @@ export type Need =
   | "cjpeg"
   | "openssl"
   | "fish"
+  | "firefox-esr"
   | "nft"
   | "nginx"
   | "unzip"
@@ -67,6 +68,7 @@ const remedies: Readonly<Record<Need, string>> = {
   "systemd-nspawn": "the Debian packages systemd-container, dbus and libpam-systemd",
   cjpeg: "the Debian package libjpeg-turbo-progs",
   openssl: "the Debian package openssl",
+  "firefox-esr": "the Debian package firefox-esr",
   fish: "the Debian package fish",
   glewlwyd: "the Debian package glewlwyd",
   nft: "the Debian package nftables",

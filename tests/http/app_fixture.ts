@@ -19,6 +19,7 @@ import { createKeyPool } from "../unit/server/engine/keys/key_pool.ts";
 import { createFakePolicies, createFakeVoters } from "./fake_policies.ts";
 import { createFakeActions, healLines } from "./fake_actions.ts";
 import { createPool } from "../../server/engine/files/pool_service.ts";
+import { Crowds } from "../../server/engine/links/crowds.ts";
 import { createFindContents } from "../../server/engine/links/kept_contents.ts";
 import { createFixturePool, type FixturePool } from "./fixture_pool.ts";
 import { testToken } from "./token_fetch.ts";
@@ -224,6 +225,7 @@ export function createFixture(
     walk: () => Promise.resolve(null),
     holders: (cids) => Promise.resolve(cids.map((cid) => pool.holds(cid) ? [node.id] : [])),
     relayedBytes: () => 0,
+    crowds: new Crowds({ now: () => performance.now(), elsewhere: () => [] }),
     peers: () => peers,
     workers: fakeWorkers(),
     tabs: fixtureTabs,

@@ -55,6 +55,13 @@ export class Machine {
     }
   }
 
+  /** All bytes that have arrived over its line, including the headers of packets. */
+  async receivedBytes(): Promise<number> {
+    const args = ["-n", this.space, "-json", "-stats", "link", "show", "eth0"];
+    const { stdout } = await new Deno.Command("ip", { args, stdin: "null" }).output();
+    return JSON.parse(new TextDecoder().decode(stdout))[0].stats64.rx.bytes;
+  }
+
   /** Gives it another address of its network, which ends in `last`. */
   async move(last: number): Promise<void> {
     const net = this.#address.replace(/\.\d+$/, "");

@@ -308,6 +308,10 @@ export const samples = {
     "about the disk": { ...profile, report: diskReport },
     "about the pool": { ...profile, report: poolReport },
     "about tabs": { ...profile, report: { tabs: [{ mark: 1, name: "Firefox", blocks: 2 }] } },
+    "about crowds": {
+      ...profile,
+      report: { crowds: [{ link: "a-1", visitors: 1, finished: 2, savedBytes: 3, nodeBytes: 4 }] },
+    },
   },
   "repair request": byKind([
     { kind: "vouch", lineage, epoch: 4, blocks: [{ cid: leaf, replicas: 3 }] },

@@ -4,10 +4,12 @@
 import { counted } from "../../shared/base/words.ts";
 import { escapeMarkup, polar, short } from "./svg.ts";
 
-/** A tab that seeds. `blocks` is undefined if it has not told them. */
+/** A tab that seeds, or a crowd. `blocks` is undefined if a tab has not reported them. */
 export interface RingTab {
   readonly name: string;
   readonly blocks?: number | undefined;
+  /** Only a crowd has them. */
+  readonly visitors?: number;
 }
 
 /** More stars could not be told apart. The number is beside the picture. */
@@ -19,8 +21,12 @@ const nameCharactersMax = 16;
 
 /** The stars of tabs, the one with the most blocks first. @throws never */
 export function tabStars(tabs: readonly RingTab[]): string {
-  const stars = tabs.slice(0, tabStarsMax).map(({ name, blocks }, index) => {
-    const holds = blocks === undefined ? "" : counted(blocks, "block");
+  const stars = tabs.slice(0, tabStarsMax).map(({ name, blocks, visitors }, index) => {
+    const holds = visitors !== undefined
+      ? counted(visitors, "visitor")
+      : blocks === undefined
+      ? ""
+      : counted(blocks, "block");
     const title = `<title>${escapeMarkup(name)}${holds && `: ${holds}`}</title>`;
     const place = namedPlaces[index];
     if (place === undefined) {
@@ -32,7 +38,7 @@ export function tabStars(tabs: readonly RingTab[]): string {
       ? `${characters.slice(0, nameCharactersMax - 1).join("")}…`
       : name;
     // From 8 for an empty tab to 12 for 10,000 blocks.
-    const tip = 8 + Math.min(4, Math.log10(1 + (blocks ?? 0)));
+    const tip = 8 + Math.min(4, Math.log10(1 + (visitors ?? blocks ?? 0)));
     return `<g>${title}${star(place, tip)}` +
       `<text class="tab-name" x="${x}" y="${y + 24}">${escapeMarkup(shown)}</text>` +
       `<text class="ring-note" x="${x}" y="${y + 37}">${holds}</text></g>`;

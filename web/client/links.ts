@@ -23,6 +23,8 @@ export interface LinkInfo {
   readonly bytes: number;
   readonly bytesMax: number | null;
   readonly hasPassword: boolean;
+  /** Whether visitors pass its files to each other. Older nodes do not report it. */
+  readonly crowd?: boolean | undefined;
   /** A user's name; null for the admin token. */
   readonly createdBy: string | null;
   readonly createdAt: number;
@@ -34,6 +36,8 @@ export interface LinkOptions extends CallOptions {
   /** Default: in a day. */
   readonly expires?: Date | number | undefined;
   readonly password?: string | undefined;
+  /** Lets browsers in the same network pass files to each other. Not for upload links. */
+  readonly crowd?: boolean | undefined;
 }
 
 /** The links of a pool. All methods throw SkyringError, or the reason of an abort. */
@@ -80,13 +84,13 @@ export class Links {
 
   async #create(
     what: object,
-    { expires = Date.now() + dayMs, password, ...call }: LinkOptions,
+    { expires = Date.now() + dayMs, password, crowd, ...call }: LinkOptions,
   ): Promise<LinkInfo> {
     if (this.#hidesNames) {
       const text = "Cannot create link: nodes cannot show files whose names are encrypted";
       throw new SkyringError("bad_setting", text);
     }
-    const json = { ...what, password, expires: Number(expires) };
+    const json = { ...what, password, crowd: crowd || undefined, expires: Number(expires) };
     const { value } = await this.#connection.askJson("POST", "/api/links", { ...call, json });
     return this.#read(value);
   }

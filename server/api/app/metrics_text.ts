@@ -36,7 +36,8 @@ export type MetricLabel =
   | "status"
   | "worker"
   | "phase"
-  | "role";
+  | "role"
+  | "source";
 
 /** The families as text, in the given order. @throws never */
 export function metricsText(families: readonly MetricFamily[]): string {

@@ -19,6 +19,7 @@ import type { Policies } from "../../engine/policies/policy_service.ts";
 import type { PoolRecords } from "../../engine/rescue/pool_records.ts";
 import type { AccessKey } from "../../engine/auth/derived_keys.ts";
 import type { Operations } from "../../engine/folders/operations.ts";
+import type { Crowds } from "../../engine/links/crowds.ts";
 import type { LinkEngine } from "../../engine/links/link_records.ts";
 import type { OwnRecords } from "../../engine/own/own_records.ts";
 import type { Sets } from "../../engine/sets/sets.ts";
@@ -180,6 +181,7 @@ export interface Services {
   /** The secret key of the group's share links, 32 bytes. @throws {SkyringError} not_ready */
   readonly shareKey: () => Uint8Array;
   readonly links: LinkEngine;
+  readonly crowds: Crowds;
   /** Makes the secrets of access keys, the newest first. @throws {SkyringError} not_ready */
   readonly accessKeys: () => readonly Uint8Array[];
   /** Whether these keys follow from a secret of the group, and not from the pool's id. */

@@ -15,7 +15,7 @@ export const bundlePath: string = fileURLToPath(
 );
 /**
  * The scripts of page and worker, the cipher that the worker loads later, decryption, the check of
- * proofs, and uploads.
+ * proofs, uploads, and the page of a crowd link.
  */
 export const bundleNames = [
   "page.js",
@@ -24,8 +24,14 @@ export const bundleNames = [
   "decrypt.js",
   "check.js",
   "send.js",
+  "crowd.js",
 ] as const;
 export type BundleName = typeof bundleNames[number];
+
+/** The source of a script, from the root of the checkout. */
+export function bundleEntryOf(name: BundleName): string {
+  return `web/${name === "crowd.js" ? "crowd" : "tab"}/${name.replace(/\.js$/, ".ts")}`;
+}
 
 export const decryptPath = "/static/decrypt.js";
 

@@ -20,6 +20,7 @@ import { contentHeaders } from "../http/media_types.ts";
 import { previewKind } from "../http/previews.ts";
 import { encodeCursor, pageLimitMax, pageOf, queryInteger } from "../http/requests.ts";
 import { hasTokenSession } from "../app/login.ts";
+import { answerCrowd, crowdScript, isCrowdRequest, noCrowd } from "./link_crowd.ts";
 import { isLinkVisit } from "./link_request.ts";
 import { archiveOf } from "../rest/archive.ts";
 import { sendFile } from "../rest/file_pull.ts";
@@ -35,6 +36,8 @@ const sortedRows = 250;
 export async function answerRead(visit: LinkVisit): Promise<Response> {
   const { request: { signal }, ports, link, name } = visit;
   const { record, maker } = link;
+  const isFile = name !== "" && !name.endsWith("/") && record?.kind !== "upload";
+  if (!isFile && isCrowdRequest(visit.request)) throw noCrowd("it is not a single file");
   if (record?.kind !== "folder") {
     if (name.endsWith("/")) return await answerList(visit);
     return await answerFile(visit, await fileOfLink(ports, { link, signal }));
@@ -54,6 +57,7 @@ async function answerFile(visit: LinkVisit, file: OpenFile): Promise<Response> {
   if (searchParams.get("view") === "thumbnail") {
     return await thumbnailResponse(file, { request, thumbnails: visit.services.thumbnails });
   }
+  if (isCrowdRequest(request)) return await answerCrowd(visit, file.info);
   if (!isLinkVisit(request)) {
     const headers = {
       ...contentHeaders(name, { download: searchParams.has("download") }),
@@ -73,7 +77,9 @@ async function answerFile(visit: LinkVisit, file: OpenFile): Promise<Response> {
     download: `${pathname}?download=1`,
     seeds: await nameToSeed(visit, cid),
   };
-  return visitorPage(SharePage({ style: styleSheet.text, view }));
+  const script = crowdScript(visit, file.info);
+  const html = SharePage({ style: styleSheet.text, view, crowdScript: script });
+  return visitorPage(html, { request, ...(script && { script, usesWasm: true }) });
 }
 
 async function answerList(visit: LinkVisit): Promise<Response> {

@@ -31,6 +31,7 @@ const linkBody = v.strictObject({
   expires,
   password: v.optional(v.string()),
   bytesMax: v.optional(v.pipe(v.number(), v.safeInteger(), v.minValue(1))),
+  crowd: v.optional(v.boolean()),
 });
 
 /** Adds the routes. */
@@ -107,6 +108,7 @@ function answerOf(link: ListedLink, { config }: Services): Shaped<typeof linkAns
     bytes,
     bytesMax,
     hasPassword,
+    crowd: link.crowd ?? false,
     createdBy: link.maker?.name ?? null,
     createdAt,
     expires: link.expiresAt,

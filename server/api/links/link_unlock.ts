@@ -19,8 +19,8 @@ import { readForm } from "../app/form_fields.ts";
  * for all others. @throws {SkyringError} unauthorized, busy
  */
 export async function answerLocked(
-  { request, link: { id, record }, ports, services }: LinkVisit,
-  { passwords, client }: { readonly passwords: LinkPasswords; readonly client: string },
+  { request, link: { id, record }, ports, services, client }: LinkVisit,
+  passwords: LinkPasswords,
 ): Promise<Response | undefined> {
   const hash = record?.password;
   if (hash === undefined) return undefined;

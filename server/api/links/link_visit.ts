@@ -13,6 +13,8 @@ export interface LinkVisit {
   readonly services: Services;
   readonly ports: LinkPorts;
   readonly link: OpenLink;
+  /** The visitor's network, as clientOf() gives it. */
+  readonly client: string;
   /** The path up to the name, with its slash. */
   readonly root: string;
   /** The rest of the path, decoded. */
@@ -22,9 +24,10 @@ export interface LinkVisit {
 /** A page for somebody without a login. It contains its style, and its `script` if it has one. */
 export function visitorPage(
   html: unknown,
-  { status = 200, script, request }: {
+  { status = 200, script, usesWasm = false, request }: {
     readonly status?: number;
     readonly script?: string;
+    readonly usesWasm?: boolean;
     /** With it, a long page is compressed. */
     readonly request?: Request;
   } = {},
@@ -32,6 +35,7 @@ export function visitorPage(
   const hasTimes = String(html).includes(" UTC");
   const hashes = [script ?? [], hasTimes ? timesScript : []].flat()
     .map((text) => `'sha256-${createHash("sha256").update(text).digest("base64")}'`);
+  if (usesWasm) hashes.push("'wasm-unsafe-eval'");
   const end = hasTimes ? `<script>${timesScript}</script></body>` : "</body>";
   const bytes = new TextEncoder().encode(String(html).replace("</body>", () => end));
   const answer = {

@@ -13,6 +13,7 @@ import type { Connection } from "../http/http_sockets.ts";
 import { statusOf } from "../http/problems.ts";
 import { decodeSegments, nameFromPath, refuseServiceWorker, typeOf } from "../http/requests.ts";
 import { inOtherForm } from "../http/responses.ts";
+import { isCrowdRequest } from "./link_crowd.ts";
 import { routeLinkParts } from "./link_parts.ts";
 import { linkPortsOf } from "./link_ports.ts";
 import { wantsPage } from "./link_request.ts";
@@ -34,10 +35,10 @@ export function routeLinkVisits(app: App, services: Services): void {
   const answer = async (request: Request, connection: Connection): Promise<Response> => {
     try {
       refuseServiceWorker(request.headers);
-      const visit = await visitOf(request, { services, address: partsOf(request.url) });
-      const client = clientOf(request, { ...services, connection });
-      const locked = await answerLocked(visit, { passwords, client });
+      const visit = await visitOf(request, { services, connection, address: partsOf(request.url) });
+      const locked = await answerLocked(visit, passwords);
       if (locked !== undefined) return locked;
+      if (isCrowdRequest(request)) return await answerRead(visit);
       if (visit.link.subject === "upload") return await answerUpload(visit, uploads);
       if (["GET", "HEAD"].includes(request.method)) return await answerRead(visit);
       throw new SkyringError("forbidden", "Cannot make changes: this link is read-only");
@@ -52,9 +53,8 @@ export function routeLinkVisits(app: App, services: Services): void {
     uploads,
     async open({ req, env: connection }) {
       const address = { grant: req.param("grant") ?? "", name: "" };
-      const visit = await visitOf(req.raw, { services, address });
-      const client = clientOf(req.raw, { ...services, connection });
-      if (await answerLocked(visit, { passwords, client }) === undefined) return visit.link;
+      const visit = await visitOf(req.raw, { services, connection, address });
+      if (await answerLocked(visit, passwords) === undefined) return visit.link;
       throw new SkyringError("unauthorized", "Cannot open link: it requires a password");
     },
   });
@@ -78,8 +78,9 @@ export function routeLinkVisits(app: App, services: Services): void {
     handle: async ({ req, env }) => inOtherForm(await answer(req.raw, env)),
   });
   route(app, "POST /s/*", {
-    summary: "The forms of a link's page: its password, or files from a browser without script",
+    summary: "The forms of a link's page, and with view=crowd the reports of its script",
     path,
+    query: { view: text },
     takes: "application/x-www-form-urlencoded",
     statuses: [200, 303],
     access: "public",
@@ -89,8 +90,9 @@ export function routeLinkVisits(app: App, services: Services): void {
 
 async function visitOf(
   request: Request,
-  { services, address: { grant, name } }: {
+  { services, connection, address: { grant, name } }: {
     readonly services: Services;
+    readonly connection: Connection;
     readonly address: ReturnType<typeof partsOf>;
   },
 ): Promise<LinkVisit> {
@@ -99,7 +101,8 @@ async function visitOf(
   const key = await ports.keyOf(linkIdIn(grant) ?? "");
   const opened = openGrant(grant, { name: isLive ? "" : name, key, now: ports.now() });
   const link = await openLink(ports, opened);
-  return { request, services, ports, link, root: `/s/${grant}/`, name };
+  const client = clientOf(request, { ...services, connection });
+  return { request, services, ports, link, client, root: `/s/${grant}/`, name };
 }
 
 function partsOf(url: string): { readonly grant: string; readonly name: string } {

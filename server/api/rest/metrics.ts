@@ -29,6 +29,7 @@ export function routeMetrics(app: App, services: Services): void {
         readyFamily(services),
         ...healthFamilies(services.health.report()),
         ...connectionFamilies(services),
+        ...crowdFamilies(services),
         {
           name: "skyring_http_requests_total",
           help: "HTTP answers by method and status",
@@ -118,6 +119,28 @@ function connectionFamilies({ peers, tabs, relayedBytes }: Services): readonly M
     },
     gauge("skyring_tabs", "Tabs connected to this node", here),
     gauge("skyring_tabs_max", "Tabs that this node lets in at once", tabs.max),
+  ];
+}
+
+function crowdFamilies({ crowds }: Services): readonly MetricFamily[] {
+  const { visitors, finished, savedBytes, nodeBytes } = crowds.totals();
+  return [
+    gauge("skyring_crowd_visitors", "Visitors of crowd links connected to this node", visitors),
+    {
+      name: "skyring_crowd_downloads_total",
+      help: "Downloads that visitors of crowd links have completed",
+      type: "counter",
+      samples: [{ labels: {}, value: finished }],
+    },
+    {
+      name: "skyring_crowd_bytes_total",
+      help: "Bytes that visitors of crowd links report to have received, by source",
+      type: "counter",
+      samples: [
+        { labels: { source: "neighbour" }, value: savedBytes },
+        { labels: { source: "node" }, value: nodeBytes },
+      ],
+    },
   ];
 }
 

@@ -26,7 +26,7 @@ import type { CommonParts } from "./engine_parts.ts";
 import type { NodeControl } from "./node_control.ts";
 import type { NodeEngines } from "./node_engines.ts";
 import { pointersOf, ringFamily } from "./node_ring.ts";
-import { makeTabService } from "./node_tabs.ts";
+import { makeCrowds, makeTabService } from "./node_tabs.ts";
 import { timingFamilies } from "./node_timings.ts";
 import { version } from "../../../shared/base/version.ts";
 import type { NodeTokens } from "./node_tokens.ts";
@@ -153,6 +153,7 @@ function makeServices(options: NodeFacesOptions): Omit<Services, "operations"> {
     health: options.health,
     notifyUrl: config.notify,
     links: engines.links,
+    crowds: makeCrowds(network),
     shareKey: () => network.shareKey(),
     accessKeys: () => network.accessKeys(),
     hasSecret: options.seat.secrets?.[0] !== undefined,

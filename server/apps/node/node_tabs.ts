@@ -1,8 +1,9 @@
 // Connects the parts that serve browser tabs: their connections, the blocks that they hold, and the
-// blocks that they should take.
+// blocks that they should take. The visitors of crowd links are wired here, too.
 
 import { tabsMax } from "../../../shared/base/tab_limits.ts";
 import { systemClock } from "../../platform/work/clock.ts";
+import { Crowds } from "../../engine/links/crowds.ts";
 import { RareBlocks, type RarePorts } from "../../engine/tabs/rare_blocks.ts";
 import { TabBlocks } from "../../engine/tabs/tab_blocks.ts";
 import { TabNames } from "../../engine/tabs/tab_names.ts";
@@ -26,6 +27,20 @@ export function makeTabBlocks(host: Host, exchange: () => BlockDriver): TabBlock
     if (event.kind === "gone") tabs.remove(event.id);
   });
   return tabs;
+}
+
+/** The rooms of crowd links. Their counts reach the other nodes in this node's report. */
+export function makeCrowds({ netmap, report }: Pick<NodeNetwork, "netmap" | "report">): Crowds {
+  const crowds = new Crowds({
+    now: () => performance.now(),
+    elsewhere: () =>
+      netmap.aliveOthers().flatMap((id) => netmap.profileOf(id)?.report?.crowds ?? []),
+  });
+  report.add(() => {
+    const counts = crowds.forReport();
+    return counts.length === 0 ? {} : { crowds: counts };
+  });
+  return crowds;
 }
 
 /** What the HTTP routes of tabs need. */

@@ -11,6 +11,7 @@ import { fileURLToPath } from "node:url";
 import { messageOf } from "../../../shared/base/errors.ts";
 import { toString } from "uint8arrays/to-string";
 import {
+  bundleEntryOf,
   type BundleFile,
   bundleNames,
   bundlePath,
@@ -38,10 +39,11 @@ await Promise.all([
 async function makeTabScripts(): Promise<void> {
   const stamp = stampOf(root, ["shared", "web"]);
   if (stamp === readBundleFile()?.stamp) return;
-  const entries = bundleNames.map((name) => `web/tab/${name.replace(/\.js$/, ".ts")}`);
+  const entries = bundleNames.map(bundleEntryOf);
   await make(bundlePath, ["--platform", "browser", "--minify", ...entries], (folder) => {
     const scripts = bundleNames.map((name) => {
-      const text = Deno.readTextFileSync(join(folder, name));
+      const subfolder = basename(dirname(bundleEntryOf(name)));
+      const text = Deno.readTextFileSync(join(folder, subfolder, name));
       const packed = brotliCompressSync(modules.includes(name) ? text : `(()=>{${text}\n})();`);
       return [name, toString(packed, "base64")] as const;
     });

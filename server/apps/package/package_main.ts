@@ -7,7 +7,7 @@ import { join, resolve } from "node:path";
 import { version } from "../../../shared/base/version.ts";
 import { denoVersion } from "../launch/deno_program.ts";
 import { bundleInto, checkout, emptyFolder } from "./bundled_folder.ts";
-import { bundleNames, bundlePath } from "../../api/app/tab_bundle.ts";
+import { bundleEntryOf, bundleNames, bundlePath } from "../../api/app/tab_bundle.ts";
 
 const folder = resolve(Deno.args[0] ?? join(checkout, "built/skyring"));
 const entries = [
@@ -43,7 +43,7 @@ const changes = [
 await emptyFolder(folder);
 await bundleInto(folder, entries, {
   platform: "deno",
-  others: bundleNames.map((name) => `web/tab/${name.replace(/\.js$/, ".ts")}`),
+  others: bundleNames.map(bundleEntryOf),
 });
 const seen = new Set<RegExp>();
 await adapt(folder);

@@ -39,6 +39,8 @@ const shape = v.object({
   /** The key with which it was made. An older node would drop it from `maker`. */
   makerKey: v.optional(v.string()),
   password: v.optional(v.string()),
+  /** Whether visitors in the same network pass its files to each other. */
+  crowd: v.optional(v.boolean()),
   endedAt: v.optional(v.number()),
 });
 
@@ -59,6 +61,9 @@ export const linkLists = { folder: ownFolders.shares, shape: v.object({}) } as c
 
 /** The feature of all that a node of 0.1.0 would serve wrongly, or not at all. */
 export const linksFeature = "links";
+
+/** The feature of crowd links. An older node would drop `crowd` when it rewrites a record. */
+export const crowdsFeature = "crowds";
 
 /** What somebody may do now. */
 export interface MakerRights {

@@ -13,6 +13,7 @@ import { expiryOfId, linkIdIn, linkPath, newLinkId } from "./link_grant.ts";
 import { type ListedLink, listedLink } from "./link_list.ts";
 import { hashLinkPassword } from "./link_passwords.ts";
 import {
+  crowdsFeature,
   linkLists,
   type LinkPorts,
   type LinkRecord,
@@ -38,6 +39,7 @@ export interface LinkWish {
   readonly password?: string | undefined;
   /** All that may be uploaded through it, in bytes. */
   readonly bytesMax?: number | undefined;
+  readonly crowd?: boolean | undefined;
 }
 
 /** Who asks for a link, with the rights of that request. */
@@ -58,7 +60,7 @@ export async function createLink(
   ports: LinkPorts,
   { wish, maker }: { readonly wish: LinkWish; readonly maker: LinkMaker },
 ): Promise<ListedLink> {
-  const { kind, password, bytesMax } = wish;
+  const { kind, password, bytesMax, crowd } = wish;
   const expiresAt = expiryWithin(maker, wish.expiresAt);
   const createdAt = ports.now();
   checkWish(wish, createdAt);
@@ -67,7 +69,8 @@ export async function createLink(
   const target = kind === "files"
     ? await fixedFiles(ports, { picked, maker, id })
     : await liveFolder(kind, { picked, maker });
-  const isPlain = kind === "files" && password === undefined;
+  const isPlain = kind === "files" && password === undefined && !crowd;
+  if (crowd) await ports.useFeature(crowdsFeature, maker.signal);
   if (!isPlain) await ports.useFeature(linksFeature, maker.signal);
   if (kind === "upload") await keepFolder(target.folder.slice(0, -1), maker.pool);
   const record: LinkRecord = {
@@ -75,6 +78,7 @@ export async function createLink(
     ...target,
     names: picked.picks.slice(0, namesShown),
     bytesMax,
+    crowd: crowd || undefined,
     createdAt,
     maker: maker.user && { id: maker.user.id, name: maker.user.name },
     makerKey: maker.user?.key,
@@ -94,13 +98,16 @@ export async function createLink(
   return { ...await listedLink(ports, { id, value: record }), expiresAt };
 }
 
-function checkWish({ kind, expiresAt, password, bytesMax }: LinkWish, now: number): void {
+function checkWish({ kind, expiresAt, password, bytesMax, crowd }: LinkWish, now: number): void {
   const latest = now + shareLifetimeMsMax;
   if (!(expiresAt > now && expiresAt <= latest)) {
     const text = "Cannot use expires: expected a time in the future, within a year";
     throw new SkyringError("bad_setting", text, { data: { latest } });
   }
   if (password === "") throw new SkyringError("bad_setting", "Cannot use password: it is empty");
+  if (crowd && kind === "upload") {
+    throw new SkyringError("bad_setting", "Cannot use crowd: it applies only to downloads");
+  }
   if (kind === "upload" ? Number.isSafeInteger(bytesMax) && bytesMax !== 0 : !bytesMax) return;
   const why = kind === "upload"
     ? "an upload link needs a size limit"

@@ -1,11 +1,13 @@
 // The links that work, with the order that ends each, and the form for a new one.
 
 import { formatSize } from "../../../shared/base/units.ts";
+import type { CrowdCounts } from "../../../shared/membership/node_report.ts";
+import { CrowdCountsPart } from "./crowd_counts.tsx";
 import type { ShareLink } from "../base/file_view.ts";
-import { Head, Page, type PageProps } from "../base/frame.tsx";
+import { Head, Live, Page, type PageProps } from "../base/frame.tsx";
 import { type FormOutcome, Outcome } from "../base/outcome.tsx";
 import { Section, Until } from "../base/picture.tsx";
-import { LinkDays, LinkPassword, ShareAddress } from "../files/share_box.tsx";
+import { LinkCrowd, LinkDays, LinkPassword, ShareAddress } from "../files/share_box.tsx";
 import { Table } from "../base/table.tsx";
 import { counted, sizeOf } from "../base/words.ts";
 
@@ -17,6 +19,7 @@ interface LinkRow {
   readonly bytes: number;
   readonly bytesMax?: number | undefined;
   readonly hasPassword: boolean;
+  readonly crowd?: boolean | undefined;
   readonly maker?: { readonly name: string } | undefined;
   readonly createdAt: number;
   readonly expiresAt: number;
@@ -31,8 +34,10 @@ export interface LinksView {
   readonly seesAll: boolean;
   /** A link that is new, or was chosen in the list. */
   readonly shown: (LinkRow & { readonly share: ShareLink }) | null;
+  /** The visitors of that link, if it is a crowd link that has had any. */
+  readonly crowd?: CrowdCounts | undefined;
   /** What the form begins with. */
-  readonly form: { readonly kind: string; readonly name: string };
+  readonly form: { readonly kind: string; readonly name: string; readonly crowd?: boolean };
 }
 
 const kinds = [
@@ -59,6 +64,11 @@ export function LinksPage({ view, frame }: PageProps<LinksView & FormOutcome>) {
         <section class="share is-held" aria-labelledby="shown">
           <h2 id="shown" class="said">{titleOf(shown)}</h2>
           <ShareAddress share={shown.share} />
+          {shown.crowd && (
+            <Live part={`/ui/part/crowd?id=${shown.id}`}>
+              <CrowdCountsPart counts={view.crowd} />
+            </Live>
+          )}
         </section>
       )}
       {isAsked && <NewLink view={view} />}
@@ -79,13 +89,13 @@ function titleOf({ names, files, kind }: LinkRow): string {
   return `${kind === "upload" ? "Upload to " : ""}${names.join(", ")}${more}`;
 }
 
-function givesOf({ kind, files, bytes, bytesMax = 0, hasPassword }: LinkRow): string {
+function givesOf({ kind, files, bytes, bytesMax = 0, hasPassword, crowd }: LinkRow): string {
   const gives = {
     files: `${counted(files, "file")}, ${formatSize(bytes)}`,
     folder: "live view of the folder",
     upload: `${counted(files, "file")} received, ${sizeOf(bytes, bytesMax)}`,
   }[kind];
-  return hasPassword ? `${gives}, with password` : gives;
+  return gives + (hasPassword ? ", with password" : "") + (crowd ? ", crowd" : "");
 }
 
 function LinkTable({ view: { items, now, seesAll } }: { readonly view: LinksView }) {
@@ -161,6 +171,7 @@ function NewLink({ view: { form } }: { readonly view: LinksView }) {
           </label>
           <LinkPassword />
         </div>
+        <LinkCrowd isChecked={form.crowd ?? false} />
         <button type="submit" class="btn btn-main">Create link</button>
       </form>
     </Section>

@@ -9,6 +9,8 @@ export interface ShareLink {
   readonly url: string;
   readonly kind: "files" | "folder" | "upload";
   readonly hasPassword: boolean;
+  /** Whether its visitors pass files to each other. */
+  readonly crowd?: boolean | undefined;
   /** Whether its host is a name of this machine alone. */
   readonly isLocal: boolean;
   /** What the visitor has started: a node or a cluster. */

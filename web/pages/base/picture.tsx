@@ -102,8 +102,9 @@ export function CopyField({ label, value }: { readonly label: string; readonly v
 }
 
 /** A picture, film or sound of the pool; nothing for other kinds of files. */
-export function MediaPreview({ kind, name, source, caption }: {
+export function MediaPreview({ kind, name, source, caption, preload = "metadata" }: {
   readonly kind: PreviewKind;
+  readonly preload?: "metadata" | "none";
   readonly name: string;
   readonly source: string;
   readonly caption?: Child;
@@ -112,9 +113,9 @@ export function MediaPreview({ kind, name, source, caption }: {
   const shown = kind === "image"
     ? <img src={source} alt={says} loading="lazy" />
     : kind === "video"
-    ? <video src={source} controls preload="metadata" aria-label={says}></video>
+    ? <video src={source} controls preload={preload} aria-label={says}></video>
     : kind === "audio"
-    ? <audio src={source} controls preload="metadata" aria-label={says}></audio>
+    ? <audio src={source} controls preload={preload} aria-label={says}></audio>
     : null;
   if (shown === null) return null;
   return (

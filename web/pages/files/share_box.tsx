@@ -2,6 +2,7 @@
 // because with one copy a single disk can break the link.
 
 import type { Child } from "hono/jsx";
+import { crowdFileBytesMin } from "../../../shared/base/crowd_limits.ts";
 import { qrCharactersMax, qrCode } from "../../charts/qr_code.ts";
 import { holdersFor } from "./file_holders.ts";
 import type { ShareLink } from "../base/file_view.ts";
@@ -50,6 +51,7 @@ export function ShareBox(
           <LinkDays />
         </label>
         <LinkPassword />
+        {file.size >= crowdFileBytesMin && <LinkCrowd />}
         <button type="submit" class="btn">
           {share === null ? "Create link" : "Create another"}
         </button>
@@ -81,6 +83,21 @@ export function LinkPassword() {
   );
 }
 
+/** The choice that makes a new link a crowd link. */
+export function LinkCrowd({ isChecked = false }: { readonly isChecked?: boolean }) {
+  return (
+    <label class="check for-download">
+      <input type="checkbox" name="crowd" checked={isChecked} />
+      <span>
+        Let visitors pass files to each other.{" "}
+        <span class="soft">
+          For a group in one network: a file of 4 MiB or more crosses their connection about once.
+        </span>
+      </span>
+    </label>
+  );
+}
+
 const linkWords = {
   files: "It always shows this version, even if a file is renamed or changed.",
   folder: "It always shows the folder's current contents.",
@@ -93,6 +110,7 @@ export function ShareAddress({ share }: { readonly share: ShareLink }) {
   return (
     <Address {...share} label="Share link">
       Works until {exactTime(share.expires)} {needs}. {linkWords[share.kind]}
+      {share.crowd && " Visitors in the same network pass files of 4 MiB or more to each other."}
     </Address>
   );
 }

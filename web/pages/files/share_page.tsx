@@ -6,6 +6,7 @@ import { formatSize } from "../../../shared/base/units.ts";
 import type { PreviewKind } from "../base/file_view.ts";
 import { Head } from "../base/frame.tsx";
 import { LonePage } from "../base/lone_page.tsx";
+import { CrowdBox, CrowdButtons } from "./crowd_box.tsx";
 import { iconOf } from "./file_kind.ts";
 import { Icon, PhotoGrid, Tile } from "./photo_grid.tsx";
 import { MediaPreview } from "../base/picture.tsx";
@@ -38,9 +39,16 @@ export interface SharePageView {
 
 /** The whole document. */
 export function SharePage(
-  { style, view }: { readonly style: string; readonly view: SharePageView },
+  { style, view, crowdScript }: {
+    readonly style: string;
+    readonly view: SharePageView;
+    /** With it, visitors can download the file from each other. */
+    readonly crowdScript?: string | undefined;
+  },
 ) {
   const { name, size, cid, expiresAt } = view;
+  // Otherwise each visitor of a crowd would fetch the start of a video over the slow connection.
+  const preload = crowdScript ? "none" : "metadata";
   return (
     <LonePage title={name} style={style} isHidden>
       <main class="main on-page shared">
@@ -50,7 +58,10 @@ export function SharePage(
           says={`${formatSize(size)}. The link works until ${exactTime(expiresAt)}.`}
         >
           <div class="acts">
-            <a class="btn btn-main" href={view.download}>Download</a>
+            {crowdScript && <CrowdButtons />}
+            <a class="btn btn-main" href={view.download} id={crowdScript && "crowd-direct"}>
+              Download
+            </a>
             {view.seeds !== null && (
               <a class="btn" href={`/ui/tab?${new URLSearchParams({ keep: view.seeds })}`}>
                 Seed it from this tab
@@ -58,12 +69,14 @@ export function SharePage(
             )}
           </div>
         </Head>
-        <MediaPreview kind={view.preview} name={name} source={view.bytes} />
+        {crowdScript && <CrowdBox name={name} cid={cid} />}
+        <MediaPreview kind={view.preview} name={name} source={view.bytes} preload={preload} />
         <p class="caption">
           Each block is verified against its hash before it is sent. The file's CID is{" "}
           <code class="hash">{cid}</code>
         </p>
       </main>
+      {crowdScript && <script>{raw(crowdScript)}</script>}
     </LonePage>
   );
 }

@@ -33,6 +33,8 @@ interface Overview {
   readonly past: { readonly ago: number; readonly ring: RingSummary } | null;
   /** What tabs have told about themselves. Some of them may have gone. */
   readonly namedTabs?: readonly NamedTab[];
+  /** The number of visitors of each crowd link that has any. */
+  readonly crowds?: readonly number[];
   /** What the pool would gain by an erasure code, if that is much. */
   readonly gain?: Pick<PolicyPlan, "before" | "after"> | undefined;
 }
@@ -67,7 +69,13 @@ function FirstSteps({ view }: Pick<Overview, "view">) {
 }
 
 /** The part that a poll replaces. */
-export function OverviewPart({ view, headline, past, gain, namedTabs = [] }: Overview) {
+export function OverviewPart(
+  { view, headline, past, gain, namedTabs = [], crowds = [] }: Overview,
+) {
+  const stars = [
+    ...crowds.map((visitors) => ({ name: "Crowd", visitors })),
+    ...ringTabs(view, namedTabs),
+  ];
   return (
     <>
       <section class="sky">
@@ -98,7 +106,7 @@ export function OverviewPart({ view, headline, past, gain, namedTabs = [] }: Ove
               ? <PastRing ring={past.ring} ago={past.ago} />
               : view.ring === null
               ? <EmptyRing />
-              : <RingPicture view={view} ring={view.ring} tabs={ringTabs(view, namedTabs)} />}
+              : <RingPicture view={view} ring={view.ring} tabs={stars} />}
             <LastHour view={view} ago={past?.ago ?? 0} />
           </div>
           <div class="sky-facts facts">
@@ -117,7 +125,7 @@ export function OverviewPart({ view, headline, past, gain, namedTabs = [] }: Ove
           </Section>
           <ReadingTheRing
             ring={past?.ring ?? view.ring}
-            hasTabs={past === null && tabsOf(view.nodes) > 0}
+            hasTabs={past === null && stars.length > 0}
           />
         </div>
       </div>
@@ -135,9 +143,11 @@ function RingPicture(
   const here = shape.arcs.findIndex(({ id }) => id === view.status.id);
   const busy = shape.arcs.filter(({ sign }) => sign !== "seeding")
     .map(({ name, sign }) => `${name} ${sign}`);
+  const visitors = tabs.reduce((sum, { visitors = 0 }) => sum + visitors, 0);
   const title = `The ring: ${counted(shape.arcs.length, "node")}` +
     (busy.length === 0 ? ", all seeding" : `; ${busy.slice(0, 12).join(", ")}`) +
-    (tabs.length === 0 ? "" : `; ${counted(tabsOf(view.nodes), "tab")}`);
+    (tabsOf(view.nodes) === 0 ? "" : `; ${counted(tabsOf(view.nodes), "tab")}`) +
+    (visitors === 0 ? "" : `; ${counted(visitors, "visitor")} in crowds`);
   return (
     <Picture
       svg={ring(shape.arcs, {
@@ -365,7 +375,7 @@ const signWords: readonly (readonly [Sign, string])[] = [
   ["paused", "paused"],
   ["suspect", "not answering"],
   ["dead", "dead"],
-  ["tab", "a browser tab with extra copies"],
+  ["tab", "a browser tab with extra copies, or a link's crowd"],
 ];
 
 /** Explains the signs that the ring has now. */

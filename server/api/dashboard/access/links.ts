@@ -2,15 +2,17 @@
 
 import { linkKinds } from "../../../../shared/api/link_answers.ts";
 import type { ShareLink } from "../../../../web/pages/base/file_view.ts";
+import type { CrowdCounts } from "../../../../shared/membership/node_report.ts";
+import { CrowdCountsPart } from "../../../../web/pages/access/crowd_counts.tsx";
 import { LinksPage, type LinksView } from "../../../../web/pages/access/links.tsx";
 import { endLink, findLink, type ListedLink, listLinks } from "../../../engine/links/link_list.ts";
 import { createLink, type LinkWish } from "../../../engine/links/new_links.ts";
 import { encodeCursor, pageOf, queryInteger } from "../../http/requests.ts";
 import { linkMakerOf, linkPortsOf, ownerOf } from "../../links/link_ports.ts";
-import type { App } from "../../app/routes.ts";
+import { type App, openTo } from "../../app/routes.ts";
 import { type Asked, formPage } from "../base/form_page.ts";
 import { linkTo } from "../base/address.ts";
-import type { Ui } from "../base/page_routes.ts";
+import { part, type Ui } from "../base/page_routes.ts";
 
 const dayMs = 86_400_000;
 
@@ -24,6 +26,11 @@ export function routeLinkPage(app: App, ui: Ui): void {
     done: { ended: "The link was revoked and no longer works." },
     render: async ({ frame, outcome, ...asked }) =>
       LinksPage({ frame, view: { ...outcome, ...await viewOf(ui, asked) } }),
+  });
+  openTo(app, "member").get("/ui/part/crowd", async ({ req }) => {
+    const asked = { id: req.query("id") ?? "", ...ownerOf(services) };
+    const { id } = await findLink(linkPortsOf(services), asked);
+    return part(req.raw, CrowdCountsPart({ counts: crowdOf(ui, id) }));
   });
   form("/ui/links", async ({ fields, request }) => {
     const kind = linkKinds.find((one) => one === fields.get("kind")) ?? "files";
@@ -42,7 +49,7 @@ export function routeLinkPage(app: App, ui: Ui): void {
   });
 }
 
-/** Creates a link with the `days` and the `password` of a form. @throws as createLink() */
+/** Creates a link with the `days`, `password` and `crowd` of a form. @throws as createLink() */
 export async function linkByForm(
   ui: Ui,
   { request, fields, ...what }: Pick<LinkWish, "kind" | "names" | "bytesMax"> & {
@@ -53,8 +60,10 @@ export async function linkByForm(
   const { services } = ui;
   const days = queryInteger(fields.get("days") ?? "", { name: "days", min: 1, max: 365 });
   const password = fields.get("password") || undefined;
+  // The form hides the checkbox for an upload link, but still sends it.
+  const crowd = fields.has("crowd") && what.kind !== "upload";
   const link = await createLink(linkPortsOf(services), {
-    wish: { ...what, password, expiresAt: services.now() + days * dayMs },
+    wish: { ...what, password, crowd, expiresAt: services.now() + days * dayMs },
     maker: linkMakerOf(services, request.signal),
   });
   return withAddress(link, { ui, request });
@@ -64,8 +73,12 @@ function withAddress(
   link: ListedLink,
   { ui, request }: { readonly ui: Ui; readonly request: Request },
 ): ListedLink & { readonly share: ShareLink } {
-  const { url, kind, hasPassword, expiresAt: expires } = link;
-  return { ...link, share: { ...linkTo(url, request, ui), kind, hasPassword, expires } };
+  const { url, kind, hasPassword, crowd, expiresAt: expires } = link;
+  return { ...link, share: { ...linkTo(url, request, ui), kind, hasPassword, crowd, expires } };
+}
+
+function crowdOf({ services }: Ui, id: string | null): CrowdCounts | undefined {
+  return services.crowds.inPool().find(({ link }) => link === id);
 }
 
 async function viewOf(ui: Ui, { request, fields }: Asked): Promise<LinksView> {
@@ -81,7 +94,9 @@ async function viewOf(ui: Ui, { request, fields }: Asked): Promise<LinksView> {
     shown: id === null
       ? null
       : withAddress(await findLink(ports, { id, ...owner }), { ui, request }),
+    crowd: crowdOf(ui, id),
     form: {
+      crowd: fields.has("crowd"),
       kind: fields.get("kind") ?? "files",
       name: fields.get("name") ?? fields.get("folder") ?? "",
     },

@@ -29,7 +29,8 @@ export function routeOverview(app: App, ui: Ui): void {
     const gain = services.policies.known().suggestion;
     const past = ring === undefined ? null : { ago, ring };
     const namedTabs = services.tabs.named();
-    return { view, headline: steady(headlineOf(view), view.now), past, gain, namedTabs };
+    const crowds = services.crowds.inPool().map(({ visitors }) => visitors).filter(Boolean);
+    return { view, headline: steady(headlineOf(view), view.now), past, gain, namedTabs, crowds };
   };
   route(app, "GET /", {
     summary: "The dashboard",

@@ -10,6 +10,7 @@ import {
   parseSize,
   sizeAdvice,
 } from "../../../../shared/base/units.ts";
+import { crowdFileBytesMin } from "../../../../shared/base/crowd_limits.ts";
 import type { LinkInfo } from "../../../../web/client/links.ts";
 import { misuse } from "../base/cli_failure.ts";
 import { remarkOnExpiry } from "./key_reports.ts";
@@ -23,14 +24,15 @@ const rightFlags = ["with", "with-group", "write", "end"];
 /** The verb `share`. */
 export const shareVerb: Verb = {
   group: "Sharing and access",
-  usage:
-    "share [--for TIME] [--password | --password-file FILE] [--follow | --upload SIZE] NAME... | " +
+  usage: "share [--for TIME] [--password | --password-file FILE] [--crowd] " +
+    "[--follow | --upload SIZE] NAME... | " +
     "share --with USER | --with-group GROUP [--write | --end] FOLDER",
   help: "creates a link to files or folders (FOLDER/), or shares a folder with users",
   examples: [
     "share --for 7d photo.jpg",
     "share a.txt b.txt photos/",
     "share --follow --password photos/",
+    "share --crowd lecture.mp4",
     "share --upload 2GB inbox/",
     "share --with ben --write anna/trip",
   ],
@@ -40,6 +42,7 @@ export const shareVerb: Verb = {
     expires: "value",
     follow: "switch",
     upload: "value",
+    crowd: "switch",
     ...passwordFlags,
     with: "value",
     "with-group": "value",
@@ -51,6 +54,7 @@ export const shareVerb: Verb = {
     "--expires TIME": "alias for --for",
     "--follow": "shares a live view of a folder with any number of files",
     "--upload SIZE": "accepts uploads to a folder, up to this total size",
+    "--crowd": "lets browsers in the same network pass files to each other",
     "--password": "prompts for a password to protect the link",
     "--password-file FILE": "reads that password from a file",
     "--with USER": "grants a user read access, without a link",
@@ -85,17 +89,22 @@ async function share(command: Command): Promise<void> {
   const names = live?.names ?? operands.map((one) => one.endsWith("/") ? one : checkedName(one));
   const [name = ""] = names;
   const what = names.length === 1 && !name.endsWith("/") ? { name } : { names };
+  const crowd = flags.has("crowd") || undefined;
+  if (crowd && flags.has("upload")) throw misuse("Cannot use --crowd together with --upload");
   const password = newPassword(command, "Password of the link");
   // Only the first route tells the CID, which scripts read with --json.
-  const [path, wish] = live === undefined && password === undefined
+  const [path, wish] = live === undefined && password === undefined && !crowd
     ? ["/api/shares", what]
-    : ["/api/links", { names, ...live, password }];
+    : ["/api/links", { names, ...live, password, crowd }];
   const json = { ...wish, expires: Date.now() + ms };
   const answer = await client.json("POST", path, { json }).catch(async (error) => {
     throw await orFolder(client, { name, error, advice: `share ${name}/` });
   });
   const link = linkIn(answer, client);
   remarkOnExpiry(terminal, { asked: json.expires, got: answer.expires });
+  if (crowd && live === undefined && Number(answer.bytes) < crowdFileBytesMin) {
+    terminal.remark("--crowd has no effect here: files below 4 MiB are always downloaded directly");
+  }
   terminal.say(link);
   terminal.give({ ...answer, link, ...("name" in what ? { name: encodeName(name) } : what) });
 }
@@ -156,6 +165,7 @@ function rowOf(link: LinkInfo): string[] {
     kind === "upload" && `uploads, ${formatSize(bytes)} of ${formatSize(bytesMax ?? 0)}`,
     kind === "files" && files > 1 && formatCount(files, "file"),
     link.hasPassword && "password",
+    link.crowd && "crowd",
   ].filter(Boolean).join(", ");
   const what = link.names.join(" ") + (notes && ` (${notes})`);
   return [link.id, timeText(link.expires), link.createdBy ?? "admin token", what];

@@ -1,0 +1,78 @@
+// The two requests that the page of a crowd link makes at the file's address: `GET ?view=leaves`
+// and `POST ?view=crowd`. Both come after the checks that a download of the file would pass.
+
+import { crowdReportShape, type LeafList } from "../../../shared/api/crowd_answers.ts";
+import { SkyringError } from "../../../shared/base/errors.ts";
+import { KiB } from "../../../shared/base/limits.ts";
+import { crowdFileBytesMin, crowdLeavesMax } from "../../../shared/base/crowd_limits.ts";
+import { piecesOf } from "../../engine/blocks/dag_blocks.ts";
+import type { FileInfo } from "../../engine/files/pool.ts";
+import { readTabBundle } from "../app/tab_bundle.ts";
+import { readJson } from "../http/requests.ts";
+import { jsonResponse } from "../http/responses.ts";
+import type { LinkVisit } from "./link_visit.ts";
+
+type SharedFile = Pick<FileInfo, "cid" | "size">;
+
+/** Fits a session description for the parent and for each child. */
+const reportBytesMax = 32 * KiB;
+
+/** Whether a request is one of those two. */
+export function isCrowdRequest({ method, url }: Request): boolean {
+  const view = new URL(url).searchParams.get("view");
+  return method === "POST" ? view === "crowd" : view === "leaves";
+}
+
+/** The script for the page of a file; undefined if its visitors download it directly. */
+export function crowdScript(visit: LinkVisit, file: SharedFile): string | undefined {
+  const script = hasCrowd(visit, file) ? readTabBundle()?.get("crowd.js") : undefined;
+  return script && new TextDecoder().decode(script.plain);
+}
+
+/** Answers either request. @throws {SkyringError} bad_request, precondition_failed, busy */
+export async function answerCrowd(visit: LinkVisit, file: SharedFile): Promise<Response> {
+  const { request, services, link, client: network } = visit;
+  if (!hasCrowd(visit, file)) throw noCrowd("this link does not enable one for it");
+  const headers = { "cache-control": "private, no-store" };
+  if (request.method !== "POST") return jsonResponse(await listLeaves(visit, file), { headers });
+  const report = await readJson(request, crowdReportShape, reportBytesMax);
+  if (report.cid !== file.cid) {
+    throw new SkyringError("precondition_failed", "Cannot join the crowd: the file has changed");
+  }
+  const orders = await services.crowds.exchange({
+    link: link.id,
+    network,
+    report,
+    fileBytes: file.size,
+    countLeaves: async () => (await listLeaves(visit, file)).leaves.length,
+    signal: request.signal,
+  });
+  return jsonResponse(orders, { headers });
+}
+
+/** The error for a crowd request at an address that has no crowd. */
+export function noCrowd(reason: string): SkyringError {
+  return new SkyringError("bad_request", `Cannot download this in a crowd: ${reason}`);
+}
+
+function hasCrowd({ link }: LinkVisit, { size }: SharedFile): boolean {
+  return link.record?.crowd === true && size >= crowdFileBytesMin;
+}
+
+async function listLeaves(
+  { services: { pool }, request: { signal } }: LinkVisit,
+  { cid, size }: SharedFile,
+): Promise<LeafList> {
+  const leaves: LeafList["leaves"][number][] = [];
+  let innerBlocks = 0;
+  for await (const block of piecesOf({ root: cid, size }, (inner) => pool.block(inner, signal))) {
+    if (block.kind === "leaf") leaves.push({ cid: block.cid, size: block.size });
+    else innerBlocks += 1;
+    if (Math.max(leaves.length, innerBlocks) > crowdLeavesMax) throw noCrowd("it is too large");
+  }
+  // A file that was imported from IPFS may store bytes in its inner blocks.
+  if (leaves.reduce((sum, leaf) => sum + leaf.size, 0) !== size) {
+    throw noCrowd("its blocks are not raw leaves");
+  }
+  return { cid, leaves };
+}

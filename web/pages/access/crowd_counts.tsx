@@ -1,0 +1,30 @@
+// The visitors of a crowd link and the traffic that they have saved, on the link's page.
+
+import { formatSize } from "../../../shared/base/units.ts";
+import { percent } from "../../../shared/base/words.ts";
+import type { CrowdCounts } from "../../../shared/membership/node_report.ts";
+import { whole } from "../base/words.ts";
+
+/** The part that a poll replaces. `counts` is undefined until a visitor has come. */
+export function CrowdCountsPart({ counts }: { readonly counts: CrowdCounts | undefined }) {
+  const { visitors = 0, finished = 0, savedBytes = 0, nodeBytes = 0 } = counts ?? {};
+  const share = savedBytes === 0 ? "" : ` (${percent(savedBytes / (savedBytes + nodeBytes))})`;
+  return (
+    <>
+      <dl class="kv">
+        <dt>Visitors now</dt>
+        <dd>{whole(visitors)}</dd>
+        <dt>Completed downloads</dt>
+        <dd>{whole(finished)}</dd>
+        <dt>Traffic saved</dt>
+        <dd>{formatSize(savedBytes)}{share}</dd>
+        <dt>Sent by nodes</dt>
+        <dd>{formatSize(nodeBytes)}</dd>
+      </dl>
+      <p>
+        As reported by the visitors' browsers since the nodes started. Direct downloads are not
+        counted.
+      </p>
+    </>
+  );
+}

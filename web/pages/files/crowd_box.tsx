@@ -1,0 +1,56 @@
+// What the page of a crowd link adds to a file's page. It stays hidden until its script
+// (web/crowd/crowd.ts) has found that the browser can take part.
+
+/** The buttons before the plain download. */
+export function CrowdButtons() {
+  return (
+    <>
+      <button
+        class="btn btn-main"
+        type="button"
+        id="crowd-start"
+        aria-describedby="crowd-terms"
+        hidden
+      >
+        Download
+      </button>
+      <button class="btn" type="button" id="crowd-save" hidden>Save again</button>
+    </>
+  );
+}
+
+/** What will happen, and then the progress. */
+export function CrowdBox({ name, cid }: { readonly name: string; readonly cid: string }) {
+  return (
+    <section
+      class="share crowd"
+      id="crowd-box"
+      aria-label="Download"
+      data-name={name}
+      data-cid={cid}
+      hidden
+    >
+      <h2 id="crowd-status" aria-live="polite"></h2>
+      <progress id="crowd-bar" value="0" aria-label="Progress" hidden></progress>
+      <dl class="kv" id="crowd-figures" hidden>
+        <dt>Verified</dt>
+        <dd id="crowd-done"></dd>
+        <dt>From neighbours</dt>
+        <dd id="crowd-neighbours"></dd>
+        <dt>From the server</dt>
+        <dd id="crowd-node"></dd>
+        <dt>Passed on to</dt>
+        <dd id="crowd-served"></dd>
+      </dl>
+      <p id="crowd-terms">
+        When you click “Download”, people in your network who have this link connect to this device,
+        and you pass the file to each other while this page is open. This browser keeps a temporary
+        copy until you delete it here or use a similar link later. A direct download connects to
+        nobody else.
+      </p>
+      <div class="acts">
+        <button class="btn" type="button" id="crowd-stop" hidden>Stop</button>
+      </div>
+    </section>
+  );
+}
