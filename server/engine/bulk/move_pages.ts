@@ -94,6 +94,7 @@ export async function followRemovals(
   { after, move, ...pair }: Pair & { readonly after: string | undefined; readonly move: MoveTimes },
 ): Promise<string | null> {
   const { pool, names, signal } = work;
+  if (after === undefined) await pool.find([]); // This brings the catalog up to date.
   const range = { prefix: pair.from, after: after === undefined ? undefined : fileKey(after) };
   const { entries, next } = readRange(names.catalog, { ...range, kind: "file" });
   const removed = entries.flatMap(({ key: { name: from }, value }) => {

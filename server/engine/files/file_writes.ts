@@ -88,6 +88,11 @@ interface Source extends Pick<Stored, "brought" | "restoresLabels" | "origin"> {
   readonly prepare?: (() => Promise<unknown>) | undefined;
 }
 
+interface CheckedWrite extends PushOptions {
+  /** Checks the condition only when the name is written, which saves a quorum read. */
+  readonly checksLate?: boolean;
+}
+
 type Writes = Pick<Pool, "push" | "copy" | "rename" | "restore" | "adopt" | "join" | "checkWrite">;
 
 /** The part of the pool that writes files. `pool.open` finds the versions that buckets keep. */
@@ -202,14 +207,17 @@ async function assertNotOverheld(ports: WritePorts, name: string): Promise<void>
   throw new SkyringError("full", text, { data: { bucket, quota, held: true } });
 }
 
-/** The source of a rename, as the deciders of the old name have it now. */
+/** The source of a rename, with the earlier versions of its old name. */
 async function renamed(
   ports: WritePorts,
-  from: { readonly name: string; readonly cid: Cid },
+  from: Parameters<Pool["rename"]>[0],
   { name, isClaimed }: Parameters<Pool["rename"]>[1],
 ): Promise<Source> {
   if (isOwnRecord(from.name)) throw ownNameRefused(from.name);
-  const { value } = await readRecord(ports, from.name);
+  // The caller has just read the record, and deletes the old name only if it is still the same.
+  const known = ports.catalog.get(fileKey(from.name))?.value;
+  const isKnown = !isClaimed && known !== undefined && known.stamp[0] === from.modifiedAt;
+  const value = isKnown ? known : (await readRecord(ports, from.name)).value;
   const entry = decodeEntry(value);
   const { current: file, changedAt, expiring: brought } = entry;
   if (file === undefined) throw notFound(from.name);
@@ -240,7 +248,9 @@ function noteClaim({ claims, catalog }: WritePorts, cid: Cid, claim: Claim): boo
 function link(ports: WritePorts, source: Source, options: NameOptions): Promise<PushResult> {
   const { cid, fields, like, entry, brought, isCounted, origin } = source;
   const bytes = entry?.current?.cid === cid ? entry.current.size : 0;
-  return write(ports, { ...options, isCounted, bytes }, async () => {
+  // Jobs choose their names from a list, and an early refusal would spare them no upload.
+  const checksLate = options.condition?.kind === "judged";
+  return write(ports, { ...options, isCounted, bytes, checksLate }, async () => {
     const form = await formFor(ports, { ...options, cid, like, entry });
     const linking = { cid, replicas: form.replicas, need: form.need, signal: options.signal };
     const { size, need, blocks, chunkBytes, ...copies } = await linkContent(ports, linking);
@@ -264,7 +274,7 @@ function link(ports: WritePorts, source: Source, options: NameOptions): Promise<
 /** Checks, lets `store` bring the blocks to their holders, and decides the name. */
 async function write(
   ports: WritePorts,
-  options: PushOptions & Pick<QuotaWrite, "bytes" | "isCounted">,
+  options: CheckedWrite & Pick<QuotaWrite, "bytes" | "isCounted">,
   store: (reservation: Reservation) => Promise<Stored>,
 ): Promise<PushResult> {
   const { name, partOf } = options;
@@ -291,13 +301,12 @@ async function write(
 }
 
 /** Refuses a write before its content is stored, if it would be refused afterwards. */
-async function assertMayWrite(ports: WritePorts, options: PushOptions): Promise<void> {
+async function assertMayWrite(ports: WritePorts, options: CheckedWrite): Promise<void> {
   const { name, lock, signal, condition, request } = options;
   assertFreeToUse(ports, name);
   await ports.assertReadable();
   ports.assertWritable();
-  // An undo stores no content that an early refusal would spare.
-  if (condition === undefined || options.isRoutine) {
+  if (condition === undefined || options.checksLate) {
     await ports.records.assertDecidable(fileKey(name));
   } else {
     const { value, last, stale, requests } = await ports.records.read(fileKey(name));

@@ -345,7 +345,7 @@ export interface Pool {
    * `renamed` then deletes the old name. With `isClaimed`, a client sends that in a later request.
    */
   rename(
-    from: Pick<FileInfo, "name" | "cid">,
+    from: Pick<FileInfo, "name" | "cid"> & Partial<Pick<FileInfo, "modifiedAt">>,
     options: NameOptions & { readonly isClaimed?: boolean },
   ): Promise<PushResult>;
   /** Makes a version that a name keeps, also in the trash, its present file again. */
