@@ -60,6 +60,32 @@ Deno.test("rights stay while a file cannot move, and a change meanwhile counts f
     assert.equal(await statusFor(carl, `${pair.to}short`), 403);
   }));
 
+for (const stage of ["rename", "remove"] as const) {
+  Deno.test(`a share that is renewed before a rename's first ${stage} is kept`, async () => {
+    const pair = { from: "anna/trip/", to: "anna/rome/" };
+    for (const folder of [pair.from, pair.to]) {
+      await withOffice(async ({ anna, attached, ports: { pool } }) => {
+        const share = async (folder: string, access: string) => {
+          const body = { folder, user: "carl", access };
+          const { status, text } = await anna("PUT /api/rights", { body });
+          assert.ok(status < 300, text);
+        };
+        await anna("PUT /api/files/anna/trip/a", { body: "a" });
+        await share(pair.from, "write");
+        const original = { [stage]: pool[stage] };
+        pool[stage] = () => Promise.reject(new Error("killed"));
+        assert.equal((await rename(anna, pair)).status, 500);
+        Object.assign(pool, original);
+        await share(pair.to, "none");
+        await share(folder, "write");
+        assert.deepEqual((await rename(anna, pair)).json.stayed, []);
+        const shares = (await attached("anna/")).filter((line) => line.includes("carl"));
+        assert.deepEqual(shares, ["anna/rome/ user carl may write"], folder);
+      });
+    }
+  });
+}
+
 Deno.test("a rename that breaks off after any write opens nothing, and the same order ends it", async () => {
   for (let writes = 0, hasBroken = true; hasBroken; writes++) {
     await withOffice(async (office) => {

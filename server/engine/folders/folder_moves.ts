@@ -298,6 +298,8 @@ async function end({ work, folder, rename }: Moving): Promise<void> {
   const { source } = await readMarks(pool, folder);
   if (source === undefined || hasFolderFailed(tally)) await unmark(pool, folder.from);
   else {
+    // Somebody may have shared the old name while its files were being deleted.
+    await rename?.releaseAccess();
     await rename?.releaseSettings();
     // The old marker goes last, because it tells that the move is unfinished.
     await removeOldName(pool, { file: source, movedTo: undefined, signal, unlocks });

@@ -92,6 +92,8 @@ export interface OtherName {
   readonly folder: string;
   /** Whether this is the name that the folder is getting, rather than the one it is losing. */
   readonly isNew: boolean;
+  /** Whether all files have their new names, so that the old name is losing its permissions. */
+  readonly hasAllFiles: boolean;
 }
 
 /**
@@ -112,7 +114,8 @@ export async function otherNamesOf(
       ? await isMoveUnfinished(pool, { from, to })
       : movedAt === undefined;
     if (!isUnfinished) continue;
-    names.push({ folder: renamed(folder, isNew ? { from, to } : { from: to, to: from }), isNew });
+    const other = renamed(folder, isNew ? { from, to } : { from: to, to: from });
+    names.push({ folder: other, isNew, hasAllFiles: movedAt !== undefined });
   }
   return names;
 }

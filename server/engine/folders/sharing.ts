@@ -108,11 +108,11 @@ export async function changeRight(ports: FolderPorts, order: RightOrder): Promis
   }
   const holder: Holder = { kind: user === undefined ? "group" : "user", name };
   const grants = await grantsOf(ports, holder);
-  const others = access === "write" ? [] : await otherNamesOf(ports, folder);
+  const others = await otherNamesOf(ports, folder);
   const edit = (known: Grants): Grants => {
     assertAllowed(known.find((grant) => grant.folder === folder));
     const next = withGrants(known, [
-      ...copiesOf(known, { caller, folder, others }).map((copy) => ({ ...copy, access })),
+      ...copiesOf(known, { caller, folder, others, access }).map((copy) => ({ ...copy, access })),
       { folder, access, isShared: owns(caller, folder) },
     ]);
     if (next.length <= known.length || !owns(caller, folder) || hasRoom(next)) return next;
@@ -150,19 +150,19 @@ export async function withOtherNames<Change extends Pick<UserChange, "grants">>(
   for (const { access, ...given } of change.grants) {
     const folder = folderOfRight(given.folder);
     if (access !== "none") await settleRevocation(ports, { holder, folder, grants });
-    if (access === "write") continue;
     const others = await otherNamesOf(ports, folder);
-    const copies = copiesOf(grants, { caller: ports.caller, folder, others });
+    const copies = copiesOf(grants, { caller: ports.caller, folder, others, access });
     added.push(...copies.map((copy) => ({ folder: copy.folder, access })));
   }
   // The admin's own entries come last, so they take precedence.
   return { ...change, grants: [...added, ...change.grants] };
 }
 
-/** The holder's permissions on the other names of a folder that the caller may change with it. */
+/** The other names of a folder whose permissions change with its own, during a rename. */
 function copiesOf(
   grants: Grants,
-  { caller, folder, others }: {
+  { caller, folder, others, access }: {
+    readonly access: GrantChange["access"];
     readonly caller: Caller;
     readonly folder: string;
     readonly others: readonly OtherName[];
@@ -171,7 +171,14 @@ function copiesOf(
   const hasShare = grants.some((grant) => grant.folder === folder && grant.isShared);
   return others.flatMap((other) => {
     const copy = grants.find((grant) => grant.folder === other.folder);
-    if (copy === undefined) return [];
+    if (copy === undefined) {
+      // The rename takes a permission that only one name has for a revoked one.
+      const isShared = owns(caller, other.folder);
+      const isNeeded = access !== "none" && (other.isNew || !other.hasAllFiles);
+      return isNeeded && (isShared || caller.role === "admin")
+        ? [{ folder: other.folder, isShared }]
+        : [];
+    }
     const isShared = copy.isShared === true;
     // The copy of a share in another top folder is stored as a permission from an admin.
     const isOfShare = topOf(other.folder) === topOf(folder) ? isShared : other.isNew && hasShare;
