@@ -7,6 +7,10 @@ import { answer, bytes, count, listOf, type Shaped, text, texts, time } from "./
 export const atHeader = "skyring-at";
 
 const change = {
+  id: v.optional(v.pipe(text, v.description("Identifies the change within its folder"))),
+  grade: v.optional(v.pipe(text, v.description("encrypted, or ordinary without such signs"))),
+  until: time,
+  undoneAt: v.nullable(time),
   since: time,
   lastAt: time,
   files: count,
@@ -14,13 +18,13 @@ const change = {
   replaced: count,
   renamed: count,
   deleted: count,
-  by: v.nullable(v.pipe(text, v.description("The user or key that made most of the changes"))),
+  by: v.nullable(v.pipe(text, v.description("The user or key that made the change"))),
 };
 
-/** The top folders whose earlier versions are held. */
+/** The held top folders. Each repeats the fields of its most urgent change, which comes first. */
 export const holdListAnswer = answer(
   "HoldList",
-  listOf(v.object({ folder: text, ...change, until: time, undoneAt: v.nullable(time) })),
+  listOf(v.object({ folder: text, ...change, changes: v.optional(v.array(v.object(change))) })),
 );
 
 const group = v.object({ files: count, bytes, names: v.pipe(texts, v.description("The first")) });

@@ -15,7 +15,7 @@ import { jobProblems } from "./job_problems.ts";
 import { singleRelays } from "./link_problems.ts";
 import { memberProblems } from "./member_problems.ts";
 import { nodeProblems, ownProblems, unreadyProblems } from "./node_problems.ts";
-import { type HealthReport, type Problem, problem, problemCodes } from "./problem.ts";
+import { type HealthReport, isCalmChange, type Problem, problem, problemCodes } from "./problem.ts";
 import { roomOf } from "./room.ts";
 import { surveyOf } from "./survey.ts";
 
@@ -41,7 +41,7 @@ export function healthOf(facts: PoolFacts): HealthReport {
   const problems = [...found, ...unready, ...holdProblems(facts.holds ?? [])].sort(byRank);
   return {
     status: problems[0]?.severity ?? "ok",
-    summary: problems[0]?.message ?? wellSummary(pool, accepted),
+    summary: problems.find((one) => !isCalmChange(one))?.message ?? wellSummary(pool, accepted),
     problems,
     accepted,
     expelled: facts.expelled.filter(({ epoch }) => !isEpochAccepted(facts, epoch))
@@ -68,5 +68,7 @@ function starting({ self, roster, settled }: PoolFacts): Problem {
 }
 
 function byRank(one: Problem, other: Problem): number {
-  return problemCodes.indexOf(one.code) - problemCodes.indexOf(other.code);
+  const rank = (problem: Problem) =>
+    isCalmChange(problem) ? problemCodes.length : problemCodes.indexOf(problem.code);
+  return rank(one) - rank(other);
 }

@@ -1,24 +1,39 @@
-// The problem of a top folder whose earlier versions are held after a mass change.
+// The problems of mass changes: a warning if the files look encrypted, and otherwise a notice.
 
-import { type Hold, holdWords, utcText } from "../undo/hold.ts";
+import {
+  acceptCommand,
+  type Hold,
+  holdWords,
+  isAlarm,
+  undoCommand,
+  utcText,
+  verdictWords,
+} from "../undo/hold.ts";
 import { type Problem, problem } from "./problem.ts";
 
-/** One problem for each hold. */
+/** One problem for each change. */
 export function holdProblems(holds: readonly Hold[]): Problem[] {
-  return holds.map((hold) => {
-    const { folder, since, until, undoneAt } = hold;
-    const word = (text: string) =>
-      /^[\w./@:-]+$/.test(text) ? text : `'${text.replaceAll("'", `'\\''`)}'`;
-    const restore = `skyring restore ${word(`${folder}@${new Date(since - 1).toISOString()}`)}`;
-    const accept = `skyring holds --accept ${word(folder)}`;
-    return problem("mass_change", {
-      files: [folder],
-      message: `${holdWords(hold)}.${undoneAt === null ? "" : " That was undone."}`,
-      action: `The pool keeps the earlier versions until ${utcText(until)}, even if it gets ` +
-        (undoneAt === null
-          ? `full. Undo the change with \`${restore}\`, or accept it with \`${accept}\`. If ` +
-            "the change also created new files, add `--trash-newer` to the restore."
-          : `full. If the files are correct, release the hold with \`${accept}\`.`),
-    });
-  });
+  return holds.map((hold) => ({
+    ...problem("mass_change", {
+      files: [hold.folder],
+      message: `${holdWords(hold)}.${verdictWords(hold)}`,
+      action: `The pool keeps the earlier versions until ${utcText(hold.until)}, even if it gets ` +
+        `full. ${adviceOn(hold)}`,
+    }),
+    ...!isAlarm(hold) && { severity: "info" },
+    // A change that 0.5.0 has recorded was posted without an id, and must not be posted again.
+    ...hold.grade !== undefined && { id: hold.id },
+  }));
+}
+
+function adviceOn(hold: Hold): string {
+  const [undo, accept] = [undoCommand(hold), acceptCommand(hold)];
+  if (hold.undoneAt !== null) {
+    return `If the files are correct, release the hold with \`${accept}\`.`;
+  }
+  return isAlarm(hold)
+    ? `Revoke the key that was used, and undo the change with \`${undo}\`. If it was intended, ` +
+      `accept it with \`${accept}\`.`
+    : `If the change was a mistake, undo it with \`${undo}\`. To release the hold early, run ` +
+      `\`${accept}\`.`;
 }

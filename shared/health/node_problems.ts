@@ -12,7 +12,7 @@ import { namesOf, type Survey, verbFor } from "./survey.ts";
 const metadataLowShare = 0.8;
 const diskAction = "Free some space on that disk, or delete files and run `skyring trash --empty`.";
 /** A disk that damaged blocks stays suspect for a day after their repair. */
-const badBlocksMs = 24 * 3_600_000;
+export const badBlocksMs = 24 * 3_600_000;
 
 /** The message and the action, if the node has this problem. */
 type Rule = (node: MemberFacts, pool: Survey) => readonly [string, string] | undefined;

@@ -7,13 +7,15 @@
 // better than silence.
 
 import { sha256Text, toHex } from "../base/hash.ts";
-import type { Problem } from "./problem.ts";
+import { isCalmChange, type Problem } from "./problem.ts";
 
 /** A problem must last this long to be posted, and be gone this long to count as ended. */
 const steadyMs = 10_000;
 const keyLength = 6;
 /** The keys must fit in a profile. Further problems wait until some have ended. */
 const postedMax = 24;
+/** Calm notices last for days, and must leave room for warnings. */
+const calmPostedMax = postedMax / 2;
 
 /** Another member that posts to the same address. */
 export interface Poster {
@@ -85,8 +87,10 @@ export class Notices {
       if (this.#posted.has(key)) {
         const isCounted = ["copies_missing", "blocks_unavailable"].includes(problem.code);
         if (isOn || isUnsure || (isCounted && isCounting)) continue;
-        notices.push({ key, event: "resolved", problem });
-      } else if (isOn && isFirst && !elsewhere.has(key) && this.#posted.size < postedMax) {
+        // Nothing was wrong, or the change has turned into an alarm: neither is a resolution.
+        if (isCalmChange(problem)) this.#posted.delete(key);
+        else notices.push({ key, event: "resolved", problem });
+      } else if (isOn && isFirst && !elsewhere.has(key) && this.#hasRoomFor(problem, notices)) {
         if (!isApart || problem.code === "no_quorum") {
           notices.push({ key, event: "problem", problem });
         }
@@ -99,6 +103,11 @@ export class Notices {
   delivered({ key, event, problem }: Notice): void {
     if (event === "problem") this.#posted.set(key, problem);
     else this.#posted.delete(key);
+  }
+
+  #hasRoomFor(problem: Problem, due: readonly Notice[]): boolean {
+    const calm = [...this.posted(), ...due.map((one) => one.problem)].filter(isCalmChange).length;
+    return this.#posted.size < postedMax && (!isCalmChange(problem) || calm < calmPostedMax);
   }
 
   #observe({ now, problems, others }: NoticeMoment): void {
@@ -132,7 +141,7 @@ export class Notices {
 }
 
 function isWorthPosting({ severity, code }: Problem): boolean {
-  return severity !== "info" && code !== "notify_failed";
+  return code === "mass_change" || severity !== "info" && code !== "notify_failed";
 }
 
 /** Problems of the whole pool stay the same problem while the nodes that they name change. */
@@ -151,9 +160,9 @@ const poolCodes: ReadonlySet<string> = new Set([
   "single_relay",
 ]);
 
-function keyOf({ code, nodes, files }: Problem): string {
+function keyOf({ code, id, nodes, files }: Problem): string {
   const ids = poolCodes.has(code) ? [] : nodes.map(({ id }) => id).sort();
-  const folders = code === "mass_change" ? files : [];
+  const folders = code === "mass_change" ? [...files, ...id === undefined ? [] : [id]] : [];
   return toHex(sha256Text([code, ...ids, ...folders].join(" "))).slice(0, keyLength);
 }
 

@@ -97,6 +97,7 @@ function hasName({ id, name }: PoolLook["nodes"][number]): boolean {
   return name !== idEnding(id);
 }
 
-function keyOf({ code, nodes }: Problem): string {
+function keyOf({ code, id, nodes, files }: Problem): string {
+  if (code === "mass_change") return [code, id, ...files].join(" ");
   return code === "copies_missing" ? code : [code, ...nodes.map(({ id }) => id).sort()].join(" ");
 }

@@ -3,7 +3,7 @@
 
 /**
  * `critical`: requests fail now. `warning`: they work, but somebody must act. `info`: the pool is
- * at work, and this ends by itself.
+ * at work, or has something to report; this ends by itself.
  */
 export type Severity = "critical" | "warning" | "info";
 
@@ -76,6 +76,8 @@ export interface NamedNode {
 /** One thing that is not as it should be. */
 export interface Problem {
   readonly code: ProblemCode;
+  /** Tells several mass changes in one folder apart. */
+  readonly id?: string | undefined;
   readonly severity: Severity;
   readonly nodes: readonly NamedNode[];
   /** Some of the files concerned, if this node knows any. */
@@ -124,6 +126,11 @@ export function problem(
   const named = (some: readonly NamedNode[]) => some.map(({ id, name }) => ({ id, name }));
   const { severity } = problemKinds[code];
   return { code, severity, nodes: named(nodes), files, message, action, forget: named(forget) };
+}
+
+/** Whether it reports a mass change that shows no sign of an attack. */
+export function isCalmChange({ code, severity }: Pick<Problem, "code" | "severity">): boolean {
+  return code === "mass_change" && severity === "info";
 }
 
 /** Whether the problem is how the pool was built, and not something that broke. */

@@ -1,28 +1,46 @@
-// The hold on a top folder. It begins with a mass change (mass_change.ts), and ends when an admin
-// accepts that change, or after seven days. shared/files/held_versions.ts says what it keeps.
+// The hold on a top folder. It lists the mass changes there (mass_change.ts), each with its own
+// author, and lasts until each has been accepted or is seven days old.
+// shared/files/held_versions.ts says which versions it keeps.
 
 import * as v from "valibot";
 import { sha256Text, toHex } from "../base/hash.ts";
 import { counted, listed } from "../base/words.ts";
 import { ownFolders } from "../names/own_names.ts";
+import { type Caller, owns } from "../people/rights.ts";
 import { tokenAuthor } from "./authors.ts";
 import { type MassChange, massWindowMs } from "./mass_change.ts";
 
-/** A mass change whose earlier versions stay. Times in ms since the epoch. */
-export interface Hold extends MassChange {
+/** `ordinary`: the sampled files show no sign of encryption. */
+const grades = ["encrypted", "ordinary"] as const;
+
+/** A mass change as a scan reports it. */
+export interface FoundChange extends MassChange {
+  /** Absent if a node of 0.5.0 has recorded the change. */
+  readonly grade?: typeof grades[number] | undefined;
+  /** Ordinary work that the same author did just before this attack. */
+  readonly earlier?: MassChange;
+}
+
+/** A mass change whose earlier versions are kept. Times in ms since the epoch. */
+export interface Hold extends Omit<FoundChange, "earlier"> {
+  /** Unique within its folder. */
+  readonly id: string;
   /** The top folder, with its slash. */
   readonly folder: string;
-  /** When the hold ends by itself. */
+  /** When it expires. */
   readonly until: number;
-  /** When the folder was last restored to a time before the change; null if it was not. */
+  /** When the change was undone; null if it was not. */
   readonly undoneAt: number | null;
 }
 
+const author = v.nullable(v.string());
 const shape = v.object({
   folder: v.string(),
   /** Changes up to this time do not count again. */
   acceptedAt: v.number(),
-  /** The oldest first. Each has its own seven days. */
+  /** The same for single authors. */
+  accepted: v.optional(v.array(v.object({ by: author, at: v.number() }))),
+  /** Ordered by `since`. `until` identifies each, since nodes of 0.5.0 drop unknown fields. */
   changes: v.array(v.object({
     since: v.number(),
     lastAt: v.number(),
@@ -33,12 +51,21 @@ const shape = v.object({
     replaced: v.number(),
     renamed: v.number(),
     deleted: v.number(),
-    by: v.nullable(v.string()),
+    by: author,
+    keyId: v.optional(v.string()),
+    grade: v.fallback(v.optional(v.picklist(grades)), undefined),
   })),
 });
 
 /** What the pool remembers of the mass changes in one top folder. */
 export type HoldRecord = v.InferOutput<typeof shape>;
+
+type Recorded = HoldRecord["changes"][number];
+
+interface AuthorAt {
+  readonly by: string | null;
+  readonly now: number;
+}
 
 /** The kind of these records. Every change of a file looks at them. */
 export const holdRecords = {
@@ -47,8 +74,8 @@ export const holdRecords = {
   isUrgent: true,
 } as const;
 
-/** Why a pool with a hold makes no room. It names no folder, since any member may read it. */
-export const heldWords = "earlier versions are held after a mass change, until an admin accepts it";
+/** Why a pool with a hold frees no space. It names no folder, since any member may read it. */
+export const heldWords = "earlier versions are held after a mass change, until it is accepted";
 
 const dayMs = 86_400_000;
 const holdMs = 7 * dayMs;
@@ -59,56 +86,92 @@ export function holdId(folder: string): string {
   return toHex(sha256Text(folder)).slice(0, 32);
 }
 
-/** The hold that a record means now: that of its oldest change which has not run out. */
-export function holdOf(record: HoldRecord | undefined, now: number): Hold | undefined {
-  const changes = record?.changes.filter(({ until }) => until > now) ?? [];
-  const [first] = changes;
-  if (record === undefined || first === undefined) return undefined;
-  // People must hear of a later change, also if they have undone the first one.
-  const told = changes.find(({ undoneAt }) => undoneAt === null) ?? first;
-  return { ...told, folder: record.folder };
+/** The unexpired changes of a record: alarms first, undone ones last, and otherwise by age. */
+export function holdsOf(record: HoldRecord | undefined, now: number): Hold[] {
+  const rank = (hold: Hold) => hold.undoneAt !== null ? 2 : isAlarm(hold) ? 0 : 1;
+  return record?.changes.filter(({ until }) => until > now)
+    .map((change) => ({ ...change, id: idOf(change), folder: record.folder }))
+    .sort((one, other) => rank(one) - rank(other)) ?? [];
 }
 
-/** From when on replaced versions stay; undefined without a hold. */
+/** Whether a change may be an attack. One without a grade is treated as one. */
+export function isAlarm({ grade }: { readonly grade?: string | undefined }): boolean {
+  return grade !== "ordinary";
+}
+
+/** From when on replaced versions are kept; undefined without a hold. */
 export function heldSinceOf(record: HoldRecord | undefined, now: number): number | undefined {
   return record?.changes.find(({ until }) => until > now)?.since;
 }
 
-/** The change of a record that may still go on, so that further files add to it. */
-export function openChange(record: HoldRecord | undefined, now: number): MassChange | undefined {
-  const last = record?.changes.at(-1);
-  const isOpen = last?.undoneAt === null && now - last.lastAt < massWindowMs;
+/** The change of an author that may still be in progress, so that further files add to it. */
+export function openChange(
+  record: HoldRecord | undefined,
+  { by, now }: AuthorAt,
+): Recorded | undefined {
+  const last = record?.changes.findLast((change) => change.by === by);
+  const isOpen = last?.undoneAt === null && now - last.lastAt < massWindowMs &&
+    last.since > acceptedUntil(record, by);
   return isOpen && now - last.since < dayMs ? last : undefined;
 }
 
-/** From when on changes count for a folder. */
-export function countedFrom(record: HoldRecord | undefined, now: number): number {
-  const last = record?.changes.at(-1);
-  const known = Math.max(record?.acceptedAt ?? 0, last?.lastAt ?? 0);
-  return openChange(record, now)?.since ?? Math.max(now - massWindowMs, known + 1);
+/** From when on the changes of an author count. */
+export function countedFrom(record: HoldRecord | undefined, { by, now }: AuthorAt): number {
+  const last = record?.changes.findLast((change) => change.by === by);
+  const known = Math.max(acceptedUntil(record, by), last?.lastAt ?? 0);
+  return openChange(record, { by, now })?.since ?? Math.max(now - massWindowMs, known + 1);
 }
 
-/** The record with a mass change, or with newer figures of the one that goes on. */
+/** The record with a new mass change, or with newer figures for one in progress. */
 export function withChange(
   record: HoldRecord,
-  { change, now }: { readonly change: MassChange; readonly now: number },
+  { change: { earlier, ...change }, now }: { readonly change: FoundChange; readonly now: number },
 ): HoldRecord {
-  if (change.since <= record.acceptedAt) return record;
-  const changes = record.changes.filter(({ until }) => until > now);
-  const last = changes.at(-1);
-  if (last === undefined || change.since > last.lastAt && openChange(record, now) === undefined) {
-    const added = { ...change, until: now + holdMs, undoneAt: null };
-    // The oldest one keeps the versions of all later ones, too.
-    return { ...record, changes: [...changes.slice(0, changesMax - 1), added] };
+  const { by } = change;
+  if (change.since <= acceptedUntil(record, by)) return record;
+  let changes = record.changes.filter(({ until }) => until > now);
+  const last = changes.findLast((one) => one.by === by);
+  const known = last && change.since <= last.lastAt ? last : openChange(record, { by, now });
+  const add = (one: FoundChange) => {
+    const until = Math.max(now + holdMs, ...changes.map((other) => other.until + 1));
+    changes.push({ ...one, until, undoneAt: null });
+  };
+  if (known === undefined || known.undoneAt === null && !isAlarm(known) && isAlarm(change)) {
+    // The attack gets a new id, so that it is reported again and an outdated page cannot accept it.
+    changes = changes.filter((one) => one !== known);
+    if (known && known.since < change.since) {
+      changes.push({ ...known, lastAt: Math.min(known.lastAt, change.since - 1), ...earlier });
+    } else if (earlier) add({ ...earlier, grade: "ordinary" });
+    add(change);
+  } else if (change.files > known.files && isAlarm(known) === isAlarm(change)) {
+    const since = Math.min(known.since, change.since);
+    changes = changes.map((one) => one === known ? { ...known, ...change, since } : one);
+  } else return record;
+  changes.sort((one, other) => one.since - other.since);
+  // The oldest change also keeps the versions of all later ones, so it is never the one to go.
+  while (changes.length > changesMax) {
+    changes.splice(Math.max(1, changes.findIndex((one, at) => at > 0 && !isAlarm(one))), 1);
   }
-  if (change.files <= last.files) return record;
-  const since = Math.min(last.since, change.since);
-  return { ...record, changes: changes.with(-1, { ...last, ...change, since }) };
+  return { ...record, changes };
+}
+
+/** The record without one change. The files of that change do not count again. */
+export function withoutChange(
+  record: HoldRecord,
+  { id, now }: { readonly id: string; readonly now: number },
+): HoldRecord {
+  const change = record.changes.find((one) => idOf(one) === id);
+  if (change === undefined) return record;
+  const { by } = change;
+  const others = record.accepted?.filter((one) => one.by !== by && now - one.at < dayMs) ?? [];
+  const at = Math.max(change.lastAt, acceptedUntil(record, by));
+  const changes = record.changes.filter((one) => one !== change);
+  return { ...record, changes, accepted: [...others.slice(-changesMax), { by, at }] };
 }
 
 /**
- * The record after an undo of the whole folder to the time `at`, which began at `begunAt`. With
- * `by`, only that author's changes were undone.
+ * The record after a restore of the whole folder to the time `at`, which began at `begunAt`. With
+ * `by`, only the changes of that author were undone.
  */
 export function withUndo(
   record: HoldRecord,
@@ -127,6 +190,30 @@ export function withUndo(
   return { ...record, changes };
 }
 
+/**
+ * Why a caller may not accept a change; undefined if they may. Ransomware finds keys on the
+ * computers that it infects, so a member needs a browser login.
+ */
+export function whyNotAccept(
+  caller: Caller,
+  { folder, by }: Pick<Hold, "folder" | "by">,
+): string | undefined {
+  if (caller.role === "admin") return caller.mayWrite ? undefined : "this key is read-only";
+  if (!owns(caller, folder) || by !== caller.name) {
+    return "members can accept only their own changes in their own folder. Ask an admin";
+  }
+  if (caller.keyId === undefined) return undefined;
+  return 'a key cannot do that. Log in to the dashboard and choose "That was me"';
+}
+
+function acceptedUntil(record: HoldRecord | undefined, by: string | null): number {
+  return Math.max(record?.acceptedAt ?? 0, record?.accepted?.find((one) => one.by === by)?.at ?? 0);
+}
+
+function idOf({ until }: Recorded): string {
+  return Math.floor(until).toString(36);
+}
+
 /** Such as "1,240 files in anna/ were replaced or deleted". */
 export function changeWords(change: MassChange, folder: string): string {
   const kinds = (["replaced", "renamed", "deleted"] as const).filter((kind) => change[kind] > 0);
@@ -138,6 +225,35 @@ export function changeWords(change: MassChange, folder: string): string {
 export function holdWords(hold: Hold): string {
   const by = hold.by ?? "the admin token, or anonymously";
   return `${changeWords(hold, hold.folder)} since ${utcText(hold.since)} by ${by}`;
+}
+
+/** The sentence that follows holdWords(), with a space before it; empty without a grade. */
+export function verdictWords({ grade, undoneAt }: Pick<Hold, "grade" | "undoneAt">): string {
+  if (undoneAt !== null) return " That was undone.";
+  if (grade === undefined) return "";
+  return grade === "encrypted"
+    ? " The files look encrypted, as by ransomware."
+    : " A sample of the files showed nothing unusual.";
+}
+
+/** The command that undoes a change and keeps everyone else's work, quoted for a shell. */
+export function undoCommand(
+  hold: Pick<Hold, "folder" | "since" | "by"> & { readonly grade?: string | undefined },
+): string {
+  const place = shellWord(`${hold.folder}@${new Date(hold.since - 1).toISOString()}`);
+  const by = shellWord(hold.by?.replace(/^key /, "") ?? tokenAuthor);
+  return `skyring restore ${place} --by ${by}${isAlarm(hold) ? " --trash-newer" : ""}`;
+}
+
+/** The command that accepts one change. */
+export function acceptCommand(
+  { folder, id }: { readonly folder: string; readonly id?: string | undefined },
+): string {
+  return `skyring holds --accept ${shellWord(folder)}${id === undefined ? "" : ` --change ${id}`}`;
+}
+
+function shellWord(text: string): string {
+  return /^[\w./@:-]+$/.test(text) ? text : `'${text.replaceAll("'", `'\\''`)}'`;
 }
 
 /** A time to the second, for texts that people read in any time zone. */

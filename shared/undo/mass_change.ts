@@ -8,6 +8,7 @@
 //   the work of git and restic, as long as their repository is intact
 
 import type { FileEntry } from "../files/file_entry.ts";
+import type { ExpiringVersion } from "../files/file_record.ts";
 import { shortCid } from "../files/renames.ts";
 import { hasFile, type NameState, noFile, unknownFile } from "../files/timeline.ts";
 import { timelineOf } from "../files/timeline_changes.ts";
@@ -20,16 +21,22 @@ export interface Amount {
   readonly bytes: number;
 }
 
-/** What a mass change did. Times in ms since the epoch. */
-export interface MassChange extends Amount {
+/** Who made a change. */
+export interface Author {
+  /** A user, or `key ID` for an access key; null if the records name nobody. */
+  readonly by: string | null;
+  /** The user's key; absent after a browser login. */
+  readonly keyId?: string | undefined;
+}
+
+/** What a mass change did, and who made most of it. Times in ms since the epoch. */
+export interface MassChange extends Amount, Author {
   /** The first and the last change. */
   readonly since: number;
   readonly lastAt: number;
   readonly replaced: number;
   readonly renamed: number;
   readonly deleted: number;
-  /** The user or key that made most of it; null if the records name nobody. */
-  readonly by: string | null;
 }
 
 /** The end of one file as it was. */
@@ -38,12 +45,26 @@ export interface Loss {
   readonly at: number;
   readonly bytes: number;
   readonly by: string | undefined;
+  readonly keyId?: string | undefined;
+}
+
+/** What is needed to read a version of a file. */
+export type StoredFile = Pick<ExpiringVersion, "cid" | "size" | "replicas" | "need" | "headers">;
+
+/** A loss with its contents, as far as the record of its name has them. */
+export interface Overwrite extends Loss {
+  readonly name: string;
+  readonly before: StoredFile | undefined;
+  readonly after: StoredFile | undefined;
+  readonly renamedTo: string | undefined;
 }
 
 /** Which changes count. */
 export interface Counted {
-  /** In ms since the epoch. */
+  /** No earlier change counts. In ms since the epoch. */
   readonly from: number;
+  /** Whether a change by this author at this time counts. */
+  readonly counts: (by: string | null, at: number) => boolean;
   /** Whether a content of a name was stored in another folder, under the same last part. */
   readonly wasCopied: (name: string, content: string) => boolean;
 }
@@ -51,12 +72,17 @@ export interface Counted {
 /** Changes within this time count together. */
 export const massWindowMs = 3_600_000;
 
-/** So many files and this share of the folder are a mass change; `filesAlways` in any folder. */
-const [filesLeast, shareLeast, filesAlways] = [100, 0.2, 10_000];
-/** So is that share of its bytes, in so many files: one large file is replaced every day. */
-const largeFilesLeast = 10;
+/** This many files are a mass change if they look encrypted, or are a large share of a folder. */
+export const massFilesLeast = 100;
+/** So is that share of its bytes, in this many files: one large file is replaced every day. */
+export const largeFilesLeast = 10;
 /** Changes that are this far apart are not one run of a program. */
-const pauseMs = 120_000;
+export const pauseMs = 120_000;
+/** No files. */
+export const noAmount: Amount = { files: 0, bytes: 0 };
+
+/** That share, and the number of files that is a mass change in any folder. */
+const [shareLeast, filesAlways] = [0.2, 10_000];
 /** Restic deletes within this time of storing its lock, and git of storing a pack. */
 const workMs = 600_000;
 const repositoriesMax = 10_000;
@@ -72,8 +98,19 @@ export function isMassChange(
   lost: Amount,
   { folder, bytesLeast }: { readonly folder: Amount; readonly bytesLeast: number },
 ): boolean {
-  return lost.files >= Math.min(filesAlways, Math.max(filesLeast, shareLeast * folder.files)) ||
+  const filesLeast = Math.max(massFilesLeast, shareLeast * folder.files);
+  return lost.files >= Math.min(filesAlways, filesLeast) ||
     lost.files >= largeFilesLeast && lost.bytes >= Math.max(bytesLeast, shareLeast * folder.bytes);
+}
+
+/** The sum of two amounts. */
+export function sumOf(one: Amount, other: Amount): Amount {
+  return { files: one.files + other.files, bytes: one.bytes + other.bytes };
+}
+
+/** The extension of a name with its dot; empty if it has none. */
+export function extensionOf(name: string): string {
+  return /\.[^./]*$/.exec(name)?.[0] ?? "";
 }
 
 /** The last part of a name. */
@@ -93,30 +130,38 @@ export function isPiledUp(entry: FileEntry, now: number): boolean {
   return new Set(arrivals.map(({ other }) => other)).size === 2;
 }
 
-/** The first change since a time that ended a file of this name, if it counts. */
-export function lossOf({ name, entry }: Named, { from, wasCopied }: Counted): Loss | undefined {
-  if (entry.changedAt < from || name.endsWith("/") || temporaryName.test(lastPart(name))) return;
+/** The counted changes that ended a file of this name, the oldest first. */
+export function lossesOf({ name, entry }: Named, counted: Counted): Overwrite[] {
+  const { from, counts, wasCopied } = counted;
+  if (entry.changedAt < from || name.endsWith("/") || temporaryName.test(lastPart(name))) return [];
   const timeline = timelineOf(entry);
   const [present] = timeline;
+  const losses: Overwrite[] = [];
   for (let place = timeline.length - 1; place > 0; place--) {
     const [before, next] = [timeline[place], timeline[place - 1]];
-    if (!before || !next || !present || next.from < from || next.isRoutine) continue;
-    // A version that a full pool or an emptied trash has given up already is a loss all the more.
-    const isGivenUp = before.content === unknownFile && before.from > 0 && !!entry.timeline;
-    if (!hasFile(before) && !isGivenUp) continue;
+    if (!before || !next || !present || next.isRoutine) continue;
+    const { from: at, by, keyId, other } = next;
+    if (at < from || !counts(by ?? null, at)) continue;
+    // A version that a full pool or an emptied trash has purged already is a loss all the more.
+    const isPurged = before.content === unknownFile && before.from > 0 && !!entry.timeline;
+    if (!hasFile(before) && !isPurged) continue;
     if ([next.content, present.content].includes(before.content)) continue;
     // A file that was renamed and then replaced counts at its old name.
-    if (before.from >= from && !before.isCopy && isRenamed(before.other, name)) return;
+    const wasRenamed = !before.isCopy && before.by === by && isRenamed(before.other, name);
+    if (wasRenamed && (at - before.from < pauseMs || counts(by ?? null, before.from))) break;
     const isGone = next.content === noFile;
-    const isMoved = next.other === undefined
+    const isMoved = other === undefined
       ? wasCopied(name, before.content)
-      : !isRenamed(name, next.other) && present.content === noFile;
+      : !isRenamed(name, other) && present.content === noFile;
     const bytes = sizeOf(entry, before);
-    if (isGone && isMoved || bytes === 0 && !isGivenUp) continue;
+    if (isGone && isMoved || bytes === 0 && !isPurged) continue;
     const kind = hasFile(present) ? "replaced" : present.other ? "renamed" : "deleted";
-    return { kind, at: next.from, bytes, by: next.by };
+    // Some programs delete a file, and then store the new content under the same name.
+    const after = fileOf(entry, next) ?? entry.current;
+    const contents = { before: fileOf(entry, before), after, renamedTo: after ? undefined : other };
+    losses.push({ name, kind, at, bytes, by, keyId, ...contents });
   }
-  return undefined;
+  return losses;
 }
 
 /** Every change of a file since a time, whether it counts or not. */
@@ -139,9 +184,15 @@ function isRenamed(from: string | undefined, to: string): boolean {
     !temporaryName.test(lastPart(from));
 }
 
+function fileOf(entry: FileEntry, { content }: NameState): StoredFile | undefined {
+  const { current, expiring, gone, objectVersions } = entry;
+  return [current, ...expiring, gone, ...objectVersions.filter((one) => one.kind === "file")]
+    .find((file) => file !== undefined && shortCid(file.cid) === content);
+}
+
 /** A content that went along with a rename is not in the record; the last file stands for it. */
-function sizeOf({ expiring, gone }: FileEntry, { content }: NameState): number {
-  return (expiring.find(({ cid }) => shortCid(cid) === content) ?? gone)?.size ?? 0;
+function sizeOf(entry: FileEntry, state: NameState): number {
+  return (fileOf(entry, state) ?? entry.gone)?.size ?? 0;
 }
 
 /** The repositories of git and restic in a folder, and when their program was at work. */
@@ -206,11 +257,11 @@ export class Repositories {
 export class Losses {
   readonly #minutes = new Map<number, Sum>();
 
-  add({ kind, at, bytes, by = "" }: Loss): void {
+  add({ kind, at, bytes, by = "", keyId = "" }: Loss): void {
     const minute = Math.floor(at / 60_000);
     const sum = this.#minutes.get(minute) ?? emptySum();
     const one = { ...emptySum(), [kind]: 1, files: 1, bytes, since: at, lastAt: at };
-    this.#minutes.set(minute, addTo(sum, { ...one, authors: new Map([[by, 1]]) }));
+    this.#minutes.set(minute, addTo(sum, { ...one, authors: new Map([[`${by}\n${keyId}`, 1]]) }));
   }
 
   /** The runs of changes between pauses, the oldest first. */
@@ -218,20 +269,10 @@ export class Losses {
     return this.#runs().map(changeOf);
   }
 
-  /**
-   * All of them as one change; undefined without any. A few files that others changed earlier are
-   * left out, since an undo to the time before them would take back their work.
-   */
+  /** All of them as one change; undefined without any. */
   total(): MassChange | undefined {
-    const runs = this.#runs();
-    const all = runs.reduce(addTo, emptySum());
-    const early = emptySum();
-    const first = runs.findIndex((run) => {
-      addTo(early, run);
-      const isLarge = early.files > all.files / 20 || early.bytes > all.bytes / 20;
-      return isLarge || run.authors.has(changeOf(all).by ?? "");
-    });
-    return all.files === 0 ? undefined : changeOf(runs.slice(first).reduce(addTo, emptySum()));
+    const all = this.#runs().reduce(addTo, emptySum());
+    return all.files === 0 ? undefined : changeOf(all);
   }
 
   #runs(): Sum[] {
@@ -245,7 +286,10 @@ export class Losses {
   }
 }
 
-type Sum = Record<Exclude<keyof MassChange, "by">, number> & { authors: Map<string, number> };
+type Sum = Record<Exclude<keyof MassChange, keyof Author>, number> & {
+  /** Files by author and key, which a line break separates. */
+  authors: Map<string, number>;
+};
 
 function emptySum(): Sum {
   const counts = { files: 0, bytes: 0, replaced: 0, renamed: 0, deleted: 0 };
@@ -268,6 +312,7 @@ function addTo(sum: Sum, more: Sum): Sum {
 }
 
 function changeOf({ authors, ...sum }: Sum): MassChange {
-  const [[by = ""] = []] = [...authors].sort(([, one], [, other]) => other - one);
-  return { ...sum, by: by === "" ? null : by };
+  const [[main = ""] = []] = [...authors].sort(([, one], [, other]) => other - one);
+  const [by, keyId] = main.split("\n");
+  return { ...sum, by: by || null, ...keyId && { keyId } };
 }

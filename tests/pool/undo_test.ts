@@ -100,19 +100,18 @@ Deno.test({
     let place = "";
     await test.step("each node says how many files, where, and by which key", async () => {
       const told = RegExp(
-        `^${count} files in docs/ were replaced, renamed or deleted since .* by key ${
-          key.id.slice(0, 20)
-        }`,
+        `^35 files in docs/ were replaced or deleted since .* by key ${key.id.slice(0, 20)}.*\n` +
+          "25 files in docs/ were replaced, renamed or deleted since .* by the admin token",
       );
       for (const node of pool.nodes) {
-        let problem = { message: "", action: "" };
-        await until("the warning", async () => {
-          const { problems } = await node.json("/api/health");
-          problem = problems.find(({ code }: { code: string }) => code === "mass_change") ??
-            problem;
-          return told.test(problem.message);
-        }, { detail: () => problem.message });
-        place = /skyring restore (\S+)`/.exec(problem.action)?.[1] ?? "";
+        let changes: { code: string; message: string; action: string }[] = [];
+        const messages = () => changes.map(({ message }) => message).join("\n");
+        await until("the two notices", async () => {
+          changes = (await node.json("/api/health")).problems;
+          changes = changes.filter(({ code }) => code === "mass_change");
+          return told.test(messages());
+        }, { detail: messages });
+        place = /skyring restore .*?(docs\/@[^\s`]+)/.exec(changes[0]?.action ?? "")?.[1] ?? "";
       }
     });
 

@@ -17,9 +17,18 @@ const pollMs = 250;
 /** The job goes on when its node is back, so a restart of that node is waited for. */
 const silenceMsMax = 60_000;
 
-/** A top folder whose earlier versions stay after a mass change. Times in ms since the epoch. */
-export interface Hold {
+/** A top folder whose earlier versions are held. It has the fields of its most urgent change. */
+export interface Hold extends HeldChange {
   readonly folder: string;
+  /** All changes, the most urgent first. Nodes of 0.5.0 do not send them. */
+  readonly changes?: readonly HeldChange[] | undefined;
+}
+
+/** A mass change by one author. Times in ms since the epoch. */
+export interface HeldChange {
+  readonly id?: string | undefined;
+  /** `encrypted`, or `ordinary` if the sampled files show no sign of that. */
+  readonly grade?: string | undefined;
   /** The first and the last change. The folder was whole at `since - 1`. */
   readonly since: number;
   readonly lastAt: number;
@@ -28,9 +37,9 @@ export interface Hold {
   readonly replaced: number;
   readonly renamed: number;
   readonly deleted: number;
-  /** The user or key that made most of the changes. */
+  /** The user or key that made the change. */
   readonly by: string | null;
-  /** When the hold ends by itself. */
+  /** When its hold expires. */
   readonly until: number;
   readonly undoneAt: number | null;
 }
@@ -116,13 +125,29 @@ export class Undo {
     );
   }
 
-  /** Ends the hold of a top folder. With `always`, it gets no further one. Only for admins. */
+  /**
+   * Releases the hold of a top folder, or only that of the change with the id `change`. With
+   * `always`, the folder gets no further hold. Only for admins.
+   */
   async accept(
     folder: string,
-    { always = false, ...call }: CallOptions & { readonly always?: boolean } = {},
+    { always = false, change, ...call }: CallOptions & {
+      readonly always?: boolean;
+      readonly change?: string | undefined;
+    } = {},
   ): Promise<void> {
     const query = new URLSearchParams({ folder: await this.#hidden(folder) });
     if (always) query.set("always", "1");
+    if (change !== undefined) {
+      // A node of 0.5.0 would ignore the id, and accept every change.
+      if ((await this.holds(call)).some(({ changes }) => changes === undefined)) {
+        throw new SkyringError(
+          "conflict",
+          "Cannot accept a single change: upgrade this node first",
+        );
+      }
+      query.set("change", change);
+    }
     await (await this.#connection.ask("DELETE", `/api/holds?${query}`, call)).body?.cancel();
   }
 

@@ -150,9 +150,12 @@ function readyFamily(services: Services): MetricFamily {
 
 /** Every code has a sample, so that a rule can tell "none" from "not known". */
 function healthFamilies({ status, problems, room }: HealthReport): readonly MetricFamily[] {
-  const samples = problemCodes.map((code) => ({
-    labels: { code, severity: problemKinds[code].severity },
-    value: problems.filter((problem) => problem.code === code).length,
+  const kinds = problemCodes.map((code) => ({ code, severity: problemKinds[code].severity }));
+  const samples = [...kinds, { code: "mass_change", severity: "info" }].map((labels) => ({
+    labels,
+    value:
+      problems.filter(({ code, severity }) => code === labels.code && severity === labels.severity)
+        .length,
   }));
   const verdict = "The health of the pool: 0 ok, 1 info, 2 warning, 3 critical";
   return [

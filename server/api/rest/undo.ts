@@ -10,6 +10,8 @@ import {
 } from "../../../shared/api/undo_answers.ts";
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { mtimeMax } from "../../../shared/files/file_attributes.ts";
+import { holdWords } from "../../../shared/undo/hold.ts";
+import type { AcceptOptions } from "../../engine/undo/undo.ts";
 import type { Pool } from "../../engine/files/pool.ts";
 import { audit } from "../../engine/people/audit.ts";
 import { type App, route } from "../app/routes.ts";
@@ -25,15 +27,24 @@ export function routeUndo(app: App, services: Services): void {
     summary: "Top folders whose earlier versions are held after a mass change",
     access: "member",
     gives: holdListAnswer,
-    handle: () => jsonResponse({ items: undo.holds(), next: null }),
+    handle() {
+      const holds = undo.holds().map(({ keyId: _, ...hold }) => hold);
+      const items = [...Map.groupBy(holds, ({ folder }) => folder).values()].flatMap((all) => {
+        const changes = all.map(({ folder: _, ...change }) => change);
+        return all.slice(0, 1).map((first) => ({ ...first, changes }));
+      });
+      return jsonResponse({ items, next: null });
+    },
   });
   route(app, "DELETE /api/holds", {
-    summary: "Accepts the mass change in a top folder; with always, all later ones too",
-    query: { folder: text, always: isOn },
+    summary: "Accepts a top folder's mass changes, or only one; with always, later ones too",
+    access: "member",
+    query: { folder: text, change: text, always: isOn },
     statuses: [204],
     handle: async ({ req }) => {
       const always = req.query("always") === "1";
-      await acceptChange(services, { folder: req.query("folder") ?? "", always });
+      const [folder, id] = [req.query("folder") ?? "", req.query("change")];
+      await acceptChange(services, { folder, id, always });
       return new Response(null, { status: 204 });
     },
   });
@@ -67,13 +78,14 @@ export function routeUndo(app: App, services: Services): void {
   });
 }
 
-/** Ends a hold, and notes that in the audit log. @throws {SkyringError} forbidden, not_found */
+/** Accepts changes, and logs that. @throws {SkyringError} forbidden, not_found */
 export async function acceptChange(
   services: Services,
-  { folder, always }: { readonly folder: string; readonly always: boolean },
+  { folder, ...options }: AcceptOptions & { readonly folder: string },
 ): Promise<void> {
-  await services.undoFor(services.caller).accept(folder, { always });
-  await audit(services, { action: "hold.accept", subject: folder, detail: always ? "always" : "" });
+  const accepted = await services.undoFor(services.caller).accept(folder, options);
+  const detail = [...options.always ? ["always"] : [], ...accepted.slice(0, 3).map(holdWords)];
+  await audit(services, { action: "hold.accept", subject: folder, detail: detail.join("; ") });
 }
 
 /** The time in a request's `at`; undefined without one. @throws {SkyringError} bad_setting */

@@ -17,6 +17,8 @@ import { startCompactor } from "../../engine/replication/compactor.ts";
 import { createKeys, type Keys } from "../../engine/keys/keys.ts";
 import { Mesh } from "../../engine/membership/mesh.ts";
 import type { Pool } from "../../engine/files/pool.ts";
+import { findAuthor } from "../../engine/people/authors.ts";
+import { readFileStart } from "../../engine/undo/change_grading.ts";
 import { Holds, type HoldsPorts } from "../../engine/undo/holds.ts";
 import { createPool, type PoolPorts } from "../../engine/files/pool_service.ts";
 import { createFindContents } from "../../engine/links/kept_contents.ts";
@@ -108,7 +110,7 @@ export async function makeEngines(options: EngineParts): Promise<NodeEngines> {
   const files = {
     ...service,
     policies,
-    holds: makeHolds(options, { catalog: named.catalog, own: () => own }),
+    holds: makeHolds(options, { ...named, ports, engines: () => ({ own, accounts }) }),
     buckets: createBucketRules({ catalog: named.catalog, own: () => own, useFeature, lockMsMax }),
     nodeName: options.seat.name,
     sleptMs: network.sleptMs,
@@ -118,7 +120,7 @@ export async function makeEngines(options: EngineParts): Promise<NodeEngines> {
   };
   const wholePool = createPool({ ...files, isOwn: true });
   const own: OwnRecords = new OwnRecords(wholePool, { spread: named.spread, useFeature });
-  const accounts = makeAccounts(options, { ...named, own });
+  const accounts: Accounts = makeAccounts(options, { ...named, own });
   const pool = createPool({
     ...files,
     losesReaders: async (from, to) => losesReaders(await accounts.directory(), from, to),
@@ -160,15 +162,26 @@ function makeLinks(
 }
 
 function makeHolds(
-  { config, network: { netmap } }: EngineParts,
-  parts: Pick<HoldsPorts, "catalog" | "own">,
+  { config, network: { netmap, accessKeys: poolKeys } }: EngineParts,
+  { ports, catalog, engines }: Pick<HoldsPorts, "catalog"> & Pick<NodeBlocks, "ports"> & {
+    readonly engines: () => Pick<NodeEngines, "own" | "accounts">;
+  },
 ): Holds {
   const capacity = () => {
     const members = netmap.roster()?.members ?? [];
     const copies = Math.max(1, Math.min(config.replicas, members.length));
     return members.reduce((sum, member) => sum + member.capacity, 0) / copies;
   };
-  return new Holds({ ...parts, capacity, clock: systemClock, now: Date.now });
+  return new Holds({
+    catalog,
+    capacity,
+    clock: systemClock,
+    now: Date.now,
+    own: () => engines().own,
+    readStart: (file) => readFileStart(ports, file),
+    callerOf: async (author) =>
+      (await findAuthor({ ...engines(), poolKeys, now: Date.now }, author))?.caller,
+  });
 }
 
 async function makeActivity({ config: { keepMs }, seat }: EngineParts): Promise<Activity> {
@@ -177,7 +190,7 @@ async function makeActivity({ config: { keepMs }, seat }: EngineParts): Promise<
 }
 
 async function makeRepair(
-  { config, network: { host, netmap }, workers, ...options }: EngineParts,
+  { config, network: { host, netmap, healthFile }, workers, ...options }: EngineParts,
   { named: { catalog, sync }, blocks: { watched, ports }, activity }: {
     readonly named: NodeCatalog;
     readonly blocks: Pick<NodeBlocks, "watched" | "ports">;
@@ -203,6 +216,12 @@ async function makeRepair(
     identity: options.disk.identity,
     log: options.log,
     missingAtStart: watched.missingAtStart,
+    badBlocksMemory: {
+      saved: healthFile.read().badBlocks,
+      save: (badBlocks) =>
+        void healthFile.save({ badBlocks })
+          .catch((error) => options.log.warn("health_not_saved", { error })),
+    },
     lastCheckOf: (id) =>
       id === netmap.self ? checkMark.lastAt() : netmap.profileOf(id)?.report?.scrub?.lastAt ?? null,
     nameOf: netmap.nameOf,

@@ -1,6 +1,6 @@
 // What a node remembers for the health report over restarts: the names of present and former
-// members, the owner's acceptance, and the problems that it has posted. It lies in `health.json` in
-// the data folder. Nothing else depends on it, so a file that cannot be read counts as empty.
+// members, the owner's acceptance, its damaged blocks, and the problems that it has posted. This is
+// `health.json` in the data folder. Nothing else depends on it, so an unreadable one is ignored.
 
 import { join } from "node:path";
 import * as v from "valibot";
@@ -8,6 +8,7 @@ import { problemAnswer } from "../../../shared/api/health_answers.ts";
 import { type Problem, problemCodes } from "../../../shared/health/problem.ts";
 import { type Acceptance, acceptanceShape } from "../../../shared/membership/node_report.ts";
 import { readIfThere, writeDurably } from "../../platform/disk/durable_file.ts";
+import type { SavedBadBlocks } from "../replication/bad_blocks.ts";
 
 /** The content of the file. */
 export interface HealthMemory {
@@ -15,6 +16,7 @@ export interface HealthMemory {
   readonly nodes: Readonly<Record<string, { readonly name: string; readonly epoch: number }>>;
   readonly acceptance?: Acceptance | undefined;
   readonly posted: readonly Problem[];
+  readonly badBlocks?: SavedBadBlocks | undefined;
 }
 
 /** The open file. */
@@ -31,6 +33,9 @@ export interface HealthFile {
 const memoryShape = v.object({
   nodes: v.record(v.string(), v.object({ name: v.string(), epoch: v.number() })),
   acceptance: v.optional(acceptanceShape),
+  badBlocks: v.optional(
+    v.object({ found: v.number(), lastAt: v.number(), unrepaired: v.array(v.string()) }),
+  ),
   posted: v.fallback(
     v.array(v.object({ ...problemAnswer.entries, code: v.picklist(problemCodes) })),
     [],

@@ -33,8 +33,10 @@ export function postNotice(
   { notice, sender, signal }: { notice: Notice; sender: Sender; signal: AbortSignal },
 ): Promise<void> {
   const isOver = notice.event === "resolved";
-  const isUrgent = !isOver && notice.problem.severity === "critical";
-  const tag = isOver ? "white_check_mark" : "warning";
+  const { code, severity } = notice.problem;
+  const isAttack = code === "mass_change" && severity !== "info";
+  const isUrgent = !isOver && (severity === "critical" || isAttack);
+  const tag = isOver ? "white_check_mark" : severity === "info" ? "information_source" : "warning";
   return post(address, { body: bodyOf(notice, sender), isUrgent, tag, signal });
 }
 
@@ -77,11 +79,11 @@ async function post(
 }
 
 function bodyOf({ event, problem }: Notice, sender: Sender) {
-  const { code, severity, message, action, nodes, files } = problem;
+  const { code, id, severity, message, action, nodes, files } = problem;
   const isOver = event === "resolved";
   const title = `${problemKinds[code].title}${isOver ? " (resolved)" : ""}`;
   const detail = isOver ? `Resolved: ${message}` : `${message} ${action}`;
-  const facts = { event, code, severity, message, action, nodes, files };
+  const facts = { event, code, id, severity, message, action, nodes, files };
   return { ...commonFields({ title, detail }, sender), ...facts };
 }
 

@@ -26,6 +26,8 @@ const stateSchema = v.object({
   rebuilt: v.boolean(),
   /** Set when names were gone without a tombstone. */
   lost: v.optional(v.boolean()),
+  /** The warning of the last walk. The first walk after a start may take long. */
+  waits: v.optional(v.object({ since: v.number(), reason: v.string() })),
 });
 
 type State = v.InferOutput<typeof stateSchema>;
@@ -87,8 +89,8 @@ export async function openBrake(options: BrakeOptions): Promise<Brake> {
   const lineage = () => readCatalogLineage(database) ?? "";
   let state = await stateAtStart(path, options);
   let hasLostNames = false;
-  let waits: Waiting | undefined;
-  let isReleased = false;
+  let waits: Waiting | undefined = state.waits;
+  let [isReleased, isLogged] = [false, false];
   let saved = "";
   let writing = Promise.resolve();
   const counts = new Set<Promise<void>>();
@@ -97,7 +99,7 @@ export async function openBrake(options: BrakeOptions): Promise<Brake> {
     state.lineage !== "" && state.lineage !== lineage();
   const trust = () => {
     state = { node, lineage: lineage(), records: 0, at: now(), rebuilt: false };
-    [hasLostNames, isReleased, waits, saved] = [false, false, undefined, ""];
+    [hasLostNames, isReleased, isLogged, waits, saved] = [false, false, false, undefined, ""];
   };
   // The collector must go on when the disk is full.
   const save = () => {
@@ -116,6 +118,7 @@ export async function openBrake(options: BrakeOptions): Promise<Brake> {
     await count.finally(() => counts.delete(count));
   };
   if (options.isAsLeft !== true || state.lost === true) await countNames();
+  if (!doubts()) [waits, state] = [undefined, { ...state, waits: undefined }];
   await writing;
   return {
     doubts,
@@ -135,8 +138,11 @@ export async function openBrake(options: BrakeOptions): Promise<Brake> {
         `(${formatSize(unreferenced.bytes)}) lost their names without being deleted`;
       const help = `skyring rescue ${options.folder} --to DIR copies them out, ` +
         "and skyring collect --force deletes them";
-      if (waits === undefined) log.warn("collector_waits", { reason, help });
+      if (!isLogged) log.warn("collector_waits", { reason, help });
+      isLogged = true;
       waits = { since: waits?.since ?? now(), reason };
+      state = { ...state, waits };
+      save();
       return true;
     },
     release() {

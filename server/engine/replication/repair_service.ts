@@ -9,7 +9,7 @@ import type { RepairReply, RepairRequest } from "../../../shared/replication/rep
 import { SlotHolds } from "../../../shared/replication/trim_rule.ts";
 import type { Channel } from "../../platform/net/network.ts";
 import type { NodeReport } from "../../../shared/membership/node_report.ts";
-import { BadBlocks } from "./bad_blocks.ts";
+import { BadBlocks, type BadBlocksOptions } from "./bad_blocks.ts";
 import { checkAllBlocks, type CheckRun } from "./full_check.ts";
 import { type CollectedNow, type CollectOptions, Collector } from "./collect.ts";
 import { CopyCounter, type CopyCounterOptions } from "./copy_counter.ts";
@@ -55,6 +55,7 @@ export interface RepairServiceOptions
   readonly nameOf: (id: NodeId) => string;
   /** Blocks whose bytes were gone at the start. */
   readonly missingAtStart?: number;
+  readonly badBlocksMemory?: BadBlocksOptions["memory"];
 }
 
 export interface RepairService {
@@ -115,8 +116,7 @@ export function createRepairService(options: RepairServiceOptions): RepairServic
   const heal = new Heal({ ...upkeep, self, members, undecodable });
   const scrub = new Scrub({ ...options, checkShards: (id) => shards.scrub(id) });
   const copies = new CopyCounter({ ...options, references, known: () => sweep.known });
-  const isWanted = (cid: Cid) => references.wanted.has(cid);
-  const bad = new BadBlocks({ ...options, isWanted, now: () => options.clock.now() });
+  const bad = badBlocksOf(options, { references, sweep });
   const lost = (cid: Cid) => {
     references.lost(cid);
     sweep.wake();
@@ -242,4 +242,17 @@ export function watchLosses<Store extends VerifiableStore>(
       return outcome;
     },
   };
+}
+
+function badBlocksOf(
+  { badBlocksMemory: memory, missingAtStart, clock }: RepairServiceOptions,
+  { references, sweep }: { readonly references: References; readonly sweep: ReferenceSweep },
+): BadBlocks {
+  return new BadBlocks({
+    memory,
+    missingAtStart,
+    known: () => sweep.known,
+    isWanted: (cid) => references.wanted.has(cid),
+    now: () => clock.now(),
+  });
 }

@@ -2,14 +2,19 @@
 // hold, and all of them for the marks on the dashboard's control for the time.
 
 import { decodeCurrent, decodeEntry } from "../../../shared/files/file_entry.ts";
+import { timelineOf } from "../../../shared/files/timeline_changes.ts";
 import {
   type Amount,
   changesOf,
   type Counted,
+  extensionOf,
   Losses,
-  lossOf,
+  lossesOf,
   type MassChange,
+  noAmount,
+  type Overwrite,
   Repositories,
+  sumOf,
 } from "../../../shared/undo/mass_change.ts";
 import { scanCatalog, type ScanPorts } from "../names/catalog_scan.ts";
 
@@ -17,9 +22,18 @@ import { scanCatalog, type ScanPorts } from "../names/catalog_scan.ts";
 export interface FolderCount {
   /** Its files, with those that were renamed or deleted in the counted time. */
   readonly folder: Amount;
-  /** All losses, also those that the work of git or restic explains for now. */
+  readonly authors: ReadonlyMap<string | null, AuthorCount>;
+}
+
+/** What a scan has found about one author. */
+export interface AuthorCount {
+  /** All losses, including those that the work of git or restic explains for now. */
   readonly lost: Amount;
   readonly change: MassChange | undefined;
+  /** An even sample of their changes. A file that was replaced twice has two. */
+  readonly overwrites: readonly Overwrite[];
+  /** When they created their first file with each extension. */
+  readonly firstCreated: ReadonlyMap<string, number>;
 }
 
 /** A time at which much changed. */
@@ -28,6 +42,7 @@ export interface Mark extends MassChange {
   readonly isRoutine: boolean;
 }
 
+const [overwritesMax, extensionsMax] = [2_048, 256];
 const marksMax = 12;
 /** A run of changes gets a mark from so many files on, or from this share of its folder. */
 const [markedFilesLeast, markedShareLeast] = [10, 0.2];
@@ -49,21 +64,67 @@ export async function countLosses(
       }
     }
   }
-  const [folder, lost, losses] = [{ files: 0, bytes: 0 }, { files: 0, bytes: 0 }, new Losses()];
+  const tallies = new Map<string | null, AuthorTally>();
+  const tallyOf = (by: string | null = null) => {
+    const tally = tallies.get(by) ?? new AuthorTally();
+    tallies.set(by, tally);
+    return tally;
+  };
+  let folder = noAmount;
   for await (const page of scanCatalog(ports, range)) {
     for (const { key: { name }, value } of page) {
-      const isRecent = value.stamp[0] >= counted.from;
-      const loss = isRecent ? lossOf({ name, entry: decodeEntry(value) }, counted) : undefined;
-      const size = loss?.bytes ?? (value.deleted ? undefined : decodeCurrent(value.body)?.size);
-      if (size === undefined || name.endsWith("/")) continue;
-      for (const sum of loss === undefined ? [folder] : [folder, lost]) {
-        sum.files++;
-        sum.bytes += size;
+      const entry = value.stamp[0] >= counted.from ? decodeEntry(value) : undefined;
+      const losses = entry === undefined ? [] : lossesOf({ name, entry }, counted);
+      const file = value.deleted ? undefined : entry?.current ?? decodeCurrent(value.body);
+      const bytes = losses[0]?.bytes ?? file?.size;
+      if (bytes === undefined || name.endsWith("/")) continue;
+      folder = sumOf(folder, { files: 1, bytes });
+      for (const [by, own] of Map.groupBy(losses, ({ by }) => by)) {
+        tallyOf(by).add(own, repositories);
       }
-      if (loss !== undefined && !repositories.explains(name, loss)) losses.add(loss);
+      const [state] = entry && file && losses.length === 0 ? timelineOf(entry) : [];
+      if (state && !state.isRoutine && counted.counts(state.by ?? null, state.from)) {
+        tallyOf(state.by).addCreated(name, state.from);
+      }
     }
   }
-  return { folder, lost, change: losses.total() };
+  return { folder, authors: new Map([...tallies].map(([by, tally]) => [by, tally.count()])) };
+}
+
+/** Adds up one author's changes in bounded memory. */
+class AuthorTally {
+  readonly #losses = new Losses();
+  readonly #firstCreated = new Map<string, number>();
+  #lost = noAmount;
+  #overwrites: Overwrite[] = [];
+  #seen = 0;
+  #stride = 1;
+
+  /** Adds the losses of one name, which counts once. */
+  add(losses: readonly Overwrite[], repositories: Repositories): void {
+    this.#lost = sumOf(this.#lost, { files: 1, bytes: losses[0]?.bytes ?? 0 });
+    const unexplained = losses.filter((loss) => !repositories.explains(loss.name, loss));
+    const [first] = unexplained;
+    if (first !== undefined) this.#losses.add(first);
+    for (const loss of unexplained) {
+      if (this.#seen++ % this.#stride === 0) this.#overwrites.push(loss);
+      if (this.#overwrites.length < overwritesMax) continue;
+      this.#overwrites = this.#overwrites.filter((_, at) => at % 2 === 0);
+      this.#stride *= 2;
+    }
+  }
+
+  addCreated(name: string, at: number): void {
+    const known = this.#firstCreated.get(extensionOf(name));
+    if (known === undefined ? this.#firstCreated.size < extensionsMax : at < known) {
+      this.#firstCreated.set(extensionOf(name), at);
+    }
+  }
+
+  count(): AuthorCount {
+    const samples = { overwrites: this.#overwrites, firstCreated: this.#firstCreated };
+    return { lost: this.#lost, change: this.#losses.total(), ...samples };
+  }
 }
 
 /** The largest changes in some folders since a time, the oldest first. @throws as scanCatalog() */

@@ -1,47 +1,52 @@
 // The holds of a pool as one node knows them, and the watch that raises them. Each node counts the
-// changes of its catalog. That count is only an upper bound: when it is high enough, a scan of the
-// folder applies the rule (shared/undo/mass_change.ts). The member on duty does that every few
-// seconds.
+// changes of its catalog by author. That count is only an upper bound: when it is high enough, a
+// scan of the folder applies the rules (change_finder.ts). The member on duty does that every few
+// seconds. The counts are not stored: after a start, they are rebuilt from the catalog.
 //
-// Invariant: whoever gives up versions calls check() first. So a hold begins in time also when the
-// pool fills faster than the watch looks, after a restart, and on a node that is not on duty.
+// Invariant: whoever purges versions calls check() first. So a hold begins in time even if the pool
+// fills faster than the watch looks, after a restart, and on a node that is not on duty.
 
 import * as v from "valibot";
 import { GiB, MiB } from "../../../shared/base/limits.ts";
 import { RecentMap } from "../../../shared/base/recent_map.ts";
 import { counted } from "../../../shared/base/words.ts";
 import { bucketRecords, type BucketSettings } from "../../../shared/buckets/bucket_settings.ts";
-import { decodeCurrent, decodeEntry } from "../../../shared/files/file_entry.ts";
+import { decodeCurrent, decodeEntry, lastAuthor } from "../../../shared/files/file_entry.ts";
 import { fileKey } from "../../../shared/files/file_record.ts";
 import { topFolderOf } from "../../../shared/files/quota.ts";
 import { shortCid } from "../../../shared/files/renames.ts";
 import { isOwnName, valueHeader } from "../../../shared/names/own_names.ts";
 import {
-  countedFrom,
   heldSinceOf,
   type Hold,
   holdId,
-  holdOf,
   type HoldRecord,
   holdRecords,
+  holdsOf,
+  isAlarm,
   openChange,
   withChange,
+  withoutChange,
   withUndo,
 } from "../../../shared/undo/hold.ts";
 import {
   type Amount,
   isMassChange,
   lastPart,
+  massFilesLeast,
   massWindowMs,
+  noAmount,
+  sumOf,
 } from "../../../shared/undo/mass_change.ts";
 import type { StepReport } from "../../platform/work/workers.ts";
 import type { HoldRules } from "../files/history_changes.ts";
 import type { Catalog, CatalogChange } from "../names/catalog.ts";
-import { readRange, type ScanPorts } from "../names/catalog_scan.ts";
+import { readRange, scanCatalog } from "../names/catalog_scan.ts";
 import type { OwnRecords } from "../own/own_records.ts";
-import { countLosses, type FolderCount } from "./folder_losses.ts";
+import { findChanges, type FinderPorts, type Found } from "./change_finder.ts";
+import { copiesApartMs, Grader, type GradingPorts } from "./change_grading.ts";
 
-export interface HoldsPorts extends ScanPorts {
+export interface HoldsPorts extends FinderPorts, GradingPorts {
   readonly catalog: Pick<Catalog, "page" | "cleared" | "get" | "onChange">;
   /** A function, since the store of own records is made from a pool that obeys holds. */
   readonly own: () => OwnRecords;
@@ -53,17 +58,16 @@ export interface HoldsPorts extends ScanPorts {
 
 /** What this node knows of the changes in one top folder. */
 interface Watched {
-  /** Files that were replaced or deleted since the last scan began, whether they count or not. */
-  unseen: Amount;
-  last?: FolderCount & { readonly at: number; readonly tookMs: number };
+  /** By author: files replaced or deleted since the last scan began, whether they count or not. */
+  unseen: Map<string | null, Amount>;
+  last?: Found & { readonly at: number; readonly tookMs: number };
   scan?: Promise<void> | undefined;
 }
 
-const nothing: Amount = { files: 0, bytes: 0 };
 /** The watch rests so many times as long as its last scan of a folder took. */
 const restTimes = 10;
-/** It rests no longer than this while the folder has no hold, so that the warning is in time. */
-const warnedWithinMs = 30_000;
+/** It rests no longer than this, so that an alarm is in time. */
+const restMsMax = 30_000;
 /** A program that moves a folder may copy so many files before it deletes the first. */
 const copiesMax = 100_000;
 /** Few files are a mass change only if their bytes matter to the pool or to their quota. */
@@ -72,21 +76,24 @@ const [poolShareLeast, quotaShareLeast] = [0.01, 0.1];
 /** Methods throw as those of Pool. */
 export class Holds implements HoldRules {
   readonly #ports: HoldsPorts;
+  readonly #grader: Grader;
   readonly #watched = new Map<string, Watched>();
   /** The new name of each file that may be moving by a copy or an upload, all as hashes. */
   readonly #copied = new RecentMap<number, number>(copiesMax);
   #records: { readonly cleared: number; readonly all: Map<string, HoldRecord> } | undefined;
+  #isRecounted = false;
 
   constructor(ports: HoldsPorts) {
     this.#ports = ports;
+    this.#grader = new Grader(ports);
     ports.catalog.onChange((changes) => changes.forEach((change) => this.#note(change)));
   }
 
-  /** All holds, by the name of their folder. */
+  /** All held changes, by the name of their folder, and there as holdsOf() orders them. */
   all(): readonly Hold[] {
     const now = this.#ports.now();
     return [...this.#allRecords().keys()].sort()
-      .flatMap((folder) => holdOf(this.#recordOf(folder), now) ?? []);
+      .flatMap((folder) => holdsOf(this.#recordOf(folder), now));
   }
 
   isAny(): boolean {
@@ -112,22 +119,35 @@ export class Holds implements HoldRules {
     return this.since(name);
   }
 
+  /** The changes of a top folder, including those that the watch has not seen yet. */
+  async current(folder: string): Promise<readonly Hold[]> {
+    if (watchedFolderOf(folder) !== folder || this.#isExempt(folder)) return [];
+    await this.#watched.get(folder)?.scan;
+    await this.#scan(folder);
+    return holdsOf(this.#recordOf(folder), this.#ports.now());
+  }
+
   /** One step of the watch. */
   async look(signal: AbortSignal): Promise<StepReport> {
+    if (!this.#isRecounted) await this.#recount("", signal);
+    this.#isRecounted = true;
     for (const [folder, watched] of this.#watched) {
       const { at = 0, tookMs = 0 } = watched.last ?? {};
-      const restMsMax = this.since(folder) === undefined ? warnedWithinMs : Infinity;
       const isRested = this.#ports.now() - at >= Math.min(restMsMax, restTimes * tookMs);
       if (!isRested || this.#isExempt(folder) || !this.#mayBeMass(folder, watched)) continue;
       await this.#scan(folder, signal);
     }
-    return { more: false, progress: `${counted(this.all().length, "folder")} held` };
+    const folders = new Set(this.all().map(({ folder }) => folder));
+    return { more: false, progress: `${counted(folders.size, "folder")} held` };
   }
 
-  /** Ends the hold of a top folder. The changes until now raise no other one. */
-  async accept(folder: string): Promise<void> {
-    const acceptedAt = this.#ports.now();
-    const edit = () => ({ folder, acceptedAt, changes: [] });
+  /** Accepts one change of a top folder, or all changes until now. They raise no further hold. */
+  async accept(folder: string, id?: string): Promise<void> {
+    const now = this.#ports.now();
+    const edit = (record?: HoldRecord): HoldRecord =>
+      record && id !== undefined
+        ? withoutChange(record, { id, now })
+        : { folder, acceptedAt: now, accepted: [], changes: [] };
     await this.#ports.own().change(holdRecords, { id: holdId(folder), edit });
   }
 
@@ -138,73 +158,108 @@ export class Holds implements HoldRules {
     await this.#ports.own().changeIfThere(holdRecords, { id: holdId(folder), edit });
   }
 
-  #note({ entry: { key: { kind, name }, value }, before }: CatalogChange): void {
+  /** Counts the recent changes below a prefix again, which a restart has forgotten. */
+  async #recount(prefix: string, signal?: AbortSignal): Promise<void> {
+    const from = this.#ports.now() - massWindowMs;
+    for await (const page of scanCatalog(this.#ports, { kind: "file", prefix, signal })) {
+      for (const entry of page) {
+        const isRecent = entry.value.stamp[0] >= from && !isOwnName(entry.key.name);
+        if (isRecent) this.#note({ entry, before: undefined });
+      }
+    }
+  }
+
+  #note(
+    { entry: { key: { kind, name }, value }, before }: Pick<CatalogChange, "entry" | "before">,
+  ): void {
     if (kind !== "file") return;
     if (name.startsWith(holdRecords.folder)) this.#records = undefined;
     const folder = watchedFolderOf(name);
     if (folder === undefined) return;
-    const { current, expiring, timeline: [state] = [] } = decodeEntry(value);
+    const entry = decodeEntry(value);
+    const { current, expiring, gone, timeline: [state, earlier] = [] } = entry;
     if (state?.isCopy && state.other !== undefined && lastPart(state.other) === lastPart(name)) {
       this.#copied.set(hashOf(state.other + state.content), hashOf(name));
     } else if (before === undefined && current !== undefined) {
       this.#copied.set(hashOf(folder + lastPart(name) + shortCid(current.cid)), hashOf(name));
     }
-    const old = before?.value.deleted === false ? decodeCurrent(before.value.body) : expiring[0];
-    if (old === undefined || old.cid === current?.cid) return;
-    const watched = this.#watch(folder);
-    watched.unseen = sumOf(watched.unseen, { files: 1, bytes: old.size });
+    const by = state?.by ?? lastAuthor(entry) ?? null;
+    const old = before?.value.deleted === false
+      ? decodeCurrent(before.value.body)
+      : expiring[0] ?? gone ?? (earlier && { cid: undefined, size: 0 });
+    const isLoss = old !== undefined && old.cid !== current?.cid;
+    if (!isLoss && !this.#awaitsCopies(folder, by)) return;
+    addUnseen(this.#watch(folder), by, { files: 1, bytes: old?.size ?? 0 });
+  }
+
+  /** Whether a new file by this author may turn their recent deletions into an alarm. */
+  #awaitsCopies(folder: string, by: string | null): boolean {
+    const record = this.#allRecords().get(folder);
+    if (record === undefined) return false;
+    const now = this.#ports.now();
+    const open = openChange(record, { by, now });
+    return open !== undefined && !isAlarm(open) && open.deleted > 0 &&
+      now - open.lastAt < copiesApartMs;
   }
 
   #watch(folder: string): Watched {
-    const watched = this.#watched.get(folder) ?? { unseen: nothing };
+    const watched = this.#watched.get(folder) ?? { unseen: new Map() };
     this.#watched.set(folder, watched);
     return watched;
   }
 
+  /** Whether a scan could find anything new. */
   #mayBeMass(folder: string, { unseen, last }: Watched): boolean {
-    if (unseen.files === 0) return false;
-    const now = this.#ports.now();
-    if (openChange(this.#recordOf(folder), now) !== undefined) return true;
+    if (unseen.size === 0) return false;
+    const [now, record] = [this.#ports.now(), this.#recordOf(folder)];
     const known = last !== undefined && now - last.at < massWindowMs ? last : undefined;
-    return isMassChange(sumOf(unseen, known?.lost ?? nothing), {
-      folder: known?.folder ?? nothing,
-      bytesLeast: this.#bytesLeast(folder),
-    });
+    const bytesLeast = this.#bytesLeast(folder);
+    for (const [by, amount] of unseen) {
+      const { lost = noAmount, reach = noAmount } = known?.others.get(by) ?? {};
+      const all = sumOf(lost, amount);
+      // Encrypted files count in a folder of any size. Doubling keeps those scans few.
+      const gradedAt = lost.files < massFilesLeast ? massFilesLeast : 2 * lost.files;
+      const isMass = isMassChange(all, { folder: reach, bytesLeast });
+      if (all.files >= gradedAt || isMass || openChange(record, { by, now })) return true;
+    }
+    const losses = [...unseen.values(), ...known?.others.values().map(({ lost }) => lost) ?? []];
+    return isMassChange(losses.reduce(sumOf), { folder: known?.folder ?? noAmount, bytesLeast });
   }
 
   #scan(folder: string, signal?: AbortSignal): Promise<void> {
     const watched = this.#watch(folder);
     const { unseen } = watched;
-    if (watched.scan === undefined) watched.unseen = nothing;
+    if (watched.scan === undefined) watched.unseen = new Map();
     return watched.scan ??= this.#judge(folder, signal).then((last) => {
       watched.last = last;
+      for (const by of last.ungraded) addUnseen(watched, by, noAmount);
     }, (error) => {
-      watched.unseen = sumOf(watched.unseen, unseen);
+      for (const [by, amount] of unseen) addUnseen(watched, by, amount);
       throw error;
     }).finally(() => watched.scan = undefined);
   }
 
   async #judge(folder: string, signal?: AbortSignal): Promise<NonNullable<Watched["last"]>> {
     const ports = this.#ports;
+    // Without the earlier copies, a folder that a client has moved would count as deleted.
+    if (!this.#isRecounted && this.#watch(folder).last === undefined) {
+      await this.#recount(folder, signal);
+      this.#watch(folder).unseen.clear();
+    }
     const [at, record] = [ports.now(), this.#recordOf(folder)];
     const wasCopied = (name: string, content: string) =>
       [name, folder + lastPart(name)].some((place) =>
         ![undefined, hashOf(name)].includes(this.#copied.get(hashOf(place + content)))
       );
-    const from = countedFrom(record, at);
-    const count = await countLosses(ports, { folder, from, wasCopied, signal });
-    const { change } = count;
+    const rules = { bytesLeast: this.#bytesLeast(folder), grader: this.#grader, wasCopied };
+    const found = await findChanges(ports, { folder, record, now: at, signal, ...rules });
     const tookMs = ports.now() - at;
-    const open = openChange(record, at);
-    const limits = { folder: count.folder, bytesLeast: this.#bytesLeast(folder) };
-    if (change && (open ? change.files > open.files : isMassChange(change, limits))) {
-      await ports.own().change(holdRecords, {
-        id: holdId(folder),
-        edit: (known = { folder, acceptedAt: 0, changes: [] }) =>
-          withChange(known, { change, now: ports.now() }),
-      });
+    const edit = (known: HoldRecord = { folder, acceptedAt: 0, changes: [] }) =>
+      found.changes.reduce((next, change) => withChange(next, { change, now: ports.now() }), known);
+    if (found.changes.length > 0 && edit(record) !== record) {
+      await ports.own().change(holdRecords, { id: holdId(folder), edit });
     }
-    return { ...count, at, tookMs };
+    return { ...found, at, tookMs };
   }
 
   #bytesLeast(folder: string): number {
@@ -265,8 +320,8 @@ function valueIn<Value>(
   return read.success ? read.output : undefined;
 }
 
-function sumOf(one: Amount, other: Amount): Amount {
-  return { files: one.files + other.files, bytes: one.bytes + other.bytes };
+function addUnseen({ unseen }: Watched, by: string | null, amount: Amount): void {
+  unseen.set(by, sumOf(unseen.get(by) ?? noAmount, amount));
 }
 
 /** FNV-1a, cut to a small integer. A collision lets one deleted file pass as a moved one. */

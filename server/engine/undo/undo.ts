@@ -1,6 +1,6 @@
 // What routes and pages ask about mass changes and the past, with the rights of their caller. Who
-// may read a folder may see it at any time, who may write it may restore it, and only an admin ends
-// a hold.
+// may read a folder may see it at any time, who may write it may restore it. whyNotAccept() says
+// who may release a hold.
 
 import type { JobSnapshot } from "../../../shared/admin/job.ts";
 import type { UndoPlan } from "../../../shared/api/undo_answers.ts";
@@ -10,7 +10,7 @@ import { allowed, checkOldName } from "../../../shared/base/name.ts";
 import { topFolderOf } from "../../../shared/files/quota.ts";
 import { isOwnName, ownNameRefused } from "../../../shared/names/own_names.ts";
 import { allowedBelow, type Caller, may } from "../../../shared/people/rights.ts";
-import { type Hold, utcText } from "../../../shared/undo/hold.ts";
+import { type Hold, utcText, whyNotAccept } from "../../../shared/undo/hold.ts";
 import { changeSettings } from "../buckets/settings.ts";
 import type { BulkJobs } from "../bulk/bulk_jobs.ts";
 import type { FileInfo, OpenFile } from "../files/pool.ts";
@@ -46,12 +46,20 @@ export interface PastPool {
   level(folder: string): Promise<PastLevel>;
 }
 
+/** Which changes to accept. */
+export interface AcceptOptions {
+  /** Only the change with this id; by default all. */
+  readonly id?: string | undefined;
+  /** Whether the folder gets no further hold. */
+  readonly always: boolean;
+}
+
 /** Methods throw as those of Pool, and `forbidden`. */
 export interface Undo {
-  /** The holds on folders that the caller may read as a whole. */
+  /** The held changes in folders that the caller may read as a whole. */
   holds(): readonly Hold[];
-  /** Ends the hold of a top folder. With `always`, that folder gets no further one. */
-  accept(folder: string, options: { readonly always: boolean }): Promise<void>;
+  /** Accepts changes in a top folder, which releases their versions. @returns those changes */
+  accept(folder: string, options: AcceptOptions): Promise<readonly Hold[]>;
   at(time: number): PastPool;
   /** When much changed in a folder, and from when on the pool keeps versions. */
   marks(
@@ -79,7 +87,7 @@ export function createUndo(options: UndoOptions): UndoFor {
   jobs.register(jobKind, (run) => runUndo(options, run));
   return (caller, onOpen) => ({
     holds: () => holds.all().filter(({ folder }) => may(caller, "list", folder)),
-    accept: (folder, { always }) => accept(options, caller, { folder, always }),
+    accept: (folder, which) => accept(options, caller, { folder, ...which }),
     at: (at) => pastPool(options, caller, { at, onOpen }),
 
     async marks(folder, signal) {
@@ -129,18 +137,32 @@ export function createUndo(options: UndoOptions): UndoFor {
 async function accept(
   options: UndoOptions,
   caller: Caller,
-  { folder: given, always }: { readonly folder: string; readonly always: boolean },
-): Promise<void> {
-  if (caller.role !== "admin") throw forAdmins("accept a mass change");
+  { folder: given, id, always }: AcceptOptions & { readonly folder: string },
+): Promise<readonly Hold[]> {
+  const isAdmin = caller.role === "admin";
+  if (always && !isAdmin) throw forAdmins("disable holds");
+  const assertAllowed = (folder: string, by: string | null) => {
+    const why = whyNotAccept(caller, { folder, by });
+    if (why === undefined) return;
+    throw new SkyringError("forbidden", `Cannot accept a mass change in ${folder}: ${why}`);
+  };
+  assertAllowed(given.replace(/\/*$/, "/"), caller.name ?? null);
   const folder = storedFolder(options, given);
-  const bucket = topFolderOf(folder);
-  if (folder !== `${bucket}/` || await options.holds.check(folder) === undefined) {
-    const text = `Cannot accept a mass change in ${folder}: that folder has no hold`;
+  const all = await options.holds.current(folder);
+  const changes = all.filter((change) => id === undefined || change.id === id);
+  if (changes.length === 0) {
+    const why = all.length === 0
+      ? "that folder has no hold"
+      : `it has no change ${id}. That change may have been accepted, or turned into an alarm`;
+    const text = `Cannot accept a mass change in ${folder}: ${why}`;
     throw new SkyringError("not_found", text, { data: { name: folder } });
   }
-  await options.holds.accept(folder);
-  if (!always || bucket === undefined) return;
-  await changeSettings(options, { bucket, edit: () => ({ isNeverHeld: true }) });
+  for (const { by } of changes) assertAllowed(folder, by);
+  if (isAdmin && id === undefined) await options.holds.accept(folder);
+  else for (const change of changes) await options.holds.accept(folder, change.id);
+  const bucket = always ? topFolderOf(folder) : undefined;
+  if (bucket) await changeSettings(options, { bucket, edit: () => ({ isNeverHeld: true }) });
+  return changes;
 }
 
 function pastPool(

@@ -1,6 +1,12 @@
 // The control for the time of a folder, with marks for large changes, and the notice of a hold.
 
-import { changeWords, type Hold, holdWords } from "../../../shared/undo/hold.ts";
+import {
+  changeWords,
+  type Hold,
+  holdWords,
+  isAlarm,
+  verdictWords,
+} from "../../../shared/undo/hold.ts";
 import type { MassChange } from "../../../shared/undo/mass_change.ts";
 import { Ago, Notice } from "../base/picture.tsx";
 import { counted, exactTime, whole } from "../base/words.ts";
@@ -141,14 +147,13 @@ function markWords(mark: TimesView["marks"][number], prefix: string): string {
 /** A mass change, with the ways to look at it, to undo it and to accept it. */
 export function HoldNotice({ hold }: { readonly hold: Hold }) {
   const { folder, since, undoneAt } = hold;
+  const isUrgent = undoneAt === null && isAlarm(hold);
   return (
-    <Notice
-      sign={undoneAt === null ? "dead" : "seeding"}
-      tone={undoneAt === null ? "risk" : "held"}
-    >
+    <Notice sign={isUrgent ? "dead" : "seeding"} tone={isUrgent ? "risk" : "held"}>
       <p data-hold={folder}>
-        <b>{holdWords(hold)}.</b>{" "}
-        {undoneAt === null ? "The earlier versions are protected by a hold." : "That was undone."}
+        <b>{holdWords(hold)}.</b>
+        {verdictWords(hold)}
+        {undoneAt === null && " The earlier versions are protected by a hold."}
       </p>
       <div class="acts">
         <a class="btn" href={pastHref(folder, since - 1)}>Look</a>

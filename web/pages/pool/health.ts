@@ -1,7 +1,12 @@
 // The headline of the overview: the worst problem of the health report, or that all is well. It
 // only chooses words and colours. The verdict comes from shared/health/.
 
-import { type Problem, type ProblemCode, problemKinds } from "../../../shared/health/problem.ts";
+import {
+  isCalmChange,
+  type Problem,
+  type ProblemCode,
+  problemKinds,
+} from "../../../shared/health/problem.ts";
 import { countTabs } from "../../../shared/membership/tab_count.ts";
 import type { Phase } from "../../../shared/membership/phase.ts";
 import type { NodeSnapshot } from "../../../shared/membership/status.ts";
@@ -63,7 +68,8 @@ export function lookOf({ code, severity }: Problem): { readonly tone: Tone; read
 /** The headline of a pool. */
 export function headlineOf(view: PoolView): Headline {
   const { problems, summary, status } = view.health;
-  const [problem, ...others] = problems;
+  const problem = problems.find((one) => !isCalmChange(one));
+  const others = problems.filter((one) => one !== problem);
   const paused = view.nodes.filter((node) => isPaused(node, view));
   if (paused.length > 0 && status !== "critical") return pausedHeadline(paused, problems);
   if (problem === undefined) {

@@ -69,7 +69,11 @@ export function routeUndoPages(app: App, ui: Ui): void {
   app.post("/ui/undo/accept", async ({ req }) => {
     const fields = await readForm(req.raw);
     const folder = fields.get("folder") ?? "";
-    await acceptChange(services, { folder, always: fields.has("always") });
+    await acceptChange(services, {
+      folder,
+      id: fields.get("change") ?? undefined,
+      always: fields.has("always"),
+    });
     return seeOther(filesHref({ prefix: folder }));
   });
   app.post("/ui/undo/revoke", async ({ req }) => {

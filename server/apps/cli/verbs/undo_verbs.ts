@@ -2,9 +2,14 @@
 
 import { formatSize } from "../../../../shared/base/units.ts";
 import { counted, listed, whole } from "../../../../shared/base/words.ts";
-import { changeWords } from "../../../../shared/undo/hold.ts";
+import { acceptCommand, changeWords, undoCommand } from "../../../../shared/undo/hold.ts";
 import { authorWords, changedLaterWords } from "../../../../shared/words/restore_words.ts";
-import type { PlanAuthor, PlannedFiles, RestorePlan } from "../../../../web/client/undo.ts";
+import type {
+  HeldChange,
+  PlanAuthor,
+  PlannedFiles,
+  RestorePlan,
+} from "../../../../web/client/undo.ts";
 import { CliFailure, exitCodes, misuse } from "../base/cli_failure.ts";
 import type { Command, Verb } from "../base/command.ts";
 import type { PastFolder } from "../base/past_folder.ts";
@@ -19,13 +24,14 @@ const [restoredNamesShown, otherNamesShown] = [5, 20];
 /** The verb `holds`. */
 export const holdsVerb: Verb = {
   group: "Files",
-  usage: "holds [--accept FOLDER [--always]]",
-  help: "lists the holds placed after mass changes, or releases one",
+  usage: "holds [--accept FOLDER [--change ID] [--always]]",
+  help: "lists mass changes with the commands that undo them, or releases a hold",
   examples: ["holds", "holds --accept logs --always"],
   operands: [0, 1],
-  flags: { accept: "switch", always: "switch" },
+  flags: { accept: "switch", always: "switch", change: "value" },
   flagHelp: {
     "--accept FOLDER": "releases a top-level folder's hold (admins only)",
+    "--change ID": "accepts only this change, and keeps the hold for the others",
     "--always": "also disables future holds",
   },
   run: holds,
@@ -34,28 +40,40 @@ export const holdsVerb: Verb = {
 async function holds(
   { args: { flags, operands: [folder] }, client, terminal }: Command,
 ): Promise<void> {
-  const always = flags.has("always");
+  const [always, change] = [flags.has("always"), flags.get("change")];
   if (flags.has("accept") !== (folder !== undefined)) {
     throw misuse(
       "Cannot run holds: use --accept together with a folder, as in holds --accept logs",
     );
   }
   if (folder !== undefined) {
-    await client.files.undo.accept(folder, { always });
-    const said = `accepted the change in ${folder}${always ? ", and all later ones" : ""}`;
-    return terminal.report(said, { accepted: folder, always });
+    await client.files.undo.accept(folder, { always, change });
+    const what = change === undefined ? "all changes" : `change ${change}`;
+    const said = `accepted ${what} in ${folder}${always ? ", and all later ones" : ""}`;
+    return terminal.report(said, { accepted: folder, always, change });
   }
-  if (always) throw misuse("Cannot use --always without --accept FOLDER");
+  if (always || change !== undefined) {
+    throw misuse(`Cannot use ${always ? "--always" : "--change"} without --accept FOLDER`);
+  }
   const items = await client.files.undo.holds();
-  const rows = items.flatMap((hold) => [
-    ["change", `${changeWords(hold, hold.folder)}, ${formatSize(hold.bytes)}`],
-    ["since", `${timeText(hold.since)}${hold.by === null ? "" : ` by ${hold.by}`}`],
-    ["held until", timeText(hold.until)],
-    ["before it", `${hold.folder}@${new Date(hold.since - 1).toISOString()}`],
-    ...hold.undoneAt === null ? [] : [["undone", timeText(hold.undoneAt)]],
-  ]);
-  terminal.table(rows, { items });
+  const changes = items.flatMap(({ changes, ...hold }) =>
+    (changes ?? [hold]).map((change) => changeRows({ ...change, folder: hold.folder }))
+  );
+  terminal.table(changes.flatMap((rows, at) => at === 0 ? rows : [["", ""], ...rows]), { items });
   if (items.length === 0) terminal.remark("no folder has a hold");
+}
+
+function changeRows(hold: HeldChange & { readonly folder: string }): string[][] {
+  const { folder, id, grade, by, undoneAt } = hold;
+  const verdict = grade === "encrypted" ? "ALARM: the files look encrypted" : "nothing unusual";
+  return [
+    ["change", `${changeWords(hold, folder)}, ${formatSize(hold.bytes)}`],
+    ["since", `${timeText(hold.since)}${by === null ? "" : ` by ${by}`}`],
+    ...grade === undefined ? [] : [["sample", verdict]],
+    ["held until", timeText(hold.until)],
+    undoneAt === null ? ["to undo", undoCommand(hold)] : ["undone", timeText(undoneAt)],
+    [undoneAt === null ? "to accept" : "to release", acceptCommand({ folder, id })],
+  ];
 }
 
 /** Runs `restore FOLDER/@TIME`. @throws {CliFailure} also for a hole in the history */

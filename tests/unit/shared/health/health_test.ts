@@ -29,6 +29,7 @@ const wants = { blocks: { held: 0, wanted: 10, surplus: 0 } };
 const expelledDesk = { expelled: [{ ...named("desk"), epoch: 7 }] };
 const since = Date.UTC(2026, 11, 31, 14, 2, 10);
 const hold = {
+  id: "a",
   folder: "anna/",
   since,
   lastAt: since,

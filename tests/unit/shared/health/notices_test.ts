@@ -81,3 +81,17 @@ Deno.test("a node without a majority posts only that, and ends nothing", () => {
   const problems = [about("no_quorum"), about("node_down", "b"), about("node_down", "c")];
   assert.deepEqual(pass(60, problems), ["a problem no_quorum"]);
 });
+
+Deno.test("each mass change is posted, and harmless ones never keep an alarm waiting", () => {
+  const { pass } = createPool();
+  const change = (id: number, severity: Problem["severity"]): Problem => ({
+    ...problem("mass_change", { files: ["office/"], message: "", action: "" }),
+    id: String(id),
+    severity,
+  });
+  const calm = Array.from({ length: 30 }, (_, id) => change(id, "info"));
+  assert.deepEqual(pass(20, calm.slice(0, 1)), ["a problem mass_change"]);
+  assert.ok(pass(20, calm).length > 0);
+  assert.deepEqual(pass(20, [...calm, change(99, "warning")]), ["a problem mass_change"]);
+  assert.deepEqual(pass(20, []), ["a resolved mass_change"]);
+});

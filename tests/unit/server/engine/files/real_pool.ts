@@ -22,6 +22,7 @@ import type {
 import { knownPolicies } from "../../../../../server/engine/policies/policy_table.ts";
 import { systemClock } from "../../../../../server/platform/work/clock.ts";
 import { createTestPool } from "../blocks/test_pool.ts";
+import { readFileStart } from "../../../../../server/engine/undo/change_grading.ts";
 import { Holds } from "../../../../../server/engine/undo/holds.ts";
 
 type Ports = PoolPorts & {
@@ -47,7 +48,15 @@ export function createPoolPorts(now: () => number): Ports {
   });
   const ports: Ports = {
     buckets,
-    holds: new Holds({ catalog, own, now, clock: systemClock, capacity: () => Infinity }),
+    holds: new Holds({
+      catalog,
+      own,
+      now,
+      clock: systemClock,
+      capacity: () => Infinity,
+      readStart: (file) => readFileStart(ports, file),
+      callerOf: () => Promise.resolve(undefined),
+    }),
     policies: knownPolicies({ catalog, useFeature: () => Promise.resolve() }),
     ...createTestPool({ nodes: 1, clock: systemClock }).ports(0),
     catalog,

@@ -67,6 +67,7 @@ Deno.test("the brake doubts after each break of the catalog, and not after delet
       await first.note(0);
       assert.equal((await open({ isAsLeft: true })).doubts(), true, "nor does a stop in order");
       const second = await open();
+      assert.deepEqual(second.waits(), first.waits(), "the warning is back before the next walk");
       assert.equal(second.judge(found(100)), true, "a restart ends no doubt");
       assert.equal(second.judge(found(10)), false, "most names are back");
       await second.note(0);

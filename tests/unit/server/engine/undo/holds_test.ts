@@ -33,7 +33,7 @@ Deno.test("a hold begins when many files are replaced, renamed or deleted", asyn
   const { pool, put, move, pass, held } = given;
   await put("docs/w/0.txt", "an edit before lunch", { by: "ben" });
   const before = pass(600_000);
-  await times(98, (at) => put(`docs/w/${at + 1}.txt`, "junk", { by: "anna" }));
+  await times(98, (at) => put(`docs/w/${at + 1}.txt`, "junk"));
   assert.deepEqual(await held(), []);
   await times(5, (at) => move(`docs/w/${at + 100}.txt`, `docs/w/${at + 100}.txt.locked`));
   await put("docs/w/100.txt.locked", "junk");
@@ -45,7 +45,7 @@ Deno.test("a hold begins when many files are replaced, renamed or deleted", asyn
     98,
     5,
     3,
-    "anna",
+    null,
   ]);
   assert.ok(since > before, "ben's edit is no part of it");
   await pool.remove("docs/w/108.txt");
@@ -61,7 +61,13 @@ Deno.test("nobody gives up held versions, also before the watch has looked", asy
   await overwrite(given);
   await times(10, (at) => pool.remove(`docs/w/${at}.txt`));
   // A node that has just started has seen none of the changes.
-  const holds = new Holds({ ...ports, own: () => given.own, capacity: () => Infinity });
+  const holds = new Holds({
+    ...ports,
+    own: () => given.own,
+    capacity: () => Infinity,
+    callerOf: () => Promise.resolve(undefined),
+    readStart: () => Promise.resolve(new Uint8Array(0)),
+  });
   const trim = {
     folder: "docs",
     allowed: 0,

@@ -1,0 +1,159 @@
+// Finds the mass changes in one top folder. Each author is judged separately: against the files
+// that they can change, and by what their changes look like.
+
+import { SkyringError } from "../../../shared/base/errors.ts";
+import { allowedBelow, type Caller } from "../../../shared/people/rights.ts";
+import {
+  countedFrom,
+  type FoundChange,
+  type HoldRecord,
+  openChange,
+} from "../../../shared/undo/hold.ts";
+import {
+  type Amount,
+  type Author,
+  type Counted,
+  isMassChange,
+  largeFilesLeast,
+  type MassChange,
+  massFilesLeast,
+  massWindowMs,
+  noAmount,
+  sumOf,
+} from "../../../shared/undo/mass_change.ts";
+import type { ScanPorts } from "../names/catalog_scan.ts";
+import type { Grader } from "./change_grading.ts";
+import { type AuthorCount, countLosses } from "./folder_losses.ts";
+
+/** What a search needs. */
+export interface FinderPorts extends ScanPorts {
+  /** The current permissions of an author; undefined if they are not known. */
+  readonly callerOf: (author: Author) => Promise<Caller | undefined>;
+}
+
+/** Where to search, and what is already known. */
+export interface Search extends Pick<Counted, "wasCopied"> {
+  readonly folder: string;
+  readonly record: HoldRecord | undefined;
+  readonly now: number;
+  readonly bytesLeast: number;
+  readonly grader: Grader;
+  readonly signal: AbortSignal | undefined;
+}
+
+/** The result of a search. Its counts tell when the next search can find more. */
+export interface Found {
+  readonly changes: readonly FoundChange[];
+  readonly folder: Amount;
+  /** The authors without a mass change: their losses, and the files that they can change. */
+  readonly others: ReadonlyMap<string | null, { readonly lost: Amount; readonly reach: Amount }>;
+  /** The authors whose files could not all be read. */
+  readonly ungraded: readonly (string | null)[];
+}
+
+/** When only the sum of several authors is a mass change, those with this share are reported. */
+const jointShareLeast = 0.2;
+
+/** Scans a folder. @throws as scanCatalog() */
+export async function findChanges(ports: FinderPorts, search: Search): Promise<Found> {
+  const { record, now, bytesLeast } = search;
+  const counted = countedOf(search);
+  const { folder, authors } = await countLosses(ports, { ...search, ...counted });
+  const unreported = [...authors].filter(([by]) => !openChange(record, { by, now }))
+    .flatMap(([, { change }]) => change ?? []);
+  const reaches = new Map<string | null, Amount>();
+  for (const [by, { lost, change }] of authors) {
+    if (lost.files < largeFilesLeast || openChange(record, { by, now })) continue;
+    reaches.set(by, await reachOf(ports, search, change ?? { by }) ?? folder);
+  }
+  const isMass = (change: MassChange) =>
+    isMassChange(change, { folder: reaches.get(change.by) ?? folder, bytesLeast });
+  const joint = mainAuthorsOf(unreported.filter((one) => !isMass(one)), { folder, bytesLeast });
+
+  const changes: FoundChange[] = [];
+  const others = new Map<string | null, { lost: Amount; reach: Amount }>();
+  const ungraded: (string | null)[] = [];
+  for (const [by, author] of authors) {
+    const { change, lost } = author;
+    const open = openChange(record, { by, now });
+    const isReported = change && (open !== undefined || isMass(change) || joint.includes(change));
+    const isGraded = change && (open === undefined || open.grade === "ordinary") &&
+      (isReported || change.files >= massFilesLeast);
+    const grade = isGraded ? await search.grader.grade(author, open?.lastAt) : undefined;
+    if (grade?.isPartial && !grade.attack) ungraded.push(by);
+    if (change && grade?.attack) {
+      const { attack, earlier } = await splitAt(ports, search, { ...author, ...grade.attack, by });
+      const keepsEarlier = earlier && (open !== undefined || isMass(earlier));
+      changes.push({ ...attack ?? change, grade: "encrypted", ...keepsEarlier && { earlier } });
+    } else if (isReported) changes.push({ ...change, grade: open ? open.grade : "ordinary" });
+    else others.set(by, { lost, reach: reaches.get(by) ?? noAmount });
+  }
+  return { changes, folder, others, ungraded };
+}
+
+function countedOf({ record, now, wasCopied }: Search): Counted {
+  const open = record?.changes.flatMap(({ by }) => openChange(record, { by, now }) ?? []) ?? [];
+  return {
+    from: Math.min(now - massWindowMs, ...open.map(({ since }) => since)),
+    counts: (by, at) => at >= countedFrom(record, { by, now }),
+    wasCopied,
+  };
+}
+
+/** The files of the folder that an author can change; undefined if that may be all of them. */
+async function reachOf(
+  ports: FinderPorts,
+  search: Search,
+  author: Author,
+): Promise<Amount | undefined> {
+  const caller = await ports.callerOf(author).catch((error) => {
+    if (!(error instanceof SkyringError)) throw error;
+  });
+  if (!caller) return undefined;
+  const prefixes = [
+    ...new Set((["replace", "delete"] as const)
+      .flatMap((action) => allowedBelow(caller, { action, prefix: search.folder }))),
+  ];
+  if (prefixes.length === 0 || prefixes.includes(search.folder)) return undefined;
+  let reach = noAmount;
+  for (const folder of prefixes) {
+    if (prefixes.some((other) => other !== folder && folder.startsWith(other))) continue;
+    const count = await countLosses(ports, { ...search, ...countedOf(search), folder });
+    reach = sumOf(reach, count.folder);
+  }
+  return reach;
+}
+
+/** The largest of some changes, if together they are a mass change. */
+function mainAuthorsOf(
+  changes: readonly MassChange[],
+  limits: Parameters<typeof isMassChange>[1],
+): MassChange[] {
+  const all = changes.reduce(sumOf, noAmount);
+  if (!isMassChange(all, limits)) return [];
+  return changes.toSorted((one, other) => other.files - one.files)
+    .filter(({ files }, at) => at === 0 || files >= jointShareLeast * all.files);
+}
+
+/** Counts an attack, and the ordinary work of the same author before it. */
+async function splitAt(
+  ports: FinderPorts,
+  search: Search,
+  { by, change, from, copiedAt }: Pick<AuthorCount, "change"> & {
+    readonly by: string | null;
+    readonly from: number | undefined;
+    readonly copiedAt: number;
+  },
+): Promise<Record<"attack" | "earlier", MassChange | undefined>> {
+  const counted = countedOf(search);
+  const count = async (isPart: (at: number) => boolean) => {
+    const counts: Counted["counts"] = (one, at) =>
+      one === by && counted.counts(one, at) && isPart(at);
+    return (await countLosses(ports, { ...search, ...counted, counts })).authors.get(by)?.change;
+  };
+  const attack = from === undefined ? change : await count((at) => at >= from);
+  const earlier = from === undefined ? undefined : await count((at) => at < from);
+  const earliest = from ?? countedFrom(search.record, { by, now: search.now });
+  const since = Math.max(earliest, Math.min(attack?.since ?? Infinity, copiedAt));
+  return { attack: attack && { ...attack, since }, earlier };
+}

@@ -1,0 +1,205 @@
+// Decides whether an author's changes look like ransomware, and when that began. It reads the
+// start of a few files before and after the change (shared/undo/file_evidence.ts).
+//
+// Invariant: the start of an attack is placed only after changes that are known to be harmless. A
+// restore to an earlier time reverts a little too much, but one to a later time leaves damage.
+
+import { joined } from "../../../shared/base/bytes.ts";
+import { SkyringError } from "../../../shared/base/errors.ts";
+import { RecentMap } from "../../../shared/base/recent_map.ts";
+import { decodeCurrent, decodeEntry } from "../../../shared/files/file_entry.ts";
+import { fileKey } from "../../../shared/files/file_record.ts";
+import { timelineOf } from "../../../shared/files/timeline_changes.ts";
+import { type Evidence, evidenceOf, sampleBytes } from "../../../shared/undo/file_evidence.ts";
+import {
+  extensionOf,
+  type Overwrite,
+  pauseMs,
+  type StoredFile,
+} from "../../../shared/undo/mass_change.ts";
+import { openDag, type PullPorts } from "../blocks/pull.ts";
+import type { Catalog } from "../names/catalog.ts";
+import { readRange } from "../names/catalog_scan.ts";
+import type { AuthorCount } from "./folder_losses.ts";
+
+/** What grading reads. */
+export interface GradingPorts {
+  readonly catalog: Pick<Catalog, "page" | "get">;
+  /** As readFileStart(). */
+  readonly readStart: (file: StoredFile) => Promise<Uint8Array>;
+}
+
+/** The result for one author. Times in ms since the epoch. */
+export interface Grade {
+  /** Present if files look encrypted. */
+  readonly attack?: {
+    /** Earlier changes are harmless; undefined if the attack includes the first one. */
+    readonly from: number | undefined;
+    /** When the first encrypted copy was stored, which may precede the first deletion. */
+    readonly copiedAt: number;
+  };
+  /** True if some files could not be read, so that a later attempt may find more. */
+  readonly isPartial: boolean;
+}
+
+interface Finding {
+  readonly change: Overwrite;
+  /** `deleted`: no encrypted file has taken its place. */
+  readonly evidence: Evidence | "deleted" | "unread";
+  /** The encrypted file that was stored in the place of a deleted one. */
+  readonly copy?: Successor;
+}
+
+type Successor = StoredFile & { readonly name: string; readonly writtenAt: number };
+
+/** A deleted file and its encrypted copy may reach the pool this far apart. */
+export const copiesApartMs = 600_000;
+
+/** Fewer encrypted samples, or fewer changes since the first one, may be someone's own work. */
+const [encryptedSamplesMin, attackChangesMin] = [3, 10];
+const samplesPerRange = 8;
+/** The newest changes get samples of their own, since an attack may follow a large job. */
+const newestRanges = [128, 4];
+/** Ransomware adds a header or a wrapped key of at most this size. */
+const overheadBytesMax = 1_024;
+const readMsMax = 5_000;
+const cachedPairsMax = 2_000;
+
+/** The first bytes of a stored file. @throws {SkyringError} unavailable, corrupt, timeout */
+export async function readFileStart(ports: PullPorts, file: StoredFile): Promise<Uint8Array> {
+  if (file.size === 0) return new Uint8Array(0);
+  const signal = AbortSignal.timeout(readMsMax);
+  try {
+    const { replicas, need = 1 } = file;
+    const dag = await openDag(ports, file.cid, { replicas, need, signal });
+    const range = { start: 0, end: Math.min(dag.size, sampleBytes) };
+    return joined(await Array.fromAsync(dag.read(range, signal), (piece) => piece.slice()));
+  } catch (error) {
+    if (!signal.aborted) throw error;
+    throw new SkyringError("timeout", `Cannot read ${file.cid}: no node answered in time`);
+  }
+}
+
+/** Grades changes. It remembers results, since a change in progress is graded repeatedly. */
+export class Grader {
+  readonly #ports: GradingPorts;
+  readonly #known = new RecentMap<string, Evidence>(cachedPairsMax);
+
+  constructor(ports: GradingPorts) {
+    this.#ports = ports;
+  }
+
+  /** @param reportedUntil the end of a change of this author that was reported as ordinary */
+  async grade(author: AuthorCount, reportedUntil = 0): Promise<Grade> {
+    const changes = author.overwrites.toSorted((one, other) => one.at - other.at);
+    const picks = new Set([changes.length, ...newestRanges].flatMap((count) => {
+      const range = changes.slice(-count);
+      const step = Math.max(1, range.length / samplesPerRange);
+      return range.filter((_, at) => at % step < 1);
+    }));
+    const findings = await Promise.all(
+      changes.filter((change) => picks.has(change)).map((change) => this.#examine(change)),
+    );
+    const isPartial = findings.some(({ evidence }) => evidence === "unread");
+    const encrypted = findings.filter(({ evidence }) => evidence === "encrypted");
+    const [first] = encrypted;
+    if (first === undefined || encrypted.length < encryptedSamplesMin) return { isPartial };
+
+    const copies = encrypted.flatMap(({ change, copy }) => copy ? [{ change, copy }] : []);
+    // The encrypted copy of a deleted file may not have arrived yet.
+    const isHarmless = ({ change: { at }, evidence }: Finding) =>
+      evidence === "intact" || evidence === "deleted" &&
+        (first.change.at - at > pauseMs || copies.length === 0 && at <= reportedUntil);
+    const harmless = findings.slice(0, findings.indexOf(first)).findLast(isHarmless);
+    const end = changes.indexOf(first.change);
+    const start = harmless === undefined
+      ? 0
+      : await this.#findStart(changes, { from: changes.indexOf(harmless.change), end, isHarmless });
+    if (changes.length - start < attackChangesMin) return { isPartial };
+    const [last, next] = [changes[start - 1], changes[start]];
+    const copiedAt = Math.min(...copies.map(({ change, copy: { name, writtenAt } }) => {
+      const isTagged = extensionOf(name) !== extensionOf(change.name);
+      return isTagged && author.firstCreated.get(extensionOf(name)) || writtenAt;
+    }));
+    const from = last && next && Math.min(last.at + 1, next.at);
+    return { attack: { from, copiedAt }, isPartial };
+  }
+
+  /** Bisects between a harmless change and an encrypted one. @returns the attack's first index */
+  async #findStart(
+    changes: readonly Overwrite[],
+    { from, end, isHarmless }: {
+      readonly from: number;
+      readonly end: number;
+      readonly isHarmless: (finding: Finding) => boolean;
+    },
+  ): Promise<number> {
+    let start = end;
+    for (let good = from; start - good > 1;) {
+      const middle = (good + start) >> 1;
+      const change = changes[middle];
+      if (change && isHarmless(await this.#examine(change))) good = middle;
+      else start = middle;
+    }
+    // An ordinary edit in the middle of the attack may have misled the bisection.
+    for (let at = start - 1; at >= Math.max(0, start - samplesPerRange); at--) {
+      const change = changes[at];
+      if (change && (await this.#examine(change)).evidence === "encrypted") start = at;
+    }
+    return start;
+  }
+
+  async #examine(change: Overwrite): Promise<Finding> {
+    const { before, renamedTo } = change;
+    try {
+      if (before === undefined) return { change, evidence: "opaque" };
+      if (change.after !== undefined || renamedTo !== undefined) {
+        const moved = renamedTo && this.#ports.catalog.get(fileKey(renamedTo));
+        const after = moved ? decodeCurrent(moved.value.body) : change.after;
+        const isChanged = after !== undefined && after.cid !== before.cid;
+        return { change, evidence: isChanged ? await this.#compare(before, after) : "opaque" };
+      }
+      for (const copy of this.#successorsOf(change, before)) {
+        const evidence = await this.#compare(before, copy, { isGuess: true });
+        if (evidence === "encrypted") return { change, evidence, copy };
+      }
+      return { change, evidence: "deleted" };
+    } catch (error) {
+      if (error instanceof SkyringError) return { change, evidence: "unread" };
+      throw error;
+    }
+  }
+
+  async #compare(old: StoredFile, next: StoredFile, { isGuess = false } = {}): Promise<Evidence> {
+    // The S3 encryption clients store their wrapped key in these headers.
+    if (Object.keys(next.headers ?? {}).some((name) => name.startsWith("x-amz-meta-x-amz-key"))) {
+      return "opaque";
+    }
+    const key = `${old.cid} ${next.cid} ${isGuess}`;
+    const { readStart } = this.#ports;
+    const evidence = this.#known.get(key) ??
+      evidenceOf({ before: await readStart(old), after: await readStart(next), isGuess });
+    this.#known.set(key, evidence);
+    return evidence;
+  }
+
+  /** The most likely encrypted copies of a deleted file: recent, beside it, and similar to it. */
+  #successorsOf({ name, at, by }: Overwrite, { size }: StoredFile): Successor[] {
+    const folder = name.slice(0, name.lastIndexOf("/") + 1);
+    const stem = name.slice(0, name.length - extensionOf(name).length);
+    const filesAt = (prefix: string): Successor[] =>
+      readRange(this.#ports.catalog, { kind: "file", prefix }).entries.flatMap(({ key, value }) => {
+        const isNear = !value.deleted && value.stamp[0] > at - copiesApartMs &&
+          !key.name.includes("/", folder.length);
+        const entry = isNear ? decodeEntry(value) : undefined;
+        const [state] = entry ? timelineOf(entry) : [];
+        if (!entry?.current || !state || state.by !== by) return [];
+        return [{ ...entry.current, name: key.name, writtenAt: state.from }];
+      });
+    const hasItsSize = (file: Successor) =>
+      file.size >= size && file.size <= size + overheadBytesMax;
+    const named = filesAt(stem).filter((file) => file.name.startsWith(`${stem}.`));
+    const [exact] = named.filter((file) => file.name.startsWith(name));
+    return exact ? [exact] : [...named, ...filesAt(folder).filter(hasItsSize)].slice(0, 2);
+  }
+}
