@@ -90,8 +90,8 @@ export const operationFields = {
     v.array(v.object({ name: text, code: text, detail: text })),
     v.description("Files that were left as they were, and why"),
   ),
-  failed: v.pipe(v.optional(count), v.description("How many they are, if these are not all")),
-  isDone: v.pipe(v.boolean(), v.description("If false, repeat the request to wait for the end")),
+  failed: v.pipe(v.optional(count), v.description("Their total number, if the list is truncated")),
+  isDone: v.pipe(v.boolean(), v.description("If false, repeat the request to wait for completion")),
   job: v.pipe(
     v.optional(v.object({ id: text, done: count, total: count })),
     v.description("The job that is still running, with its progress in files"),
@@ -103,7 +103,13 @@ export const movedAnswer = answer(
   "Moved",
   v.object({
     ...operationFields,
-    carried: v.pipe(v.optional(texts), v.description("What was attached, and has moved along")),
-    ended: v.pipe(v.optional(texts), v.description("What was attached, and could not move")),
+    carried: v.pipe(
+      v.optional(texts),
+      v.description("Permissions, keys, links and settings that moved too"),
+    ),
+    ended: v.pipe(
+      v.optional(texts),
+      v.description("Permissions, keys, links and settings that were removed"),
+    ),
   }),
 );

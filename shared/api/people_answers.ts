@@ -36,7 +36,7 @@ export const userAnswer = answer(
     grants: v.pipe(grants, v.description("Excludes permissions from groups")),
     groups: texts,
     hasPassword: v.boolean(),
-    invitedUntil: v.pipe(v.nullable(time), v.description("When an open invitation expires")),
+    invitedUntil: v.pipe(v.nullable(time), v.description("When a pending invitation expires")),
     madeAt: time,
     sso: v.optional(v.object({
       subject: v.pipe(text, v.description("Their identity at the single sign-on provider")),
@@ -162,7 +162,7 @@ const key = {
   folder: v.nullable(folder),
   expires: v.nullable(time),
   madeAt: time,
-  usedAt: v.pipe(v.nullable(time), v.description("Up to 10 minutes too early")),
+  usedAt: v.pipe(v.nullable(time), v.description("Accurate to within 10 minutes")),
   grants: v.optional(keyGrantsField),
   ...madeByFields,
 };

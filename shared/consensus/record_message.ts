@@ -88,7 +88,7 @@ export function decodeRecordMessages(bytes: Uint8Array): DecodedMessages {
     do {
       if (!from.flag()) {
         lineage = asLineage(from.text(64));
-        if (!lineagePattern.test(lineage)) throw new RangeError("a lineage is no hash");
+        if (!lineagePattern.test(lineage)) throw new RangeError("a lineage is not a hash");
         epoch = from.whole();
       }
       messages.push({ lineage, epoch, body: readBody(from) });

@@ -96,7 +96,9 @@ export function planRename(facts: RenameFacts): RenamePlan {
   const needsAdmin = foreign.length > 0 || waiting.some((item) => !mayEnd(caller, item));
   if (needsAdmin && caller.role !== "admin") throw refusalForMember(facts, foreign);
   const obstacles = [
-    ...ends.map((item) => `would end, because ${reasons.get(item)}: ${attachmentLine(item)}`),
+    ...ends.map((item) =>
+      `would be removed, because ${reasons.get(item)}: ${attachmentLine(item)}`
+    ),
     ...waiting.map((item) => `would apply to the moved files: ${attachmentLine(item)}`),
     ...versionsLeft(facts, moves),
   ];
@@ -138,9 +140,9 @@ function assertPossible({ from, start, settings }: RenameFacts, attached: Attach
   const owner = attached.find(({ kind }) => kind === "own-folder")?.id;
   const { quota = Infinity } = parentOf(from) === "" ? settings.source : {};
   const why = owner !== undefined
-    ? `it is the own folder of the user ${owner}. Move what is in it instead`
+    ? `it is the home folder of ${owner}. Move its contents instead`
     : start !== undefined && start.usedBytes > quota
-    ? `it holds ${formatSize(start.usedBytes)}, more than its quota of ${formatSize(quota)}. ` +
+    ? `it contains ${formatSize(start.usedBytes)}, more than its quota of ${formatSize(quota)}. ` +
       "Raise the quota first"
     : undefined;
   if (why === undefined) return;
@@ -151,13 +153,15 @@ function whyUnmovable(item: Attachment, facts: RenameFacts): string | undefined 
   const { to, target, targetHeld, caller } = facts;
   if (item.kind === "file-link") return undefined;
   if (item.isShared && caller.role !== "admin" && owns(caller, item.folder) && !owns(caller, to)) {
-    return "you share only from your own folder";
+    return "you can share only from your own folder";
   }
   if (item.kind === "derived-key") return "its id contains the name of the bucket";
-  if (item.kind === "user-key" && topOf(to).includes("*")) return `${topOf(to)} reads as a pattern`;
+  if (item.kind === "user-key" && topOf(to).includes("*")) {
+    return `${topOf(to)} would be treated as a pattern`;
+  }
   if (item.kind === "stored-key") {
     const place = parentOf(item.folder) === "" ? to : `${topOf(to)}/`;
-    if (!isBucket(place)) return `${place} is no bucket`;
+    if (!isBucket(place)) return `${place} is not a bucket`;
   }
   const why = item.kind === "setting" ? whySettingUnmovable(item, facts) : undefined;
   if (why !== undefined) return why;
@@ -165,9 +169,9 @@ function whyUnmovable(item: Attachment, facts: RenameFacts): string | undefined 
   if (target.some((other) => covers(other, { ...item, folder }))) return undefined;
   if (item.kind === "storage-policy") {
     const isTaken = target.some((other) => other.kind === item.kind && other.folder === folder);
-    if (isTaken) return `${folder} has another storage policy`;
+    if (isTaken) return `${folder} has a different storage policy`;
   }
-  if (targetHeld === "files") return `it would also apply to the files that ${to} has already`;
+  if (targetHeld === "files") return `it would also apply to the existing files in ${to}`;
   const reachesDeleted = item.kind === "setting"
     ? ["expiry", "trash"].includes(item.id)
     : opensFolder(item) && item.kind !== "link";
@@ -184,12 +188,12 @@ function whySettingUnmovable(
     return topOf(from) === topOf(to) ? undefined : `it belongs to the bucket ${topOf(from)}`;
   }
   const bucket = topOf(to);
-  if (parentOf(to) !== "") return `${to} is no top folder`;
-  if (id !== "quota" && !isBucketName(bucket)) return `${to} is no bucket`;
+  if (parentOf(to) !== "") return `${to} is not a top-level folder`;
+  if (id !== "quota" && !isBucketName(bucket)) return `${to} is not a bucket`;
   if (id === "public" && ownSegments.has(bucket)) return `${to} cannot be public`;
   const ids = source.filter(({ kind }) => kind === "setting").map((setting) => setting.id);
   const wanted = settingsForBucket(settings.source, { ids, bucket });
-  return hasOtherSettings(settings.target, wanted) ? `${to} has other settings` : undefined;
+  return hasOtherSettings(settings.target, wanted) ? `${to} has different settings` : undefined;
 }
 
 /** Whether the same holder has the same right or setting there already. */
@@ -237,9 +241,9 @@ function versionsLeft({ from, start }: RenameFacts, moves: readonly Attachment[]
 function refusalForMember(facts: RenameFacts, foreign: readonly Attachment[]): SkyringError {
   const { from, to, caller } = facts;
   const known = foreign.filter((item) => isKnownTo(caller, item)).map(attachmentLine);
-  const what = known.length < foreign.length ? [...known, "access of other people"] : known;
+  const what = known.length < foreign.length ? [...known, "other users' access"] : known;
   const why = foreign.length === 0
-    ? `access or settings of an earlier folder are attached to ${to}`
+    ? `${to} still has access or settings from an earlier folder`
     : `only an admin can move what is attached to it: ${what.join("; ")}`;
   return new SkyringError("forbidden", `Cannot rename ${from} to ${to}: ${why}`, {
     data: { name: from },

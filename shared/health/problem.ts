@@ -40,7 +40,7 @@ export const problemKinds = {
   backup_failed: { severity: "warning", title: "Backup failed" },
   backup_overdue: { severity: "warning", title: "Backup overdue" },
   rename_unfinished: { severity: "warning", title: "Rename unfinished" },
-  collector_waits: { severity: "warning", title: "Collector waits" },
+  collector_waits: { severity: "warning", title: "Collection paused" },
   scrub_overdue: { severity: "warning", title: "Scrub overdue" },
   worker_stopped: { severity: "warning", title: "Worker stopped" },
   keys_old_secret: { severity: "warning", title: "Access keys need an old secret" },

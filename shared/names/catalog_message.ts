@@ -132,7 +132,7 @@ const entries = v.pipe(
   v.instance(Uint8Array),
   v.rawTransform(({ dataset, addIssue, NEVER }): readonly CatalogEntry[] => {
     const found = decodeEntries(dataset.value);
-    if (found === undefined) addIssue({ message: "these are no entries" });
+    if (found === undefined) addIssue({ message: "the entries are malformed" });
     return found ?? NEVER;
   }),
 );

@@ -87,7 +87,7 @@ async function loseSegments(pool: NodePool): Promise<void> {
   for (const seed of [1, 2, 3]) await untilIntact([node], seed);
   assert.match(node.output(), /blocks_missing/);
   await pool.formed();
-  assert.match((await cli(node, "heal")).out, /last full check +ended .* ago/);
+  assert.match((await cli(node, "heal")).out, /last full check +finished .* ago/);
 }
 
 async function loseFile(pool: NodePool): Promise<void> {

@@ -92,7 +92,7 @@ Deno.test("node refuses a data folder that another one has, and gets it after ki
 Deno.test("node refuses bad settings with exit code 2 and the reason", async () => {
   const bad = await refusal(["--replicas", "12"]);
   assert.equal(bad.code, 2);
-  assert.match(bad.err, /^skyring: Cannot use replicas "12" from the command line: allowed is/);
+  assert.match(bad.err, /^skyring: Cannot use replicas "12" from the command line: expected/);
   assert.match((await refusal(["--prot=1"])).err, /did you mean --port\?/);
 });
 

@@ -41,7 +41,7 @@ async function withFolder(use: (folder: string) => Promise<void>): Promise<void>
 Deno.test("deno task node refuses a wrong setting by name, value and what is allowed", async () => {
   await withFolder(async (folder) => {
     const wrong = [
-      ["--port=70000", /port "70000" from the command line: allowed is 0 .* to 65535/],
+      ["--port=70000", /port "70000" from the command line: expected 0 .* to 65535/],
       ["--prot=1", /did you mean --port/],
     ] as const;
     const seen = await Promise.all(wrong.map(([flag]) => nodeTask(folder, [flag, "--data=d"])));

@@ -133,7 +133,7 @@ Deno.test("the keys and invitations of a removed admin end, and the command name
       assert.deepEqual(await works(), [true, true, true, true, true]);
       const { complaints } = await run("user", "remove", "boss", "--trash-folder");
       for (const { id } of keys.slice(0, 3)) {
-        assert.match(complaints, new RegExp(`ended too: [^:]*${id}`));
+        assert.match(complaints, new RegExp(`also revoked: [^:]*${id}`));
       }
       await add("boss", { role: "admin", takesFolder: true });
       assert.deepEqual(await works(), [false, false, false, true, false]);
@@ -205,7 +205,7 @@ Deno.test("a new user inherits no access to their folder, unless the admin agree
     await order("POST /api/access", { bucket: "dora" });
     assert.equal((await admin("POST /api/users", { body: { name: "dora" } })).status, 409);
     await order("POST /api/users", { name: "dora", formerAccess: "end" });
-    assert.deepEqual(await attached("dora/"), ["dora/ own folder of dora"]);
+    assert.deepEqual(await attached("dora/"), ["dora/ home folder of dora"]);
   }));
 
 Deno.test("a new bucket gets no right or link of a deleted one, and its keys only on request", () =>

@@ -77,7 +77,10 @@ Deno.test("`stat` shows a folder, and `mv` asks before it ends anything", () =>
       await assert.rejects(run("stat", "none"), { code: "not_found" });
 
       await assert.rejects(run("mv", "--force", "team", "old/team"), /--yes/);
-      assert.match(warnings.join(), /would end, because old\/team\/ is no top folder: quota/);
+      assert.match(
+        warnings.join(),
+        /would be removed, because old\/team\/ is not a top-level folder: quota/,
+      );
       answers.push("n");
       await assert.rejects(run("mv", "team", "old/team"), CliFailure);
       assert.equal(await statusFor(office.anna, "team/offers/a.txt"), 200);
@@ -85,7 +88,7 @@ Deno.test("`stat` shows a folder, and `mv` asks before it ends anything", () =>
       const { said } = await run("mv", "team", "old/team");
       assert.match(
         said,
-        /moved along: group office may write \(old\/team\/offers\/\)\nended: quota/,
+        /also moved: group office may write \(old\/team\/offers\/\)\nremoved: quota/,
       );
     })
   ));
@@ -103,7 +106,7 @@ Deno.test("`rm -r` says what stays attached, and --detach ends it", () =>
         /anyone can read.*group office may write.*shows the folder.*--detach/,
       );
       assert.equal((await attached("team/")).length, 4);
-      assert.match((await run("rm", "-r", "--detach", "team")).said, /ended: group office/);
+      assert.match((await run("rm", "-r", "--detach", "team")).said, /removed: group office/);
       await order("PUT /api/files/team/offers/later", "private");
       assert.deepEqual(await attached("team/"), []);
       assert.equal(await statusFor(anna, "team/offers/later"), 403);
@@ -169,7 +172,7 @@ Deno.test("a removed user's folder keeps its access only if it is kept", () =>
       assert.match(kept.complaints, /still attached: anyone can read.*user bob may read/);
       assert.equal((await attached("anna/")).length, 3);
       const trashed = await run("user", "remove", "carl", "--trash-folder");
-      assert.match(trashed.complaints, /ended: anyone can read.*ended: user bob may read/);
+      assert.match(trashed.complaints, /removed: anyone can read.*removed: user bob may read/);
       assert.deepEqual(await attached("carl/"), []);
       await order("PUT /api/files/carl/shared/later", "private");
       assert.equal(await statusFor(bob, "carl/shared/later"), 403);

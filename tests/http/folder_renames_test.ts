@@ -133,12 +133,16 @@ Deno.test("only a quota moves to a top folder that is no bucket, and nothing int
     await order("PUT /api/buckets/box", { quota: 1000, expireDays: 1 });
     await order("PUT /api/files/box/a", "a");
     await order("PUT /api/buckets/other", { quota: 5 });
-    await assertRefused(office, { from: "box/", to: "team/box/", why: /no top folder: quota/ });
+    await assertRefused(office, {
+      from: "box/",
+      to: "team/box/",
+      why: /not a top-level folder: quota/,
+    });
     await assertRefused(office, {
       from: "box/",
       to: "other/",
       replace: true,
-      why: /other settings/,
+      why: /different settings/,
     });
     await assertRefused(office, { from: "box/", to: "Büro/", why: /no bucket: files expire/ });
     const { json } = await rename(admin, { from: "box/", to: "Büro/", confirm: true });
@@ -264,7 +268,7 @@ Deno.test("a right never opens the files or the trash of the folder that it is m
     const merge = { ...offers, replace: true };
     await assertRefused(office, {
       ...merge,
-      why: /files that team\/2026\/ has already: group office/,
+      why: /existing files in team\/2026\/: group office/,
     });
     await assertRefused(office, {
       ...merge,

@@ -59,9 +59,9 @@ Deno.test("nobody shares what is not theirs, or changes a right that an admin ga
       [anna, { user: "anna", folder: "anna", access: "none" }, 422, /belongs to anna/],
       [anna, { user: "nobody" }, 404, /Cannot find user/],
       [anna, { folder: "anna/tirp" }, 404, /no such folder/],
-      [anna, { folder: "anna", access: "none" }, 404, /none on this folder/],
+      [anna, { folder: "anna", access: "none" }, 404, /no permission on this folder/],
       [anna, { group: "office" }, 422, /one user or one group/],
-      [anna, { folder: "/" }, 422, /name a folder/],
+      [anna, { folder: "/" }, 422, /specify a folder/],
     ];
     for (const [ask, right, status, why] of cases) {
       const answer = await share(ask, right);
@@ -93,10 +93,13 @@ Deno.test("a share follows a rename, but never out of its owner's folder", () =>
     assert.equal((await rename(anna, { from: trip, to: "anna/old/rome/" })).status, 200);
     assert.equal(await statusFor(carl, "anna/old/rome/a.txt"), 200);
     const out = { from: "anna/old/rome/", to: "team/offers/rome/" };
-    assert.match((await rename(anna, out)).text, /would end, because you share only from/);
+    assert.match(
+      (await rename(anna, out)).text,
+      /would be removed, because you can share only from/,
+    );
     assert.equal((await rename(anna, { ...out, confirm: true })).status, 200);
     assert.equal(await statusFor(carl, "team/offers/rome/a.txt"), 403);
-    assert.deepEqual(await attached("anna/"), ["anna/ own folder of anna"]);
+    assert.deepEqual(await attached("anna/"), ["anna/ home folder of anna"]);
   }));
 
 Deno.test("a share that an admin moves into another folder is the admin's right", () =>
@@ -122,7 +125,7 @@ Deno.test("a share stays with a kept folder, and ends with its holder or a drive
     await order("DELETE /api/users/anna?folder=keep");
     assert.equal(await statusFor(second, file), 200);
     const again = await admin("POST /api/users", { body: { name: "anna", takesFolder: true } });
-    assert.match(again.text, /from before: user carl may read/);
+    assert.match(again.text, /existing access or settings: user carl may read/);
   }));
 
 Deno.test("the shares of a removed owner end with their folder, and a new owner has none", () =>
@@ -131,7 +134,7 @@ Deno.test("the shares of a removed owner end with their folder, and a new owner 
     const second = await add("anna", { takesFolder: true });
     await second(`PUT /api/files/${file}`, { body: "new" });
     assert.equal(await statusFor(carl, file), 403);
-    assert.deepEqual(await attached("anna/"), ["anna/ own folder of anna"]);
+    assert.deepEqual(await attached("anna/"), ["anna/ home folder of anna"]);
   }));
 
 Deno.test("an emptied folder that is shared keeps its name, and says who reaches it", () =>

@@ -51,7 +51,7 @@ Deno.test({
       });
       assert.deepEqual([plan.roomBytes, plan.roomAfterBytes], [270 * MiB, 45 * MiB]);
       const { text } = await verb(first, "resize", "--dry-run", "n2", "50MiB");
-      assert.match(text, /free space for files +283 MB now, 47\.2 MB then/);
+      assert.match(text, /free space for files +283 MB now, 47\.2 MB afterwards/);
     });
 
     await test.step("files with one copy on a stopped node are unreadable", async () => {
@@ -77,7 +77,7 @@ Deno.test({
 
     await test.step("the room in a plan counts a stopped node, too", async () => {
       const { text } = await verb(first, "resize", "--dry-run", "n1", "50MiB");
-      assert.match(text, /free space for files +283 MB now, 47\.2 MB then/);
+      assert.match(text, /free space for files +283 MB now, 47\.2 MB afterwards/);
       assert.doesNotMatch(text, /refused/);
     });
 

@@ -153,7 +153,7 @@ Deno.test({
       assert.equal((await fetch(`${node.url}/app-one/open/a`, { method: "HEAD" })).status, 200);
 
       const { code, text } = await skyring(node, "access", "--import", "old-iam-info.zip");
-      const named = new Set(text.match(/(?<=(other rights|not imported): )\w+/g));
+      const named = new Set(text.match(/(?<=(different permissions|not imported): )\w+/g));
       assert.deepEqual([code, [...named].sort()], [1, ["denied", "pictures"]], text);
       for (const id of Object.keys(policies).filter((one) => !named.has(one))) {
         // Above its prefix a key gets a list of its own names here, where MinIO refuses.

@@ -113,7 +113,7 @@ Deno.test("a coded pool mends rot, grows, shrinks, and outlives m dead nodes", (
     assert.match(await verb(first, "heal --read"), /[23] damaged; nothing is lost/);
     assert.match(await verb(first, "heal --read"), /0 damaged; nothing is lost/);
 
-    assert.match(await verb(first, `leave --dry-run ${last.name}`, 0), /shards then/);
+    assert.match(await verb(first, `leave --dry-run ${last.name}`, 0), /shards afterwards/);
     const narrow = `${code} need ${width} nodes, and ${width - 1} would be left`;
     assert.ok((await verb(first, `leave ${last.name}`, 4)).includes(narrow));
     const joined = pool.add();

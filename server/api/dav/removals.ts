@@ -17,7 +17,7 @@ export async function deleteResource(request: DavRequest, ports: DavPorts): Prom
   const resource = await existing(request.path, ports);
   const { name } = resource;
   if (name === "") {
-    throw new SkyringError("forbidden", "Cannot delete the folder above all others");
+    throw new SkyringError("forbidden", "Cannot delete the root folder");
   }
   const keyring = await requireAccess(request, [{ name, isMember: true }], ports);
   await keepParent(name, ports);

@@ -66,7 +66,7 @@ export function routeFiles(app: App, services: Services): void {
     },
   });
   route(app, "PUT /api/files/*", {
-    summary: "Stores a file, or names content that the pool has",
+    summary: "Stores a file, or gives a name to existing content",
     access: "member",
     query: {
       ...formQuery,
@@ -111,7 +111,7 @@ export function routeFiles(app: App, services: Services): void {
     },
   });
   route(app, "DELETE /api/files/*", {
-    summary: "Moves a file to the trash; not with moved, if the name in to has all its contents",
+    summary: "Moves a file to the trash. With `moved`, skips the trash if `to` has its contents",
     access: "member",
     query: { moved: isOn, to: text },
     statuses: [204],

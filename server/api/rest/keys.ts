@@ -35,7 +35,7 @@ export function routeKeys(app: App, { keys }: Pick<Services, "keys">): void {
     handle: (context) => listKeys(context.req.raw, keys),
   });
   route(app, "POST /api/kv", {
-    summary: "Creates a key with a text as its value",
+    summary: "Creates a key with a text value",
     body: newKey,
     gives: keyAnswer,
     statuses: [201],

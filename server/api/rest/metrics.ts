@@ -32,7 +32,7 @@ export function routeMetrics(app: App, services: Services): void {
         ...crowdFamilies(services),
         {
           name: "skyring_http_requests_total",
-          help: "HTTP answers by method and status",
+          help: "HTTP responses by method and status",
           type: "counter",
           samples: services.requests(),
         },
@@ -113,12 +113,12 @@ function connectionFamilies({ peers, tabs, relayedBytes }: Services): readonly M
     { name: "skyring_connections", help, type: "gauge", samples },
     {
       name: "skyring_relayed_bytes_total",
-      help: "Bytes that this node has passed on between other members",
+      help: "Bytes that this node has relayed between other members",
       type: "counter",
       samples: [{ labels: {}, value: relayedBytes() }],
     },
     gauge("skyring_tabs", "Tabs connected to this node", here),
-    gauge("skyring_tabs_max", "Tabs that this node lets in at once", tabs.max),
+    gauge("skyring_tabs_max", "Maximum number of tabs on this node", tabs.max),
   ];
 }
 
@@ -161,7 +161,7 @@ function healthFamilies({ status, problems, room }: HealthReport): readonly Metr
   return [
     gauge("skyring_health_status", verdict, healthStatuses.indexOf(status)),
     { name: "skyring_problems", help: "Problems of the pool by code", type: "gauge", samples },
-    gauge("skyring_room_bytes", "Bytes of files that the pool can still take", room.free),
+    gauge("skyring_room_bytes", "Free space for new files, in bytes", room.free),
   ];
 }
 

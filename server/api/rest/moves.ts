@@ -16,7 +16,7 @@ import { type App, route } from "../app/routes.ts";
 import type { Services } from "../app/services.ts";
 
 const moveBody = v.strictObject({
-  from: v.pipe(v.string(), v.description("A file, or a folder with a slash at its end")),
+  from: v.pipe(v.string(), v.description("A file, or a folder with a trailing slash")),
   to: v.string(),
   replace: v.pipe(
     v.optional(v.boolean(), false),
@@ -24,14 +24,14 @@ const moveBody = v.strictObject({
   ),
   confirm: v.pipe(
     v.optional(v.boolean(), false),
-    v.description("Goes on despite the obstacles of a 409: what cannot move then ends"),
+    v.description("Proceeds despite the obstacles in a 409, and removes what cannot move"),
   ),
 });
 
 /** Adds the routes. */
 export function routeMoves(app: App, services: Services): void {
   route(app, "POST /api/moves", {
-    summary: "Renames a file or a folder, with dates, versions and all that is attached",
+    summary: "Renames a file or a folder, with its dates, versions, permissions and settings",
     access: "member",
     query: waitQuery,
     body: moveBody,
@@ -53,7 +53,7 @@ export function routeMoves(app: App, services: Services): void {
     },
   });
   route(app, "GET /api/moves", {
-    summary: "Whether the folder that had a name at a time was moved since, and where",
+    summary: "Whether a folder has been moved since a given time, and where to",
     access: "member",
     query: { folder: text, at: time },
     gives: folderMoveAnswer,

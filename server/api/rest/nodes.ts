@@ -41,7 +41,7 @@ export function routeNodes(app: App, services: Services): void {
     },
   });
   route(app, "GET /api/nodes", {
-    summary: "The netmap",
+    summary: "All nodes of the pool",
     query: pageQuery,
     gives: nodeListAnswer,
     handle: (context) => {

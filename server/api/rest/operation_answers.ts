@@ -13,7 +13,7 @@ const waitMsMax = 15_000;
 
 /** The query of such a route. */
 export const waitQuery = {
-  job: v.pipe(jobId, v.description("The job of the previous answer, to wait for that one")),
+  job: v.pipe(jobId, v.description("The job to wait for, from the previous response")),
   wait: v.pipe(count, v.description(`How long to wait, in ms; at most ${waitMsMax}`)),
 };
 

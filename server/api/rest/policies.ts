@@ -55,7 +55,7 @@ export function routePolicies(app: App, { policies }: Services): void {
   });
   route(app, "DELETE /api/policies/*", {
     ...ofFolder,
-    summary: "Unsets it; the files then follow the policy above",
+    summary: "Unsets a folder's policy, so that its files inherit the parent's",
   });
 }
 

@@ -30,7 +30,7 @@ const nodesMax = 16;
 export function routeTabs(app: App, services: Services): void {
   const { tabs, peers } = services;
   route(app, "POST /api/tab/ticket", {
-    summary: "Makes a ticket that admits a tab for a day",
+    summary: "Creates a ticket that admits a tab for a day",
     access: "seeder",
     body: ticketBody,
     gives: ticketAnswer,
@@ -47,7 +47,7 @@ export function routeTabs(app: App, services: Services): void {
     },
   });
   route(app, "POST /api/tab/blocks", {
-    summary: "Tells how many blocks a tab keeps, for the picture of the ring",
+    summary: "Reports how many blocks a tab stores, for the ring diagram",
     access: "seeder",
     body: newsBody,
     statuses: [204],

@@ -16,7 +16,7 @@ export function routeVoters(app: App, { voters }: Services): void {
     handle: () => jsonResponse(voters.state()),
   });
   route(app, "PUT /api/voters", {
-    summary: "Sets the number of voters; GET tells when the new ones have read their names",
+    summary: "Sets the number of voters; GET shows when the new ones have caught up",
     query: { "dry-run": isOn },
     body: votersBody,
     gives: votersPlanAnswer,

@@ -306,7 +306,7 @@ function badValue(
   const shown = isSecret ? "(not shown)" : `"${escaped(withoutSecrets(text))}"`;
   return new SkyringError(
     "bad_setting",
-    `Cannot use ${flag} ${shown} from ${origin}: ${doubt ?? `allowed is ${allowed}`}`,
+    `Cannot use ${flag} ${shown} from ${origin}: ${doubt ?? `expected ${allowed}`}`,
     { data: { setting: flag, value: shown, origin, allowed } },
   );
 }

@@ -243,7 +243,7 @@ function sweepBulkJobs(options: NodeControlOptions, bulkJobs: BulkJobs): void {
   const step = async () => {
     const { member, readOnly } = network.consensus.status();
     if (!member || readOnly || !engines.sync.synced) {
-      return { more: false, progress: "waits until the pool can write" };
+      return { more: false, progress: "waiting until the pool is writable" };
     }
     const taken = await bulkJobs.sweep({ isOnDuty: isOnDuty(options) });
     return { more: false, progress: taken === 0 ? "no job to take over" : `took over ${taken}` };

@@ -82,7 +82,7 @@ function sweepCommands({ workers, network, engines }: NodeFacesOptions, services
   const step = async () => {
     const { member, readOnly } = network.consensus.status();
     if (!member || readOnly || !engines.sync.synced) {
-      return { more: false, progress: "waits until the pool can write" };
+      return { more: false, progress: "waiting until the pool is writable" };
     }
     try {
       const finished = await finishInterruptedCommands(services);

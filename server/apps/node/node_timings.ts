@@ -5,10 +5,10 @@ import type { MetricFamily } from "../../api/app/metrics_text.ts";
 import { Durations } from "../../platform/work/durations.ts";
 
 const families = {
-  push: "Time to store a file, without the failed ones",
+  push: "Time to store a file, excluding failed uploads",
   pull: "Time to send a file or a part of it, at the speed of its reader",
   first_byte: "Time from a request for a file to its first byte",
-  decision: "Time to decide or read one name or key with its owners",
+  decision: "Time to decide or read one name or key through its voters",
 } as const;
 
 /** Durations by kind. */

@@ -198,7 +198,7 @@ export class Jobs {
     if (job === undefined) throw new SkyringError("not_found", "Cannot find that job");
     const { what, state, cancellable } = job.snapshot;
     if (jobEnded(job.snapshot) || !cancellable) {
-      const why = cancellable || jobEnded(job.snapshot) ? `it is ${state}` : "it went too far";
+      const why = cancellable || jobEnded(job.snapshot) ? `it is ${state}` : "it is too far along";
       throw new SkyringError("conflict", `Cannot cancel "${what}": ${why}`, { data: { id } });
     }
     job.cancelled = true;

@@ -83,7 +83,9 @@ function createSealing(options: BucketWorkOptions): () => Promise<StepReport> {
     return { keysOfOldSecret: old.length === 0 ? undefined : { count: old.length, ids } };
   });
   return async () => {
-    if (!options.isWritable()) return { more: false, progress: "waits until the pool can write" };
+    if (!options.isWritable()) {
+      return { more: false, progress: "waiting until the pool is writable" };
+    }
     try {
       await resealSecrets(own, poolKeys());
     } catch (error) {

@@ -353,7 +353,7 @@ export class BulkJobs {
       record = await records.update(id, { change: { isPolled: true } });
     }
     if (record === undefined) {
-      const text = `Cannot find job ${id}: it was cancelled, or has ended some time ago`;
+      const text = `Cannot find job ${id}: it was cancelled, or finished some time ago`;
       throw new SkyringError("conflict", text, { data: { id } });
     }
     const { mark = "", ended } = record;

@@ -90,7 +90,7 @@ export function startVersionLimit(options: VersionLimitOptions): void {
     if (isFull && (clock.now() - waitsSince < patienceMs || !isFullAt({ ...now, used }))) {
       await collect(signal);
       released.forgetUntil(clock.now() - patienceMs);
-      return { more: false, progress: "waits until unused blocks are deleted" };
+      return { more: false, progress: "waiting until unused blocks are deleted" };
     }
     // Versions take no more space than all blocks do, which spares most starts the scan.
     const mayExceed = Math.min(bytesMax, now.used) > share * now.capacity;

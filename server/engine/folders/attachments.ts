@@ -78,7 +78,7 @@ function* ofPeople(
   const { users, groups } = directory;
   for (const { name, stored } of users.values()) {
     const user = { id: name, users: [name] };
-    yield { ...user, kind: "own-folder", folder: `${name}/`, text: `own folder of ${name}` };
+    yield { ...user, kind: "own-folder", folder: `${name}/`, text: `home folder of ${name}` };
     for (const { folder, access, isShared } of stored.grants) {
       // The right on one's own folder is a part of it, and does not end by itself.
       if (folder === `${name}/`) continue;
@@ -152,7 +152,7 @@ function ofLink(
   const name = `link ${id}${maker === undefined ? "" : ` of ${maker.name}`}`;
   const common = { id, users: maker === undefined ? [] : [maker.name] };
   if (kind !== "files") {
-    const text = `${name} ${kind === "upload" ? "takes uploads" : "shows the folder"}`;
+    const text = `${name} ${kind === "upload" ? "accepts uploads" : "shows the folder"}`;
     return [{ ...common, kind: "link", folder: link.folder, text }];
   }
   const folder = others.length === 0 && first.endsWith("/") ? first : link.folder;

@@ -273,7 +273,7 @@ export function needsConfirmation(
   const names = folders.map(({ from }) => from).join(", ");
   const more = obstacles.length - obstaclesShown;
   const named = [...obstacles.slice(0, obstaclesShown), ...more > 0 ? [`and ${more} more`] : []];
-  const text = `Cannot rename ${names} without a confirmation: ${named.join("; ")}. ` +
+  const text = `Cannot rename ${names} without confirmation: ${named.join("; ")}. ` +
     "Confirm it in the dashboard, or with `mv --yes` of release 0.5.0 or later";
   return new SkyringError("conflict", text, { data: { obstacles } });
 }

@@ -120,8 +120,8 @@ async function claim(
   if (formerAccess === "end") return await endFormer(ports, { name, found });
   const lines = found.map(attachmentLine);
   const more = lines.length > namedMax ? `; and ${lines.length - namedMax} more` : "";
-  const text = `Cannot create ${what} ${name}: this is attached to ${folder} from before: ` +
-    `${lines.slice(0, namedMax).join("; ")}${more}. Choose another name, or keep or end all that`;
+  const text = `Cannot create ${what} ${name}: ${folder} has existing access or settings: ` +
+    `${lines.slice(0, namedMax).join("; ")}${more}. Choose another name, or keep or remove them`;
   throw new SkyringError("conflict", text, { data: { formerAccess: lines } });
 }
 

@@ -88,7 +88,7 @@ export async function changeRight(ports: FolderPorts, order: RightOrder): Promis
   const { user, group, access } = order;
   const [folder, name] = [checkedFolder(order), user ?? group ?? ""];
   const refusal = (code: SkyringError["code"], why: string) => {
-    const what = access === "none" ? `end the right of ${name} on ${folder}` : `share ${folder}`;
+    const what = access === "none" ? `revoke ${name}'s access to ${folder}` : `share ${folder}`;
     return new SkyringError(code, `Cannot ${what}: ${why}`, { data: { name: folder } });
   };
   const { membersShare } = await ports.accounts.directory();
@@ -124,7 +124,7 @@ export async function changeRight(ports: FolderPorts, order: RightOrder): Promis
     const revoked = grants.filter((grant) => !next.some((kept) => kept.folder === grant.folder));
     if (revoked.length > 0) return await revoke(ports, { holder, folder, edit, revoked });
     if (await resumeRevocation(ports, { holder, folder })) return;
-    throw refusal("not_found", "there is none on this folder");
+    throw refusal("not_found", "they have no permission on this folder");
   }
   await settleRevocation(ports, { holder, folder, grants });
   const detail = `${holder.kind} ${name} may ${access}`;
@@ -286,11 +286,11 @@ async function editGrants(
 
 function checkedFolder({ folder, user, group }: RightOrder): string {
   if ((user === undefined) === (group === undefined)) {
-    throw new SkyringError("bad_setting", "Cannot change a right: name one user or one group");
+    throw new SkyringError("bad_setting", "Cannot change access: specify one user or one group");
   }
   // An empty variable in a script must not open the whole pool.
   if (folderOfRight(folder) !== "") return folderOfRight(folder);
-  throw new SkyringError("bad_name", "Cannot change a right: name a folder");
+  throw new SkyringError("bad_name", "Cannot change access: specify a folder");
 }
 
 function hasRoom(grants: Grants): boolean {

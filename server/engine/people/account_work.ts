@@ -45,7 +45,7 @@ export function startAccountWork(options: AccountWorkOptions): void {
       if (await isBarred(accounts, peer)) options.tabs.drop(peer);
     }
     if (!options.isWritable() || !accounts.options.isInStep()) {
-      return { more: false, progress: "waits until the pool can write" };
+      return { more: false, progress: "waiting until the pool is writable" };
     }
     const { users, isUsed } = await accounts.directory();
     try {

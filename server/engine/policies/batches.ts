@@ -50,7 +50,8 @@ export class Batches {
     if (2 * this.#begun + size > roomFor(to) && mayFree) await this.#share(signal);
     const room = roomFor(to) - this.#running;
     if (size > room) {
-      const text = `Cannot store ${formatSize(size)} as ${formWords(to)} beside the old form: ` +
+      const text =
+        `Cannot store ${formatSize(size)} as ${formWords(to)} alongside its current form: ` +
         (whyFull?.(to) ?? `there is room for ${formatSize(Math.max(0, room))}`);
       throw new SkyringError("full", text);
     }

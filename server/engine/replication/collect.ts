@@ -156,7 +156,7 @@ export class Collector {
       await this.#withRest(() => this.#isBraked(signal));
       this.#judged = before;
     }
-    if (brake.doubts()) return `waiting because ${brake.waits()?.reason ?? "a walk is not whole"}`;
+    if (brake.doubts()) return `waiting because ${brake.waits()?.reason ?? "a scan is incomplete"}`;
     this.#judged = undefined;
     return undefined;
   }

@@ -105,7 +105,7 @@ export class CopyCounter {
   async #step(signal: AbortSignal): Promise<StepReport> {
     const { clock, known, roster, stateOf } = this.#options;
     const members = roster()?.members ?? [];
-    if (members.length === 0 || !known()) return waiting("all files are walked");
+    if (members.length === 0 || !known()) return waiting("all files are scanned");
     // A silent member soon answers, or is declared dead. Until then nobody knows what it holds.
     if (members.some(({ id }) => stateOf(id) === "suspect")) return waiting("a member answers");
     if (!this.#isDue()) return { more: false, progress: this.#progress() };

@@ -118,7 +118,7 @@ export class Trim {
   async #step(signal: AbortSignal): Promise<StepReport> {
     const { references, writable, known, monotonic, activity } = this.#options;
     if (!writable()) return { more: false, progress: "waiting until the node is writable" };
-    if (!known()) return { more: false, progress: "waiting until all files are walked" };
+    if (!known()) return { more: false, progress: "waiting until all files are scanned" };
     const batch = this.#candidates();
     const before = this.#dropped;
     if (batch.length > 0) {

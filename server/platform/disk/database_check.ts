@@ -89,7 +89,7 @@ export function afterCheck(
   workers: Pick<Workers, "start">,
   check: Pick<DatabaseCheck, "hasPassed">,
 ): Pick<Workers, "start"> {
-  const waits = { more: false, progress: "waits for the check of the database" };
+  const waits = { more: false, progress: "waiting for the database check" };
   return {
     start: (loop) =>
       workers.start({

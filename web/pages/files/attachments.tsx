@@ -109,7 +109,7 @@ export function AttachedSection(
           <form method="post" action="/ui/files/detach">
             <input type="hidden" name="folder" value={folder} />
             <button type="submit" class="btn btn-risk">
-              Delete this folder and end its access
+              Delete this folder and revoke access
             </button>
           </form>
         )}

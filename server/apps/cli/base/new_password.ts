@@ -38,6 +38,6 @@ export function newPassword(
     throw misuse("Cannot ask for a password without a terminal: use --password-file");
   }
   const typed = askHidden(`${question}: `);
-  if (askHidden("Once more: ") !== typed) throw misuse("The two passwords differ");
+  if (askHidden("Repeat the password: ") !== typed) throw misuse("The two passwords differ");
   return typed;
 }

@@ -55,7 +55,7 @@ export async function importKeys(command: Command, path: string): Promise<void> 
   if (items.length > 0) terminal.remark(includedRights);
   const changed = items.filter(({ differences }) => differences.length > 0);
   for (const { id, differences } of changed) {
-    for (const line of differences) terminal.warn(`other rights: ${id}: ${line}`);
+    for (const line of differences) terminal.warn(`different permissions: ${id}: ${line}`);
   }
   for (const { id, why } of refused) terminal.warn(`not imported: ${id}: ${why}`);
   const count = changed.length + refused.length;

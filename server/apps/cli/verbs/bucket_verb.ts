@@ -94,7 +94,7 @@ async function bucket(command: Command): Promise<void> {
     await client.json("DELETE", path);
     const after = await lastingAttachments(command, `${name.replace(/\/$/, "")}/`);
     for (const one of before) {
-      terminal.remark(`${after.includes(one) ? "still attached" : "ended"}: ${one}`);
+      terminal.remark(`${after.includes(one) ? "still attached" : "removed"}: ${one}`);
     }
     return terminal.report(`deleted bucket ${name}`, { deleted: name });
   }

@@ -198,8 +198,8 @@ async function moveFolder(
     throw new CliFailure(exitCodes.failed, message, { cause: error });
   });
   const lines = [
-    ...moved.carried?.map((line) => `moved along: ${line}`) ?? [],
-    ...moved.ended?.map((line) => `ended: ${line}`) ?? [],
+    ...moved.carried?.map((line) => `also moved: ${line}`) ?? [],
+    ...moved.ended?.map((line) => `removed: ${line}`) ?? [],
   ];
   terminal.report(`moved ${formatCount(moved.files, "file")} from ${from}/ to ${to}/`, moved);
   if (!terminal.quiet) { for (const line of lines) terminal.say(line); }

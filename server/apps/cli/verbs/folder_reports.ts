@@ -9,7 +9,7 @@ import { CliFailure, exitCodes, misuse } from "../base/cli_failure.ts";
 import type { Command } from "../base/command.ts";
 import { agrees } from "../base/question.ts";
 
-const hiddenText = "access of other people, which only admins see";
+const hiddenText = "other users' access, which only admins can see";
 
 /**
  * The answer about a folder; undefined if there is none to get. The folder may be missing or
@@ -73,7 +73,7 @@ export async function withConfirmation<Result>(
       await agrees(command, `Rename ${from} anyway?`);
     if (isConfirmed) return await rename(true);
     const message =
-      `Cannot rename ${from} without a confirmation: nothing was moved; --yes goes on`;
+      `Cannot rename ${from} without confirmation: nothing was moved; use --yes to continue`;
     throw new CliFailure(exitCodes.failed, message, { cause: error });
   }
 }

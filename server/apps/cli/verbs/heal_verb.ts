@@ -91,7 +91,7 @@ async function repair({ client, terminal, now }: Command): Promise<Report> {
 
 /** What a healing without --read does not know. */
 function unreadRows({ lastCheckAt }: Report): string[][] {
-  const ago = (at: number) => `ended ${formatDuration(Math.max(1_000, Date.now() - at))} ago`;
+  const ago = (at: number) => `finished ${formatDuration(Math.max(1_000, Date.now() - at))} ago`;
   const last = lastCheckAt === null ? "none yet on some nodes" : lastCheckAt && ago(lastCheckAt);
   return [
     ["not checked", "whether stored blocks are damaged; `skyring heal --read` reads them"],

@@ -60,7 +60,7 @@ export async function namingEndedKeys(
   );
   // A set also visits what is added to it meanwhile.
   for (const { id, line } of ended) {
-    command.terminal.remark(`ended too: ${line}`);
+    command.terminal.remark(`also revoked: ${line}`);
     for (const next of all) if (next.madeWith === id) ended.add(next);
   }
 }

@@ -155,13 +155,13 @@ async function links({ client, terminal, args: { operands } }: Command): Promise
   }
   if (order !== "end" || ended.length === 0) throw misuse("Expected: links end LINK");
   for (const link of ended) await client.links.end(link);
-  terminal.report(`ended ${formatCount(ended.length, "link")}`, { ended });
+  terminal.report(`revoked ${formatCount(ended.length, "link")}`, { ended });
 }
 
 function rowOf(link: LinkInfo): string[] {
   const { kind, files, bytes, bytesMax } = link;
   const notes = [
-    kind === "folder" && "as it changes",
+    kind === "folder" && "live view",
     kind === "upload" && `uploads, ${formatSize(bytes)} of ${formatSize(bytesMax ?? 0)}`,
     kind === "files" && files > 1 && formatCount(files, "file"),
     link.hasPassword && "password",

@@ -169,19 +169,19 @@ function rowsOf(plan: Plan): string[][] {
     ["with too few copies afterwards", `${plan.below} blocks`],
     ["without any copy afterwards", `${plan.lost} blocks`],
     ["free space on the others", formatSize(plan.freeBytes)],
-    ["nodes then", String(plan.remaining)],
+    ["nodes afterwards", String(plan.remaining)],
   ];
   if (plan.action === "capacity") rows.push(["stays here", formatSize(plan.keptBytes)]);
   if (plan.roomBytes !== undefined && plan.roomAfterBytes !== undefined) {
     const [now, then] = [formatSize(plan.roomBytes), formatSize(plan.roomAfterBytes)];
-    rows.push(["free space for files", `${now} now, ${then} then`]);
+    rows.push(["free space for files", `${now} now, ${then} afterwards`]);
   }
   if (plan.lost === 0 && plan.remaining < (plan.codeShards ?? 0)) {
     const shards = `${plan.remaining} of ${plan.codeShards}`;
-    rows.push(["shards then", `${shards}, and a read needs ${plan.codeNeed}: add a node`]);
+    rows.push(["shards afterwards", `${shards}, and a read needs ${plan.codeNeed}: add a node`]);
   }
   if (plan.action === "leave" && plan.remaining < replicasDefault) {
-    rows.push(["copies then", `${plan.remaining} of ${replicasDefault}: add a node`]);
+    rows.push(["copies afterwards", `${plan.remaining} of ${replicasDefault}: add a node`]);
   }
   if (plan.refusal !== undefined) rows.push(["it would be refused", plan.refusal]);
   return rows;

@@ -60,7 +60,11 @@ async function rm(command: Command): Promise<ExitCode | void> {
   const hint = other === undefined ? `; restore ${operand} undoes it` : "";
   const said = names.length === 0 ? "no file was left" : `moved ${what} to the trash${hint}`;
   terminal.report(said, { removed, ...(detaches && { ended }) });
-  if (!terminal.quiet) { for (const item of ended) terminal.say(`ended: ${attachmentLine(item)}`); }
+  if (!terminal.quiet) {
+    for (const item of ended) {
+      terminal.say(`removed: ${attachmentLine(item)}`);
+    }
+  }
   const codes = removals.map((removal) => warnOfStayed(command, removal));
   return await tellAttached(command, folders) ?? codes.find((code) => code !== undefined);
 }
@@ -133,8 +137,8 @@ async function tellAttached(command: Command, marks: readonly string[]): Promise
     if (lines.length === 0) continue;
     isClean = false;
     for (const line of lines) command.terminal.warn(`still attached: ${line}`);
-    const advice = detaches ? "" : `; rm -r --detach ${mark} ends it`;
-    command.terminal.warn(`this also holds for a new folder named ${mark}${advice}`);
+    const advice = detaches ? "" : `; rm -r --detach ${mark} removes it`;
+    command.terminal.warn(`this also applies to a new folder named ${mark}${advice}`);
   }
   if (detaches && !isClean) return exitCodes.failed;
 }

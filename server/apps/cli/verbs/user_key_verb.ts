@@ -77,7 +77,7 @@ async function list(command: Command): Promise<void> {
     ...[key.usedAt, key.expires].map((at) => at === null ? "never" : timeText(at)),
     key.madeWith ?? key.madeBy ?? "",
   ]);
-  terminal.table([["id", "label", "rights", "last used", "expires", "ends with"], ...rows], {
+  terminal.table([["id", "label", "access", "last used", "expires", "revoked with"], ...rows], {
     items,
   });
 }

@@ -176,7 +176,7 @@ async function remove(command: Command, [name = ""]: readonly string[]): Promise
   const attached = await lastingAttachments(command, `${name}/`);
   terminal.report(line, { removed: name, folder, heir });
   const ended = before.filter((one) => !attached.includes(one));
-  for (const one of ended) terminal.remark(`ended: ${one}`);
+  for (const one of ended) terminal.remark(`removed: ${one}`);
   for (const one of attached) terminal.remark(`still attached: ${one}`);
 }
 
@@ -199,7 +199,7 @@ async function fateOfFolder(
 
 async function ownPassword(command: Command): Promise<void> {
   if (!Deno.stdin.isTerminal()) throw misuse("Cannot ask for a password without a terminal");
-  const old = askHidden("Present password: ");
+  const old = askHidden("Current password: ");
   const json = { old, password: newPassword(command, "New password", true) };
   await command.client.request("PUT", "/api/me/password", { json });
   command.terminal.report("changed your password", { changed: true });

@@ -106,15 +106,15 @@ Deno.test("resolveConfig() lets a secret file on the command line beat a secret 
 Deno.test("resolveConfig() names setting, value, origin and what is allowed", () => {
   assert.match(
     refusal(() => resolve([], { environment: { SKYRING_REPLICAS: "12" } })),
-    /^Cannot use replicas "12" from environment SKYRING_REPLICAS: allowed is 1 to 9$/,
+    /^Cannot use replicas "12" from environment SKYRING_REPLICAS: expected 1 to 9$/,
   );
   assert.match(
     refusal(() => resolve(["--capacity", "lots"])),
-    /capacity "lots" from the command line: allowed is a size such as 512MiB/,
+    /capacity "lots" from the command line: expected a size such as 512MiB/,
   );
   assert.match(
     refusal(() => resolve([], { files: { "/skyring/skyring.json": '{"port": 70000}' } })),
-    /port "70000" from \/skyring\/skyring\.json: allowed is 0 \(any free port\) to 65535/,
+    /port "70000" from \/skyring\/skyring\.json: expected 0 \(any free port\) to 65535/,
   );
 });
 
