@@ -144,7 +144,7 @@ Deno.test("only a quota moves to a top folder that is no bucket, and nothing int
       replace: true,
       why: /different settings/,
     });
-    await assertRefused(office, { from: "box/", to: "Büro/", why: /no bucket: files expire/ });
+    await assertRefused(office, { from: "box/", to: "Büro/", why: /not a bucket: files expire/ });
     const { json } = await rename(admin, { from: "box/", to: "Büro/", confirm: true });
     assert.deepEqual(json.ended, ["files expire after 1 day (box/)"]);
     await order("POST /api/moves", { from: "Büro/", to: "Ämter/" });
@@ -251,7 +251,7 @@ Deno.test("a confirmed rename revokes a derived key, and leaves old versions pro
 
 Deno.test("no confirmation renames a user's own folder, or a bucket that is over its quota", () =>
   withOffice(async (office) => {
-    await assertRefused(office, { from: "anna/", to: "hanna/", confirm: true, why: /own folder/ });
+    await assertRefused(office, { from: "anna/", to: "hanna/", confirm: true, why: /home folder/ });
     await office.order("PATCH /api/buckets/team", { quota: 3 });
     await assertRefused(office, {
       from: "team/",
