@@ -69,6 +69,25 @@ export const undoPlanAnswer = answer(
 /** What the restore of a folder would do. */
 export type UndoPlan = Shaped<typeof undoPlanAnswer>;
 
+/** The recent restores that concern a folder. */
+export const restoreListAnswer = answer(
+  "RestoreList",
+  v.object({
+    items: v.array(v.object({
+      id: text,
+      folder: v.pipe(text, v.description("The restored part of the requested folder")),
+      at: time,
+      startedAt: time,
+      isYours: v.pipe(v.boolean(), v.description("It took back changes of the caller or `author`")),
+    })),
+    next: v.pipe(time, v.description("The `since` of the next request")),
+    author: v.pipe(text, v.description("The caller's user or key; empty for the admin token")),
+  }),
+);
+
+/** The recent restores that concern a folder. */
+export type RestoreList = Shaped<typeof restoreListAnswer>;
+
 /** The order to restore a folder. */
 export const undoOrderShape = v.strictObject({
   folder: text,

@@ -17,7 +17,12 @@ export function massDeletion(
   const gone = steps.filter(({ deed, name }) =>
     (deed === "delete here" || deed === "delete there") && !isFolder(name)
   );
-  return gone.length > deletionsMax && (wereRefused || gone.length > all / 2) ? gone : [];
+  return isMass(gone.length, wereRefused ? 0 : all) ? gone : [];
+}
+
+/** Whether the loss of `count` out of `all` files needs consent. */
+export function isMass(count: number, all: number): boolean {
+  return count > deletionsMax && count > all / 2;
 }
 
 /** The steps without these deletions, and without those of the folders around them. */

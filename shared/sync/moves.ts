@@ -1,8 +1,18 @@
 // Finds renamed files by their content: a deletion and a new file with the same bytes are a move.
-// A move sends no bytes, keeps the file's versions, and does not count as a deletion.
+// A move sends no bytes, keeps the file's versions, and does not count as a deletion. A local file
+// that was also edited is recognized by its inode and creation time.
 
 import { isPrivate, kindOf } from "../files/file_attributes.ts";
-import { bare, type Deed, foldersAbove, isFolder, type Sides, type Step } from "./sides.ts";
+import { isMass } from "./mass_deletion.ts";
+import {
+  bare,
+  type Deed,
+  foldersAbove,
+  isFolder,
+  isSameIdentity,
+  type Sides,
+  type Step,
+} from "./sides.ts";
 
 type SidesWithCids = Sides & { readonly cids: ReadonlyMap<string, readonly string[]> };
 
@@ -34,8 +44,28 @@ export function pairMoves(steps: readonly Step[], sides: SidesWithCids): Step[] 
     }),
   ];
   pairs.push(...movedMarks(steps, { moves: pairs, sides }));
-  const moved = new Set(pairs.flatMap(({ name, from }) => [name, from]));
-  return [...steps.filter(({ name }) => !moved.has(name)), ...pairs];
+  const all = pairs.concat(editedMoves(withoutMoved(steps, pairs), sides));
+  return [...withoutMoved(steps, all), ...all];
+}
+
+function withoutMoved(steps: readonly Step[], moves: readonly Step[]): Step[] {
+  const moved = new Set(moves.flatMap(({ name, from }) => [name, from]));
+  return steps.filter(({ name }) => !moved.has(name));
+}
+
+/** Ransomware renames and rewrites most files. That still counts as a mass deletion. */
+function editedMoves(steps: readonly Step[], { here, there, common }: Sides): Step[] {
+  const files = steps.filter(({ name }) => !isFolder(name));
+  const gone = files.filter(({ deed }) => deed === "delete there");
+  const byInode = new Map(gone.map(({ name }) => [common.get(name)?.inode, name]));
+  const moves = files.flatMap(({ deed, name }): Step[] => {
+    const local = deed === "push" && !there.has(name) ? here.get(name) : undefined;
+    const from = local && byInode.get(local.inode);
+    if (!local || from === undefined || !isSameIdentity(local, common.get(from))) return [];
+    byInode.delete(local.inode);
+    return [{ deed: "move edited", name, from }];
+  });
+  return isMass(moves.length, common.size) ? [] : moves;
 }
 
 /**

@@ -14,8 +14,15 @@ export interface Stamp {
   readonly inode: number;
 }
 
+/** What a rename keeps and a copy does not. A value is 0 or absent if the disk does not have it. */
+export interface FileIdentity {
+  readonly inode?: number | undefined;
+  /** The creation time. A new file often gets the inode of one that was just deleted. */
+  readonly born?: number | undefined;
+}
+
 /** A file, link or folder on the disk. */
-export interface DiskFile extends Stamp, Pick<FileAttributes, "mode"> {}
+export interface DiskFile extends Stamp, Pick<FileIdentity, "born">, Pick<FileAttributes, "mode"> {}
 
 /** Content in the pool. */
 export interface Content extends FileAttributes {
@@ -32,12 +39,11 @@ export interface Content extends FileAttributes {
 }
 
 /** A version that both sides had. `mode` and the stamp are those of the disk. */
-export interface CommonFile extends Content {
+export interface CommonFile extends Content, FileIdentity {
   readonly chunkBytes: number;
   readonly mtime: number;
   /** Without it the stamp proves nothing, and the file is hashed. */
   readonly ctime?: number | undefined;
-  readonly inode?: number | undefined;
   /** The mode in the pool. A disk may not be able to keep it. */
   readonly poolMode?: number | undefined;
   /** The stamp was taken so soon after a change that another change may not alter it. */
@@ -77,6 +83,8 @@ export type Deed =
   | "delete there"
   | "move here"
   | "move there"
+  /** The file was renamed and edited. It is renamed in the pool, and the next round uploads it. */
+  | "move edited"
   | "set mode here"
   | "set mode there"
   /** The local file becomes a conflict copy, and the pool's file takes its place. */
@@ -110,6 +118,11 @@ export function isRecent({ mtime, ctime }: Stamp, now: number): boolean {
 export function isSameStamp(stamp: Stamp, other: Stamp | CommonFile): boolean {
   return stamp.size === other.size && stamp.mtime === other.mtime &&
     stamp.ctime === other.ctime && stamp.inode === other.inode;
+}
+
+/** Whether both are certain to be the same file or folder. */
+export function isSameIdentity(one: FileIdentity, other: FileIdentity | undefined): boolean {
+  return Boolean(one.inode && one.born) && one.inode === other?.inode && one.born === other?.born;
 }
 
 /** Whether a name is that of a folder. */

@@ -90,6 +90,8 @@ export const poolCases: readonly ClientTest[] = [
       same((await files.undo.plan("then", at)).replaced.names, ["then/a"]);
       same((await files.undo.restore("then", at)).note, "restored 1 file");
       same(await (await files.get("then/a")).text(), "one");
+      const { items } = await files.undo.restores("then");
+      same(items.map((one) => [one.folder, one.at, one.isYours]), [["then/", at, true]]);
       same((await files.undo.holds()).filter(({ folder }) => folder === "then/"), []);
       same(await codeOf(files.undo.accept("then")), "not_found");
     },

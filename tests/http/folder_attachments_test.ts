@@ -2,25 +2,8 @@
 
 import assert from "node:assert/strict";
 import { CliFailure } from "../../server/apps/cli/base/cli_failure.ts";
-import { type VerbBench, withVerbs } from "../unit/server/apps/cli/verb_bench.ts";
-import { type Office, statusFor, withOffice } from "./office.ts";
-import type { Ask, Person } from "./team.ts";
-
-/** The command line of the admin, or of a member. */
-function withCommandLine(
-  { app, person }: Pick<Office, "app"> & { readonly person?: Person },
-  use: (bench: VerbBench) => Promise<void>,
-): Promise<void> {
-  return withVerbs(use, async (request) => {
-    const { pathname, search } = new URL(request.url);
-    const headers = new Headers([...request.headers]);
-    if (person !== undefined) headers.set("authorization", `Bearer ${person.key.secret}`);
-    const { method, body } = request;
-    return await app.fetch(
-      new Request(`http://127.0.0.1${pathname}${search}`, { method, headers, body }),
-    );
-  });
-}
+import { statusFor, withCommandLine, withOffice } from "./office.ts";
+import type { Ask } from "./team.ts";
 
 async function seenBy(ask: Ask, folder: string): Promise<unknown> {
   const { status, json } = await ask(`GET /api/folders?name=${folder}`);
@@ -178,31 +161,6 @@ Deno.test("a removed user's folder keeps its access only if it is kept", () =>
       assert.equal(await statusFor(bob, "carl/shared/later"), 403);
     })
   ));
-
-for (const who of ["anna", "bob"] as const) {
-  Deno.test(`the \`sync\` of ${who} stops at a renamed folder, and goes on under its new name`, () =>
-    withOffice((office) =>
-      withCommandLine({ ...office, person: office[who] }, async ({ run, folder }) => {
-        const { order, names } = office;
-        await run("sync", "--once", "here", "team/offers");
-        await Deno.writeTextFile(`${folder}/here/a.txt`, "edited");
-        await order("POST /api/moves", { from: "team/offers/", to: "team/between/" });
-        await order("POST /api/moves", { from: "team/between/", to: "team/2026/" });
-        await order("PUT /api/files/team/offers/later", "of another folder");
-        const before = await names();
-        await assert.rejects(
-          run("sync", "--once", "here", "team/offers"),
-          /renamed to team\/2026\//,
-        );
-        assert.deepEqual(await names(), before);
-
-        assert.equal((await run("sync", "--once", "here", "team/2026")).complaints, "");
-        assert.deepEqual(await names(), before);
-        assert.equal((await office.admin("GET /api/files/team/2026/a.txt")).text, "edited");
-        assert.equal((await office.carl("GET /api/moves?folder=team/offers&at=0")).status, 403);
-      })
-    ));
-}
 
 Deno.test("`sync Mine` by a member suggests their own folder, which then works", () =>
   withOffice((office) =>

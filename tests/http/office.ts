@@ -6,6 +6,7 @@
 
 import assert from "node:assert/strict";
 import { PolicyStore } from "../../server/engine/policies/policy_store.ts";
+import { type VerbBench, withVerbs } from "../unit/server/apps/cli/verb_bench.ts";
 import { type Ask, type Person, type Team, withTeam } from "./team.ts";
 
 export interface Office extends Team {
@@ -58,6 +59,23 @@ export function withOffice(use: (office: Office) => Promise<void>): Promise<void
       names: async () =>
         (await order("GET /api/files")).items.map(({ name }: { name: string }) => name),
     });
+  });
+}
+
+/** The command line of the admin, or of a member. */
+export function withCommandLine(
+  office: Pick<Office, "app"> & { readonly person?: Pick<Person, "key"> },
+  use: (bench: VerbBench) => Promise<void>,
+): Promise<void> {
+  return withVerbs(use, async (request) => {
+    const { app, person } = office;
+    const { pathname, search } = new URL(request.url);
+    const headers = new Headers([...request.headers]);
+    if (person !== undefined) headers.set("authorization", `Bearer ${person.key.secret}`);
+    const { method, body } = request;
+    return await app.fetch(
+      new Request(`http://127.0.0.1${pathname}${search}`, { method, headers, body }),
+    );
   });
 }
 

@@ -76,6 +76,7 @@ const requests: readonly (readonly [operation: string, path: string, json?: unkn
   ["GET /api/trash", "/api/trash"],
   ["POST /api/trash", "/api/trash"],
   ["DELETE /api/trash", "/api/trash"],
+  ["GET /api/restores", "/api/restores?folder=media"],
   ["GET /api/holds", "/api/holds"],
   ["GET /api/undo", "/api/undo?folder=media&at=1"],
   ["POST /api/undo", "/api/undo", { folder: "media", at: 8e15 }],

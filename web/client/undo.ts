@@ -3,7 +3,11 @@
 import * as v from "valibot";
 import { allFieldsOf, fieldsOf } from "../../shared/api/fields.ts";
 import { jobAnswer } from "../../shared/api/job_answers.ts";
-import { holdListAnswer, undoPlanAnswer } from "../../shared/api/undo_answers.ts";
+import {
+  holdListAnswer,
+  restoreListAnswer,
+  undoPlanAnswer,
+} from "../../shared/api/undo_answers.ts";
 import { SkyringError } from "../../shared/base/errors.ts";
 import { waitFor } from "../../shared/peer/wait.ts";
 import { readShape } from "./answer_shape.ts";
@@ -89,6 +93,24 @@ export interface RestorePlan {
 export interface PlanOptions extends CallOptions {
   /** A user name or the id of a key. Everyone else's changes are kept. */
   readonly by?: string | undefined;
+}
+
+/** The recent restores that concern a folder. Times in ms since the epoch. */
+export interface RestoreList {
+  readonly items: readonly {
+    readonly id: string;
+    /** The restored part of the requested folder. */
+    readonly folder: string;
+    /** The time to which it was restored. */
+    readonly at: number;
+    readonly startedAt: number;
+    /** Whether it took back changes of the caller, or of the given `author`. */
+    readonly isYours: boolean;
+  }[];
+  /** The `since` of the next call, which may return some of the same restores. */
+  readonly next: number;
+  /** The caller's user or key; "" for the admin token. */
+  readonly author: string;
 }
 
 /** How a folder is restored. */
@@ -197,6 +219,26 @@ export class Undo {
     if (job.state === "done") return { id: job.id, note: job.note, startedAt: job.startedAt };
     const text = job.error?.detail ?? `Cannot restore ${folder}: the job was ${job.state}`;
     throw new SkyringError("conflict", text, { data: { id: job.id } });
+  }
+
+  /** The restores of a folder since a time, by default in the last 30 days. */
+  async restores(
+    folder: string,
+    { since, author, ...call }: CallOptions & {
+      readonly since?: number | undefined;
+      readonly author?: string | undefined;
+    } = {},
+  ): Promise<RestoreList> {
+    const query = new URLSearchParams({ folder: await this.#hidden(folder) });
+    if (since !== undefined) query.set("since", String(since));
+    if (author !== undefined) query.set("author", author);
+    const { value } = await this.#connection.askJson("GET", `/api/restores?${query}`, call);
+    const list = readShape(allFieldsOf(restoreListAnswer), value);
+    const shown = list.items.map(async (one) => ({
+      ...one,
+      folder: await this.#shown(one.folder),
+    }));
+    return { ...list, items: await Promise.all(shown) };
   }
 
   async #hidden(folder: string): Promise<string> {

@@ -5,6 +5,7 @@ import { isOn, text, time } from "../../../shared/api/fields.ts";
 import { jobAnswer } from "../../../shared/api/job_answers.ts";
 import {
   holdListAnswer,
+  restoreListAnswer,
   undoOrderShape,
   undoPlanAnswer,
 } from "../../../shared/api/undo_answers.ts";
@@ -68,6 +69,17 @@ export function routeUndo(app: App, services: Services): void {
       const { at, trashNewer = false, ...asked } = await readJson(req.raw, undoOrderShape);
       const job = await undo.start({ ...asked, at: readAt(String(at)), trashesNewer: trashNewer });
       return jsonResponse(job, { status: 202 });
+    },
+  });
+  route(app, "GET /api/restores", {
+    summary: "Recent restores of a folder, and whether they took back the caller's changes",
+    access: "member",
+    query: { folder: text, since: time, author: text },
+    gives: restoreListAnswer,
+    handle: async ({ req }) => {
+      const { folder = "", since, author } = req.query();
+      const asked = { since: since === undefined ? undefined : readAt(since), author };
+      return jsonResponse(await undo.restores(folder, asked));
     },
   });
   route(app, "GET /api/undo/:id", {

@@ -37,7 +37,7 @@ type Part = Pick<
 
 const settings: readonly Setting<unknown>[] = Object.values(settingTable);
 /** Flags that agree to a loss. Somebody must look each time. */
-const onceOnlyFlags = ["renew", "new-pool", "force", "once"];
+const onceOnlyFlags = ["renew", "new-pool", "force", "once", "after-undo"];
 /** Files with the certificates that Deno trusts. */
 const trustVariables = ["NODE_EXTRA_CA_CERTS", "DENO_CERT", "SSL_CERT_FILE"];
 const folderVariables = ["DENO_DIR", "SSL_CERT_DIR"];

@@ -3,7 +3,7 @@
 // who may release a hold.
 
 import type { JobSnapshot } from "../../../shared/admin/job.ts";
-import type { UndoPlan } from "../../../shared/api/undo_answers.ts";
+import type { RestoreList, UndoPlan } from "../../../shared/api/undo_answers.ts";
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { tombstoneAgeMs } from "../../../shared/base/limits.ts";
 import { allowed, checkOldName } from "../../../shared/base/name.ts";
@@ -14,16 +14,15 @@ import { type Hold, utcText, whyNotAccept } from "../../../shared/undo/hold.ts";
 import { changeSettings } from "../buckets/settings.ts";
 import type { BulkJobs } from "../bulk/bulk_jobs.ts";
 import type { FileInfo, OpenFile } from "../files/pool.ts";
-import type { OwnRecords } from "../own/own_records.ts";
 import { assertMay, authorOf, forAdmins } from "../people/guarded_pool.ts";
 import { findMarks, type Mark } from "./folder_losses.ts";
 import { PastFolders, type PastLevel, type PastPage } from "./past_folder.ts";
 import { runUndo, type UndoOrder, type UndoPorts } from "./undo_job.ts";
 import { planUndo } from "./undo_plan.ts";
+import { listRestores } from "./restore_records.ts";
 import { readRange } from "../names/catalog_scan.ts";
 
 export interface UndoOptions extends UndoPorts {
-  readonly own: OwnRecords;
   readonly jobs: Pick<BulkJobs, "register" | "start">;
   /** A job of any node. @throws {SkyringError} not_found */
   readonly findJob: (id: string) => Promise<JobSnapshot>;
@@ -70,6 +69,11 @@ export interface Undo {
   start(asked: FolderAt & { readonly trashesNewer: boolean }): Promise<JobSnapshot>;
   /** The job of an undo. Its id is known only to whoever began it, and to admins. */
   job(id: string): Promise<JobSnapshot>;
+  /** The restores that concern a folder. `author` is an earlier user or key of the computer. */
+  restores(
+    folder: string,
+    asked: { readonly since: number | undefined; readonly author: string | undefined },
+  ): Promise<RestoreList>;
 }
 
 /** The undo for a caller. `onOpen` gets each earlier file that they open, for reads by its CID. */
@@ -124,6 +128,13 @@ export function createUndo(options: UndoOptions): UndoFor {
         ? `restore ${shown} as of ${utcText(at)}`
         : `undo the changes of ${by.slice(0, shownAuthorMax)} in ${shown} since ${utcText(at)}`;
       return await jobs.start(jobKind, { what, caller, params: { order: JSON.stringify(order) } });
+    },
+
+    async restores(given, { since, author: former }) {
+      const [folder, author] = [storedFolder(options, given), authorOf(caller) ?? ""];
+      listable(caller, folder);
+      const authors = [author, former ?? author];
+      return { ...await listRestores(options, { folder, since, authors }), author };
     },
 
     async job(id) {

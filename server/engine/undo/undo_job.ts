@@ -17,19 +17,23 @@ import { decodeEntry } from "../../../shared/files/file_entry.ts";
 import { isImplied } from "../../../shared/files/file_labels.ts";
 import { fileKey, type FileRecord } from "../../../shared/files/file_record.ts";
 import { isChangedAfter } from "../../../shared/files/later_changes.ts";
+import { timelineOf } from "../../../shared/files/timeline_changes.ts";
 import type { UndoPlan } from "../../../shared/api/undo_answers.ts";
 import { type Named, type UndoStep, versionsBefore } from "../../../shared/undo/past_state.ts";
 import { forEachConcurrent } from "../../platform/work/semaphore.ts";
 import type { BulkRun } from "../bulk/bulk_run.ts";
 import { type Pass, runPasses } from "../bulk/runner.ts";
 import type { KnownFile } from "../files/pool.ts";
+import type { OwnRecords } from "../own/own_records.ts";
 import { assertMay } from "../people/guarded_pool.ts";
 import type { Holds } from "./holds.ts";
 import { PastFolders, type PastPorts } from "./past_folder.ts";
 import { bytesOf, planUndo } from "./undo_plan.ts";
+import { restoreRecorder } from "./restore_records.ts";
 
 export interface UndoPorts extends PastPorts {
   readonly holds: Holds;
+  readonly own: OwnRecords;
 }
 
 const orderShape = v.object({
@@ -72,6 +76,7 @@ interface Work {
   readonly past: PastFolders;
   readonly run: BulkRun;
   readonly signal: AbortSignal;
+  readonly recordAuthor: ReturnType<typeof restoreRecorder>;
 }
 
 const walks: readonly (readonly UndoStep["kind"][])[] = [
@@ -87,7 +92,8 @@ export async function runUndo(ports: UndoPorts, run: BulkRun): Promise<void> {
   const order = v.parse(orderShape, JSON.parse(String(run.params["order"])));
   const { folder, at, begunAt } = order;
   const { signal } = run;
-  const work = { ports, order, run, signal, past: new PastFolders(ports, order) };
+  const recordAuthor = restoreRecorder(ports, { folder, at, startedAt: begunAt });
+  const work = { ports, order, run, signal, recordAuthor, past: new PastFolders(ports, order) };
   await work.run.retry(async () => {
     await ports.assertReadable();
     if (await ports.freshCatalog()) return;
@@ -186,6 +192,7 @@ async function undoName(
       const step = await past.stepOf(named, folder);
       if (step.kind === "unknown" && progress.walk === 1) progress.unknown.met++;
       if (!kinds.includes(step.kind)) return;
+      await work.recordAuthor(timelineOf(named.entry)[0]?.by);
       await take(work, named, step);
       if (step.kind === "new name") return;
       progress.done.files++;

@@ -94,6 +94,7 @@ export function entryOf(
     path,
     inner,
     size,
+    born: info.birthtime?.getTime() || 0,
     device: info.dev,
     isRecent: isRecent(stamp, Date.now()),
     ...(mode === undefined ? {} : { mode: modeOf(kind, mode) }),

@@ -52,9 +52,17 @@ export async function forgetForeignFiles(
   const isMostlySame = doubted.length < common.size / 2;
   // Any two folders may have an empty file in common.
   const isRelated = [...common.values()].some(({ cid, size }) => size > 0 && cids.has(cid));
-  await forEachConcurrent(doubted, askedAtOnce, async ([name, { cid }]) => {
+  // A file that was renamed and edited has its common version under the new name.
+  const known = new Set([...common.values()].map(({ cid }) => cid));
+  const arrived = [...there].filter(([name, { cid }]) => !common.has(name) && !known.has(cid));
+  const earlier = new Set<string>();
+  await forEachConcurrent(arrived.slice(0, doubted.length), askedAtOnce, async ([name]) => {
+    for (const cid of await versionsOf(client, `${folder}/${name}`)) earlier.add(cid);
+  });
+  await forEachConcurrent(doubted, askedAtOnce, async ([name, { cid, size }]) => {
     if (there.has(name) ? isMostlySame : isRelated && cids.has(cid)) return;
-    if (!await hasVersion(client, { name: `${folder}/${name}`, cid })) common.delete(name);
+    if (size > 0 && earlier.has(cid)) return;
+    if (!(await versionsOf(client, `${folder}/${name}`)).includes(cid)) common.delete(name);
   });
   state.isUnbound = false;
 }
@@ -83,7 +91,7 @@ export async function forgetLostVersions(
   const lost: string[] = [];
   await forEachConcurrent(doubted, askedAtOnce, async ({ name, base: { cid }, isOlderThere }) => {
     if (!isOlderThere && !isRestarted) return;
-    if (await hasVersion(client, { name: `${folder}/${name}`, cid })) return;
+    if ((await versionsOf(client, `${folder}/${name}`)).includes(cid)) return;
     // A file that was moved out of the folder leaves no version behind.
     if (!isOlderThere && await isFound(client.request("HEAD", `/api/blocks/${cid}`))) return;
     state.common.delete(name);
@@ -96,14 +104,12 @@ export async function forgetLostVersions(
   );
 }
 
-async function hasVersion(
-  client: Command["client"],
-  { name, cid }: { readonly name: string; readonly cid: string },
-): Promise<boolean> {
+/** The CIDs of the earlier versions of a name. */
+async function versionsOf(client: Command["client"], name: string): Promise<string[]> {
   const past = await client.files.versions(name).catch((error) => {
     if (!hasCode(error, "not_found", "bad_name")) throw error;
   });
-  return past?.items.some((version) => version.cid === cid) === true;
+  return past?.items.map(({ cid }) => cid) ?? [];
 }
 
 function isFound(answer: Promise<unknown>): Promise<boolean> {

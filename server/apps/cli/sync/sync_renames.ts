@@ -1,16 +1,27 @@
 // The pool's folder of a `sync` may be renamed. Its files then look deleted or lost, and `sync`
-// would delete them here, or upload the old folder again. So it stops and names the new folder. It
-// does not follow by itself, because other people may read what is stored there.
+// would delete them here, or upload the old folder again. So it follows a rename within the same
+// parent folder. After a move to another parent it stops, because other people may read there.
 
+import { parentOf } from "../../../../shared/folders/attachment.ts";
 import { type CommonFile, isFolder } from "../../../../shared/sync/sides.ts";
 import { CliFailure, exitCodes } from "../base/cli_failure.ts";
 import type { Command } from "../base/command.ts";
 import { ifKnown } from "../verbs/folder_reports.ts";
 import { type Binding, parseState, type SyncState } from "./sync_state.ts";
 
+/** The pool's folder has another name now. `next` is that name, if `sync` may follow it. */
+export class RootRenamed extends CliFailure {
+  readonly next: string | undefined;
+
+  constructor(message: string, next: string | undefined) {
+    super(exitCodes.failed, message);
+    this.next = next;
+  }
+}
+
 /**
  * Requires that files which the pool's folder lacks have not left with the whole folder.
- * @param there the names that the pool has below it @throws {CliFailure}
+ * @param there the names that the pool has below it @throws {RootRenamed}
  */
 export async function requireNotRenamed(
   command: Command,
@@ -28,7 +39,10 @@ export async function requireNotRenamed(
     ? "was moved to a folder that you cannot read"
     : `was renamed to ${move.to}; sync with that name to continue`;
   const message = `Cannot sync ${root}: ${folder}/ ${why}; --reset uploads the old folder again`;
-  throw new CliFailure(exitCodes.failed, message);
+  const next = move.to !== null && parentOf(move.to) === parentOf(`${folder}/`)
+    ? move.to
+    : undefined;
+  throw new RootRenamed(message, next?.slice(0, -1));
 }
 
 /** As parseState(). A state also counts for the name that its folder has got since. */
@@ -46,7 +60,7 @@ export async function stateAfterRename(
 }
 
 /** Asks about the folder in which the newest of these files was stored. */
-async function moveSince(
+export async function moveSince(
   { client }: Command,
   { folder, files }: {
     readonly folder: string;

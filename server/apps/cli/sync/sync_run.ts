@@ -16,10 +16,12 @@ import { OutwardLink } from "../local/local_files.ts";
 import { isPartName, lastSegment } from "../local/local_name.ts";
 import { listIgnored } from "../local/pattern_changes.ts";
 import { startProgress } from "../base/progress.ts";
-import { agrees, someOf } from "../base/question.ts";
+import { confirms, someOf } from "../base/question.ts";
 import { readState, writeState } from "./state_file.ts";
 import { statusOf } from "./sync_proofs.ts";
-import { stateAfterRename } from "./sync_renames.ts";
+import { renameFolders } from "./sync_folders.ts";
+import { RootRenamed, stateAfterRename } from "./sync_renames.ts";
+import { RestoreGuard } from "./sync_restores.ts";
 import {
   isSameRoot,
   isSwapped,
@@ -29,14 +31,19 @@ import {
   type SeenRoot,
   seeRoot,
 } from "./sync_root.ts";
-import { emptyState, stateText, type SyncState } from "./sync_state.ts";
+import { emptyState, followedFolder, stateText, type SyncState } from "./sync_state.ts";
 import { carryOut, isMeanwhile, noteSettled, type Round, turnOf } from "./sync_steps.ts";
-import { type Survey, surveySides, type SyncedFolder } from "./sync_survey.ts";
+import { checkContents, listSides, type Survey, type SyncedFolder } from "./sync_survey.ts";
 import { holdUnsent, patternChanges } from "./sync_unsent.ts";
 import { ReaderGone } from "../base/terminal.ts";
 
 /** What one process remembers from run to run. */
 export interface SyncSession extends SyncedFolder {
+  /** The name on the command line. `folder` differs once it has been renamed in the pool. */
+  readonly givenFolder: string;
+  folder: string;
+  /** The questions that a person has declined. They are not asked again. */
+  readonly declined: Set<string>;
   /** Whether a file is left for a later run, because it may still be written. */
   readonly isRestless: (entry: LocalEntry) => boolean;
   /** Steps that failed, by their name. */
@@ -48,8 +55,6 @@ export interface SyncSession extends SyncedFolder {
   unsaved?: string | undefined;
   /** The folder of the last run. */
   seen?: SeenRoot;
-  /** How many deletions a person has declined. The same question is not asked again. */
-  declined?: number;
 }
 
 /** How a run ended. */
@@ -58,7 +63,7 @@ export interface RunResult {
   readonly failed: readonly FailedFile[];
   /** What is left out on purpose, and is no failure. */
   readonly remarks: readonly string[];
-  /** The mass deletion that was not done. */
+  /** Changes that wait for a confirmation: a mass deletion, or local changes after a restore. */
   readonly refusal: CliFailure | undefined;
   /** How many files both sides have together. */
   readonly count: number;
@@ -83,12 +88,17 @@ interface Run {
   readonly startedAt: number;
   /** How often each name had a step. */
   readonly attempts: Map<string, number>;
+  readonly restores: RestoreGuard;
+  /** Writes the state to the disk. A failure is reported in the result of the run. */
+  readonly save: () => void;
 }
 
 /** A conflict takes two steps of one name, and so does a change meanwhile. */
 const attemptsMax = 4;
 /** Rounds in a row, while new files keep coming. */
 const roundsMax = 12;
+/** Each folder in a chain of renames, such as of rotated logs, takes a round of its own. */
+const renameRoundsMax = 1_000;
 /** A large file that the disk refuses is not fetched again at each change of another file. */
 const retryMs = 60_000;
 /** An unfinished pull is kept this long for the next try. */
@@ -96,7 +106,19 @@ const partMsMax = 7 * 86_400_000;
 
 /** Brings both sides in step, as far as it can. @throws {CliFailure}, SkyringError of the pool */
 export async function runSync(command: Command, session: SyncSession): Promise<RunResult> {
-  const { root, folder } = session;
+  try {
+    return await runWith(command, { session });
+  } catch (error) {
+    if (!(error instanceof RootRenamed) || error.next === undefined) throw error;
+    return await runWith(command, { session, renamedTo: error.next });
+  }
+}
+
+async function runWith(
+  command: Command,
+  { session, renamedTo }: { readonly session: SyncSession; readonly renamedTo?: string },
+): Promise<RunResult> {
+  const { root, givenFolder } = session;
   if (!session.resets) requireItsDisk(root);
   const seen = seeRoot(root);
   if (session.seen !== undefined && isSwapped(root, session.seen)) {
@@ -109,9 +131,12 @@ export async function runSync(command: Command, session: SyncSession): Promise<R
   const { roster, bootId } = await statusOf(command);
   using _lock = await lockRoot(root, command.signal);
   const hidesNames = command.args.flags.has("hide-names");
-  const place = { root, binding: { pool: roster.lineage, folder, hidesNames } };
   const read = readState(root);
   let saved = read?.text;
+  const folder = session.folder = renamedTo ??
+    followedFolder(session.unsaved ?? saved, givenFolder);
+  const formerName = folder === givenFolder ? undefined : givenFolder;
+  const place = { root, binding: { pool: roster.lineage, folder, hidesNames, formerName } };
   const text = session.resets ? undefined : session.unsaved ?? saved;
   const { state, anew } = text === undefined
     ? { state: emptyState() }
@@ -135,24 +160,39 @@ export async function runSync(command: Command, session: SyncSession): Promise<R
       problems[0] = { name: root, error };
     }
   };
-  const remarks: string[] = [];
+  const remarks = formerName ? [`${formerName}/ was renamed; syncing with ${folder}/ instead`] : [];
   try {
     noteItsDisk(root);
   } catch (error) {
     remarks.push(`cannot record which disk ${root} is on: ${reasonOf(error)}`);
   }
-  const run = { command, session, state, seen, startedAt: command.now(), attempts: new Map() };
-  for (let round = 1;; round++) {
-    const found = await surveySides(command, { ...session, state });
+  const restores = new RestoreGuard(command, { ...session, state });
+  const run = { command, session, state, seen, restores, save, attempts: new Map() };
+  const result = await runRounds({ ...run, startedAt: command.now() }, bootId);
+  const failed = [...result.failed, ...problems];
+  return { ...result, failed, remarks: [...remarks, ...result.remarks] };
+}
+
+async function runRounds(run: Run, bootId: string): Promise<RunResult> {
+  const { command, session, state, seen, restores, save } = run;
+  const { root } = session;
+  const renames = { ...session, state, save, refused: new Map(), remarks: new Set<string>() };
+  for (let round = 1, renameRounds = 0;;) {
+    const found = await listSides(command, { ...session, state });
     state.bootId = bootId;
     if (found.device !== seen.device || !isSameRoot(root, seen)) {
       throw new CliFailure(exitCodes.failed, `Cannot sync ${root}: it was replaced or unmounted`);
     }
-    const survey = { ...found, ...holdUnsent(found) };
-    const result = await runRound(run, { survey, isLast: round === roundsMax }).finally(save);
-    if (result === undefined) continue;
-    const failed = [...result.failed, ...problems];
-    return { ...result, failed, remarks: [...remarks, ...result.remarks] };
+    await restores.update();
+    const listing = await renameFolders(command, found, { ...renames, isHeld: restores.isHolding });
+    if (listing === undefined) {
+      if (++renameRounds <= renameRoundsMax) continue;
+      throw new CliFailure(exitCodes.failed, `Cannot sync ${root}: its folders keep being renamed`);
+    }
+    const checked = await checkContents(command, listing);
+    const survey = { ...checked, ...holdUnsent(checked) };
+    const result = await runRound(run, { survey, isLast: round++ >= roundsMax }).finally(save);
+    if (result) return { ...result, remarks: [...renames.remarks, ...result.remarks] };
   }
 }
 
@@ -164,7 +204,9 @@ async function runRound(
   const { session: { folder, failures }, state: { common }, attempts } = run;
   const plan = planRound(survey);
   for (const name of plan.settled) noteSettled(name, { survey, common });
-  const { allowed, refusal } = await withConsent(run, plan.steps);
+  const guarded = await run.restores.guard(plan.steps, survey);
+  if (guarded === undefined) return undefined;
+  const { allowed, refusal = guarded.refusal } = await withConsent(run, guarded.allowed);
   const failed: FailedFile[] = plan.faults.map(({ name, why }) => ({
     name: `${folder}/${name}`,
     error: new Error(why),
@@ -188,6 +230,7 @@ async function runRound(
   const planned = new Set(plan.steps.map(({ name }) => name));
   for (const name of failures.keys()) if (!planned.has(name)) failures.delete(name);
   removeOldParts(survey);
+  run.restores.finish();
   const names = new Set([...survey.here.keys(), ...survey.there.keys()]);
   const files = [...names].filter((name) => !isFolder(name)).map((name) => `${folder}/${name}`);
   const count = new Set([...files, ...failed.map(({ name }) => name)]).size;
@@ -212,21 +255,20 @@ function factsOf({ deed, name }: Step, { here, there }: Survey): string {
 
 /** An emptied folder may be a mistake, so somebody must agree before the other side follows. */
 async function withConsent(
-  { command, session, state }: Run,
+  { command, session, state, restores }: Run,
   steps: readonly Step[],
 ): Promise<{ readonly allowed: readonly Step[]; readonly refusal: CliFailure | undefined }> {
   const all = [...state.common].filter(([name, { wasIgnored }]) => !isFolder(name) && !wasIgnored)
     .length;
-  const gone = massDeletion(steps, { all, wereRefused: state.wereRefused });
+  const doubted = steps.filter((step) => !restores.explains(step));
+  const gone = massDeletion(doubted, { all, wereRefused: state.wereRefused });
   const here = gone.filter(({ deed }) => deed === "delete there").length;
   const side = here === gone.length ? "this folder" : here === 0 ? "the pool" : "one side";
   const names = someOf(gone.map(({ name }) => `${session.folder}/${name}`));
   const what = `${gone.length} of ${all} files are missing from ${side}: ${names}`;
   const isAllowed = gone.length === 0 || command.args.flags.has("force") ||
-    (session.declined !== gone.length &&
-      await agrees(command, `${what}. Delete them on the other side, too?`) === true);
+    await confirms(command, `${what}. Delete them on the other side, too?`, session.declined);
   state.wereRefused = !isAllowed;
-  session.declined = isAllowed ? 0 : gone.length;
   if (isAllowed) return { allowed: steps, refusal: undefined };
   const message = `${what}; --force deletes them on the other side, too, and --reset restores them`;
   return {

@@ -6,7 +6,7 @@ import * as v from "valibot";
 import { lineageBeginning } from "../../../../shared/base/ids.ts";
 import { chunkBytesDefault } from "../../../../shared/base/limits.ts";
 import type { Mounts } from "../../../../shared/sync/inner_disks.ts";
-import type { CommonFile } from "../../../../shared/sync/sides.ts";
+import type { CommonFile, FileIdentity } from "../../../../shared/sync/sides.ts";
 import { reasonOf } from "../local/local_entry.ts";
 
 /** Which folder of which pool a state is about. */
@@ -14,12 +14,27 @@ export interface Binding {
   readonly pool: string;
   readonly folder: string;
   readonly hidesNames: boolean;
+  /** The name on the command line, if `sync` has followed a rename of that folder. */
+  readonly formerName?: string | undefined;
+}
+
+/** What a computer knows about the restores of its folder. */
+export interface KnownRestores {
+  /** Where the next list of restores starts. */
+  readonly next?: number | undefined;
+  /** The user or key with which it synced. */
+  readonly author?: string | undefined;
+  /** The ids of the restores that no longer hold back local changes. */
+  readonly settled: readonly string[];
 }
 
 /** What `sync` remembers between rounds. */
 export interface SyncState {
   /** Common versions by their name below the folder. */
   readonly common: Map<string, CommonFile>;
+  /** The identity of each local folder, by its name in the pool. */
+  readonly folders: Map<string, FileIdentity>;
+  restores?: KnownRestores | undefined;
   mounts: Mounts;
   /** Whether a mass deletion waits for consent. */
   wereRefused: boolean;
@@ -50,6 +65,7 @@ const fileShape = v.object({
   mtime: v.number(),
   ctime: number,
   inode: number,
+  born: number,
   mode: number,
   poolMode: number,
   modifiedAt: number,
@@ -62,6 +78,10 @@ const stateShape = v.object({
   hidesNames: v.optional(v.boolean()),
   root: v.optional(v.object({ inode: v.number(), born: v.number() })),
   mounts: v.optional(v.array(v.tuple([v.string(), v.string()])), []),
+  folders: v.optional(v.array(v.tuple([v.string(), v.number(), v.number()])), []),
+  restores: v.optional(
+    v.object({ next: number, author: v.optional(v.string()), settled: v.array(v.string()) }),
+  ),
   wereRefused: v.optional(v.boolean(), false),
   bootId: v.optional(v.string()),
   // Not v.record(), which drops files named `constructor` or `prototype`.
@@ -71,7 +91,7 @@ const stateShape = v.object({
 /** The state of a folder that was never synced. */
 export function emptyState(): SyncState {
   const flags = { wereRefused: false, isUnbound: false, isCopy: false, isUnproven: false };
-  return { common: new Map(), mounts: new Map(), ...flags };
+  return { common: new Map(), folders: new Map(), mounts: new Map(), ...flags };
 }
 
 /** Reads the text of a state. `anew` says why it does not count, if people should know that. */
@@ -102,18 +122,28 @@ export function parseState(
         empty.common.set(composed, v.parse(fileShape, file));
       }
     }
+    for (const [name, inode, born] of read.folders) empty.folders.set(name, { inode, born });
     const isCopy = read.root !== undefined && !isSameFolder(read.root, identityOf(root));
     const isUnbound = read.folder === undefined;
-    const { wereRefused, bootId } = read;
-    return { state: { ...empty, wereRefused, isUnbound, isCopy, bootId } };
+    const { wereRefused, bootId, restores } = read;
+    return { state: { ...empty, wereRefused, isUnbound, isCopy, bootId, restores } };
   } catch (error) {
     return { state: emptyState(), anew: `its ${stateName} is damaged (${reasonOf(error)})` };
   }
 }
 
+/** The folder of the pool that a name on the command line stands for, according to a state. */
+export function followedFolder(text: string | undefined, given: string): string {
+  const shape = v.object({ formerName: v.literal(given), folder: v.string() });
+  // Most states have no former name, and are too large to parse twice.
+  if (!text?.includes('"formerName"')) return given;
+  const read = v.safeParse(v.pipe(v.string(), v.parseJson(), shape), text);
+  return read.success ? read.output.folder : given;
+}
+
 /** The text of a state. */
 export function stateText(
-  { common, mounts, wereRefused, isUnbound, bootId }: SyncState,
+  { common, folders, restores, mounts, wereRefused, isUnbound, bootId }: SyncState,
   { root, binding }: { readonly root: string; readonly binding: Binding },
 ): string {
   const files = [...common].map(([name, { isRecent, hash, ...file }]) => [name, {
@@ -126,6 +156,8 @@ export function stateText(
     ...(isUnbound ? { pool: binding.pool } : binding),
     root: identityOf(root),
     mounts: [...mounts],
+    folders: [...folders].map(([name, { inode = 0, born = 0 }]) => [name, inode, born]),
+    restores,
     wereRefused,
     bootId,
     files: Object.fromEntries(files),

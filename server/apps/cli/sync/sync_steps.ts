@@ -7,6 +7,7 @@ import { hasCode } from "../../../../shared/base/errors.ts";
 import { chunkBytesOf } from "../../../../shared/blocks/file_layout.ts";
 import { kindOf } from "../../../../shared/files/file_attributes.ts";
 import { conflictName } from "../../../../shared/sync/conflict_name.ts";
+import { renameKeys } from "../../../../shared/sync/folder_renames.ts";
 import {
   bare,
   foldersAbove,
@@ -101,7 +102,8 @@ export async function carryOut(round: Round, step: Step): Promise<string | undef
     case "move here":
       return await moveHere(round, { name, from });
     case "move there":
-      return await moveThere(round, { name, from });
+    case "move edited":
+      return await moveThere(round, { name, from, isEdited: deed === "move edited" });
     case "respell":
       return respell(round, { name, from });
     case "set mode here":
@@ -200,7 +202,7 @@ async function push(round: Round, name: string): Promise<string> {
     },
   );
   note(round, { name, local: found, file, hash: file.cid });
-  return `sent ${name}`;
+  return `uploaded ${name}`;
 }
 
 async function fetchInto(
@@ -233,7 +235,7 @@ async function pull(round: Round, name: string): Promise<string> {
   const onPlace = (path: string) =>
     round.survey.here.has(name) ? requireCommon(round, name) : requireAsFound(path, undefined);
   await fetchInto(round, { name, onPlace });
-  return `got ${name}`;
+  return `downloaded ${name}`;
 }
 
 /** Requires that a local file has the common content, whatever its stamp says. */
@@ -285,7 +287,7 @@ async function deleteHere(round: Round, name: string): Promise<string | undefine
     // No wait comes before this, so the folders of a turn go in their order: the innermost first.
     const isEmpty = infoAt(path)?.isDirectory === true && [...Deno.readDirSync(path)].length === 0;
     if (isEmpty && !survey.mounts.has(name)) Deno.removeSync(path);
-    return common.delete(name) && isEmpty ? `deleted here ${name}` : undefined;
+    return common.delete(name) && isEmpty ? `deleted ${name} locally` : undefined;
   }
   // A list may lack a name after a crash of the pool. "Not found" needs a majority.
   const found = await command.client.files.info(`${folder}/${name}`).catch((error) => {
@@ -295,7 +297,7 @@ async function deleteHere(round: Round, name: string): Promise<string | undefine
   await requireCommon(round, name);
   Deno.removeSync(path);
   common.delete(name);
-  return `deleted here ${name}`;
+  return `deleted ${name} locally`;
 }
 
 async function deleteThere(round: Round, name: string): Promise<string> {
@@ -308,7 +310,7 @@ async function deleteThere(round: Round, name: string): Promise<string> {
   if (!isOtherKind && !survey.ignoresCase(name)) requireAsFound(path, undefined);
   await command.client.files.delete(file.name, { cid: file.cid });
   common.delete(name);
-  return `moved to the trash ${name}`;
+  return `moved ${name} to the pool's trash`;
 }
 
 interface Move {
@@ -334,7 +336,7 @@ async function moveHere(round: Round, { name, from }: Move): Promise<string> {
     setAttributes(path, file);
     noteNow(round, { name, file });
   }
-  return `moved here ${from} to ${name}`;
+  return `renamed ${from} to ${name} locally`;
 }
 
 /** On layered disks a file shows another device than its folder, so the folder is asked. */
@@ -353,33 +355,37 @@ function tryRename({ from, to }: { readonly from: string; readonly to: string })
   }
 }
 
-async function moveThere(round: Round, { name, from }: Move): Promise<string> {
+async function moveThere(
+  round: Round,
+  { name, from, isEdited }: Move & { readonly isEdited: boolean },
+): Promise<string> {
   const { command: { client }, survey, common, folder } = round;
   const [local, old] = [sideOf(survey.here, name), sideOf(survey.there, from)];
   const { cid } = old;
-  const { hash = cid } = sideOf(common, from);
-  const attributes = { mtime: local.mtime, mode: modeToSend(round, { name, from }) };
+  const base = sideOf(common, from);
+  const attributes = isEdited
+    ? { mtime: old.mtime, mode: old.mode }
+    : { mtime: local.mtime, mode: modeToSend(round, { name, from }) };
   const options = { ...attributes, formerly: old.name, onlyIf: "absent" } as const;
   const file = await client.files.link(`${folder}/${name}`, cid, options).catch((error) => {
     if (!hasCode(error, "unavailable")) throw error;
   });
   // If the pool has lost blocks of the content, the file is sent again.
   if (file === undefined) await push(round, name);
-  else note(round, { name, local, file, hash });
+  else if (isEdited) common.set(name, { ...base, ctime: undefined, modifiedAt: file.modifiedAt });
+  else note(round, { name, local, file, hash: base.hash ?? cid });
   await client.files.delete(old.name, { cid, moved: file?.name ?? false });
   common.delete(from);
-  return `moved in the pool ${from} to ${name}`;
+  return `renamed ${from} to ${name} in the pool`;
 }
 
 function respell({ survey, common, pathOf }: Round, { name, from }: Move): string {
   const { path } = survey.here.get(from) ?? sideOf(survey.here, `${from}/`);
   Deno.renameSync(path, pathOf(name));
-  for (const [old, base] of [...common]) {
-    if (old !== from && !old.startsWith(`${from}/`)) continue;
-    common.delete(old);
-    common.set(name + old.slice(from.length), base);
-  }
-  return `moved here ${from} to ${name}`;
+  const base = common.get(from);
+  if (base !== undefined) common.set(name, base).delete(from);
+  renameKeys(common, { from: `${from}/`, to: `${name}/` });
+  return `renamed ${from} to ${name} locally`;
 }
 
 function setModeHere(round: Round, name: string): string {
@@ -388,7 +394,7 @@ function setModeHere(round: Round, name: string): string {
   setMode(local.path, file?.mode ?? (local.mode ?? 0) | permissionsOfPublic);
   if (file === undefined) round.common.delete(name);
   else noteNow(round, { name, file });
-  return `changed permissions here of ${name}`;
+  return `changed the permissions of ${name} locally`;
 }
 
 async function setModeThere(round: Round, { deed, name }: Step): Promise<string> {
@@ -404,5 +410,5 @@ async function setModeThere(round: Round, { deed, name }: Step): Promise<string>
     const file = await client.files.link(whole, cid, { ...same, mtime, mode });
     note(round, { name, local, file });
   }
-  return `sent permissions of ${name}`;
+  return `changed the permissions of ${name} in the pool`;
 }

@@ -29,6 +29,9 @@ export interface SyncedFolder {
   readonly folder: string;
 }
 
+/** Both sides, before any file is read. */
+export type Listing = Omit<Survey, "cids" | "hashes">;
+
 /** Both sides, as they were found. */
 export interface Survey extends CheckedSides {
   readonly here: ReadonlyMap<string, LocalEntry>;
@@ -58,8 +61,8 @@ type Holds = Map<string, Hold>;
 
 const comparedAtOnce = 4;
 
-/** Reads both sides. @throws {SkyringError} no_quorum, when the pool cannot list all names */
-export async function surveySides(command: Command, options: SurveyOptions): Promise<Survey> {
+/** Lists both sides. @throws {SkyringError} no_quorum, when the pool cannot list all names */
+export async function listSides(command: Command, options: SurveyOptions): Promise<Listing> {
   const { root, state } = options;
   const { common } = state;
   const rules = ignoreRulesOf(command, { hasLitter: true, synced: common });
@@ -102,12 +105,11 @@ export async function surveySides(command: Command, options: SurveyOptions): Pro
   holdAbsentDisks(sides, { root, state, mounts });
   await forgetForeignFiles(command, { ...options, sides });
   await forgetLostVersions(command, { ...options, sides });
-  const checked = await checkContents(command, sides);
   const ignoresCase = (name: string) => habitsAt(name).ignoresCase;
   const special = left.filter(({ kind }) => kind === "special")
     .map(({ path }) => `${path} is skipped: it is a FIFO, socket or device`);
   const remarks = [...rules.warnings, ...special];
-  return { ...sides, ...checked, ignoresCase, left, rules, unsent, remarks, device, mounts };
+  return { ...sides, ignoresCase, left, rules, unsent, remarks, device, mounts };
 }
 
 interface OpenSides extends Pick<Survey, "here" | "there"> {
@@ -219,10 +221,9 @@ function holdAbsentDisks(
   }
 }
 
-async function checkContents(
-  command: Command,
-  sides: OpenSides,
-): Promise<Pick<Survey, "cids" | "hashes">> {
+/** Reads the local files whose stamp does not show what they contain. */
+export async function checkContents(command: Command, listing: Listing): Promise<Survey> {
+  const sides = { ...listing, held: new Map(listing.held) };
   const cids = new Map<string, string[]>();
   const all = new Map<string, Hashes>();
   await forEachConcurrent(contentChecks(sides), comparedAtOnce, async (check) => {
@@ -243,7 +244,7 @@ async function checkContents(
       sides.held.set(name, isAbsence(error) ? {} : { why: reasonOf(error), isFault: true });
     }
   });
-  return { cids, hashes: all };
+  return { ...sides, cids, hashes: all };
 }
 
 /** `sync Mine` means the top folder Mine/, which is rarely open to a member. */

@@ -15,6 +15,7 @@ import { excludeHelp } from "../local/ignore_rules.ts";
 import { type LocalEntry, reasonOf } from "../local/local_entry.ts";
 import { checkedNewName } from "../base/remote_file.ts";
 import { partBytesIn, partSizeHelp } from "../transfer/push_file.ts";
+import { choiceAfterUndo } from "./sync_restores.ts";
 import { requireItsDisk } from "./sync_root.ts";
 import { type RunResult, runSync, type SyncSession } from "./sync_run.ts";
 import { watchSides } from "./sync_watch.ts";
@@ -44,6 +45,7 @@ export const syncVerb: Verb = {
     once: "switch",
     force: "switch",
     reset: "switch",
+    "after-undo": "value",
     exclude: "values",
     "part-size": "value",
   },
@@ -51,6 +53,7 @@ export const syncVerb: Verb = {
     "--once": "exits once both sides are in sync",
     "--force": "deletes most of a folder without confirmation",
     "--reset": "discards the sync state and merges both sides; deletes nothing",
+    "--after-undo replace|upload": "what to do with local changes that an undo holds back",
     ...partSizeHelp,
     ...excludeHelp,
   },
@@ -60,13 +63,19 @@ export const syncVerb: Verb = {
 async function sync(command: Command): Promise<ExitCode | void> {
   const { args: { operands: [dir = "", name], flags }, userFolder, terminal } = command;
   partBytesIn(flags); // a wrong value must not fail each file in turn
+  choiceAfterUndo(flags);
   const root = resolve(userFolder, dir);
   if (name === undefined && basename(root) === "") {
     throw misuse(`Cannot sync ${root}: it has no name; specify a folder in the pool`);
   }
   const folder = checkedNewName((name ?? basename(root)).replace(/\/+$/, ""));
-  const memory = { failures: new Map(), habits: new Map(), resets: flags.has("reset") };
-  const session = { root, folder, ...memory, isRestless: () => false };
+  const memory = {
+    failures: new Map(),
+    habits: new Map(),
+    declined: new Set<string>(),
+    resets: flags.has("reset"),
+  };
+  const session = { root, folder, givenFolder: folder, ...memory, isRestless: () => false };
   if (!flags.has("once")) return await keepInStep(command, session);
   makeRoot(session);
   const { failed, remarks, refusal, count } = await runSync(command, session);

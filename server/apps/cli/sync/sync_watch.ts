@@ -28,7 +28,8 @@ export interface SyncWatch {
 }
 
 /** Starts to watch. It ends with stop(). */
-export function watchSides(command: Command, { root, folder }: SyncedFolder): SyncWatch {
+export function watchSides(command: Command, synced: SyncedFolder): SyncWatch {
+  const { root } = synced;
   const { client, terminal, args } = command;
   const stopping = new AbortController();
   const signal = AbortSignal.any([command.signal, stopping.signal]);
@@ -74,7 +75,8 @@ export function watchSides(command: Command, { root, folder }: SyncedFolder): Sy
     while (!signal.aborted) {
       try {
         for await (const { kind, data } of client.events({ signal })) {
-          const isOurs = args.flags.has("hide-names") || `${data["name"]}`.startsWith(`${folder}/`);
+          const isOurs = args.flags.has("hide-names") ||
+            `${data["name"]}`.startsWith(`${synced.folder}/`);
           if (kind === "resync" || (kind === "file" && isOurs)) note();
         }
       } catch {

@@ -222,7 +222,7 @@ Deno.test("sync moves a renamed folder on both sides, and transfers nothing", ()
     const { ino } = Deno.statSync(join(two, "new/1"));
     Deno.renameSync(join(one, "new"), join(one, "summer"));
     await syncBoth(bench);
-    assert.deepEqual(new Set(asked), new Set(["link", "delete"]));
+    assert.deepEqual(asked, []);
     assert.deepEqual(textsOf(two), textsOf(one));
     assert.equal(Deno.statSync(join(two, "summer/1")).ino, ino);
     assert.throws(() => Deno.statSync(join(two, "new")), Deno.errors.NotFound);

@@ -76,7 +76,7 @@ Deno.test("sync brings back no file that was deleted on purpose", async () => {
       if (how !== "moved out") await pool.lose();
       if (how !== "purged") bench.restart();
       const told = await run("sync", "--once", "one", "shared");
-      assert.deepEqual(told, { said: "deleted here edited", complaints: "" }, how);
+      assert.deepEqual(told, { said: "deleted edited locally", complaints: "" }, how);
       assert.deepEqual(textsOf(one), { kept: "first kept" }, how);
     });
   }

@@ -122,6 +122,23 @@ function expected([base, ...sides]: readonly (string | undefined)[]): string[] {
   return [...new Set(changed.length === 0 ? [base] : changed)].flatMap((text) => text ?? []);
 }
 
+/**
+ * A rename takes along what the other machine did under the old name. So the model then knows which
+ * texts must remain, and which may, but not their names.
+ */
+function assertTexts(found: Contents, sides: readonly Contents[], story: string): void {
+  const [base, one, two] = sides.map((side) => new Set(side.values()));
+  assert.ok(base && one && two);
+  const texts = new Set(found.values());
+  const needed = one.union(two).difference(base).union(one.intersection(two));
+  assert.deepEqual([...needed.difference(texts)], [], `lost: ${story}`);
+  const moved = sides.flatMap((side) => [...side]).filter(([name, text]) =>
+    sides[0]?.get(name) !== text
+  );
+  const allowed = needed.union(new Set(moved.map(([, text]) => text)));
+  assert.deepEqual([...texts.difference(allowed)], [], `came back: ${story}`);
+}
+
 /** The name without what `sync` adds to keep both versions. */
 function stemOf(name: string): string {
   return name.replaceAll(/ \(conflict [^)]*\)/g, "");
@@ -193,7 +210,9 @@ async function play(bench: VerbBench, seed: number): Promise<void> {
     const [left = new Map<string, string>(), right] = roots.map(syncedOf);
     assert.deepEqual(left, right, story);
     const found = [...left].map(([name, text]) => `${stemOf(name)}: ${text}`);
-    assert.deepEqual(found.sort(), model.sort(), story);
+    if (done.every((some) => some.length > 0) && done.join().includes("rename")) {
+      assertTexts(left, sides, story);
+    } else assert.deepEqual(found.sort(), model.sort(), story);
     const stored = storedNames(bench).map((name) => name.slice("shared/".length));
     assert.deepEqual(stored, [...left.keys()].sort(), story);
     for (const side of ["one", "two"]) {

@@ -43,7 +43,7 @@ const linked = (one: string) => {
 };
 
 const changes: Readonly<Record<string, readonly [typeof inApp, (bench: Bench) => void]>> = {
-  "renames their folder": [inApp, rename],
+  "renames their folder": [atTop, rename],
   "deletes their folder": [inApp, remove],
   "deletes the ignore file": [inApp, ({ one }) => change(one, "app/.skyringignore", undefined)],
   "empties the ignore file": [inApp, ({ one }) => change(one, "app/.skyringignore", "")],
@@ -76,7 +76,7 @@ for (const [what, [begin, act]] of Object.entries(changes)) {
       act(bench);
       await syncBoth(bench);
       const { complaints } = await bench.run("sync", "--once", "--reset", "two", "shared");
-      assert.match(complaints, /not sent: app[^/]*\/.env, .*modules: .*\.skyring-unsent/);
+      assert.match(complaints, /not sent: (app[^/]*|shop)\/.env, .*modules: .*\.skyring-unsent/);
       await bench.run("upload", "-r", "two");
       assertKept(bench);
     }));
@@ -85,7 +85,7 @@ for (const [what, [begin, act]] of Object.entries(changes)) {
 Deno.test("unsent files stay so when their folder moves here, until their line is deleted", () =>
   withSecrets(inApp, async (bench) => {
     const { one, two } = bench;
-    rename(bench);
+    remove(bench);
     await syncBoth(bench);
     Deno.renameSync(join(two, "app"), join(two, "old"));
     change(two, "old/modules/new lib", "more");

@@ -1,0 +1,132 @@
+// Finds a folder that was renamed on the disk. It must be renamed as a whole in the pool,
+// because its shares and links would not follow single files. A wrong guess would open other files
+// to those people, so the folder's inode and creation time decide wherever the disk has them.
+
+import { renamed } from "../folders/attachment.ts";
+import {
+  bare,
+  type CommonFile,
+  type DiskFile,
+  type FileIdentity,
+  foldersAbove,
+  foldersAround,
+  isFolder,
+  isSameIdentity,
+  type Sides,
+  topOf,
+} from "./sides.ts";
+
+/** Both names end with a slash. */
+export interface FolderRename {
+  readonly from: string;
+  readonly to: string;
+}
+
+/** Both sides, and the identity that each local folder had in the last pass. */
+export interface SidesWithFolders extends Sides {
+  readonly folders: ReadonlyMap<string, FileIdentity>;
+}
+
+/** A tree may have thousands of files with the same name, size and date. */
+const twinsMax = 16;
+
+/** The folders that contain these names or are among them. */
+export function foldersOf(names: Iterable<string>): Set<string> {
+  const all = [...names];
+  return foldersAround(all).union(new Set(all.filter(isFolder)));
+}
+
+/** Local renames of folders that the pool still has under the old name, outermost target first. */
+export function localRenames(sides: SidesWithFolders): FolderRename[] {
+  const { here, there, common, held, folders } = sides;
+  const byInode = Map.groupBy(
+    [...here].filter(([name]) => isFolder(name)),
+    ([, { inode }]) => inode,
+  );
+  const renames: FolderRename[] = [];
+  const missing = new Set<string>();
+  for (const from of foldersOf([...common.keys()].filter((name) => there.has(name)))) {
+    if (topOf(from, held) !== undefined) continue;
+    const known = folders.get(from);
+    // A bind mount shows one folder under two names.
+    const names = byInode.get(known?.inode ?? 0)
+      ?.flatMap(([name, entry]) => isSameIdentity(entry, known) ? [name] : []) ?? [];
+    const [to] = names;
+    if (to === undefined && !here.has(from)) missing.add(from);
+    else if (to !== undefined && !names.includes(from)) renames.push({ from, to });
+  }
+  const depthOf = (name: string) => foldersAbove(name).length;
+  return [...renames, ...renamesByContent(missing, sides)]
+    .sort((one, other) => depthOf(one.to) - depthOf(other.to));
+}
+
+/**
+ * The renames that can run now and at the same time. The others may look different afterwards, or
+ * be done already. If all wait for each other, as in a swap, one gets a temporary name.
+ */
+export function nextRenames(renames: readonly FolderRename[]): FolderRename[] {
+  const sources = new Set(renames.map(({ from }) => bare(from)));
+  const next: FolderRename[] = [];
+  const [used, aboveUsed] = [new Set<string>(), new Set<string>()];
+  for (const { from, to } of renames) {
+    if (topOf(to, sources) !== undefined) continue;
+    const isFree = (name: string) => topOf(name, used) === undefined && !aboveUsed.has(name);
+    if (isFree(from) && isFree(to)) next.push({ from, to });
+    for (const name of [from, to]) {
+      used.add(bare(name));
+      foldersAbove(name).forEach((folder) => aboveUsed.add(folder));
+    }
+  }
+  const blocker = next.length === 0 && renames[0] && topOf(renames[0].to, sources);
+  return blocker ? [{ from: `${blocker}/`, to: `${blocker} (renaming)/` }] : next;
+}
+
+/** Moves the entries below a folder to its new name. */
+export function renameKeys<Value>(entries: Map<string, Value>, rename: FolderRename): void {
+  const moved = [...entries].filter(([name]) => name.startsWith(rename.from));
+  for (const [name] of moved) entries.delete(name);
+  for (const [name, value] of moved) entries.set(renamed(name, rename), value);
+}
+
+/**
+ * Some disks have no stable identities, and earlier releases recorded none. There, a missing folder
+ * counts as renamed if one new folder has most of its files under the same paths.
+ */
+function renamesByContent(
+  missing: ReadonlySet<string>,
+  { here, common, folders }: SidesWithFolders,
+): FolderRename[] {
+  if (missing.size === 0) return [];
+  // Inodes are reused, so without a creation time the size must match as well.
+  const keysOf = (name: string, { size, mtime, inode, born }: DiskFile | CommonFile) =>
+    [`${size} at ${mtime}`, inode && `${size} in ${inode}`, inode && born && `${inode} of ${born}`]
+      .flatMap((key) => key ? [`${name.slice(name.lastIndexOf("/") + 1)}/${key}`] : []);
+  const arrived = Map.groupBy(
+    [...here].filter(([name]) => !isFolder(name) && !common.has(name))
+      .flatMap(([name, file]) => keysOf(name, file).map((key) => ({ key, name }))),
+    ({ key }) => key,
+  );
+  const tallies = new Map<string, { files: number; readonly votes: Map<string, number> }>();
+  for (const [name, base] of common) {
+    const sources = isFolder(name) ? [] : foldersAbove(name).filter((one) => missing.has(one));
+    for (const from of sources) {
+      const tally = tallies.get(from) ?? { files: 0, votes: new Map<string, number>() };
+      tallies.set(from, tally);
+      tally.files++;
+      const path = name.slice(from.length);
+      const twins = keysOf(name, base).flatMap((key) => arrived.get(key)?.slice(0, twinsMax) ?? []);
+      for (const twin of new Set(twins.map((one) => one.name))) {
+        const to = twin.slice(0, -path.length);
+        if (twin.endsWith(`/${path}`)) tally.votes.set(to, (tally.votes.get(to) ?? 0) + 1);
+      }
+    }
+  }
+  const old = foldersOf(common.keys());
+  return [...tallies].flatMap(([from, { files, votes }]) => {
+    const [to, ...copies] = [...votes].flatMap(([name, count]) => count > files / 2 ? [name] : []);
+    if (to === undefined || copies.length > 0 || old.has(to)) return [];
+    const [known, found] = [folders.get(from), here.get(to)];
+    const isOther = known?.born && known.born !== found?.born;
+    return isOther ? [] : [{ from, to }];
+  });
+}

@@ -1,0 +1,201 @@
+// Folders and files that are renamed on one side of a `sync`, with their shares and links.
+
+import assert from "node:assert/strict";
+import { join } from "node:path";
+import { change, failureOf, textsOf } from "../unit/server/apps/cli/sync/synced_folders.ts";
+import type { VerbBench } from "../unit/server/apps/cli/verb_bench.ts";
+import { type Office, statusFor, withCommandLine, withOffice } from "./office.ts";
+
+interface Scene extends Office, Omit<VerbBench, keyof Office> {
+  readonly bench: VerbBench;
+  readonly here: string;
+  /** Syncs a local folder with `team`. */
+  sync(local?: string): ReturnType<VerbBench["run"]>;
+  /** Renames pairs of local names, one after the other. */
+  mv(...pairs: readonly (readonly [string, string])[]): void;
+}
+
+const share = "group office may write";
+
+/** Bob syncs `team`, in which Anna may write `offers`. */
+function withSyncedTeam(use: (scene: Scene) => Promise<void>): Promise<void> {
+  return withOffice((office) =>
+    withCommandLine({ ...office, person: office.bob }, async (bench) => {
+      const here = join(bench.folder, "here");
+      const sync = (local = "here") => bench.run("sync", "--once", local, "team");
+      const mv: Scene["mv"] = (...pairs) =>
+        pairs.forEach(([from, to]) => Deno.renameSync(join(here, from), join(here, to)));
+      await office.order("PUT /api/files/team/private/secret", "secret");
+      await sync();
+      await use({ ...bench, ...office, bench, here, sync, mv });
+    })
+  );
+}
+
+async function assertInSync({ sync, here, folder }: Scene): Promise<void> {
+  assert.deepEqual(await sync(), { said: "", complaints: "" });
+  await sync("fresh");
+  assert.deepEqual(textsOf(join(folder, "fresh")), textsOf(here));
+}
+
+Deno.test("a folder that is renamed on disk keeps its share, although its old name is reused", () =>
+  withSyncedTeam(async (scene) => {
+    const { here, mv, sync, attached, anna, order, folder } = scene;
+    await sync("other");
+    change(join(folder, "other"), "offers/sub/b.txt", "edited on another computer");
+    change(join(folder, "other"), "offers/new.txt", "new on another computer");
+    mv(["offers", "2026"]);
+    change(here, "2026/a.txt", "edited");
+    change(here, "offers/a.txt", "private");
+    assert.match((await sync()).said, /renamed offers\/ to 2026\/ in the pool\n.*may write/);
+    assert.deepEqual(await attached("team/2026/"), [`team/2026/ ${share}`]);
+    assert.equal((await anna("GET /api/files/team/2026/a.txt")).text, "edited");
+    assert.equal(await statusFor(anna, "team/offers/a.txt"), 403);
+    assert.equal((await order("GET /api/files/team/2026/a.txt?view=versions")).items.length, 1);
+
+    assert.match((await sync("other")).said, /renamed offers\/ to 2026\/ locally/);
+    await sync();
+    assert.deepEqual(textsOf(here), {
+      "2026/a.txt": "edited",
+      "2026/new.txt": "new on another computer",
+      "2026/sub/b.txt": "edited on another computer",
+      "offers/a.txt": "private",
+      "private/secret": "secret",
+    });
+    await assertInSync(scene);
+  }));
+
+const shuffles: Readonly<Record<string, [string, ...(readonly [string, string])[]]>> = {
+  "a swap": ["private/", ["offers", "x"], ["private", "offers"], ["x", "private"]],
+  "a chain": ["private/", ["private", "old"], ["offers", "private"]],
+  "a move out of it": ["2026/", ["offers/sub", "sub"], ["offers", "2026"]],
+  "a rename inside it": ["2026/", ["offers", "2026"], ["2026/sub", "2026/more"]],
+};
+for (const [what, [shared, ...pairs]] of Object.entries(shuffles)) {
+  Deno.test(`a share follows its folder through ${what}`, () =>
+    withSyncedTeam(async (scene) => {
+      scene.mv(...pairs);
+      assert.doesNotMatch((await scene.sync()).said, /uploaded|trash/);
+      const all = await scene.attached("team/");
+      assert.deepEqual(all.filter((line) => line.includes(share)), [`team/${shared} ${share}`]);
+      await assertInSync(scene);
+    }));
+}
+
+Deno.test("a rename is found in the state of release 0.5.0, and after an interruption", () =>
+  withSyncedTeam(async (scene) => {
+    const { here, mv, sync, attached } = scene;
+    const path = join(here, ".skyring-sync");
+    const state = JSON.parse(Deno.readTextFileSync(path));
+    Deno.writeTextFileSync(path, JSON.stringify({ ...state, folders: undefined }));
+    mv(["offers", "2026"]);
+    await sync();
+    assert.deepEqual(await attached("team/2026/"), [`team/2026/ ${share}`]);
+
+    // The pool has renamed the folder, and the state does not know it yet.
+    Deno.writeTextFileSync(path, JSON.stringify(state));
+    change(here, "2026/a.txt", "edited");
+    mv(["2026", "2027"]);
+    assert.match((await sync()).said, /^renamed 2026\/ to 2027\/ in the pool\n.*\nuploaded 2027/);
+    await assertInSync(scene);
+  }));
+
+Deno.test("a share does not follow files that are moved into another folder", () =>
+  withSyncedTeam(async ({ here, mv, sync, anna }) => {
+    Deno.mkdirSync(join(here, "mine"));
+    mv(["offers/a.txt", "mine/a.txt"], ["offers/sub", "mine/sub"]);
+    Deno.removeSync(join(here, "offers"));
+    assert.match((await sync()).complaints, /team\/offers\/ is gone locally.*office may write/);
+    assert.equal(await statusFor(anna, "team/mine/a.txt"), 403);
+  }));
+
+Deno.test("a rename that needs a confirmation waits for it, and the rest is synced", () =>
+  withSyncedTeam(async (scene) => {
+    const { here, mv, order, names, bench, anna } = scene;
+    await order("PUT /api/files/team/2026/old", "in the trash");
+    await order("DELETE /api/files/team/2026/old");
+    mv(["offers", "2026"]);
+    change(here, "offers/new", "private");
+    change(here, "elsewhere", "new");
+    const expected = [...await names(), "team/elsewhere"].sort();
+    const sync = ["sync", "--once", "--force", here, "team"];
+    assert.match(await failureOf(bench, ...sync), /renamed from team\/offers\/.*refuses.*admin/);
+    await withCommandLine(scene, async (admin) => {
+      const told = await failureOf(admin, ...sync);
+      assert.match(told, /confirmation: .*office.*mv --yes "team\/offers\/" "team\/2026\/"/);
+      assert.deepEqual((await names()).sort(), expected);
+      assert.equal(await statusFor(anna, "team/offers/a.txt"), 200);
+      admin.answers.push("y");
+      assert.match((await admin.run(...sync)).complaints, /revoked: .*office/);
+    });
+    assert.equal(await statusFor(anna, "team/offers/new"), 403);
+    await assertInSync(scene);
+  }));
+
+Deno.test("a folder is not merged into a shared one that this computer has never seen", () =>
+  withSyncedTeam(async ({ mv, order, bench, carl }) => {
+    const grants = [{ folder: "team/2026", access: "read" }];
+    await order("PUT /api/files/team/2026/public", "public");
+    await order("PATCH /api/groups/guests", { add: ["carl"], grants });
+    mv(["private", "2026"]);
+    assert.match(await failureOf(bench, "sync", "--once", "here", "team"), /would apply: .*guests/);
+    assert.equal(await statusFor(carl, "team/2026/secret"), 404);
+  }));
+
+Deno.test("a shared folder does not replace another one unasked; a plain folder does", () =>
+  withSyncedTeam(async (scene) => {
+    const { here, mv, sync, bench, order } = scene;
+    Deno.removeSync(join(here, "private"), { recursive: true });
+    mv(["offers", "private"]);
+    assert.match(await failureOf(bench, "sync", "--once", "here", "team"), /name is taken/);
+    mv(["private", "offers"]);
+    await order("PUT /api/files/team/site/index", "old");
+    await order("PUT /api/files/team/next/index", "new");
+    await sync();
+    Deno.removeSync(join(here, "site"), { recursive: true });
+    mv(["next", "site"]);
+    await sync();
+    await assertInSync(scene);
+  }));
+
+Deno.test("a file that is renamed and edited keeps its versions; a new file gets none", () =>
+  withSyncedTeam(async (scene) => {
+    const { here, mv, sync, order } = scene;
+    mv(["offers/a.txt", "offers/c.txt"]);
+    change(here, "offers/c.txt", "edited");
+    // The new file may get the inode of the deleted one.
+    change(here, "private/secret", undefined);
+    change(here, "offers/public", "public");
+    await sync();
+    const versionsOf = async (name: string) =>
+      (await order(`GET /api/files/team/offers/${name}?view=versions`)).items.length;
+    assert.deepEqual([await versionsOf("c.txt"), await versionsOf("public")], [1, 0]);
+    const { items } = await order("GET /api/trash");
+    assert.deepEqual(items.map(({ name }: { name: string }) => name), ["team/private/secret"]);
+    await assertInSync(scene);
+  }));
+
+for (const who of ["anna", "bob"] as const) {
+  Deno.test(`the sync of ${who} follows a rename of its folder, and stops at a move`, () =>
+    withOffice((office) =>
+      withCommandLine({ ...office, person: office[who] }, async ({ run, folder }) => {
+        const { order, names, admin } = office;
+        const sync = (name = "team/offers") => run("sync", "--once", "here", name);
+        await sync();
+        await order("POST /api/moves", { from: "team/offers/", to: "team/between/" });
+        await order("POST /api/moves", { from: "team/between/", to: "team/2026/" });
+        await order("PUT /api/files/team/offers/later", "of another folder");
+        const before = await names();
+        for (const text of ["edited", "edited again"]) {
+          change(folder, "here/a.txt", text);
+          assert.match((await sync()).complaints, /^team\/offers\/ was renamed; .* team\/2026\//);
+          assert.equal((await admin("GET /api/files/team/2026/a.txt")).text, text);
+          assert.deepEqual(await names(), before);
+        }
+        await order("POST /api/moves", { from: "team/2026/", to: "team/old/2026/" });
+        await assert.rejects(sync(), /renamed to team\/old\/2026\//);
+        assert.deepEqual(await sync("team/old/2026"), { said: "", complaints: "" });
+        assert.equal((await office.carl("GET /api/moves?folder=team/offers&at=0")).status, 403);
+      })
+    ));
+}
