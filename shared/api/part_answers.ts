@@ -9,6 +9,9 @@ export const partBytesUsual = 16 * MiB;
 /** The name of a part's record has five digits. */
 export const partsMax = 99_999;
 
+/** The ranges that one request may take from the replaced version. They must fit in a URL. */
+export const keptRangesMax = 64;
+
 /** The body that begins an upload. */
 export const partsWish = v.strictObject({
   name: text,
@@ -36,5 +39,16 @@ export const partAnswer = answer("Part", v.object({ number: count, cid, size: by
 /** An unfinished upload. */
 export const partUploadAnswer = answer(
   "PartUpload",
-  v.object({ id: text, partBytes: bytes, chunkBytes: bytes, parts: v.array(partAnswer) }),
+  v.object({
+    id: text,
+    partBytes: bytes,
+    chunkBytes: bytes,
+    parts: v.array(partAnswer),
+    base: v.optional(
+      v.pipe(
+        v.object({ cid, size: bytes }),
+        v.description("The file's current version, from which a part may take unchanged ranges"),
+      ),
+    ),
+  }),
 );

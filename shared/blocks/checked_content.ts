@@ -34,7 +34,7 @@ export async function* checkedBytes(
   part: CheckedPart,
   checking: ContentCheck,
 ): AsyncGenerator<Uint8Array> {
-  const source = new Source(bytes);
+  const source = new ByteSource(bytes);
   try {
     for await (const { check, length } of piecesOf(part, checking)) {
       const taken = await source.take(length);
@@ -113,7 +113,7 @@ function isSame(one: Uint8Array, other: Uint8Array): boolean {
 }
 
 /** Returns as many bytes as the caller wants, without copies. */
-class Source {
+export class ByteSource {
   readonly #iterator: AsyncIterator<Uint8Array>;
   #rest: Uint8Array = new Uint8Array();
 
@@ -123,6 +123,12 @@ class Source {
 
   async take(length: number): Promise<Uint8Array[]> {
     const taken: Uint8Array[] = [];
+    for await (const bytes of this.pieces(length)) taken.push(bytes);
+    return taken;
+  }
+
+  /** The next bytes as they arrive. @throws {SkyringError} short_body */
+  async *pieces(length: number): AsyncGenerator<Uint8Array> {
     for (let left = length; left > 0;) {
       if (this.#rest.length === 0) {
         const { done, value } = await this.#iterator.next();
@@ -132,9 +138,8 @@ class Source {
       const bytes = this.#rest.subarray(0, left);
       this.#rest = this.#rest.subarray(bytes.length);
       left -= bytes.length;
-      taken.push(bytes);
+      yield bytes;
     }
-    return taken;
   }
 
   async stop(): Promise<void> {

@@ -10,6 +10,7 @@ import process from "node:process";
 import { parseArgs } from "node:util";
 import { lastRelease, presentProgram, programOf } from "../release/releases.ts";
 import { backupRates, listRates } from "./backup_rates.ts";
+import { changedBlocks } from "./changed_blocks.ts";
 import { coderRates } from "./coder_rates.ts";
 import { crowdCosts } from "./crowd_bench.ts";
 import { erasureCost } from "./erasure_cost.ts";
@@ -78,6 +79,8 @@ const { values: args } = parseArgs({
     mbit: { type: "string", default: "1" },
     /** For versus and crowd: which rows. For versus: the length of one round of reads. */
     rows: { type: "string" },
+    /** For changed: the rate of the connection; 0 for no limit. */
+    mbit: { type: "string", default: "20" },
     "round-ms": { type: "string", default: "1500" },
   },
 });
@@ -87,6 +90,12 @@ const wants = (section: string) =>
 
 /** Sections that start their own nodes and take minutes. They run only when --only names them. */
 const longParts: Readonly<Record<string, (bench: Bench) => Promise<void>>> = {
+  changed: async (bench) =>
+    changedBlocks(bench, {
+      tools: args.rows?.split(","),
+      megabits: Number(args.mbit),
+      program: args["last-release"] ? await programOf(lastRelease) : presentProgram,
+    }),
   coder: ({ report }) => Promise.resolve(coderRates(report)),
   crowd: ({ report }) =>
     crowdCosts(report, {

@@ -1,11 +1,16 @@
 // A line to a port on loopback that counts what is sent over it, and that a test can cut.
 
 import { connect, createServer, type Socket } from "node:net";
+import { Transform } from "node:stream";
 
 export interface CutLine extends AsyncDisposable {
   readonly url: string;
   /** The bytes that have passed towards the server. */
   readonly sent: number;
+  /** The bytes that have passed towards the client. */
+  readonly received: number;
+  /** Limits each direction of later connections, for all of them together. */
+  bytesPerSecond: number;
   /** While it is true, each connection breaks at once. */
   isCut: boolean;
   /** How many connections were broken since the start. */
@@ -14,19 +19,37 @@ export interface CutLine extends AsyncDisposable {
   after(bytes: number, act: () => void): void;
 }
 
+/** Makes streams that share one rate. */
+function pacer(bytesPerSecond: () => number): () => Transform {
+  // Timers are late, so the line may catch up by this much.
+  const slackMs = 20;
+  let freeAt = 0;
+  return () =>
+    new Transform({
+      transform(chunk: Uint8Array, _encoding, done) {
+        const now = performance.now();
+        freeAt = Math.max(freeAt, now - slackMs) + 1_000 * chunk.length / bytesPerSecond();
+        setTimeout(() => done(null, chunk), Math.max(0, freeAt - now));
+      },
+    });
+}
+
 /** Opens a line to the server at `target`. */
 export async function openLine(target: string): Promise<CutLine> {
   const sockets = new Set<Socket>();
   let planned: { readonly bytes: number; readonly act: () => void }[] = [];
   let isCut = false;
-  const counts = { sent: 0, broken: 0 };
+  const counts = { sent: 0, received: 0, broken: 0 };
+  const [up, down] = [pacer(() => line.bytesPerSecond), pacer(() => line.bytesPerSecond)];
   const server = createServer((near) => {
     if (isCut) return void (counts.broken++, near.destroy());
     const far = connect(Number(new URL(target).port), "127.0.0.1");
-    for (const [one, other] of [[near, far], [far, near]] as const) {
+    for (const [one, other, paced] of [[near, far, up], [far, near, down]] as const) {
       sockets.add(one.setNoDelay());
-      one.on("error", () => other.destroy()).on("close", () => sockets.delete(one)).pipe(other);
+      one.on("error", () => other.destroy()).on("close", () => sockets.delete(one));
+      (line.bytesPerSecond === Infinity ? one : one.pipe(paced())).pipe(other);
     }
+    far.on("data", ({ length }) => counts.received += length);
     near.on("data", ({ length }) => {
       counts.sent += length;
       const due = planned.filter(({ bytes }) => bytes <= counts.sent);
@@ -40,6 +63,10 @@ export async function openLine(target: string): Promise<CutLine> {
     get sent() {
       return counts.sent;
     },
+    get received() {
+      return counts.received;
+    },
+    bytesPerSecond: Infinity,
     get broken() {
       return counts.broken;
     },

@@ -18,7 +18,7 @@ import { type Download, downloadedBytes } from "./download.ts";
 export async function* checkedDownload(
   connection: Connection,
   first: Response | undefined,
-  { cid: text, part, onProgress, ...call }: Download,
+  { cid: text, part, onProgress, load: given, ...call }: Download,
 ): AsyncGenerator<Uint8Array> {
   const parsed = parseCid(text);
   if (!parsed.ok) {
@@ -26,7 +26,7 @@ export async function* checkedDownload(
   }
   const { cid } = parsed;
   const { start, end, size: total } = part;
-  const load = (wanted: Cid) => blockOf(connection, wanted, call);
+  const load = given ?? ((wanted: Cid) => blockOf(connection, wanted, call));
   const sources = new Set<string>();
   let response = first;
   for (let at = start, tries = 1;; tries++) {
@@ -53,7 +53,11 @@ export async function* checkedDownload(
 }
 
 /** A whole block from a node that sends the right one. @throws {SkyringError} bad_block */
-async function blockOf(connection: Connection, cid: Cid, call: CallOptions): Promise<Uint8Array> {
+export async function blockOf(
+  connection: Connection,
+  cid: Cid,
+  call: CallOptions,
+): Promise<Uint8Array> {
   const liars: string[] = [];
   for (;;) {
     const asked = { ...call, except: liars };

@@ -2,6 +2,7 @@
 // the rest, by CID: so it is always the rest of the same version, even if the file has changed.
 
 import { SkyringError } from "../../shared/base/errors.ts";
+import type { Cid } from "../../shared/base/ids.ts";
 import { unreachable } from "./answer_error.ts";
 import type { CallOptions, Connection } from "./connection.ts";
 import { readSoon } from "./quiet_watch.ts";
@@ -26,6 +27,10 @@ export interface Download extends CallOptions {
   readonly onProgress?: Progress | undefined;
   /** Nodes that sent bytes. They are added here, and those that are here are asked last. */
   readonly sources?: Set<string>;
+  /** Waits for nodes that do not answer. Default: if a first answer has come. */
+  readonly insists?: boolean;
+  /** Gives checked blocks, if the caller keeps some. */
+  readonly load?: (cid: Cid) => Promise<Uint8Array>;
 }
 
 /** A stream of pieces that reads nothing ahead. @throws never */
@@ -47,7 +52,7 @@ export function streamOf(pieces: AsyncGenerator<Uint8Array>): ReadableStream<Uin
 export async function* downloadedBytes(
   connection: Connection,
   first: Response | undefined,
-  { cid, part, onProgress, sources = new Set(), ...call }: Download,
+  { cid, part, onProgress, sources = new Set(), insists = first !== undefined, ...call }: Download,
 ): AsyncGenerator<Uint8Array> {
   const total = part.end - part.start;
   const avoided = [...sources];
@@ -59,7 +64,7 @@ export async function* downloadedBytes(
     const options = {
       ...call,
       headers: { range },
-      insists: first !== undefined,
+      insists,
       except: [base, ...avoided],
     };
     return connection.ask("GET", `/ipfs/${cid}`, options);

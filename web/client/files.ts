@@ -13,6 +13,7 @@ import {
 } from "../../shared/base/name.ts";
 import { dateOf, type FileAttributes, kindOf, modeOf } from "../../shared/files/file_attributes.ts";
 import type { Ask, CallOptions, Connection } from "./connection.ts";
+import { changedDownload, type OldCopy } from "./changed_leaves.ts";
 import { checkedDownload } from "./checked_download.ts";
 import { downloadedBytes, type Part, streamOf } from "./download.ts";
 import type { DecryptWith, EncryptFor } from "./encryption.ts";
@@ -97,6 +98,11 @@ export interface GetOptions extends CallOptions {
   readonly verify?: boolean | undefined;
   /** Decrypts the content here. Ranges and sizes are then those of the plain content. */
   readonly decrypt?: DecryptWith | undefined;
+  /**
+   * An earlier copy of the file. Blocks that it has at the same offset are not downloaded. All
+   * bytes are then checked. It does nothing with `decrypt`.
+   */
+  readonly old?: OldCopy | undefined;
 }
 
 /** An opened file. Read its `body`, or all of it with one of the methods, but only once. */
@@ -151,7 +157,10 @@ export class Files {
     this.undo = new Undo(connection, names);
   }
 
-  /** Stores a file. Resolves when its copies are on disk. */
+  /**
+   * Stores a file. Resolves when its copies are on disk. If it replaces a large file, blocks that
+   * have not changed are not sent.
+   */
   async put(name: string, content: Content, options: PutOptions = {}): Promise<FileInfo> {
     const { size, chunkSize, onProgress, encrypt, partBytes, resume, mtime } = options;
     const plain = bodyOf(content, size);
@@ -160,9 +169,10 @@ export class Files {
       : await (await import("./encryption.ts")).encryptedBody(plain, encrypt);
     const isBatched = options.batch && content instanceof Uint8Array &&
       content.length <= batchedBytesMax && encrypt === undefined && options.signal === undefined;
+    const key = resume && !encrypt ? `at ${mtime}` : undefined;
     const info = await this.#write(name, options, {
       query: { "chunk-size": chunkSize },
-      sent: { body, onProgress, partBytes, key: resume && !encrypt ? `at ${mtime}` : undefined },
+      sent: { body, onProgress, partBytes, key, usesBase: encrypt === undefined },
       batched: isBatched ? content : undefined,
     });
     if (isBatched) onProgress?.({ done: content.length, total: content.length });
@@ -179,12 +189,14 @@ export class Files {
 
   /** Opens a file and resolves before its content has come. */
   async get(name: string, options: GetOptions = {}): Promise<FileContent> {
-    const { start = 0, end, cid, onProgress, verify = true, decrypt, versionId, at, ...call } =
+    const { start = 0, end, cid, onProgress, verify = true, decrypt, versionId, at, old, ...call } =
       options;
-    if (decrypt !== undefined) return await this.#getDecrypted(name, { ...options, decrypt });
+    if (decrypt !== undefined) {
+      return await this.#getDecrypted(name, { ...options, decrypt, old: undefined });
+    }
     // A proxy that compresses would change the length.
     const headers: Record<string, string> = { "accept-encoding": "identity" };
-    if (start > 0 || end !== undefined) {
+    if (old === undefined && (start > 0 || end !== undefined)) {
       headers["range"] = `bytes=${start}-${end === undefined ? "" : end - 1}`;
     }
     if (cid !== undefined) headers["if-range"] = `"${cid}"`;
@@ -194,19 +206,18 @@ export class Files {
       ? ""
       : `?at=${at}`;
     const path = await this.#path(name) + query;
-    const answer = await this.#connection.ask("GET", path, { ...call, headers });
+    const answer = await this.#connection.ask(old ? "HEAD" : "GET", path, { ...call, headers });
     if (query.startsWith("?at=") && !answer.headers.has(atHeader)) {
       await answer.body?.cancel();
       throw noPast();
     }
     const found = /"(.*)"/.exec(answer.headers.get("etag") ?? "")?.[1] ?? "";
-    const part = partOf(answer);
-    const bytes = (verify ? checkedDownload : downloadedBytes)(this.#connection, answer, {
-      ...call,
-      cid: found,
-      part,
-      onProgress,
-    });
+    const offered = partOf(answer);
+    const part = old && (cid ?? found) === found ? partIn(offered.size, { start, end }) : offered;
+    const download = { ...call, cid: found, part, onProgress };
+    const bytes = old
+      ? changedDownload(this.#connection, { ...download, old })
+      : (verify ? checkedDownload : downloadedBytes)(this.#connection, answer, download);
     return contentOf(streamOf(bytes), { ...part, cid: found, ...doubtsOf(answer.headers) });
   }
 
@@ -328,7 +339,7 @@ export class Files {
     { replicas, need, onlyIf, signal, patienceMs, onWait, mtime, mode }: WriteOptions,
     { query, sent, batched }: {
       readonly query: Readonly<Record<string, string | undefined>>;
-      readonly sent?: Pick<LargeUpload, "body" | "onProgress" | "partBytes" | "key">;
+      readonly sent?: Pick<LargeUpload, "body" | "onProgress" | "partBytes" | "key" | "usesBase">;
       /** The content, if it may share a request. */
       readonly batched?: Uint8Array | undefined;
     },
@@ -363,7 +374,7 @@ export class Files {
 
   async #getDecrypted(
     name: string,
-    { decrypt, start = 0, end = Infinity, cid, onProgress, ...call }: GetOptions & {
+    { decrypt, start, end, cid, onProgress, ...call }: GetOptions & {
       readonly decrypt: DecryptWith;
     },
   ): Promise<FileContent> {
@@ -378,8 +389,7 @@ export class Files {
     const sealed = await openSealed(head, { header, size: file.size, keys: decrypt });
     const { size } = sealed;
     const isOther = cid !== undefined && cid !== file.cid;
-    const part = isOther ? { start: 0, end: size } : { start, end: Math.min(end, size) };
-    if (part.start > 0 && part.start >= part.end) throw outside(size);
+    const part = partIn(size, isOther ? {} : { start, end });
     const chunks = sealed.chunksOf(part);
     const source = chunks.end <= head.length
       ? only(head.subarray(chunks.start, chunks.end))
@@ -392,7 +402,7 @@ export class Files {
     const total = part.end - part.start;
     const plain = counted(sealed.decrypt(source, part), (done) => onProgress?.({ done, total }));
     const { stale, copiesUnknown } = file;
-    return contentOf(streamOf(plain), { ...part, size, cid: file.cid, stale, copiesUnknown });
+    return contentOf(streamOf(plain), { ...part, cid: file.cid, stale, copiesUnknown });
   }
 
   async #cipher(): Promise<NameCipher | undefined> {
@@ -429,9 +439,11 @@ function isFound(
     words.split(/\s+/).every((word) => folded.includes(foldName(word)));
 }
 
-function outside(size: number): SkyringError {
+/** The requested bytes of a file. @throws {SkyringError} range_unsatisfiable */
+function partIn(size: number, { start = 0, end = size }: Pick<GetOptions, "start" | "end">): Part {
+  if (start === 0 || start < Math.min(end, size)) return { start, end: Math.min(end, size), size };
   const text = `Cannot read that range: the file has ${size} bytes`;
-  return new SkyringError("range_unsatisfiable", text, { data: { size } });
+  throw new SkyringError("range_unsatisfiable", text, { data: { size } });
 }
 
 async function* only(bytes: Uint8Array): AsyncGenerator<Uint8Array> {

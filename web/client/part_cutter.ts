@@ -1,12 +1,14 @@
 // Cuts a body into the parts of an upload, and tells the CID that a node would give a part. The
 // body is read once and in order, so this works for a pipe and for encrypted content too.
 
+import { keptRangesMax } from "../../shared/api/part_answers.ts";
 import { SkyringError } from "../../shared/base/errors.ts";
 import { sha256 } from "../../shared/base/hash.ts";
 import { KiB } from "../../shared/base/limits.ts";
 import { cidOfDigest } from "../../shared/blocks/cid.ts";
 import { createDagBuilder } from "../../shared/blocks/dag_builder.ts";
 import { linksMaxOf } from "../../shared/blocks/file_layout.ts";
+import type { ByteRange } from "./changed_leaves.ts";
 import { hashPieces } from "./checked_download.ts";
 import { bodyOf, type SentBody } from "./sent_body.ts";
 
@@ -72,6 +74,41 @@ export function sliceOf(part: CutPart, start: number, end: number): CutPart {
     })
     .filter(({ length }) => length > 0);
   return { ...part, pieces, size: Math.min(end, part.size) - start };
+}
+
+/** One request for a part. It covers the bytes up to `end`, and leaves out the `kept` ones. */
+export interface PartRequest {
+  readonly body: CutPart;
+  readonly kept: readonly ByteRange[];
+  readonly end: number;
+}
+
+/** The longest request from `start` on whose body has at most `bytes`. `kept` is in order. */
+export function nextRequest(
+  part: CutPart,
+  { start, bytes, kept: all }: {
+    readonly start: number;
+    readonly bytes: number;
+    readonly kept: readonly ByteRange[];
+  },
+): PartRequest {
+  const [pieces, kept]: [Uint8Array[], ByteRange[]] = [[], []];
+  let [end, size] = [start, 0];
+  const sendUntil = (offset: number) => {
+    const slice = sliceOf(part, end, Math.max(end, Math.min(offset, end + bytes - size)));
+    pieces.push(...slice.pieces);
+    [end, size] = [end + slice.size, size + slice.size];
+    return end >= offset;
+  };
+  for (const range of [...all.filter((one) => one.end > start), undefined]) {
+    if (!sendUntil(range?.start ?? part.size) || range === undefined) break;
+    // Neighbours become one range.
+    const from = kept.at(-1)?.end === end ? kept.pop()?.start ?? end : end;
+    if (kept.length === keptRangesMax) break;
+    kept.push({ start: from, end: range.end });
+    end = range.end;
+  }
+  return { body: { ...part, pieces, size }, kept, end };
 }
 
 /** A part as the body of a request, which can be sent again. */

@@ -4,6 +4,9 @@
 //
 // On a slow connection (upload_window.ts), a part is sent in several requests that each append to
 // it. The size of the parts stays the same, so the upload can be resumed at any speed.
+//
+// Such a request can also leave out ranges that the file's current version, the base, has at the
+// same offset. The node fills them in. Whatever goes wrong with that, the bytes are sent after all.
 
 import { allFieldsOf, type Shaped } from "../../shared/api/fields.ts";
 import {
@@ -17,6 +20,8 @@ import { toHex } from "../../shared/base/hash.ts";
 import { MiB } from "../../shared/base/limits.ts";
 import { waitFor, workIsOver } from "../../shared/peer/wait.ts";
 import { readShape } from "./answer_shape.ts";
+import { type ByteRange, PoolVersion } from "./changed_leaves.ts";
+import { blockOf } from "./checked_download.ts";
 import {
   type Ask,
   bothOf,
@@ -26,7 +31,15 @@ import {
   newRequestKey,
 } from "./connection.ts";
 import { doubtsOf, readKnownFile } from "./file_info.ts";
-import { bodyOfPart, cidOfBody, cidOfPart, type CutPart, partsOf, sliceOf } from "./part_cutter.ts";
+import {
+  bodyOfPart,
+  cidOfBody,
+  cidOfPart,
+  type CutPart,
+  nextRequest,
+  partsOf,
+  sliceOf,
+} from "./part_cutter.ts";
 import { bodyOf, type Progress, type SentBody } from "./sent_body.ts";
 import { isCutOff, requestBytesMin, UploadWindow } from "./upload_window.ts";
 
@@ -39,6 +52,10 @@ const pauseMs = { first: 250, most: 5_000 } as const;
 const completeQuietMs = { least: 120_000, perPart: 100 } as const;
 /** How often a part starts again because its stored bytes have changed. */
 const restartsMax = 4;
+/** How often a request with ranges of the base may fail before the part is sent without them. */
+const baseFailuresMax = 3;
+/** The connection is quiet while the node reads the base, perhaps from a slow site. */
+const baseQuietMs = { least: 120_000, perMiB: 1_000 } as const;
 /** For requests that are made after an upload has failed. */
 const afterFailure = { patienceMs: 0, quietMs: 5_000 } as const;
 
@@ -52,6 +69,8 @@ interface Begun extends Shaped<typeof partUploadAnswer> {
   readonly path: string;
   /** False once a node of an earlier release has refused to append to a part. */
   canAppend: boolean;
+  /** The version that the upload replaces, until a node refuses to take bytes from it. */
+  current: PoolVersion | undefined;
 }
 
 /** One part on its way. */
@@ -61,6 +80,10 @@ interface PartSending extends CallOptions {
   readonly number: number;
   /** Called with the bytes of the part that were sent or were already stored. */
   readonly onSent: (bytes: number) => void;
+  /** Called with the bytes of the part that the node has taken from the base. */
+  readonly onKept: (bytes: number) => void;
+  /** The ranges of the part that need not be sent, and how that has worked so far. */
+  readonly base: { ranges: readonly ByteRange[]; bytes: number; failures: number };
 }
 
 /** One file. `query` and `headers` are those of its single request. */
@@ -75,6 +98,8 @@ export interface LargeUpload extends CallOptions {
   readonly onProgress: Progress | undefined;
   /** Sends the file in a single request, and gives the answer's JSON. */
   readonly sendWhole: (body: SentBody) => Promise<unknown>;
+  /** Whether to skip the blocks that the replaced version has. */
+  readonly usesBase?: boolean;
   /** Retries the first request too. Without it, a node that is down fails the upload at once. */
   readonly insists?: boolean;
   /** Where the upload begins. Default: /api/parts. */
@@ -186,7 +211,10 @@ export class PartUploads {
       const begin = (more: Ask) => this.#connection.askJson("POST", path, { ...request, ...more });
       const { value } = await (upload.insists ? this.#insist(upload, begin) : begin({}));
       const begun = readShape(uploadShape, value);
-      return { ...begun, path: `${partsPath}/${begun.id}`, canAppend: true };
+      const base = upload.usesBase ? begun.base : undefined;
+      const current = base &&
+        new PoolVersion(base, (cid) => blockOf(this.#connection, cid, { signal, patienceMs }));
+      return { ...begun, path: `${partsPath}/${begun.id}`, canAppend: true, current };
     } catch (error) {
       if (hasCode(error, "not_found", "method_not_allowed")) return undefined;
       if (error instanceof SkyringError && error.data["sendWhole"] === true) return undefined;
@@ -203,17 +231,20 @@ export class PartUploads {
     const sending = new Set<Promise<unknown>>();
     const failure = new AbortController();
     const signal = bothOf(failure.signal, this.#signalOf(upload)) ?? failure.signal;
-    let done = 0;
+    let [done, kept] = [0, 0];
+    const onKept = (bytes: number) => void (kept += bytes);
     const send = async (part: CutPart, number: number) => {
       let sent = 0;
       const onSent = (bytes: number) => {
         done += bytes - sent;
         sent = bytes;
-        upload.onProgress?.({ done, total: upload.body.size });
+        upload.onProgress?.({ done, total: upload.body.size, ...kept > 0 && { kept } });
       };
       const { patienceMs, onWait } = upload;
       const call = { patienceMs, onWait, signal };
-      cids[number - 1] = await this.#sendPart({ ...call, begun, part, number, onSent });
+      const base = { ranges: await rangesInBase(begun, { part, number }), bytes: 0, failures: 0 };
+      const sending = { ...call, begun, part, number, onSent, onKept, base };
+      cids[number - 1] = await this.#sendPart(sending);
       part.release();
     };
     this.#running++;
@@ -242,7 +273,7 @@ export class PartUploads {
 
   /** Sends what the pool lacks of a part. @returns the part's CID */
   async #sendPart(sending: PartSending): Promise<string> {
-    const { begun, part, number } = sending;
+    const { begun, part, number, base } = sending;
     let stored = await ifPrefix(sending, begun.parts.find((one) => one.number === number));
     for (let restarts = 0; stored?.size !== part.size;) {
       const before = stored;
@@ -252,6 +283,10 @@ export class PartUploads {
       if (stored !== undefined || before === undefined || ++restarts <= restartsMax) continue;
       const text = "Cannot continue the upload: another program is writing the same parts";
       throw new SkyringError("conflict", text, { data: { upload: begun.id } });
+    }
+    if (base.bytes > 0 && stored.cid !== await cidOfPart(part, begun.chunkBytes)) {
+      sending.onKept(-base.bytes);
+      return await this.#sendPart({ ...sending, base: { ...base, ranges: [], bytes: 0 } });
     }
     sending.onSent(part.size);
     return stored.cid;
@@ -265,23 +300,43 @@ export class PartUploads {
     sending: PartSending,
     { ask, before }: { readonly ask: Ask; readonly before: StoredPart | undefined },
   ): Promise<StoredPart | undefined> {
-    const { begun, part, number, onSent, onWait } = sending;
+    const { begun, part, number, base, onSent, onWait } = sending;
     const start = begun.canAppend ? before?.size ?? 0 : 0;
-    const lease = await this.#window.take(part.size - start, ask.signal);
-    const slice = begun.canAppend ? sliceOf(part, start, start + lease.bytes) : part;
+    const rest = {
+      start,
+      bytes: Infinity,
+      kept: begun.canAppend && begun.current ? base.ranges : [],
+    };
+    const lease = await this.#window.take(nextRequest(part, rest).body.size, ask.signal);
+    const { body: slice, kept, end } = nextRequest(part, {
+      ...rest,
+      ...begun.canAppend && { bytes: lease.bytes },
+    });
+    const keptBytes = end - start - slice.size;
     const method = slice.size === part.size ? "PUT" : "PATCH";
-    const path = `${begun.path}/${number}${start > 0 ? `?after=${before?.cid}` : ""}`;
+    const query = new URLSearchParams(start > 0 ? { after: `${before?.cid}` } : {});
+    if (keptBytes > 0) {
+      query.set("base", `${begun.base?.cid}`);
+      query.set("keep", kept.map((range) => `${range.start}-${range.end - 1}`).join(","));
+    }
+    const path = `${begun.path}/${number}${query.size > 0 ? `?${query}` : ""}`;
     try {
       const { value } = await this.#connection.askJson(method, path, {
         ...ask,
+        ...keptBytes > 0 && { quietMs: baseQuietMs.least + baseQuietMs.perMiB * end / MiB },
         body: bodyOfPart(slice),
         onSent: ({ done }) => onSent(start + done),
       });
       const stored = readShape(partShape, value);
-      if (stored.size !== start + slice.size) {
+      if (stored.size !== end) {
         throw new SkyringError("bad_message", "Cannot upload: the node stored a different length");
       }
-      lease.succeed();
+      // The time that the node spent on the base says nothing about the connection.
+      if (keptBytes > slice.size) lease.fail();
+      else lease.succeed();
+      base.bytes += keptBytes;
+      sending.onKept(keptBytes);
+      onSent(end);
       return stored;
     } catch (error) {
       // A smaller request is a new attempt, and does not count against the patience.
@@ -289,18 +344,9 @@ export class PartUploads {
         onWait?.(error as SkyringError);
         return before;
       }
-      const cause = causeOf(error);
-      if (method === "PUT" || !(cause instanceof SkyringError)) throw error;
-      // The part is not as this client left it, for example after a lost response.
-      if (cause.code === "precondition_failed") {
-        const { cid, size } = cause.data;
-        return await ifPrefix(sending, { number, cid: String(cid), size: Number(size) });
-      }
-      const isUnknownRoute = hasCode(cause, "not_found", "method_not_allowed") &&
-        !("upload" in cause.data);
-      if (!isUnknownRoute) throw error;
-      begun.canAppend = false;
-      return undefined;
+      if (keptBytes > 0 && givesUpBase(sending, causeOf(error))) return before;
+      if (method === "PUT") throw error;
+      return await afterRefusedAppend(sending, error);
     }
   }
 
@@ -356,6 +402,65 @@ export class PartUploads {
   #signalOf({ signal }: CallOptions): AbortSignal | undefined {
     return bothOf(this.#connection.signal, signal);
   }
+}
+
+/** The ranges of a part that the base has at the same offset. */
+async function rangesInBase(
+  begun: Begun,
+  { part, number }: Pick<PartSending, "part" | "number">,
+): Promise<ByteRange[]> {
+  const offset = (number - 1) * begun.partBytes;
+  const inPart = ({ start, end }: ByteRange) => ({ start: start - offset, end: end - offset });
+  const read = (leaf: ByteRange) => {
+    const { start, end } = inPart(leaf);
+    return Promise.resolve(
+      start < 0 || end > part.size ? undefined : sliceOf(part, start, end).pieces,
+    );
+  };
+  try {
+    const range = { start: offset, end: offset + part.size };
+    return (await begun.current?.matchesIn(range, read))?.map(inPart) ?? [];
+  } catch {
+    // The base is only a shortcut. If the pool is in trouble, the upload itself reports that.
+    begun.current = undefined;
+    return [];
+  }
+}
+
+/** Whether the next attempt sends the bytes that a failed one has left to the base. */
+function givesUpBase({ begun, base }: PartSending, error: unknown): boolean {
+  if (!(error instanceof SkyringError) || "upload" in error.data || error.data["refused"]) {
+    return false;
+  }
+  // A lost block concerns one part only.
+  const isLost = error.code === "unavailable" && !isCutOff(error);
+  if (!isLost && !error.retriable) begun.current = undefined;
+  else if (!isLost && ++base.failures <= baseFailuresMax) return false;
+  base.ranges = [];
+  return true;
+}
+
+/** @returns what the pool has of the part; undefined if it must start again @throws the error */
+async function afterRefusedAppend(
+  sending: PartSending,
+  error: unknown,
+): Promise<StoredPart | undefined> {
+  const cause = causeOf(error);
+  if (!(cause instanceof SkyringError)) throw error;
+  // The part is not as this client left it, for example after a lost response.
+  if (cause.code === "precondition_failed") {
+    const { cid, size } = cause.data;
+    return await ifPrefix(sending, {
+      number: sending.number,
+      cid: String(cid),
+      size: Number(size),
+    });
+  }
+  const isUnknownRoute = hasCode(cause, "not_found", "method_not_allowed") &&
+    !("upload" in cause.data);
+  if (!isUnknownRoute) throw error;
+  sending.begun.canAppend = false;
+  return undefined;
 }
 
 /** What the pool has of a part, if the part begins with those bytes. */

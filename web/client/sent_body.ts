@@ -21,7 +21,12 @@ export interface BlobLike {
 
 /** How far a transfer came, in bytes. `done` can fall when another node starts again. */
 export type Progress = (
-  state: { readonly done: number; readonly total: number | undefined },
+  state: {
+    readonly done: number;
+    readonly total: number | undefined;
+    /** The bytes of `done` that were not transferred, because the other side had them. */
+    readonly kept?: number | undefined;
+  },
 ) => void;
 
 /** A body on its way. */

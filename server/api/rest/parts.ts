@@ -5,12 +5,14 @@ import type * as v from "valibot";
 import { text, whole } from "../../../shared/api/fields.ts";
 import { fileAnswer } from "../../../shared/api/file_answers.ts";
 import {
+  keptRangesMax,
   partAnswer,
   partsList,
   partsMax,
   partsWish,
   partUploadAnswer,
 } from "../../../shared/api/part_answers.ts";
+import { SkyringError } from "../../../shared/base/errors.ts";
 import { type PartSlice, PartUploads, type SentPart } from "../../engine/buckets/part_uploads.ts";
 import { type App, bytesType, route } from "../app/routes.ts";
 import type { Services } from "../app/services.ts";
@@ -99,15 +101,34 @@ function routePartContent(app: App, uploads: PartUploads): void {
       jsonResponse(await uploads.put(req.param("id"), partIn(req.raw, req.param("number")))),
   });
   route(app, "PATCH /api/parts/:id/:number", {
-    summary: "Starts a part, or appends to the part whose CID is `after`",
+    summary: "Starts a part or appends to it, optionally with ranges of the replaced version",
     access: "member",
     params: partParams,
-    query: sliceQuery,
+    query: { ...sliceQuery, base: text, keep: text },
     takes: bytesType,
     gives: partAnswer,
-    handle: async ({ req }) =>
-      jsonResponse(await uploads.append(req.param("id"), sliceIn(req.raw, req.param("number")))),
+    handle: async ({ req }) => {
+      const slice = { ...sliceIn(req.raw, req.param("number")), base: keptIn(req.raw) };
+      return jsonResponse(await uploads.append(req.param("id"), slice));
+    },
   });
+}
+
+/** `keep` has inclusive byte ranges of the part, as in `0-99,200-299`. @throws {SkyringError} */
+function keptIn(request: Request): PartSlice["base"] {
+  const query = urlOf(request).searchParams;
+  const [cid, keep] = [query.get("base"), query.get("keep")];
+  if (cid === null && keep === null) return undefined;
+  const texts = keep?.split(",") ?? [""];
+  if (
+    cid === null || texts.length > keptRangesMax ||
+    !texts.every((one) => /^\d{1,15}-\d{1,15}$/.test(one))
+  ) {
+    const text = `Cannot use keep: expected base, and 1 to ${keptRangesMax} ranges such as 0-1023`;
+    throw new SkyringError("bad_request", text);
+  }
+  const ranges = texts.map((one) => one.split("-").map(Number));
+  return { cid, ranges: ranges.map(([start = 0, last = 0]) => ({ start, end: last + 1 })) };
 }
 
 /** The bytes that a request appends to a part. @throws as partIn() */

@@ -23,6 +23,7 @@ import { ownFolder } from "../../../shared/names/own_names.ts";
 import type { FileInfo, NameOptions, Pool, PushOptions } from "../files/pool.ts";
 import { openIfThere } from "../files/pool_reads.ts";
 import type { OwnRecords } from "../own/own_records.ts";
+import { describeBase, type KeptRanges, withKeptRanges } from "./kept_ranges.ts";
 import {
   beginUpload,
   closeUpload,
@@ -74,6 +75,8 @@ export interface SentPart extends Pick<PushOptions, "contentLength" | "digests" 
 export interface PartSlice extends SentPart {
   /** The CID of the part so far. Without it, these bytes start the part. */
   readonly after: string | undefined;
+  /** What the client has left out of `bytes`. */
+  readonly base?: KeptRanges | undefined;
 }
 
 export interface PartUploadPorts {
@@ -134,7 +137,14 @@ export class PartUploads {
       const key = where.bucket === noBucket ? name : name.slice(where.bucket.length + 1);
       await beginUpload(this.#ports, { ...where, key, headers: {}, terms, signal });
     }
-    return { id, partBytes, chunkBytes: wish.chunkBytes ?? chunkBytesLarge, parts };
+    const base = this.#ports.linkFolder === undefined && await describeBase(this.#ports.pool, name);
+    return {
+      id,
+      partBytes,
+      chunkBytes: wish.chunkBytes ?? chunkBytesLarge,
+      parts,
+      ...base && { base },
+    };
   }
 
   /** An upload with the parts that have come. */
@@ -154,8 +164,11 @@ export class PartUploads {
    * Appends to a part. It is stored again with the bytes that it had, so its blocks are the same as
    * after put(). @throws {SkyringError} bad_request; precondition_failed unless its CID is `after`
    */
-  async append(id: string, { after, ...slice }: PartSlice): Promise<Shaped<typeof partAnswer>> {
-    const { number } = slice;
+  async append(
+    id: string,
+    { after, base, ...sent }: PartSlice,
+  ): Promise<Shaped<typeof partAnswer>> {
+    const { number } = sent;
     const upload = await this.#open(id);
     const name = partName(upload, number);
     const before = after === undefined ? undefined : await openIfThere(name, this.#ports.own.files);
@@ -166,6 +179,8 @@ export class PartUploads {
     }
     const kept = before?.info.size ?? 0;
     const left = (upload.size === undefined ? upload.partBytes : sizeOfPart(number, upload)) - kept;
+    const place = { name: upload.name, offset: (number - 1) * upload.partBytes, start: kept };
+    const slice = base ? await withKeptRanges(this.#ports.pool, { ...sent, ...place, base }) : sent;
     if (!slice.contentLength || slice.contentLength > left) {
       throw partRefusal(number, `expected a Content-Length of 1 to ${left}`);
     }

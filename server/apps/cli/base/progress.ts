@@ -75,6 +75,13 @@ export function startProgress(options: ProgressOptions): Progress {
   };
 }
 
+/** What a summary says about a transfer of `bytes` that skipped unchanged blocks. */
+export function unchangedWords(
+  { keptBytes, bytes }: { readonly keptBytes: number; readonly bytes: number },
+): string {
+  return `only ${formatSize(bytes - keptBytes)} transferred; ${formatSize(keptBytes)} unchanged`;
+}
+
 interface Reading {
   readonly done: number;
   readonly bytesPerSecond: number;

@@ -1,6 +1,7 @@
 // Gets one file. The bytes go to a part file beside the target, which gets the target's name when
 // all bytes are on disk. An interrupted pull continues, unless the file has changed (If-Range).
 
+import { partBytesUsual } from "../../../../shared/api/part_answers.ts";
 import { hasCode, SkyringError } from "../../../../shared/base/errors.ts";
 import { MiB } from "../../../../shared/base/limits.ts";
 import { formatSize } from "../../../../shared/base/units.ts";
@@ -14,6 +15,7 @@ import { ChangedMeanwhile, infoAt, reasonOf } from "../local/local_entry.ts";
 import { makeLink, setAttributes, setMode } from "../local/local_files.ts";
 import { type Claims, openPart, type PartFile } from "../local/part_file.ts";
 import type { Progress } from "../base/progress.ts";
+import { copyOf } from "./same_content.ts";
 import type { Target } from "./pull_plan.ts";
 import { decryptionOf } from "../base/secrets.ts";
 
@@ -25,6 +27,8 @@ export interface Pulled {
   readonly cid: string;
   /** Bytes that an earlier, interrupted pull left. */
   readonly resumed: number;
+  /** Bytes that were taken from the replaced file. Absent if there were none. */
+  readonly unchanged?: number;
 }
 
 /** How one file is pulled. */
@@ -124,7 +128,11 @@ async function fillPart(
   // The last byte is requested again, because a range must not be empty.
   const from = part.length <= file.size ? Math.max(0, part.length - 1) : 0;
   requireRoom(part.path, file.size - from);
+  const isLarge = file.size > partBytesUsual && old?.isFile === true && old.size >= MiB;
+  let [kept, counted] = [0, 0];
   const content = await command.client.files.get(file.name, {
+    old: isLarge ? copyOf({ path, size: old.size }) : undefined,
+    onProgress: (state) => kept = state.kept ?? 0,
     ...(from > 0 ? { start: from, cid: file.cid } : {}),
     at: file.at,
     decrypt,
@@ -139,13 +147,16 @@ async function fillPart(
   progress.skip(content.start);
   for await (const chunk of bodyOf(content, file)) {
     await part.write(chunk);
-    progress.add(chunk.length);
+    if (kept > counted) progress.skip(chunk.length);
+    else progress.add(chunk.length);
+    counted = kept;
   }
   await part.finish(async () => {
     await onPlace?.();
     if (content.cid === file.cid) setAttributes(part.path, { ...file, mode });
   });
-  return { name: file.name, path, size: content.size, cid: content.cid, resumed: content.start };
+  const { size, cid, start: resumed } = content;
+  return { name: file.name, path, size, cid, resumed, ...kept > 0 && { unchanged: kept } };
 }
 
 function requireRoom(path: string, bytes: number): void {

@@ -18,7 +18,7 @@ import { excludeHelp } from "../local/ignore_rules.ts";
 import { lastSegment, localPath } from "../local/local_name.ts";
 import type { Claims } from "../local/part_file.ts";
 import { guardPatterns } from "../local/pattern_changes.ts";
-import { type Progress, startProgress } from "../base/progress.ts";
+import { type Progress, startProgress, unchangedWords } from "../base/progress.ts";
 import { bodyOf, type Pulled, pullFile } from "./pull_file.ts";
 import { planPull, type PullPlan, type Wanted } from "./pull_plan.ts";
 import { targetsOf } from "./pull_targets.ts";
@@ -89,9 +89,16 @@ async function pullSingle(command: Command): Promise<void> {
     const size = `${formatSize(pulled.size)}${resumed}`;
     const verb = wanted === undefined ? "already here:" : `${command.args.verb}ed`;
     terminal.report(`${verb} ${file.name}  ${size}  ${path}`, pulled);
+    tellUnchanged(command, [pulled]);
   } finally {
     progress.end();
   }
+}
+
+function tellUnchanged({ terminal }: Command, pulled: readonly Pulled[]): void {
+  const keptBytes = pulled.reduce((sum, { unchanged = 0 }) => sum + unchanged, 0);
+  const bytes = pulled.reduce((sum, { size, resumed }) => sum + size - resumed, 0);
+  if (keptBytes > 0) terminal.remark(unchangedWords({ keptBytes, bytes }));
 }
 
 async function pullFolder(command: Command): Promise<void> {
@@ -150,6 +157,7 @@ async function pullFolder(command: Command): Promise<void> {
   const said = `${args.verb}ed ${pulled.length} files, ${formatSize(bytes)}, to ${root}${others}`;
   const kept = plan.kept.map(({ name }) => name);
   terminal.report(said, { items: pulled, same: same.length, kept });
+  tellUnchanged(command, pulled);
   const ignored = files.length - placed.targets.length - placed.refused.length;
   if (ignored > 0) terminal.remark(`skipped by ignore patterns: ${formatCount(ignored, "file")}`);
   requireNoneFailed(command, { verb: "download", failed, count: files.length - ignored });

@@ -50,6 +50,8 @@ export interface PushOptions {
   readonly onlyIf?: WriteOptions["onlyIf"];
   /** Called if the pool had the content, so that the file only got its name. */
   readonly onUnsent?: () => void;
+  /** Called with the bytes that were not sent, because the replaced version has them. */
+  readonly onKept?: (bytes: number) => void;
   /** Called if the file grew meanwhile, so that only its beginning is stored. */
   readonly onGrown?: () => void;
   /** Whether the file was looked at anew just now, because it had changed. */
@@ -109,10 +111,10 @@ export async function pushFile(
       return file;
     }
   }
-  let [sent, most] = [0, 0];
+  let [sent, most, kept] = [0, 0, 0];
   const growth = { onGrown, mayHaveGrown: given.isAgain === true };
   const batch = given.isBatched && task.size <= batchedBytesMax;
-  return await client.files.put(name, await contentOf(source, { growth, isWhole: batch }), {
+  const stored = await client.files.put(name, await contentOf(source, { growth, isWhole: batch }), {
     ...options,
     batch,
     encrypt,
@@ -123,11 +125,13 @@ export async function pushFile(
       // An encrypted file is longer than the local one.
       const done = Math.min(at.done, source.local?.size ?? Infinity);
       // Bytes that go again are no progress, and must not hide why the upload waits.
-      if (done <= most) progress.skip(done - sent);
+      if (done <= most || (at.kept ?? 0) !== kept) progress.skip(done - sent);
       else progress.add(done - sent);
-      [sent, most] = [done, Math.max(most, done)];
+      [sent, most, kept] = [done, Math.max(most, done), at.kept ?? 0];
     },
   });
+  given.onKept?.(kept);
+  return stored;
 }
 
 /** The help of the flag that partBytesIn() reads. */

@@ -22,7 +22,7 @@ import { excludeHelp, ignoreRulesOf, litterMatcher } from "../local/ignore_rules
 import { entryOf, infoAt, reasonOf } from "../local/local_entry.ts";
 import { readTree } from "../local/local_tree.ts";
 import { whyUnsent } from "../local/unsent_list.ts";
-import { type Progress, startProgress } from "../base/progress.ts";
+import { type Progress, startProgress, unchangedWords } from "../base/progress.ts";
 import { partBytesIn, partSizeHelp, pushLatest, statLocal } from "./push_file.ts";
 import { planPush, type PushPlan, type Source, type Task } from "./push_plan.ts";
 import { someOf } from "../base/question.ts";
@@ -91,14 +91,23 @@ async function push(command: Command): Promise<void> {
   });
   const pushed: FileInfo[] = [];
   let failed: readonly FailedFile[] = [];
-  let unsent = 0;
+  let [unsent, keptBytes] = [0, 0];
   const grown = new Set<string>();
   const isBatched = ({ deed }: Task) =>
     deed === "send" && tasks.length > 1 && encrypt === undefined;
   const work = async (task: Task) => {
     const onGrown = () => void grown.add(task.name);
     const onUnsent = () => unsent++;
-    const options = { task, encrypt, progress, onUnsent, onGrown, isBatched: isBatched(task) };
+    const onKept = (bytes: number) => void (keptBytes += bytes);
+    const options = {
+      task,
+      encrypt,
+      progress,
+      onUnsent,
+      onKept,
+      onGrown,
+      isBatched: isBatched(task),
+    };
     const file = await pushLatest(command, options);
     pushed.push(file);
     progress.label(label(pushed.length));
@@ -118,7 +127,9 @@ async function push(command: Command): Promise<void> {
       `grew during the upload, and stored without the appended data: ${someOf([...grown])}`,
     );
   }
-  if (!terminal.quiet) tellAll(command, { pushed, unsent, plan, isOne: sources.length === 1 });
+  if (!terminal.quiet) {
+    tellAll(command, { pushed, unsent, keptBytes, plan, isOne: sources.length === 1 });
+  }
   terminal.give(
     args.flags.has("recursive") || sources.length > 1
       ? { items: pushed, same: plan.same, kept: plan.kept, skipped: skipped.length }
@@ -134,18 +145,20 @@ function sizeOf({ local }: Source): number {
 
 function tellAll(
   { terminal, args: { flags, verb } }: Command,
-  { pushed, unsent, plan: { same, kept }, isOne }: {
+  { pushed, unsent, keptBytes, plan: { same, kept }, isOne }: {
     readonly pushed: readonly FileInfo[];
     readonly unsent: number;
+    readonly keptBytes: number;
     readonly plan: PushPlan;
     readonly isOne: boolean;
   },
 ): void {
+  const bytes = pushed.reduce((sum, { size }) => sum + size, 0);
   if (!isOne) {
-    const bytes = pushed.reduce((sum, { size }) => sum + size, 0);
     const others = same > 0 ? `; the pool already has the other ${same}` : "";
     terminal.say(`${verb}ed ${pushed.length} files, ${formatSize(bytes)}${others}`);
   }
+  if (keptBytes > 0) terminal.remark(unchangedWords({ keptBytes, bytes }));
   if (unsent > 0) {
     const what = isOne ? "this file" : formatCount(unsent, "file");
     terminal.remark(`no bytes were sent for ${what}: the pool already had the content`);

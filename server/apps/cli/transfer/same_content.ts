@@ -7,6 +7,7 @@ import { chunkBytesDefault } from "../../../../shared/base/limits.ts";
 import { chunkBytesOf } from "../../../../shared/blocks/file_layout.ts";
 import { dateOf, kindOf } from "../../../../shared/files/file_attributes.ts";
 import { type Content, isSameStamp } from "../../../../shared/sync/sides.ts";
+import { type OldCopy, PoolVersion, readerOf } from "../../../../web/client/changed_leaves.ts";
 import type { KnownFile } from "../../../../web/client/file_info.ts";
 import type { Command } from "../base/command.ts";
 import {
@@ -70,7 +71,7 @@ export async function hashOf(
 
 /**
  * Compares by the hash. A file that S3 joined from uneven parts has a CID that no hash gives. So if
- * that was never ruled out and a match `isLikely`, the bytes are compared until they differ.
+ * that was never ruled out and a match `isLikely`, its leaves are compared until one differs.
  * @throws the system's error, SkyringError
  */
 export async function hasContent(
@@ -91,12 +92,34 @@ export async function hasContent(
   if (hash === cid || hash === content.hash) return true;
   if (!isLikely || content.hash !== undefined || size <= chunkBytesDefault) return false;
   try {
+    const version = new PoolVersion(content, async (inner) => {
+      const answer = await client.request("GET", `/ipfs/${inner}?format=raw`);
+      return new Uint8Array(await answer.arrayBuffer());
+    });
+    const isSame = await version.equals(readerOf(copyOf(local)));
+    if (isSame !== undefined) return isSame;
     const { body } = await client.request("GET", `/ipfs/${cid}`);
     return body !== null && await hasBytes(local, body);
   } catch (error) {
     if (hasCode(error, "not_found", "unavailable")) return false;
     throw error;
   }
+}
+
+/** A local file as a Blob. It is open only for a read: Windows cannot replace an open file. */
+export function copyOf({ path, size }: Pick<LocalEntry, "path" | "size">): OldCopy {
+  const read = async (start: number, end: number) => {
+    using file = await Deno.open(path);
+    await file.seek(start, Deno.SeekMode.Start);
+    const bytes = new Uint8Array(end - start);
+    for (let at = 0; at < bytes.length;) {
+      const count = await file.read(bytes.subarray(at));
+      if (count === null) return bytes.buffer.slice(0, at);
+      at += count;
+    }
+    return bytes.buffer;
+  };
+  return { size, slice: (start, end) => ({ arrayBuffer: () => read(start, end) }) };
 }
 
 async function hasBytes(local: LocalEntry, body: ReadableStream<Uint8Array>): Promise<boolean> {
