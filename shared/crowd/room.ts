@@ -22,8 +22,8 @@ const goneMs = 30_000;
 const stalledMs = 12_000;
 /** How long a visitor that held up its children gets no new ones. */
 const demotedMs = 60_000;
-/** Probes use the slow connection, so they are rare: in a room, and for each parent. */
-const probePauseMs = { room: 5_000, parent: 60_000 } as const;
+/** Probes use the slow connection, so they are rare: in a new pair, in a room, for a parent. */
+const probePauseMs = { pair: 5_000, room: 20_000, parent: 60_000 } as const;
 /** The least factor by which the node must be faster before a parent counts as slow. */
 const slowFactorMin = 3;
 /** Visitors whose reports differ by at most this many leaves count as equally far. */
@@ -47,6 +47,8 @@ interface Visitor {
   readsNodeSince: number | undefined;
   readonly children: Set<Visitor>;
   readonly failedParents: Set<Visitor>;
+  /** Those of them that have failed since the last leaf from a neighbour. */
+  readonly recentFailures: Set<Visitor>;
   pairCount: number;
   /** When its last request ended; undefined while the node holds one. */
   idleSince: number | undefined;
@@ -148,6 +150,7 @@ export class Room {
       readsNodeSince: undefined,
       children: new Set(),
       failedParents: new Set(),
+      recentFailures: new Set(),
       pairCount: 0,
       idleSince: undefined,
       progressAt: now,
@@ -167,11 +170,15 @@ export class Room {
     for (const { pair } of visitor.children) {
       if (pair !== undefined) [pair.parent, pair.since] = [undefined, now];
     }
-    for (const other of this.#visitors.values()) other.failedParents.delete(visitor);
+    for (const other of this.#visitors.values()) {
+      other.failedParents.delete(visitor);
+      other.recentFailures.delete(visitor);
+    }
   }
 
   #update(visitor: Visitor, { report, now }: { report: CrowdReport; now: number }): void {
     const hasProgress = report.received > visitor.report.received;
+    if (report.fromNeighbours > visitor.report.fromNeighbours) visitor.recentFailures.clear();
     [visitor.report, visitor.idleSince, visitor.isDoubted] = [report, undefined, false];
     if (report.have >= this.#leaves) detach(visitor);
     const { pair } = visitor;
@@ -269,7 +276,7 @@ export class Room {
     const loading = [...this.#visitors.values()].filter((one) => !this.#isComplete(one));
     for (const visitor of loading) {
       const { parent, since = now } = visitor.pair ?? {};
-      if (parent === undefined || now - since < probePauseMs.room) continue;
+      if (parent === undefined || now - since < probePauseMs.pair) continue;
       if (now - parent.probedAt < probePauseMs.parent) continue;
       const isAhead = parent.report.have > visitor.report.have + lagLeavesMax;
       if (parent.readsNodeSince === undefined && !isAhead) continue;
@@ -323,6 +330,7 @@ function failParent(
   detach(visitor);
   if (parent === undefined) return;
   visitor.failedParents.add(parent);
+  visitor.recentFailures.add(parent);
   if (failure === "lost") parent.isDoubted = true;
   else if (failure !== "unreachable") demote(parent, now);
 }
@@ -336,7 +344,7 @@ function isFit(visitor: Visitor, now: number): boolean {
 }
 
 /** Parents that have simply left do not count, since they say nothing about the network. */
-function hasGivenUp({ failedParents }: Visitor, now: number): boolean {
-  const present = [...failedParents].filter((one) => !one.isDoubted && !isSilent(one, now));
+function hasGivenUp({ recentFailures }: Visitor, now: number): boolean {
+  const present = [...recentFailures].filter((one) => !one.isDoubted && !isSilent(one, now));
   return present.length >= failedParentsMax;
 }

@@ -16,6 +16,8 @@ import { formPool, labSecret } from "./lab_pool.ts";
 import type { Machine } from "./machine.ts";
 
 const gatewayPort = 8000;
+/** A phone's. Drawing larger pages would take processor time from the transfers. */
+const viewport = { width: 390, height: 600 };
 
 /** A stored file, and a link to it. */
 export interface SharedFile {
@@ -122,9 +124,9 @@ export class Classroom implements AsyncDisposable {
     return this.desks[index % this.desks.length] ?? assert.fail("The class has no desks");
   }
 
-  /** Stores new random bytes, and creates a link. Chromium saves a video without asking. */
+  /** Stores new random bytes, and creates a link. Chromium saves a text file without asking. */
   async share({ bytes, ...wish }: { bytes: number; crowd: boolean; password?: string }) {
-    const [name, hash] = [`lecture-${crypto.randomUUID().slice(0, 4)}.mp4`, createHash("sha256")];
+    const [name, hash] = [`notes-${crypto.randomUUID().slice(0, 4)}.txt`, createHash("sha256")];
     const body = ReadableStream.from(function* () {
       for (let left = bytes; left > 0; left -= MiB) {
         const piece = randomBytes(Math.min(left, MiB));
@@ -161,7 +163,7 @@ export class Classroom implements AsyncDisposable {
     const host = this.desk(desk);
     const browser = this.#browsers.get(host) ?? chromium.launch(launchOptions(host));
     this.#browsers.set(host, browser);
-    const visitor = new Visitor(await (await browser).newPage());
+    const visitor = new Visitor(await (await browser).newPage({ viewport }));
     if (script !== undefined) await visitor.page.addInitScript(script);
     await visitor.page.goto(url);
     return visitor;

@@ -16,8 +16,11 @@ import type { LeafStore } from "./leaf_store.ts";
 const messageBytes = 64 * KiB;
 const windowLeaves = 3;
 const heartbeatMs = 1_000;
-/** Counted in timer ticks, so that a page that was suspended does not blame its parent. */
-const missedHeartbeatsMax = 5;
+/**
+ * Counted in timer ticks, so that a page that was suspended does not blame its parent. While the
+ * browser still hears the parent's device, heartbeats may only be stuck behind lost packets.
+ */
+const missedHeartbeatsMax = { disconnected: 4, connected: 10 } as const;
 /** Where the network blocks a connection, browsers may never report a failure. */
 const connectMsMax = 20_000;
 /** Local addresses are normally known at once. */
@@ -110,7 +113,9 @@ export class ParentConnection {
 
   async #watch(): Promise<void> {
     while (!this.#peer.closed.aborted) {
-      if (this.#missedHeartbeats++ >= missedHeartbeatsMax) this.fail("lost");
+      const isHeard = this.#peer.connection.iceConnectionState !== "disconnected";
+      const missedMax = missedHeartbeatsMax[isHeard ? "connected" : "disconnected"];
+      if (this.#missedHeartbeats++ >= missedMax) this.fail("lost");
       await waitFor(heartbeatMs, this.#peer.closed);
     }
   }

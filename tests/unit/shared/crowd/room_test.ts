@@ -15,6 +15,7 @@ type Fault = "frozen" | "stuck" | "corrupt" | "isolated";
 interface SimPage {
   readonly id: string;
   have: number;
+  fromNeighbours: number;
   fault?: Fault;
   readsNode: boolean;
   parent: { pair: string; offer?: string; failure?: ParentFailure } | null;
@@ -33,7 +34,14 @@ class Crowd {
 
   join(have = 0): SimPage {
     const id = `visitor-${this.#joined++}`;
-    const page: SimPage = { id, have, readsNode: false, parent: null, children: [] };
+    const page: SimPage = {
+      id,
+      have,
+      fromNeighbours: 0,
+      readsNode: false,
+      parent: null,
+      children: [],
+    };
     this.pages.set(id, page);
     this.exchange(page);
     return page;
@@ -85,7 +93,8 @@ class Crowd {
     else if ([page.fault, parent.fault].includes("isolated")) page.parent.failure = "unreachable";
     else if (parent.fault === "corrupt") page.parent.failure = "corrupt";
     else if (parent.fault !== "stuck") {
-      page.have = Math.max(page.have, Math.min(parent.have, page.have + 2));
+      const gain = Math.max(0, Math.min(parent.have - page.have, 2));
+      [page.have, page.fromNeighbours] = [page.have + gain, page.fromNeighbours + gain];
     }
   }
 
@@ -105,8 +114,8 @@ class Crowd {
   }
 }
 
-function reportOf({ id: visitor, have, parent, children }: SimPage): CrowdReport {
-  const counts = { have, received: have, fromNode: 0, fromNeighbours: 0 };
+function reportOf({ id: visitor, have, fromNeighbours, parent, children }: SimPage): CrowdReport {
+  const counts = { have, received: have, fromNode: 0, fromNeighbours };
   return structuredClone({ visitor, serial: 0, cid: "", ...counts, parent, children });
 }
 
@@ -170,6 +179,16 @@ Deno.test("a visitor reads from the node after two failed parents", () => {
   const next = crowd.join();
   crowd.run(1);
   assert.notEqual(crowd.parentOf(next), isolated);
+});
+
+Deno.test("failed parents count only until another one has delivered", () => {
+  const { crowd, pages } = classOf(12);
+  const page = pages.at(-1) ?? assert.fail();
+  for (let round = 0; round < 3; round++) {
+    Object.assign(page.parent ?? assert.fail("it reads from the node"), { failure: "lost" });
+    crowd.run(4);
+  }
+  assert.equal(page.readsNode, false);
 });
 
 Deno.test("a visitor that resumes far ahead becomes the root, and does not wait", () => {
