@@ -10,7 +10,7 @@ import { CrowdDownload, type CrowdProgress } from "./crowd_download.ts";
 import { deleteFiles, LeafStore, StorageFailure, sweep } from "./leaf_store.ts";
 import { LinkApi, Refusal } from "./link_api.ts";
 
-const drawEveryMs = 500;
+const drawEveryMs = 1_000;
 /** Some browsers never answer a request to open a database. */
 const openMsMax = 8_000;
 
@@ -158,7 +158,8 @@ class CrowdPage {
     setText("status", stateTexts[this.#state] || (progress ? this.#statusOf(progress) : ""));
     if (store === undefined || progress === undefined) return;
     const { fromNeighbours, fromNode, servedPeople, servedBytes } = progress;
-    part<HTMLProgressElement>("bar").value = store.haveBytes / store.size;
+    const [bar, share] = [part<HTMLProgressElement>("bar"), store.haveBytes / store.size];
+    if (bar.value !== share) bar.value = share;
     setText("done", `${formatSize(store.haveBytes)} of ${formatSize(store.size)}`);
     setText("neighbours", formatSize(fromNeighbours));
     setText("node", formatSize(fromNode));
