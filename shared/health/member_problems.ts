@@ -108,13 +108,13 @@ function away(pool: Survey, node: MemberFacts): Problem {
       message: `${name} is stopped.`,
       action:
         "Start it again on its machine, with the same command or service. If it stays offline " +
-        "for some days (--away), the pool removes it.",
+        "for some days, the pool removes it.",
     });
   }
   const forget = mayForget(pool, node) ? [node] : [];
   const otherwise = forget.length === 0
     ? ""
-    : " If it stays offline (--grace), the pool removes it. If its disk is lost, run " +
+    : " If it stays offline, the pool removes it. If its disk is lost, run " +
       `${forgetCommand(pool, node)}.`;
   return problem("node_down", {
     nodes: [node],

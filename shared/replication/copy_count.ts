@@ -155,6 +155,27 @@ export function poolCopies(
   return { blocks, short, ticks, ...narrow && { narrow }, ...foreign > 0 && { foreign } };
 }
 
+/**
+ * Counts the ticks of one arc by their state. A tick without blocks lacks no copy, so a small pool
+ * would look healthy whatever happens. To prevent that, the share of ticks with enough copies is
+ * limited to the share of such blocks. @throws never
+ */
+export function tickStates(
+  { ticks, blocks, short }: PoolCopies,
+  { from, to }: { readonly from: number; readonly to: number },
+): Map<number, number> {
+  const total = Math.max(1, blocks.reduce((sum, count) => sum + count));
+  let wholeLeft = Math.ceil((to - from) * (total - short) / total);
+  const lacking = ticks.filter((state) => state < enoughCopies);
+  const mildest = lacking.length === 0 ? enoughCopies - 1 : Math.max(...lacking);
+  const states = new Map<number, number>();
+  for (const counted of ticks.subarray(from, to)) {
+    const state = counted === enoughCopies && wholeLeft-- <= 0 ? mildest : counted;
+    states.set(state, (states.get(state) ?? 0) + 1);
+  }
+  return states;
+}
+
 function narrowSum(sum: NarrowCount | undefined, { blocks, nodes }: NarrowCount): NarrowCount {
   return { blocks: (sum?.blocks ?? 0) + blocks, nodes: Math.max(sum?.nodes ?? 0, nodes) };
 }

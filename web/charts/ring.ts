@@ -114,7 +114,7 @@ function label(arc: PlacedArc, place: RingLabel | null, lengthMax: number): stri
     `${escapeMarkup(clipped(arc.name, lengthMax))}</text>`;
   if (place.note === null) return leader + name;
   const tone = loud ? toneOf[arc.sign] : "quiet";
-  const note = arc.note === "" ? `${Math.round(arc.full * 100)} %` : arc.note;
+  const note = arc.note === "" ? `${Math.round(arc.full * 100)} % full` : arc.note;
   return `${leader}${name}<text class="ring-note is-${tone}" ${place.note}>` +
     `${escapeMarkup(note)}</text>`;
 }

@@ -1,5 +1,5 @@
-// What a cluster prints. Programs get every line of every process, with its name. A person gets one
-// banner when all nodes are ready, and then short messages.
+// What a cluster prints. Programs get every line of every process, with its name. A person gets
+// only short messages. Both get a banner with the dashboard's address when all nodes are ready.
 
 import { formatCount } from "../../../shared/base/units.ts";
 import { version } from "../../../shared/base/version.ts";
@@ -41,31 +41,43 @@ export function startClusterOutput(config: Config, facts: Facts): ClusterOutput 
   return isForPerson(config) ? forPerson(facts) : forPrograms(config.log === "json", facts);
 }
 
-function forPrograms(isJson: boolean, { nodeCount }: Facts): ClusterOutput {
+function clusterBanner({ nodeCount, dataRoot }: Facts, state: string, link: string): string {
+  const title = `Skyring ${version}: a cluster of ${formatCount(nodeCount, "node")} ${state}.`;
+  const rows = { Data: dataRoot, "Try a failure": "deno task cli cluster kill node-2" };
+  return `\n${banner({ title, rows, link })}`;
+}
+
+function forPrograms(isJson: boolean, facts: Facts): ClusterOutput {
+  const { nodeCount } = facts;
+  let link = "";
   const say = (name: string, line: string) => console.log(namedLine(name, line, isJson));
   const tell = (line: string) => isJson ? say("cluster", line) : console.log(line);
   tell(`Skyring cluster of ${nodeCount} nodes, pid ${Deno.pid}; press Ctrl-C to stop it`);
   return {
     environment: {},
     say,
-    serving: ({ dashboard, line }) => say("gateway", `dashboard ${dashboard}  line ${line}`),
-    ready: () => say("gateway", `the cluster is ready, with ${formatCount(nodeCount, "node")}`),
+    serving: ({ dashboard, line }) => {
+      link = dashboard;
+      say("gateway", `dashboard ${dashboard}  line ${line}`);
+    },
+    ready: () => {
+      say("gateway", `the cluster is ready, with ${formatCount(nodeCount, "node")}`);
+      // People read this output too, through a pipe or in the panel of an editor.
+      if (!isJson) console.log(clusterBanner(facts, "is ready", link));
+    },
     stopping: () => {},
     stopped: () => tell("Skyring cluster stopped"),
   };
 }
 
-function forPerson({ nodeCount, dataRoot }: Facts): ClusterOutput {
-  const nodes = formatCount(nodeCount, "node");
+function forPerson(facts: Facts): ClusterOutput {
   let [link, lastNews, isReady, isStopping] = ["", "", false, false];
   let timer: ReturnType<typeof setTimeout> | undefined;
   const show = (state: string) => {
     clearTimeout(timer);
-    const title = `Skyring ${version}: a cluster of ${nodes} ${state}.`;
-    const rows = { Data: dataRoot, "Try a failure": "deno task cli cluster kill node-2" };
-    console.log(`\n${banner({ title, rows, link })}`);
+    console.log(clusterBanner(facts, state, link));
   };
-  console.log(`Starting ${nodes}…`);
+  console.log(`Starting ${formatCount(facts.nodeCount, "node")}…`);
   return {
     environment: { [relayedVariable]: "1" },
     say: (name, line) => {

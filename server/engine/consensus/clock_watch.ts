@@ -57,7 +57,11 @@ export class ClockWatch {
       return `clock off: it is ${by} ${way} the other nodes' clocks`;
     }
     if (this.#options.peers().length === 0) return undefined;
-    if (this.#base === undefined) return "its clock is being compared with the other nodes' clocks";
+    if (this.#base === undefined) {
+      // The first comparison often precedes the connections, and writes wait for the next one.
+      this.#wake();
+      return "its clock is being compared with the other nodes' clocks";
+    }
     const jump = this.#drift() - this.#base;
     if (Math.abs(jump) < offMsMin) return undefined;
     this.#wake();
@@ -70,10 +74,14 @@ export class ClockWatch {
     return { aheadMs: Math.round(this.#aheadMs / 10_000) * 10_000 };
   }
 
-  /** @throws {SkyringError} clock_off */
+  /** @throws {SkyringError} not_ready before the first comparison; clock_off */
   assertRight(): void {
     const fault = this.fault();
     if (fault === undefined) return;
+    if (this.#base === undefined) {
+      const text = "Cannot change anything yet: this node is starting";
+      throw new SkyringError("not_ready", text, { retriable: true });
+    }
     throw new SkyringError("clock_off", `Cannot change anything through this node: ${fault}`, {
       data: { aheadMs: Math.round(this.#aheadMs ?? 0), limit: stampAheadMsMax },
       retriable: true,

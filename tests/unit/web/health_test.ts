@@ -3,6 +3,7 @@
 import assert from "node:assert/strict";
 import type { JobSnapshot } from "../../../shared/admin/job.ts";
 import { healthOf } from "../../../shared/health/health.ts";
+import { type BlocksByCopies, tickStates } from "../../../shared/replication/copy_count.ts";
 import { createSteadyHeadline, headlineOf } from "../../../web/pages/pool/health.ts";
 import type { PoolView } from "../../../web/pages/base/pool_view.ts";
 import {
@@ -69,6 +70,24 @@ Deno.test("headlineOf() is green only without a problem, and else tells the wors
     "wanted | Waiting for c | c has not responded for 18 s.",
     "risk | Read-only | Nothing can be saved until b or c is back.",
   ]);
+});
+
+Deno.test("headlineOf() welcomes to an empty pool, unless something is broken", () => {
+  const health = healthOf(poolOf("a"));
+  const empty = headlineOf(view({}, { health, files: 0 }));
+  assert.match(empty.sentence, /^Welcome/);
+  assert.deepEqual(empty.others.map(({ code }) => code), ["few_copies"]);
+  assert.equal(headlineOf(view({}, { health, files: 1 })).word, "Few copies");
+  assert.equal(headlineOf(view({ of: { c: dead } }, { files: 0 })).word, "Waiting for c");
+});
+
+Deno.test("tickStates() shows no more whole ticks than the pool has whole blocks", () => {
+  const ticks = new Uint8Array(100).fill(3).fill(2, 0, 10);
+  const states = (blocks: BlocksByCopies, short: number) =>
+    Object.fromEntries(tickStates({ ticks, blocks, short }, { from: 0, to: 100 }));
+  assert.deepEqual(states([0, 0, 10, 0], 10), { 2: 100 });
+  assert.deepEqual(states([0, 0, 10, 10], 10), { 2: 50, 3: 50 });
+  assert.deepEqual(states([0, 0, 10, 9_000], 10), { 2: 10, 3: 90 });
 });
 
 Deno.test("headlineOf() says paused where the cluster says so, before anybody misses it", () => {

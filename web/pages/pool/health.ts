@@ -2,7 +2,9 @@
 // only chooses words and colours. The verdict comes from shared/health/.
 
 import {
+  isByDesign,
   isCalmChange,
+  isFault,
   type Problem,
   type ProblemCode,
   problemKinds,
@@ -72,6 +74,9 @@ export function headlineOf(view: PoolView): Headline {
   const others = problems.filter((one) => one !== problem);
   const paused = view.nodes.filter((node) => isPaused(node, view));
   if (paused.length > 0 && status !== "critical") return pausedHeadline(paused, problems);
+  // An empty pool has nothing to lose yet. Its design problems are listed below the welcome.
+  const isNew = view.files === 0 && !problems.some(isFault);
+  if (isNew && isByDesign(problem?.code ?? "")) return welcome(view);
   if (problem === undefined) {
     const count = view.nodes.length;
     const because = count === 1 ? "This is the only node." : `All ${count} nodes are online.`;
@@ -85,6 +90,19 @@ export function headlineOf(view: PoolView): Headline {
     because: `${problem.action}${progressOf(problem, view)}`,
     problem,
     others,
+  };
+}
+
+function welcome({ nodes, status, health }: PoolView): Headline {
+  const ready = nodes.length === 1 ? `${status.name} is` : `${counted(nodes.length, "node")} are`;
+  return {
+    tone: "held",
+    sign: "seeding",
+    word: "Ready",
+    sentence: `Welcome to Skyring. ${ready} ready for your files.`,
+    because: "Drop a file on this page to store it, and add other machines when you like.",
+    problem: undefined,
+    others: health.problems,
   };
 }
 

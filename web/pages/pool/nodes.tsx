@@ -62,7 +62,9 @@ export function NodesPart({ view }: { readonly view: PoolView }) {
     <>
       <Head title={nodesSentence(view)} says={silentSentence(view)} />
       {expelled.length > 0 && (
-        <div class="problems">{expelled.map((one) => <ProblemNotice problem={one} />)}</div>
+        <div class="problems">
+          {expelled.map((one) => <ProblemNotice problem={one} cluster={view.cluster} />)}
+        </div>
       )}
       {nodes.some(({ blocks }) => blocks.wanted + blocks.surplus > 0) && (
         <div class="tools">

@@ -54,9 +54,9 @@ export interface OrderView {
 
 /** Each node's share of the slots after an order, 0 to 1 by id. */
 export interface SharesAfter {
-  /** Share of the slots that it owns first, as the ring shows them. */
-  readonly first: ReadonlyMap<string, number>;
-  /** Share of all copies. */
+  /** Its share of all copies before the order. */
+  readonly before: ReadonlyMap<string, number>;
+  /** Its share of all copies afterwards. */
   readonly all: ReadonlyMap<string, number>;
 }
 
@@ -294,10 +294,14 @@ function BeforeAfter(
   },
 ) {
   const { node, kind, after: shares } = view;
+  // These arcs show the shares of all copies, as their captions do.
+  const sized = (arc: RingArc, sizes: ReadonlyMap<string, number> | undefined): RingArc => (
+    { ...arc, share: sizes?.get(arc.id) ?? arc.share }
+  );
   const after = shape.arcs.filter(({ id }) => kind === "resize" || id !== node.id)
-    .map((arc) => ({ ...arc, share: shares?.first.get(arc.id) ?? arc.share }));
+    .map((arc) => sized(arc, shares?.all));
   const share = shares?.all.get(node.id);
-  const now = shape.arcs.map((arc): RingArc =>
+  const now = shape.arcs.map((arc) => sized(arc, shares?.before)).map((arc): RingArc =>
     arc.id === node.id && kind === "leave" ? { ...arc, sign: "leaving" } : arc
   );
   const owns = (part: number) => `, ${node.name} owns ${percent(part)}`;

@@ -99,7 +99,7 @@ export function OverviewPart(
             <p>
               <Advice text={headline.because} hasButtons />
             </p>
-            {headline.problem && <Remedies problem={headline.problem} />}
+            {headline.problem && <Remedies problem={headline.problem} cluster={view.cluster} />}
           </div>
           <div class="sky-ring">
             {past !== null
@@ -117,8 +117,12 @@ export function OverviewPart(
         </div>
       </section>
       <div class="main">
-        <ProblemList problems={headline.others} accepted={view.health.accepted} />
         {view.files === 0 && <FirstSteps view={view} />}
+        <ProblemList
+          problems={headline.others}
+          accepted={view.health.accepted}
+          cluster={view.cluster}
+        />
         <div class="cols cols-21">
           <Section id="events" title="Events" look="">
             <IncidentList {...view} limit={12} />

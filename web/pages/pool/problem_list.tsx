@@ -1,17 +1,24 @@
 // The problems of the health report, each with what to do and the buttons that do it.
 
-import { isAcceptable, type Problem } from "../../../shared/health/problem.ts";
+import { isAcceptable, isByDesign, type Problem } from "../../../shared/health/problem.ts";
 import { Advice } from "./advice.tsx";
 import { lookOf } from "./health.ts";
 import { orderHref } from "./order.tsx";
 import { Notice, Section } from "../base/picture.tsx";
+import type { PoolView } from "../base/pool_view.ts";
 import { counted, fileHref } from "../base/words.ts";
 
 const shownMax = 12;
 
+interface ProblemProps {
+  readonly problem: Problem;
+  /** A local cluster can start the nodes that the problem names. */
+  readonly cluster?: PoolView["cluster"];
+}
+
 /** The problems below the headline, and those that the owner has accepted. */
 export function ProblemList(
-  { problems, accepted }: {
+  { problems, accepted, cluster }: Pick<PoolView, "cluster"> & {
     readonly problems: readonly Problem[];
     readonly accepted: readonly Problem[];
   },
@@ -20,7 +27,9 @@ export function ProblemList(
   const title = problems.length > 0 ? "Notices" : "Accepted";
   return (
     <Section id="problems" title={title} look="problems">
-      {problems.slice(0, shownMax).map((problem) => <ProblemNotice problem={problem} />)}
+      {problems.slice(0, shownMax).map((problem) => (
+        <ProblemNotice problem={problem} cluster={cluster} />
+      ))}
       {problems.length > shownMax && (
         <p class="caption">
           <a href="/ui/maintenance">Maintenance</a> lists{" "}
@@ -44,21 +53,23 @@ export function ProblemList(
 }
 
 /** One problem. */
-export function ProblemNotice({ problem }: { readonly problem: Problem }) {
+export function ProblemNotice({ problem, cluster = null }: ProblemProps) {
   return (
     <Notice {...lookOf(problem)}>
       <div data-problem={problem.code}>
         <p>
           <b>{problem.message}</b> <Advice text={problem.action} hasButtons />
         </p>
-        <Remedies problem={problem} />
+        <Remedies problem={problem} cluster={cluster} />
       </div>
     </Notice>
   );
 }
 
 /** The files of a problem, and its buttons. Forget shows what it would lose before it acts. */
-export function Remedies({ problem: { code, files, forget } }: { readonly problem: Problem }) {
+export function Remedies({ problem: { code, files, forget, nodes }, cluster }: ProblemProps) {
+  const stopped = (isByDesign(code) ? [] : cluster?.processes ?? [])
+    .filter(({ name, state }) => state === "ended" && nodes.some((node) => node.name === name));
   if (code === "mass_change") {
     return (
       <div class="acts">
@@ -83,8 +94,13 @@ export function Remedies({ problem: { code, files, forget } }: { readonly proble
           ))}
         </p>
       )}
-      {(forget.length > 0 || isAcceptable(code)) && (
+      {(stopped.length + forget.length > 0 || isAcceptable(code)) && (
         <form method="post" action="/ui/health/accept" class="acts">
+          {stopped.map(({ name }) => (
+            <button class="btn btn-main" formaction="/ui/cluster/start" name="node" value={name}>
+              Start {name}
+            </button>
+          ))}
           {forget.map(({ id, name }) => (
             <a class="btn" href={orderHref(id, "forget")}>Forget {name}…</a>
           ))}

@@ -171,7 +171,8 @@ function sharesAfter(
   const rest = kind === "leave" ? nodes.filter((node) => node.id !== id) : nodes;
   if (kind === "stop" || rest.length === 0) return null;
   const placed = placementOf(rest, { id, bytes });
-  return { first: placed.shares(1), all: placed.shares(replicasDefault) };
+  const before = new Map(nodes.map(({ id, share }) => [id, share]));
+  return { before, all: placed.shares(replicasDefault) };
 }
 
 /** Runs the order. @returns the next page */

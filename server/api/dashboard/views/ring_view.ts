@@ -7,7 +7,7 @@
 
 import { asCid } from "../../../../shared/base/ids.ts";
 import { checkOldName } from "../../../../shared/base/name.ts";
-import { copyBasis, poolCopies } from "../../../../shared/replication/copy_count.ts";
+import { copyBasis, poolCopies, tickStates } from "../../../../shared/replication/copy_count.ts";
 import { placeTicks, type TickPlaces } from "../../../../shared/ring/ring_ticks.ts";
 import { slotOfCid, slotOfKey } from "../../../../shared/ring/slot.ts";
 import type { NodeSnapshot } from "../../../../shared/membership/status.ts";
@@ -100,9 +100,8 @@ function countNow(
   if (pool === undefined) return undefined;
   let from = 0;
   const ticks = new Map(ring.nodes.map(({ id }, index) => {
-    const own = new Map<number, number>();
     const to = from + (counts[index] ?? 0);
-    for (const state of pool.ticks.subarray(from, to)) own.set(state, (own.get(state) ?? 0) + 1);
+    const own = tickStates(pool, { from, to });
     from = to;
     return [id, own];
   }));

@@ -33,8 +33,9 @@ function watchOf(others: readonly (number | undefined)[]) {
 }
 
 Deno.test("ClockWatch says nothing while most others agree", async () => {
-  const { watch, compare } = watchOf([20, -15, hour]);
-  assert.match(watch.fault() ?? "", /being compared/, "before the first comparison");
+  const { watch, compare, woken } = watchOf([20, -15, hour]);
+  assert.throws(() => watch.assertRight(), { code: "not_ready", retriable: true });
+  assert.equal(woken(), 1, "a refused write does not wait for the timer");
   await compare();
   assert.equal(watch.fault(), undefined);
   watch.assertRight();
