@@ -1,6 +1,7 @@
 // What a member's pages show: their files, what is shared with them, and what has changed.
 
 import assert from "node:assert/strict";
+import { activityRecords } from "../../server/engine/people/account_records.ts";
 import { withOffice } from "./office.ts";
 import type { Ask } from "./team.ts";
 
@@ -114,10 +115,57 @@ Deno.test("Connect a device makes a key that opens the drive", () =>
     const { text } = await anna("POST /ui/devices", {
       body: new URLSearchParams({ label: "Laptop" }),
     });
-    assert.match(text, /\/dav\/.*skyring sync Documents anna\/Documents/s);
+    assert.match(text, /service install sync ~\/Skyring anna.*\/dav\//s);
     const [secret = ""] = /sky_\w+/.exec(text) ?? [];
     const headers = { authorization: `Basic ${btoa(`anna:${secret}`)}`, depth: "0" };
     assert.equal((await stranger("PROPFIND /dav/anna/", { headers })).status, 207);
+  }));
+
+Deno.test("Connect a device offers the program of this node, and lists who syncs", () =>
+  withOffice(async ({ anna, bob, stranger, endpoint, ports }) => {
+    const [path = ""] = /\/api\/package\/\S+?tgz/.exec((await anna("GET /ui/devices")).text) ?? [];
+    assert.equal((await stranger(`GET ${path.replace("package/", "package/0")}`)).status, 404);
+    const tar = new Deno.Command("tar", { args: ["-tzf", "-"], stdin: "piped", stdout: "piped" })
+      .spawn();
+    const [{ stdout, success }] = await Promise.all([
+      tar.output(),
+      (await fetch(endpoint + path)).body?.pipeTo(tar.stdin),
+    ]);
+    const paths = new TextDecoder().decode(stdout).trim().split("\n");
+    assert.ok(success && paths.includes("package/server/apps/package/npm_command.js"));
+    assert.deepEqual(
+      [...new Set(paths.map((one) => one.split("/")[1]))].sort(),
+      ["LICENSE", "deno.json", "deno.lock", "package.json", "server", "shared", "web"],
+    );
+
+    const body = { id: "ab", computer: "desk", folder: "anna", isContinuous: true, failed: 2 };
+    assert.equal((await anna("POST /api/syncs", { body })).status, 204);
+    assert.match(await wordsOn(anna, "/ui/devices"), /desk anna .* ago, except for 2 files/);
+    assert.doesNotMatch(await wordsOn(bob, "/ui/devices"), /desk/);
+    for await (const { id } of ports.own.all(activityRecords)) {
+      await ports.own.change(activityRecords, {
+        id,
+        edit: () => ({ syncs: [{ ...body, at: 1 }] }),
+      });
+    }
+    assert.match(await wordsOn(anna, "/ui/devices"), /desk has stopped syncing/);
+    await anna("POST /ui/devices/remove", { body: new URLSearchParams({ id: "ab" }) });
+    assert.doesNotMatch(await wordsOn(anna, "/ui/devices"), /desk/);
+  }));
+
+Deno.test("the menu counts new shares and uploads through links until they are seen", () =>
+  withOffice(async ({ anna, stranger, link }) => {
+    const counts = async () =>
+      [...(await anna("GET /ui/account")).text.matchAll(/>([\w ]+)<span class="badge">(\d+)/g)]
+        .map(([, page, count]) => `${page} ${count}`);
+    const { url } = await link(anna, { kind: "upload", names: ["anna/"], bytesMax: 100 });
+    await stranger(`PUT ${url}cv.pdf`, { body: "cv" });
+    await anna("PUT /api/files/anna/own.txt", { body: "own" });
+    assert.deepEqual(await counts(), ["Shared with me 1", "Recent 1"]);
+    assert.match(await wordsOn(anna, "/ui/shared"), /offers new/);
+    assert.deepEqual(await counts(), ["Recent 1"]);
+    await anna("GET /ui/recent");
+    assert.deepEqual(await counts(), []);
   }));
 
 Deno.test("a new text gets the name that was typed, or else Notes.md", () =>

@@ -11,6 +11,7 @@ import { routeStatic } from "../app/static_files.ts";
 import { routeTabPage } from "./pool/tab_page.ts";
 import { routeAccessPage } from "./access/access.ts";
 import { routeAccountPage } from "./access/account.ts";
+import { routeDevicesPage } from "./access/devices.ts";
 import { routeAuditPage } from "./access/audit.ts";
 import { routePeoplePages } from "./access/people.ts";
 import { routeActions } from "./actions.ts";
@@ -77,6 +78,7 @@ export function routeUi(
   routePeoplePages(pages, ui);
   routeAuditPage(pages, ui);
   routeAccountPage(pages, ui);
+  routeDevicesPage(pages, ui);
   routeAccessPage(pages, ui);
   routeBucketPages(pages, ui);
   routePolicyPages(pages, ui);

@@ -11,7 +11,8 @@ import { SkyringError } from "../../../shared/base/errors.ts";
 import { builtNodeOf } from "./built_node.ts";
 import { type PathPlaces, readPath, variableValue } from "./typed_values.ts";
 
-const isCheckout = import.meta.url.endsWith(".ts");
+/** Whether the program runs from its sources. */
+export const isCheckout: boolean = import.meta.url.endsWith(".ts");
 /** Whether this is a program that `deno compile` made. Its scripts are inside, not on the disk. */
 export const isSingleFile = "Deno" in globalThis && Deno.build.standalone;
 /** Whether this is a package of bundled scripts, as npm and the Docker image have it. */

@@ -34,6 +34,8 @@ import { routeKeptVersions } from "../../api/rest/kept_versions.ts";
 import { routeTrash } from "../../api/rest/trash.ts";
 import { routeUndo } from "../../api/rest/undo.ts";
 import { routeBackup } from "../../api/rest/backup.ts";
+import { routeSyncReports } from "../../api/rest/sync_reports.ts";
+import { routePackage } from "./package_download.ts";
 import { routeBackupReports } from "../../api/rest/backup_reports.ts";
 import { routeOwnRecords } from "../../api/rest/own_records.ts";
 import { routeBuckets } from "../../api/rest/buckets.ts";
@@ -89,6 +91,8 @@ function routesOver(services: Services): ReturnType<Routes> {
   routeOwnRecords(app, services);
   routeBackup(app, services);
   routeBackupReports(app, services);
+  routeSyncReports(app, services);
+  routePackage(app, services);
   routeTabs(app, services);
   routeEvents(app, services);
   routeIpfs(app, services);

@@ -12,6 +12,7 @@ import {
 } from "../../../shared/names/own_names.ts";
 import { makerShape } from "../auth/credentials.ts";
 import { keyGrantShape } from "../../../shared/people/key_grants.ts";
+import { syncReportShape } from "../../../shared/people/sync_report.ts";
 import { accessLevels, roles } from "../../../shared/people/rights.ts";
 
 const access = v.picklist(accessLevels);
@@ -124,4 +125,17 @@ export const sharingId = "members";
 export const keyUseRecords = {
   folder: `${ownFolders.secret}key-uses/`,
   shape: v.object({ at: v.number() }),
+} as const;
+
+/** What the dashboard remembers for a user, by the user's id. It affects no permission. */
+export const activityRecords = {
+  folder: `${ownFolders.secret}user-activity/`,
+  shape: v.object({
+    /** The last report of each synced folder, the newest first. */
+    syncs: v.optional(v.array(v.object({ ...syncReportShape.entries, at: v.number() }))),
+    /** Hashes of the shared folders that the user has seen listed. */
+    seenShares: v.optional(v.array(v.string())),
+    /** The time of the last upload through a link that the user has seen listed. */
+    seenUploadsAt: v.optional(v.number()),
+  }),
 } as const;

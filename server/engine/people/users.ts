@@ -14,7 +14,7 @@ import { formatSize } from "../../../shared/base/units.ts";
 import { assertPasswordFits, tidyDisplayName } from "../../../shared/people/account_forms.ts";
 import { hasTopFolder } from "../buckets/buckets.ts";
 import { changeSettings, knownSettings } from "../buckets/settings.ts";
-import { keyUseRecords, type StoredUser, userRecords } from "./account_records.ts";
+import { activityRecords, keyUseRecords, type StoredUser, userRecords } from "./account_records.ts";
 import { storeAuditEntry } from "./audit.ts";
 import { plainGrants } from "./directory.ts";
 import {
@@ -222,6 +222,7 @@ export async function removeAccount(
   const [userId = "", ...keyIds] = pending.cleanup;
   for (const id of keyIds) await own.remove(keyUseRecords, id);
   await ports.accounts.logins.forget(userId);
+  await own.remove(activityRecords, userId);
   if (folder === "trash") await keepClaimed(ports, { pending, step: trashFolder() });
   await finishCommand(ports, pending);
 }

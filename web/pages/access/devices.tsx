@@ -5,11 +5,10 @@ import { qrCharactersMax, qrCode } from "../../charts/qr_code.ts";
 import type { ShareLink } from "../base/file_view.ts";
 import { Head, Page, type PageProps } from "../base/frame.tsx";
 import { type FormOutcome, Outcome } from "../base/outcome.tsx";
-import { Command, CopyField, Notice, Picture, Section } from "../base/picture.tsx";
+import { CopyField, Notice, Picture, Section } from "../base/picture.tsx";
+import { Computers, SyncSteps, type SyncView } from "./sync_setup.tsx";
 
-/** `url` is the pool's address for other devices, with its last slash. */
-interface DevicesView extends FormOutcome, Pick<ShareLink, "url" | "isLocal"> {
-  readonly name: string;
+interface DevicesView extends FormOutcome, SyncView, Pick<ShareLink, "isLocal"> {
   /** A key that was made just now. */
   readonly made: { readonly label: string; readonly secret: string } | null;
 }
@@ -31,6 +30,7 @@ export function DevicesPage({ view, frame }: PageProps<DevicesView>) {
           </p>
         </Notice>
       )}
+      {made === null && <Computers {...view} />}
       {made === null
         ? (
           <form method="post" action="/ui/devices" class="tools">
@@ -49,26 +49,12 @@ export function DevicesPage({ view, frame }: PageProps<DevicesView>) {
           </section>
         )}
       <p class="block-s">
-        The steps for <a href="#drive">a network drive</a>, for <a href="#sync">a synced folder</a>
+        The steps for <a href="#sync">a synced folder</a>, for <a href="#drive">a network drive</a>
         {" "}
         and for <a href="#phone">a phone</a> follow.
       </p>
+      <SyncSteps {...view} />
       <Drive url={url} name={name} />
-      <Section id="sync" title="Keep a folder in sync" small="Its files also work offline.">
-        <ol class="steps">
-          <li>
-            Install the <code>skyring</code> command on the computer. Ask your admin for it.
-          </li>
-          <li>
-            Log in, and paste the key when it asks for the token:
-            <Command text={`skyring login ${url.slice(0, -1)}`} />
-          </li>
-          <li>
-            Sync your Documents folder with the pool, in both directions, while this command
-            runs:<Command text={`skyring sync Documents ${name}/Documents`} />
-          </li>
-        </ol>
-      </Section>
       <Phone {...view} />
     </Page>
   );

@@ -55,6 +55,8 @@ export interface FrameView {
     /** The folder that is "My files" to a member; undefined for an admin. */
     readonly home: string | undefined;
   } | null;
+  /** How many things on these pages are new to a member. */
+  readonly unseen?: Partial<Record<PageName, number>>;
   /** The address of this page; a form returns to it. */
   readonly here: string;
   /** Addresses of scripts and style, with the hash of their content. */
@@ -180,9 +182,19 @@ function Top({ view, page }: Pick<FrameProps, "view" | "page">) {
           {[...groups].map(([label, group]) => {
             const isHere = group.some((each) => each.page === page);
             const current = group[0]?.page === page ? "page" : "true";
+            const isOpen = view.here.split("?")[0] === group[0]?.href;
+            const unseen = isOpen ? 0 : view.unseen?.[group[0]?.page ?? "files"] ?? 0;
             return (
               <li>
-                <a href={group[0]?.href} aria-current={isHere ? current : undefined}>{label}</a>
+                <a href={group[0]?.href} aria-current={isHere ? current : undefined}>
+                  {label}
+                  {unseen > 0 && (
+                    <span class="badge">
+                      {unseen > 99 ? "99+" : unseen}
+                      <span class="sr">{" new"}</span>
+                    </span>
+                  )}
+                </a>
               </li>
             );
           })}

@@ -18,6 +18,8 @@ export interface SharedView extends FormOutcome {
   /** `owner` is the user in whose folder it lies. */
   readonly folders:
     readonly (FolderRow & { readonly access: Access; readonly owner: string | undefined })[];
+  /** The folders that are listed for the first time. */
+  readonly unseen: readonly string[];
   readonly people: People;
 }
 
@@ -52,6 +54,7 @@ export function SharedPage({ view, frame }: PageProps<SharedView>) {
                     <a class="folder" href={filesHref({ prefix })} title={prefix}>
                       {folderTitle(prefix, undefined)}
                     </a>
+                    {view.unseen.includes(prefix) && <span class="badge">new</span>}
                   </td>
                   <td class="clip by-cell">
                     {owner === undefined ? "the team" : authorText(owner, people)}

@@ -1,4 +1,4 @@
-// On these pages users accept an invitation, connect devices, and manage their account.
+// On these pages users accept an invitation and manage their account.
 
 import { userSessionsIn } from "../../http/session.ts";
 import { sessionIdIn, type SessionOwner } from "../../../engine/auth/credentials.ts";
@@ -7,8 +7,6 @@ import { browserText } from "../../../../shared/words/people_words.ts";
 import { isRefusal, SkyringError } from "../../../../shared/base/errors.ts";
 import { limitsOfChoice } from "../../../../shared/words/key_words.ts";
 import { AccountPage } from "../../../../web/pages/access/account.tsx";
-import { DevicesPage } from "../../../../web/pages/access/devices.tsx";
-import { linkTo } from "../base/address.ts";
 import { InvitationPage } from "../../../../web/pages/access/invitation.tsx";
 import type { NewUserKey } from "../../../../web/pages/access/user_keys.tsx";
 import { acceptInvitation, changePassword, invitedBy } from "../../../engine/people/invitations.ts";
@@ -32,8 +30,7 @@ const dayMs = 86_400_000;
 export function routeAccountPage(app: App, ui: Ui): void {
   const { services } = ui;
   const { caller, config, now } = services;
-  const ownName = () => nameOf(services);
-  routeDevices(app, ui);
+  const ownName = () => userNameOf(services);
   const { form, show } = formPage<NewUserKey>(app, {
     ui,
     path: "/ui/account",
@@ -90,25 +87,8 @@ export function routeAccountPage(app: App, ui: Ui): void {
   });
 }
 
-function routeDevices(app: App, ui: Ui): void {
-  const { services } = ui;
-  const { form, show } = formPage<Pick<NewUserKey, "label" | "secret">>(app, {
-    ui,
-    path: "/ui/devices",
-    access: "member",
-    done: {},
-    render: ({ frame, outcome, request, secret: made }) => {
-      const view = { ...outcome, ...linkTo("/", request, ui), name: nameOf(services), made };
-      return Promise.resolve(DevicesPage({ frame, view }));
-    },
-  });
-  form("/ui/devices", async (asked) => {
-    const wish = { name: nameOf(services), label: fieldOf(asked, "label") };
-    return await show(asked, await makeUserKey(services, wish));
-  });
-}
-
-function nameOf({ caller }: Services): string {
+/** The name of the calling user. @throws {SkyringError} bad_request for the admin token */
+export function userNameOf({ caller }: Services): string {
   if (caller.name !== undefined) return caller.name;
   throw new SkyringError(
     "bad_request",

@@ -8,7 +8,7 @@ import { statusOf } from "../../http/problems.ts";
 import { type App, openTo, type RouteAccess } from "../../app/routes.ts";
 import { seeOther, uiResponse } from "../../app/page_answer.ts";
 import { readForm } from "../../app/form_fields.ts";
-import type { Ui } from "./page_routes.ts";
+import { frameFor, type Ui } from "./page_routes.ts";
 
 /** A request, with its query or the fields of its form. */
 export interface Asked {
@@ -49,7 +49,7 @@ export function formPage<Secret = never>(
       refusal: error === undefined ? null : `${error.message.replaceAll("`", "")}.`,
     };
     const name = fields.get("name");
-    const frame = ui.views.frame(request);
+    const frame = await frameFor(ui, request);
     const back = name === null ? path : `${path}?${new URLSearchParams({ name })}`;
     const here = request.method === "GET" ? frame.here : back;
     const html = await render({

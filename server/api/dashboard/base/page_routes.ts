@@ -2,13 +2,18 @@
 
 import { SkyringError } from "../../../../shared/base/errors.ts";
 import { FailurePage } from "../../../../web/pages/base/failure.tsx";
-import type { PageProps } from "../../../../web/pages/base/frame.tsx";
+import type { FrameView, PageProps } from "../../../../web/pages/base/frame.tsx";
+import { unseenShares, unseenUploads } from "../../../engine/people/user_activity.ts";
+import { within } from "../../../platform/work/until_aborted.ts";
 import { statusOf } from "../../http/problems.ts";
 import { type App, openTo, type RouteAccess } from "../../app/routes.ts";
 import type { Services } from "../../app/services.ts";
 import type { FileViews } from "../views/file_views.ts";
 import { uiResponse } from "../../app/page_answer.ts";
 import type { Views } from "../views/pool_views.ts";
+
+/** Scanning a very large folder takes longer. A later page then shows the count. */
+const countMsMax = 500;
 
 export interface Ui {
   readonly services: Services;
@@ -42,7 +47,32 @@ export async function page(
   request: Request,
   make: (frame: ReturnType<Views["frame"]>) => Markup,
 ): Promise<Response> {
-  return uiResponse(String(await make(ui.views.frame(request))), { request });
+  return uiResponse(String(await make(await frameFor(ui, request))), { request });
+}
+
+/** The frame of a page, with a member's counts of new shares and of uploads through links. */
+export async function frameFor({ services, views }: Ui, request: Request): Promise<FrameView> {
+  const frame = views.frame(request);
+  if (!frame.user?.isMember) return frame;
+  const countUploads = async () => {
+    const uploads = await unseenUploads(services, (await services.pool.level("")).recent);
+    return uploads.reduce((sum, { files }) => sum + files, 0);
+  };
+  const [shares, recent = 0] = await Promise.all([
+    unlessRefused(unseenShares(services)),
+    within(unlessRefused(countUploads()), countMsMax),
+  ]);
+  return { ...frame, unseen: { shared: shares?.length ?? 0, recent } };
+}
+
+/** For work that a page can do without, for example while the pool is read-only. */
+export async function unlessRefused<Result>(work: Promise<Result>): Promise<Result | undefined> {
+  try {
+    return await work;
+  } catch (error) {
+    if (error instanceof SkyringError) return undefined;
+    throw error;
+  }
 }
 
 /** The page that explains an error, with the error's own status. */

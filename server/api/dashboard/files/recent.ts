@@ -4,9 +4,10 @@
 import { newestFirst, RecentChanges } from "../../../../shared/names/recent_changes.ts";
 import { RecentPage, RecentPart, type RecentView } from "../../../../web/pages/files/recent.tsx";
 import { allowedBelow } from "../../../../shared/people/rights.ts";
+import { markUploadsSeen } from "../../../engine/people/user_activity.ts";
 import type { App } from "../../app/routes.ts";
 import type { Services } from "../../app/services.ts";
-import { routeLive, type Ui } from "../base/page_routes.ts";
+import { routeLive, type Ui, unlessRefused } from "../base/page_routes.ts";
 import { visitorOf } from "../views/file_views.ts";
 
 /** Of each folder that the visitor was given. */
@@ -27,6 +28,7 @@ export function routeRecentPage(app: App, ui: Ui): void {
 async function recentView(services: Services): Promise<RecentView> {
   const { pool, caller } = services;
   const { recent, isWhole } = await pool.level("");
+  await unlessRefused(markUploadsSeen(services, recent));
   const deletions = new RecentChanges();
   for (const prefix of allowedBelow(caller, { action: "list", prefix: "" })) {
     const { items } = await pool.deleted({ prefix, limit: deletedMax });

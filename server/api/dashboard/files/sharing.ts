@@ -13,12 +13,17 @@ import { knownAttachments } from "../../../engine/folders/folder_view.ts";
 import { endLink } from "../../../engine/links/link_list.ts";
 import { assertMay } from "../../../engine/people/guarded_pool.ts";
 import { changeRight, viewSharing } from "../../../engine/folders/sharing.ts";
+import {
+  markSharesSeen,
+  sharedFolders,
+  unseenShares,
+} from "../../../engine/people/user_activity.ts";
 import type { App } from "../../app/routes.ts";
 import type { Services } from "../../app/services.ts";
 import { linkPortsOf, ownerOf } from "../../links/link_ports.ts";
 import { checkedFolder } from "../../rest/folders.ts";
 import { fieldOf, formPage } from "../base/form_page.ts";
-import type { Ui } from "../base/page_routes.ts";
+import { type Ui, unlessRefused } from "../base/page_routes.ts";
 import { visitorOf } from "../views/file_views.ts";
 
 /** Adds both pages. */
@@ -104,10 +109,10 @@ async function sharingView(
 async function sharedView(services: Services): Promise<Omit<SharedView, "told" | "refusal">> {
   const { caller, accounts, pool } = services;
   const { users } = await accounts.directory();
-  const given = new Set(caller.grants.map(({ folder }) => folder));
+  const unseen = await unseenShares(services);
+  await unlessRefused(markSharesSeen(services));
   const folders: SharedView["folders"][number][] = [];
-  for (const prefix of given) {
-    if (owns(caller, prefix)) continue;
+  for (const prefix of sharedFolders(caller)) {
     folders.push({
       ...await sumOf(pool, prefix),
       access: may(caller, "write", prefix) ? "write" : "read",
@@ -115,7 +120,7 @@ async function sharedView(services: Services): Promise<Omit<SharedView, "told" |
     });
   }
   folders.sort((one, other) => compareNames(baseOf(one.prefix), baseOf(other.prefix)));
-  return { now: services.now(), folders, people: (await visitorOf(services)).people };
+  return { now: services.now(), folders, unseen, people: (await visitorOf(services)).people };
 }
 
 async function sumOf(pool: Pool, prefix: string): Promise<FolderRow> {

@@ -16,6 +16,7 @@ import { type LocalEntry, reasonOf } from "../local/local_entry.ts";
 import { checkedNewName } from "../base/remote_file.ts";
 import { partBytesIn, partSizeHelp } from "../transfer/push_file.ts";
 import { choiceAfterUndo } from "./sync_restores.ts";
+import { SyncReporter } from "./sync_reporter.ts";
 import { requireItsDisk } from "./sync_root.ts";
 import { type RunResult, runSync, type SyncSession } from "./sync_run.ts";
 import { watchSides } from "./sync_watch.ts";
@@ -78,7 +79,10 @@ async function sync(command: Command): Promise<ExitCode | void> {
   const session = { root, folder, givenFolder: folder, ...memory, isRestless: () => false };
   if (!flags.has("once")) return await keepInStep(command, session);
   makeRoot(session);
-  const { failed, remarks, refusal, count } = await runSync(command, session);
+  using reporter = new SyncReporter(command, session);
+  const result = await runSync(command, session);
+  await reporter.note(result);
+  const { failed, remarks, refusal, count } = result;
   for (const line of remarks) terminal.remark(line);
   if (refusal === undefined) return requireNoneFailed(command, { verb: "sync", failed, count });
   for (const file of failed) terminal.warn(failureLine(file));
@@ -108,6 +112,7 @@ async function keepInStep(command: Command, given: SyncSession): Promise<ExitCod
   while (!signal.aborted && !hasRoot(session, tell)) await waitFor(retryMs, signal);
   if (signal.aborted) return exitCodes.interrupted;
   const watch = watchSides(command, session);
+  using reporter = new SyncReporter(command, session);
   let last: RunResult | undefined;
   const linesOf = (result: RunResult | undefined) => [
     ...result?.failed.map(failureLine) ?? [],
@@ -121,10 +126,12 @@ async function keepInStep(command: Command, given: SyncSession): Promise<ExitCod
         last = await runSync(command, session);
         tell(linesOf(last));
         watch.follow(last);
+        await reporter.note(last);
         if (last.failed.some(({ error }) => isFailureOfPool(error))) waitMsMax = retryMs;
       } catch (error) {
         if (signal.aborted) break;
         if (error instanceof ReaderGone) throw error;
+        await reporter.note(undefined);
         tell([...linesOf(last), `${failureOf(error).message}; trying again`]);
         waitMsMax = retryMs;
       }

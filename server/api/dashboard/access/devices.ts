@@ -1,0 +1,52 @@
+// "Connect a device": creates a key for a device, and lists the computers that sync.
+
+import { DevicesPage } from "../../../../web/pages/access/devices.tsx";
+import type { NewUserKey } from "../../../../web/pages/access/user_keys.tsx";
+import { sign } from "../../../engine/auth/signing.ts";
+import { readActivity, setSyncReport } from "../../../engine/people/user_activity.ts";
+import { makeUserKey } from "../../../engine/people/user_keys.ts";
+import type { App } from "../../app/routes.ts";
+import type { Services } from "../../app/services.ts";
+import { linkTo } from "../base/address.ts";
+import { fieldOf, formPage } from "../base/form_page.ts";
+import type { Ui } from "../base/page_routes.ts";
+import { userNameOf } from "./account.ts";
+
+/** Adds the page and its forms. */
+export function routeDevicesPage(app: App, ui: Ui): void {
+  const { services } = ui;
+  const { form, show } = formPage<Pick<NewUserKey, "label" | "secret">>(app, {
+    ui,
+    path: "/ui/devices",
+    access: "member",
+    done: {
+      removed: "The computer was removed from the list. You can revoke its key under Account.",
+    },
+    async render({ frame, outcome, request, secret: made }) {
+      const view = {
+        ...outcome,
+        ...linkTo("/", request, ui),
+        name: userNameOf(services),
+        made,
+        packagePath: packagePath(services),
+        userAgent: request.headers.get("user-agent") ?? "",
+        syncs: (await readActivity(services)).syncs ?? [],
+        now: services.now(),
+      };
+      return DevicesPage({ frame, view });
+    },
+  });
+  form("/ui/devices", async (asked) => {
+    const wish = { name: userNameOf(services), label: fieldOf(asked, "label") };
+    return await show(asked, await makeUserKey(services, wish));
+  });
+  form("/ui/devices/remove", async (asked) => {
+    await setSyncReport(services, { id: fieldOf(asked, "id"), report: undefined });
+    return "/ui/devices?done=removed";
+  });
+}
+
+/** The path at which every node of the pool serves its program. */
+export function packagePath({ shareKey }: Pick<Services, "shareKey">): string {
+  return `/api/package/${sign("package download", shareKey()).slice(0, 24)}/skyring.tgz`;
+}

@@ -1,0 +1,55 @@
+// Tells the pool that this computer is in sync, for the user's list of computers. A report that
+// does not arrive never affects the sync: nodes of earlier releases have no such route.
+
+import { hostname } from "node:os";
+import { sha256Text, toHex } from "../../../../shared/base/hash.ts";
+import {
+  syncNameLengthMax,
+  type SyncReport,
+  syncReportEveryMs,
+} from "../../../../shared/people/sync_report.ts";
+import type { Command } from "../base/command.ts";
+import type { RunResult, SyncSession } from "./sync_run.ts";
+
+const answerMsMax = 3_000;
+
+/** The reports of one `sync` command. */
+export class SyncReporter implements Disposable {
+  readonly #command: Command;
+  readonly #session: SyncSession;
+  #timer: ReturnType<typeof setInterval> | undefined;
+  /** Of the last pass; undefined if that pass did not finish. */
+  #failed: number | undefined;
+  #failedReported: number | undefined;
+
+  constructor(command: Command, session: SyncSession) {
+    this.#command = command;
+    this.#session = session;
+  }
+
+  /** Notes the result of a pass, or undefined if it failed as a whole. @throws never */
+  async note(result: RunResult | undefined): Promise<void> {
+    this.#failed = result?.refusal === undefined ? result?.failed.length : undefined;
+    this.#timer ??= setInterval(() => this.#send(), syncReportEveryMs);
+    if (this.#failed !== this.#failedReported) await this.#send();
+  }
+
+  [Symbol.dispose](): void {
+    clearInterval(this.#timer);
+  }
+
+  async #send(): Promise<void> {
+    const [{ client, args: { flags } }, { root, folder }] = [this.#command, this.#session];
+    if (this.#failed === undefined) return;
+    const json: SyncReport = {
+      id: toHex(sha256Text(`${hostname()}:${root}`)).slice(0, 16),
+      computer: hostname().slice(0, syncNameLengthMax),
+      folder: flags.has("hide-names") ? "" : folder.slice(0, syncNameLengthMax),
+      isContinuous: !flags.has("once"),
+      failed: this.#failed,
+    };
+    this.#failedReported = this.#failed;
+    await client.json("POST", "/api/syncs", { json, patienceMs: 0, quietMs: answerMsMax })
+      .catch(() => undefined);
+  }
+}

@@ -1,0 +1,74 @@
+// Serves this node's own program as an npm archive, so that a new computer needs only Node.js.
+// A checkout serves its sources, which npm builds as it does from a git URL.
+//
+// npm sends no credentials. Instead, the address contains a signature that only users are shown.
+
+import { readdir, readFile } from "node:fs/promises";
+import { join } from "node:path";
+import { SkyringError } from "../../../shared/base/errors.ts";
+import { type App, openTo } from "../../api/app/routes.ts";
+import type { Services } from "../../api/app/services.ts";
+import { packagePath } from "../../api/dashboard/access/devices.ts";
+import { isSame } from "../../engine/auth/signing.ts";
+import { isCheckout, programFolder } from "../launch/program.ts";
+
+/** The files of the program. Its folder may also contain data, settings and secrets. */
+const programPaths = isCheckout
+  ? /^(LICENSE$|deno\.(json|lock)$|package\.json$|(server|shared|web)\/)/
+  : /^(?!node_modules\/)(LICENSE|(package|tab_bundle)\.json$|.*(\.js|\/)$)/;
+const tarBlockBytes = 512;
+
+/** Adds the route. */
+export function routePackage(app: App, services: Services): void {
+  openTo(app, "public").get("/api/package/:signature/skyring.tgz", ({ req }) => {
+    if (!isSame(req.path, packagePath(services))) {
+      const text = "Cannot find that package: copy its address from “Connect a device”";
+      throw new SkyringError("not_found", text);
+    }
+    const body = ReadableStream.from(tarBlocks()).pipeThrough(new CompressionStream("gzip"));
+    const headers = { "content-type": "application/gzip", "cache-control": "no-store" };
+    return new Response(body, { headers });
+  });
+}
+
+async function* tarBlocks(): AsyncGenerator<Uint8Array<ArrayBuffer>> {
+  for await (const path of pathsBelow("")) {
+    const content = await readFile(join(programFolder, path));
+    const blocks = 1 + Math.ceil(content.length / tarBlockBytes);
+    const entry = new Uint8Array(blocks * tarBlockBytes);
+    entry.set(tarHeader(`package/${path}`, content.length));
+    entry.set(content, tarBlockBytes);
+    yield entry;
+  }
+  yield new Uint8Array(2 * tarBlockBytes);
+}
+
+async function* pathsBelow(folder: string): AsyncGenerator<string> {
+  for (const entry of await readdir(join(programFolder, folder), { withFileTypes: true })) {
+    const path = folder + entry.name + (entry.isDirectory() ? "/" : "");
+    if (entry.name.startsWith(".") || !programPaths.test(path)) continue;
+    if (entry.isDirectory()) yield* pathsBelow(path);
+    else if (entry.isFile()) yield path;
+  }
+}
+
+/** The header of a regular file. Source: POSIX.1-2017, pax, "ustar Interchange Format" */
+function tarHeader(path: string, size: number): Uint8Array {
+  const header = new Uint8Array(tarBlockBytes);
+  const write = (offset: number, text: string) =>
+    header.set(new TextEncoder().encode(text), offset);
+  const octal = (value: number, digits: number) => value.toString(8).padStart(digits, "0");
+  const slash = path.lastIndexOf("/");
+  write(0, path.slice(slash + 1));
+  write(345, path.slice(0, slash));
+  write(100, octal(0o644, 7));
+  for (const owner of [108, 116]) write(owner, octal(0, 7));
+  write(124, octal(size, 11));
+  write(136, octal(Math.floor(Date.now() / 1_000), 11));
+  write(156, "0");
+  write(257, "ustar\x0000");
+  // The checksum counts its own field as spaces.
+  write(148, " ".repeat(8));
+  write(148, `${octal(header.reduce((sum, byte) => sum + byte, 0), 6)}\x00`);
+  return header;
+}
