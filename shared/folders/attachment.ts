@@ -31,6 +31,8 @@ export interface Attachment {
   /** The users whose right, key or link it is. */
   readonly users?: readonly string[];
   readonly access?: Access;
+  /** Of a link to fixed files: the first few files and folders that were picked for it. */
+  readonly picks?: readonly string[];
   /** Of a right: the owner of the folder gave it, and no admin. */
   readonly isShared?: boolean | undefined;
 }

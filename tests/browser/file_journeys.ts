@@ -83,6 +83,16 @@ export async function taken(browser: Browser, base: string): Promise<void> {
     await page.getByRole("button", { name: "Replace it" }).click();
     await seen(page, "the answer", ".up", /stored, /);
     assert.equal(await read(), "other");
+
+    const requests: string[] = [];
+    page.on("request", (request) => requests.push(`${request.method()} ${request.url()}`));
+    await page.goto(`${base}/ui/files?prefix=batch%2F`);
+    await put(base, "batch/7.txt", new TextEncoder().encode("mine"));
+    const many = Array.from({ length: 40 }, (_, index) => ({ name: `${index}.txt`, text: "s" }));
+    await page.evaluate(`(${dropFiles})(${JSON.stringify(many)})`);
+    await seen(page, "the batch", "#uploads", /39 of 40 files.*batch\/7\.txt\s+a file with this/s);
+    assert.ok(requests.includes(`POST ${base}/api/uploads`), "small files share requests");
+    assert.equal(await (await fetch(`${base}/api/files/batch/7.txt`)).text(), "mine");
   });
 }
 
@@ -124,14 +134,14 @@ export async function sheets(browser: Browser, base: string): Promise<void> {
     await page.locator(sheet).waitFor({ state: "hidden" });
     await page.getByRole("link", { name: "Delete…" }).click();
     await page.getByRole("button", { name: "Delete", exact: true }).click();
-    await seen(page, "the offer", "main .notice", /moved\/renamed\.txt was deleted/);
+    await seen(page, "the offer", "main .notice", /^renamed\.txt was deleted/);
     assert.equal((await fetch(`${base}/api/files/moved/renamed.txt`)).status, 404);
     await shoot(page, "journey-deleted");
-    await page.getByRole("link", { name: "Open the trash" }).click();
+    await page.getByRole("link", { name: "Trash" }).click();
     await seen(page, "the deleted", "h1", /2 deleted files can be restored/);
     assert.deepEqual(await faults(page), [], "what was deleted");
     await page.getByRole("button", { name: "Restore moved/renamed.txt" }).click();
-    await seen(page, "the file again", "h1 + p", /^renamed\.txt (is safe|can be read)/);
+    await seen(page, "the file again", "main .notice", /^Restored 1 file/);
     assert.equal(await (await fetch(`${base}/api/files/moved/renamed.txt`)).text(), "mine");
     assert.deepEqual(errors, []);
   });
@@ -207,12 +217,10 @@ export async function selection(browser: Browser, base: string): Promise<void> {
     assert.equal(await page.locator(".is-picked .name").innerText(), "9.txt", "not its place");
     await shoot(page, "journey-selection");
     await page.keyboard.press("F2");
-    await page.waitForURL("**/ui/files/move");
-    await page.getByLabel("Name").fill("nine.txt");
-    await page.getByLabel("Folder").fill("many/moved");
-    assert.deepEqual(await faults(page), [], "moving");
-    await page.getByRole("button", { name: "Rename" }).click();
-    await seen(page, "the file elsewhere", ".table-files", /nine\.txt/);
+    await page.getByLabel("New name").waitFor();
+    await page.keyboard.type("nine\n");
+    await seen(page, "the new name", ".table-files", /nine\.txt/);
+    await moveByMenu(page);
     await page.getByRole("link", { name: "New folder…" }).click();
     await page.getByLabel("Name of the folder").fill("still empty");
     await page.getByRole("button", { name: "Create", exact: true }).click();
@@ -229,6 +237,24 @@ export async function selection(browser: Browser, base: string): Promise<void> {
     assert.equal((await fetch(`${base}/api/files/many/10.txt`)).status, 404);
     assert.deepEqual(errors, []);
   });
+}
+
+async function moveByMenu(page: Page): Promise<void> {
+  await page.getByRole("link", { name: "Actions for nine.txt" }).click();
+  await page.locator("#row-menu").waitFor();
+  assert.deepEqual(await faults(page), [], "the menu");
+  await page.locator("#row-menu").getByRole("button", { name: "Move…" }).click();
+  await seen(page, "the picker", "#picker h2", /^many$/);
+  await page.getByRole("button", { name: "in", exact: true }).click();
+  await seen(page, "a folder", "#picker h2", /^in$/);
+  await page.getByLabel("Name of a new folder").fill("deep");
+  await page.keyboard.press("Enter");
+  await seen(page, "the new folder", "#picker h2", /^deep$/);
+  assert.deepEqual(await faults(page), [], "moving");
+  await page.getByRole("button", { name: "Move here" }).click();
+  await seen(page, "the file elsewhere", "main", /deep\n.*nine\.txt/s);
+  await page.getByRole("button", { name: "Undo" }).click();
+  await seen(page, "the file back", "main", /1 file was moved back.*nine\.txt/s);
 }
 
 /** A folder of pictures shows them, small and then large. */

@@ -68,7 +68,7 @@ Deno.test("a folder is shared, found and left by forms, and says who can reach i
       ask("POST /ui/sharing", { body: new URLSearchParams({ name: "anna/trip/", ...fields }) });
     await anna("PUT /api/files/anna/trip/a.txt", { body: "a" });
     assert.equal((await send(anna, { holder: "user:carl", access: "read" })).status, 303);
-    assert.match(await wordsOn(carl, "/ui/shared"), /trip anna read only 1 B/);
+    assert.match(await wordsOn(carl, "/ui/shared"), /trip new anna read only 1 B/);
     const shown = await wordsOn(carl, "/ui/files?prefix=anna/trip/");
     assert.match(shown, /You have read-only access\. Also accessible to anna/);
     await link(carl, { kind: "folder", names: ["anna/trip/"] });

@@ -367,9 +367,9 @@ const labelWays = {
   "rename by the command line": ({ run }) => run("mv", "site/a", "site/b"),
   "restore by REST": ({ send, cid }) => send(`PUT /api/files/site/a?from=${cid}`),
   "restore of the whole trash": ({ send }) => send("POST /api/trash?prefix=site/"),
-  "restore by the dashboard": ({ send, cid }) =>
-    send("POST /ui/file/undelete", {
-      body: new URLSearchParams({ name: "site/a", cid, replicas: "1" }),
+  "restore by the dashboard": ({ send }) =>
+    send("POST /ui/trash/restore", {
+      body: new URLSearchParams({ selected: "1", pick: "site/a" }),
     }),
   "restore by the command line": ({ run }) => run("restore", "site/a"),
 };

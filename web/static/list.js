@@ -73,11 +73,19 @@
     if (picked.size > 0 && button instanceof HTMLButtonElement) button.click();
   }
 
+  /** Renames the row with the focus, or the selected one. Several can only be moved. */
+  function rename() {
+    if (picked.size > 1 || form()?.querySelector("[data-order=move]") === null) return give("move");
+    const box = rowOf(document.activeElement)?.querySelector("input[form=picked]") ??
+      boxes().find(({ checked }) => checked);
+    box?.dispatchEvent(new CustomEvent("skyring-rename", { bubbles: true }));
+  }
+
   addEventListener("keydown", (event) => {
     if (form() === null || event.ctrlKey || event.metaKey || event.altKey) return;
     const at = event.target instanceof Element ? event.target : null;
     const types = at?.matches("input:not([type=checkbox]), textarea, select") === true;
-    if (types || document.querySelector("dialog[open]") !== null) return;
+    if (types || document.querySelector("dialog[open], :popover-open") !== null) return;
     const isInList = rowOf(document.activeElement) !== null;
     const grid = document.getElementById("photos");
     const columns = grid ? getComputedStyle(grid).gridTemplateColumns.split(" ").length : 1;
@@ -85,7 +93,7 @@
       go(event.key === "ArrowDown" ? columns : -columns);
     } else if (grid && isInList && (event.key === "ArrowRight" || event.key === "ArrowLeft")) {
       go(event.key === "ArrowRight" ? 1 : -1);
-    } else if (event.key === "F2") give("move");
+    } else if (event.key === "F2") rename();
     else if (event.key === "Delete") give("delete");
     else if (event.key === " " && isInList && at?.matches("a")) {
       const box = rowOf(at)?.querySelector("input[form=picked]");

@@ -49,10 +49,12 @@
   /** Answers many events at once with one request. */
   function changed() {
     if (pending !== 0 || document.hidden) return;
+    // Listing a folder again and again would slow down an upload into it.
+    const waitMs = document.querySelector("#uploads[data-busy]") === null ? 300 : 2_000;
     pending = setTimeout(() => {
       pending = 0;
       refresh();
-    }, 300);
+    }, waitMs);
   }
   function refresh() {
     live()?.dispatchEvent(new CustomEvent("pool-changed"));

@@ -1,18 +1,20 @@
-// Shows times in the visitor's time zone. The server does not know that zone, and writes UTC in the
-// one form of exactTime(). So this finds times wherever a page has them, also inside of messages.
+// Shows times in the visitor's time zone. The server does not know that zone, and writes UTC in two
+// forms: that of exactTime(), and a numeric one in messages that the command line shows, too.
 
 (() => {
   const months = "Jan Feb Mar Apr May Jun Jul Aug Sep Oct Nov Dec".split(" ");
   const exact = /\b(\d\d?) ([A-Z][a-z]{2}) (\d{4}), (\d\d):(\d\d):(\d\d) UTC\b(?![+-])/g;
+  const numeric = /\b(\d{4}-\d\d-\d\d) (\d\d:\d\d:\d\d) UTC\b/g;
   const clock = new Intl.DateTimeFormat("en-GB", { timeStyle: "long" });
   /** @param {Date} date */
   const dayOf = (date) => `${date.getDate()} ${months[date.getMonth()]} ${date.getFullYear()}`;
+  /** @param {Date} date */
+  const timeOf = (date) => `${dayOf(date)}, ${clock.format(date)}`;
   /** @param {string} text */
   const local = (text) =>
-    text.replace(exact, (_, day, month, year, ...time) => {
-      const date = new Date(Date.UTC(year, months.indexOf(month), day, ...time.slice(0, 3)));
-      return `${dayOf(date)}, ${clock.format(date)}`;
-    });
+    text.replace(exact, (_, day, month, year, ...time) => (
+      timeOf(new Date(Date.UTC(year, months.indexOf(month), day, ...time.slice(0, 3))))
+    )).replace(numeric, (_, day, time) => timeOf(new Date(`${day}T${time}Z`)));
 
   function show() {
     const texts = document.createTreeWalker(document.body, NodeFilter.SHOW_TEXT);

@@ -17,6 +17,8 @@
   );
   // HTTP/1.1 has six connections. Events, thumbnails and polls each need one of them.
   const [atOnce, smallAtOnce] = [2, /^h[23]/.test(loaded?.nextHopProtocol ?? "") ? 8 : 3];
+  /** Of many files, the smallest go in batches (upload_batches.ts). Four batches can run at once. */
+  const [batchedBytes, batchedAtOnce] = [256 * 1_024, 256];
   /** With more uploads than this, stored ones are not listed. */
   const listedMax = 8;
   /** Further uploads that need an answer get it from the buttons for all. */
@@ -43,6 +45,8 @@
   let firstWaiting = 0;
   /** @type {Set<Upload>} */
   const running = new Set();
+  /** Those of them that have requests of their own. @type {Set<Upload>} */
+  const runningAlone = new Set();
   let showing = 0;
   let startedAt = 0;
   /** Bytes that were sent before that. */
@@ -187,9 +191,13 @@
     for (; firstWaiting < uploads.length; firstWaiting++) {
       const upload = uploads[firstWaiting];
       if (upload?.state !== "waiting") continue;
-      const isSmall = [upload, ...running].every(({ file }) => file.size <= smallBytes);
-      if (running.size >= (isSmall ? smallAtOnce : atOnce)) break;
-      send(upload);
+      const isBatched = uploads.length > listedMax && upload.file.size <= batchedBytes;
+      const isSmall = [upload, ...runningAlone].every(({ file }) => file.size <= smallBytes);
+      const isFull = isBatched
+        ? running.size >= batchedAtOnce
+        : runningAlone.size >= (isSmall ? smallAtOnce : atOnce);
+      if (isFull) break;
+      send(upload, isBatched);
     }
     if (isBusy() && total !== undefined) showSoon();
     else showTotal();
@@ -223,14 +231,15 @@
     return made;
   }
 
-  /** @param {Upload} upload */
-  function send(upload) {
+  /** @param {Upload} upload @param {boolean} isBatched */
+  function send(upload, isBatched) {
     upload.state = "sending";
     running.add(upload);
+    if (!isBatched) runningAlone.add(upload);
     lineOf(upload).bar.hidden = false;
     const request = new AbortController();
     upload.request = request;
-    if (!lineOf(upload).row.isConnected) list?.append(lineOf(upload).row);
+    if (!isBatched && !lineOf(upload).row.isConnected) list?.append(lineOf(upload).row);
     // Several have one button for all.
     if (uploads.length === 1) lineOf(upload).acts.append(button("Cancel", () => cancel([upload])));
     const { file } = upload;
@@ -239,6 +248,7 @@
     sendFile({
       file,
       name,
+      isBatched,
       wholePath: `/api/files/${name.split("/").map(encodeURIComponent).join("/")}`,
       partsPath: "/api/parts",
       query: { mtime: String(file.lastModified) },
@@ -269,7 +279,8 @@
   function finish(upload, { status, json: answer }) {
     lineOf(upload).bar.classList.remove("waits");
     running.delete(upload);
-    if (upload.state === "cancelled") return;
+    runningAlone.delete(upload);
+    if (upload.state === "cancelled") return start();
     lineOf(upload).acts.replaceChildren();
     if (status === 200 || status === 201) {
       upload.state = "stored";
@@ -305,7 +316,7 @@
     if (hidesRow) {
       lineOf(upload).row.remove();
       delete upload.line;
-    }
+    } else if (!lineOf(upload).row.isConnected) list?.append(lineOf(upload).row);
     delete upload.request;
     start();
     // As the event of the node, which not every page gets.

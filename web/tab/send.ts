@@ -6,6 +6,7 @@ import { SkyringError } from "../../shared/base/errors.ts";
 import { connect } from "../client/connection.ts";
 import { PartUploads } from "../client/part_uploads.ts";
 import { bodyOf } from "../client/sent_body.ts";
+import { UploadBatches } from "../client/upload_batches.ts";
 
 /** One file, and where it goes. */
 interface Sending {
@@ -19,6 +20,8 @@ interface Sending {
   readonly headers: Readonly<Record<string, string>>;
   /** The same name, size and key resume an upload. */
   readonly key: string;
+  /** Sends a small file in one request with others. Cancelling does not stop that request. */
+  readonly isBatched?: boolean;
   /** Cancels the upload, and deletes its parts. */
   readonly signal: AbortSignal;
   readonly onSent: (bytes: number) => void;
@@ -47,14 +50,27 @@ const patienceMs = 300_000;
 
 const connection = connect([location.origin], {});
 const uploads = new PartUploads(connection);
+const batches = new UploadBatches(connection);
 
-const sendFile: SendFile = async ({ file, wholePath, onSent, ...sending }) => {
-  const { query, headers, signal } = sending;
+const sendFile: SendFile = async ({ file, wholePath, onSent, isBatched, ...sending }) => {
+  const { name, query, headers, signal } = sending;
   const onProgress = ({ done }: { readonly done: number }) => onSent(done);
   const path = `${wholePath}?${new URLSearchParams(query)}`;
   const whole = { headers, signal, onSent: onProgress, patienceMs: 0 };
+  const sendBatched = async () => {
+    const bytes = new Uint8Array(await file.arrayBuffer());
+    signal.throwIfAborted();
+    return await batches.add({
+      name,
+      query,
+      headers,
+      bytes,
+      sendAlone: async (ask) =>
+        (await connection.askJson("PUT", path, { ...whole, ...ask, body: bodyOf(file) })).value,
+    });
+  };
   try {
-    const json = await uploads.put({
+    const json = isBatched ? await sendBatched() : await uploads.put({
       ...sending,
       body: bodyOf(file),
       partBytes: undefined,

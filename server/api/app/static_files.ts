@@ -9,6 +9,7 @@ import icon from "../../../web/static/icon.svg" with { type: "text" };
 import list from "../../../web/static/list.js" with { type: "text" };
 import live from "../../../web/static/live.js" with { type: "text" };
 import photos from "../../../web/static/photos.js" with { type: "text" };
+import rowMenu from "../../../web/static/row_menu.js" with { type: "text" };
 import seed from "../../../web/static/seed.js" with { type: "text" };
 import slider from "../../../web/static/slider.js" with { type: "text" };
 import times from "../../../web/static/times.js" with { type: "text" };
@@ -39,7 +40,7 @@ const assets: ReadonlyMap<string, Asset> = new Map([
   [
     "files.js",
     asset(
-      [find, list, senderScript(), upload, photos, seed, slider, times, visit].join("\n"),
+      [find, list, rowMenu, senderScript(), upload, photos, seed, slider, times, visit].join("\n"),
       script,
     ),
   ],

@@ -9,7 +9,6 @@ import { type Cid } from "../../../shared/base/ids.ts";
 import { parseForm } from "../../../shared/policies/form.ts";
 import { FilePage } from "../../../web/pages/files/file.tsx";
 import { NodesPage } from "../../../web/pages/pool/nodes.tsx";
-import { filesHref } from "../../../web/pages/files/file_list.tsx";
 import { fileHref, folderOf } from "../../../web/pages/base/words.ts";
 import { ShareBox } from "../../../web/pages/files/share_box.tsx";
 import { transferFile } from "../../engine/bulk/file_transfer.ts";
@@ -93,8 +92,9 @@ function routeFileForms(app: App, ui: Ui): void {
     return fileHref(name);
   });
   deed("/ui/file/delete", async ({ name, cid, signal }) => {
+    const since = String(ui.services.now());
     await pool.remove(name, { condition: { kind: "matches", cids: [cid] }, signal });
-    return filesHref({ prefix: folderOf(name) });
+    return `/ui/files?${new URLSearchParams({ prefix: folderOf(name), deleted: name, since })}`;
   });
 }
 

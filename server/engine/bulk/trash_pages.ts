@@ -2,13 +2,15 @@
 // runs all of them.
 
 import { hasCode, SkyringError } from "../../../shared/base/errors.ts";
+import { waitFor } from "../../../shared/peer/wait.ts";
+import { trashFilter, type TrashSelection } from "../../../shared/files/trash_level.ts";
 import { assertNoFailure, newTally } from "../../../shared/files/tally.ts";
 import type { DeletedFile, Pool, TrashCursor } from "../files/pool.ts";
 import { nameTaken } from "./file_transfer.ts";
 import { changeEach, type Work } from "./work.ts";
 
 /** What to do with which page. */
-export interface TrashPageChange {
+export interface TrashPageChange extends TrashSelection {
   readonly kind: "restore" | "purge";
   readonly prefix: string;
   readonly after?: TrashCursor | undefined;
@@ -33,7 +35,7 @@ interface TrashPageResult {
  */
 export async function changeTrashPage(
   work: Pick<Work, "pool" | "tally" | "signal" | "pageSize" | "retry">,
-  { kind, prefix, after, onTaken }: TrashPageChange,
+  { kind, prefix, after, onTaken, ...selection }: TrashPageChange,
 ): Promise<TrashCursor | null> {
   const { pool, tally, signal, pageSize: limit } = work;
   const { items, next } = await pool.deleted({ prefix, limit, after, fresh: true });
@@ -50,7 +52,8 @@ export async function changeTrashPage(
       return false;
     }
   };
-  const due = items.filter(({ deletedAt }) => deletedAt <= tally.begunAt);
+  const due = items.filter(trashFilter(selection))
+    .filter(({ deletedAt }) => deletedAt <= tally.begunAt);
   await changeEach(work, due, async (file) => {
     if (kind === "restore" && !await restore(file)) return;
     if (kind === "purge" && await pool.giveUp(file.name, file.deletedAt) === "held") {
@@ -83,6 +86,22 @@ export async function changeOnePage(
   assertNoFailure(tally.failures);
   const { files, bytes, held } = tally;
   return { files, bytes, taken, ...held > 0 && { held }, next };
+}
+
+/** The last deleted files below a prefix, about `limit` at most. @throws as Pool.deleted() */
+export async function readTrash(
+  pool: Pool,
+  { prefix, limit }: { readonly prefix: string; readonly limit: number },
+): Promise<{ readonly files: DeletedFile[]; readonly isWhole: boolean }> {
+  const files: DeletedFile[] = [];
+  let after: TrashCursor | undefined;
+  do {
+    const page = await pool.deleted({ prefix, limit: 1_000, after, fresh: true });
+    files.push(...page.items);
+    after = page.next ?? undefined;
+    await waitFor(0);
+  } while (after !== undefined && files.length < limit);
+  return { files, isWhole: after === undefined };
 }
 
 /** A cursor as text. */

@@ -157,5 +157,11 @@ function ofLink(
   }
   const folder = others.length === 0 && first.endsWith("/") ? first : link.folder;
   const what = link.files === 1 ? link.name : `${link.files} files`;
-  return [{ ...common, kind: "file-link", folder, text: `${name} shows ${what}` }];
+  return [{
+    ...common,
+    kind: "file-link",
+    folder,
+    picks: link.names,
+    text: `${name} shows ${what}`,
+  }];
 }

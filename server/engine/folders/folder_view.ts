@@ -7,7 +7,10 @@ import {
   type Attachment,
   isKnownTo,
   mayEnd,
+  topOf,
 } from "../../../shared/folders/attachment.ts";
+import { settingAttachments } from "../../../shared/folders/folder_settings.ts";
+import { bucketRecords } from "../../../shared/buckets/bucket_settings.ts";
 import { may, sees } from "../../../shared/people/rights.ts";
 import { assertMay } from "../people/guarded_pool.ts";
 import { attachmentsOf, type FolderPorts } from "./attachments.ts";
@@ -29,6 +32,20 @@ export async function knownAttachments(
     mayEndSome: may(caller, "write", folder) &&
       attachedWithin(all, folder).some((item) => item.kind !== "file-link" && mayEnd(caller, item)),
   };
+}
+
+/** The attachments that the caller may know, for a list of a folder that shows these subfolders. */
+export async function attachmentsOfRows(
+  ports: FolderPorts,
+  { folder, folders }: { readonly folder: string; readonly folders: readonly string[] },
+): Promise<Attachment[]> {
+  const all = await attachmentsOf(ports, { folder, isSure: false });
+  // That has the settings of one bucket only, and at the top each folder is a bucket.
+  for (const bucket of folder === "" ? folders.map(topOf) : []) {
+    const settings = await ports.own.peek(bucketRecords, bucket);
+    all.push(...settingAttachments(settings?.value ?? {}, bucket));
+  }
+  return all.filter((item) => isKnownTo(ports.caller, item));
 }
 
 /** An attachment as the API shows it: without the members of its group. */

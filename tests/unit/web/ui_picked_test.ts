@@ -112,9 +112,10 @@ Deno.test("a folder is made empty, is named like its parent's row, moves, and go
 
 Deno.test("a selection is copied, and no file is overwritten", async () => {
   const fixture = await fixtureWith(["a/1", "a/2", "b/a/1", "c.txt"]);
-  assert.match(await (await order(fixture, "copy", ["c.txt"])).text(), /value="c copy\.txt"/);
   const told = await (await order(fixture, "copy", ["a/", "c.txt"], { into: "b" })).text();
   assert.match(told, /2 files were copied\. a\/1 was not copied\./);
   assert.deepEqual(namesOf(fixture), ["a/1", "a/2", "b/a/1", "b/a/2", "b/c.txt", "c.txt"]);
   assert.equal(await (await fixture.ask("/api/files/b/a/1")).text(), "b/a/1");
+  await order(fixture, "copy", ["c.txt"], { into: "" });
+  assert.ok(namesOf(fixture).includes("c copy.txt"), "a copy in the same folder gets a free name");
 });

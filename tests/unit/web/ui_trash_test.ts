@@ -22,12 +22,9 @@ Deno.test("a deleted file comes back by one form, and never over a name taken si
   const fixture = createFixture();
   const cid = await put(fixture, "a/plan.txt", "first");
   assert.match(await (await fixture.ask("/ui/trash")).text(), /The trash is empty/);
-  await post(fixture, "/ui/file/delete", { name: "a/plan.txt", cid });
-  for (const path of ["/ui/trash", "/ui/part/files"]) {
-    const html = await (await fixture.ask(path)).text();
-    assert.match(html, /action="\/ui\/file\/undelete"/, path);
-    assert.ok(html.includes(cid), path);
-  }
+  const deleted = await post(fixture, "/ui/file/delete", { name: "a/plan.txt", cid });
+  const list = await (await fixture.ask(deleted.headers.get("location") ?? "")).text();
+  assert.match(list, /plan\.txt was deleted.*action="\/ui\/files\/revert"/s);
   // A name that ended because the file was renamed is not a deleted file.
   const renamed = { name: "b.txt", cid: await put(fixture, "b.txt", "b"), to: "c.txt" };
   assert.equal((await post(fixture, "/ui/file/rename", renamed)).status, 303);
@@ -36,17 +33,13 @@ Deno.test("a deleted file comes back by one form, and never over a name taken si
     /1 deleted file can be restored, 5 B/,
   );
   await put(fixture, "a/plan.txt", "second");
-  const fields = { name: "a/plan.txt", cid, replicas: "3" };
-  const taken = await post(fixture, "/ui/file/undelete", fields);
-  assert.ok([409, 412].includes(taken.status), String(taken.status));
+  const fields = { selected: "1", pick: "a/plan.txt" };
+  await post(fixture, "/ui/trash/restore", fields);
   assert.equal(await (await fixture.ask("/api/files/a/plan.txt")).text(), "second");
   await fixture.ask("/api/files/a/plan.txt", { method: "DELETE" });
-  const back = await post(fixture, "/ui/file/undelete", fields);
-  assert.deepEqual([back.status, back.headers.get("location")], [
-    303,
-    "/ui/file?name=a%2Fplan.txt",
-  ]);
-  assert.equal(await (await fixture.ask("/api/files/a/plan.txt")).text(), "first");
+  const back = await post(fixture, "/ui/trash/restore", fields);
+  assert.match(await back.text(), /Restored 1 file/);
+  assert.equal(await (await fixture.ask("/api/files/a/plan.txt")).text(), "second");
 });
 
 Deno.test("the trash restores a folder or is emptied by one form", async () => {

@@ -7,7 +7,13 @@ import type { ShareLink } from "../base/file_view.ts";
 import { Head, Live, Page, type PageProps } from "../base/frame.tsx";
 import { type FormOutcome, Outcome } from "../base/outcome.tsx";
 import { Section, Until } from "../base/picture.tsx";
-import { LinkCrowd, LinkDays, LinkPassword, ShareAddress } from "../files/share_box.tsx";
+import {
+  LinkCrowd,
+  LinkDays,
+  LinkPassword,
+  RevokeLink,
+  ShareAddress,
+} from "../files/share_box.tsx";
 import { Table } from "../base/table.tsx";
 import { counted, sizeOf } from "../base/words.ts";
 
@@ -125,9 +131,7 @@ function LinkTable({ view: { items, now, seesAll } }: { readonly view: LinksView
             <td class="num">
               <form method="post" action="/ui/links/end">
                 <input type="hidden" name="link" value={link.id} />
-                <button type="submit" class="btn btn-risk">
-                  Revoke this link<span class="sr">: {titleOf(link)}</span>
-                </button>
+                <RevokeLink title={titleOf(link)} />
               </form>
             </td>
           </tr>

@@ -26,6 +26,8 @@ export interface ContentView {
   /** Whether it has a text to show, whatever its name says. */
   readonly isText?: boolean;
   readonly isEditable?: boolean;
+  /** Whether it is in the age format, in which the client library encrypts. */
+  readonly isEncrypted?: boolean;
   /** The content as safe HTML. */
   readonly markdown?: string | undefined;
   /** The pictures before and after this one in its folder. */

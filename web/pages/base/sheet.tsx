@@ -38,3 +38,18 @@ export function Sheet(
     </dialog>
   );
 }
+
+/** A button in a table row that first shows a warning, and then the button that acts. */
+export function Confirm({ label, warning, children }: {
+  readonly label: Child;
+  readonly warning: string;
+  readonly children?: Child;
+}) {
+  return (
+    <details class="confirm">
+      <summary class="btn">{label}</summary>
+      <p>{warning}</p>
+      {children}
+    </details>
+  );
+}

@@ -3,6 +3,7 @@
 
 import { attachedWithin, attachmentLine, opensFolder } from "../../../shared/folders/attachment.ts";
 import { filesHref } from "./file_list.tsx";
+import { audienceOf, sharingHref } from "./share_mark.tsx";
 import type { AttachedView } from "./files_view.ts";
 import { Notice, Section } from "../base/picture.tsx";
 import { Table } from "../base/table.tsx";
@@ -11,11 +12,6 @@ import { capital, counted, listed, type People } from "../base/words.ts";
 /** A folder with thousands of links must not slow its page down. `skyring stat` has all. */
 const rowsMax = 50;
 const hiddenText = "This folder has more access or settings that only admins can see.";
-
-/** The page on which a folder is shared. */
-export function sharingHref(folder: string): string {
-  return `/ui/sharing?${new URLSearchParams({ name: folder })}`;
-}
 
 /** In one line, who besides the visitor and the admins reaches a whole folder. */
 export function Reach(
@@ -27,20 +23,7 @@ export function Reach(
   },
 ) {
   const all = attached.filter((item) => opensFolder(item) && folder.startsWith(item.folder));
-  const ids = (
-    ...kinds: string[]
-  ) => [...new Set(all.filter(({ kind }) => kinds.includes(kind)).map(({ id }) => id))];
-  const some = (count: number, noun: string) => count === 0 ? [] : [counted(count, noun)];
-  const users = ids("own-folder", "user-right").filter((name) => name !== user);
-  const named = users.length > 4 ? users.slice(0, 3) : users;
-  const others = [
-    ...ids("setting").map(() => "the public"),
-    ...named.map((name) => people.get(name) ?? name),
-    ...some(users.length - named.length, "more user"),
-    ...ids("group-right").map((name) => `the group ${name}`),
-    ...some(ids("link").length, "link"),
-    ...some(ids("stored-key", "derived-key").length, "access key"),
-  ];
+  const others = audienceOf(all, { people, user });
   const alone = user === undefined ? "Only admins can open it" : "Only you and admins can open it";
   const isPartlyOpen = attached.some((item) =>
     opensFolder(item) && !all.includes(item) && item.kind !== "user-key"

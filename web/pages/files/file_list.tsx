@@ -13,13 +13,14 @@ import {
 import { encodeName } from "../../../shared/base/name.ts";
 import { formatSize } from "../../../shared/base/units.ts";
 import { versionMarkOf } from "../../../shared/thumbnails/thumbnail_rules.ts";
-import type { FilesLook, FilesView } from "./files_view.ts";
+import { type FilesLook, type FilesView, pageRows } from "./files_view.ts";
 import { Icon, PhotoGrid, Tile } from "./photo_grid.tsx";
+import { ShareMark } from "./share_mark.tsx";
 import { holdersFor } from "./file_holders.ts";
 import { Picture, When } from "../base/picture.tsx";
 import type { FileRow } from "../base/pool_view.ts";
 import { type Column, Table } from "../base/table.tsx";
-import { authorText, baseOf, counted, fileHref } from "../base/words.ts";
+import { authorText, baseOf, counted, fileHref, folderOf, whole } from "../base/words.ts";
 
 /** The id of the form to which the boxes of all rows belong. */
 export const pickForm = "picked";
@@ -85,11 +86,12 @@ export function FileTable({ view }: { readonly view: FilesView }) {
       columns={[
         ["Select", "pick sr"],
         sorted("name", view),
+        ...view.shares.size > 0 ? ["Shared with"] : [],
         ...view.home === undefined ? ofBlocks : [],
         sorted("size", view),
         sorted("changed", view),
         "By",
-        ["Contents", "sr"],
+        ["Contents and actions", "sr"],
       ]}
     >
       {level?.folders.map((folder) => <Folder folder={folder} view={view} />)}
@@ -119,6 +121,7 @@ export function FileGrid({ view }: { readonly view: FilesView }) {
           <label class="pick">
             <Box name={prefix} />
           </label>
+          <ShareMark name={prefix} view={view} />
         </Tile>
       ))}
       {items.map(({ name, size, cid }) => {
@@ -133,6 +136,7 @@ export function FileGrid({ view }: { readonly view: FilesView }) {
             <label class="pick">
               <Box name={name} />
             </label>
+            <ShareMark name={name} view={view} />
           </Tile>
         );
       })}
@@ -181,6 +185,21 @@ export function ListTools(
   );
 }
 
+/** Links to the pages before and after the rows `from` to `to`; nothing if there is one page. */
+export function Pager({ from, to, total, hrefOf }:
+  & Readonly<Record<"from" | "to" | "total", number>>
+  & { readonly hrefOf: (from: number) => string }) {
+  if (from === 0 && to >= total) return null;
+  const before = hrefOf(Math.max(0, from - pageRows));
+  return (
+    <>
+      {from > 0 && <a class="btn" rel="prev" href={before}>Previous</a>}
+      <span>{whole(from + 1)} to {whole(to)} of {whole(total)}</span>
+      {to < total && <a class="btn" rel="next" href={hrefOf(to)}>Next</a>}
+    </>
+  );
+}
+
 /** A head cell that sorts by its column. */
 function sorted(order: LevelOrder, view: FilesView): Column {
   const { prefix, level, order: chosen } = view;
@@ -204,7 +223,8 @@ export function lookOf(text: string | null): FilesLook {
   return text === "list" || text === "grid" ? text : "";
 }
 
-function Box({ name }: { readonly name: string }) {
+/** The box that selects a row. */
+export function Box({ name }: { readonly name: string }) {
   return (
     <input type="checkbox" name="pick" value={name} form={pickForm} aria-label={`Select ${name}`} />
   );
@@ -216,6 +236,21 @@ function Pick({ name }: { readonly name: string }) {
       <Box name={name} />
     </td>
   );
+}
+
+function Shared({ name, view }: { readonly name: string; readonly view: FilesView }) {
+  if (view.shares.size === 0) return null;
+  return (
+    <td class="clip share-cell">
+      <ShareMark name={name} view={view} />
+    </td>
+  );
+}
+
+/** It leads to the row's actions. web/static/row_menu.js shows them as a menu. */
+function MenuLink({ name, view }: { readonly name: string; readonly view: FilesView }) {
+  const href = `/ui/files/menu?${new URLSearchParams({ name, folder: folderOf(view.prefix) })}`;
+  return <a class="row-more" href={href} aria-label={`Actions for ${baseOf(name)}`}>⋯</a>;
 }
 
 function Folder({ folder, view }: { readonly folder: FolderRow; readonly view: FilesView }) {
@@ -235,6 +270,7 @@ function Folder({ folder, view }: { readonly folder: FolderRow; readonly view: F
           {name}
         </a>
       </td>
+      <Shared name={prefix} view={view} />
       {view.home === undefined && (
         <>
           <td class="copy-cell">
@@ -244,7 +280,10 @@ function Folder({ folder, view }: { readonly folder: FolderRow; readonly view: F
         </>
       )}
       <Facts size={least + formatSize(bytes)} at={changedAt} by={by} view={view} />
-      <td class="num">{least + counted(files, "file")}</td>
+      <td class="num">
+        <span class="hide-s">{least + counted(files, "file")}</span>
+        <MenuLink name={prefix} view={view} />
+      </td>
     </tr>
   );
 }
@@ -300,6 +339,7 @@ function Row({ file, view, children }: {
           {file.name.slice(cut)}
         </a>
       </td>
+      <Shared name={file.name} view={view} />
       {children}
       <Facts
         size={formatSize(file.size)}
@@ -310,7 +350,12 @@ function Row({ file, view, children }: {
       <td class="num">
         {isAway
           ? <span class="is-risk tone">cannot be read now</span>
-          : <a href={downloadHref(file.name)} aria-label={`Download ${file.name}`}>Download</a>}
+          : (
+            <a class="hide-s" href={downloadHref(file.name)} aria-label={`Download ${file.name}`}>
+              Download
+            </a>
+          )}
+        <MenuLink name={file.name} view={view} />
       </td>
     </tr>
   );

@@ -10,32 +10,32 @@ import {
   Folders,
   folderTitle,
   ListTools,
+  Pager,
   pickForm,
 } from "./file_list.tsx";
-import { AttachedSection, Reach, sharingHref, StillAttached } from "./attachments.tsx";
+import { AttachedSection, Reach, StillAttached } from "./attachments.tsx";
+import { sharingHref } from "./share_mark.tsx";
 import { parentOf } from "../../../shared/folders/attachment.ts";
 import { newTextName } from "./edit.tsx";
 import { Drop } from "./drop.tsx";
-import { FileJobNotice } from "./job.tsx";
+import { FileJobNotice, UndoButton } from "./job.tsx";
 import { Head, Live, Page, pageOfName, type PageProps } from "../base/frame.tsx";
 import { EarlierTimes, HoldNotice } from "./times.tsx";
-import { UndeleteButton } from "./trash.tsx";
-import { Ago, Glyph, Notice } from "../base/picture.tsx";
+import { Notice } from "../base/picture.tsx";
 import type { ShareLink } from "../base/file_view.ts";
-import { type AttachedView, type FilesView, pageRows } from "./files_view.ts";
+import { type AttachedView, type FilesView } from "./files_view.ts";
 import { LinkDays, ShareAddress } from "./share_box.tsx";
 import { Sheet } from "../base/sheet.tsx";
-import { capital, counted, folderOf, whole } from "../base/words.ts";
+import { capital, counted, folderOf } from "../base/words.ts";
 import { replicasDefault } from "../../../shared/base/limits.ts";
-
-/** How long the list offers to restore a file that was just deleted. */
-const undoMs = 120_000;
 
 /** The whole page. */
 export function FilesPage(
-  { view, frame, told = null, share = null, left = null }: PageProps<FilesView> & {
+  { view, frame, told = null, undo, share = null, left = null }: PageProps<FilesView> & {
     /** What an order has just done. */
     readonly told?: string | null;
+    /** The form that reverses it. */
+    readonly undo?: string | undefined;
     /** What is still attached to the folders that it has deleted. */
     readonly left?: AttachedView | null;
     /** A new link to the files that were selected. */
@@ -64,6 +64,7 @@ export function FilesPage(
       {told !== null && (
         <Notice sign="seeding">
           <p role="status">{told}</p>
+          {undo !== undefined && <UndoButton undo={undo} />}
         </Notice>
       )}
       {left !== null && <StillAttached {...left} />}
@@ -190,7 +191,7 @@ function Picked({ view }: { readonly view: FilesView }) {
     >
       <input type="hidden" name="folder" value={folderOf(view.prefix)} />
       <span class="soft" data-picked aria-live="polite">What is selected:</span>
-      {mayChange && <button type="submit" class="btn" data-order="move">Move or rename…</button>}
+      {mayChange && <button type="submit" class="btn" data-order="move">Move…</button>}
       <button type="submit" class="btn" formaction="/ui/files/copy">Copy…</button>
       <span class="field-line">
         <button type="submit" class="btn" formaction="/ui/files/share">Share for</button>
@@ -218,7 +219,6 @@ export function FilesPart({ view }: { readonly view: FilesView }) {
     <>
       {view.holds.map((hold) => <HoldNotice hold={hold} />)}
       {view.jobs.map((job) => <FileJobNotice folder={folderOf(view.prefix)} job={job} />)}
-      {view.holds.length + view.jobs.length === 0 && <JustDeleted view={view} />}
       {items.length + (view.level?.rows ?? 0) === 0
         ? <NoFiles view={view} />
         : <FileList view={view} />}
@@ -259,16 +259,8 @@ function Places({ view }: { readonly view: FilesView }) {
     );
   }
   const to = from + level.folders.length + view.items.length;
-  if (from === 0 && to >= level.rows) return null;
-  const href = (place: number) =>
-    filesHref({ prefix, order, look, from: String(Math.max(0, place)) });
-  return (
-    <>
-      {from > 0 && <a class="btn" rel="prev" href={href(from - pageRows)}>Previous</a>}
-      <span>{whole(from + 1)} to {whole(to)} of {whole(level.rows)}</span>
-      {to < level.rows && <a class="btn" rel="next" href={href(to)}>Next</a>}
-    </>
-  );
+  const hrefOf = (place: number) => filesHref({ prefix, order, look, from: String(place) });
+  return <Pager from={from} to={to} total={level.rows} hrefOf={hrefOf} />;
 }
 
 function OtherSearches({ view: { prefix, query } }: { readonly view: FilesView }) {
@@ -278,24 +270,6 @@ function OtherSearches({ view: { prefix, query } }: { readonly view: FilesView }
       {prefix !== "" && <a href={filesHref({ q: query })}>Search all folders</a>}{" "}
       <a href={filesHref({ prefix })}>Clear the search</a>
     </>
-  );
-}
-
-/** Files that were just deleted, with a button that restores them. */
-function JustDeleted({ view }: { readonly view: FilesView }) {
-  const [last] = view.deleted;
-  if (last === undefined || view.now - last.deletedAt > undoMs) return null;
-  return (
-    <div class="notice notice-first">
-      <Glyph sign="leaving" tone="off" />
-      <p>
-        <b>{last.name} was deleted</b> <Ago at={last.deletedAt} now={view.now} />.
-      </p>
-      <div class="acts">
-        <a class="btn btn-bare" href="/ui/trash">Open the trash</a>
-        <UndeleteButton file={last} />
-      </div>
-    </div>
   );
 }
 

@@ -2,8 +2,9 @@
 
 import type { JobSnapshot } from "../../../shared/admin/job.ts";
 import type { FolderView } from "../../../shared/api/folder_answers.ts";
+import type { RowShares } from "../../../shared/folders/row_shares.ts";
 import type { FolderRow, LevelOrder } from "../../../shared/names/folder_level.ts";
-import type { DeletedRow, FileRow, ListView } from "../base/pool_view.ts";
+import type { FileRow, ListView } from "../base/pool_view.ts";
 import type { People } from "../base/words.ts";
 import type { Hold } from "../../../shared/undo/hold.ts";
 
@@ -43,8 +44,10 @@ export interface FilesView extends ListView<FileRow> {
   readonly from: number;
   /** Blocks of the pool with too few copies, and those of its weakest block; null: not counted. */
   readonly copies: { readonly short: number; readonly least: number } | null;
-  /** The files that were deleted last and can be restored. */
-  readonly deleted: readonly DeletedRow[];
+  /** What opens the rows to others, by the name of each such row. */
+  readonly shares: ReadonlyMap<string, RowShares>;
+  /** The visitor, if they are a user. */
+  readonly user: string | undefined;
   /** The mass changes that concern this folder. */
   readonly holds: readonly Hold[];
   /** The unfinished jobs that the visitor has started. */

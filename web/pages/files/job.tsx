@@ -10,6 +10,8 @@ import { filesHref } from "./file_list.tsx";
 export interface FileJobView {
   readonly folder: string;
   readonly job: JobSnapshot;
+  /** As for UndoButton. */
+  readonly undo?: string | undefined;
 }
 
 const titles: Readonly<Record<JobSnapshot["state"], string>> = {
@@ -21,13 +23,20 @@ const titles: Readonly<Record<JobSnapshot["state"], string>> = {
 };
 
 /** The address of a job's page. */
-export function fileJobHref(folder: string, id: string, path = "/ui/job"): string {
-  return `${path}?${new URLSearchParams({ folder, id })}`;
+export function fileJobHref(
+  folder: string,
+  id: string,
+  { path = "/ui/job", undo = "" } = {},
+): string {
+  return `${path}?${new URLSearchParams({ folder, id, ...undo && { undo } })}`;
 }
 
 /** The whole page. */
 export function FileJobPage({ view, frame }: PageProps<FileJobView>) {
-  const part = fileJobHref(view.folder, view.job.id, "/ui/part/job");
+  const part = fileJobHref(view.folder, view.job.id, {
+    path: "/ui/part/job",
+    undo: view.undo ?? "",
+  });
   return (
     <LivePage view={frame} title={capital(view.job.kind)} page="files" part={part} seconds={1}>
       <FileJobPart view={view} />
@@ -36,7 +45,7 @@ export function FileJobPage({ view, frame }: PageProps<FileJobView>) {
 }
 
 /** The part that a poll replaces. */
-export function FileJobPart({ view: { folder, job } }: { readonly view: FileJobView }) {
+export function FileJobPart({ view: { folder, job, undo } }: { readonly view: FileJobView }) {
   const { id, what, state, error, note } = job;
   const isRunning = !jobEnded(job);
   return (
@@ -52,7 +61,20 @@ export function FileJobPart({ view: { folder, job } }: { readonly view: FileJobV
         {isRunning && <button type="submit" class="btn">Cancel the job</button>}
         <a class="btn btn-main" href={filesHref({ prefix: folder })}>Open the folder</a>
       </form>
+      {state === "done" && undo !== undefined && <UndoButton undo={undo} />}
     </div>
+  );
+}
+
+/** Reverses a deletion or a move. `undo` has the fields of the form, encoded as a query. */
+export function UndoButton({ undo }: { readonly undo: string }) {
+  return (
+    <form method="post" action="/ui/files/revert">
+      {[...new URLSearchParams(undo)].map(([name, value]) => (
+        <input type="hidden" name={name} value={value} />
+      ))}
+      <button type="submit" class="btn">Undo</button>
+    </form>
   );
 }
 

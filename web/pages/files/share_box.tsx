@@ -6,6 +6,7 @@ import { crowdFileBytesMin } from "../../../shared/base/crowd_limits.ts";
 import { qrCharactersMax, qrCode } from "../../charts/qr_code.ts";
 import { holdersFor } from "./file_holders.ts";
 import type { ShareLink } from "../base/file_view.ts";
+import { Confirm } from "../base/sheet.tsx";
 import { Glyph, OnlyHere, Picture } from "../base/picture.tsx";
 import type { FileRow } from "../base/pool_view.ts";
 import { exactTime } from "../base/words.ts";
@@ -177,5 +178,15 @@ export function ShareState({ file, nodes, copiesKnown, isMember }: SharedFile) {
       <Glyph sign="fetching" />
       {least === 0 ? "Not readable yet" : "The link works"}; {least} of {due} {nouns} so far
     </p>
+  );
+}
+
+/** The button of a form that revokes a link. It asks first, because that cannot be undone. */
+export function RevokeLink({ title }: { readonly title: string }) {
+  const about = <span class="sr">: {title}</span>;
+  return (
+    <Confirm label={<>Revoke…{about}</>} warning="The link stops working permanently.">
+      <button type="submit" class="btn btn-risk">Revoke this link{about}</button>
+    </Confirm>
   );
 }

@@ -10,7 +10,8 @@ import { type FormOutcome, Outcome } from "../base/outcome.tsx";
 import { Section } from "../base/picture.tsx";
 import { Table } from "../base/table.tsx";
 import { capital, counted, type People } from "../base/words.ts";
-import { sharingHref } from "./attachments.tsx";
+import { RevokeLink } from "./share_box.tsx";
+import { sharingHref } from "./share_mark.tsx";
 import { filesHref, Folders, folderTitle } from "./file_list.tsx";
 
 /** Something that opens the folder, and whether the visitor can end it. */
@@ -143,10 +144,14 @@ function Row({ way, view: { folder, people }, user }: {
               name="holder"
               value={isLink ? id : `${isUser ? "user" : "group"}:${id}`}
             />
-            <button type="submit" class="btn btn-risk" name="access" value="none">
-              {isUser && id === user ? "Leave" : "End"}
-              <span class="sr">: {text}</span>
-            </button>
+            {isLink
+              ? <RevokeLink title={text} />
+              : (
+                <button type="submit" class="btn btn-risk" name="access" value="none">
+                  {isUser && id === user ? "Leave" : "End"}
+                  <span class="sr">: {text}</span>
+                </button>
+              )}
           </form>
         )}
       </td>

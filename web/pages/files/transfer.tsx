@@ -1,10 +1,35 @@
-// Asks where to move or copy the selected files, and under which name if there is only one.
+// The folder picker for moving or copying the selected files. Each step is a form, because the
+// selection may be too long for an address. With script, htmx replaces only the picker.
 
+import type { Child } from "hono/jsx";
 import { Lines } from "./attachments.tsx";
-import { copyName } from "./file_sheets.tsx";
-import { type FrameView, Page } from "../base/frame.tsx";
-import { Notice } from "../base/picture.tsx";
+import { filesHref, folderTitle } from "./file_list.tsx";
+import { Icon } from "./photo_grid.tsx";
+import { Page, pageOfName, type PageProps } from "../base/frame.tsx";
+import { Notice, Refusal } from "../base/picture.tsx";
 import { baseOf, capital, counted } from "../base/words.ts";
+
+/** A selection. A pick that ends with a slash is a folder. */
+interface Selection {
+  readonly picks: readonly string[];
+  /** The folder that the list showed, with its slash, or "". */
+  readonly folder: string;
+}
+
+export interface PickerView extends Selection {
+  readonly kind: "move" | "copy";
+  /** The open folder, with its slash, or "". */
+  readonly open: string;
+  /** The writable folders above it, the outermost first. The top level is always among them. */
+  readonly above: readonly string[];
+  /** The writable folders in it. */
+  readonly below: readonly string[];
+  /** Whether the selection can go into the open folder. */
+  readonly isTarget: boolean;
+  /** Whether the visitor can create a folder in it. */
+  readonly mayCreate: boolean;
+  readonly refusal: string | null;
+}
 
 /** The target of a move that needs a confirmation, and why it does. */
 interface Asked {
@@ -15,72 +40,89 @@ interface Asked {
 
 const namesShownMax = 12;
 
-/** The whole page. A pick that ends with a slash is a folder. */
-export function TransferPage(
-  { kind, picks, folder, frame, asked }: {
-    readonly kind: "move" | "copy";
-    readonly picks: readonly string[];
-    /** The folder that the list showed, with its slash, or "". */
-    readonly folder: string;
-    readonly frame: FrameView;
-    readonly asked?: Asked;
-  },
-) {
-  const [only = ""] = picks;
-  const isOne = picks.length === 1;
-  const back = `/ui/files${folder === "" ? "" : `?${new URLSearchParams({ prefix: folder })}`}`;
-  if (asked !== undefined) {
-    return (
-      <Page view={frame} title="Move" page="files">
-        <Confirmation picks={picks} back={back} {...asked} />
-      </Page>
-    );
-  }
-  const isCopy = kind === "copy";
-  const verb = isCopy ? "Copy" : isOne ? "Move or rename" : "Move";
-  const copy = only.endsWith("/") ? `${baseOf(only)} copy` : copyName(baseOf(only));
+/** The whole page. */
+export function TransferPage({ view, frame }: PageProps<PickerView>) {
+  const { kind, picks, folder } = view;
+  const what = picks.length === 1 ? baseOf(picks[0] ?? "") : counted(picks.length, "item");
   return (
-    <Page view={frame} title={capital(kind)} page="files">
-      <form method="post" action={`/ui/files/${kind}`} class="order stack">
-        <h1>{verb} {isOne ? only : counted(picks.length, "item")}.</h1>
+    <Page view={frame} title={capital(kind)} page={pageOfName(folder, frame)}>
+      <form method="post" action={`/ui/files/${kind}`} class="stack transfer">
+        <h1>{capital(kind)} {what} to…</h1>
         <input type="hidden" name="folder" value={folder} />
         {picks.map((pick) => <input type="hidden" name="pick" value={pick} />)}
-        {!isOne && <PickedNames picks={picks} />}
-        {isOne && (
-          <label class="field">
-            <span>Name</span>
-            <input
-              class="input"
-              name="as"
-              value={isCopy ? copy : baseOf(only)}
-              required
-              autofocus
-            />
-          </label>
-        )}
-        <label class="field">
-          <span>Folder</span>
-          <input
-            class="input"
-            name="into"
-            value={folder.replace(/\/$/, "")}
-            placeholder="none"
-            autofocus={!isOne}
-          />
-        </label>
+        {picks.length > 1 && <PickedNames picks={picks} />}
+        <Picker view={view} home={frame.user?.home} />
         <p class="caption">
-          The folder is created if it does not exist. No file is replaced.
-          {isCopy
+          No file is replaced.
+          {kind === "copy"
             ? " Permissions, links and earlier versions are not copied."
             : picks.some((pick) => pick.endsWith("/")) &&
               " Permissions, keys, links and settings move with a folder."}
         </p>
-        <div class="acts">
-          <a class="btn" href={back}>Cancel</a>
-          <button type="submit" class="btn btn-main">{isOne && !isCopy ? "Rename" : verb}</button>
-        </div>
       </form>
     </Page>
+  );
+}
+
+function Picker({ view, home }: { readonly view: PickerView; readonly home: string | undefined }) {
+  const { kind, open, above, below } = view;
+  const stepTo = (query: Record<string, string>) => {
+    const address = `/ui/files/${kind}?${new URLSearchParams(query)}`;
+    const swap = { "hx-select": "#picker", "hx-target": "#picker", "hx-swap": "outerHTML" };
+    return { formaction: address, "hx-post": address, ...swap };
+  };
+  const button = (folder: string, children: Child) => (
+    <button type="submit" {...stepTo({ open: folder })}>{children}</button>
+  );
+  const create = stepTo({ open, create: "1" });
+  return (
+    <div id="picker" class="picker">
+      {/* Enter in the text field presses the first button of the form. */}
+      {view.mayCreate && <button type="submit" {...create} hidden></button>}
+      <Refusal text={view.refusal} />
+      <div class="picker-path">
+        {above.map((folder) => <>{button(folder, folderTitle(folder, home))} /</>)}
+        <h2 tabindex={-1} autofocus>{folderTitle(open, home)}</h2>
+      </div>
+      <ul class="picker-list">
+        {below.map((folder) => (
+          <li>
+            {button(
+              folder,
+              <>
+                <Icon name={folder} />
+                {folder === home ? "My files" : folder.slice(open.length, -1)}
+              </>,
+            )}
+          </li>
+        ))}
+        {below.length === 0 && <li class="quiet">No folders here.</li>}
+      </ul>
+      {view.mayCreate && (
+        <div class="url">
+          <input
+            class="input"
+            name="newFolder"
+            aria-label="Name of a new folder"
+            placeholder="New folder"
+            autocomplete="off"
+          />
+          <button type="submit" class="btn" {...create}>Create folder</button>
+        </div>
+      )}
+      <div class="acts">
+        <button
+          type="submit"
+          class="btn btn-main"
+          name="into"
+          value={open}
+          disabled={!view.isTarget}
+        >
+          {capital(kind)} here
+        </button>
+        <a class="btn" href={filesHref({ prefix: view.folder })}>Cancel</a>
+      </div>
+    </div>
   );
 }
 
@@ -88,19 +130,22 @@ function PickedNames({ picks }: { readonly picks: readonly string[] }) {
   const hidden = picks.length - namesShownMax;
   return (
     <ul class="caption">
-      {picks.slice(0, namesShownMax).map((pick) => <li>{pick}</li>)}
+      {picks.slice(0, namesShownMax).map((pick) => <li>{baseOf(pick)}</li>)}
       {hidden > 0 && <li>and {counted(hidden, "other")}</li>}
     </ul>
   );
 }
 
 /** The target cannot be edited here, so the confirmation is for exactly these obstacles. */
-function Confirmation(
-  { picks, back, into, as, obstacles }: Asked & {
-    readonly picks: readonly string[];
-    readonly back: string;
-  },
-) {
+export function ConfirmMovePage({ view, frame }: PageProps<Selection & Asked>) {
+  return (
+    <Page view={frame} title="Move" page="files">
+      <Confirmation {...view} />
+    </Page>
+  );
+}
+
+function Confirmation({ picks, folder, into, as, obstacles }: Selection & Asked) {
   const what = picks.length === 1 ? picks[0] : counted(picks.length, "item");
   const target = [into, as ?? ""].filter((part) => part !== "").join("/");
   return (
@@ -119,7 +164,7 @@ function Confirmation(
         </div>
       </Notice>
       <div class="acts">
-        <a class="btn" href={back}>Cancel</a>
+        <a class="btn" href={filesHref({ prefix: folder })}>Cancel</a>
         <button type="submit" class="btn btn-risk">Move anyway</button>
       </div>
     </form>

@@ -1,139 +1,218 @@
-// The trash: deleted files, when they go for good, and how to restore one, a folder or all.
+// The trash by folder: who deleted what, and the forms that restore or purge a selection or all.
 
 import { formatSize } from "../../../shared/base/units.ts";
-import { Head, Live, Page, type PageProps } from "../base/frame.tsx";
-import { Ago, Notice } from "../base/picture.tsx";
+import type { TrashRow } from "../../../shared/files/trash_level.ts";
+import { Head, Page, type PageProps } from "../base/frame.tsx";
+import { Notice, When } from "../base/picture.tsx";
 import type { DeletedRow } from "../base/pool_view.ts";
-import { Sheet } from "../base/sheet.tsx";
+import { Confirm, Sheet } from "../base/sheet.tsx";
 import { Table } from "../base/table.tsx";
-import { counted, exactTime, sinceText } from "../base/words.ts";
+import { authorText, counted, exactTime, folderOf, sinceText, whole } from "../base/words.ts";
+import { Box, filesHref, folderTitle, Pager, pickForm } from "./file_list.tsx";
+import type { FilesView } from "./files_view.ts";
+import { Icon } from "./photo_grid.tsx";
 
-export interface TrashView {
-  readonly now: number;
+export interface TrashView extends Pick<FilesView, "now" | "query" | "from" | "home" | "people"> {
   /** Only names that begin with it are shown; "" shows all. */
   readonly prefix: string;
-  /** The last deleted first. */
-  readonly items: readonly DeletedRow[];
+  /** The rows of this page, and the number of those on all pages. */
+  readonly rows: readonly TrashRow<DeletedRow>[];
+  readonly rowCount: number;
+  /** How many files the rows are made of, if the trash has too many to read them all. */
+  readonly scanned: number | null;
   /** All deleted files with this prefix; bytes of their contents. */
   readonly total: { readonly files: number; readonly bytes: number };
-  /** What the last form did, or why it was refused. */
+  /** What the last form did. */
   readonly told: string | null;
+}
+
+/** The address of a folder, a search or a page of the trash. */
+export function trashHref(place: Partial<Record<"prefix" | "q" | "from", string>>): string {
+  return filesHref(place, "/ui/trash");
 }
 
 /** The whole page. */
 export function TrashPage({ view, frame }: PageProps<TrashView>) {
-  const { prefix, total } = view;
+  const { prefix, query, total, home } = view;
+  const folders = [...prefix.matchAll(/\//g)].map(({ index }) => prefix.slice(0, index + 1));
+  const isEmpty = total.files + view.rowCount === 0;
   return (
     <Page view={frame} title="Trash" page="files">
       <p class="crumbs">
-        <a href="/ui/files">Files</a> / <a href="/ui/trash">trash</a> / {prefix}
+        <a href="/ui/trash">Trash</a>
+        {folders.map((folder) => (
+          <>
+            {" / "}
+            <a href={trashHref({ prefix: folder })}>{folderTitle(folder, home)}</a>
+          </>
+        ))}
       </p>
       {view.told !== null && (
-        <Notice sign="leaving">
-          <p>
-            <b>{view.told}</b>
-          </p>
+        <Notice sign="seeding">
+          <p role="status">{view.told}</p>
         </Notice>
       )}
-      <Live part={`/ui/part/trash?${new URLSearchParams({ prefix })}`} seconds={30}>
-        <TrashPart view={view} />
-      </Live>
-      <Sheet
-        id="empty"
-        action="/ui/trash/empty"
-        title={`Delete ${counted(total.files, "file")} permanently?`}
-        says={`This frees up to ${formatSize(total.bytes)}. ` +
-          "Nobody can restore these files afterwards."}
-        given={{ prefix }}
-        deed="Delete permanently"
-        risky
-      />
+      {isEmpty
+        ? (
+          <div class="empty">
+            <h1>{prefix === "" ? "The trash is empty." : "This folder has no deleted files."}</h1>
+            <p>Deleted files stay here for some weeks.</p>
+            <a class="btn" href={filesHref({ prefix: prefix || home || "" })}>Back to the files</a>
+          </div>
+        )
+        : <Contents view={view} />}
+      {query === "" && (
+        <Sheet
+          id="empty"
+          action="/ui/trash/empty"
+          title={`Delete ${counted(total.files, "file")} permanently?`}
+          says={`This frees up to ${formatSize(total.bytes)}. ` +
+            "Nobody can restore these files afterwards."}
+          given={{ prefix }}
+          deed="Delete permanently"
+          risky
+        />
+      )}
     </Page>
   );
 }
 
-/** The part that a poll replaces. */
-export function TrashPart({ view }: { readonly view: TrashView }) {
-  const { items, total, now, prefix } = view;
-  if (items.length === 0) {
-    return (
-      <div class="empty">
-        <h1>{prefix === "" ? "The trash is empty." : `The trash has no file below ${prefix}.`}</h1>
-        <p>Deleted files stay here for some weeks.</p>
-        <a class="btn" href="/ui/files">All files</a>
-      </div>
-    );
-  }
-  const below = prefix === "" ? "" : ` below ${prefix}`;
+function Contents({ view }: { readonly view: TrashView }) {
+  const { prefix, query: q, total, rows, rowCount, from, scanned } = view;
   return (
     <>
       <Head
-        title={`${counted(total.files, "deleted file")}${below} can be restored, ` +
-          `${formatSize(total.bytes)}.`}
-        says={items.length < total.files
-          ? `The last ${counted(items.length, "file")} are shown.`
-          : undefined}
+        title={q === ""
+          ? `${counted(total.files, "deleted file")} can be restored, ${formatSize(total.bytes)}.`
+          : `${counted(rowCount, "result")} for “${q}” in the trash.`}
+        says={scanned === null
+          ? undefined
+          : `Only ${whole(scanned)} of the deleted files are listed. Open a folder to see more.`}
       >
-        <form class="acts" method="post" action="/ui/trash/restore">
-          <input type="hidden" name="prefix" value={prefix} />
-          <button type="submit" class="btn btn-main">Restore all</button>
-          <a class="btn btn-risk" href="#empty" data-sheet="empty">Empty…</a>
-        </form>
+        {q === "" && (
+          <form class="acts" method="post" action="/ui/trash/restore">
+            <input type="hidden" name="prefix" value={prefix} />
+            <button type="submit" class="btn">Restore all</button>
+            <a class="btn btn-risk" href="#empty" data-sheet="empty">Empty…</a>
+          </form>
+        )}
       </Head>
-      <Table
-        label="Deleted files"
-        look="table-stack table-act"
-        columns={[
-          "Name",
-          ["Size", "num"],
-          ["Deleted", "num"],
-          ["Expires in", "num hide-s"],
-          ["Action", "sr"],
-        ]}
-      >
-        {items.map((file) => (
-          <tr>
-            <td class="name clip" title={file.name}>
-              <TrashName name={file.name} shown={prefix} />
-            </td>
-            <td class="num">{formatSize(file.size)}</td>
-            <td class="num">
-              <Ago at={file.deletedAt} now={now} />
-              {file.deletedBy && ` by ${file.deletedBy}`}
-            </td>
-            <td class="num hide-s" title={exactTime(file.keptUntil)}>
-              {sinceText(file.keptUntil - now)}
-            </td>
-            <td class="num">
-              <UndeleteButton file={file} />
-            </td>
-          </tr>
-        ))}
-      </Table>
+      <search>
+        <form class="tools" action="/ui/trash">
+          <input type="hidden" name="prefix" value={prefix} />
+          <label class="grow">
+            <span class="sr">Words in the name</span>
+            <input
+              class="input"
+              type="search"
+              name="q"
+              value={q}
+              placeholder="Search the trash …"
+            />
+          </label>
+          <button type="submit" class="btn">Search</button>
+        </form>
+      </search>
+      <Selection view={view} />
+      {rows.length > 0 && (
+        <Table
+          label="Deleted files"
+          look="table-stack table-files"
+          columns={[
+            ["Select", "pick sr"],
+            "Name",
+            ["Size", "num"],
+            ["Deleted", "num"],
+            "By",
+            ["Expires in", "num hide-s"],
+            ["Action", "sr"],
+          ]}
+        >
+          {rows.map((row) => <Row row={row} view={view} />)}
+        </Table>
+      )}
+      <div class="acts block-s">
+        <Pager
+          from={from}
+          to={from + rows.length}
+          total={rowCount}
+          hrefOf={(place) => trashHref({ prefix, q, from: String(place) })}
+        />
+      </div>
     </>
   );
 }
 
-/** A name whose folder leads to the deleted files below it. */
-function TrashName({ name, shown }: { readonly name: string; readonly shown: string }) {
-  const folder = name.slice(0, name.lastIndexOf("/") + 1);
-  if (folder === "" || folder === shown) return <>{name}</>;
+/** The boxes of the rows belong to this form, as in the list of files. */
+function Selection({ view: { prefix, query } }: { readonly view: TrashView }) {
   return (
     <>
-      <a href={`/ui/trash?${new URLSearchParams({ prefix: folder })}`}>{folder}</a>
-      {name.slice(folder.length)}
+      <div class="list-tools needs-script">
+        <label class="pick check">
+          <input type="checkbox" id="pick-all" form={pickForm} />
+          Select this page
+        </label>
+      </div>
+      <form id={pickForm} class="tools picked" method="post" action="/ui/trash/restore">
+        <input type="hidden" name="prefix" value={prefix} />
+        <input type="hidden" name="q" value={query} />
+        <input type="hidden" name="selected" value="1" />
+        <span class="soft" data-picked aria-live="polite">What is selected:</span>
+        <button type="submit" class="btn btn-main">Restore</button>
+        <Confirm label="Delete permanently…" warning="Nobody can restore them afterwards.">
+          <button type="submit" class="btn btn-risk" formaction="/ui/trash/empty">
+            Delete the selection
+          </button>
+        </Confirm>
+      </form>
     </>
   );
 }
 
-/** Restores the file, unless another one has the name now. */
-export function UndeleteButton({ file }: { readonly file: DeletedRow }) {
+function Row({ row, view }: { readonly row: TrashRow<DeletedRow>; readonly view: TrashView }) {
+  const { name, file } = row;
+  const { home, people, now } = view;
+  const start = folderOf(view.prefix).length;
+  const isInHome = start === 0 && home !== undefined && name.startsWith(home);
+  const shown = isInHome ? name.replace(/^[^/]+/, "My files") : name.slice(start);
+  const deleters = [...row.deletedBy].map((by) => authorText(by, people)).join(", ");
   return (
-    <form method="post" action="/ui/file/undelete">
-      <input type="hidden" name="name" value={file.name} />
-      <input type="hidden" name="cid" value={file.cid} />
-      <input type="hidden" name="replicas" value={String(file.replicas)} />
-      <button type="submit" class="btn" aria-label={`Restore ${file.name}`}>Restore</button>
-    </form>
+    <tr>
+      <td class="pick">
+        <Box name={name} />
+      </td>
+      <td class="name clip" title={name}>
+        <Icon name={name} />
+        {file === undefined
+          ? <a class="folder" href={trashHref({ prefix: name })}>{shown.slice(0, -1)}</a>
+          : (
+            <>
+              {shown.slice(folderOf(shown).length)}{" "}
+              <span class="quiet">{folderOf(shown) && `in ${folderOf(shown).slice(0, -1)}`}</span>
+            </>
+          )}
+      </td>
+      <td class="num size-cell">
+        {file === undefined && `${counted(row.files, "file")}, `}
+        {formatSize(row.bytes)}
+      </td>
+      <td class="num date-cell">
+        <When at={row.deletedAt} now={now} />
+      </td>
+      <td class="clip by-cell" title={deleters}>{deleters}</td>
+      <td class="num hide-s" title={file && exactTime(file.keptUntil)}>
+        {file && sinceText(file.keptUntil - now)}
+      </td>
+      <td class="num">
+        <form method="post" action="/ui/trash/restore">
+          <input type="hidden" name="prefix" value={view.prefix} />
+          <input type="hidden" name="q" value={view.query} />
+          <input type="hidden" name="selected" value="1" />
+          <button type="submit" class="btn" name="pick" value={name} aria-label={`Restore ${name}`}>
+            Restore
+          </button>
+        </form>
+      </td>
+    </tr>
   );
 }

@@ -3,20 +3,34 @@
 import { undefinedIf } from "../../../../shared/base/errors.ts";
 import { FileGone, FilePage, FilePart } from "../../../../web/pages/files/file.tsx";
 import { FilesPage, FilesPart } from "../../../../web/pages/files/files.tsx";
+import { RowMenuPage } from "../../../../web/pages/files/row_menu.tsx";
+import { baseOf, folderOf } from "../../../../web/pages/base/words.ts";
+import { may } from "../../../../shared/people/rights.ts";
 import { ShareGone, ShareState } from "../../../../web/pages/files/share_box.tsx";
 import { queryInteger } from "../../http/requests.ts";
 import { type App, openTo } from "../../app/routes.ts";
-import { page, part, routeLive, type Ui } from "../base/page_routes.ts";
+import { page, part, type Ui } from "../base/page_routes.ts";
+import { undoOfDeletion } from "./undo_offers.ts";
+
+/** A list that is reloaded later, or opened from a bookmark, no longer reports the deletion. */
+const reportMsMax = 120_000;
 
 /** Adds both pages, and their live parts. */
 export function routeFilePages(app: App, ui: Ui): void {
   const { services, views, files } = ui;
-  routeLive(app, ui, {
-    path: "files",
-    access: "member",
-    read: files.list,
-    Page: FilesPage,
-    Part: FilesPart,
+  openTo(app, "member").get("/ui/files", async ({ req }) => {
+    const view = await files.list(req.raw);
+    const said = afterDeletion(new URL(req.url).searchParams, view.now);
+    return await page(ui, req.raw, (frame) => FilesPage({ view, frame, ...said }));
+  });
+  openTo(app, "member").get("/ui/part/files", async ({ req }) => {
+    return await part(req.raw, FilesPart({ view: await files.list(req.raw) }));
+  });
+  openTo(app, "member").get("/ui/files/menu", ({ req }) => {
+    const name = nameOf(req.raw);
+    const mayChange = may(services.caller, "write", name);
+    const view = { name, folder: req.query("folder") ?? "", mayChange };
+    return page(ui, req.raw, (frame) => RowMenuPage({ view, frame }));
   });
   openTo(app, "member").get("/ui/file", ({ req }) =>
     page(ui, req.raw, async (frame) => (
@@ -37,6 +51,14 @@ export function routeFilePages(app: App, ui: Ui): void {
     const isMember = services.caller.role !== "admin";
     return part(req.raw, ShareState({ file, nodes: views.members().size, copiesKnown, isMember }));
   });
+}
+
+/** A file's page leads to the list after it has deleted the file. */
+function afterDeletion(query: URLSearchParams, now: number): { told?: string; undo?: string } {
+  const [name, since] = [query.get("deleted"), Number(query.get("since"))];
+  if (name === null || !(now - since < reportMsMax)) return {};
+  const undo = undoOfDeletion({ folder: folderOf(name), names: [name], since });
+  return { told: `${baseOf(name)} was deleted.`, undo };
 }
 
 function nameOf(request: Request): string {

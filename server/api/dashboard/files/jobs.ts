@@ -18,12 +18,16 @@ const firstWaitMs = 1_500;
 /** So few files take longer only on a busy node. Their result says more than the job's page. */
 const [fewFilesMax, fewFilesWaitMs] = [200, 15_000];
 
+/** Proxies limit the length of an address. */
+const undoLengthMax = 1_500;
+
 /** Adds the routes. */
 export function routeFileJobs(app: App, ui: Ui): void {
   const { nodeActions: actions } = ui.services;
   const read = async ({ url }: Request): Promise<FileJobView> => {
     const query = new URL(url).searchParams;
-    return { folder: query.get("folder") ?? "", job: await actions.job(query.get("id") ?? "") };
+    const job = await actions.job(query.get("id") ?? "");
+    return { folder: query.get("folder") ?? "", job, undo: query.get("undo") ?? undefined };
   };
   routeLive(app, ui, { path: "job", access: "member", read, Page: FileJobPage, Part: FileJobPart });
   openTo(app, "member").post("/ui/job/cancel", async ({ req }) => {
@@ -39,8 +43,10 @@ export function routeFileJobs(app: App, ui: Ui): void {
 export async function runOrShowJob(
   { services: { operations, caller } }: Ui,
   operation: Operation,
-  { folder, answer }: {
+  { folder, answer, undo = "" }: {
     readonly folder: string;
+    /** The form that reverses the operation (undo_offers.ts). */
+    readonly undo?: string | undefined;
     readonly answer: (outcome: Outcome) => Promise<Response>;
   },
 ): Promise<Response> {
@@ -49,5 +55,6 @@ export async function runOrShowJob(
   if (!outcome.isDone && total <= fewFilesMax) {
     outcome = await operations.follow(caller, { id, waitMs: fewFilesWaitMs });
   }
-  return outcome.isDone ? await answer(outcome) : seeOther(fileJobHref(folder, id));
+  if (outcome.isDone) return await answer(outcome);
+  return seeOther(fileJobHref(folder, id, { undo: undo.length > undoLengthMax ? "" : undo }));
 }

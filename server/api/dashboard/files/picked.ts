@@ -6,7 +6,7 @@ import { allowed, checkName } from "../../../../shared/base/name.ts";
 import { FilesPage } from "../../../../web/pages/files/files.tsx";
 import type { ShareLink } from "../../../../web/pages/base/file_view.ts";
 import { filesHref } from "../../../../web/pages/files/file_list.tsx";
-import { TransferPage } from "../../../../web/pages/files/transfer.tsx";
+import { ConfirmMovePage, TransferPage } from "../../../../web/pages/files/transfer.tsx";
 import { baseOf, counted } from "../../../../web/pages/base/words.ts";
 import type { AttachedView } from "../../../../web/pages/files/files_view.ts";
 import { parentOf } from "../../../../shared/folders/attachment.ts";
@@ -22,10 +22,14 @@ import { formParts } from "../../http/form_parts.ts";
 import { readForm } from "../../app/form_fields.ts";
 import { seeOther, uiResponse } from "../../app/page_answer.ts";
 import { page, type Ui } from "../base/page_routes.ts";
+import { hasFolder } from "../../../engine/bulk/work.ts";
+import { copyName } from "../../../../web/pages/files/file_sheets.tsx";
+import { pickerView } from "./folder_picker.ts";
 import { runOrShowJob } from "./jobs.ts";
+import { revertingOperation, undoOfDeletion, undoOfMove } from "./undo_offers.ts";
 
-/** The names of a folder in which all is selected come back from the page "Move". */
-const picksBytesMax = 8 * 1_024 * 1_024;
+/** The names of a folder in which all is selected come back from the folder picker. */
+export const picksBytesMax = 8 * 1_024 * 1_024;
 
 /** The folder's page lists all that has moved with it. */
 const linesTold = 5;
@@ -54,7 +58,7 @@ export function routePicked(app: App, ui: Ui): void {
       request: req.raw,
     });
   });
-  const selected = "/ui/files/:order{move|copy|delete|archive|share}";
+  const selected = "/ui/files/:order{move|copy|delete|archive|share|revert}";
   openTo(app, "member").post(selected, async ({ req }) => {
     const fields = await readForm(req.raw, picksBytesMax);
     const picks = await picksOf(fields, ui.services.pool);
@@ -75,6 +79,8 @@ export function routePicked(app: App, ui: Ui): void {
         return await share(ui, order);
       case "delete":
         return await remove(ui, order);
+      case "revert":
+        return await revert(ui, order);
       default:
         return await transfer(ui, order, req.param("order") === "copy" ? "copy" : "move");
     }
@@ -122,55 +128,83 @@ interface Order {
 
 function remove(ui: Ui, order: Order): Promise<Response> {
   const { folder, picks: names } = order;
+  const undo = undoOfDeletion({ folder, names, since: ui.services.now() });
   const answer = (change: Outcome): Promise<Response> => {
-    const { attached = [], hasHidden = false } = change;
-    const rest = restWords(change, "deleted");
+    const { attached = [], hasHidden = false, files, failed } = change;
+    const isOne = names.length === 1 && files === 1 && !names[0]?.endsWith("/");
+    const what = isOne ? `${baseOf(names[0] ?? "")} was` : wasWords(change);
     return listAfter(ui, order, {
       folder,
       left: { attached, hasHidden },
-      // The list itself reports the deletion of a single file.
-      ...(change.files === 1 && rest === "" ? {} : {
-        told: `${wasWords(change)} deleted.${rest} The trash keeps deleted files for a while.`,
-      }),
+      told: `${what} deleted.${restWords(change, "deleted")}`,
+      ...(files > 0 || failed === 0) && { undo },
     });
   };
-  return runOrShowJob(ui, { kind: "delete", names }, { folder, answer });
+  return runOrShowJob(ui, { kind: "delete", names }, { folder, answer, undo });
 }
 
-/** Moves or copies the selection. Without a target, it returns the page that asks for one. */
+/** Moves or copies the selection. Without a target, it returns the folder picker. */
 async function transfer(ui: Ui, order: Order, kind: "move" | "copy"): Promise<Response> {
   const { fields, picks, folder, request } = order;
   const into = fields.get("into");
   if (into === null) {
+    const view = await pickerView(ui.services, { ...order, kind });
     return await page(ui, request, (frame) => (
-      TransferPage({ kind, picks, folder, frame: { ...frame, here: "/ui/files" } })
+      TransferPage({ view, frame: { ...frame, here: "/ui/files" } })
     ));
   }
   const target = into.normalize("NFC").replace(/^\/+|\/+$/g, "");
   const as = picks.length === 1 ? fields.get("as") : null;
-  const pairs = picks.map((from) => ({
-    from,
-    to: [target, as ?? baseOf(from)].filter((part) => part !== "").join("/"),
-  }));
-  // After a move by drag and drop, the page still shows the folder that the files came from.
+  const pairs = picks.map((from) => {
+    const to = [target, as ?? baseOf(from)].filter((part) => part !== "").join("/");
+    if (kind === "move" || to !== from.replace(/\/$/, "")) return { from, to };
+    return { from, to: from.endsWith("/") ? `${to} copy` : copyName(to) };
+  });
+  // After a rename, or a move by drag and drop, the page still shows the same folder.
   const shown = fields.has("stay") ? folder : target === "" ? "" : `${target}/`;
+  const isConfirmed = fields.has("confirm");
+  const undo = kind === "move" && !isConfirmed
+    ? await undoOfMove(ui, { folder, pairs })
+    : undefined;
+  const verb = kind === "copy" ? "copied" : fields.has("rename") ? "renamed" : "moved";
   const answer = (change: Outcome): Promise<Response> => {
-    const told = `${wasWords(change)} ${kind === "move" ? "moved" : "copied"}.` +
-      restWords(change, kind === "move" ? "moved" : "copied") +
+    const told = `${wasWords(change)} ${verb}.${restWords(change, verb)}` +
       sentence("Moved along", change.carried) + sentence("Removed", change.ended);
-    return listAfter(ui, order, { folder: shown, told });
+    return listAfter(ui, order, { folder: shown, told, ...change.failed === 0 && { undo } });
   };
-  const operation = { kind, pairs, onTaken: "keep", isConfirmed: fields.has("confirm") } as const;
+  if (pairs.every(({ from, to }) => from.replace(/\/$/, "") === to)) {
+    return await listAfter(ui, order, { folder: shown });
+  }
   try {
-    return await runOrShowJob(ui, operation, { folder: shown, answer });
+    const operation = { kind, pairs, onTaken: "keep", isConfirmed } as const;
+    return await runOrShowJob(ui, operation, { folder: shown, answer, undo });
   } catch (error) {
     const obstacles = hasCode(error, "conflict") ? error.data["obstacles"] : undefined;
     if (!Array.isArray(obstacles)) throw error;
-    const asked = { into: target, as, obstacles };
+    const view = { picks, folder, into: target, as, obstacles };
     const frame = { ...ui.views.frame(request), here: "/ui/files" };
-    const html = String(TransferPage({ kind, picks, folder, asked, frame }));
-    return uiResponse(html, { request, status: 409 });
+    return uiResponse(String(ConfirmMovePage({ view, frame })), { request, status: 409 });
   }
+}
+
+/** "Undo" after a deletion or a move. */
+function revert(ui: Ui, order: Order): Promise<Response> {
+  const { fields, folder, picks } = order;
+  const operation = revertingOperation(fields);
+  const verb = operation.kind === "move" ? "moved back" : "restored";
+  const answer = async (change: Outcome): Promise<Response> => {
+    // An empty folder does not go to the trash.
+    for (const pick of operation.kind === "move" ? [] : picks) {
+      if (!pick.endsWith("/") || await hasFolder(ui.services.pool, pick)) continue;
+      if (change.failed === 0) await keepFolder(pick.slice(0, -1), ui.services.pool);
+    }
+    const isNothing = change.files + change.failed === 0 && !picks.some((one) => one.endsWith("/"));
+    const told = isNothing
+      ? "There is nothing to undo."
+      : `${wasWords(change)} ${verb}.${restWords(change, verb)}`;
+    return await listAfter(ui, order, { folder, told });
+  };
+  return runOrShowJob(ui, operation, { folder, answer });
 }
 
 function sentence(label: string, lines: readonly string[] = []): string {
@@ -196,6 +230,7 @@ async function listAfter(
   { folder, ...said }: {
     readonly folder: string;
     readonly told?: string;
+    readonly undo?: string | undefined;
     readonly left?: AttachedView;
     readonly share?: ShareLink & { readonly title: string };
   },

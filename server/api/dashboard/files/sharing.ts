@@ -5,7 +5,7 @@ import { isRight, opensFolder, topOf } from "../../../../shared/folders/attachme
 import { accessLevels, may, owns, sees, whyNotShare } from "../../../../shared/people/rights.ts";
 import { compareNames, type FolderRow, sumOfLevel } from "../../../../shared/names/folder_level.ts";
 import { baseOf } from "../../../../web/pages/base/words.ts";
-import { sharingHref } from "../../../../web/pages/files/attachments.tsx";
+import { sharingHref } from "../../../../web/pages/files/share_mark.tsx";
 import { SharedPage, type SharedView } from "../../../../web/pages/files/shared_folders.tsx";
 import { SharingPage, type SharingView } from "../../../../web/pages/files/sharing.tsx";
 import type { Pool } from "../../../engine/files/pool.ts";

@@ -1,58 +1,84 @@
 // The trash and earlier versions on the dashboard: the page, and forms that restore or give up
 // files. They work without script.
 
+import { SkyringError } from "../../../../shared/base/errors.ts";
+import { trashRows } from "../../../../shared/files/trash_level.ts";
+import { pageRows } from "../../../../web/pages/files/files_view.ts";
 import { replicasMax } from "../../../../shared/base/limits.ts";
 import { heldWords } from "../../../../shared/undo/hold.ts";
 import { formatSize } from "../../../../shared/base/units.ts";
 import { counted, fileHref, folderOf } from "../../../../web/pages/base/words.ts";
-import { TrashPage, TrashPart, type TrashView } from "../../../../web/pages/files/trash.tsx";
+import { trashHref, TrashPage, type TrashView } from "../../../../web/pages/files/trash.tsx";
 import { assertNoFailure } from "../../../../shared/files/tally.ts";
 import type { Outcome } from "../../../engine/folders/operations.ts";
 import { parseCid, queryInteger } from "../../http/requests.ts";
 import { type App, openTo } from "../../app/routes.ts";
 import { seeOther } from "../../app/page_answer.ts";
 import { nameIn, readForm } from "../../app/form_fields.ts";
-import { page, routeLive, type Ui } from "../base/page_routes.ts";
+import { page, type Ui } from "../base/page_routes.ts";
+import type { Services } from "../../app/services.ts";
+import { wordsOf } from "../../rest/file_views.ts";
+import { readTrash } from "../../../engine/bulk/trash_pages.ts";
+import { visitorOf } from "../views/file_views.ts";
+import { picksBytesMax } from "./picked.ts";
 import { runOrShowJob } from "./jobs.ts";
 
-const shownMax = 200;
+/** Reading so many takes about a second. A folder of the trash has this limit for itself. */
+const scannedMax = 50_000;
 
 /** Adds the routes. @throws never */
 export function routeTrashPages(app: App, ui: Ui): void {
   const { services } = ui;
-  const { pool } = services;
-  const view = async ({ url }: Request, told: string | null = null): Promise<TrashView> => {
-    const prefix = (new URL(url).searchParams.get("prefix") ?? "").normalize("NFC");
-    const [{ items }, total] = await Promise.all([
-      pool.deleted({ prefix, limit: shownMax, fresh: true }),
-      pool.trashSize(prefix),
-    ]);
-    return { now: services.now(), prefix, items, total, told };
-  };
-  routeLive(app, ui, {
-    path: "trash",
-    access: "member",
-    read: view,
-    Page: TrashPage,
-    Part: TrashPart,
+  openTo(app, "member").get("/ui/trash", async ({ req }) => {
+    const view = await trashView(services, req.url);
+    return await page(ui, req.raw, (frame) => TrashPage({ view, frame }));
   });
   openTo(app, "member").post("/ui/trash/:verb{restore|empty}", async ({ req }) => {
-    const prefix = (await readForm(req.raw)).get("prefix") ?? "";
+    const fields = await readForm(req.raw, picksBytesMax);
+    const prefix = fields.get("prefix") ?? "";
+    // An empty selection must never stand for the whole trash.
+    const picks = fields.has("selected") ? fields.getAll("pick") : undefined;
+    if (picks?.length === 0) {
+      throw new SkyringError("bad_request", "Cannot do this: no file is selected");
+    }
     const isRestore = req.param("verb") === "restore";
-    const operation = { kind: isRestore ? "restore" : "purge", prefix } as const;
+    const scope = picks?.length === 1 ? picks[0] ?? prefix : prefix;
+    const operation = { kind: isRestore ? "restore" : "purge", prefix: scope, picks } as const;
     const answer = async (done: Outcome): Promise<Response> => {
       assertNoFailure(done.stayed.filter(({ code }) => code !== "exists"));
       if (!isRestore && services.caller.role === "admin") await services.nodeActions.collect();
       const told = `${isRestore ? "Restored" : "Deleted"} ${counted(done.files, "file")}, ${
         formatSize(done.bytes)
       }.${takenWords(done.failed)}${keptWords(done)}`;
-      return await page(ui, req.raw, async (frame) => (
-        TrashPage({ view: await view(req.raw, told), frame: { ...frame, here: "/ui/trash" } })
-      ));
+      const here = trashHref({ prefix, q: fields.get("q") ?? "" });
+      const view = { ...await trashView(services, new URL(here, req.url).href), told };
+      return await page(ui, req.raw, (frame) => TrashPage({ view, frame: { ...frame, here } }));
     };
     return await runOrShowJob(ui, operation, { folder: folderOf(prefix), answer });
   });
-  routeRestoreForms(app, ui);
+  routeRestoreForm(app, ui);
+}
+
+async function trashView(services: Services, url: string): Promise<TrashView> {
+  const query = new URL(url).searchParams;
+  const prefix = (query.get("prefix") ?? "").normalize("NFC");
+  const words = wordsOf(url, "q");
+  const { files, isWhole } = await readTrash(services.pool, { prefix, limit: scannedMax });
+  const rows = trashRows(files, { folder: folderOf(prefix), words });
+  const asked = queryInteger(query.get("from") ?? "0", { name: "from", min: 0, max: 2 ** 31 });
+  const from = asked < rows.length ? asked : 0;
+  return {
+    now: services.now(),
+    prefix,
+    query: words.join(" "),
+    rows: rows.slice(from, from + pageRows),
+    from,
+    rowCount: rows.length,
+    scanned: isWhole ? null : files.length,
+    total: await services.pool.trashSize(prefix),
+    told: null,
+    ...await visitorOf(services),
+  };
 }
 
 function keptWords({ held }: Outcome): string {
@@ -67,19 +93,17 @@ function takenWords(taken: number): string {
   } in use.`;
 }
 
-/** One deleted file, which comes back only under a free name, and one earlier version. */
-function routeRestoreForms(app: App, ui: Ui): void {
+/** Restores an earlier version of a file. */
+function routeRestoreForm(app: App, ui: Ui): void {
   const { pool } = ui.services;
-  openTo(app, "member").post("/ui/file/:verb{undelete|restore}", async ({ req }) => {
+  openTo(app, "member").post("/ui/file/restore", async ({ req }) => {
     const fields = await readForm(req.raw);
-    const isDeleted = req.param("verb") === "undelete";
     const name = nameIn(fields, "name");
     const text = fields.get("replicas") ?? "";
     const replicas = queryInteger(text, { name: "copies", min: 1, max: replicasMax });
     await pool.restore(name, { cid: parseCid(fields.get("cid") ?? "") }, {
       replicas,
       signal: req.raw.signal,
-      ...(isDeleted ? { condition: { kind: "absent" } } : {}),
     });
     return seeOther(fileHref(name));
   });

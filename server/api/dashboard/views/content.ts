@@ -2,6 +2,7 @@
 // the pictures before and after it. The page also serves to find out why a file cannot be read, so
 // none of this may keep it from opening.
 
+import { joined } from "../../../../shared/base/bytes.ts";
 import { SkyringError } from "../../../../shared/base/errors.ts";
 import { sortLevel } from "../../../../shared/names/folder_level.ts";
 import { isShownPicture } from "../../../../web/pages/files/file_kind.ts";
@@ -12,14 +13,28 @@ import { mayBeText, readStart, textBytesMax } from "../../http/previews.ts";
 import { decodeStored } from "../../http/stored_text.ts";
 import { renderMarkdown } from "./markdown.ts";
 
+const ageHeader = "age-encryption.org/v1\n";
 const waitMs = 3_000;
 /** Rendering holds up the node. A longer file is shown as plain text. */
 const markdownBytesMax = 128 * 1_024;
 
 /** The view; without the parts that the pool cannot give soon. */
 export async function contentView(file: FileInfo, pool: Pool): Promise<ContentView> {
+  const parts = await Promise.all([partsOf(file, pool), encryptionOf(file, pool)].map(ifSoon));
+  return Object.assign({}, ...parts);
+}
+
+async function encryptionOf({ name, size }: FileInfo, pool: Pool): Promise<ContentView> {
+  if (size < ageHeader.length) return {};
+  const start = (await pool.open(name)).read({ start: 0, end: ageHeader.length });
+  return {
+    isEncrypted: new TextDecoder().decode(joined(await Array.fromAsync(start))) === ageHeader,
+  };
+}
+
+async function ifSoon(part: Promise<ContentView>): Promise<ContentView> {
   try {
-    return await within(partsOf(file, pool), waitMs) ?? {};
+    return await within(part, waitMs) ?? {};
   } catch (error) {
     if (error instanceof SkyringError) return {};
     throw error;

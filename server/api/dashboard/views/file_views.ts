@@ -3,7 +3,7 @@
 
 import { linksMaxOf } from "../../../../shared/blocks/file_layout.ts";
 import { homeOf, may } from "../../../../shared/people/rights.ts";
-import type { FileView, ShareLink } from "../../../../web/pages/base/file_view.ts";
+import type { ContentView, FileView, ShareLink } from "../../../../web/pages/base/file_view.ts";
 import { type LevelOrder, sortLevel } from "../../../../shared/names/folder_level.ts";
 import { lookOf, orderOf } from "../../../../web/pages/files/file_list.tsx";
 import {
@@ -14,9 +14,11 @@ import {
 } from "../../../../web/pages/files/files_view.ts";
 import { freshCopies, takesChanges } from "../../../../web/pages/pool/health.ts";
 import type { PieceRow } from "../../../../web/pages/base/pool_view.ts";
+import { sharesOfRows } from "../../../../shared/folders/row_shares.ts";
+import type { Attachment } from "../../../../shared/folders/attachment.ts";
 import { topFolderOf } from "../../../../shared/files/quota.ts";
 import type { FileInfo, Pool } from "../../../engine/files/pool.ts";
-import { knownAttachments } from "../../../engine/folders/folder_view.ts";
+import { attachmentsOfRows, knownAttachments } from "../../../engine/folders/folder_view.ts";
 import { contentView } from "./content.ts";
 import { isAlbum } from "../../../../web/pages/files/file_kind.ts";
 import { wordsCharactersMax, wordsOf } from "../../rest/file_views.ts";
@@ -51,6 +53,7 @@ export interface FileViews {
 /** The views of a node's files. @throws never */
 export function createFileViews(services: Services, views: Views): FileViews {
   const { pool, caller } = services;
+  const sharesOf = createShareReader(services);
   const windows = createSharedAnswers<PieceRow[]>(services.now);
 
   /** One part of the block map. */
@@ -106,7 +109,8 @@ export function createFileViews(services: Services, views: Views): FileViews {
         cursor: asked.get("cursor"),
         items: page.items,
         pieces: page.pieces ?? [],
-        deleted: (await pool.deleted({ limit: 1 })).items,
+        shares: await sharesOf(request, { folder, level, items: page.items }),
+        user: caller.name,
         holds: services.undoFor(services.caller).holds()
           .filter(({ folder }) => prefix === "" || prefix.startsWith(folder)),
         jobs: services.nodeActions.jobsOf(caller),
@@ -133,7 +137,7 @@ export function createFileViews(services: Services, views: Views): FileViews {
       const rows = await windowOf(file, start);
       const { items } = await pool.kept.list({ prefix: name, isExact: true, limit: keptRowsMax });
       const kept = items.flatMap((item) => item.kind === "version" ? rowOf(item.version) : []);
-      const content = isPart ? {} : await contentView(file, pool);
+      const content: ContentView = isPart ? {} : await contentView(file, pool);
       return {
         now: services.now(),
         file,
@@ -148,7 +152,7 @@ export function createFileViews(services: Services, views: Views): FileViews {
         ...await visitorOf(services),
         mayWrite: may(caller, "write", name),
         share: share ?? null,
-        decryptScript: canSeed() ? decryptAddress() : null,
+        decryptScript: canSeed() && content.isEncrypted ? decryptAddress() : null,
         refusal: refusal ?? null,
         versions: (await pool.versions(name)).items
           .filter(({ cid }) => !kept.some((row) => row.cid === cid)),
@@ -167,12 +171,29 @@ export async function visitorOf(
   return { home: homeOf(caller), people: accounts.displayNames };
 }
 
+function isPoll({ url }: Request): boolean {
+  return new URL(url).pathname.startsWith("/ui/part/");
+}
+
+/** Finding the shares reads all links and keys, so polls reuse the result for some seconds. */
+function createShareReader(services: Services) {
+  const recent = createSharedAnswers<Attachment[]>(services.now);
+  return async (
+    request: Request,
+    { folder, level, items }: Pick<FilesView, "level" | "items"> & { readonly folder: string },
+  ): Promise<FilesView["shares"]> => {
+    const folders = level?.folders.map(({ prefix }) => prefix) ?? [];
+    const read = () => attachmentsOfRows(services, { folder, folders });
+    const attached = await (isPoll(request) ? recent(`${folder}/${folders[0]}`, read) : read());
+    return sharesOfRows([...folders, ...items.map(({ name }) => name)], attached);
+  };
+}
+
 async function attachedView(
   services: Services,
   { request, prefix, level }: Pick<FilesView, "prefix" | "level"> & { readonly request: Request },
 ): Promise<FilesView["attached"]> {
-  const isPoll = new URL(request.url).pathname.startsWith("/ui/part/");
-  if (isPoll || level === null || !prefix.endsWith("/")) return null;
+  if (isPoll(request) || level === null || !prefix.endsWith("/")) return null;
   const { mayEndSome, ...known } = await knownAttachments(services, prefix.normalize("NFC"));
   return { ...known, mayDetach: mayEndSome && level.files === 0 };
 }

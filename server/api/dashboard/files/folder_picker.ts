@@ -1,0 +1,57 @@
+// One step of the folder picker: opens or creates a folder, and lists where the visitor may write.
+
+import { isRefusal } from "../../../../shared/base/errors.ts";
+import { allowed, checkName } from "../../../../shared/base/name.ts";
+import { parentOf } from "../../../../shared/folders/attachment.ts";
+import { sortLevel } from "../../../../shared/names/folder_level.ts";
+import { allowedBelow, homeOf, may } from "../../../../shared/people/rights.ts";
+import { folderOf } from "../../../../web/pages/base/words.ts";
+import type { PickerView } from "../../../../web/pages/files/transfer.tsx";
+import { keepFolder } from "../../../engine/files/folder_marks.ts";
+import type { Services } from "../../app/services.ts";
+
+/** The picker's next view. The query of `request` names the step. */
+export async function pickerView(
+  { caller, pool }: Services,
+  { kind, picks, folder, fields, request }: Pick<PickerView, "kind" | "picks" | "folder"> & {
+    readonly fields: URLSearchParams;
+    readonly request: Request;
+  },
+): Promise<PickerView> {
+  const query = new URL(request.url).searchParams;
+  const isWritable = (name: string) => may(caller, "create", name);
+  const asked = folderOf(query.get("open") ?? folder).normalize("NFC");
+  let open = isWritable(asked) ? asked : "";
+  let refusal: string | null = null;
+  const newName = fields.get("newFolder")?.trim().replace(/^\/+|\/+$/g, "");
+  if (query.has("create") && newName) {
+    try {
+      const made = allowed(checkName(open + newName));
+      await keepFolder(made, pool);
+      open = `${made}/`;
+    } catch (error) {
+      if (!isRefusal(error)) throw error;
+      refusal = `${error.message}.`;
+    }
+  }
+  const home = homeOf(caller);
+  const folders = isWritable(open)
+    ? sortLevel(await pool.level(open), "name").folders.map(({ prefix }) => prefix)
+    : allowedBelow(caller, { action: "create", prefix: "" }).filter((name) => name.endsWith("/"))
+      .toSorted((one, other) => Number(other === home) - Number(one === home));
+  const above: string[] = [];
+  for (let inner = open; inner !== ""; inner = parentOf(inner)) above.unshift(parentOf(inner));
+  const picked = new Set(picks);
+  const isThere = kind === "move" && picks.every((pick) => folderOf(pick.slice(0, -1)) === open);
+  return {
+    kind,
+    picks,
+    folder,
+    open,
+    above: above.filter((name) => name === "" || isWritable(name)),
+    below: folders.filter((name) => !picked.has(name)),
+    isTarget: isWritable(open) && !isThere,
+    mayCreate: isWritable(open),
+    refusal,
+  };
+}

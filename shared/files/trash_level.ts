@@ -1,0 +1,74 @@
+// The trash by folder, and the selection of some of its files.
+
+import { foldName } from "../base/name.ts";
+
+/** What this file needs to know of a deleted file. A name with a last slash marks a folder. */
+interface Deleted {
+  readonly name: string;
+  readonly size: number;
+  readonly deletedAt: number;
+  readonly deletedBy?: string | undefined;
+}
+
+/** A file, or a folder with all deleted files below it. */
+export interface TrashRow<File> {
+  /** The whole name. That of a folder ends with a slash. */
+  readonly name: string;
+  readonly files: number;
+  readonly bytes: number;
+  /** Of its last deletion. */
+  readonly deletedAt: number;
+  readonly deletedBy: ReadonlySet<string>;
+  /** Undefined for a folder. */
+  readonly file: File | undefined;
+}
+
+/**
+ * The rows directly below a folder, or with `words` all files whose names have them. A folder with
+ * one deleted file is shown as that file. @returns the last deleted first
+ */
+export function trashRows<File extends Deleted>(
+  files: readonly File[],
+  { folder, words }: { readonly folder: string; readonly words: readonly string[] },
+): TrashRow<File>[] {
+  const folded = words.map(foldName);
+  const isFound = ({ name }: File) =>
+    folded.length === 0 ||
+    !name.endsWith("/") && folded.every((word) => foldName(name).includes(word));
+  const rowNameOf = ({ name }: File) => {
+    const slash = words.length > 0 ? -1 : name.indexOf("/", folder.length);
+    return slash < 0 ? name : name.slice(0, slash + 1);
+  };
+  const groups = Map.groupBy(
+    files.filter((file) => file.name !== folder && isFound(file)),
+    rowNameOf,
+  );
+  return [...groups].map(([name, all]): TrashRow<File> => {
+    const file = all.length === 1 && !all[0]?.name.endsWith("/") ? all[0] : undefined;
+    return {
+      name: file?.name ?? name,
+      files: all.filter((one) => !one.name.endsWith("/")).length,
+      bytes: all.reduce((sum, { size }) => sum + size, 0),
+      deletedAt: all.reduce((last, { deletedAt }) => Math.max(last, deletedAt), 0),
+      deletedBy: new Set(all.flatMap(({ deletedBy }) => deletedBy ?? [])),
+      file,
+    };
+  }).sort((one, other) => other.deletedAt - one.deletedAt || (one.name < other.name ? -1 : 1));
+}
+
+/** Some of the deleted files below a prefix. By default it is all of them. */
+export interface TrashSelection {
+  /** Only these files, and the files in these folders. */
+  readonly picks?: readonly string[] | undefined;
+  /** Only files that were deleted at this time or later, in ms since the epoch. */
+  readonly since?: number | undefined;
+}
+
+/** Returns the test whether a deleted file is selected. */
+export function trashFilter({ picks, since = 0 }: TrashSelection): (file: Deleted) => boolean {
+  const picked = picks && new Set(picks.map((pick) => pick.normalize("NFC")));
+  const isPicked = (name: string) =>
+    picked === undefined || picked.has(name) ||
+    [...name.matchAll(/\//g)].some(({ index }) => picked.has(name.slice(0, index + 1)));
+  return ({ name, deletedAt }) => deletedAt >= since && isPicked(name.normalize("NFC"));
+}

@@ -1,0 +1,29 @@
+// Which rows of a file list are shared, linked or public.
+
+import { type Attachment, opensFolder } from "./attachment.ts";
+
+/** What opens one row to others. Access to the folders above it is not included. */
+export interface RowShares {
+  readonly own: readonly Pick<Attachment, "kind" | "id">[];
+  /** Whether something inside the folder is shared. */
+  readonly hasInner: boolean;
+}
+
+/** The shares of those rows that have any. The name of a folder ends with a slash. */
+export function sharesOfRows(
+  rows: readonly string[],
+  attached: readonly Attachment[],
+): Map<string, RowShares> {
+  // A user's own folder and own keys give nobody else access.
+  const shares = attached.filter((item) =>
+    item.kind === "file-link" ||
+    opensFolder(item) && item.kind !== "own-folder" && item.kind !== "user-key"
+  );
+  const found = new Map<string, RowShares>();
+  for (const row of rows) {
+    const own = shares.filter(({ picks, folder }) => picks?.includes(row) ?? folder === row);
+    const hasInner = row.endsWith("/") && shares.some(({ folder }) => folder.startsWith(row));
+    if (own.length > 0 || hasInner) found.set(row, { own, hasInner });
+  }
+  return found;
+}

@@ -1,0 +1,130 @@
+// Daily work in the list of files: the folder picker, "Undo", marks of shared rows, and the trash.
+
+import assert from "node:assert/strict";
+import { canSeed } from "../../server/api/app/tab_bundle.ts";
+import { withOffice } from "./office.ts";
+import type { Ask } from "./team.ts";
+
+async function send(ask: Ask, path: string, query: string): Promise<string> {
+  return (await ask(`POST /ui/${path}`, { body: new URLSearchParams(query) })).text;
+}
+
+/** The words between two marks of a page. */
+function wordsIn(html: string, part: RegExp): string {
+  return (part.exec(html)?.[0] ?? "").replace(/<[^>]*>/g, " ").replace(/\s+/g, " ").trim();
+}
+
+/** The form of the page's "Undo" button, as a query; "" without one. */
+function undoOn(html: string): string {
+  const form = /action="\/ui\/files\/revert".*?<\/form>/s.exec(html)?.[0] ?? "";
+  const fields = [...form.matchAll(/name="(\w+)" value="(.*?)"/g)];
+  return String(new URLSearchParams(fields.map(([, name = "", value = ""]) => [name, value])));
+}
+
+Deno.test("the picker offers only folders that the user may write, and creates one", () =>
+  withOffice(async ({ anna, order }) => {
+    await order("PATCH /api/users/anna", { grants: [{ folder: "carl", access: "read" }] });
+    for (const name of ["a.txt", "in/x", "picked/x"]) {
+      await anna(`PUT /api/files/anna/${name}`, { body: name });
+    }
+    const step = async (query: string, more = "") =>
+      wordsIn(
+        await send(anna, `files/move?${query}`, `folder=anna/&pick=anna/picked/${more}`),
+        /<div id="picker".*?<\/ul>/s,
+      );
+    assert.equal(await step(""), "All files / My files in");
+    for (const open of ["", "carl/", "team/"]) {
+      assert.equal(await step(`open=${open}`), "All files My files team/offers", open);
+    }
+    assert.equal(await step("open=team/offers/"), "All files / offers sub");
+    assert.match(await step("open=anna/in/&create=1", "&newFolder=new"), /in \/ new No folders/);
+    assert.equal(await step("open=anna/in/"), "All files / My files / in new");
+    assert.match(await step("open=anna/in/&create=1", "&newFolder=.."), /^Cannot .* in new$/);
+  }));
+
+Deno.test("Undo reverses a move or a deletion, and nothing else", () =>
+  withOffice(async ({ anna, carl, names }) => {
+    for (const name of ["a", "ab", "in/x", "in/old", "to/in/y"]) {
+      await anna(`PUT /api/files/anna/${name}`, { body: name });
+    }
+    for (const name of ["ab", "in/old"]) await anna(`DELETE /api/files/anna/${name}`);
+    const files = async () => (await names()).filter((name) => /^anna.*[^/]$/.test(name));
+    const before = await files();
+    const picks = "folder=anna/&pick=anna/a&pick=anna/in/";
+    for (const round of ["first", "second"]) {
+      const moved = await send(anna, "files/move", `${picks}&into=anna/new/`);
+      assert.deepEqual(await files(), ["anna/new/a", "anna/new/in/x", "anna/to/in/y"], round);
+      assert.match(await send(anna, "files/revert", undoOn(moved)), /2 files were moved back/);
+      assert.deepEqual(await files(), before);
+    }
+    const undo = undoOn(await send(anna, "files/delete", picks));
+    await send(carl, "files/revert", undo);
+    assert.deepEqual(await files(), ["anna/to/in/y"]);
+    assert.match(await send(anna, "files/revert", undo), /2 files were restored/);
+    assert.deepEqual(await files(), before, "earlier deletions stay in the trash");
+    const merged = await send(anna, "files/move", `${picks}&into=anna/to/`);
+    assert.match(merged, /2 files were moved/);
+    assert.equal(undoOn(merged), "", "it would also move the file that was there before");
+  }));
+
+Deno.test("rows say with whom they are shared", () =>
+  withOffice(async ({ anna, admin, link, order }) => {
+    for (const name of ["deep/in/x", "own/x", "trip/x", "linked.txt", "own.txt"]) {
+      await anna(`PUT /api/files/anna/${name}`, { body: name });
+    }
+    await send(anna, "sharing", "name=anna/trip/&holder=user:carl&access=read");
+    for (const name of ["anna/trip/", "anna/deep/in/"]) {
+      await link(anna, { kind: "folder", names: [name] });
+    }
+    await link(anna, { kind: "files", names: ["anna/linked.txt"] });
+    await order("PUT /api/buckets/team", { public: "download" });
+    const marks = async (ask: Ask, path: string) =>
+      (await ask(`GET ${path}`)).text.split('<tr id="row-').flatMap((row) => {
+        const words = /title="Shared: (.*?)"/.exec(row)?.[1];
+        return words === undefined ? [] : [`${row.split('"')[0]} ${words}`];
+      });
+    for (const path of ["/ui/files", "/ui/part/files"]) {
+      assert.deepEqual(await marks(anna, `${path}?prefix=anna/`), [
+        "anna/deep/ some items inside",
+        "anna/trip/ carl and 1 link",
+        "anna/linked.txt 1 link",
+      ]);
+    }
+    assert.ok((await marks(admin, "/ui/files")).includes("team/ the public and bob"));
+  }));
+
+Deno.test("the trash has folders, pages and a search, and acts only on the selection", () =>
+  withOffice(async ({ anna, bob, names }) => {
+    const numbers = Array.from({ length: 102 }, (_, index) => `project/${index}`);
+    await Promise.all(
+      ["older", "older.bak", ...numbers].map((name) =>
+        bob(`PUT /api/files/team/offers/${name}`, { body: "x" })
+      ),
+    );
+    for (const name of ["older", "older.bak"]) await anna(`DELETE /api/files/team/offers/${name}`);
+    await send(bob, "files/delete", "pick=team/offers/project/");
+    const shown = async (query: string) =>
+      wordsIn((await anna(`GET /ui/trash?${query}`)).text, /<tbody.*<dialog|<tbody.*<\/main/s);
+    const prefix = "prefix=team/offers/";
+    assert.match(await shown(prefix), /^project 102 files, 102 B .* bob .* older\.bak 1 B .* anna/);
+    assert.match(await shown(`${prefix}project/&from=100`), /Previous 101 to 102 of 102/);
+    assert.match(await shown("q=PROJECT+101"), /^101 in team\/offers\/project 1 B [^B]*$/);
+    assert.match(await send(bob, "trash/empty", `${prefix}&selected=1`), /no file is selected/);
+    const picks = "selected=1&pick=team/offers/older&pick=team/offers/project/1";
+    assert.match(await send(anna, "trash/restore", `${prefix}&${picks}`), /Restored 2 files/);
+    assert.deepEqual((await names()).filter((name) => /older|project\/./.test(name)), [
+      "team/offers/older",
+      "team/offers/project/1",
+    ]);
+  }));
+
+Deno.test("only the page of an encrypted file offers to decrypt it", () =>
+  withOffice(async ({ anna }) => {
+    const contents = { "a.jpg": "age-encryption.org/v1\n-> X25519", "b.age": "plain ".repeat(9) };
+    const offers = [];
+    for (const [name, body] of Object.entries(contents)) {
+      await anna(`PUT /api/files/anna/${name}`, { body });
+      offers.push((await anna(`GET /ui/file?name=anna/${name}`)).text.includes("Decrypt it"));
+    }
+    assert.deepEqual(offers, [canSeed(), false]);
+  }));

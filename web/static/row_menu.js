@@ -1,0 +1,88 @@
+// The menu of a row, and renaming in place. Both are forms of the row's own page (row_menu.tsx).
+// They are shown as popovers outside the list, so that a poll cannot remove them.
+
+(() => {
+  let requests = 0;
+
+  /** @param {string} address @param {Element} row @param {"row-menu" | "row-rename"} id */
+  async function open(address, row, id) {
+    const request = ++requests;
+    const html = await fetch(address).then((answer) => answer.text()).catch(() => "");
+    if (request !== requests) return;
+    const page = new DOMParser().parseFromString(html, "text/html");
+    // That page explains why, for example that the login has expired.
+    if (page.getElementById("row-menu") === null) return location.assign(address);
+    const [menu, rename] = [page.getElementById("row-menu"), page.getElementById("row-rename")];
+    menu?.querySelector("[href='#row-rename']")?.addEventListener("click", (event) => {
+      event.preventDefault();
+      showRename(rename, row);
+    });
+    if (id === "row-rename") showRename(rename, row);
+    else showMenu(menu, row);
+  }
+
+  /** @param {HTMLElement} form @param {(own: DOMRect) => { x: number, y: number }} placeOf */
+  function show(form, placeOf) {
+    document.querySelector(".row-popover")?.remove();
+    form.popover = "auto";
+    form.classList.add("row-popover");
+    document.getElementById("main")?.append(form);
+    form.showPopover();
+    const { x, y } = placeOf(form.getBoundingClientRect());
+    form.style.setProperty("--x", `${x + scrollX}px`);
+    form.style.setProperty("--y", `${y + scrollY}px`);
+  }
+
+  /** @param {HTMLElement | null} menu @param {Element} row */
+  function showMenu(menu, row) {
+    if (menu === null) return;
+    const { right, top, bottom } = row.getBoundingClientRect();
+    show(menu, ({ width, height }) => ({
+      x: right - width,
+      y: bottom + height > innerHeight && top > height ? top - height : bottom,
+    }));
+    const items = /** @type {HTMLElement[]} */ ([...menu.querySelectorAll("a, button")]);
+    items[0]?.focus();
+    menu.addEventListener("keydown", (event) => {
+      const step = event.key === "ArrowDown" ? 1 : event.key === "ArrowUp" ? -1 : 0;
+      if (step === 0) return;
+      event.preventDefault();
+      const index = items.findIndex((item) => item === document.activeElement);
+      items.at((index + step) % items.length)?.focus();
+    });
+    // A download leaves the page as it is.
+    menu.addEventListener("click", () => setTimeout(() => menu.isConnected && menu.hidePopover()));
+  }
+
+  /** @param {HTMLElement | null} form @param {Element} row */
+  function showRename(form, row) {
+    const field = form?.querySelector("[name=as]");
+    const link = row.querySelector(".name a, :scope > a");
+    if (!form || !(field instanceof HTMLInputElement) || !(link instanceof HTMLElement)) return;
+    // Escape returns the focus to the element that had it.
+    link.focus();
+    const { left, top, height } = link.getBoundingClientRect();
+    show(form, (own) => ({
+      x: Math.max(0, Math.min(left - 12, innerWidth - own.width - 8)),
+      y: top + (height - own.height) / 2,
+    }));
+    const dot = link.matches(".folder") ? -1 : field.value.lastIndexOf(".");
+    field.focus();
+    field.setSelectionRange(0, dot > 0 ? dot : field.value.length);
+  }
+
+  document.addEventListener("click", (event) => {
+    const link = event.target instanceof Element ? event.target.closest(".row-more") : null;
+    const row = link?.closest("tr");
+    if (!(link instanceof HTMLAnchorElement) || !row || event.ctrlKey || event.metaKey) return;
+    event.preventDefault();
+    open(link.href, row, "row-menu");
+  });
+  // list.js sends this for F2.
+  document.addEventListener("skyring-rename", ({ target: box }) => {
+    const row = box instanceof HTMLInputElement ? box.closest("tr, li") : null;
+    if (!(box instanceof HTMLInputElement) || row === null) return;
+    const folder = box.form?.querySelector("[name=folder]")?.getAttribute("value") ?? "";
+    open(`/ui/files/menu?${new URLSearchParams({ name: box.value, folder })}`, row, "row-rename");
+  });
+})();
