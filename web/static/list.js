@@ -55,7 +55,7 @@
   /** @param {number} step */
   function go(step) {
     const links = /** @type {HTMLElement[]} */ ([
-      ...document.querySelectorAll("tr:has(input[form=picked]) .name a, .tile > a"),
+      ...document.querySelectorAll("tr:has(input[form=picked]) .name a, .tile > a:first-child"),
     ]);
     const now = links.findIndex((link) => rowOf(link) === rowOf(document.activeElement));
     const next = now < 0 ? (step > 0 ? 0 : links.length - 1) : now + step;

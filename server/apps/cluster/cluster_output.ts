@@ -15,6 +15,8 @@ import {
 
 /** A node that hangs at its start must not keep the link from the user. */
 const readyMsMax = 30_000;
+/** Nodes that are ready log a few more lines, and the banner should come after those. */
+const lastLinesMs = 2_000;
 
 /** The output of a cluster and of its processes. */
 export interface ClusterOutput {
@@ -50,6 +52,7 @@ function clusterBanner({ nodeCount, dataRoot }: Facts, state: string, link: stri
 function forPrograms(isJson: boolean, facts: Facts): ClusterOutput {
   const { nodeCount } = facts;
   let link = "";
+  let timer: ReturnType<typeof setTimeout> | undefined;
   const say = (name: string, line: string) => console.log(namedLine(name, line, isJson));
   const tell = (line: string) => isJson ? say("cluster", line) : console.log(line);
   tell(`Skyring cluster of ${nodeCount} nodes, pid ${Deno.pid}; press Ctrl-C to stop it`);
@@ -63,9 +66,10 @@ function forPrograms(isJson: boolean, facts: Facts): ClusterOutput {
     ready: () => {
       say("gateway", `the cluster is ready, with ${formatCount(nodeCount, "node")}`);
       // People read this output too, through a pipe or in the panel of an editor.
-      if (!isJson) console.log(clusterBanner(facts, "is ready", link));
+      const show = () => console.log(clusterBanner(facts, "is ready", link));
+      if (!isJson) timer = setTimeout(show, lastLinesMs);
     },
-    stopping: () => {},
+    stopping: () => clearTimeout(timer),
     stopped: () => tell("Skyring cluster stopped"),
   };
 }

@@ -228,7 +228,7 @@ Deno.test("copy, copies and delete do what they say", async () => {
   const wrong = await post(fixture, "/ui/file/copies", { name: "a.txt", cid, replicas: "99" });
   assert.match(await wrong.text(), /from 1 to 9/);
   const gone = await post(fixture, "/ui/file/delete", { name: "a.txt", cid });
-  assert.equal(gone.headers.get("location"), "/ui/files");
+  assert.match(gone.headers.get("location") ?? "", /^\/ui\/files\?prefix=&deleted=a\.txt&/);
   assert.equal((await fixture.ask("/api/files/a.txt")).status, 404);
 });
 

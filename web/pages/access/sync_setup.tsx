@@ -105,6 +105,7 @@ export function Computers({ syncs, now }: SyncView) {
             <td class="said">{sync.folder || "encrypted name"}</td>
             <td class={stopped.includes(sync) || sync.failed > 0 ? "is-wanted tone" : undefined}>
               {stopped.includes(sync) && "stopped; "}
+              <span class="only-s">last sync</span>
               <Ago at={sync.at} now={now} />
               {sync.failed > 0 && `, except for ${counted(sync.failed, "file")}`}
             </td>

@@ -26,6 +26,7 @@ export function RowMenuPage({ view, frame }: PageProps<RowMenuView>) {
       <h1>{baseOf(name)}</h1>
       <form id="row-menu" class="row-menu" method="post" action="/ui/files/move">
         {given({})}
+        <p class="clip">{baseOf(name)}</p>
         {isFolder
           ? <button type="submit" formaction="/ui/files/archive">Download as ZIP</button>
           : <a href={downloadHref(name)}>Download</a>}
