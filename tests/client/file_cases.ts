@@ -50,6 +50,23 @@ export const fileCases: readonly ClientTest[] = [
     },
   },
   {
+    name: "client transfers only the changed blocks of a large file",
+    run: async (bench) => {
+      const [old, partBytes] = [madeBytes(2_500_000), 2 ** 20];
+      const bytes = old.slice().fill(0, 0, 9);
+      const { files } = clientOf(bench, "");
+      await files.put("edited", old);
+      let kept: number | undefined;
+      const onProgress = (state: { kept?: number | undefined }) => kept = state.kept;
+      await files.put("edited", bytes, { partBytes, onProgress });
+      same(kept, bytes.length - partBytes);
+      kept = undefined;
+      same(await (await files.get("edited", { old: new Blob([old]), onProgress })).bytes(), bytes);
+      same(kept, bytes.length - partBytes);
+      await files.delete("edited");
+    },
+  },
+  {
     name: "client stores small files together, each with its own result",
     run: async (bench) => {
       const { files } = clientOf(bench, "");

@@ -1,0 +1,61 @@
+// Changed blocks on real nodes: with an erasure code while a node stops, and with the last release.
+
+import assert from "node:assert/strict";
+import { MiB } from "../../shared/base/limits.ts";
+import { SkyringClient } from "../../web/client/skyring_client.ts";
+import { createFleet } from "../bench/node_fleet.ts";
+import { assertSameBytes, bytesOf } from "../e2e/content.ts";
+import { openLine } from "../e2e/cut_line.ts";
+import { testToken as token } from "../http/token_fetch.ts";
+import { inProcess, LocalPool } from "../pool/local_pool.ts";
+import { lastRelease, programOf } from "../release/releases.ts";
+
+const old = bytesOf(1, 64 * MiB);
+const edited = old.with(5 * MiB, 1).with(5 * MiB + 1, 2).with(60 * MiB, 1).with(60 * MiB + 1, 2);
+
+Deno.test({
+  ...inProcess,
+  name: "an edit of a coded file sends its changed blocks, although its node stops halfway",
+  async fn() {
+    await using pool = await LocalPool.start({ nodes: 7 });
+    await using first = await openLine(pool.node(6).url);
+    await using second = await openLine(pool.node(1).url);
+    const direct = new SkyringClient(pool.node(0).url, { token, patienceMs: 60_000 });
+    const code = { need: 4, replicas: 3 };
+    await direct.files.put("coded/file", old, code);
+    let stopped: Promise<void> | undefined;
+    first.after(MiB / 2, () => {
+      first.isCut = true;
+      stopped = pool.node(6).stop();
+    });
+    const { files } = new SkyringClient([first.url, second.url], { token, patienceMs: 60_000 });
+    const stored = await files.put("coded/file", edited, code);
+    assert.ok(stopped !== undefined);
+    await stopped;
+    assert.equal(stored.need, 4);
+    const got = await files.get("coded/file", { old: new Blob([old]) });
+    assertSameBytes(await got.bytes(), edited);
+    assert.ok(second.sent < 3 * MiB && second.received < 3 * MiB, `${second.sent} bytes sent`);
+    assertSameBytes(await (await direct.files.get("coded/file")).bytes(), edited);
+  },
+});
+
+Deno.test({
+  ...inProcess,
+  name: "a node of the last release gets whole parts, and sends only the changed blocks",
+  async fn() {
+    const folder = await Deno.makeTempDir();
+    const fleet = createFleet({ folder, program: await programOf(lastRelease) });
+    try {
+      await using line = await openLine((await fleet.add()).url);
+      await fleet.untilReady(1);
+      const { files } = new SkyringClient(line.url, { token });
+      for (const bytes of [old, edited]) await files.put("file", bytes);
+      assertSameBytes(await (await files.get("file", { old: new Blob([old]) })).bytes(), edited);
+      assert.ok(line.received < 3 * MiB, `${line.received} bytes received`);
+    } finally {
+      await fleet.stop();
+      await Deno.remove(folder, { recursive: true });
+    }
+  },
+});
