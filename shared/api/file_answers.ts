@@ -46,6 +46,9 @@ export const fileListAnswer = answer(
     unknown: v.optional(
       v.pipe(texts, v.description("Files whose history has a gap at that time")),
     ),
+    withheld: v.optional(
+      v.pipe(count, v.description("Further such files, whose names only the owner may see")),
+    ),
   }),
 );
 

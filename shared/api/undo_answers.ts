@@ -62,6 +62,12 @@ export const undoPlanAnswer = answer(
     ),
     newer: group,
     unknown: v.pipe(group, v.description("Their history has a gap; they are left unchanged")),
+    folders: v.pipe(
+      v.optional(v.array(v.object({ from: text, to: text }))),
+      v.description("Renamed folders that get their old names, with their attachments"),
+    ),
+    obstacles: v.pipe(v.optional(texts), v.description("What needs `confirm`")),
+    refusal: v.pipe(v.optional(text), v.description("Why the restore cannot run")),
     mayLackNames: v.pipe(v.boolean(), v.description("Deleted files may no longer be recorded")),
   }),
 );
@@ -94,4 +100,5 @@ export const undoOrderShape = v.strictObject({
   at: time,
   by: onlyBy,
   trashNewer: v.optional(v.boolean()),
+  confirm: v.pipe(v.optional(v.boolean()), v.description("Accepts the obstacles of the plan")),
 });

@@ -31,6 +31,8 @@ export interface NameState extends Cause {
   readonly content: string;
   readonly mtime?: number | undefined;
   readonly mode?: number | undefined;
+  /** Of a deletion: the name that keeps the earlier contents, since their folder was renamed. */
+  readonly keptAt?: string | undefined;
 }
 
 /** The content of a name that was deleted, or not used yet. */
@@ -57,8 +59,9 @@ export function placeAt(timeline: readonly NameState[], at: number): number {
 
 /** A state as it is stored. */
 export function wireOfState(state: NameState): readonly unknown[] {
-  const { from, content, mtime, mode, by, other, isCopy, isRoutine, keyId } = state;
-  const flags = (isCopy ? copyFlag : 0) | (isRoutine ? routineFlag : 0);
+  // `keptAt` is stored as the other name, which nodes of 0.5.0 follow too.
+  const { from, content, mtime, mode, by, keptAt, other = keptAt, isRoutine, keyId } = state;
+  const flags = (state.isCopy || keptAt ? copyFlag : 0) | (isRoutine ? routineFlag : 0);
   const fields = [from, content, mtime, mode, by, other, flags || undefined, keyId];
   return fields.slice(0, fields.findLastIndex((one) => one !== undefined) + 1)
     .map((one) => one ?? null);
@@ -74,14 +77,16 @@ export function timelineOfWire(wire: unknown): readonly NameState[] | undefined 
       : [];
     if (!isWhole(from, 0) || typeof content !== "string") return undefined;
     const set = isWhole(flags, 0) ? flags : 0;
+    const isCopy = (set & copyFlag) !== 0;
     states.push({
       from,
       content,
       ...isWhole(mtime, -mtimeMax, mtimeMax) && { mtime },
       ...isWhole(mode, 0, modeMax) && { mode },
       ...isText(by, 256) && { by },
-      ...typeof other === "string" && { other },
-      ...(set & copyFlag) !== 0 && { isCopy: true },
+      ...typeof other === "string" &&
+        (isCopy && content === noFile ? { keptAt: other } : { other }),
+      ...isCopy && content !== noFile && { isCopy },
       ...(set & routineFlag) !== 0 && { isRoutine: true },
       ...isText(keyId, 64) && { keyId },
     });

@@ -39,10 +39,10 @@ export function timelineOf(entry: FileEntry): readonly NameState[] {
   return timelineOfVersions(entry, present);
 }
 
-/** `after` with the timeline of `before`, and a new state if its file is another one. */
+/** `after` with its timeline or that of `before`, and a new state if its file is another one. */
 export function withTimeline(before: FileEntry, after: FileEntry, change: TimedChange): FileEntry {
   const { cause, now, keepsTime } = change;
-  const states = [...timelineOf(before)];
+  const states = [...timelineOf({ ...before, timeline: after.timeline ?? before.timeline })];
   const [last] = states;
   // A state ends no later than its version, since a hold compares the two.
   const ended = after.expiring.find(({ cid }) => cid === before.current?.cid)?.replacedAt;
@@ -60,7 +60,7 @@ export function withTimeline(before: FileEntry, after: FileEntry, change: TimedC
   // Most files never change, and their record says all by itself.
   const writtenAt = after.current?.writtenAt ?? changedAt;
   const isPlain = earlier.length + after.expiring.length === 0 && first?.other === undefined &&
-    first?.keyId === undefined && first?.from === writtenAt;
+    (first?.keyId ?? first?.keptAt) === undefined && first?.from === writtenAt;
   if (first === undefined || isPlain) return { ...after, timeline: undefined };
   return { ...after, timeline: [{ ...first, mtime: undefined, mode: undefined }, ...earlier] };
 }
@@ -104,16 +104,19 @@ function withHoles(states: readonly NameState[], entry: FileEntry): NameState[] 
   let mayBeElsewhere = objectVersions.length > 0;
   const result: NameState[] = [];
   for (const state of states) {
-    mayBeElsewhere ||= state.content === noFile && state.other !== undefined;
+    mayBeElsewhere ||= state.content === noFile && (state.other ?? state.keptAt) !== undefined;
     const isLost = hasFile(state) && !mayBeElsewhere && !kept.has(state.content);
     const next = isLost ? emptied([state], unknownFile) : state;
-    const isRepeated = !hasFile(next) && next.other === undefined &&
-      result.at(-1)?.content === next.content && result.at(-1)?.other === undefined;
+    const isRepeated = !hasFile(next) &&
+      [next, result.at(-1)].every((one) =>
+        one?.content === next.content && !one.other && !one.keptAt
+      );
     const newer = isRepeated ? result.pop() : undefined;
     result.push(newer?.content === unknownFile ? emptied([newer, next], unknownFile) : next);
   }
   // Before its first state a name had no file anyway.
-  return result.at(-1)?.content === noFile && result.length > 1 ? result.slice(0, -1) : result;
+  const isSpare = result.length > 1 && result.at(-1)?.content === noFile && !result.at(-1)?.keptAt;
+  return isSpare ? result.slice(0, -1) : result;
 }
 
 /** One state without a file in the place of several. It keeps an author that they all have. */

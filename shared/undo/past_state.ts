@@ -40,6 +40,8 @@ export interface PastFile {
   readonly from: number;
   /** The name that keeps its content now, if that is another one. */
   readonly keptBy?: Named | undefined;
+  /** True for an empty file that no record keeps. */
+  readonly isUnkept?: boolean;
 }
 
 /** What a name held. */
@@ -80,7 +82,9 @@ export function stateAt({ name, entry }: Named, look: Look): PastState {
       const file = { ...content, mtime, mode, by: state.by, writer: "" };
       return { kind: "file", file, from, keptBy: one.name === name ? undefined : one };
     }
-    for (const { other = "" } of statesAfter(one.entry, look.at).filter(isDeparture)) {
+    const departures = statesAfter(one.entry, look.at).filter(isDeparture);
+    const trashes = timelineOf(one.entry).flatMap(({ keptAt }) => keptAt ?? []);
+    for (const other of [...departures.flatMap(({ other }) => other ?? []), ...trashes]) {
       const isNew = names.length < renamesMax && names.every((seen) => seen.name !== other);
       const next = isNew ? look.entryOf(other) : undefined;
       if (next !== undefined) names.push({ name: other, entry: next });
@@ -88,7 +92,7 @@ export function stateAt({ name, entry }: Named, look: Look): PastState {
   }
   if (state.content !== shortCid(emptyCid)) return { kind: "unknown" };
   const empty = { cid: emptyCid, size: 0, blocks: 1, chunkBytes: 1, replicas: 1, writer: "" };
-  return { kind: "file", file: { ...empty, mtime, mode }, from };
+  return { kind: "file", file: { ...empty, mtime, mode }, from, isUnkept: true };
 }
 
 /** What an undo of `folder` does with a name in it. @throws what `open` throws */

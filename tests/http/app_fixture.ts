@@ -28,7 +28,7 @@ import { fixtureHealth } from "./fixture_health.ts";
 import { Accounts, type AccountsOptions } from "../../server/engine/people/accounts.ts";
 import { tokenHolder } from "../../shared/people/rights.ts";
 import { servicesOf } from "../../server/api/app/caller_services.ts";
-import { fixtureJobs, fixtureOperations, withRealJobs } from "./fixture_undo.ts";
+import { fixtureJobs, withRealJobs } from "./fixture_undo.ts";
 
 export const fixturePort = 7_000;
 /** Shared by all tests, because its key is slow to compute. */
@@ -195,7 +195,8 @@ export function createFixture(
   const own = services.own ?? new OwnRecords(createPool({ ...ports, isOwn: true }));
   const accounts = services.accounts ??
     testAccounts({ own, catalog: ports.catalog, now: ports.now });
-  const { bulkJobs, undoFor, jobs } = fixtureJobs(ports, { pool, own, accounts });
+  const portsOf = (caller: Services["caller"]): Services => servicesOf(full, caller);
+  const { operations, undoFor, jobs } = fixtureJobs(ports, { pool, own, accounts, portsOf });
   const full: Services = {
     caller: tokenHolder,
     accounts,
@@ -203,7 +204,7 @@ export function createFixture(
     own,
     buckets: ports.buckets,
     undoFor,
-    operations: fixtureOperations(ports, { bulkJobs, portsOf: (one) => servicesOf(full, one) }),
+    operations,
     poolRecords: noPoolRecords,
     hasSecret: true,
     sets: noSets,

@@ -6,14 +6,13 @@ import { createPool } from "../../server/engine/files/pool_service.ts";
 import { OwnRecords } from "../../server/engine/own/own_records.ts";
 import { guardedPool } from "../../server/engine/people/guarded_pool.ts";
 import { testAccounts } from "./app_fixture.ts";
-import { fixtureJobs, fixtureOperations } from "./fixture_undo.ts";
+import { fixtureJobs } from "./fixture_undo.ts";
 
 type Parts = Partial<Parameters<typeof fixtureJobs>[1]> & { pool: Pool; pageSize?: number };
 
 export function fixtureNode(ports: Parameters<typeof fixtureJobs>[0], parts: Parts) {
   const { pool, own = new OwnRecords(createPool({ ...ports, isOwn: true })), pageSize = 2 } = parts;
   const accounts = testAccounts({ own, catalog: ports.catalog, now: ports.now });
-  const jobs = fixtureJobs(ports, { accounts, ...parts, own });
   const portsOf = (caller: Caller) => ({
     caller,
     pool: guardedPool(pool, caller).pool,
@@ -24,6 +23,5 @@ export function fixtureNode(ports: Parameters<typeof fixtureJobs>[0], parts: Par
     accessKeys: () => [],
     now: ports.now,
   });
-  const operations = fixtureOperations(ports, { bulkJobs: jobs.bulkJobs, portsOf, pageSize });
-  return { ...jobs, own, operations };
+  return { ...fixtureJobs(ports, { accounts, portsOf, ...parts, own, pageSize }), own };
 }

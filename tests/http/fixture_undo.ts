@@ -14,11 +14,15 @@ import { type OperationPorts, Operations } from "../../server/engine/folders/ope
 import { createUndo, type UndoOptions } from "../../server/engine/undo/undo.ts";
 import { type createPoolPorts, memoryDatabase } from "../unit/server/engine/files/real_pool.ts";
 
-/** The jobs of one node. Pass the same `database` again to restart that node. */
+/**
+ * The jobs of one node. Pass the same `database` again to restart that node. Small pages make every
+ * test cross their boundaries.
+ */
 export function fixtureJobs(
   ports: ReturnType<typeof createPoolPorts>,
-  { node = "12D3KooWA", database = memoryDatabase(jobMigrations), ...parts }:
-    & Pick<UndoOptions, "pool" | "own">
+  { node = "12D3KooWA", database = memoryDatabase(jobMigrations), pageSize = 3, ...parts }:
+    & Pick<UndoOptions, "pool" | "own" | "portsOf">
+    & Pick<OperationPorts, "pageSize">
     & Partial<Pick<BulkPorts, "node" | "accounts" | "isUp">>
     & { readonly database?: ReturnType<typeof memoryDatabase> },
 ) {
@@ -44,8 +48,16 @@ export function fixtureJobs(
     const missing = new SkyringError("not_found", "Cannot find that job");
     return job === undefined ? Promise.reject(missing) : Promise.resolve(job);
   };
-  const undoFor = createUndo({ ...ports, ...parts, jobs: bulkJobs, findJob });
-  return { jobs, database, bulkJobs, undoFor, findJob };
+  const operations = new Operations({
+    jobs: bulkJobs,
+    names: ports,
+    wholePool: createPool({ ...ports, isOwn: true }),
+    unlocksWith: (tokens) => unlocksWith(tokens, ports.now),
+    portsOf: parts.portsOf,
+    pageSize,
+  });
+  const undoFor = createUndo({ ...ports, ...parts, jobs: bulkJobs, operations, findJob });
+  return { jobs, database, bulkJobs, operations, undoFor, findJob };
 }
 
 /** Adds the jobs of a real node to fake actions. */
@@ -68,19 +80,4 @@ export function withRealJobs(
     job: (id) => real.job(id).catch(() => fake.job(id)),
     cancel: (id) => jobs.get(id) ? jobs.cancel(id) : fake.cancel(id),
   };
-}
-
-/** The operations on folders of one node. Small pages make every test cross their boundaries. */
-export function fixtureOperations(
-  ports: ReturnType<typeof createPoolPorts>,
-  { bulkJobs, ...parts }: Pick<OperationPorts, "portsOf" | "pageSize"> & { bulkJobs: BulkJobs },
-) {
-  return new Operations({
-    jobs: bulkJobs,
-    names: ports,
-    wholePool: createPool({ ...ports, isOwn: true }),
-    unlocksWith: (tokens) => unlocksWith(tokens, ports.now),
-    pageSize: 3,
-    ...parts,
-  });
 }

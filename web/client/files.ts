@@ -123,6 +123,8 @@ export interface ListOptions extends CallOptions {
   readonly at?: number | undefined;
   /** With `at`: called for each name whose history has a hole at that time. */
   readonly onUnknown?: ((name: string) => void) | undefined;
+  /** With `at`: called with the number of further such files, which only their owner can name. */
+  readonly onWithheld?: ((files: number) => void) | undefined;
   /** Called for each page with what the node did not know for sure. */
   readonly onDoubts?: ((doubts: Doubts) => void) | undefined;
 }
@@ -254,7 +256,7 @@ export class Files {
 
   /** All files whose names begin with `prefix`, sorted by name. */
   async *list(prefix = "", options: ListOptions = {}): AsyncGenerator<FileInfo> {
-    const { words = "", copies = true, onDoubts, at, onUnknown, ...call } = options;
+    const { words = "", copies = true, onDoubts, at, onUnknown, onWithheld, ...call } = options;
     const names = await this.#cipher();
     const folder = prefix.slice(0, prefix.lastIndexOf("/") + 1);
     const query: Record<string, string> = names === undefined
@@ -264,6 +266,7 @@ export class Files {
     for await (const page of pagesOf(this.#connection, "/api/files", { ...call, query })) {
       if (at !== undefined && !page.headers.has(atHeader)) throw noPast();
       onDoubts?.(doubtsOf(page.headers));
+      if (typeof page.withheld === "number" && page.withheld > 0) onWithheld?.(page.withheld);
       for (const hidden of Array.isArray(page.unknown) ? page.unknown.map(String) : []) {
         const name = names === undefined ? hidden : names.show(hidden);
         if (name?.startsWith(prefix)) onUnknown?.(name);

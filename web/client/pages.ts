@@ -11,6 +11,7 @@ export interface Page {
   readonly headers: Headers;
   /** In a list of an earlier time: the names that it cannot tell. */
   readonly unknown?: unknown;
+  readonly withheld?: unknown;
 }
 
 /** All pages of the list at `path`. @throws {SkyringError} as the connection, or bad_message */
@@ -30,7 +31,7 @@ export async function* pagesOf(
     if (!Array.isArray(items)) {
       throw new SkyringError("bad_message", "Cannot read the response: it is not a list");
     }
-    yield { items, headers, unknown: value["unknown"] };
+    yield { items, headers, unknown: value["unknown"], withheld: value["withheld"] };
     cursor = next;
   } while (typeof cursor === "string");
 }

@@ -87,12 +87,19 @@ export interface RestorePlan {
   readonly unknown: PlannedFiles;
   /** True if files that were deleted since may have left no trace. */
   readonly mayLackNames: boolean;
+  /** Renamed folders that get their old names back, with their attachments. */
+  readonly folders?: readonly { readonly from: string; readonly to: string }[] | undefined;
+  /** What needs `confirm`: access that would change, and names that would clash. */
+  readonly obstacles?: readonly string[] | undefined;
+  /** Why the restore cannot run, such as a quota. */
+  readonly refusal?: string | undefined;
 }
 
 /** Which changes a restore undoes. */
 export interface PlanOptions extends CallOptions {
   /** A user name or the id of a key. Everyone else's changes are kept. */
   readonly by?: string | undefined;
+  readonly trashNewer?: boolean | undefined;
 }
 
 /** The recent restores that concern a folder. Times in ms since the epoch. */
@@ -115,7 +122,8 @@ export interface RestoreList {
 
 /** How a folder is restored. */
 export interface RestoreOptions extends PlanOptions {
-  readonly trashNewer?: boolean | undefined;
+  /** Accepts the obstacles of the plan. Without it, they cause a `conflict`. */
+  readonly confirm?: boolean | undefined;
   /** Called with the files that are done, and all files. */
   readonly onProgress?:
     | ((files: { readonly done: number; readonly total: number }) => void)
@@ -174,9 +182,14 @@ export class Undo {
   }
 
   /** What restore() would do. `at` in ms since the epoch. */
-  async plan(folder: string, at: number, { by, ...call }: PlanOptions = {}): Promise<RestorePlan> {
+  async plan(
+    folder: string,
+    at: number,
+    { by, trashNewer, ...call }: PlanOptions = {},
+  ): Promise<RestorePlan> {
     const query = new URLSearchParams({ folder: await this.#hidden(folder), at: String(at) });
     if (by !== undefined) query.set("by", by);
+    if (trashNewer) query.set("trash-newer", "1");
     const { value } = await this.#connection.askJson("GET", `/api/undo?${query}`, call);
     const plan = { ...readShape(planShape, value) };
     if (plan.by !== by) {
@@ -188,6 +201,9 @@ export class Undo {
     for (const group of [replaced, deleted, renamed, newer, unknown, changedLater, ...ofAuthors]) {
       if (group) group.names = await Promise.all(group.names.map((name) => this.#shown(name)));
     }
+    for (const pair of plan.folders ?? []) {
+      [pair.from, pair.to] = [await this.#shown(pair.from), await this.#shown(pair.to)];
+    }
     return { ...plan, folder: await this.#shown(plan.folder) };
   }
 
@@ -198,9 +214,15 @@ export class Undo {
   async restore(
     folder: string,
     at: number,
-    { by, trashNewer, onProgress, ...call }: RestoreOptions = {},
+    { by, trashNewer, confirm, onProgress, ...call }: RestoreOptions = {},
   ): Promise<{ readonly id: string; readonly note: string; readonly startedAt: number }> {
-    const json = { folder: await this.#hidden(folder), at, by, trashNewer };
+    const json = {
+      folder: await this.#hidden(folder),
+      at,
+      by,
+      trashNewer,
+      ...confirm && { confirm },
+    };
     const ask = async (method: "GET" | "POST", path: string, given = {}) =>
       readShape(
         jobShape,

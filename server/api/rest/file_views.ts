@@ -48,9 +48,9 @@ export async function listPast(
     throw new SkyringError("bad_setting", "Cannot search for words at an earlier time");
   }
   const prefix = new URL(url).searchParams.get("prefix") ?? "";
-  const { items, unknown, next, stale } = await past.list({ prefix, ...pageOf(url) });
+  const { items, unknown, withheld, next, stale } = await past.list({ prefix, ...pageOf(url) });
   const headers = { ...doubtHeaders({ stale, known: false }), [atHeader]: String(at) };
-  return jsonResponse({ items, next: encodeCursor(next), unknown }, { headers });
+  return jsonResponse({ items, next: encodeCursor(next), unknown, withheld }, { headers });
 }
 
 /** Words that names must hold: those of `words`, the first eight. @throws never */

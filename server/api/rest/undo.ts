@@ -52,11 +52,12 @@ export function routeUndo(app: App, services: Services): void {
   route(app, "GET /api/undo", {
     summary: "The plan for restoring a folder to an earlier time",
     access: "member",
-    query: { folder: text, at: time, by: text },
+    query: { folder: text, at: time, by: text, "trash-newer": isOn },
     gives: undoPlanAnswer,
     handle: async ({ req }) => {
       const asked = { folder: req.query("folder") ?? "", at: readAt(req.query("at") ?? "") };
-      return jsonResponse(await undo.plan({ ...asked, by: req.query("by") }, req.raw.signal));
+      const [by, trashesNewer] = [req.query("by"), req.query("trash-newer") === "1"];
+      return jsonResponse(await undo.plan({ ...asked, by, trashesNewer }, req.raw.signal));
     },
   });
   route(app, "POST /api/undo", {
@@ -66,8 +67,13 @@ export function routeUndo(app: App, services: Services): void {
     gives: jobAnswer,
     statuses: [202],
     handle: async ({ req }) => {
-      const { at, trashNewer = false, ...asked } = await readJson(req.raw, undoOrderShape);
-      const job = await undo.start({ ...asked, at: readAt(String(at)), trashesNewer: trashNewer });
+      const { at, trashNewer = false, confirm, ...asked } = await readJson(req.raw, undoOrderShape);
+      const job = await undo.start({
+        ...asked,
+        at: readAt(String(at)),
+        trashesNewer: trashNewer,
+        isConfirmed: confirm,
+      });
       return jsonResponse(job, { status: 202 });
     },
   });
@@ -110,7 +116,8 @@ export function timeAsked(request: Request): number | undefined {
 export function poolAsked(services: Services, request: Request): Pool {
   const at = timeAsked(request);
   if (at === undefined) return services.pool;
-  const { open } = services.undoFor(services.caller).at(at);
+  const cid = /^"(.+)"$/.exec(request.headers.get("if-range") ?? "")?.[1];
+  const open = (name: string) => services.undoFor(services.caller).at(at).open(name, { cid });
   return { ...services.pool, open, stat: async (name) => (await open(name)).info };
 }
 

@@ -40,7 +40,6 @@ import { makePolicies } from "./node_policies.ts";
 import { startAccountWork } from "../../engine/people/account_work.ts";
 import { BulkJobs } from "../../engine/bulk/bulk_jobs.ts";
 import { followJobs } from "../../engine/bulk/job_records.ts";
-import { createUndo, type UndoFor, type UndoOptions } from "../../engine/undo/undo.ts";
 
 export interface NodeControlOptions extends CommonParts {
   readonly health: NodeHealth;
@@ -56,7 +55,6 @@ export interface NodeControlOptions extends CommonParts {
 export interface NodeControl {
   readonly actions: NodeActions;
   readonly policies: Policies;
-  readonly undoFor: UndoFor;
   readonly bulkJobs: BulkJobs;
   readonly clock: ClockWatch;
   /** Whether this node leaves, and whether it can still stay. */
@@ -143,7 +141,6 @@ export function makeControl(options: NodeControlOptions): NodeControl {
   return {
     actions,
     policies,
-    undoFor: undoOf(options, { jobs: bulkJobs, findJob: actions.job }),
     bulkJobs,
     clock,
     leaving: () => local.leaving(),
@@ -249,13 +246,6 @@ function sweepBulkJobs(options: NodeControlOptions, bulkJobs: BulkJobs): void {
     return { more: false, progress: taken === 0 ? "no job to take over" : `took over ${taken}` };
   };
   workers.start({ name: "jobs", everyMs: bulkSweepMs, step });
-}
-
-function undoOf(
-  { engines: { files, pool, own } }: NodeControlOptions,
-  parts: Pick<UndoOptions, "jobs" | "findJob">,
-): UndoFor {
-  return createUndo({ ...files, ...parts, pool, own });
 }
 
 function workOnBuckets(options: NodeControlOptions): void {

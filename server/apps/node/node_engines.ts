@@ -24,6 +24,7 @@ import { createPool, type PoolPorts } from "../../engine/files/pool_service.ts";
 import { createFindContents } from "../../engine/links/kept_contents.ts";
 import type { LinkEngine } from "../../engine/links/link_records.ts";
 import { losesReaders } from "../../engine/people/directory.ts";
+import { KnownRenames } from "../../engine/folders/rename_records.ts";
 import { OwnRecords } from "../../engine/own/own_records.ts";
 import { Converter } from "../../engine/policies/converter.ts";
 import { type KnownPolicies, knownPolicies } from "../../engine/policies/policy_table.ts";
@@ -106,15 +107,16 @@ export async function makeEngines(options: EngineParts): Promise<NodeEngines> {
         netmap: network.netmap,
       }),
   };
-  const { lockMsMax } = config;
+  const { lockMsMax, keepVersionsMs } = config;
   const files = {
     ...service,
     policies,
     holds: makeHolds(options, { ...named, ports, engines: () => ({ own, accounts }) }),
     buckets: createBucketRules({ catalog: named.catalog, own: () => own, useFeature, lockMsMax }),
+    renames: new KnownRenames({ ...named, own: () => own, now: Date.now, keepVersionsMs }),
     nodeName: options.seat.name,
     sleptMs: network.sleptMs,
-    keepVersionsMs: config.keepVersionsMs,
+    keepVersionsMs,
     now: Date.now,
     timings: options.timings,
   };

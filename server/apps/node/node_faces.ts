@@ -37,7 +37,8 @@ import { isHttpHost } from "../../platform/net/http_address.ts";
 import { isLoopback } from "../../platform/net/loopback.ts";
 import type { NodeHealth } from "./node_health.ts";
 import { releaseBucket } from "../../engine/folders/reused_names.ts";
-import { tokenHolder } from "../../../shared/people/rights.ts";
+import { createUndo } from "../../engine/undo/undo.ts";
+import { type Caller, tokenHolder } from "../../../shared/people/rights.ts";
 import { finishInterruptedCommands } from "../../engine/folders/interrupted_commands.ts";
 import { Operations } from "../../engine/folders/operations.ts";
 import { unlocksWith } from "../../api/dav/locks.ts";
@@ -63,15 +64,26 @@ export function makeApp(
   options: NodeFacesOptions,
 ): { readonly app: App; readonly startCommandSweep: () => void } {
   const { config, engines: { files, wholePool } } = options;
+  const [{ pool, own }, { bulkJobs: jobs, actions }] = [options.engines, options.control];
+  const portsOf = (caller: Caller): Services => servicesOf(services, caller);
   const operations: Operations = new Operations({
-    jobs: options.control.bulkJobs,
-    portsOf: (caller) => servicesOf(services, caller),
+    jobs,
+    portsOf,
     names: files,
     wholePool,
     unlocksWith: (tokens) => unlocksWith(tokens, files.now),
     pageSize: config.bulkPageSize,
   });
-  const services: Services = { ...makeServices(options), operations };
+  const undoFor = createUndo({
+    ...files,
+    pool,
+    own,
+    jobs,
+    operations,
+    portsOf,
+    findJob: actions.job,
+  });
+  const services: Services = { ...makeServices(options), operations, undoFor };
   const app = createApp(
     config.allowDespiteLock ? services : { ...services, ...guardedOrders(services) },
   );
@@ -95,7 +107,7 @@ function sweepCommands({ workers, network, engines }: NodeFacesOptions, services
   workers.start({ name: "commands", everyMs: commandSweepMs, step });
 }
 
-function makeServices(options: NodeFacesOptions): Omit<Services, "operations"> {
+function makeServices(options: NodeFacesOptions): Omit<Services, "operations" | "undoFor"> {
   const { config, seat, log, disk, network, engines, workers, view, events } = options;
   return {
     caller: tokenHolder,
@@ -161,7 +173,6 @@ function makeServices(options: NodeFacesOptions): Omit<Services, "operations"> {
     nodeActions: options.control.actions,
     policies: options.control.policies,
     voters: network.voters,
-    undoFor: options.control.undoFor,
     lookup: (key, cid) => options.control.lookup(key, cid),
     heal: (signal) => engines.repair.heal(signal),
     providers: (cid, signal) =>

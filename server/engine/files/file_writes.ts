@@ -31,6 +31,7 @@ import { heldWords } from "../../../shared/undo/hold.ts";
 import { joinContent } from "../blocks/join.ts";
 import { linkContent } from "../blocks/link.ts";
 import { pushBytes } from "../blocks/push.ts";
+import type { Catalog } from "../names/catalog.ts";
 import type { Records } from "../names/records.ts";
 import { changeOf, isMarkOfRequest } from "../names/request_mark.ts";
 import type { Activity } from "./activity.ts";
@@ -39,6 +40,7 @@ import { conditionFailed, formOfFile, holdsFor, infoOf } from "./file_info.ts";
 import { assertFreeToUse, readRecord } from "./file_records.ts";
 import { type Claim, predecessorsOf, type RemovalPorts } from "./file_removal.ts";
 import type { EntryEdit } from "./history_changes.ts";
+import { clashGuard } from "./name_clashes.ts";
 import {
   assertLockAllowed,
   newLock,
@@ -46,15 +48,18 @@ import {
   type QuotaWrite,
   type Reservation,
 } from "./new_versions.ts";
+import { type PastFilesPorts, versionsFor } from "./past_files.ts";
 import type { ChangePorts, NameOptions, Pool, PushOptions, PushResult } from "./pool.ts";
 import { trimToQuota } from "./spare_versions.ts";
 
 export interface WritePorts
   extends
     Omit<FormPorts, "catalog">,
-    Omit<RemovalPorts, "records" | "clock">,
+    Omit<RemovalPorts, "records" | "clock" | "catalog">,
+    Pick<PastFilesPorts, "renames">,
     Pick<ChangePorts, "assertRoom"> {
   readonly records: Pick<Records, "read" | "change" | "assertDecidable">;
+  readonly catalog: RemovalPorts["catalog"] & Pick<Catalog, "namesOnly">;
   /** The name of this node, which becomes the writer of files pushed here. */
   readonly nodeName: string;
   /** How long this process has slept since its start, in milliseconds. */
@@ -109,6 +114,7 @@ export function createFileWrites(ports: WritePorts, pool: Pick<Pool, "open">): W
     const origin = isOther ? { other: source.name, isCopy: true } : undefined;
     return link(ports, { cid: source.cid, fields, like: formOfFile(source), origin }, options);
   };
+  const unlessClashing = clashGuard(ports.catalog);
   return {
     push: (body, options) => trimmed(push(ports, body, options)),
     copy: (source, options) => trimmed(copy(source, options)),
@@ -121,30 +127,31 @@ export function createFileWrites(ports: WritePorts, pool: Pick<Pool, "open">): W
 
     async restore(name, version, given = {}) {
       const options = { ...given, name };
-      if ("versionId" in version) return await copy((await pool.open(name, version)).info, options);
+      if ("versionId" in version) {
+        const { info } = await pool.open(name, version);
+        return await unlessClashing(name, () => copy(info, options));
+      }
+      // The plan of an undo has checked its names.
       if ("file" in version) {
         const { file, brought, movedFrom: other } = version;
         const source = { cid: file.cid, fields: file, like: file, brought, origin: { other } };
         // The quota has a renamed file already, under the name that goes next.
         return await link(ports, { ...source, isCounted: other !== undefined }, options);
       }
-      const entry = decodeEntry((await readRecord(ports, name)).last);
-      const known = [...historyOf(entry).filter((item) => item.kind === "file"), ...entry.expiring]
-        .find(({ cid }) => cid === version.cid);
-      if (known === undefined) {
-        const text = `Cannot restore ${name}: it no longer has the version ${version.cid}`;
-        throw new SkyringError("not_found", text, { data: { name, cid: version.cid } });
-      }
-      const fields = { ...labelsOfContent(known), ...attributesOfVersion(known) };
-      return await link(ports, { cid: known.cid, fields, entry }, options);
+      const source = await earlierVersion(ports, version.cid, options);
+      return await unlessClashing(name, () => link(ports, source, options));
     },
 
     adopt(cid, options) {
       const { expiring } = decodeEntry(ports.catalog.getAny(fileKey(options.name))?.value);
       const named = () => link(ports, { cid, restoresLabels: true }, options);
-      const work = expiring.some((one) => one.cid === cid) ? named : () => trimmed(named());
+      const isRestore = expiring.some((one) => one.cid === cid);
+      const work = isRestore ? named : () => trimmed(named());
       // An upload of known content has a date. Such uploads come all day, and are no import.
-      return options.mtime === undefined ? ports.activity.imports.name(work) : work();
+      if (options.mtime !== undefined) return work();
+      return ports.activity.imports.name(
+        isRestore ? () => unlessClashing(options.name, work) : work,
+      );
     },
 
     async join([first, ...others], options) {
@@ -207,6 +214,23 @@ async function assertNotOverheld(ports: WritePorts, name: string): Promise<void>
   throw new SkyringError("full", text, { data: { bucket, quota, held: true } });
 }
 
+/** A version that a name keeps. @throws {SkyringError} not_found */
+async function earlierVersion(
+  ports: WritePorts,
+  cid: Cid,
+  { name, mayRead }: NameOptions,
+): Promise<Source> {
+  const entry = decodeEntry((await readRecord(ports, name)).last);
+  const earlier = await versionsFor(ports, { name, entry, mayRead });
+  const known = [...historyOf(entry).filter((item) => item.kind === "file"), ...earlier]
+    .find((version) => version.cid === cid);
+  if (known === undefined) {
+    const text = `Cannot restore ${name}: it no longer has the version ${cid}`;
+    throw new SkyringError("not_found", text, { data: { name, cid } });
+  }
+  return { cid, fields: { ...labelsOfContent(known), ...attributesOfVersion(known) }, entry };
+}
+
 /** The source of a rename, with the earlier versions of its old name. */
 async function renamed(
   ports: WritePorts,
@@ -219,7 +243,9 @@ async function renamed(
   const isKnown = !isClaimed && known !== undefined && known.stamp[0] === from.modifiedAt;
   const value = isKnown ? known : (await readRecord(ports, from.name)).value;
   const entry = decodeEntry(value);
-  const { current: file, changedAt, expiring: brought } = entry;
+  const { current: file, changedAt } = entry;
+  // What an earlier folder has left under this name stays there.
+  const brought = await versionsFor(ports, { name: from.name, entry, mayRead: () => false });
   if (file === undefined) throw notFound(from.name);
   if (file.cid !== from.cid) throw conditionFailed(from.name, value);
   const fields = { ...labelsOfContent(file), mtime: file.mtime ?? changedAt, mode: file.mode };

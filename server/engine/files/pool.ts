@@ -7,6 +7,7 @@ import type { ContentOptions } from "../blocks/push.ts";
 import type { GivenBlock } from "../blocks/store_blocks.ts";
 import type { FileAttributes } from "../../../shared/files/file_attributes.ts";
 import type { FileEntry } from "../../../shared/files/file_entry.ts";
+import type { MayRead } from "../../../shared/files/lineage.ts";
 import type { FolderLevel } from "../../../shared/names/folder_level.ts";
 import type {
   ExpiringVersion,
@@ -71,6 +72,8 @@ export interface ChangeCaller {
   readonly isVisitor?: boolean | undefined;
   /** True for a user who is no admin. */
   readonly isMember?: boolean | undefined;
+  /** Of a caller who is no admin: it decides what they see of a renamed folder's past. */
+  readonly mayRead?: MayRead | undefined;
   /** True for the work of a lifecycle rule or an undo, which raises no hold. */
   readonly isRoutine?: boolean | undefined;
   /** Stays the same when a client repeats a change, through any node, so that it counts once. */
@@ -435,19 +438,25 @@ export interface Pool {
   /** Lists records alone, as object stores do: no copy is counted. */
   entries(query: EntryQuery): Promise<EntryPage>;
   /** Earlier versions of a file, also of a deleted one. restore() brings them back. */
-  versions(name: string): Promise<PastVersions>;
+  versions(name: string, mayRead?: MayRead): Promise<PastVersions>;
   /** The trash: the last deleted file first. restore() brings them back. */
   deleted(
     options: {
       readonly prefix?: string;
       readonly after?: TrashCursor | undefined;
       readonly limit: number;
-      /** True: the first page asks the other nodes for their last changes. */
+      /** True: the first page asks the other nodes for their last changes, and pages are full. */
       readonly fresh?: boolean;
+      readonly mayRead?: MayRead | undefined;
     },
   ): Promise<TrashPage>;
   /** How many files the trash has below a prefix, and the bytes of their contents. */
-  trashSize(prefix: string): Promise<{ readonly files: number; readonly bytes: number }>;
+  trashSize(
+    prefix: string,
+    mayRead?: MayRead,
+  ): Promise<{ readonly files: number; readonly bytes: number }>;
+  /** Brings the trash of renamed folders to their new names, if any is left to move there. */
+  followRenames(folder: string): Promise<void>;
   /**
    * Gives up versions of a name that were replaced or deleted up to a time in ms, but `keeps`.
    * @returns "held" if a hold keeps some of them

@@ -34,6 +34,7 @@ import type { Records } from "../names/records.ts";
 import { createFileWrites } from "./file_writes.ts";
 import { Histories, type HoldRules } from "./history_changes.ts";
 import type { BucketRules } from "./new_versions.ts";
+import { TrashMoves } from "./trash_moves.ts";
 import { createVersionChanges } from "./version_changes.ts";
 import { createVersionLists } from "./version_lists.ts";
 
@@ -60,7 +61,8 @@ const claimsMax = 1_000;
 /** Creates the pool on top of its engines. */
 export function createPool(given: PoolPorts): Pool {
   const histories = new Histories(given);
-  const ports = { ...given, histories, claims: new RecentMap<Cid, Claim>(claimsMax) };
+  const base = { ...given, histories, claims: new RecentMap<Cid, Claim>(claimsMax) };
+  const ports = { ...base, trashMoves: new TrashMoves(base) };
   const loadInner = (cid: Cid) => fetchBlock(ports, cid);
   const read = (name: string, versionId?: string) => readVersion(ports, { name, versionId });
 

@@ -48,8 +48,8 @@ export async function attachmentsOf(
   const all: Attachment[] = [
     ...ofPeople(directory, { folder, now: now() }),
     ...await accessKeys(ports, { folder, isSure }),
-    ...links.flatMap(({ id, value }) =>
-      expiryOfId(id) > now() ? ofLink({ ...value, id }, { directory, now: now() }) : []
+    ...links.flatMap(({ id, value, madeAt }) =>
+      expiryOfId(id) > now() ? ofLink({ ...value, id, madeAt }, { directory, now: now() }) : []
     ),
     ...settingAttachments(settings?.value ?? {}, bucket),
     ...policies.filter(({ value }) => !value.isUnset).map(({ value }): Attachment => ({
@@ -142,7 +142,7 @@ async function accessKeys(
 }
 
 function ofLink(
-  link: LinkRecord & { readonly id: string },
+  link: LinkRecord & { readonly id: string; readonly madeAt: number },
   { directory, now }: { readonly directory: Directory; readonly now: number },
 ): Attachment[] {
   const { id, kind, names: [first = "", ...others] } = link;
@@ -153,7 +153,8 @@ function ofLink(
   const common = { id, users: maker === undefined ? [] : [maker.name] };
   if (kind !== "files") {
     const text = `${name} ${kind === "upload" ? "accepts uploads" : "shows the folder"}`;
-    return [{ ...common, kind: "link", folder: link.folder, text }];
+    const showsSince = kind === "upload" ? undefined : link.madeAt;
+    return [{ ...common, kind: "link", folder: link.folder, text, showsSince }];
   }
   const folder = others.length === 0 && first.endsWith("/") ? first : link.folder;
   const what = link.files === 1 ? link.name : `${link.files} files`;

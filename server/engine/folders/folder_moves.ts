@@ -9,11 +9,12 @@
 //   7. delete what others removed under an old name
 //   8. purge the old names in a bucket that keeps versions
 //   9. remove the old settings and marker          the old name is free, and nothing is on it
+//  10. move the trash                              the new name has the folder's deleted files
 //
 // Each pass can be repeated. So if the job is cancelled, or was started by release 0.5.0, the same
 // request finishes the move from any point.
 
-import { isRefusal, SkyringError } from "../../../shared/base/errors.ts";
+import { isRefusal, SkyringError, undefinedIf } from "../../../shared/base/errors.ts";
 import type { MoveTimes } from "../../../shared/files/later_changes.ts";
 import { addFailure, beginFolder, hasFolderFailed, newTally } from "../../../shared/files/tally.ts";
 import { may } from "../../../shared/people/rights.ts";
@@ -226,6 +227,8 @@ function folderPasses(moving: Moving): Pass[] {
       mustFinish,
     ),
     pass(() => end(moving), mustFinish),
+    // If a full pool refuses this, the next look at the trash tries again.
+    step(() => undefinedIf("metadata_full", work.pool.followRenames(folder.to)), mustFinish),
   ];
 }
 

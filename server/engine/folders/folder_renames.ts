@@ -271,9 +271,15 @@ export function needsConfirmation(
   obstacles: readonly string[],
 ): SkyringError {
   const names = folders.map(({ from }) => from).join(", ");
-  const more = obstacles.length - obstaclesShown;
-  const named = [...obstacles.slice(0, obstaclesShown), ...more > 0 ? [`and ${more} more`] : []];
-  const text = `Cannot rename ${names} without confirmation: ${named.join("; ")}. ` +
+  const text = `Cannot rename ${names} without confirmation: ${someObstacles(obstacles)}. ` +
     "Confirm it in the dashboard, or with `mv --yes` of release 0.5.0 or later";
   return new SkyringError("conflict", text, { data: { obstacles } });
+}
+
+/** The first obstacles, for a message. */
+export function someObstacles(obstacles: readonly string[]): string {
+  const more = obstacles.length - obstaclesShown;
+  return [...obstacles.slice(0, obstaclesShown), ...more > 0 ? [`and ${more} more`] : []].join(
+    "; ",
+  );
 }

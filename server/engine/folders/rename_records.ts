@@ -1,15 +1,19 @@
 // The last rename of each folder, by its old name. A rename that broke off reads there what its new
-// name held before, and `sync` reads where its folder went.
+// name held before, `sync` reads where its folder went, and the past follows these records.
 
 import * as v from "valibot";
 import { sha256Text, toHex } from "../../../shared/base/hash.ts";
+import { tombstoneAgeMs } from "../../../shared/base/limits.ts";
 import { dayMs } from "../../../shared/buckets/lifecycle.ts";
+import { type FolderMove, Lineage } from "../../../shared/files/lineage.ts";
 import { parentOf, renamed } from "../../../shared/folders/attachment.ts";
 import { targetContents } from "../../../shared/folders/rename_plan.ts";
 import { ownFolders } from "../../../shared/names/own_names.ts";
 import { type Caller, may } from "../../../shared/people/rights.ts";
 import { isMoveUnfinished } from "../bulk/move_marks.ts";
 import type { Pool } from "../files/pool.ts";
+import type { RenameRules } from "../files/past_files.ts";
+import type { Catalog } from "../names/catalog.ts";
 import type { OwnRecords } from "../own/own_records.ts";
 
 const shape = v.object({
@@ -25,13 +29,19 @@ const shape = v.object({
   copied: v.optional(v.array(v.string())),
   /** Where earlier folders of this name went, the oldest first. */
   earlier: v.optional(v.array(v.object({ to: v.string(), movedAt: v.number() }))),
+  /** The trash has followed the renames of this name up to this time. */
+  trashMovedUntil: v.optional(v.number()),
 });
 
 /** A rename that has begun or ended. */
 export type RenameRecord = v.InferOutput<typeof shape>;
 
 /** Where the records are, and their shape. */
-export const renameRecords = { folder: `${ownFolders.records}renames/`, shape } as const;
+export const renameRecords = {
+  folder: `${ownFolders.records}renames/`,
+  shape,
+  isUrgent: true,
+} as const;
 
 /** A computer that syncs a folder may be switched off for months. */
 const keepMs = 366 * dayMs;
@@ -40,6 +50,69 @@ const checkedForAge = 8;
 const [earlierMax, copiedMax] = [16, 3_000];
 /** A folder that was renamed more often than this is told by one of its earlier names. */
 const stepsMax = 32;
+
+interface KnownRenamesPorts {
+  readonly catalog: Pick<Catalog, "onChange" | "cleared">;
+  /** A function, since the store of own records is made from a pool that has these ports. */
+  readonly own: () => OwnRecords;
+  /** In ms since the epoch. */
+  readonly now: () => number;
+  /** How long replaced and deleted files stay. */
+  readonly keepVersionsMs: number;
+}
+
+interface Known {
+  readonly cleared: number;
+  readonly lineage: Lineage;
+  readonly pending: readonly FolderMove[];
+}
+
+/** The recent renames in this node's catalog. They are read again when a record changes. */
+export class KnownRenames implements RenameRules {
+  readonly #ports: KnownRenamesPorts;
+  #known: Known | undefined;
+  #changes = 0;
+
+  constructor(ports: KnownRenamesPorts) {
+    this.#ports = ports;
+    ports.catalog.onChange((changes) => {
+      if (!changes.some(({ entry }) => entry.key.name.startsWith(renameRecords.folder))) return;
+      [this.#known, this.#changes] = [undefined, this.#changes + 1];
+    });
+  }
+
+  async lineage(): Promise<Lineage> {
+    return (await this.#read()).lineage;
+  }
+
+  async pending(): Promise<readonly FolderMove[]> {
+    return (await this.#read()).pending;
+  }
+
+  async noteTrashMoved({ from, movedAt }: FolderMove): Promise<void> {
+    await this.#ports.own().changeIfThere(renameRecords, {
+      id: idOf(from),
+      edit: (last) => ({ ...last, trashMovedUntil: Math.max(movedAt, last.trashMovedUntil ?? 0) }),
+    });
+  }
+
+  async #read(): Promise<Known> {
+    const { catalog: { cleared }, own, now, keepVersionsMs } = this.#ports;
+    if (this.#known?.cleared === cleared) return this.#known;
+    const [changes, since] = [this.#changes, now() - Math.max(keepVersionsMs, tombstoneAgeMs)];
+    const moves: (FolderMove & { readonly isPending: boolean })[] = [];
+    for await (const { value } of own().all(renameRecords)) {
+      const { from, trashMovedUntil = 0 } = value;
+      for (const move of movesIn(value).filter(({ movedAt }) => movedAt > since)) {
+        moves.push({ ...move, from, isPending: move.movedAt > trashMovedUntil });
+      }
+    }
+    const pending = new Lineage(moves.filter(({ isPending }) => isPending)).moves;
+    const known = { cleared, lineage: new Lineage(moves), pending };
+    if (changes === this.#changes) this.#known = known;
+    return known;
+  }
+}
 
 /** The last rename of a folder, read through a quorum. */
 export async function lastRename(own: OwnRecords, from: string): Promise<RenameRecord | undefined> {
@@ -56,6 +129,7 @@ export async function noteRename(own: OwnRecords, rename: RenameRecord): Promise
       movedAt: rename.movedAt ?? (isSame ? last.movedAt : undefined),
       copied: rename.copied?.slice(0, copiedMax),
       earlier: isSame ? last.earlier : movesIn(last).slice(-earlierMax),
+      trashMovedUntil: last?.trashMovedUntil,
     };
   };
   await own.change(renameRecords, { id, edit });

@@ -7,12 +7,17 @@ import {
   readTrash,
   trashCursorText,
 } from "../bulk/trash_pages.ts";
+import type { Pass } from "../bulk/runner.ts";
+import { changeEach, entryOf, listPage, type NamePorts, type Work } from "../bulk/work.ts";
+import { scanCatalog } from "../names/catalog_scan.ts";
 import { type OperationKind, type Plan, shownNames } from "./operation_kind.ts";
 
 /** Which part of the trash to restore, or to delete permanently. */
 export interface TrashRequest extends TrashSelection {
   readonly kind: "restore" | "purge";
   readonly prefix: string;
+  /** Of a purge: whether the earlier versions of current files go too. */
+  readonly includesVersions?: boolean | undefined;
 }
 
 /** The total only scales the progress bar. */
@@ -28,27 +33,53 @@ export const purgeKind: TrashKind = trashKind("purged");
 function trashKind(verb: string): TrashKind {
   return {
     verb,
-    async plan({ ports: { pool }, names }, { kind, prefix, picks, since }) {
+    async plan({ ports: { pool }, names }, { kind, prefix, picks, since, includesVersions }) {
       const { items: [last] } = await pool.deleted({ prefix, limit: 1, fresh: true });
       const total = picks === undefined && since === undefined
         ? (await pool.trashSize(prefix)).files
         : (await readTrash(pool, { prefix, limit: countedMax })).files
           .filter(trashFilter({ picks, since })).length;
+      const changedAt = includesVersions ? await lastChangeIn(names, prefix) : 0;
       return {
         what: picks
           ? `${kind} ${shownNames(picks)} from the trash`
           : `${kind} the trash${prefix && ` of ${shownNames([prefix])}`}`,
         total,
-        begunAt: Math.max(names.now(), last?.deletedAt ?? 0),
+        begunAt: Math.max(names.now(), last?.deletedAt ?? 0, changedAt),
         kind,
         prefix,
         picks,
         since,
+        includesVersions,
       };
     },
     passes: (work, plan) => [{
       page: async (after) =>
         trashCursorText(await changeTrashPage(work, { ...plan, after: parseTrashCursor(after) })),
-    }],
+    }, ...plan.includesVersions ? [purgeVersions(work, plan.prefix)] : []],
   };
+}
+
+/** Purges the versions of current files that were replaced before the job began. */
+function purgeVersions(work: Work, folder: string): Pass {
+  const { tally, names } = work;
+  return {
+    async page(after) {
+      const { files, next } = await listPage(work, { folder, after });
+      const due = files.filter(({ name }) => entryOf(names, name).expiring.length > 0);
+      await changeEach(work, due, async ({ name }) => {
+        if (await work.pool.giveUp(name, tally.begunAt) === "held") tally.held++;
+      });
+      return next;
+    },
+  };
+}
+
+/** The time of a version comes from a stamp, which may be ahead of the clock. */
+async function lastChangeIn(names: NamePorts, prefix: string): Promise<number> {
+  let last = 0;
+  for await (const page of scanCatalog(names, { kind: "file", prefix })) {
+    last = Math.max(last, ...page.map(({ value }) => value.stamp[0]));
+  }
+  return last;
 }

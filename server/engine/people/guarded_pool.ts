@@ -101,14 +101,19 @@ export function authorOf({ name, keyId }: Pick<Caller, "name" | "keyId">): strin
 
 function signed(pool: Pool, caller: Caller): Pool {
   const author = authorOf(caller);
+  const mayRead = caller.role === "admin" ? undefined : (name: string) => may(caller, "read", name);
   const sign = <Options extends ChangeCaller>(options: Options): Options => ({
     ...options,
     by: options.isVisitor ? visitorName : author,
     keyId: options.isVisitor || caller.name === undefined ? undefined : caller.keyId,
     isMember: isMember(caller),
+    mayRead,
   });
   return {
     ...pool,
+    versions: (name) => pool.versions(name, mayRead),
+    deleted: (query) => pool.deleted({ ...query, mayRead }),
+    trashSize: (prefix) => pool.trashSize(prefix, mayRead),
     push: (body, options) => pool.push(body, sign(options)),
     copy: (source, options) => pool.copy(source, sign(options)),
     rename: (from, options) => pool.rename(from, sign(options)),
@@ -168,6 +173,7 @@ function guardedReads(pool: Pool, { caller, content }: Guard): Reads {
     },
     level: pool.level,
     trashSize: pool.trashSize,
+    followRenames: pool.followRenames,
     async openCid(cid, signal, check) {
       await content.require(cid);
       return await pool.openCid(cid, signal, check);

@@ -1,33 +1,33 @@
-// Folders as they were at a time, read from this node's catalog. shared/undo/past_state.ts decides
-// what each name held.
+// A folder as it was at a time, read from this node's catalog. Every view and restore of the past
+// reads through this class, which applies the renames of folders (renamed_folders.ts) and hides
+// what the caller must not see. shared/undo/past_state.ts decides what each name held.
 
-import { nothing } from "../../../shared/base/bytes.ts";
-import { SkyringError } from "../../../shared/base/errors.ts";
 import { tombstoneAgeMs } from "../../../shared/base/limits.ts";
 import { kindOf } from "../../../shared/files/file_attributes.ts";
-import { decodeEntry } from "../../../shared/files/file_entry.ts";
+import { decodeEntry, type FileEntry } from "../../../shared/files/file_entry.ts";
 import { fileKey } from "../../../shared/files/file_record.ts";
 import type { OpenPage } from "../../../shared/files/kept_list.ts";
+import { type FormerPrefix, Lineage } from "../../../shared/files/lineage.ts";
 import type { NameState } from "../../../shared/files/timeline.ts";
-import { type FolderLevel, LevelCount } from "../../../shared/names/folder_level.ts";
 import { isOwnName } from "../../../shared/names/own_names.ts";
 import { compareAsListed } from "../../../shared/people/rights.ts";
-import { utcText } from "../../../shared/undo/hold.ts";
+import { followedEntry, type Following } from "../../../shared/undo/followed_entry.ts";
 import {
   changesSince,
   type Look,
   type Named,
   type PastFile,
+  type PastState,
   stateAt,
   type UndoStep,
   undoStep,
 } from "../../../shared/undo/past_state.ts";
-import { infoOf, ownersUsable } from "../files/file_info.ts";
-import { readRecord } from "../files/file_records.ts";
+import type { Pair } from "../bulk/work.ts";
 import { Histories } from "../files/history_changes.ts";
-import type { FileInfo, FilePage, OpenFile, Pool } from "../files/pool.ts";
+import type { Pool } from "../files/pool.ts";
 import type { PoolPorts } from "../files/pool_service.ts";
-import { scanCatalog } from "../names/catalog_scan.ts";
+import { scanCatalog, type ScanPorts } from "../names/catalog_scan.ts";
+import { followedMoves, renamesToUndo } from "./renamed_folders.ts";
 
 export interface PastPorts extends PoolPorts {
   /** The pool without the rights of any caller. */
@@ -40,42 +40,56 @@ export interface Viewpoint {
   readonly at: number;
   /** The prefixes that the caller may read. A file that was moved elsewhere is unknown. */
   readonly readable: readonly string[];
+  /** True for an admin, and in the caller's own folder. */
+  readonly isOwner?: boolean | undefined;
   /** As Look.author. */
   readonly author?: string | undefined;
 }
 
-/** A page of the files of a time. */
-export interface PastPage extends FilePage {
-  /** Names that may have had a file then, which the pool no longer knows or keeps. */
-  readonly unknown: readonly string[];
+/** The same for one folder, or for another prefix. */
+export interface FolderViewpoint extends Viewpoint {
+  readonly folder: string;
 }
 
-/** One level of a time, and how many names below it have a hole there. */
-export type PastLevel = FolderLevel & { readonly unknown: number };
-
-/** A page of a list ends after so many names, also if few of them had a file. */
-const scannedMax = 20_000;
-/** A level is counted in part beyond so many names. */
-const levelNamesMax = 100_000;
 /** A record's stamp is taken before its change, which may then wait for its deciders. */
 const clockSlackMs = 60_000;
 
-/** The past of a pool, as one caller sees it. Methods throw as those of Pool. */
-export class PastFolders {
+/** The past of a folder or other prefix, as one caller sees it. Methods throw as those of Pool. */
+export class PastFolder {
+  readonly folder: string;
+  readonly author: string | undefined;
   readonly #ports: PastPorts;
   readonly #histories: Histories;
+  readonly #following: Following;
   readonly #look: Omit<Look, "open">;
+  readonly #isOwner: boolean;
 
-  constructor(ports: PastPorts, { at, readable, author }: Viewpoint) {
-    this.#ports = ports;
+  private constructor(
+    ports: PastPorts,
+    { folder, at, readable, author, isOwner = false, ...renames }:
+      & FolderViewpoint
+      & Pick<Following, "lineage" | "followed">,
+  ) {
+    [this.folder, this.author, this.#ports, this.#isOwner] = [folder, author, ports, isOwner];
     this.#histories = new Histories(ports);
+    const mayRead = (name: string) =>
+      !isOwnName(name) && readable.some((prefix) => name.normalize("NFC").startsWith(prefix));
+    const recordOf = (name: string) => decodeEntry(ports.catalog.getAny(fileKey(name))?.value);
+    this.#following = { ...renames, at, mayRead, recordOf };
+    const entryOf = (name: string) => mayRead(name) ? this.named(name).entry : undefined;
     const now = ports.now();
-    const entryOf = (name: string) =>
-      !isOwnName(name) && readable.some((prefix) => name.normalize("NFC").startsWith(prefix))
-        ? decodeEntry(ports.catalog.getAny(fileKey(name))?.value)
-        : undefined;
     const [expiredUntil, forgottenUntil] = [now - ports.keepVersionsMs, now - tombstoneAgeMs];
     this.#look = { at, author, expiredUntil, forgottenUntil, entryOf };
+  }
+
+  /** With `isLiteral`, names mean what they meant at that time, whatever was renamed since. */
+  static async open(
+    ports: PastPorts,
+    { isLiteral, ...viewpoint }: FolderViewpoint & { readonly isLiteral?: boolean },
+  ): Promise<PastFolder> {
+    const view = { ...viewpoint, lineage: await ports.renames.lineage() };
+    const followed = isLiteral ? new Lineage([]) : await followedMoves(ports, view);
+    return new PastFolder(ports, { ...view, followed });
   }
 
   /** Whether the time is so long ago that files which were deleted since may have left no trace. */
@@ -83,24 +97,78 @@ export class PastFolders {
     return this.#look.at <= this.#look.forgottenUntil;
   }
 
-  /** What an undo of a folder does with a name in it. */
-  async stepOf(named: Named, folder: string): Promise<UndoStep> {
-    const step = await this.#decide((look) => undoStep(named, { ...look, folder }));
+  /** A name with its history in this view. `record` is newer than the catalog's, if given. */
+  named(name: string, record?: FileEntry): Named {
+    const { recordOf: known } = this.#following;
+    const recordOf = (one: string) => one === name && record || known(one);
+    return { name, entry: followedEntry(name, { ...this.#following, recordOf }) };
+  }
+
+  /** Where the renames of folders that this view shows have taken a name. */
+  currentName(name: string): string {
+    const { lineage, followed, at } = this.#following;
+    const isFollowed = followed.currentName(name, at) !== name;
+    return isFollowed ? name : lineage.currentName(name, at);
+  }
+
+  /** The renames by which a restore gives folders their old names. */
+  renamesToUndo(): Promise<Pair[]> {
+    const { folder, author } = this;
+    return renamesToUndo(this.#ports, { ...this.#following, folder, author });
+  }
+
+  /**
+   * Whether only the past knows this name, because its file was purged or moved away. That may have
+   * been done before the folder was shared, so only its owner and admins learn such a name.
+   */
+  isSecret({ entry: { current, expiring, objectVersions } }: Named): boolean {
+    return !this.#isOwner && current === undefined && objectVersions.length === 0 &&
+      expiring.every(({ replacedAt }) => replacedAt <= this.#look.expiredUntil);
+  }
+
+  /** What a name held. */
+  async stateOf(named: Named): Promise<PastState> {
+    const state = await this.#decide((look) => stateAt(named, look));
+    return state.kind === "file" && await this.#concealed(named, state) || state;
+  }
+
+  /** What a restore of the folder does with a name in it. */
+  async stepOf(named: Named): Promise<UndoStep> {
+    const step = await this.#decide((look) => undoStep(named, { ...look, folder: this.folder }));
+    const concealed = "past" in step && await this.#concealed(named, step.past);
+    if (concealed) return { kind: concealed.kind === "absent" ? "same" : "unknown" };
     const { name, entry: { current = {} } } = named;
     if (step.kind !== "newer" || !name.endsWith("/") && kindOf(current) !== "folder") return step;
     // Drives and `sync` mark a folder when its files go. Such a folder is not new.
-    for await (const { names } of this.names(`${name.replace(/\/$/, "")}/`)) {
-      for (const below of names) {
-        const { kind } = await this.#decide((look) => stateAt(below, look));
-        if (kind !== "absent") return { kind: "same" };
-      }
-    }
-    return step;
+    return await this.#hadBelow(name, ["file", "unknown"]) ? { kind: "same" } : step;
   }
 
   /** The changes of a name since the time, the newest first. */
   changesOf(named: Named): readonly NameState[] {
     return changesSince(named, this.#look);
+  }
+
+  /** An empty file needs no record, so it would show a secret name. So would a folder's marker. */
+  async #concealed(
+    named: Named,
+    { isUnkept }: PastFile,
+  ): Promise<{ readonly kind: "absent" | "unknown" } | undefined> {
+    if (!isUnkept || !this.isSecret(named)) return undefined;
+    if (!named.name.endsWith("/")) return { kind: "unknown" };
+    const isGone = !this.#following.mayRead(this.currentName(named.name)) ||
+      !await this.#hadBelow(named.name, ["file"]) &&
+        await this.#hadBelow(named.name, ["unknown"]);
+    return isGone ? { kind: "absent" } : undefined;
+  }
+
+  /** Whether any name in a folder, other than its marker, was in one of these states. */
+  async #hadBelow(marker: string, kinds: readonly PastState["kind"][]): Promise<boolean> {
+    for await (const { names } of this.names(`${marker.replace(/\/$/, "")}/`)) {
+      for (const below of names.filter(({ name }) => name !== marker)) {
+        if (kinds.includes((await this.#decide((look) => stateAt(below, look))).kind)) return true;
+      }
+    }
+    return false;
   }
 
   /** Runs pure work on the past, which may need pages of kept versions. */
@@ -117,84 +185,55 @@ export class PastFolders {
       readonly signal?: AbortSignal | undefined;
     } = {},
   ): AsyncGenerator<{ readonly names: readonly Named[]; readonly last: string }> {
-    const start = after?.startsWith(prefix) ? fileKey(after) : undefined;
-    if (after !== undefined && start === undefined && compareAsListed(after, prefix) > 0) return;
-    const range = { kind: "file", prefix, after: start, signal } as const;
-    for await (const page of scanCatalog(this.#ports, range)) {
-      const names = page
-        .filter(({ key, value }) =>
-          !isOwnName(key.name) && (!isChanged || value.stamp[0] > this.#look.at - clockSlackMs)
-        )
-        .map(({ key, value }) => ({ name: key.name, entry: decodeEntry(value) }));
-      yield { names, last: page.at(-1)?.key.name ?? prefix };
+    const since = isChanged ? this.#look.at - clockSlackMs : -Infinity;
+    const scans = this.#following.followed.formerPrefixes(prefix)
+      .map((place) => scanUnderCurrentNames(this.#ports, { ...place, after, signal }));
+    for await (const page of mergedPages(scans)) {
+      const due = page.filter(({ name, changedAt }) => !isOwnName(name) && changedAt > since);
+      const names = [...new Set(due.map(({ name }) => name))].map((name) => this.named(name));
+      yield { names, last: page.at(-1)?.name ?? prefix };
     }
   }
+}
 
-  /** A file as it was. @throws {SkyringError} not_found */
-  async open(name: string): Promise<OpenFile> {
-    const ports = this.#ports;
-    // A quorum cannot tell a renamed file's new name, so the catalog must be up to date.
-    const [{ last, stale }] = await Promise.all([readRecord(ports, name), ports.freshCatalog()]);
-    const state = await this.#decide((look) => stateAt({ name, entry: decodeEntry(last) }, look));
-    if (state.kind !== "file") {
-      const why = state.kind === "absent" ? "there was none" : "its history has a gap at that time";
-      const text = `Cannot find file ${name} as of ${utcText(this.#look.at)}: ${why}`;
-      throw new SkyringError("not_found", text, { data: { name } });
+/** A name in a scan, and the stamp of its record. */
+interface Scanned {
+  readonly name: string;
+  readonly changedAt: number;
+}
+
+async function* scanUnderCurrentNames(
+  ports: ScanPorts,
+  { former, current, after, signal }: FormerPrefix & {
+    readonly after: string | undefined;
+    readonly signal: AbortSignal | undefined;
+  },
+): AsyncGenerator<Scanned[]> {
+  const start = after?.startsWith(current)
+    ? fileKey(former + after.slice(current.length))
+    : undefined;
+  if (after !== undefined && start === undefined && compareAsListed(after, current) > 0) return;
+  const range = { kind: "file", prefix: former, after: start, signal } as const;
+  for await (const page of scanCatalog(ports, range)) {
+    yield page.map(({ key, value }) => (
+      { name: current + key.name.slice(former.length), changedAt: value.stamp[0] }
+    ));
+  }
+}
+
+/** Several scans as one, in the order of lists. Equal names are in the same page. */
+async function* mergedPages(
+  scans: readonly AsyncGenerator<Scanned[]>[],
+): AsyncGenerator<Scanned[]> {
+  const heads = scans.map((scan) => ({ scan, page: new Array<Scanned>() }));
+  for (;;) {
+    for (const head of heads) {
+      if (head.page.length === 0) head.page = (await head.scan.next()).value ?? [];
     }
-    const info = { ...this.#infoOf(name, state), stale };
-    if (info.size === 0) return { info, load: () => Promise.resolve(), read: nothing };
-    let opened: Promise<OpenFile> | undefined;
-    const content = (signal?: AbortSignal) => opened ??= ports.pool.openCid(info.cid, signal);
-    return {
-      info,
-      load: async (signal) => await (await content(signal)).load(signal),
-      async *read(range, signal) {
-        yield* (await content(signal)).read(range, signal);
-      },
-    };
-  }
-
-  /** A page of the files below some prefixes, which are in the order of lists. */
-  async list(
-    prefixes: readonly string[],
-    { after, limit }: { readonly after: string | undefined; readonly limit: number },
-  ): Promise<PastPage> {
-    await this.#ports.assertReadable();
-    const stale = after === undefined && !await this.#ports.freshCatalog();
-    const [items, unknown]: [FileInfo[], string[]] = [[], []];
-    let scanned = 0;
-    for (const prefix of prefixes) {
-      for await (const { names } of this.names(prefix, { after })) {
-        for (const named of names) {
-          const state = await this.#decide((look) => stateAt(named, look));
-          if (state.kind === "file") items.push(this.#infoOf(named.name, state));
-          if (state.kind === "unknown") unknown.push(named.name);
-          const isFull = items.length + unknown.length >= limit || ++scanned >= scannedMax;
-          if (isFull) return { items, unknown, next: named.name, stale };
-        }
-      }
-    }
-    return { items, unknown, next: null, stale };
-  }
-
-  /** The folders and files directly below a folder. `prefixes` are its readable parts. */
-  async level(folder: string, prefixes: readonly string[]): Promise<PastLevel> {
-    const count = new LevelCount(folder);
-    let [after, left]: [string | undefined, number] = [undefined, levelNamesMax];
-    let unknown = 0;
-    do {
-      const page: PastPage = await this.list(prefixes, { after, limit: 1_000 });
-      for (const { name, size, mtime = 0 } of page.items) {
-        count.add({ name, size, changedAt: mtime });
-      }
-      unknown += page.unknown.length;
-      [after, left] = [page.next ?? undefined, left - page.items.length];
-    } while (after !== undefined && left > 0);
-    return { ...count.result(after === undefined), unknown };
-  }
-
-  #infoOf(name: string, { file, from }: PastFile): FileInfo {
-    const copies = ownersUsable(this.#ports, file);
-    return infoOf(name, { file, value: { stamp: [from, 0] }, stale: false, copies });
+    const [last] = heads.flatMap(({ page }) => page.at(-1)?.name ?? []).sort(compareAsListed);
+    if (last === undefined) return;
+    yield heads.flatMap(({ page }) =>
+      page.splice(0, page.findLastIndex(({ name }) => compareAsListed(name, last) <= 0) + 1)
+    ).sort((one, other) => compareAsListed(one.name, other.name));
   }
 }

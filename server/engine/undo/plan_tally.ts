@@ -9,6 +9,8 @@ import { undoKinds, type UndoStep } from "../../../shared/undo/past_state.ts";
 /** One name that has changed since the time of a restore. */
 export interface PlannedName {
   readonly name: string;
+  /** True if the plan may only count it. */
+  readonly isSecret: boolean;
   readonly kind: UndoStep["kind"];
   readonly bytes: number;
   /** Its changes since that time, the newest first. */
@@ -127,8 +129,8 @@ function newGroup(): Group {
   return { files: 0, bytes: 0, names: [] };
 }
 
-function addTo(group: Group, { name, bytes }: PlannedName): void {
+function addTo(group: Group, { name, isSecret, bytes }: PlannedName): void {
   group.files++;
   group.bytes += bytes;
-  if (group.names.length < examplesMax) group.names.push(name);
+  if (!isSecret && group.names.length < examplesMax) group.names.push(name);
 }

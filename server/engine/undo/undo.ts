@@ -14,9 +14,19 @@ import { type Hold, utcText, whyNotAccept } from "../../../shared/undo/hold.ts";
 import { changeSettings } from "../buckets/settings.ts";
 import type { BulkJobs } from "../bulk/bulk_jobs.ts";
 import type { FileInfo, OpenFile } from "../files/pool.ts";
+import type { FolderPorts } from "../folders/attachments.ts";
+import { someObstacles } from "../folders/folder_renames.ts";
 import { assertMay, authorOf, forAdmins } from "../people/guarded_pool.ts";
 import { findMarks, type Mark } from "./folder_losses.ts";
-import { PastFolders, type PastLevel, type PastPage } from "./past_folder.ts";
+import {
+  listPast,
+  openPast,
+  type PastLevel,
+  pastLevel,
+  type PastPage,
+  viewpointOf,
+} from "./past_pool.ts";
+import { countPast, type PastSize } from "./past_size.ts";
 import { runUndo, type UndoOrder, type UndoPorts } from "./undo_job.ts";
 import { planUndo } from "./undo_plan.ts";
 import { listRestores } from "./restore_records.ts";
@@ -24,6 +34,7 @@ import { readRange } from "../names/catalog_scan.ts";
 
 export interface UndoOptions extends UndoPorts {
   readonly jobs: Pick<BulkJobs, "register" | "start">;
+  readonly portsOf: (caller: Caller) => FolderPorts;
   /** A job of any node. @throws {SkyringError} not_found */
   readonly findJob: (id: string) => Promise<JobSnapshot>;
 }
@@ -34,11 +45,12 @@ export interface FolderAt {
   readonly at: number;
   /** Undoes only the changes of this user or key (shared/undo/authors.ts). */
   readonly by?: string | undefined;
+  readonly trashesNewer?: boolean | undefined;
 }
 
 /** The pool as it was at one time. */
 export interface PastPool {
-  open(name: string): Promise<OpenFile>;
+  open(name: string, listed?: { readonly cid?: string | undefined }): Promise<OpenFile>;
   list(
     query: { readonly prefix: string; readonly after: string | undefined; readonly limit: number },
   ): Promise<PastPage>;
@@ -65,8 +77,16 @@ export interface Undo {
     folder: string,
     signal: AbortSignal,
   ): Promise<{ readonly from: number; readonly marks: readonly Mark[] }>;
+  /** How much of its past a share of the folder would show. */
+  pastSize(folder: string, signal: AbortSignal): Promise<PastSize>;
   plan(asked: FolderAt, signal: AbortSignal): Promise<UndoPlan>;
-  start(asked: FolderAt & { readonly trashesNewer: boolean }): Promise<JobSnapshot>;
+  /** Also throws the plan's refusal, and `conflict` with `data.obstacles` unless confirmed. */
+  start(
+    asked: FolderAt & {
+      readonly trashesNewer: boolean;
+      readonly isConfirmed?: boolean | undefined;
+    },
+  ): Promise<JobSnapshot>;
   /** The job of an undo. Its id is known only to whoever began it, and to admins. */
   job(id: string): Promise<JobSnapshot>;
   /** The restores that concern a folder. `author` is an earlier user or key of the computer. */
@@ -100,28 +120,34 @@ export function createUndo(options: UndoOptions): UndoFor {
       return { from, marks: await findMarks(options, { folders, from, signal }) };
     },
 
-    async plan({ at, by, ...asked }, signal) {
-      const folder = storedFolder(options, asked.folder);
+    async pastSize(folder, signal) {
       assertMay(caller, "list", folder);
-      const showsKeysOf = (user: string) => caller.role === "admin" || user === caller.name;
-      const viewpoint = { at, author: checkedAuthor(by), readable: readable(caller, folder) };
-      return await planUndo(options, { ...viewpoint, folder, showsKeysOf, signal });
+      return await countPast(options, { folder, signal });
     },
 
-    async start({ at, by, trashesNewer, ...asked }) {
+    plan: async (asked, signal) => (await planFor(options, caller, { ...asked, signal })).plan,
+
+    async start({ isConfirmed, ...asked }) {
+      const { at, by, trashesNewer } = asked;
       const folder = storedFolder(options, asked.folder);
       assertMay(caller, "write", folder);
       options.assertWritable();
+      const begunAt = now();
+      const { plan: { obstacles = [], folders }, refusal } = await planFor(options, caller, asked);
+      if (refusal !== undefined) throw refusal;
+      if (obstacles.length > 0 && !isConfirmed) throw needsConfirmation(folder, obstacles);
+      const viewpoint = viewpointOf({ caller, at }, folder);
       const order: UndoOrder = {
-        folder,
-        at,
-        readable: readable(caller, folder),
+        ...viewpoint,
+        readable: [...viewpoint.readable],
         trashesNewer,
-        author: checkedAuthor(by),
+        renames: [...folders ?? []],
+        isConfirmed,
+        author: by,
         by: authorOf(caller),
         keyId: caller.name && caller.keyId,
         countsNewer: caller.role !== "admin" && holds.since(folder) === undefined,
-        begunAt: now(),
+        begunAt,
       };
       const shown = folder.slice(0, shownFolderMax);
       const what = by === undefined
@@ -181,31 +207,45 @@ function pastPool(
   caller: Caller,
   { at, onOpen }: { readonly at: number; readonly onOpen: Parameters<UndoFor>[1] },
 ): PastPool {
-  const past = (place: string) => new PastFolders(ports, { at, readable: readable(caller, place) });
   return {
-    async open(name) {
+    async open(name, { cid } = {}) {
       assertMay(caller, "read", name);
       if (isOwnName(name)) throw ownNameRefused(name);
-      const file = await past(name).open(storedForm(ports, name));
+      const file = await openPast(ports, { caller, at, name: storedForm(ports, name), cid });
       onOpen?.(file.info);
       return file;
     },
-    list: async ({ prefix, ...page }) =>
-      await past(prefix).list(listable(caller, storedForm(ports, prefix)), page),
-    level: async (folder) => await past(folder).level(folder, listable(caller, folder)),
+    async list({ prefix, ...page }) {
+      const prefixes = listable(caller, storedForm(ports, prefix));
+      return await listPast(ports, { ...page, caller, at, prefixes });
+    },
+    level: async (folder) =>
+      await pastLevel(ports, { caller, at, folder, prefixes: listable(caller, folder) }),
   };
+}
+
+async function planFor(
+  options: UndoOptions,
+  caller: Caller,
+  { at, by, trashesNewer = false, signal, ...asked }: FolderAt & { readonly signal?: AbortSignal },
+): ReturnType<typeof planUndo> {
+  const folder = storedFolder(options, asked.folder);
+  assertMay(caller, "list", folder);
+  const viewpoint = { ...viewpointOf({ caller, at }, folder), author: checkedAuthor(by) };
+  const folders = options.portsOf(caller);
+  return await planUndo(options, { ...viewpoint, trashesNewer, folders, signal });
+}
+
+function needsConfirmation(folder: string, obstacles: readonly string[]): SkyringError {
+  const text = `Cannot restore ${folder} without confirmation: ${someObstacles(obstacles)}. ` +
+    "Confirm it in the dashboard, or with `restore --yes`";
+  return new SkyringError("conflict", text, { data: { obstacles } });
 }
 
 /** An empty variable in a script must not undo everybody's work. @throws {SkyringError} */
 function checkedAuthor(by: string | undefined): string | undefined {
   if (by === undefined || by !== "" && by.length <= authorLengthMax) return by;
   throw new SkyringError("bad_setting", "Cannot use by: expected a user name or the id of a key");
-}
-
-/** Where a caller may follow a renamed file. A pattern of buckets counts for that of `place`. */
-function readable(caller: Caller, place: string): string[] {
-  const topFolders = [place.slice(0, place.indexOf("/") + 1)];
-  return [...allowedBelow(caller, { action: "read", prefix: "", topFolders })];
 }
 
 /** The listable parts of a prefix. A foreign one is refused, as in a list of the present. */

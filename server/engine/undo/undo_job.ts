@@ -1,5 +1,6 @@
 // The job that carries out the plan of a restore (undo_plan.ts). It reads the catalog page by page,
-// so its memory does not grow with the folder, and goes through the folder three times:
+// so its memory does not grow with the folder. First it gives renamed folders their old names, by
+// ordinary renames, so that their attachments follow. Then it goes through the folder three times:
 //
 //   1. on request, newer files go to the trash, which makes room in a quota
 //   2. replaced, deleted and renamed files come back
@@ -13,34 +14,41 @@ import * as v from "valibot";
 import { nothing } from "../../../shared/base/bytes.ts";
 import { isRefusal, SkyringError } from "../../../shared/base/errors.ts";
 import { counted, whole } from "../../../shared/base/words.ts";
-import { decodeEntry } from "../../../shared/files/file_entry.ts";
 import { isImplied } from "../../../shared/files/file_labels.ts";
-import { fileKey, type FileRecord } from "../../../shared/files/file_record.ts";
+import type { FileRecord } from "../../../shared/files/file_record.ts";
 import { isChangedAfter } from "../../../shared/files/later_changes.ts";
 import { timelineOf } from "../../../shared/files/timeline_changes.ts";
+import { assertNoFailure } from "../../../shared/files/tally.ts";
 import type { UndoPlan } from "../../../shared/api/undo_answers.ts";
+import { tokenAuthor } from "../../../shared/undo/authors.ts";
 import { type Named, type UndoStep, versionsBefore } from "../../../shared/undo/past_state.ts";
 import { forEachConcurrent } from "../../platform/work/semaphore.ts";
 import type { BulkRun } from "../bulk/bulk_run.ts";
 import { type Pass, runPasses } from "../bulk/runner.ts";
 import type { KnownFile } from "../files/pool.ts";
+import type { Operations } from "../folders/operations.ts";
 import type { OwnRecords } from "../own/own_records.ts";
 import { assertMay } from "../people/guarded_pool.ts";
 import type { Holds } from "./holds.ts";
-import { PastFolders, type PastPorts } from "./past_folder.ts";
+import { PastFolder, type PastPorts } from "./past_folder.ts";
 import { bytesOf, planUndo } from "./undo_plan.ts";
 import { restoreRecorder } from "./restore_records.ts";
 
 export interface UndoPorts extends PastPorts {
   readonly holds: Holds;
   readonly own: OwnRecords;
+  readonly operations: Pick<Operations, "run" | "follow">;
 }
 
 const orderShape = v.object({
   folder: v.string(),
   at: v.number(),
   readable: v.array(v.string()),
+  isOwner: v.optional(v.boolean()),
   trashesNewer: v.boolean(),
+  /** The renames of the plan, and whether its obstacles were confirmed. */
+  renames: v.optional(v.array(v.object({ from: v.string(), to: v.string() }))),
+  isConfirmed: v.optional(v.boolean()),
   /** The only author whose changes are undone. */
   author: v.optional(v.string()),
   /** Who restores, and with which of their keys. */
@@ -73,7 +81,7 @@ type Progress = v.InferOutput<typeof progressShape>;
 interface Work {
   readonly ports: UndoPorts;
   readonly order: UndoOrder;
-  readonly past: PastFolders;
+  readonly past: PastFolder;
   readonly run: BulkRun;
   readonly signal: AbortSignal;
   readonly recordAuthor: ReturnType<typeof restoreRecorder>;
@@ -86,6 +94,8 @@ const walks: readonly (readonly UndoStep["kind"][])[] = [
 ];
 /** Changes that wait at the same time share their messages and their writes to disk. */
 const namesAtOnce = 64;
+/** While a folder is being renamed, the job checks this often whether it must stop. */
+const renameTurnMs = 2_000;
 
 /** Runs the job of an undo. @throws {SkyringError} conflict if files could not be changed */
 export async function runUndo(ports: UndoPorts, run: BulkRun): Promise<void> {
@@ -93,15 +103,14 @@ export async function runUndo(ports: UndoPorts, run: BulkRun): Promise<void> {
   const { folder, at, begunAt } = order;
   const { signal } = run;
   const recordAuthor = restoreRecorder(ports, { folder, at, startedAt: begunAt });
-  const work = { ports, order, run, signal, recordAuthor, past: new PastFolders(ports, order) };
-  await work.run.retry(async () => {
+  await run.retry(async () => {
     await ports.assertReadable();
     if (await ports.freshCatalog()) return;
     const text = `Cannot restore ${folder}: too few nodes responded to list all its files`;
     throw new SkyringError("no_quorum", text, { retriable: true });
   });
   const progress = run.mark === ""
-    ? firstProgress(await planUndo(ports, { ...order, signal }), order)
+    ? await begin(ports, { order, signal, recordAuthor })
     : v.parse(progressShape, JSON.parse(run.mark));
   const report = () => {
     const { done, total } = progress;
@@ -114,6 +123,15 @@ export async function runUndo(ports: UndoPorts, run: BulkRun): Promise<void> {
     });
   };
   await run.save(JSON.stringify(progress));
+  await renameFolders(ports, { order, run });
+  const work = {
+    ports,
+    order,
+    run,
+    signal,
+    recordAuthor,
+    past: await PastFolder.open(ports, order),
+  };
   const passes = walks.map((kinds): Pass => ({
     async page(after) {
       for await (const page of work.past.names(folder, { after, isChanged: true, signal })) {
@@ -146,7 +164,44 @@ export async function runUndo(ports: UndoPorts, run: BulkRun): Promise<void> {
     const by = progress.authorName ?? order.author;
     await work.run.retry(() => ports.holds.noteUndo(folder, { at, begunAt, by }));
   }
+  progress.done = total;
+  report();
   run.report({ note: lastNote(progress, order) });
+}
+
+/** Counts the files. No step will note who renamed a folder, so that is done now. */
+async function begin(
+  ports: UndoPorts,
+  { order, signal, recordAuthor }: Pick<Work, "order" | "signal" | "recordAuthor">,
+): Promise<Progress> {
+  const { plan } = await planUndo(ports, { ...order, signal });
+  for (const { by, undone } of order.renames?.length ? plan.authors ?? [] : []) {
+    if (undone.files > 0) await recordAuthor(by === tokenAuthor ? undefined : by);
+  }
+  return firstProgress(plan, order);
+}
+
+/** Runs the renames of the plan that have not been made yet. @throws as Operations.run() */
+async function renameFolders(
+  { operations, renames }: UndoPorts,
+  { order, run }: Pick<Work, "order" | "run">,
+): Promise<void> {
+  for (const pair of order.renames ?? []) {
+    const isDone = (await renames.lineage()).moves.some(({ from, to, movedAt }) =>
+      from === pair.from && to === pair.to && movedAt >= order.begunAt
+    );
+    if (isDone) continue;
+    const { isConfirmed } = order;
+    const move = { kind: "move", pairs: [pair], onTaken: "replace", isConfirmed } as const;
+    const [caller, waitMs] = [await run.activeCaller(), renameTurnMs];
+    let outcome = await run.retry(() => operations.run(caller, move, { waitMs }));
+    while (!outcome.isDone) {
+      await run.assertOwned();
+      const { id } = outcome.job;
+      outcome = await run.retry(() => operations.follow(caller, { id, waitMs }));
+    }
+    assertNoFailure(outcome.stayed);
+  }
 }
 
 function firstProgress(plan: UndoPlan, { trashesNewer }: UndoOrder): Progress {
@@ -185,11 +240,11 @@ async function undoName(
     readonly progress: Progress;
   },
 ): Promise<void> {
-  const { past, order: { folder } } = work;
+  const { past } = work;
   try {
     await work.run.retry(async () => {
-      const named = current(work, name);
-      const step = await past.stepOf(named, folder);
+      const named = past.named(name);
+      const step = await past.stepOf(named);
       if (step.kind === "unknown" && progress.walk === 1) progress.unknown.met++;
       if (!kinds.includes(step.kind)) return;
       await work.recordAuthor(timelineOf(named.entry)[0]?.by);
@@ -207,7 +262,7 @@ async function undoName(
 }
 
 async function take(work: Work, { name, entry }: Named, step: UndoStep): Promise<void> {
-  const { ports: { pool }, order: { folder, at, by, keyId, begunAt }, past, signal } = work;
+  const { ports: { pool }, order: { at, by, keyId, begunAt }, past, signal } = work;
   const cidOf = (file: Pick<FileRecord, "cid" | "headers"> | undefined) =>
     isImplied(file) ? undefined : file?.cid;
   const allows = (file: KnownFile | undefined) => cidOf(file) === cidOf(entry.current);
@@ -231,14 +286,10 @@ async function take(work: Work, { name, entry }: Named, step: UndoStep): Promise
     const movedFrom = step.kind === "renamed" ? step.to : undefined;
     await pool.restore(name, { file, brought: versionsBefore(step.past, at), movedFrom }, options);
   } else if (step.kind === "new name") {
-    const origin = current(work, step.origin.name);
-    const { kind } = await past.stepOf(origin, folder);
+    const origin = past.named(step.origin.name);
+    const { kind } = await past.stepOf(origin);
     if (kind === "same") await pool.remove(name, { ...options, otherName: origin.name });
   } else if (!isLater) {
     await pool.remove(name, { ...options, isRoutine: !work.order.countsNewer });
   }
-}
-
-function current({ ports: { catalog } }: Work, name: string): Named {
-  return { name, entry: decodeEntry(catalog.getAny(fileKey(name))?.value) };
 }

@@ -19,6 +19,7 @@ import { Activity } from "../../../server/engine/files/activity.ts";
 import { createPool } from "../../../server/engine/files/pool_service.ts";
 import { Catalog } from "../../../server/engine/names/catalog.ts";
 import { catalogMigrations } from "../../../server/engine/names/catalog_table.ts";
+import { KnownRenames } from "../../../server/engine/folders/rename_records.ts";
 import { OwnRecords } from "../../../server/engine/own/own_records.ts";
 import { Converter } from "../../../server/engine/policies/converter.ts";
 import { knownPolicies } from "../../../server/engine/policies/policy_table.ts";
@@ -137,6 +138,7 @@ async function enginesOf(world: World, parts: Parts): Promise<Engines> {
     records: recordsOf(world, { self, catalog, killed }),
     buckets: createBucketRules({ catalog, own: () => own, useFeature, lockMsMax: 0 }),
     holds: { since: () => undefined, check: () => Promise.resolve(undefined), isAny: () => false },
+    renames: new KnownRenames({ catalog, own: () => own, now: Date.now, keepVersionsMs: 0 }),
     nodeName: self,
     replicas: 3,
     now: Date.now,

@@ -21,6 +21,13 @@ export interface SharingView extends FormOutcome, Pick<Sharing, "users" | "group
   readonly folder: string;
   /** Why the visitor cannot share it with people; undefined if they can. */
   readonly whyNot: string | undefined;
+  /** What a new colleague would see of the past; undefined if the visitor cannot share. */
+  readonly past?: {
+    readonly versions: number;
+    readonly deleted: number;
+    readonly hasKeptVersions: boolean;
+    readonly isWhole: boolean;
+  } | undefined;
   readonly mayWrite: boolean;
   readonly ways: readonly Way[];
   readonly people: People;
@@ -70,7 +77,8 @@ export function SharingPage({ view, frame }: PageProps<SharingView>) {
   );
 }
 
-function NewRight({ view: { folder, whyNot, users, groups } }: { readonly view: SharingView }) {
+function NewRight({ view }: { readonly view: SharingView }) {
+  const { folder, whyNot, users, groups } = view;
   if (whyNot !== undefined) return <p class="soft">You cannot share this folder: {whyNot}.</p>;
   if (users.length + groups.length === 0) return <p class="soft">There are no other users yet.</p>;
   return (
@@ -97,9 +105,36 @@ function NewRight({ view: { folder, whyNot, users, groups } }: { readonly view: 
         </label>
         <button type="submit" class="btn btn-main">Share</button>
       </form>
+      <Past view={view} />
+    </>
+  );
+}
+
+function Past({ view: { folder, past } }: { readonly view: SharingView }) {
+  if (past === undefined) return null;
+  const { versions, deleted, hasKeptVersions, isWhole } = past;
+  const both = `${counted(versions, "earlier version")} and ${counted(deleted, "deleted file")}`;
+  const isEmpty = isWhole && versions + deleted === 0;
+  return (
+    <>
       <p class="caption">
-        They can see everything in the folder, including earlier versions and its trash.
+        {isEmpty
+          ? "They can see everything in the folder. It has no earlier versions or deleted files."
+          : `They can see everything in the folder, including ${
+            isWhole ? "" : "at least "
+          }${both}.`}
+        {hasKeptVersions && " They can also see the versions that the bucket retains."}
       </p>
+      {!isEmpty && (
+        <details>
+          <summary>Purge them first…</summary>
+          <form method="post" action="/ui/sharing/purge" class="tools">
+            <input type="hidden" name="name" value={folder} />
+            <button type="submit" class="btn btn-risk">Delete them permanently</button>
+            <span class="soft">Nobody can restore them afterwards. The current files stay.</span>
+          </form>
+        </details>
+      )}
     </>
   );
 }

@@ -132,6 +132,10 @@ function Restore({ view: { plan, mayRestore } }: { readonly view: UndoView }) {
       <Group files={renamed} says="renamed since then; will be restored under the old name" />
       <Group files={newer} says="newer; will be kept unless you choose otherwise" />
       <Group files={unknown} says="with a gap in the history at that time; will be kept" />
+      {plan.folders?.map(({ from, to }) => (
+        <p>{from} will be renamed back to {to}, with its permissions, links and trash.</p>
+      ))}
+      <Warnings plan={plan} />
       {plan.mayLackNames && (
         <Notice sign="looking" tone="wanted">
           <p>Files deleted since then may no longer be recorded, and will not be restored.</p>
@@ -156,6 +160,12 @@ function Restore({ view: { plan, mayRestore } }: { readonly view: UndoView }) {
               Move the {counted(newer.files, "newer file")} to the trash
             </label>
           )}
+          {(plan.obstacles ?? []).length > 0 && (
+            <label class="check">
+              <input type="checkbox" name="confirm" value="1" required />Restore despite the
+              warnings
+            </label>
+          )}
           <div class="tools">
             <button type="submit" class="btn btn-main">
               {back === 0 ? "Restore" : `Restore ${counted(back, "file")}`}
@@ -165,6 +175,20 @@ function Restore({ view: { plan, mayRestore } }: { readonly view: UndoView }) {
         </form>
       )}
     </Section>
+  );
+}
+
+function Warnings({ plan: { obstacles = [], refusal } }: { readonly plan: UndoPlan }) {
+  if (obstacles.length === 0 && refusal === undefined) return null;
+  return (
+    <Notice sign="looking" tone="wanted">
+      {refusal !== undefined && (
+        <p>
+          <b>{refusal}.</b>
+        </p>
+      )}
+      {obstacles.map((obstacle) => <p>{capital(obstacle)}.</p>)}
+    </Notice>
   );
 }
 

@@ -1,6 +1,9 @@
 // The page on which a folder is shared, and "Shared with me". The engine checks who may do what.
 
 import { SkyringError } from "../../../../shared/base/errors.ts";
+import { counted } from "../../../../shared/base/words.ts";
+import { assertNoFailure } from "../../../../shared/files/tally.ts";
+import { heldWords } from "../../../../shared/undo/hold.ts";
 import { isRight, opensFolder, topOf } from "../../../../shared/folders/attachment.ts";
 import { accessLevels, may, owns, sees, whyNotShare } from "../../../../shared/people/rights.ts";
 import { compareNames, type FolderRow, sumOfLevel } from "../../../../shared/names/folder_level.ts";
@@ -26,6 +29,9 @@ import { fieldOf, formPage } from "../base/form_page.ts";
 import { type Ui, unlessRefused } from "../base/page_routes.ts";
 import { visitorOf } from "../views/file_views.ts";
 
+/** The page must answer before the browser gives up. The job continues after this time. */
+const purgeWaitMs = 10_000;
+
 /** Adds both pages. */
 export function routeSharingPages(app: App, ui: Ui): void {
   const { services } = ui;
@@ -44,9 +50,11 @@ export function routeSharingPages(app: App, ui: Ui): void {
     done: {
       shared: "The folder is now shared. It appears under “Shared with me” for the recipient.",
       ended: "The access was revoked.",
+      purged: "The earlier versions and deleted files were purged.",
+      purging: "The purge continues in the background. Wait for its end before you share.",
     },
-    async render({ frame, outcome, fields }) {
-      const view = await sharingView(services, checkedFolder(fields.get("name")));
+    async render({ frame, outcome, fields, request }) {
+      const view = await sharingView(services, checkedFolder(fields.get("name")), request.signal);
       return SharingPage({ frame, view: { ...outcome, ...view } });
     },
   });
@@ -64,6 +72,7 @@ export function routeSharingPages(app: App, ui: Ui): void {
     if (holder.user === services.caller.name && kind !== "group") return "/ui/shared?done=left";
     return `${sharingHref(shown)}&done=${access === "none" ? "ended" : "shared"}`;
   });
+  form("/ui/sharing/purge", ({ fields }) => purgePast(services, checkedFolder(fields.get("name"))));
   form("/ui/sharing/link", async (asked) => {
     const [link, { signal }] = [fieldOf(asked, "holder"), asked.request];
     await endLink(linkPortsOf(services), { link, signal, ...ownerOf(services) });
@@ -71,9 +80,19 @@ export function routeSharingPages(app: App, ui: Ui): void {
   });
 }
 
+/** @returns the address of the next page @throws {SkyringError} conflict during a hold */
+async function purgePast({ operations, caller }: Services, prefix: string): Promise<string> {
+  const purge = { kind: "purge", prefix, includesVersions: true } as const;
+  const { stayed, held, isDone } = await operations.run(caller, purge, { waitMs: purgeWaitMs });
+  assertNoFailure(stayed);
+  if (held === 0) return `${sharingHref(prefix)}&done=${isDone ? "purged" : "purging"}`;
+  throw new SkyringError("conflict", `Cannot purge ${counted(held, "file")}: ${heldWords}`);
+}
+
 async function sharingView(
   services: Services,
   folder: string,
+  signal: AbortSignal,
 ): Promise<Omit<SharingView, "told" | "refusal">> {
   const { caller } = services;
   if (!sees(caller, folder)) assertMay(caller, "read", folder);
@@ -95,9 +114,13 @@ async function sharingView(
       return { ...item, mayEnd };
     },
   );
+  const whyNot = whyNotShare(caller, { folder, access: "read", membersShare });
   return {
     folder,
-    whyNot: whyNotShare(caller, { folder, access: "read", membersShare }),
+    whyNot,
+    past: whyNot === undefined
+      ? await services.undoFor(caller).pastSize(folder, signal)
+      : undefined,
     mayWrite: may(caller, "write", folder),
     users: users.filter((user) => !owns(user, folder)),
     groups,

@@ -52,7 +52,12 @@ export function routeUndoPages(app: App, ui: Ui): void {
   members.post("/ui/undo", async ({ req }) => {
     const fields = await readForm(req.raw);
     const [asked, by] = [placeOf(fields), fields.get("by") ?? undefined];
-    const { id } = await undo.start({ ...asked, by, trashesNewer: fields.has("trash-newer") });
+    const { id } = await undo.start({
+      ...asked,
+      by,
+      trashesNewer: fields.has("trash-newer"),
+      isConfirmed: fields.has("confirm"),
+    });
     return seeOther(`/ui/undo-job?${new URLSearchParams({ folder: asked.folder, id })}`);
   });
   const read = async ({ url }: Request) => {

@@ -40,7 +40,23 @@ export function pastFolderHint(operand: string): string {
   return `; for a folder at that time, write ${folder}/@${text}`;
 }
 
-/** Says which names the pool cannot tell for a time. */
-export function holeWords(names: readonly string[]): string {
-  return `the history of ${counted(names.length, "file")} has a gap at that time: ${someOf(names)}`;
+/** Collects the files that a list cannot tell for its time. Pass it to list() as options. */
+export function newHoles() {
+  const holes = { unknown: new Array<string>(), withheld: 0 };
+  return {
+    holes,
+    onUnknown: (name: string) => void holes.unknown.push(name),
+    onWithheld: (files: number) => void (holes.withheld += files),
+  };
+}
+
+/** Describes such files; undefined without any. */
+export function holeWords(
+  { unknown, withheld }: { readonly unknown: readonly string[]; readonly withheld: number },
+): string | undefined {
+  if (unknown.length + withheld === 0) return undefined;
+  const names = unknown.length === 0 ? "" : `: ${someOf(unknown)}`;
+  return `the history of ${
+    counted(unknown.length + withheld, "file")
+  } has a gap at that time${names}`;
 }

@@ -133,7 +133,8 @@ async function fillPart(
   const content = await command.client.files.get(file.name, {
     old: isLarge ? copyOf({ path, size: old.size }) : undefined,
     onProgress: (state) => kept = state.kept ?? 0,
-    ...(from > 0 ? { start: from, cid: file.cid } : {}),
+    // After renames of folders, two files of an earlier time may have the same name.
+    ...(from > 0 || file.at !== undefined ? { start: from, cid: file.cid } : {}),
     at: file.at,
     decrypt,
   });

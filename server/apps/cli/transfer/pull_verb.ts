@@ -25,7 +25,7 @@ import { targetsOf } from "./pull_targets.ts";
 import { someOf } from "../base/question.ts";
 import { checkedName, filesBelow, olderVersion, statFile } from "../base/remote_file.ts";
 import { decryptionOf } from "../base/secrets.ts";
-import { holeWords, pastFolderOf } from "../base/past_folder.ts";
+import { holeWords, newHoles, pastFolderOf } from "../base/past_folder.ts";
 
 /** The verb `download`. */
 export const pullVerb: Verb = {
@@ -106,11 +106,11 @@ async function pullFolder(command: Command): Promise<void> {
   const [operand = "", target] = args.operands;
   const past = await pastFolderOf(command, operand);
   const folder = checkedName((past?.folder ?? operand).replace(/\/+$/, ""));
-  const unknown: string[] = [];
+  const { holes, ...onHoles } = newHoles();
   const doubted = new Set<string>();
   const files = await filesBelow(command, folder, () => doubted.add(`the list of ${folder}/`), {
     at: past?.at,
-    onUnknown: (name) => unknown.push(name),
+    ...onHoles,
   });
   const root = target === undefined
     ? localPath(userFolder, lastSegment(folder))
@@ -162,18 +162,18 @@ async function pullFolder(command: Command): Promise<void> {
   if (ignored > 0) terminal.remark(`skipped by ignore patterns: ${formatCount(ignored, "file")}`);
   requireNoneFailed(command, { verb: "download", failed, count: files.length - ignored });
   requireNoneKept(plan);
-  requireSure(root, { doubted, unknown });
+  requireSure(root, { doubted, gap: holeWords(holes) });
 }
 
 function requireSure(
   root: string,
-  { doubted, unknown }: {
+  { doubted, gap }: {
     readonly doubted: ReadonlySet<string>;
-    readonly unknown: readonly string[];
+    readonly gap: string | undefined;
   },
 ): void {
-  if (unknown.length > 0) {
-    throw new CliFailure(exitCodes.failed, `Cannot download all files: ${holeWords(unknown)}`);
+  if (gap !== undefined) {
+    throw new CliFailure(exitCodes.failed, `Cannot download all files: ${gap}`);
   }
   if (doubted.size === 0) return;
   const message = `Cannot be sure that ${root} is up to date: too few nodes responded for ` +

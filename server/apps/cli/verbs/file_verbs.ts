@@ -12,7 +12,7 @@ import { holdersOfFile } from "../../../../shared/policies/form.ts";
 import { codeOf, formIn, holdersText } from "../base/file_form.ts";
 import { folderRows, ifKnown, withConfirmation } from "./folder_reports.ts";
 import { copyFolder } from "./folder_copy.ts";
-import { holeWords, pastFolderHint, pastFolderOf } from "../base/past_folder.ts";
+import { holeWords, newHoles, pastFolderHint, pastFolderOf } from "../base/past_folder.ts";
 import { warnOfStayed, withJobProgress } from "../base/job_progress.ts";
 import type { JobProgress } from "../../../../web/client/operations.ts";
 import { checkedName, checkedNewName, olderVersion, statFile } from "../base/remote_file.ts";
@@ -34,7 +34,7 @@ async function ls(command: Command): Promise<void> {
   const files: FileInfo[] = [];
   const past = await pastFolderOf(command, args.operands[0] ?? "");
   const prefix = past === undefined ? args.operands[0] ?? "" : `${past.folder}/`;
-  const unknown: string[] = [];
+  const { holes, ...onHoles } = newHoles();
   const words = args.flags.get("words");
   let doubts: Doubts = { stale: false, copiesUnknown: false };
   const onDoubts = ({ stale, copiesUnknown }: Doubts) => {
@@ -47,7 +47,7 @@ async function ls(command: Command): Promise<void> {
     words,
     onDoubts,
     at: past?.at,
-    onUnknown: (name: string) => unknown.push(name),
+    ...onHoles,
   };
   for await (const file of client.files.list(prefix, options)) files.push(file);
   const rows = files.map((file) => [
@@ -59,13 +59,14 @@ async function ls(command: Command): Promise<void> {
   ]);
   if (past !== undefined) {
     // Nobody counts the copies of earlier versions.
-    terminal.table(rows.map((row) => row.toSpliced(1, 1)), { items: files, next: null, unknown });
-    if (files.length + unknown.length === 0) {
+    terminal.table(rows.map((row) => row.toSpliced(1, 1)), { items: files, next: null, ...holes });
+    const gap = holeWords(holes);
+    if (files.length === 0 && gap === undefined) {
       terminal.remark(`${prefix} had no files at ${timeText(past.at)}`);
     }
     tellDoubts(terminal, { ...doubts, copiesUnknown: false });
-    if (unknown.length === 0) return;
-    throw new CliFailure(exitCodes.failed, `Cannot list all files: ${holeWords(unknown)}`);
+    if (gap === undefined) return;
+    throw new CliFailure(exitCodes.failed, `Cannot list all files: ${gap}`);
   }
   terminal.table(rows, { items: files, next: null });
   if (files.length === 0 && prefix !== "") {

@@ -81,7 +81,7 @@ export async function restoreFolder(command: Command, asked: PastFolder): Promis
   const { args: { flags }, client, terminal, now, signal } = command;
   const [folder, trashNewer] = [`${checkedName(asked.folder)}/`, flags.has("trash-newer")];
   const by = flags.get("by");
-  const plan = await client.files.undo.plan(folder, asked.at, { by });
+  const plan = await client.files.undo.plan(folder, asked.at, { by, trashNewer });
   if (plan.isAuthorFound === false) throw noChangesOf(plan);
   const back = plan.replaced.files + plan.deleted.files + plan.renamed.files;
   const changes = back + plan.newNames + (trashNewer ? plan.newer.files : 0);
@@ -92,19 +92,28 @@ export async function restoreFolder(command: Command, asked: PastFolder): Promis
     terminal.give({ plan });
     return flags.has("dry-run") ? undefined : requireNoHoles(plan);
   }
+  if (plan.refusal !== undefined) throw new CliFailure(exitCodes.failed, plan.refusal);
   const trashed = trashNewer ? `, and move ${counted(plan.newer.files, "file")} to the trash` : "";
-  const answer = flags.has("force") ||
-    await agrees(command, `Restore ${counted(back, "file")}${trashed}?`);
+  const confirm = (plan.obstacles ?? []).length > 0;
+  const question = `Restore ${counted(back, "file")}${trashed}${
+    confirm ? ", despite the warnings" : ""
+  }?`;
+  const answer = flags.has("yes") || flags.has("force") && !confirm ||
+    await agrees(command, question);
   if (answer !== true) {
-    const advice = answer === undefined
-      ? ": there is no terminal to confirm; use --force to skip the confirmation"
-      : "";
+    const flag = confirm ? "--yes to accept the warnings" : "--force to skip the confirmation";
+    const advice = answer === undefined ? `: there is no terminal to confirm; use ${flag}` : "";
     throw new CliFailure(exitCodes.failed, `Nothing was restored${advice}`);
   }
   const progress = startProgress({ label: "begins", total: undefined, terminal, now });
   const onProgress = ({ done, total }: { readonly done: number; readonly total: number }) =>
     progress.label(`${whole(done)} of ${counted(total, "file")}`);
-  const job = await client.files.undo.restore(folder, asked.at, { by, trashNewer, onProgress })
+  const job = await client.files.undo.restore(folder, asked.at, {
+    by,
+    trashNewer,
+    confirm,
+    onProgress,
+  })
     .catch((error) => {
       if (!signal.aborted) throw error;
       throw new CliFailure(exitCodes.interrupted, "Interrupted; the restore continues on the node");
@@ -141,6 +150,9 @@ function planRows(plan: RestorePlan, trashNewer: boolean): string[][] {
     ...rows("replaced", plan.replaced),
     ...rows("deleted", plan.deleted),
     ...rows("renamed", plan.renamed),
+    ...(plan.folders ?? []).map((
+      { from, to },
+    ) => ["moved", `${from}: to be renamed back to ${to}`]),
     ...newNames > 0 ? [["new names", `${whole(newNames)} of renamed files: to the trash`]] : [],
     ...rows("newer", plan.newer, trashNewer ? "to the trash" : "to keep, without --trash-newer"),
     ...rows("unknown", plan.unknown, "to keep, since the history has a gap at that time"),
@@ -150,6 +162,8 @@ function planRows(plan: RestorePlan, trashNewer: boolean): string[][] {
       ? [["note", "to undo one author's changes and keep all others, add --by USER|KEY"]]
       : [],
     ...plan.mayLackNames ? [["note", "files that were deleted since then may be missing"]] : [],
+    ...(plan.obstacles ?? []).map((obstacle) => ["warning", obstacle]),
+    ...plan.refusal === undefined ? [] : [["refused", plan.refusal]],
   ];
 }
 

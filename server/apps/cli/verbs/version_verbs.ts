@@ -73,7 +73,7 @@ async function versions(command: Command): Promise<void> {
 export const restoreVerb: Verb = {
   group: "Files",
   usage: "restore NAME[@TIME] | restore NAME --id ID | " +
-    "restore FOLDER/@TIME [--by USER|KEY] [--dry-run | --force] [--trash-newer]",
+    "restore FOLDER/@TIME [--by USER|KEY] [--dry-run | --force] [--trash-newer] [--yes]",
   help: "restores a deleted file, an earlier version or a whole folder",
   examples: [
     "restore notes.txt",
@@ -88,6 +88,7 @@ export const restoreVerb: Verb = {
     "dry-run": "switch",
     "force": "switch",
     "trash-newer": "switch",
+    "yes": "switch",
   },
   flagHelp: {
     "@TIME": "point in time, such as @2h or @2026-12-31 (default: the last version)",
@@ -96,6 +97,7 @@ export const restoreVerb: Verb = {
     "--dry-run": "only shows the plan for a folder",
     "--force": "no prompt",
     "--trash-newer": "moves files created after that time to the trash",
+    "--yes": "no prompt, even if the plan changes who can read a file or creates clashing names",
   },
   run: restore,
 };
@@ -184,7 +186,9 @@ async function restoreBelow(command: Command, folder: string): Promise<ExitCode 
   const done = await withCount(command, (options) => client.files.trash.restore(folder, options));
   terminal.report(`restored ${formatCount(done.files, "file")}, ${formatSize(done.bytes)}`, done);
   for (const name of done.taken) {
-    terminal.remark(`${name} stays there: another file has its name`);
+    terminal.remark(
+      `${name} stays there: its name is in use, perhaps in other capitals or by a folder`,
+    );
   }
   return done.taken.length === 0 ? undefined : exitCodes.failed;
 }

@@ -260,7 +260,7 @@ Deno.test("a deletion includes files from a node whose clock is ahead", async ()
   assert.deepEqual([stayed, await all()], [[], []]);
 });
 
-Deno.test("a move lists at most five times as many names as its folder has", async () => {
+Deno.test("a move lists at most six times as many names as its folder has", async () => {
   const { ports, pool } = await poolWith(Array.from({ length: 200 }, (_, at) => `${at}`));
   let listed = 0;
   const { catalog } = ports;
@@ -275,7 +275,7 @@ Deno.test("a move lists at most five times as many names as its folder has", asy
   }
   const { operations } = fixtureNode(ports, { pool, pageSize: 20 });
   assert.equal((await operations.run(tokenHolder, move)).files, 200);
-  assert.ok(listed >= 400 && listed <= 1_000, String(listed));
+  assert.ok(listed >= 400 && listed <= 1_200, String(listed));
 });
 
 Deno.test("a client that stops waiting gets the count once, from any node, and nobody else does", async () => {

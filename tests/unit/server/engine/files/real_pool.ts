@@ -9,6 +9,7 @@ import {
   type Buckets,
   createBucketRules,
 } from "../../../../../server/engine/buckets/bucket_rules.ts";
+import { KnownRenames } from "../../../../../server/engine/folders/rename_records.ts";
 import { OwnRecords } from "../../../../../server/engine/own/own_records.ts";
 import { Activity } from "../../../../../server/engine/files/activity.ts";
 import { createPool, type PoolPorts } from "../../../../../server/engine/files/pool_service.ts";
@@ -57,6 +58,7 @@ export function createPoolPorts(now: () => number): Ports {
       readStart: (file) => readFileStart(ports, file),
       callerOf: () => Promise.resolve(undefined),
     }),
+    renames: new KnownRenames({ catalog, own, now, keepVersionsMs: 0 }),
     policies: knownPolicies({ catalog, useFeature: () => Promise.resolve() }),
     ...createTestPool({ nodes: 1, clock: systemClock }).ports(0),
     catalog,

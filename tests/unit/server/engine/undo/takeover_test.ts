@@ -6,10 +6,10 @@ import { SkyringError } from "../../../../../shared/base/errors.ts";
 import { type Caller, tokenHolder } from "../../../../../shared/people/rights.ts";
 import { takeOverAfterMs } from "../../../../../server/engine/bulk/bulk_jobs.ts";
 import { until } from "../../../../e2e/until.ts";
-import { fixtureJobs } from "../../../../http/fixture_undo.ts";
+import { fixtureNode } from "../../../../http/fixture_node.ts";
 import { times, undoPool } from "./undo_pool.ts";
 
-type Node = ReturnType<typeof fixtureJobs>;
+type Node = ReturnType<typeof fixtureNode>;
 
 async function ended({ jobs }: Node, id: string) {
   await until("the end of the job", () => jobEnded(jobs.get(id) ?? { state: "done" }), {
@@ -25,17 +25,17 @@ async function interrupted() {
   await times(4, (at) => put(`d/${at}`, "good"));
   const at = pass();
   await times(4, (at) => put(`d/${at}`, "junk"));
-  const first = fixtureJobs(ports, { pool, own, node: "A" });
+  const first = fixtureNode(ports, { pool, own, node: "A" });
   const { id } = await first.undoFor(tokenHolder).start({ folder: "d/", at, trashesNewer: false });
   await first.jobs.stop();
   const texts = async () => Object.values(await files("d/")).map(({ text }) => text);
   assert.deepEqual(await texts(), ["junk", "junk", "junk", "junk"]);
   const restart = () => {
-    const node = fixtureJobs(ports, { pool, own, node: "A", database: first.database });
+    const node = fixtureNode(ports, { pool, own, node: "A", database: first.database });
     node.jobs.resume();
     return node;
   };
-  const other = fixtureJobs(ports, { pool, own, node: "B", isUp: (node) => node !== "A" });
+  const other = fixtureNode(ports, { pool, own, node: "B", isUp: (node) => node !== "A" });
   return { ...given, id, texts, restart, other };
 }
 
@@ -91,7 +91,7 @@ for (const loss of ["is removed", "loses the permission"]) {
     const count = async () => (await pool.entries({ prefix: "d/", limit: 1_000 })).items.length;
     const later = loss === "is removed" ? undefined : { ...rita, grants: [] };
     const accounts = { callerOf: async () => await count() > 1 ? later : rita };
-    const node = fixtureJobs(ports, { pool, own, accounts });
+    const node = fixtureNode(ports, { pool, own, accounts });
     const { id } = await node.undoFor(rita).start({ folder: "d/", at, trashesNewer: false });
     assert.equal((await ended(node, id))?.error?.code, "forbidden");
     const restored = await count();

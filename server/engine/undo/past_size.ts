@@ -1,0 +1,47 @@
+// Counts what somebody would see of a folder's past if it were shared with them.
+
+import { decodeEntry } from "../../../shared/files/file_entry.ts";
+import { visibleVersions } from "../../../shared/files/moved_trash.ts";
+import { scanCatalog } from "../names/catalog_scan.ts";
+import type { PastPorts } from "./past_folder.ts";
+
+/** The past of a folder in figures. */
+export interface PastSize {
+  /** Earlier versions of current and deleted files. */
+  readonly versions: number;
+  /** Files in the trash. */
+  readonly deleted: number;
+  /** Whether a versioned bucket keeps further versions, which no purge of the trash removes. */
+  readonly hasKeptVersions: boolean;
+  /** False if the folder was too large to count in full. */
+  readonly isWhole: boolean;
+}
+
+/** A page must not wait for more names than this. */
+const namesMax = 200_000;
+
+/** Counts the past of a folder. @throws {SkyringError} as Pool.list() */
+export async function countPast(
+  ports: PastPorts,
+  { folder, signal }: { readonly folder: string; readonly signal: AbortSignal },
+): Promise<PastSize> {
+  // This brings the catalog up to date, and the trash of a renamed folder here.
+  await ports.pool.deleted({ prefix: folder, limit: 1, fresh: true });
+  const [lineage, since] = [await ports.renames.lineage(), ports.now() - ports.keepVersionsMs];
+  const mayRead = (name: string) => name.startsWith(folder);
+  const size = { versions: 0, deleted: 0, hasKeptVersions: false };
+  let names = 0;
+  for await (const page of scanCatalog(ports, { kind: "file", prefix: folder, signal })) {
+    for (const { key: { name }, value } of page) {
+      const entry = decodeEntry(value);
+      const { length } = visibleVersions(entry, { name, lineage, mayRead })
+        .filter(({ replacedAt }) => replacedAt > since);
+      const deleted = value.deleted ? Math.min(1, length) : 0;
+      size.deleted += deleted;
+      size.versions += length - deleted;
+      size.hasKeptVersions ||= entry.objectVersions.length > 0;
+    }
+    if ((names += page.length) > namesMax) return { ...size, isWhole: false };
+  }
+  return { ...size, isWhole: true };
+}

@@ -1,0 +1,187 @@
+// The checks of a restore before its first write. It must not change who can read a file, or create
+// names that clash, unless its user confirms that. And it must fit into the folder's quota.
+
+import { hasCode, isRefusal, type SkyringError } from "../../../shared/base/errors.ts";
+import { timelineOf } from "../../../shared/files/timeline_changes.ts";
+import {
+  type Attachment,
+  attachmentLine,
+  isKnownTo,
+  isRight,
+  opensFolder,
+  topOf,
+} from "../../../shared/folders/attachment.ts";
+import type { Named, PastFile, UndoStep } from "../../../shared/undo/past_state.ts";
+import type { Pair } from "../bulk/work.ts";
+import { clashWords, findClash } from "../files/name_clashes.ts";
+import { attachmentsOf, type FolderPorts } from "../folders/attachments.ts";
+import { checkRename } from "../folders/folder_renames.ts";
+import type { PastFolder, PastPorts } from "./past_folder.ts";
+
+/** What the checks have found. */
+export interface Findings {
+  /** The folders that get their old names, in that order. */
+  readonly folders: Pair[];
+  /** What needs a confirmation, as one sentence each. */
+  readonly obstacles: string[];
+  /** Why the restore cannot run. */
+  readonly refusal: SkyringError | undefined;
+}
+
+interface Checked {
+  readonly past: PastFolder;
+  /** The records of the pool, for the user who restores. */
+  readonly folders: FolderPorts;
+  readonly trashesNewer: boolean;
+}
+
+/** A plan names so many clashes, and counts the others. */
+const clashesNamedMax = 20;
+
+/** Gets each step of one plan. Methods throw as those of Pool. */
+export class RestoreChecks {
+  readonly #ports: PastPorts;
+  readonly #checked: Checked;
+  readonly #obstacles = new Set<string>();
+  /** By top folder. */
+  readonly #attachments = new Map<string, readonly Attachment[]>();
+  #last: { readonly key: string; readonly gained: readonly Attachment[] } | undefined;
+  #lastClash: { readonly other: string; readonly isNew: boolean } | undefined;
+  #clashes = 0;
+  #bytes = 0;
+  #freedBytes = 0;
+
+  constructor(ports: PastPorts, checked: Checked) {
+    this.#ports = ports;
+    this.#checked = checked;
+  }
+
+  async add(named: Named, step: UndoStep): Promise<void> {
+    const { current } = named.entry;
+    // A version with an id keeps counting when it is replaced.
+    if (this.#ends(step) && current?.versionId === undefined) {
+      this.#freedBytes += current?.size ?? 0;
+    }
+    if (!("past" in step)) return;
+    this.#bytes += step.past.file.size;
+    if (current === undefined) await this.#checkName(named.name);
+    if (!named.name.endsWith("/")) await this.#checkAccess(named, step.past);
+  }
+
+  async finish(): Promise<Findings> {
+    const folders: Pair[] = [];
+    let refusal = await this.#checkQuota();
+    for (const pair of await this.#checked.past.renamesToUndo()) {
+      try {
+        if (await this.#checkRename(pair, folders)) folders.push(pair);
+      } catch (error) {
+        if (!hasCode(error, "forbidden", "conflict")) throw error;
+        refusal ??= error;
+      }
+    }
+    const more = this.#clashes - clashesNamedMax;
+    const obstacles = [...this.#obstacles, ...more > 0 ? [`${more} more names would clash`] : []];
+    return { folders, obstacles, refusal };
+  }
+
+  /** Whether a step replaces or removes the current file. */
+  #ends({ kind }: UndoStep): boolean {
+    return kind === "replaced" || kind === "new name" ||
+      kind === "newer" && this.#checked.trashesNewer;
+  }
+
+  async #checkName(name: string): Promise<void> {
+    const other = findClash(this.#ports.catalog, name);
+    if (other === undefined) return;
+    // All files of a folder clash with the same name.
+    if (this.#lastClash?.other === other) return;
+    this.#lastClash = { other, isNew: await this.#isNewAndStays(other) };
+    if (!this.#lastClash.isNew || ++this.#clashes > clashesNamedMax) return;
+    this.#obstacles.add(`would restore ${name}, but ${clashWords(other)}`);
+  }
+
+  /** Whether a file or folder did not exist at that time, and will after the restore. */
+  async #isNewAndStays(name: string): Promise<boolean> {
+    const { past } = this.#checked;
+    let stays = false;
+    const pages = name.endsWith("/") ? past.names(name) : [{ names: [past.named(name)] }];
+    for await (const { names } of pages) {
+      for (const named of names) {
+        if ((await past.stateOf(named)).kind === "file") return false;
+        stays ||= named.entry.current !== undefined && !this.#ends(await past.stepOf(named));
+      }
+    }
+    return stays;
+  }
+
+  async #checkAccess({ name, entry }: Named, file: PastFile): Promise<void> {
+    const { past, folders: { caller } } = this.#checked;
+    const note = (item: Attachment) => {
+      const line = isKnownTo(caller, item) ? attachmentLine(item) : "access of other people";
+      this.#obstacles.add(`would apply to the restored files: ${line}`);
+    };
+    const [present] = timelineOf(entry);
+    const departure = entry.current === undefined ? present?.other : undefined;
+    const place = file.keptBy?.name ?? departure ?? past.currentName(name);
+    (await this.#gained({ from: place, to: name })).forEach(note);
+    // Whoever has a permission can read the trash and earlier versions, but a link cannot.
+    (await this.#attachedTo(name))
+      .filter(({ showsSince = 0 }) => showsSince > (present?.from ?? Infinity)).forEach(note);
+  }
+
+  /** What would newly open or expire a file that goes from one name to another. */
+  async #gained({ from, to }: Pair): Promise<readonly Attachment[]> {
+    const key = [from, to].map((name) => name.slice(0, name.lastIndexOf("/"))).join("\n");
+    if (this.#last?.key === key) return this.#last.gained;
+    const before = await this.#attachedTo(from);
+    const isOfPeople = (item: Attachment) => isRight(item) || item.kind === "own-folder";
+    const readers = new Set(before.filter(isOfPeople).flatMap(({ users = [] }) => users))
+      .add(this.#checked.folders.caller.name ?? "");
+    const gained = (await this.#attachedTo(to)).filter((item) =>
+      (opensFolder(item) || item.kind === "setting" && item.id === "expiry") &&
+      !before.some(({ kind, id }) => kind === item.kind && id === item.id) &&
+      !(isOfPeople(item) && item.users?.every((user) => readers.has(user)))
+    );
+    this.#last = { key, gained };
+    return gained;
+  }
+
+  async #attachedTo(name: string): Promise<readonly Attachment[]> {
+    const folder = topOf(name) && `${topOf(name)}/`;
+    const all = this.#attachments.get(folder) ??
+      await attachmentsOf(this.#checked.folders, { folder, isSure: false });
+    this.#attachments.set(folder, all);
+    const composed = name.normalize("NFC");
+    return all.filter((item) => composed.startsWith(item.folder));
+  }
+
+  /** @returns false if the folder's files must go back one by one */
+  async #checkRename(pair: Pair, earlier: readonly Pair[]): Promise<boolean> {
+    const { past, folders } = this.#checked;
+    // What is attached to that name now will have left with its folder.
+    if (earlier.some(({ from }) => pair.to.startsWith(from))) return true;
+    // A merge could replace files of other authors.
+    if (past.author !== undefined && (await folders.own.facts.usageOf(pair.to)).hasFiles) {
+      return false;
+    }
+    const merge = { hasBegun: false, sharesTarget: false, replaces: false };
+    const { obstacles = [] } = await checkRename(folders, { ...pair, ...merge }) ?? {};
+    for (const obstacle of obstacles) {
+      this.#obstacles.add(obstacle.replace("to the moved files", "to the restored files"));
+    }
+    return true;
+  }
+
+  async #checkQuota(): Promise<SkyringError | undefined> {
+    if (this.#bytes <= this.#freedBytes) return undefined;
+    try {
+      const write = { bytes: this.#bytes, freedBytes: this.#freedBytes };
+      await this.#ports.pool.checkWrite(this.#checked.past.folder, write);
+    } catch (error) {
+      if (hasCode(error, "full")) return error;
+      // A pool that cannot write now can still show a plan, and the job waits for it.
+      if (!isRefusal(error)) throw error;
+    }
+    return undefined;
+  }
+}

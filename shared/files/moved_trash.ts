@@ -1,0 +1,107 @@
+// Which of the versions in a record belong to a folder that has been renamed (lineage.ts).
+//
+//   deleted files   follow the folder, into the record of their new name
+//   traces          stay. They are what a move leaves in the trash during a hold, or for readers
+//                   who lose access. A later folder of that name must not show them.
+
+import { type FileEntry, pinDates } from "./file_entry.ts";
+import type { ExpiringVersion } from "./file_record.ts";
+import { mergeVersions } from "./file_versions.ts";
+import { type FolderMove, type Lineage, type MayRead, movedName } from "./lineage.ts";
+import { shortCid } from "./renames.ts";
+import { hasFile, type NameState, noFile } from "./timeline.ts";
+import { timelineOf } from "./timeline_changes.ts";
+
+/** A name, and the renames of folders. */
+interface Place {
+  readonly name: string;
+  readonly lineage: Lineage;
+}
+
+/** The time of a version comes from a stamp, which may be ahead of the clock of a state. */
+const stampLeadMsMax = 60_000;
+
+/** The earlier versions of a name that somebody who may read it sees. */
+export function visibleVersions(
+  entry: FileEntry,
+  { name, lineage, mayRead }: Place & { readonly mayRead: MayRead },
+): readonly ExpiringVersion[] {
+  if (lineage.pathOf(name, 0).length === 0) return entry.expiring;
+  return entry.expiring.filter((version) => {
+    const end = endOf(entry, version);
+    return end === undefined || lineage.reveals(mayRead, name, end.from);
+  });
+}
+
+/** The deleted versions that a rename takes along. */
+export function versionsToMove(
+  entry: FileEntry,
+  { name, lineage, move }: Place & { readonly move: FolderMove },
+): readonly ExpiringVersion[] {
+  // A file that has stayed behind keeps its versions.
+  const timeline = timelineOf(entry);
+  const wasFreed = entry.current === undefined ||
+    timeline.some(({ content, from }) => content === noFile && from <= move.movedAt);
+  return entry.expiring.filter((version) => {
+    const end = endOf(entry, version);
+    if (end === undefined) return wasFreed && placeOf(entry, version) === -1;
+    return end.other === undefined && end.from <= move.movedAt &&
+      lineage.currentName(name, end.from, move.movedAt) === name;
+  });
+}
+
+/** The entry of the new name with those versions. If it has a file, they are its earlier ones. */
+export function withMovedVersions(
+  target: FileEntry,
+  { source, versions, now }: {
+    readonly source: FileEntry;
+    readonly versions: readonly ExpiringVersion[];
+    readonly now: number;
+  },
+): FileEntry {
+  const expiring = mergeVersions([...versions, ...target.expiring], now)
+    .filter(({ cid }) => cid !== target.current?.cid);
+  const isLast = source.gone !== undefined && versions.includes(expiring[0] as ExpiringVersion);
+  return pinDates({ ...target, expiring, gone: isLast ? source.gone : target.gone });
+}
+
+/** The entry of the old name without them. Its timeline says where their contents are now. */
+export function withoutMovedVersions(
+  entry: FileEntry,
+  { name, move, versions }: {
+    readonly name: string;
+    readonly move: FolderMove;
+    readonly versions: readonly ExpiringVersion[];
+  },
+): FileEntry {
+  const states = timelineOf(entry);
+  const ends = states.filter(({ content }) => content === noFile);
+  const end = ends.find(({ from, other }) => from <= move.movedAt && other === undefined) ??
+    ends.at(-1);
+  const timeline = states.map((state) =>
+    state === end && state.other === undefined ? { ...state, keptAt: movedName(name, move) } : state
+  );
+  const expiring = entry.expiring.filter((one) =>
+    !versions.some(({ cid, replacedAt }) => cid === one.cid && replacedAt === one.replacedAt)
+  );
+  return { ...entry, expiring, timeline };
+}
+
+/** The deletion or rename that ended the file which had this version, if one has. */
+function endOf(entry: FileEntry, version: ExpiringVersion): NameState | undefined {
+  const later = timelineOf(entry).slice(0, Math.max(0, placeOf(entry, version)));
+  return later.findLast(({ content }) => content === noFile);
+}
+
+/** The state that had a version, or the rename that brought it; -1 if it came with a trash. */
+function placeOf(entry: FileEntry, { cid, replacedAt }: ExpiringVersion): number {
+  const timeline = timelineOf(entry);
+  const place = timeline.findIndex(({ content }) => content === shortCid(cid));
+  const kept = [entry.current ?? [], entry.expiring].flat().map((file) => shortCid(file.cid));
+  return place !== -1
+    ? place
+    : timeline.findLastIndex((state) =>
+      hasFile(state) && state.other !== undefined && kept.includes(state.content) &&
+      state.from + stampLeadMsMax >= replacedAt
+    );
+}

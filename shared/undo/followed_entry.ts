@@ -1,0 +1,79 @@
+// The history of a name as if its folders had always had their current names. The timelines of its
+// earlier names are joined, and the renames of the folders themselves leave no states. So the rules
+// of past_state.ts need not know about them. Such an entry is for reading, and is never stored.
+
+import { type FileEntry, noEntry } from "../files/file_entry.ts";
+import type { Lineage, MayRead } from "../files/lineage.ts";
+import { visibleVersions } from "../files/moved_trash.ts";
+import { shortCid } from "../files/renames.ts";
+import { hasFile, type NameState, noFile, placeAt } from "../files/timeline.ts";
+import { timelineOf } from "../files/timeline_changes.ts";
+
+/** How a view of the past treats the renames of folders. */
+export interface Following {
+  /** The time of the view, in ms since the epoch. */
+  readonly at: number;
+  /** All renames. They decide what the caller may see. */
+  readonly lineage: Lineage;
+  /** Those that the view hides. The others show as renames of single files. */
+  readonly followed: Lineage;
+  readonly mayRead: MayRead;
+  readonly recordOf: (name: string) => FileEntry;
+}
+
+/** The entry of a name in such a view. */
+export function followedEntry(name: string, following: Following): FileEntry {
+  const { at, lineage, followed, mayRead, recordOf } = following;
+  const own = recordOf(name);
+  const visible = visibleVersions(own, { name, lineage, mayRead });
+  if (followed.moves.length === 0 && lineage.reveals(mayRead, name, at)) {
+    return visible.length === own.expiring.length ? own : { ...own, expiring: visible };
+  }
+  const parts = followed.formerNames(name).map((former) => {
+    const entry = former === name ? own : recordOf(former);
+    const belongs = (time: number) =>
+      followed.currentName(former, time) === name &&
+      (former !== name || lineage.reveals(mayRead, name, time));
+    const states = timelineOf(entry);
+    const then = belongs(at) ? states[placeAt(states, at)] : undefined;
+    return { entry, then, later: states.filter(({ from }) => from > at && belongs(from)) };
+  });
+  // After a merge, the file that was there before comes first.
+  const then = parts.find((part) => part.then !== undefined && part.then.content !== noFile)?.then;
+  const later = parts.flatMap((part) => part.later).sort((one, other) => other.from - one.from);
+  const timeline = withoutFolderMoves([...later, ...then ? [then] : []], { name, followed });
+  const [present = { content: noFile, from: at + 1 }] = timelineOf(own);
+  if (present.content !== (timeline[0]?.content ?? noFile)) {
+    const from = Math.max(present.from, timeline[0]?.from ?? 0);
+    timeline.unshift({ ...present, from, other: undefined });
+  }
+  if (timeline.length === 0) return { ...noEntry, expiring: visible };
+  const others = parts.slice(1).map(({ entry }) => entry);
+  const contents = new Set(timeline.map(({ content }) => content));
+  const brought = others.flatMap(({ expiring }) => expiring)
+    .filter(({ cid }) => contents.has(shortCid(cid)));
+  return {
+    ...own,
+    timeline,
+    expiring: [...visible, ...brought],
+    objectVersions: [own, ...others].flatMap(({ objectVersions }) => objectVersions),
+    changedAt: own.changedAt || at + 1,
+  };
+}
+
+/** Gives the other names of states their current form. A move to the same name is none. */
+function withoutFolderMoves(
+  states: readonly NameState[],
+  { name, followed }: { readonly name: string; readonly followed: Lineage },
+): NameState[] {
+  const mapped = states.map((state) => ({
+    ...state,
+    other: state.other && followed.currentName(state.other, state.from),
+    keptAt: state.keptAt && followed.currentName(state.keptAt, state.from),
+  })).filter((state) => hasFile(state) || state.other !== name);
+  // A deleted file that arrives with its folder's trash also begins a state.
+  const isMove = ({ content, other }: NameState) => other === name || content === noFile && !other;
+  return mapped
+    .filter((state, place) => !isMove(state) || state.content !== mapped[place + 1]?.content)
+    .map((state) => state.other === name ? { ...state, other: undefined } : state);
+}

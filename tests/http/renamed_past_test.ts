@@ -1,0 +1,274 @@
+// The past of a folder after renames, what a restore does to its attachments, and what a new
+// colleague learns of it.
+
+import assert from "node:assert/strict";
+import { fileKey } from "../../shared/files/file_record.ts";
+import { keepFolder } from "../../server/engine/files/folder_marks.ts";
+import { until } from "../e2e/until.ts";
+import type { FixturePool } from "./fixture_pool.ts";
+import { type Office, rename, statusFor, withOffice } from "./office.ts";
+import type { Ask } from "./team.ts";
+
+/** A time after all earlier changes, and before all later ones. */
+async function moment(): Promise<number> {
+  const at = Date.now() + 1;
+  await until("the clock to move", () => Date.now() > at, { everyMs: 1 });
+  return at;
+}
+
+async function put(ask: Ask, files: Record<string, string>): Promise<void> {
+  for (const [name, body] of Object.entries(files)) {
+    assert.ok((await ask(`PUT /api/files/${name}`, { body })).status < 300, name);
+  }
+}
+
+async function move(ask: Ask, from: string, to: string): Promise<void> {
+  const { status, text } = await rename(ask, { from, to, confirm: true });
+  assert.equal(status, 200, text);
+  await moment();
+}
+
+async function names(ask: Ask, path: string): Promise<string[]> {
+  const { json, text } = await ask(`GET /api/${path}`);
+  assert.ok(json.items, text);
+  return json.items.map(({ name }: { name: string }) => name)
+    .filter((name: string) => !name.endsWith("/")).sort();
+}
+
+async function textOf(ask: Ask, name: string): Promise<string> {
+  return (await ask(`GET /api/files/${name}`)).text;
+}
+
+async function restore(ask: Ask, body: object): Promise<void> {
+  const { status, json, text } = await ask("POST /api/undo", { body });
+  assert.equal(status, 202, text);
+  const job = async () => (await ask(`GET /api/undo/${json.id}`)).json;
+  await until("the restore", async () => (await job()).state !== "running", { everyMs: 5 });
+  assert.equal((await job()).state, "done", JSON.stringify(await job()));
+}
+
+async function share(ask: Ask, folder: string, user: string): Promise<void> {
+  const { status, text } = await ask("PUT /api/rights", {
+    body: { folder, user, access: "write" },
+  });
+  assert.ok(status < 300, text);
+}
+
+/** Bob's folder `draft`, shared with Carl, loses a file and is renamed twice. */
+async function renamedTwice({ bob }: Office): Promise<number> {
+  await put(bob, { "bob/draft/a": "good", "bob/draft/gone": "gone", "bob/draft/sub/b": "b" });
+  await share(bob, "bob/draft/", "carl");
+  const at = await moment();
+  await bob("DELETE /api/files/bob/draft/gone");
+  await move(bob, "bob/draft/", "bob/review/");
+  await put(bob, { "bob/review/a": "bad", "bob/review/new": "new" });
+  await move(bob, "bob/review/", "bob/final/");
+  return at;
+}
+
+Deno.test("the past and the trash follow a folder through several renames", () =>
+  withOffice(async (office) => {
+    const { bob, carl } = office;
+    const at = await renamedTwice(office);
+    const then = ["bob/final/a", "bob/final/gone", "bob/final/sub/b"];
+    assert.deepEqual(await names(carl, `files?prefix=bob/final/&at=${at}`), then);
+    assert.deepEqual(await names(carl, `files?at=${at}`), then);
+    assert.equal(await textOf(carl, `bob/final/gone?at=${at}`), "gone");
+    assert.equal(await textOf(bob, `bob/draft/gone?at=${at}`), "gone");
+    assert.deepEqual(
+      await names(bob, `files?prefix=bob/&at=${at}`),
+      then.map((name) => name.replace("final", "draft")),
+    );
+    for (const ask of [bob, carl]) assert.deepEqual(await names(ask, "trash"), ["bob/final/gone"]);
+    await restore(carl, { folder: "bob/final", at, trashNewer: true });
+    assert.deepEqual(await names(carl, "files?prefix=bob/final/"), then);
+    assert.equal(await textOf(carl, "bob/final/a"), "good");
+  }));
+
+Deno.test("a new folder with the old name shows nothing of the renamed one, even in a hold", () =>
+  withOffice(async (office) => {
+    const { anna, bob, admin } = office;
+    for (let at = 0; at < 100; at++) await put(bob, { [`bob/many/${at}`]: `${at}` });
+    for (let at = 0; at < 100; at++) await bob(`DELETE /api/files/bob/many/${at}`);
+    await bob("DELETE /api/trash?prefix=bob/many/&limit=1");
+    assert.equal((await admin("GET /api/holds")).json.items.length, 1);
+    const at = await renamedTwice(office);
+    const { cid } = (await bob("GET /api/files/bob/final/gone?view=versions")).json.items[0];
+    await put(bob, { "bob/draft/a": "other" });
+    await share(bob, "bob/draft/", "anna");
+    const past = (await anna(`GET /api/files?prefix=bob/draft/&at=${at}`)).json;
+    assert.deepEqual([past.items, past.unknown, past.withheld], [[], [], 0]);
+    assert.equal(await statusFor(anna, `bob/draft/a?at=${at}`), 404);
+    assert.deepEqual((await anna("GET /api/trash?prefix=bob/draft/&limit=1")).json, {
+      items: [],
+      next: null,
+    });
+    assert.deepEqual((await anna("GET /api/files/bob/draft/a?view=versions")).json.items, []);
+    const body = new URLSearchParams({ name: "bob/draft/gone", cid, replicas: "1" });
+    assert.equal((await anna("POST /ui/file/undelete", { body })).status, 404);
+    await move(anna, "bob/draft/a", "anna/a");
+    assert.deepEqual((await anna("GET /api/files/anna/a?view=versions")).json.items, []);
+    await restore(anna, { folder: "bob/draft", at });
+    assert.deepEqual(await names(anna, "files?prefix=bob/draft/"), []);
+  }));
+
+Deno.test("the trash of a rename by release 0.5.0 moves when somebody looks at it", () =>
+  withOffice(async (office) => {
+    const { bob, carl } = office;
+    const { ports } = office.ports.pool as FixturePool;
+    // That release records its renames in the same way, and leaves the trash.
+    const { pending } = ports.renames;
+    ports.renames.pending = () => Promise.resolve([]);
+    const at = await renamedTwice(office);
+    await put(bob, { "bob/draft/gone": "of a new folder" });
+    assert.equal(await textOf(carl, `bob/final/gone?at=${at}`), "gone");
+    assert.equal(ports.catalog.getAny(fileKey("bob/final/gone")), undefined);
+    ports.renames.pending = pending;
+    assert.equal((await carl("POST /api/trash?prefix=bob/final/")).json.files, 1);
+    assert.equal(await textOf(carl, "bob/final/gone"), "gone");
+    assert.deepEqual((await bob("GET /api/files/bob/draft/gone?view=versions")).json.items, []);
+    assert.deepEqual(await ports.renames.pending(), []);
+  }));
+
+Deno.test("a restore of the parent renames folders back, with their shares, links and trash", () =>
+  withOffice(async (office) => {
+    const { bob, carl, link, attached, stranger } = office;
+    await put(bob, { "bob/old/a": "old", "bob/old/in/c": "c" });
+    const at = await renamedTwice(office);
+    const { url } = await link(bob, { kind: "folder", names: ["bob/final/"] });
+    await move(bob, "bob/old/in/", "bob/old/inner/");
+    await move(bob, "bob/old/", "bob/draft/");
+    assert.equal(await textOf(bob, `bob/draft/a?at=${at}`), "old");
+    const { json: plan } = await bob(`GET /api/undo?folder=bob/&at=${at}`);
+    assert.deepEqual(plan.folders, [
+      { from: "bob/draft/inner/", to: "bob/draft/in/" },
+      { from: "bob/draft/", to: "bob/old/" },
+      { from: "bob/final/", to: "bob/draft/" },
+    ]);
+    await restore(bob, { folder: "bob", at, trashNewer: true, confirm: true });
+    assert.deepEqual(
+      await names(bob, "files?prefix=bob/"),
+      await names(bob, `files?prefix=bob/&at=${at}`),
+    );
+    assert.deepEqual([await textOf(carl, "bob/draft/a"), await textOf(bob, "bob/old/a")], [
+      "good",
+      "old",
+    ]);
+    assert.deepEqual(await attached("bob/final/"), []);
+    assert.equal((await stranger(`GET ${url.replace(/\/$/, "")}/a`)).text, "good");
+    assert.deepEqual(await names(carl, "trash"), ["bob/draft/new"]);
+  }));
+
+Deno.test("a restore by one author keeps a colleague's rename, and undoes the author's", () =>
+  withOffice(async ({ anna, bob, admin }) => {
+    await put(anna, { "team/offers/x/a": "a", "team/offers/x/b": "b" });
+    const at = await moment();
+    await put(anna, { "team/offers/x/a": "junk" });
+    await anna("DELETE /api/files/team/offers/x/b");
+    await move(anna, "team/offers/sub/", "team/offers/sub.locked/");
+    await move(bob, "team/offers/x/", "team/offers/y/");
+    await put(bob, { "team/offers/sub.locked/b.txt": "edit" });
+    await restore(admin, { folder: "team", at, by: anna.key.id });
+    const all = await names(bob, "files?prefix=team/");
+    assert.deepEqual(all, ["a.txt", "sub/b.txt", "y/a", "y/b"].map((one) => `team/offers/${one}`));
+    const texts = await Promise.all(all.map((name) => textOf(bob, name)));
+    assert.deepEqual(texts, ["a.txt", "edit", "a", "b"]);
+  }));
+
+Deno.test("a restore that would show files to others needs a confirmation", () =>
+  withOffice(async ({ bob, link }) => {
+    await put(bob, { "bob/beta/margin": "secret", "bob/open/x": "x", "bob/open/y": "y" });
+    const at = await moment();
+    await move(bob, "bob/beta/", "bob/internal/");
+    await move(bob, "bob/open/x", "bob/x");
+    await bob("DELETE /api/files/bob/open/y");
+    await put(bob, { "bob/beta/offer": "offer", "bob/open/z": "z" });
+    await moment();
+    for (const one of ["bob/beta/", "bob/open/"]) await link(bob, { kind: "folder", names: [one] });
+    await share(bob, "bob/open/", "carl");
+    const refused = await bob("POST /api/undo", { body: { folder: "bob", at } });
+    assert.equal(refused.status, 409);
+    assert.deepEqual(
+      refused.json.obstacles.map((line: string) => line.replace(/link \S+/, "link")),
+      [
+        "link of bob shows the folder (bob/beta/)",
+        "user carl may write (bob/open/)",
+        "link of bob shows the folder (bob/open/)",
+      ].map((line) => `would apply to the restored files: ${line}`),
+    );
+    assert.equal(await statusFor(bob, "bob/beta/margin"), 404);
+    assert.match(
+      (await bob(`GET /ui/undo?folder=bob/&at=${at}`)).text,
+      /user carl.*name="confirm"/s,
+    );
+    await restore(bob, { folder: "bob", at, confirm: true });
+    assert.equal(await textOf(bob, "bob/beta/margin"), "secret");
+  }));
+
+Deno.test("a restore checks the quota first, and creates no clashing names unasked", () =>
+  withOffice(async ({ bob, order }) => {
+    const files = { "bob/d/Report": "1", "bob/d/plan": "2", "bob/d/É/a": "3", "bob/d/case": "4" };
+    await put(bob, files);
+    const at = await moment();
+    for (const name of Object.keys(files).slice(0, 3)) await bob(`DELETE /api/files/${name}`);
+    await put(bob, { "bob/d/report": "5", "bob/d/plan/a": "6", "bob/d/é/b": "7" });
+    await move(bob, "bob/d/case", "bob/d/CASE");
+    const plan = async (more = "") =>
+      (await bob(`GET /api/undo?folder=bob/d/&at=${at}${more}`)).json;
+    assert.equal((await plan()).obstacles.length, 3);
+    assert.deepEqual((await plan("&trash-newer=1")).obstacles, []);
+    const fromTrash = (await bob("POST /api/trash?prefix=bob/d/")).json;
+    assert.deepEqual([fromTrash.files, fromTrash.taken.length], [0, 3]);
+    const { cid } = (await bob("GET /api/files/bob/d/Report?view=versions")).json.items[0];
+    assert.match(
+      (await bob(`PUT /api/files/bob/d/Report?from=${cid}`)).text,
+      /beside bob.d.report/,
+    );
+
+    await order("PATCH /api/users/bob", { quota: 5 });
+    assert.match((await plan()).refusal, /quota/);
+    const body = { folder: "bob/d", at, confirm: true };
+    assert.equal((await bob("POST /api/undo", { body })).status, 507);
+    await restore(bob, { folder: "bob/d", at, trashNewer: true });
+    assert.deepEqual(await names(bob, "files?prefix=bob/d/"), Object.keys(files).sort());
+  }));
+
+Deno.test("of two deleted files with clashing names, the trash restores one", () =>
+  withOffice(async ({ bob }) => {
+    await put(bob, { "bob/d/a": "1", "bob/d/A": "2" });
+    for (const name of ["a", "A"]) await bob(`DELETE /api/files/bob/d/${name}`);
+    const { files, taken } = (await bob("POST /api/trash?prefix=bob/d/")).json;
+    assert.deepEqual([files, taken.length], [1, 1]);
+  }));
+
+Deno.test("a new colleague gets a count of purged and moved names, and the owner can purge first", () =>
+  withOffice(async ({ bob, carl, ports }) => {
+    const secrets = { "bob/p/secret-1": "1", "bob/p/secret-2": "2", "bob/p/secret-3": "" };
+    await put(bob, { ...secrets, "bob/p/secret/4": "4", "bob/p/plan": "old" });
+    await keepFolder("bob/p/secret", ports.pool);
+    const at = await moment();
+    await move(bob, "bob/p/secret-1", "bob/private/1");
+    await move(bob, "bob/p/secret/", "bob/private/secret/");
+    for (const name of ["secret-2", "secret-3"]) await bob(`DELETE /api/files/bob/p/${name}`);
+    await put(bob, { "bob/p/plan": "new" });
+    const dialog = async () => (await bob("GET /ui/sharing?name=bob/p/")).text;
+    assert.match(await dialog(), /including 1 earlier version and 2 deleted files/);
+    await bob("POST /ui/sharing/purge", { body: new URLSearchParams({ name: "bob/p/" }) });
+    assert.match(await dialog(), /no earlier versions or deleted files/);
+    await share(bob, "bob/p/", "carl");
+    const list = `GET /api/files?prefix=bob/p/&at=${at}`;
+    const { json } = await carl(list);
+    assert.deepEqual([json.unknown, json.withheld], [["bob/p/plan"], 4]);
+    assert.ok((await bob(list)).json.unknown.includes("bob/p/secret-2"));
+    assert.equal((await carl("GET /api/trash?prefix=bob/p/&limit=1")).json.next, null);
+    const query = `prefix=bob/p/&folder=bob/p/&at=${at}`;
+    for (const path of ["api/files", "api/undo", "ui/past", "ui/undo", "ui/trash", "ui/files"]) {
+      const asked = path === "ui/files" || path === "ui/trash" ? "prefix=bob/p/" : query;
+      assert.doesNotMatch(
+        (await carl(`GET /${path}?${asked}`)).text,
+        /bob\/p\/secret|>secret/,
+        path,
+      );
+    }
+    assert.doesNotMatch((await carl(`GET /api/undo?${query}&by=anna`)).text, /secret/);
+  }));
