@@ -40,9 +40,12 @@ export function followedEntry(name: string, following: Following): FileEntry {
   });
   // After a merge, the file that was there before comes first.
   const then = parts.find((part) => part.then !== undefined && part.then.content !== noFile)?.then;
-  const later = parts.flatMap((part) => part.later).sort((one, other) => other.from - one.from);
-  const timeline = withoutFolderMoves([...later, ...then ? [then] : []], { name, followed });
   const [present = { content: noFile, from: at + 1 }] = timelineOf(own);
+  // After a merge, the end of another folder's file must not hide the file that is here.
+  const later = parts.flatMap((part) => part.later)
+    .filter((state) => !hasFile(present) || hasFile(state) || state.from <= present.from)
+    .sort((one, other) => other.from - one.from);
+  const timeline = withoutFolderMoves([...later, ...then ? [then] : []], { name, followed });
   if (present.content !== (timeline[0]?.content ?? noFile)) {
     const from = Math.max(present.from, timeline[0]?.from ?? 0);
     timeline.unshift({ ...present, from, other: undefined });
@@ -75,5 +78,5 @@ function withoutFolderMoves(
   const isMove = ({ content, other }: NameState) => other === name || content === noFile && !other;
   return mapped
     .filter((state, place) => !isMove(state) || state.content !== mapped[place + 1]?.content)
-    .map((state) => state.other === name ? { ...state, other: undefined } : state);
+    .map((state) => state.other === name ? { ...state, other: undefined, isRoutine: true } : state);
 }

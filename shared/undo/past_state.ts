@@ -22,6 +22,8 @@ export interface Look {
   readonly forgottenUntil: number;
   /** The entry of another name; undefined if the caller may not read it. */
   readonly entryOf: (name: string) => FileEntry | undefined;
+  /** The names that renames of its folders have given to a name since a time. */
+  readonly laterNames: (name: string, at: number) => readonly string[];
   readonly open: OpenPage;
 }
 
@@ -83,7 +85,9 @@ export function stateAt({ name, entry }: Named, look: Look): PastState {
       return { kind: "file", file, from, keptBy: one.name === name ? undefined : one };
     }
     const departures = statesAfter(one.entry, look.at).filter(isDeparture);
-    const trashes = timelineOf(one.entry).flatMap(({ keptAt }) => keptAt ?? []);
+    const trashes = timelineOf(one.entry).flatMap(({ keptAt, from }) =>
+      keptAt === undefined ? [] : [keptAt, ...look.laterNames(one.name, from)]
+    );
     for (const other of [...departures.flatMap(({ other }) => other ?? []), ...trashes]) {
       const isNew = names.length < renamesMax && names.every((seen) => seen.name !== other);
       const next = isNew ? look.entryOf(other) : undefined;

@@ -7,7 +7,7 @@ import { kindOf } from "../../../shared/files/file_attributes.ts";
 import { decodeEntry, type FileEntry } from "../../../shared/files/file_entry.ts";
 import { fileKey } from "../../../shared/files/file_record.ts";
 import type { OpenPage } from "../../../shared/files/kept_list.ts";
-import { type FormerPrefix, Lineage } from "../../../shared/files/lineage.ts";
+import { type FormerPrefix, Lineage, movedName } from "../../../shared/files/lineage.ts";
 import type { NameState } from "../../../shared/files/timeline.ts";
 import { isOwnName } from "../../../shared/names/own_names.ts";
 import { compareAsListed } from "../../../shared/people/rights.ts";
@@ -77,9 +77,11 @@ export class PastFolder {
     const recordOf = (name: string) => decodeEntry(ports.catalog.getAny(fileKey(name))?.value);
     this.#following = { ...renames, at, mayRead, recordOf };
     const entryOf = (name: string) => mayRead(name) ? this.named(name).entry : undefined;
+    const laterNames = (name: string, since: number) =>
+      renames.lineage.pathOf(name, since).map((move) => name = movedName(name, move));
     const now = ports.now();
     const [expiredUntil, forgottenUntil] = [now - ports.keepVersionsMs, now - tombstoneAgeMs];
-    this.#look = { at, author, expiredUntil, forgottenUntil, entryOf };
+    this.#look = { at, author, expiredUntil, forgottenUntil, entryOf, laterNames };
   }
 
   /** With `isLiteral`, names mean what they meant at that time, whatever was renamed since. */

@@ -30,19 +30,24 @@ export async function followedMoves(ports: ScanPorts, view: View): Promise<Linea
   const recent = recentMoves(view);
   const outer = await outerMoves(ports, { ...view, lineage: recent });
   const followed = new Set(outer.moves);
-  // A folder that went there, back and there again has not returned to its name of that time.
-  const away = new Set<FolderMove>();
+  /** Whether these renames as well would show another folder of that time under a new name. */
+  const displaces = async (path: readonly FolderMove[]): Promise<boolean> => {
+    const all = new Lineage(new Set([...followed, ...path]));
+    for (const { from } of path) {
+      const isDisplaced = all.currentName(from, at) !== outer.currentName(from, at);
+      if (isDisplaced && await hadFiles(ports, from, at)) return true;
+    }
+    return false;
+  };
   for (const move of recent.moves) {
     const current = recent.currentName(move.from, move.movedAt);
     if (followed.has(move) || !current.startsWith(folder)) continue;
     const path = recent.pathOf(move.from, move.movedAt);
-    if (!away.has(move) && current === outer.currentName(move.from, move.movedAt)) {
+    if (current === outer.currentName(move.from, move.movedAt) && !await displaces(path)) {
       for (const step of path) followed.add(step);
-      continue;
+    } else if (author !== undefined && !await isMovedBy(ports, move, { at, author })) {
+      followed.add(move);
     }
-    const next = path.find(({ from }) => from === move.to);
-    if (next !== undefined) away.add(next);
-    if (author !== undefined && !await isMovedBy(ports, move, { at, author })) followed.add(move);
   }
   return new Lineage(followed);
 }
@@ -90,14 +95,19 @@ async function outerMoves(ports: ScanPorts, { folder, at, lineage }: View): Prom
 async function originsOf(ports: ScanPorts, { folder, at, lineage }: View): Promise<string[]> {
   const origins: string[] = [];
   for (const former of lineage.formerNames(folder)) {
-    if (lineage.currentName(former, at) !== folder) continue;
-    const found = await findState(ports, former, (_, timeline) => {
-      const state = timeline[placeAt(timeline, at)];
-      return state && hasFile(state) ? state : undefined;
-    });
-    if (found !== undefined) origins.push(former);
+    if (lineage.currentName(former, at) === folder && await hadFiles(ports, former, at)) {
+      origins.push(former);
+    }
   }
   return origins;
+}
+
+async function hadFiles(ports: ScanPorts, folder: string, at: number): Promise<boolean> {
+  const found = await findState(ports, folder, (_, timeline) => {
+    const state = timeline[placeAt(timeline, at)];
+    return state && hasFile(state) ? state : undefined;
+  });
+  return found !== undefined;
 }
 
 /** The record of a rename names no author, but the files that it has moved do. */

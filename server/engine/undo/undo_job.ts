@@ -25,6 +25,7 @@ import { type Named, type UndoStep, versionsBefore } from "../../../shared/undo/
 import { forEachConcurrent } from "../../platform/work/semaphore.ts";
 import type { BulkRun } from "../bulk/bulk_run.ts";
 import { type Pass, runPasses } from "../bulk/runner.ts";
+import { keepFolder } from "../files/folder_marks.ts";
 import type { KnownFile } from "../files/pool.ts";
 import type { Operations } from "../folders/operations.ts";
 import type { OwnRecords } from "../own/own_records.ts";
@@ -183,7 +184,7 @@ async function begin(
 
 /** Runs the renames of the plan that have not been made yet. @throws as Operations.run() */
 async function renameFolders(
-  { operations, renames }: UndoPorts,
+  { operations, renames, pool }: UndoPorts,
   { order, run }: Pick<Work, "order" | "run">,
 ): Promise<void> {
   for (const pair of order.renames ?? []) {
@@ -191,6 +192,8 @@ async function renameFolders(
       from === pair.from && to === pair.to && movedAt >= order.begunAt
     );
     if (isDone) continue;
+    // The attachments and the trash of a folder that was deleted since must go back too.
+    await run.retry(() => keepFolder(pair.from.slice(0, -1), pool, { implied: true }));
     const { isConfirmed } = order;
     const move = { kind: "move", pairs: [pair], onTaken: "replace", isConfirmed } as const;
     const [caller, waitMs] = [await run.activeCaller(), renameTurnMs];
@@ -268,7 +271,8 @@ async function take(work: Work, { name, entry }: Named, step: UndoStep): Promise
   const allows = (file: KnownFile | undefined) => cidOf(file) === cidOf(entry.current);
   const condition = { kind: "judged", allows } as const;
   const options = { by, keyId, signal, isRoutine: true, condition };
-  const isLater = isChangedAfter(entry, { at: begunAt, now: work.ports.now() });
+  const isLater = isChangedAfter(entry, { at: begunAt, now: work.ports.now() }) &&
+    !isOwnRename(work.order, { name, entry });
   if (isLater && step.kind !== "newer") {
     // A folder's marker has no content, and drives rewrite it on their own.
     if (name.endsWith("/")) return;
@@ -292,4 +296,13 @@ async function take(work: Work, { name, entry }: Named, step: UndoStep): Promise
   } else if (!isLater) {
     await pool.remove(name, { ...options, isRoutine: !work.order.countsNewer });
   }
+}
+
+/** Whether the last change of a name came from one of this job's renames of folders. */
+function isOwnRename({ renames = [], by }: UndoOrder, { name, entry }: Named): boolean {
+  const [last] = timelineOf(entry);
+  const isMove = last !== undefined && last.by === by &&
+    (last.other !== undefined || last.isRoutine);
+  return isMove === true &&
+    renames.some(({ from, to }) => name.startsWith(from) || name.startsWith(to));
 }

@@ -64,7 +64,7 @@ export function undoPool({ tickMs = 1 } = {}) {
       trashesNewer = false,
       by: string | undefined = undefined,
     ) {
-      const { id } = await undo.start({ folder, at, trashesNewer, by });
+      const { id } = await undo.start({ folder, at, trashesNewer, by, isConfirmed: true });
       await until("the end of the undo", async () => jobEnded(await undo.job(id)), { everyMs: 1 });
       return await undo.job(id);
     },

@@ -78,6 +78,40 @@ Deno.test("after random changes, each time is shown and restored as it was", asy
   }
 });
 
+Deno.test("after random renames of folders, each time is shown and restored as it was", async () => {
+  for (let seed = 1; seed <= 8; seed++) {
+    const { pool, undo, put, move, pass, restore } = undoPool();
+    const prng = createPrng(seed);
+    const folder = () => `box/${["a", "b", "c", "a/s", "b/s", "a/t"][prng.int(6)]}/`;
+    const list = async (prefix: string, at?: number) =>
+      (await (at === undefined ? pool : undo.at(at)).list({ prefix, after: undefined, limit: 99 }))
+        .items.filter(({ name }) => !name.endsWith("/")).map(({ name, cid }) => `${name} ${cid}`);
+    const [seen, story] = [new Array<[number, string[]]>(), [`seed ${seed}`]];
+    await times(16, async (turn) => {
+      const [from, to, deed] = [folder(), folder(), prng.int(10)];
+      const [name, [at = 0, then] = []] = [from + "xy"[prng.int(2)], seen[prng.int(turn || 1)]];
+      const isMovable = !from.startsWith(to) && !to.startsWith(from) && (await list(from)).length;
+      if (deed === 0 && then !== undefined) {
+        story.push(`restore ${seen.findIndex(([time]) => time === at)}`);
+        const { state, error } = await restore("box/", at, true);
+        assert.equal(state, "done", `${story}: ${error?.detail}`);
+        assert.deepEqual(await list("box/"), then, `${story}`);
+      } else if (deed < 6 && isMovable) {
+        story.push(`move ${from} ${to}`);
+        await move(from, to);
+      } else if (deed < 8 && await pool.peek(name)) {
+        story.push(`remove ${name}`);
+        await pool.remove(name);
+      } else {
+        story.push(`put ${name}`);
+        await put(name, `text ${turn}`);
+      }
+      seen.push([pass(), await list("box/")]);
+    });
+    for (const [at, then] of seen) assert.deepEqual(await list("box/", at), then, `${story}`);
+  }
+});
+
 Deno.test("a hole in the history is told, and its file is neither restored nor trashed", async () => {
   const { ports, pool, undo, signal, put, pass, files, restore } = undoPool();
   for (const name of ["given up", "emptied", "old node"]) await put(`d/${name}`, "first");
