@@ -4,6 +4,7 @@
 
 import * as v from "valibot";
 import type { RestoreList } from "../../../shared/api/undo_answers.ts";
+import { hasCode } from "../../../shared/base/errors.ts";
 import { sha256Text, toHex } from "../../../shared/base/hash.ts";
 import { dayMs } from "../../../shared/buckets/lifecycle.ts";
 import { ownFolders } from "../../../shared/names/own_names.ts";
@@ -47,7 +48,10 @@ export function restoreRecorder(
       const authors = [...new Set([...known?.authors ?? [], author])].slice(0, authorsMax);
       return { ...restore, lastAt: now(), authors };
     };
-    await own.change(restoreRecords, { id, edit });
+    await own.change(restoreRecords, { id, edit }).catch((error) => {
+      // A full pool must still restore.
+      if (!hasCode(error, "full", "metadata_full")) throw error;
+    });
   };
   return async (author = "") => {
     const last = writes.get(author);
