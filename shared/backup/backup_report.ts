@@ -26,6 +26,8 @@ const runFields = {
   newBytes: v.optional(count),
   /** With `done`, it is about a step after the run, such as the prune. */
   error: v.optional(shortText),
+  /** `prune` if the error is about that step, so that a later prune can clear it. */
+  failedStep: v.optional(shortText),
 };
 const planFields = {
   target: v.pipe(shortText, v.minLength(1)),
@@ -37,6 +39,8 @@ const planFields = {
 export const backupNewsShape = v.object({
   ...planFields,
   run: v.optional(v.object(runFields)),
+  /** A prune without a run has succeeded. */
+  hasPruned: v.optional(v.boolean()),
   /** The news is dropped if the pool has never heard of this target. */
   onlyIfKnown: v.optional(v.boolean()),
 });
@@ -69,13 +73,14 @@ export function backupIdOf(target: string): string {
 /** The report after some news. A run by hand leaves the schedule as it is. */
 export function withNews(
   before: BackupReport | undefined,
-  { news: { target, everyMs, keep, run }, now }: {
+  { news: { target, everyMs, keep, run, hasPruned }, now }: {
     readonly news: BackupNews;
     readonly now: number;
   },
 ): BackupReport {
   const known = before ?? { target, since: now, hasSucceeded: false, runs: [] };
   const report = everyMs === undefined ? known : { ...known, everyMs, keep };
+  if (hasPruned) return { ...report, runs: report.runs.map(withoutPruneError) };
   if (run === undefined) return report;
   const { startedAt = now } = known.runs.find(({ id }) => id === run.id) ?? {};
   const others = known.runs.filter(({ id }) => id !== run.id);
@@ -85,6 +90,11 @@ export function withNews(
   const runs = [{ ...run, startedAt, seenAt: now }, ...others.slice(Number(isRepeat))];
   const success = run.state === "done" && { since: now, hasSucceeded: true };
   return { ...report, ...success, runs: runs.slice(0, runsKept) };
+}
+
+function withoutPruneError(run: ReportedRun): ReportedRun {
+  const { error: _error, failedStep, ...rest } = run;
+  return failedStep === "prune" ? rest : run;
 }
 
 /** The runs of a report, with those that were killed as failed ones. */

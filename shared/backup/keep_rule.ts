@@ -26,7 +26,7 @@ const periods = {
   y: ({ localAt }: KeptRun): number => new Date(localAt).getUTCFullYear(),
 };
 /** In a smaller pool, a loss of half the files is ordinary work. */
-const shrunkFilesMin = 100;
+export const shrunkFilesMin = 100;
 const shrunkMs = 7 * dayMs;
 
 /** Reads a rule such as `3,7d,4w,12mo`; undefined if it is none. */
@@ -59,7 +59,6 @@ export function droppedRuns(runs: readonly KeptRun[], rule: KeepRule): number[] 
 export function doubtAbout(runs: readonly KeptRun[], now: number): string | undefined {
   const [newest] = runs;
   if (newest === undefined) return undefined;
-  // All later runs would get times just after it, and count as one day.
   if (newest.at > now + dayMs) return "the last run has a time in the future";
   const larger = runs.find(({ files }, at) =>
     files >= shrunkFilesMin && files > 2 * newest.files &&

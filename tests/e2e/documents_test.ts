@@ -26,6 +26,12 @@ const preparations: Readonly<Record<string, readonly string[]>> = {
   ],
 };
 
+/** The accident that a command undoes. A page must not tell its reader to run that. */
+const accidents: Readonly<Record<string, string>> = {
+  "skyring backup --key-file key --restore --replace pool-backup Documents":
+    "skyring rm -r Documents",
+};
+
 /** The commands of a page, or of a part of it. */
 interface Part {
   readonly name: string;
@@ -115,7 +121,7 @@ const parts = readPages().flatMap(({ path, text }) =>
     name: index === 0 ? path : `${path} (part ${index + 1})`,
     commands: [
       ...index === 0 && preparations[path] ? ["skyring cluster", ...preparations[path]] : [],
-      ...commandsOf(part, "sh"),
+      ...commandsOf(part, "sh").flatMap((command) => [accidents[command] ?? [], command].flat()),
     ],
   }))
 ).filter(({ commands }) => commands.length > 0);

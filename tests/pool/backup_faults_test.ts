@@ -153,6 +153,7 @@ async function addRunWithoutBlocks(
   await backup.find();
   await backup.loadIndex();
   await new PackRun(backup, { lock, hasContent: true }).write({
+    at: Date.now(),
     pages: ReadableStream.from([records.map(recordOfJson)]),
     own: [],
     keys: undefined,

@@ -7,7 +7,8 @@ import { hasCode } from "../../../shared/base/errors.ts";
 import { version } from "../../../shared/base/version.ts";
 import { printable } from "../../../shared/base/visible.ts";
 import { SkyringClient } from "../../../web/client/skyring_client.ts";
-import { parseCliArguments } from "./base/cli_arguments.ts";
+import { type CliArguments, parseCliArguments } from "./base/cli_arguments.ts";
+import type { Verb } from "./base/command.ts";
 import { helpText, verbHelp } from "./base/cli_help.ts";
 import { type ExitCode, exitCodes, failureOf } from "./base/cli_failure.ts";
 import { homeFolder, pathPlaces, userFolder } from "../launch/program.ts";
@@ -47,24 +48,12 @@ async function run(signal: AbortSignal): Promise<ExitCode> {
   // With `--`, a name that has a backslash can still be reached.
   const isLiteral = Deno.build.os !== "windows" || Deno.args.includes("--");
   const args = isLiteral ? typed : asOnWindows(typed, { verb, userFolder: userFolder() });
-  const { urls, tokens, advice } = await chooseNode({
-    node: args.flags.get("node"),
-    token: args.flags.get("token"),
-    environment: (name) => verb.choosesNodes ? undefined : Deno.env.get(name),
-    login: verb.choosesNodes ? undefined : readLogin(homeFolder()),
-    dataRoot: join(homeFolder(), "data"),
-    places: pathPlaces(),
-  });
-  const client = new SkyringClient(await answeringFirst(urls, signal), {
-    tokens,
-    signal,
-    patienceMs,
-    nameSecret: args.flags.has("hide-names") ? readPassphrase() : undefined,
-  });
+  const { urls, tokens, advice, client } = await connect(args, { verb, signal });
   try {
     const code = await verb.run({
       args,
       client,
+      reconnect: async () => (await connect(args, { verb, signal })).client,
       addresses: { urls, tokens },
       terminal: createTerminal({
         json: args.flags.has("json"),
@@ -81,6 +70,27 @@ async function run(signal: AbortSignal): Promise<ExitCode> {
       ? new Error(`Cannot reach ${urls.join(", ")}: ${advice}`, { cause: error })
       : error;
   }
+}
+
+async function connect(
+  { flags }: CliArguments,
+  { verb, signal }: { readonly verb: Verb; readonly signal: AbortSignal },
+): Promise<Awaited<ReturnType<typeof chooseNode>> & { readonly client: SkyringClient }> {
+  const chosen = await chooseNode({
+    node: flags.get("node"),
+    token: flags.get("token"),
+    environment: (name) => verb.choosesNodes ? undefined : Deno.env.get(name),
+    login: verb.choosesNodes ? undefined : readLogin(homeFolder()),
+    dataRoot: join(homeFolder(), "data"),
+    places: pathPlaces(),
+  });
+  const client = new SkyringClient(await answeringFirst(chosen.urls, signal), {
+    tokens: chosen.tokens,
+    signal,
+    patienceMs,
+    nameSecret: flags.has("hide-names") ? readPassphrase() : undefined,
+  });
+  return { ...chosen, client };
 }
 
 function tellFailure(error: unknown, interrupted: boolean): ExitCode {

@@ -156,7 +156,7 @@ function planBackup(words: readonly string[], sources: PlanSources): Part {
   const args = parseCliArguments(words, { backup: backupVerb });
   const { action } = readBackupWish(args);
   const flags = new Map([["every", "1d"], ...args.flags]);
-  const once = ["new-key", action].find((flag) => flags.has(flag));
+  const once = ["new-key", "force", action].find((flag) => flags.has(flag));
   if (once !== undefined) {
     throw misuse(`Cannot use --${once} in a service: run skyring backup with it once, by hand`);
   }

@@ -20,6 +20,8 @@ export interface RunTotals {
   readonly bytes: number;
   /** Names that the run could not copy whole. */
   readonly failed: number;
+  /** The lineage of the pool that it copied. Earlier releases and format 1 do not record it. */
+  readonly pool?: string | undefined;
 }
 
 /** One finished run. */
@@ -49,6 +51,8 @@ export interface Backup extends Disposable {
 
 /** A run to be written. */
 export interface NewRun {
+  /** Its time, which no other run has. */
+  readonly at: number;
   /** Each page comes after its blocks were added. */
   readonly pages: AsyncIterable<readonly SavedRecord[]>;
   readonly own: readonly string[];
@@ -61,6 +65,8 @@ export interface NewRun {
 export interface BackupWriter {
   /** Whether it has a finished run with any content. */
   readonly hasContent: boolean;
+  /** Its finished runs, as Backup has them. */
+  readonly earlier: Pick<Backup, "runs" | "totalsOf">;
   /** Blocks that were read back, and were not what they should be. */
   readonly badCopies: number;
   /** Reads back a share of its blocks, from 0 to 1. It no longer has those that are damaged. */

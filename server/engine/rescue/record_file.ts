@@ -82,8 +82,10 @@ export function recordFilesIn(folder: string): RecordFile[] {
  */
 export async function writeRecordFile(
   folder: string,
-  { now, beforeNaming, ...content }: {
+  { now, isExact, beforeNaming, ...content }: {
     readonly now: number;
+    /** Names the file after `now` even if another one has a later time. */
+    readonly isExact?: boolean;
     readonly pool: KnownPool;
     readonly state?: string | undefined;
     readonly pages: AsyncIterable<readonly SavedRecord[]>;
@@ -94,7 +96,7 @@ export async function writeRecordFile(
   const place = snapshotsFolder(folder);
   await Deno.mkdir(place, { recursive: true, mode: 0o700 });
   // The order of the files must survive a clock that was put back.
-  const at = Math.max(now, (recordFilesIn(folder)[0]?.at ?? 0) + 1);
+  const at = isExact ? now : Math.max(now, (recordFilesIn(folder)[0]?.at ?? 0) + 1);
   const path = join(place, `${new Date(at).toISOString().replaceAll(":", "")}.records`);
   const temporary = join(place, unfinished);
   try {

@@ -18,7 +18,7 @@ export interface BackupWish {
 
 /** The flags that belong to some actions only. Each action but `run` is a flag itself. */
 const flagsOf = {
-  run: ["new-key", "check", "sample", "keep", "every"],
+  run: ["new-key", "check", "sample", "keep", "every", "force"],
   restore: ["at", "replace"],
   list: [],
   prune: ["keep", "force"],
@@ -39,6 +39,9 @@ export function readBackupWish({ flags, operands }: CliArguments): BackupWish {
   }
   if (operands.length > 1 && action !== "restore") {
     throw misuse("Cannot back up part of the pool: FOLDER can be used only with --restore");
+  }
+  if (flags.has("force") && flags.has("every")) {
+    throw misuse("Cannot use --force with --every: run it once, by hand");
   }
   if (action === "prune" && !flags.has("keep")) throw misuse("Cannot prune: give --keep RULE");
   if (flags.has("keep") && !flags.has("key-file")) {

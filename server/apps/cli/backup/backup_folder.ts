@@ -16,6 +16,7 @@ import { join } from "node:path";
 import { setImmediate as turn } from "node:timers/promises";
 import * as v from "valibot";
 import { poolKeysShape } from "../../../../shared/api/backup_answers.ts";
+import { runsByTime } from "../../../../shared/backup/run_times.ts";
 import { segmentBytesMax } from "../../../../shared/base/disk_limits.ts";
 import type { Cid } from "../../../../shared/base/ids.ts";
 import { decodeCurrent } from "../../../../shared/files/file_entry.ts";
@@ -63,13 +64,11 @@ export function isPlainBackup(folder: string): boolean {
 
 /** Opens a backup to read it. Any other folder has no runs. @throws system errors */
 export function readPlainBackup(folder: string): Backup {
-  const files = isPlainBackup(folder) ? recordFilesIn(folder) : [];
-  const pathOf = (at: number) => files.find((file) => file.at === at)?.path ?? "";
+  const { pathOf, ...runs } = runsIn(folder);
   const blocks = new FoundBlocks();
   return {
     name: folder,
-    runs: files.map(({ at }) => at),
-    totalsOf: (at) => Promise.resolve(totalsIn(pathOf(at))),
+    ...runs,
     open: (at, onDamage) => {
       addBackupBlocks(folder, blocks);
       return openRun(pathOf(at), { blocks, onDamage });
@@ -98,6 +97,15 @@ export async function writePlainBackup(
     await lock.release();
     throw error;
   }
+}
+
+function runsIn(folder: string): BackupWriter["earlier"] & { pathOf(at: number): string } {
+  const found = (isPlainBackup(folder) ? recordFilesIn(folder) : [])
+    .map((file) => ({ ...file, writtenAt: Deno.statSync(file.path).mtime?.getTime() ?? file.at }));
+  const files = runsByTime(found, Date.now());
+  const pathOf = (at: number) => files.get(at)?.path ?? "";
+  const runs = [...files.keys()].sort((one, other) => other - one);
+  return { runs, pathOf, totalsOf: (at) => Promise.resolve(totalsIn(pathOf(at))) };
 }
 
 function beside(recordsPath: string, ending: "own" | "keys"): string {
@@ -157,6 +165,7 @@ function addBackupBlocks(folder: string, blocks: FoundBlocks): number {
 /** Appends blocks to new segments of a backup. Methods throw system errors. */
 class FolderWriter implements BackupWriter {
   readonly hasContent: boolean;
+  readonly earlier: BackupWriter["earlier"];
   readonly #lock: FolderLock;
   readonly #pace: Pace | undefined;
   readonly #folder: string;
@@ -170,7 +179,8 @@ class FolderWriter implements BackupWriter {
     this.#lock = lock;
     this.#folder = lock.folder;
     this.#segment = addBackupBlocks(lock.folder, this.#blocks);
-    this.hasContent = recordFilesIn(lock.folder).length > 0 && this.#blocks.hasAny();
+    this.earlier = runsIn(lock.folder);
+    this.hasContent = this.earlier.runs.length > 0 && this.#blocks.hasAny();
   }
 
   get badCopies(): number {
@@ -211,7 +221,7 @@ class FolderWriter implements BackupWriter {
     }
   }
 
-  async write({ pages, own, keys }: NewRun): Promise<void> {
+  async write({ at, pages, own, keys }: NewRun): Promise<void> {
     const put = (path: string, text: string) =>
       writeDurably(path, Buffer.from(text), { mode: 0o600 });
     // A run without its revocations would let revoked access keys work again.
@@ -221,7 +231,7 @@ class FolderWriter implements BackupWriter {
       if (keys !== undefined) await put(beside(path, "keys"), JSON.stringify(keys));
     };
     const { pool } = noFindings();
-    await writeRecordFile(this.#folder, { now: Date.now(), pool, pages, beforeNaming });
+    await writeRecordFile(this.#folder, { now: at, isExact: true, pool, pages, beforeNaming });
   }
 
   async close(): Promise<void> {

@@ -3,10 +3,12 @@
 
 import { dirname } from "node:path";
 import * as v from "valibot";
-import { hasCode, messageOf } from "../../../../shared/base/errors.ts";
+import { clockToleranceMs, runsUpTo, timeOfNewRun } from "../../../../shared/backup/run_times.ts";
+import { hasCode, messageOf, SkyringError } from "../../../../shared/base/errors.ts";
 import { formatCount, formatSize } from "../../../../shared/base/units.ts";
+import { sinceText } from "../../../../shared/base/words.ts";
 import { readShape } from "../../../../web/client/answer_shape.ts";
-import { type BackupWriter, isDamage } from "../../../engine/rescue/backup_port.ts";
+import { type BackupWriter, isDamage, type RunTotals } from "../../../engine/rescue/backup_port.ts";
 import { isDiskFull } from "../../../platform/disk/disk_errors.ts";
 import { statIfThere } from "../../../platform/disk/durable_file.ts";
 import { CliFailure, type ExitCode, exitCodes, failureOf } from "../base/cli_failure.ts";
@@ -16,22 +18,31 @@ import { timeText } from "../base/terminal.ts";
 import type { PackBackup } from "../packs/pack_backup.ts";
 import type { Pruned } from "../packs/pack_prune.ts";
 import { PackRun } from "../packs/pack_run.ts";
+import { refusalCauseOf } from "../s3/store_errors.ts";
 import type { BackupWish } from "./backup_flags.ts";
 import { writePlainBackup } from "./backup_folder.ts";
 import { pruneBackup } from "./backup_prune.ts";
 import { Reporter } from "./backup_reporter.ts";
 import { runBackup, type RunResult } from "./backup_run.ts";
 import { lockBackup, readBackup, type Target } from "./backup_target.ts";
+import { futureRunsText } from "./chosen_run.ts";
 
 /** What to do, and where. */
 export interface JobOrder extends BackupWish {
   readonly target: Target;
 }
 
-interface Job extends Command, JobOrder {
-  readonly reporter: Reporter;
+/** What a run needs to know of its pool. */
+interface PoolFacts {
   /** About how many bytes the pool has. */
   readonly poolBytes: number;
+  readonly lineage: string;
+  /** The pool's clock minus this computer's, in ms. */
+  readonly skewMs: number;
+}
+
+interface Job extends Command, JobOrder, PoolFacts {
+  readonly reporter: Reporter;
 }
 
 /** A run that was written. */
@@ -41,20 +52,21 @@ interface Written extends RunResult {
   /** What went wrong after that. */
   readonly faults: CliFailure[];
   pruned?: Pruned;
+  pruneFault?: CliFailure | undefined;
 }
 
 const roomShape = v.object({ room: v.optional(v.object({ used: v.number() })) });
+const lineageShape = v.object({ roster: v.object({ lineage: v.string() }) });
 
 /** Backs the pool up once. @throws {CliFailure} if no run was written */
 export async function backUp(command: Command, order: JobOrder): Promise<ExitCode> {
-  const { client, terminal } = command;
+  const { terminal } = command;
   const { target, everyMs } = order;
   using reporter = new Reporter(command, { place: target, everyMs });
   let written: Written;
   try {
     // This also finds a pool that does not answer, before anything is made at the target.
-    const { room } = readShape(roomShape, await client.json("GET", "/api/health"));
-    const job = { ...command, ...order, reporter, poolBytes: room?.used ?? 0 };
+    const job = { ...command, ...order, reporter, ...await readPoolFacts(command) };
     if (everyMs !== undefined || target.encrypted && !command.args.flags.has("new-key")) {
       await requireTarget(job);
     }
@@ -75,18 +87,28 @@ export async function backUp(command: Command, order: JobOrder): Promise<ExitCod
     ? `${formatCount(failed, "name")} not copied completely`
     : faults[0]?.message;
   const state = failed > 0 ? "incomplete" : "done";
-  await reporter.end({ state, files, bytes, newBytes: fetched.bytes, ...error && { error } });
+  const step = error !== undefined && faults[0] === written.pruneFault && state === "done" &&
+    { failedStep: "prune" } as const;
+  await reporter.end({
+    state,
+    files,
+    bytes,
+    newBytes: fetched.bytes,
+    ...error && { error },
+    ...step,
+  });
   return code;
 }
 
 /** An error of a target, in words that say what to do. */
 export function failureAt({ name, inBucket, encrypted }: Target, error: unknown): CliFailure {
   const cause = error instanceof Error ? error.cause : undefined;
-  const isOfTarget = hasCode(error, "full", "forbidden") && error.data["status"] === undefined;
-  if (isOfTarget && error.code === "forbidden") {
-    const text = `Cannot use ${name}: ${error.message}. Check the bucket's name and the access key`;
-    return new CliFailure(exitCodes.notAllowed, text);
+  const refusal = refusalCauseOf(error);
+  if (refusal !== undefined && refusal !== "full" && error instanceof SkyringError) {
+    const code = error.code === "forbidden" ? exitCodes.notAllowed : failureOf(error).exitCode;
+    return new CliFailure(code, `Cannot use ${name}: ${error.message}`, { cause: error });
   }
+  const isOfTarget = hasCode(error, "full") && error.data["status"] === undefined;
   if (!isOfTarget && !isDiskFull(error) && !isDiskFull(cause)) return failureOf(error);
   const room = inBucket ? "Increase its quota" : "Make room";
   const advice = encrypted ? `${room}, or drop old runs with --prune` : room;
@@ -94,6 +116,18 @@ export function failureAt({ name, inBucket, encrypted }: Target, error: unknown)
     `Cannot back up to ${name}: it is full${isOfTarget ? ` (${error.message})` : ""}. Earlier ` +
     `runs are intact. ${advice}. Then run the command again`;
   return new CliFailure(exitCodes.notEnough, text, { cause: error });
+}
+
+/** @throws {CliFailure} if this computer's clock is ahead, and as the client */
+async function readPoolFacts({ client }: Command): Promise<PoolFacts> {
+  const { room } = readShape(roomShape, await client.json("GET", "/api/health"));
+  const status = await client.request("GET", "/api/status");
+  const skewMs = Date.parse(status.headers.get("date") ?? "") - Date.now() || 0;
+  const { roster: { lineage } } = readShape(lineageShape, await status.json());
+  if (skewMs >= -clockToleranceMs) return { poolBytes: room?.used ?? 0, lineage, skewMs };
+  const text = `Cannot back up: this computer's clock is ${sinceText(-skewMs)} ahead of the ` +
+    "pool's, so the run could get a date in the future. Correct the clock that is wrong";
+  throw new CliFailure(exitCodes.failed, text);
 }
 
 /** A new backup must not fill the place of a disk that is not mounted, or hide a loss. */
@@ -127,23 +161,60 @@ async function toEncrypted(job: Job, encrypted: Required<Target>["encrypted"]): 
   const writer = new PackRun(backup, { lock, hasContent: await hadFiles(backup) });
   const isFaulty = backup.index.faults.length > 0;
   const written = await copyPool(job, writer, { isFaulty });
+  if (writer.archived !== undefined) {
+    terminal.warn(`older packs cannot be checked or restored now: ${messageOf(writer.archived)}`);
+  }
   const attempt = (work: Promise<unknown>) =>
-    work.catch((error) => {
+    work.then(() => undefined, (error) => {
       signal.throwIfAborted();
-      written.faults.push(failureAt(target, error));
+      return written.faults[written.faults.length] = failureAt(target, error);
     });
-  await attempt(
-    writer.extendLocks().catch((error) => {
-      const text = `Cannot extend the object lock of older packs: ${messageOf(error)}`;
-      throw new CliFailure(exitCodes.failed, text);
-    }),
-  );
+  await attempt(extendLocks(backup, writer));
   const hasDamage = isFaulty || written.badBlocks > 0;
   if (job.checkedShare > 0 || hasDamage) await attempt(requireWholeRuns(backup));
   if (keep === undefined) return written;
   if (written.totals.failed > 0) terminal.warn("skipped pruning because this run is incomplete");
-  else await attempt(pruneBackup(job, { backup, lock, keep }).then((one) => written.pruned = one));
+  else {
+    const pruning = pruneBackup(job, { backup, lock, keep }).then((one) => written.pruned = one);
+    written.pruneFault = await attempt(pruning);
+  }
   return written;
+}
+
+/** @throws {CliFailure} that names the permissions which the access key lacks for it */
+async function extendLocks({ store, name }: PackBackup, run: PackRun): Promise<void> {
+  await run.extendLocks().catch((error) => {
+    const text = `Cannot extend the object lock of older packs: ${messageOf(error)}`;
+    throw new CliFailure(exitCodes.failed, text);
+  });
+  const { versions, objectLock } = await store.blindSpots();
+  const lacks = [
+    objectLock && "s3:GetBucketObjectLockConfiguration, so object locks are never extended",
+    versions && "s3:ListBucketVersions, so delete markers can hide the backup",
+  ].filter(Boolean).join(", and ");
+  if (lacks === "") return;
+  const text = `Cannot protect ${name}: its bucket has versioning, and the access key lacks ` +
+    `${lacks}. The manual's Backup page has a policy`;
+  throw new CliFailure(exitCodes.notAllowed, text);
+}
+
+/** The time of a new run, and the last run's totals if that run is of another pool. */
+async function placeAmong(
+  { reporter, skewMs, lineage, terminal, args }: Job,
+  earlier: BackupWriter["earlier"],
+): Promise<{ readonly at: number; readonly foreign: RunTotals | undefined }> {
+  const now = Date.now() + Math.max(0, skewMs);
+  const at = timeOfNewRun(earlier.runs, { startedAt: Date.now(), now });
+  const dated = runsUpTo(earlier.runs, now);
+  if (dated.length < earlier.runs.length) terminal.warn(futureRunsText(earlier.runs, dated));
+  const [last] = dated;
+  if (last === undefined || args.flags.has("force")) return { at, foreign: undefined };
+  // A pool that has backed up here before is not new, even if its lineage has changed.
+  if (await reporter.hasSucceeded()) return { at, foreign: undefined };
+  const totals = await earlier.totalsOf(last).catch((error) => {
+    if (!isDamage(error)) throw error;
+  });
+  return { at, foreign: totals && totals.pool !== lineage ? totals : undefined };
 }
 
 async function hadFiles(backup: PackBackup): Promise<boolean> {
@@ -162,10 +233,11 @@ async function copyPool(
   writer: BackupWriter,
   { isFaulty = false } = {},
 ): Promise<Written> {
-  const { terminal, checkedShare, target: { name, encrypted }, poolBytes, signal } = job;
+  const { terminal, checkedShare, target: { name, encrypted }, poolBytes, lineage, signal } = job;
   let checkedBytes = 0;
   let result: RunResult;
   try {
+    const place = await placeAmong(job, writer.earlier);
     await job.reporter.begin();
     const progress = startProgress({ ...job, label: "reading back", total: undefined });
     await writer.check(checkedShare, (bytes) => {
@@ -173,7 +245,14 @@ async function copyPool(
       checkedBytes += bytes;
       progress.add(bytes);
     }).finally(progress.end);
-    result = await runBackup(job, { writer, name, isEncrypted: !!encrypted, poolBytes });
+    result = await runBackup(job, {
+      ...place,
+      writer,
+      name,
+      isEncrypted: !!encrypted,
+      poolBytes,
+      lineage,
+    });
   } catch (error) {
     // The first failure is the one that tells what happened.
     await writer.close().catch(() => undefined);

@@ -8,6 +8,7 @@ import {
   type KeepRule,
   type KeptRun,
 } from "../../../../shared/backup/keep_rule.ts";
+import { runsUpTo } from "../../../../shared/backup/run_times.ts";
 import { hasCode } from "../../../../shared/base/errors.ts";
 import { formatCount, formatSize } from "../../../../shared/base/units.ts";
 import { dayMs } from "../../../../shared/buckets/lifecycle.ts";
@@ -17,6 +18,7 @@ import { CliFailure, exitCodes } from "../base/cli_failure.ts";
 import type { Command } from "../base/command.ts";
 import type { PackBackup } from "../packs/pack_backup.ts";
 import { type Pruned, prunePacks } from "../packs/pack_prune.ts";
+import { refusalCauseOf } from "../s3/store_errors.ts";
 import type { LockedBackup } from "./backup_target.ts";
 
 const healthShape = v.object({ problems: v.array(v.object({ code: v.string() })) });
@@ -27,7 +29,7 @@ export async function pruneBackup(
   { backup, lock, keep }: Pick<LockedBackup, "backup" | "lock"> & { readonly keep: KeepRule },
 ): Promise<Pruned> {
   const { args, client, terminal, signal } = command;
-  const isForced = args.flags.has("force");
+  const isForced = args.flags.has("force") && args.flags.has("prune");
   const refusal = (why: string) =>
     new CliFailure(exitCodes.failed, `Cannot prune ${backup.name}: ${why}`);
   const { problems } = readShape(healthShape, await client.json("GET", "/api/health"));
@@ -37,16 +39,25 @@ export async function pruneBackup(
         "holds",
     );
   }
-  const runs = await runsOf(backup);
-  if (runs.length === 0) throw refusal("it has no finished run");
-  const doubt = runs[0]?.isComplete ? doubtAbout(runs, Date.now()) : "its last run is incomplete";
+  if ((await backup.store.blindSpots()).versions) {
+    const why = "the access key lacks s3:ListBucketVersions, so deleting would free no space";
+    throw refusal(`its bucket has versioning, and ${why}`);
+  }
+  const all = await runsOf(backup);
+  if (all.length === 0) throw refusal("it has no finished run");
+  const dated = runsUpTo(backup.runs, Date.now());
+  const runs = all.filter(({ at }) => dated.includes(at));
+  const judged = runs.length > 0 ? runs : all;
+  const doubt = judged[0]?.isComplete
+    ? doubtAbout(judged, Date.now())
+    : "its last run is incomplete";
   if (doubt !== undefined && !isForced) {
     throw refusal(`${doubt}. Use --prune --force to prune anyway`);
   }
   const order = { dropped: droppedRuns(runs, keep), lock, isForced, signal };
   const pruned = await prunePacks(backup, order).catch((error) => {
     if (hasCode(error, "corrupt")) throw refusal(error.message);
-    if (!hasCode(error, "forbidden")) throw error;
+    if (refusalCauseOf(error) !== "denied") throw error;
     const first = args.flags.has("prune") ? "Run" : "Leave out --keep, and run";
     throw refusal(`${error.message}. ${first} --prune with an access key that may delete`);
   });

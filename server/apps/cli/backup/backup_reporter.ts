@@ -13,7 +13,7 @@ import {
 import { messageOf } from "../../../../shared/base/errors.ts";
 import { readShape } from "../../../../web/client/answer_shape.ts";
 import type { Command } from "../base/command.ts";
-import { isStoreUrl } from "../import/store_login.ts";
+import { isStoreUrl } from "../s3/store_login.ts";
 import { type Place, placeOf } from "./backup_target.ts";
 import { isNotOffered } from "./pool_blocks.ts";
 
@@ -55,6 +55,11 @@ export class Reporter implements Disposable {
   /** Tells the schedule alone. */
   async announce(): Promise<void> {
     await this.#send(this.#head);
+  }
+
+  /** Clears the pool's warning about a prune that has failed. */
+  async pruned(): Promise<void> {
+    await this.#send({ ...this.#head, hasPruned: true, onlyIfKnown: true });
   }
 
   /** The target is open. From now on, the pool hears every few minutes that the run goes on. */

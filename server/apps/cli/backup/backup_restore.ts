@@ -4,6 +4,7 @@
 
 import { restoredRecordAnswer } from "../../../../shared/api/access_answers.ts";
 import { restoredAnswer } from "../../../../shared/api/backup_answers.ts";
+import { shrunkFilesMin } from "../../../../shared/backup/keep_rule.ts";
 import { isRefusal, type SkyringError } from "../../../../shared/base/errors.ts";
 import type { Cid } from "../../../../shared/base/ids.ts";
 import { MiB } from "../../../../shared/base/limits.ts";
@@ -13,7 +14,7 @@ import type { Version } from "../../../../shared/files/kept_list.ts";
 import { restoredAtOnceMax } from "../../../../shared/names/record_json.ts";
 import { type Content, contentsOf } from "../../../../shared/replication/contents.ts";
 import { readShape } from "../../../../web/client/answer_shape.ts";
-import type { Backup } from "../../../engine/rescue/backup_port.ts";
+import { type Backup, isDamage } from "../../../engine/rescue/backup_port.ts";
 import { versionsOfPage } from "../../../engine/rescue/rescued_items.ts";
 import {
   allContentsOf,
@@ -52,6 +53,8 @@ interface Run extends Command, SenderPorts {
 /** The records of one request, in bytes of their values. */
 const batchBytes = 256 * 1024;
 const batchesAtOnce = 4;
+/** A month of daily runs. */
+const comparedRunsMax = 31;
 const readAheadBytes = 32 * MiB;
 /** The node answers after it has counted the copies of every block of these records. */
 const restoreQuietMs = 3_600_000;
@@ -84,7 +87,32 @@ export async function restoreBackup(
   } finally {
     run.progress.end();
   }
-  return tell(run, saved.at);
+  const code = tell(run, saved.at);
+  const isDefault = folder === undefined && !command.args.flags.has("at");
+  const larger = isDefault ? await largerRunBefore(backup, saved.at) : undefined;
+  if (larger === undefined) return code;
+  command.terminal.warn(
+    `an earlier run has far more files: ${larger.files}. To restore it, add --at ` +
+      timeText(larger.at),
+  );
+  return code || (counts.json()["files"] === 0 ? exitCodes.failed : exitCodes.done);
+}
+
+/** A recent run with over twice the files, as before a reinstall or a mass deletion. */
+async function largerRunBefore(
+  backup: Backup,
+  chosen: number,
+): Promise<{ readonly at: number; readonly files: number } | undefined> {
+  const totalsOf = (at: number) =>
+    backup.totalsOf(at).catch((error) => isDamage(error) ? undefined : Promise.reject(error));
+  const earlier = backup.runs.filter((at) => at < chosen).slice(0, comparedRunsMax);
+  const last = earlier.length > 0 ? await totalsOf(chosen) : undefined;
+  for (const at of last === undefined ? [] : earlier) {
+    const { files = 0, pool } = await totalsOf(at) ?? {};
+    const isNotable = files >= shrunkFilesMin || pool !== last?.pool;
+    if (isNotable && files > 2 * (last?.files ?? 0)) return { at, files };
+  }
+  return undefined;
 }
 
 function tell(run: Run, at: number): ExitCode {

@@ -11,6 +11,7 @@ import {
 import { hasCode, messageOf } from "../../../../shared/base/errors.ts";
 import type { Cid } from "../../../../shared/base/ids.ts";
 import { MiB } from "../../../../shared/base/limits.ts";
+import { formatCount } from "../../../../shared/base/units.ts";
 import { codecOf } from "../../../../shared/blocks/cid.ts";
 import { readShape } from "../../../../web/client/answer_shape.ts";
 import { batchesOf, blocksOf } from "../../../engine/blocks/dag_blocks.ts";
@@ -36,6 +37,12 @@ export interface RunOrder {
   readonly isEncrypted: boolean;
   /** About how many bytes the pool has, for the progress bar. */
   readonly poolBytes: number;
+  /** The time of the run. */
+  readonly at: number;
+  /** The lineage of the pool. */
+  readonly lineage: string | undefined;
+  /** The totals of the last run, if another pool has made it. */
+  readonly foreign: RunTotals | undefined;
 }
 
 /** What a run has done. */
@@ -47,6 +54,8 @@ export interface RunResult {
 
 interface Run extends Command, RunOrder, RunResult {
   readonly totals: { files: number; bytes: number; failed: number };
+  /** Files whose content the backup already had. */
+  knownFiles: number;
   readonly pool: PoolBlocks;
   readonly progress: Progress;
   /** Blocks on their way, which two files may share. */
@@ -76,14 +85,15 @@ export async function runBackup(command: Command, order: RunOrder): Promise<RunR
     }),
     counts: new RecordCounts(command),
     totals: { files: 0, bytes: 0, failed: 0 },
+    knownFiles: 0,
     fetching: new Map(),
     room: new Semaphore(() => roomBytes),
     fetched: { blocks: 0, bytes: 0 },
   };
   const { counts, fetched } = run;
   for (const name of own.unreadable) counts.fail(name, "the pool has lost its content");
-  const totals = () => ({ ...run.totals, failed: counts.failures });
-  await order.writer.write({ pages: savedPages(run), own: own.lines, keys, totals })
+  const totals = () => ({ ...run.totals, failed: counts.failures, pool: order.lineage });
+  await order.writer.write({ at: order.at, pages: savedPages(run), own: own.lines, keys, totals })
     .finally(run.progress.end);
   counts.own = own.lines.length;
   return { counts, totals: totals(), fetched };
@@ -126,6 +136,15 @@ async function* savedPages(run: Run): AsyncGenerator<readonly SavedRecord[]> {
       "this command with --restore";
     throw new CliFailure(exitCodes.failed, text);
   }
+  // The same goes for a new pool that nobody has restored yet. It is known to be new only if the
+  // last run names its pool, and else must at least be much smaller.
+  const { foreign, knownFiles, totals } = run;
+  const files = foreign?.pool === undefined ? totals.files : knownFiles;
+  if (foreign === undefined || 2 * files >= foreign.files) return;
+  const text = `Cannot back up: the last run in ${run.name} has ` +
+    `${formatCount(foreign.files, "file")} of another pool, and this pool lacks most of them. To ` +
+    "get them back, run this command with --restore. To back up this pool there anyway, add --force";
+  throw new CliFailure(exitCodes.failed, text);
 }
 
 /** The node makes the next page while the caller works on this one. */
@@ -161,6 +180,7 @@ async function saveBlocks(run: Run, record: SavedRecord): Promise<void> {
   if (lacksContent(record)) return counts.fail(name, "the pool has lost its value");
   const loadInner = (cid: Cid) => writer.inner(cid) ?? fetchBlock(run, { cid });
   const contents = allContentsOf(record);
+  const isKnown = contents[0] !== undefined && writer.has(contents[0].cid);
   let failure: unknown;
   for (const { cid: root, size } of contents) {
     try {
@@ -181,6 +201,7 @@ async function saveBlocks(run: Run, record: SavedRecord): Promise<void> {
   counts.add(record);
   if (kind !== "file" || deleted) return;
   totals.files++;
+  if (isKnown) run.knownFiles++;
   totals.bytes += contents[0]?.size ?? 0;
 }
 

@@ -1,6 +1,7 @@
 // `backup --every`: runs a backup whenever one is due, until it is stopped. The time of the last
 // run comes from the target, so a restart neither skips a run nor repeats one.
 
+import { runsUpTo } from "../../../../shared/backup/run_times.ts";
 import { hasCode } from "../../../../shared/base/errors.ts";
 import { waitFor } from "../../../../shared/peer/wait.ts";
 import { CliFailure, failureOf } from "../base/cli_failure.ts";
@@ -17,12 +18,16 @@ const lookMs = 30_000;
 
 /** Never returns. @throws the signal's reason; {CliFailure} that only a new start can mend */
 export async function backUpRegularly(
-  command: Command,
+  given: Command,
   order: JobOrder & { readonly everyMs: number },
 ): Promise<never> {
-  const { terminal, signal, client } = command;
+  const { terminal, signal } = given;
   const { target, everyMs } = order;
-  await client.json("GET", "/api/health");
+  let command = given;
+  // A wrong token needs a person. A node that does not answer may still be starting.
+  await command.client.json("GET", "/api/health").catch((error) => {
+    if (hasCode(error, "unauthorized", "forbidden")) throw error;
+  });
   await new Reporter(command, { place: target, everyMs }).announce();
   let dueAt = Math.min(Date.now(), await lastRunAt(order)) + everyMs;
   for (let [retryMs, isFirst] = [retryMsMin, true];; isFirst = false) {
@@ -34,6 +39,10 @@ export async function backUpRegularly(
     }
     dueAt = Date.now() + everyMs;
     try {
+      // The node may have moved, or have another token.
+      if (retryMs > retryMsMin) {
+        command = { ...given, client: await given.reconnect?.() ?? given.client };
+      }
       await backUp(command, order);
       retryMs = retryMsMin;
     } catch (error) {
@@ -41,8 +50,6 @@ export async function backUpRegularly(
       const cause = error instanceof CliFailure ? error.cause : error;
       if (isFirst && hasCode(cause, "bad_setting", "cannot_decrypt")) throw error;
       terminal.warn(failureOf(error).message);
-      // A new start finds a node that has moved, or has another token.
-      await client.json("GET", "/api/health");
       dueAt = Date.now() + Math.min(retryMs, everyMs);
       retryMs = Math.min(2 * retryMs, retryMsMax);
     }
@@ -53,7 +60,7 @@ export async function backUpRegularly(
 async function lastRunAt({ target }: JobOrder): Promise<number> {
   try {
     using backup = await readBackup(target);
-    return backup.runs[0] ?? -Infinity;
+    return runsUpTo(backup.runs, Date.now())[0] ?? -Infinity;
   } catch {
     return -Infinity;
   }

@@ -7,8 +7,8 @@ import type { Backup } from "../../../engine/rescue/backup_port.ts";
 import { namesIn, statIfThere } from "../../../platform/disk/durable_file.ts";
 import { misuse } from "../base/cli_failure.ts";
 import type { Command } from "../base/command.ts";
-import { S3Store } from "../import/s3_store.ts";
-import { isStoreUrl, storeLoginOf, storeUrlOf } from "../import/store_login.ts";
+import { S3Store } from "../s3/s3_store.ts";
+import { isStoreUrl, storeLoginOf, storeUrlOf } from "../s3/store_login.ts";
 import { BackupKey } from "../packs/backup_key.ts";
 import { BucketStore } from "../packs/bucket_store.ts";
 import { folderStore } from "../packs/folder_store.ts";
@@ -50,7 +50,8 @@ export const targetFlags = {
 export const targetFlagHelp = {
   "--key-file FILE": "the key of an encrypted backup",
   "--id ID": "the access key of the S3 store",
-  "--secret-file FILE": "file containing that key's secret (default: prompt)",
+  "--secret-file FILE":
+    "that key's secret, or the provider's file of credentials (default: prompt)",
   "--region NAME": "the region of the store (default us-east-1)",
   "--limit-rate RATE": "bandwidth limit to and from the target, such as 2MB/s",
 } as const;
@@ -94,11 +95,14 @@ export function targetOf(command: Pick<Command, "args" | "userFolder" | "signal"
     throw misuse(`Cannot use a key for ${name}: that backup is not encrypted; ${advice}`);
   }
   const bucket = inBucket && { ...inBucket, login: storeLoginOf(command, inBucket.url) };
+  // Another program renews temporary credentials in their file.
+  const loginOf = ({ login, url }: NonNullable<typeof bucket>) =>
+    login.token !== undefined && flags.has("every") ? storeLoginOf(command, url) : login;
   // A store remembers the settings of its bucket, so each run gets a new one.
   const store = () =>
     bucket === undefined
       ? folderStore(name, pace)
-      : new BucketStore(new S3Store(bucket.login, signal), { ...bucket, name, pace });
+      : new BucketStore(new S3Store(loginOf(bucket), signal), { ...bucket, name, pace });
   return { ...place, pace, encrypted: { keyPath: resolve(userFolder, keyFile), store } };
 }
 

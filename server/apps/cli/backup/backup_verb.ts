@@ -6,7 +6,7 @@ import { type BackupWish, readBackupWish } from "./backup_flags.ts";
 import { backUp, failureAt } from "./backup_job.ts";
 import { listRuns } from "./backup_list.ts";
 import { pruneBackup } from "./backup_prune.ts";
-import { forgetBackup } from "./backup_reporter.ts";
+import { forgetBackup, Reporter } from "./backup_reporter.ts";
 import { restoreBackup } from "./backup_restore.ts";
 import { backUpRegularly } from "./backup_schedule.ts";
 import {
@@ -55,7 +55,8 @@ export const backupVerb: Verb = {
     "--sample SHARE": "verifies only a random sample, such as 5%",
     "--list": "lists the runs",
     "--prune": "only prunes, using --keep",
-    "--force": "prunes even if a run is damaged or incomplete, or the pool has shrunk",
+    "--force":
+      "backs up over the runs of another pool; with --prune, prunes despite damage or a shrunken pool",
     "--forget": "stops pool warnings about this backup",
     "--restore": "restores the pool or one FOLDER; keeps later changes in the pool",
     "--replace": "also restores changed and deleted files, as new versions",
@@ -81,7 +82,7 @@ async function useRuns(
   if (keep !== undefined && target.encrypted !== undefined) {
     await using locked = await lockBackup(command, { ...target.encrypted, isForPrune: true });
     command.terminal.give({ pruned: await pruneBackup(command, { ...locked, keep }) });
-    return;
+    return await new Reporter(command, { place: target, everyMs: undefined }).pruned();
   }
   using backup = await readBackup(target);
   if (action === "list") return await listRuns(command, backup);

@@ -1,5 +1,7 @@
 // The run of a backup that `--at` chooses, and its records in the order in which they are needed.
 
+import { runsUpTo } from "../../../../shared/backup/run_times.ts";
+import { formatCount } from "../../../../shared/base/units.ts";
 import type { Backup, OnDamage, SavedRun } from "../../../engine/rescue/backup_port.ts";
 import { LatestRecords } from "../../../engine/rescue/latest_records.ts";
 import type { SavedRecord } from "../../../engine/rescue/saved_record.ts";
@@ -7,6 +9,10 @@ import { CliFailure, exitCodes } from "../base/cli_failure.ts";
 import type { Command } from "../base/command.ts";
 import { readTime } from "../base/read_time.ts";
 import { timeText } from "../base/terminal.ts";
+import { isStoreUrl } from "../s3/store_login.ts";
+
+const markerHint =
+  ". If its objects were deleted in a bucket with versioning, use a key with s3:ListBucketVersions";
 
 /** A run, with the time at which it began. */
 export interface ChosenRun extends SavedRun {
@@ -20,7 +26,7 @@ export interface ChosenRun extends SavedRun {
  * of that name. @throws {CliFailure} without such a run, or after the records without such a file
  */
 export async function chooseRun(
-  { args }: Command,
+  { args, terminal }: Command,
   { backup, folder, onDamage }: {
     readonly backup: Backup;
     readonly folder: string | undefined;
@@ -28,7 +34,11 @@ export async function chooseRun(
   },
 ): Promise<ChosenRun> {
   const text = args.flags.get("at");
-  const latest = text === undefined ? Infinity : readTime(text, Date.now());
+  const dated = runsUpTo(backup.runs, Date.now());
+  const latest = text === undefined ? dated[0] ?? Infinity : readTime(text, Date.now());
+  if (text === undefined && dated.length > 0 && dated.length < backup.runs.length) {
+    terminal.warn(futureRunsText(backup.runs, dated));
+  }
   const at = backup.runs.find((time) => time <= latest);
   if (at === undefined) throw noRunIn(backup);
   const run = await backup.open(at, onDamage);
@@ -52,12 +62,18 @@ export async function chooseRun(
   return { ...run, at, records: () => folder === undefined ? inOrder(run) : below() };
 }
 
+/** The warning about the `runs` that are not among the `dated` ones. */
+export function futureRunsText(runs: readonly number[], dated: readonly number[]): string {
+  return `ignoring ${formatCount(runs.length - dated.length, "run")} dated in the future. Check ` +
+    `this computer's clock. Such runs are kept; --at ${timeText(runs[0] ?? 0)} selects the newest`;
+}
+
 /** The error for a backup that has no run, or only later ones than were asked for. */
 export function noRunIn({ name, runs }: Backup): CliFailure {
   const first = runs.at(-1);
   const state = first
     ? `its first run was at ${timeText(first)}`
-    : "it contains no finished backup";
+    : "it contains no finished backup" + (isStoreUrl(name) ? markerHint : "");
   return new CliFailure(exitCodes.notFound, `Cannot read ${name}: ${state}`);
 }
 

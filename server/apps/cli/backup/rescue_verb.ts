@@ -20,7 +20,7 @@ import { namesIn, statIfThere } from "../../../platform/disk/durable_file.ts";
 import { CliFailure, type ExitCode, exitCodes, misuse } from "../base/cli_failure.ts";
 import { type Command, operandsMax, type Verb } from "../base/command.ts";
 import { type Progress, startProgress } from "../base/progress.ts";
-import { isStoreUrl } from "../import/store_login.ts";
+import { isStoreUrl } from "../s3/store_login.ts";
 import { failureAt } from "./backup_job.ts";
 import {
   isEncryptedFolder,

@@ -15,6 +15,8 @@ import type { Terminal } from "./terminal.ts";
 export interface Command {
   readonly args: CliArguments;
   readonly client: SkyringClient;
+  /** Chooses the node and its token again, for a command that runs for days. */
+  readonly reconnect?: () => Promise<SkyringClient>;
   /** All addresses that the client may ask, and their tokens. */
   readonly addresses?: Login;
   readonly terminal: Terminal;

@@ -2,7 +2,8 @@
 
 import { SkyringError } from "../../../../shared/base/errors.ts";
 import { type Command, failureLine } from "../base/command.ts";
-import { type S3Store, statusOf } from "./s3_store.ts";
+import type { S3Store } from "../s3/s3_store.ts";
+import { refusalCauseOf, statusOf } from "../s3/store_errors.ts";
 
 /** The import of one bucket. */
 export interface BucketImport {
@@ -56,10 +57,7 @@ export async function needing<T>(right: string, asked: Promise<T>): Promise<T> {
   try {
     return await asked;
   } catch (cause) {
-    // A wrong secret and an archived object get 403 too, with their own codes.
-    const isDenied = statusOf(cause) === 403 && cause instanceof SkyringError &&
-      /^(AccessDenied|status)/.test(String(cause.data["code"]));
-    if (!isDenied) throw cause;
+    if (refusalCauseOf(cause) !== "denied") throw cause;
     throw new SkyringError("forbidden", `the key lacks the permission ${right}`, { cause });
   }
 }

@@ -3,7 +3,7 @@
 import { Buffer } from "node:buffer";
 import type { ListedVersion } from "../../../../shared/buckets/import_plan.ts";
 import { type Element, textOf } from "../../../api/http/xml.ts";
-import { childrenOf, type S3Ask, type S3Store } from "./s3_store.ts";
+import { childrenOf, keyIn, type S3Store, versionIn } from "../s3/s3_store.ts";
 
 /** A version with all that a list tells. */
 export interface Listed extends ListedVersion {
@@ -40,21 +40,16 @@ export async function* keysOf(
 ): AsyncGenerator<ReadonlyMap<string, readonly Listed[]>> {
   const kind = withVersions ? { versions: "" } : { "list-type": "2" };
   let open: readonly Listed[] = [];
-  let after: S3Ask["query"] = { "key-marker": afterKey || undefined };
-  for (let isMore = true; isMore;) {
-    const query = {
-      ...kind,
-      ...after,
-      "encoding-type": "url",
-      metadata: isMinio ? "true" : undefined,
-    };
-    const page = await store.document({ bucket, query });
-    const isEncoded = textOf(page, "EncodingType") === "url";
-    const plain = (text: string) =>
-      isEncoded ? decodeURIComponent(text.replaceAll("+", " ")) : text;
+  const query = {
+    ...kind,
+    "key-marker": afterKey || undefined,
+    "encoding-type": "url",
+    metadata: isMinio ? "true" : undefined,
+  };
+  for await (const page of store.pages({ bucket, query })) {
     const listed = childrenOf(page, "Version", "DeleteMarker", "Contents").map((entry) => ({
-      key: plain(rawText(entry, "Key")),
-      versionId: textOf(entry, "VersionId") || "null",
+      key: keyIn(page, rawText(entry, "Key")),
+      versionId: versionIn(entry) ?? "null",
       writtenAt: Date.parse(textOf(entry, "LastModified") ?? ""),
       isMarker: entry.name === "DeleteMarker",
       isLatest: textOf(entry, "IsLatest") === "true",
@@ -63,13 +58,7 @@ export async function* keysOf(
       mayHaveTags: textOf(entry, "UserMetadata") === undefined ||
         Boolean(textOf(entry, "UserTags")),
     }));
-    isMore = textOf(page, "IsTruncated") === "true";
-    after = withVersions
-      ? {
-        "key-marker": plain(rawText(page, "NextKeyMarker")),
-        "version-id-marker": textOf(page, "NextVersionIdMarker") || undefined,
-      }
-      : { "continuation-token": textOf(page, "NextContinuationToken") };
+    const isMore = textOf(page, "IsTruncated") === "true";
     const keys = Map.groupBy([...open, ...listed], ({ key }) => key);
     // The versions of the last key may go on in the next page.
     const lastKey = isMore ? [...keys.keys()].at(-1) : undefined;
@@ -79,9 +68,9 @@ export async function* keysOf(
   }
 }
 
-/** Some stores list all markers apart from the versions. Then only the dates tell their order. */
+/** Some stores list markers apart from versions, or the oldest first. Then dates tell the order. */
 function newestFirst(versions: readonly Listed[]): readonly Listed[] {
-  if (!versions.some(({ isMarker }) => isMarker)) return versions;
+  if (versions[0]?.isLatest && !versions.some(({ isMarker }) => isMarker)) return versions;
   return versions.toSorted((one, other) =>
     Number(other.isLatest) - Number(one.isLatest) || other.writtenAt - one.writtenAt
   );

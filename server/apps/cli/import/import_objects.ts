@@ -22,7 +22,7 @@ import { type Progress, startProgress } from "../base/progress.ts";
 import { type BucketImport, ifThere, lose, needing } from "./bucket_import.ts";
 import { bare, keysOf, type Listed, versionsAmong } from "./bucket_lists.ts";
 import type { BucketFacts } from "./import_settings.ts";
-import type { Download } from "./s3_store.ts";
+import type { Download } from "../s3/s3_store.ts";
 import { placeOf, VersionLabels } from "./version_labels.ts";
 
 type Copying = BucketImport & BucketFacts & {
@@ -131,17 +131,12 @@ async function openVersion(
   run: Copying,
   version: Listed,
 ): Promise<{ readonly imported: Imported; readonly content: Content; readonly close: () => void }> {
-  const { source, bucket, isDry, labels } = run;
+  const { bucket, isDry, labels } = run;
   const { key, versionId, writtenAt, isMarker, etag } = version;
   const head = { name: `${bucket}/${key}`, versionId, writtenAt };
   if (isMarker) return { imported: { ...head, isMarker }, content: "", close: () => undefined };
-  const asked = source.download({
-    ...placeOf(run, version),
-    method: isDry ? "HEAD" : "GET",
-    headers: { "x-amz-checksum-mode": "ENABLED" },
-  });
   const right = run.withVersions ? "s3:GetObjectVersion" : "s3:GetObject";
-  const answer = await ifThere(needing(right, asked));
+  const answer = await ifThere(needing(right, download(run, version)));
   if (answer === undefined) throw new SkyringError("not_found", "the source no longer has it");
   try {
     if (bare(answer.headers.etag ?? "") !== etag) {
@@ -163,6 +158,27 @@ async function openVersion(
     answer.close();
     throw error;
   }
+}
+
+/** The bytes of a version as they were stored. */
+async function download(run: Copying, version: Listed): Promise<Download> {
+  const ask = { ...placeOf(run, version), method: run.isDry ? "HEAD" : "GET" } as const;
+  const headers = { "x-amz-checksum-mode": "ENABLED" };
+  const answer = await run.source.download({ ...ask, headers });
+  if (Number(answer.headers["content-length"]) === version.size) return answer;
+  // Cloudflare R2 and Google decompress an object unless the client accepts gzip. That is not
+  // offered at first, because a proxy would then compress other objects.
+  answer.close();
+  const again = await run.source.download({
+    ...ask,
+    headers: { ...headers, "accept-encoding": "gzip" },
+  });
+  const isStoredForm = again.headers["content-encoding"] === undefined ||
+    Number(again.headers["content-length"] ?? version.size) === version.size &&
+      bare(again.headers.etag ?? "") === version.etag;
+  if (isStoredForm) return again;
+  again.close();
+  return await run.source.download({ ...ask, headers });
 }
 
 /** The checksum that the old store keeps. Not all stores say when it is a composite one. */

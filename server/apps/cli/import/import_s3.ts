@@ -13,8 +13,9 @@ import { attempt, type BucketImport, type BucketReport, needing } from "./bucket
 import { bucketsOf } from "./bucket_lists.ts";
 import { importObjects } from "./import_objects.ts";
 import { importSettings, prepareBucket } from "./import_settings.ts";
-import { type S3Login, S3Store } from "./s3_store.ts";
-import { storeLoginOf, storeUrlOf } from "./store_login.ts";
+import { S3Store } from "../s3/s3_store.ts";
+import type { S3Login } from "../s3/signed_headers.ts";
+import { storeLoginOf, storeUrlOf } from "../s3/store_login.ts";
 
 /** The key is revoked at the end. This is for a run that is killed. */
 const keyMs = 30 * 86_400_000;

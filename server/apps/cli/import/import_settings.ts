@@ -13,7 +13,8 @@ import { lifecycleRuleIn } from "../../../api/s3/lifecycle.ts";
 import { allUsers } from "../../../api/s3/object_acls.ts";
 import { attempt, type BucketImport, ifThere, lose, needing } from "./bucket_import.ts";
 import { type Setting, settings } from "./portable_settings.ts";
-import { childrenOf, statusOf } from "./s3_store.ts";
+import { childrenOf } from "../s3/s3_store.ts";
+import { statusOf } from "../s3/store_errors.ts";
 
 /** What the copy of the objects must know of a bucket. */
 export interface BucketFacts {

@@ -7,7 +7,7 @@ import { type Element, element, parseXml, textOf, xmlOf } from "../../../api/htt
 import { corsRuleIn } from "../../../api/s3/cors.ts";
 import { lifecycleRuleIn } from "../../../api/s3/lifecycle.ts";
 import { allUsers } from "../../../api/s3/object_acls.ts";
-import { childrenOf } from "./s3_store.ts";
+import { childrenOf } from "../s3/s3_store.ts";
 
 interface Reading {
   readonly bucket: string;

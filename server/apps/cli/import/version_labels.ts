@@ -17,7 +17,8 @@ import { tagSetIn, tagSetXml } from "../../../api/s3/tag_sets.ts";
 import { type BucketImport, ifThere, lose, needing } from "./bucket_import.ts";
 import type { Listed } from "./bucket_lists.ts";
 import type { BucketFacts } from "./import_settings.ts";
-import { childrenOf, type Download, type S3Ask, statusOf } from "./s3_store.ts";
+import { childrenOf, type Download, type S3Ask } from "../s3/s3_store.ts";
+import { statusOf } from "../s3/store_errors.ts";
 
 const subjects = {
   "tagging": { what: "tags", right: "s3:GetObjectTagging" },

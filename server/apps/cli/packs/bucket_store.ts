@@ -1,13 +1,18 @@
 // The objects of an encrypted backup in a bucket of any S3 store. No object is ever written twice.
 // So with versioning, the oldest version is the true one, and a later version or a delete marker
 // hides nothing. Objects are deleted by their versions, since a marker frees no space.
+//
+// An ID in the answer to a PUT does not prove versioning: Cloudflare R2 sends one, and then rejects
+// every request that uses it.
 
 import { createHash } from "node:crypto";
-import { hasCode, SkyringError } from "../../../../shared/base/errors.ts";
+import { type ErrorCode, hasCode, SkyringError } from "../../../../shared/base/errors.ts";
 import { type Element, element, parseXml, text, textOf } from "../../../api/http/xml.ts";
-import { childrenOf, type S3Ask, type S3Store, statusOf } from "../import/s3_store.ts";
+import { childrenOf, type S3Ask, type S3Store, versionIn } from "../s3/s3_store.ts";
+import { type RefusalCause, refusalCauseOf, statusOf } from "../s3/store_errors.ts";
 import { lockBucket } from "./bucket_lock.ts";
 import {
+  type BlindSpots,
   type ByteRange,
   goneError,
   type LockWish,
@@ -26,15 +31,30 @@ export interface BucketPlace {
 }
 
 const dayMs = 86_400_000;
-/** The codes that stores have for a quota or a disk that is full. */
-const fullCodes = /Quota|StorageFull|InsufficientStorage|cap_exceeded/i;
+const errorCodes: Readonly<Partial<Record<RefusalCause, ErrorCode>>> = {
+  full: "full",
+  denied: "forbidden",
+  credentials: "forbidden",
+  token: "forbidden",
+  account: "forbidden",
+  bucket_in_host: "bad_setting",
+};
+
+/** A setting of a bucket; undefined if the bucket or the store has none. */
+type Setting = Element | "denied" | undefined;
+
+/** `hidden`: the key may not list versions, and the bucket has some or does not tell. */
+type Versioning = "listed" | "hidden" | "none";
 
 /** The store below a prefix of a bucket. */
 export class BucketStore implements ObjectStore {
   readonly name: string;
   readonly #s3: S3Store;
   readonly #place: BucketPlace;
-  readonly #settings = new Map<string, Promise<Element | undefined>>();
+  readonly #settings = new Map<string, Promise<Setting>>();
+  #versioning: Promise<Versioning> | undefined;
+  /** The last object to which the store gave a version ID. */
+  #versioned: Pick<StoredObject, "name" | "version"> | undefined;
 
   constructor(s3: S3Store, place: BucketPlace) {
     this.name = place.name;
@@ -44,39 +64,19 @@ export class BucketStore implements ObjectStore {
 
   async list(prefix: string): Promise<readonly StoredObject[]> {
     const { bucket, prefix: top } = this.#place;
-    const versioning = await this.#setting("versioning");
-    const hasVersions = Boolean(versioning && textOf(versioning, "Status"));
-    const objects = new Map<string, StoredObject>();
-    let query: S3Ask["query"] = hasVersions ? { versions: "" } : { "list-type": "2" };
-    for (;;) {
-      const page: Element | undefined = await this.#s3.document({
-        bucket,
-        query: { ...query, prefix: top + prefix },
-      })
-        .catch((error) => {
-          if (statusOf(error) !== 404) throw this.#failure(error);
-          return undefined;
-        });
-      for (const item of childrenOf(page, "Contents", "Version", "DeleteMarker")) {
-        const name = textOf(item, "Key")?.slice(top.length) ?? "";
-        objects.set(name, withItem(objects.get(name) ?? { name, bytes: -1, writtenAt: 0 }, item));
+    const kind = await this.#versions() === "listed" ? { versions: "" } : { "list-type": "2" };
+    const items: Element[] = [];
+    try {
+      for await (
+        const page of this.#s3.pages({ bucket, query: { ...kind, prefix: top + prefix } })
+      ) {
+        items.push(...childrenOf(page, "Contents", "Version", "DeleteMarker"));
       }
-      if (page === undefined || textOf(page, "IsTruncated") !== "true") break;
-      const next: S3Ask["query"] = {
-        "continuation-token": textOf(page, "NextContinuationToken"),
-        "key-marker": textOf(page, "NextKeyMarker"),
-        "version-id-marker": textOf(page, "NextVersionIdMarker") || undefined,
-      };
-      // A prune would take what the list lacks for unused.
-      if (JSON.stringify({ ...query, ...next }) === JSON.stringify(query)) {
-        throw new SkyringError(
-          "bad_message",
-          `Cannot list ${this.name}: the store does not return the next page`,
-        );
-      }
-      query = { ...query, ...next };
+    } catch (error) {
+      if (items.length > 0 || !isNoBucket(error)) throw this.#failure(error);
     }
-    return [...objects.values()].filter(({ bytes }) => bytes >= 0);
+    const byName = Map.groupBy(items, (item) => textOf(item, "Key")?.slice(top.length) ?? "");
+    return [...byName].flatMap(([name, versions]) => objectOf(name, versions) ?? []);
   }
 
   async read(object: StoredObject, range?: ByteRange): ReturnType<ObjectStore["read"]> {
@@ -100,20 +100,27 @@ export class BucketStore implements ObjectStore {
     const { pace } = this.#place;
     const ask = { ...this.#askFor({ name }), ...pace && { pace } };
     const { headers } = await this.#put(ask, body);
-    const version = headers["x-amz-version-id"]?.toString();
+    const version = (headers["x-goog-generation"] ?? headers["x-amz-version-id"])?.toString();
     const writtenAt = Date.parse(headers.date ?? "") || Date.now();
-    const versions = version === undefined ? undefined : [version];
-    return { name, bytes: body.length, writtenAt, version, versions };
+    const object = { name, bytes: body.length, writtenAt };
+    if (version === undefined || version === "null") return object;
+    this.#versioned = { name, version };
+    return await this.#versions() === "listed" ? { ...object, versions: [version] } : object;
   }
 
   async remove({ name, versions }: StoredObject): Promise<boolean> {
-    for (const version of versions ?? [undefined]) {
+    // Without versioning, the only version is called "null", and needs no further permission.
+    const isPlain = versions === undefined ||
+      versions.join() === "null" && await this.#setting("versioning") === "denied" &&
+        this.#versioned === undefined;
+    for (const version of isPlain ? [undefined] : versions) {
       const ask = this.#askFor({ name, version });
       try {
         await this.#s3.exchange({ ...ask, method: "DELETE" });
       } catch (error) {
         if (statusOf(error) === 404) continue;
-        // Stores refuse a locked object with the same words as a key without the right.
+        if (refusalCauseOf(error) === "locked") return false;
+        // Some stores refuse a locked object with the same words as a key without permission.
         const head = await this.#s3.exchange({ ...ask, method: "HEAD" }).catch(() => undefined);
         if (head !== undefined && lockedUntilIn(head.headers) > Date.now() - 60_000) return false;
         throw this.#failure(error);
@@ -137,12 +144,19 @@ export class BucketStore implements ObjectStore {
     await this.#put({ ...ask, query }, element("Retention", mode + date));
   }
 
+  async blindSpots(): Promise<BlindSpots> {
+    const versions = await this.#versions();
+    const objectLock = versions !== "none" && await this.#setting("object-lock") === "denied";
+    const isBlind = (versions === "hidden" || objectLock) && await this.#hasVersioning();
+    return { versions: isBlind && versions === "hidden", objectLock: isBlind && objectLock };
+  }
+
   async prepare(): Promise<void> {
     const { bucket, prefix } = this.#place;
     try {
       await this.#s3.text({ bucket, query: { "list-type": "2", "max-keys": "1", prefix } });
     } catch (error) {
-      if (statusOf(error) !== 404) throw this.#failure(error);
+      if (!isNoBucket(error)) throw this.#failure(error);
       await this.#s3.text({ method: "PUT", bucket }).catch((cause) => {
         const message = `Cannot use ${this.name}: there is no bucket ${bucket}; create it first`;
         throw new SkyringError("bad_setting", message, { cause });
@@ -168,41 +182,73 @@ export class BucketStore implements ObjectStore {
   }
 
   async #retention(): Promise<Element | undefined> {
-    const [rule] = childrenOf(await this.#setting("object-lock"), "Rule");
+    const setting = await this.#setting("object-lock");
+    const [rule] = childrenOf(setting === "denied" ? undefined : setting, "Rule");
     return childrenOf(rule, "DefaultRetention")[0];
   }
 
-  /** Undefined if the bucket or the store has none, or the key may not read it. */
-  #setting(name: string): Promise<Element | undefined> {
-    const read = () =>
-      this.#s3.text({ bucket: this.#place.bucket, query: { [name]: "" } }).then(
-        parseXml,
-        (error) => {
-          if ([400, 403, 404, 405, 501].includes(statusOf(error) ?? 0)) return undefined;
-          throw this.#failure(error);
-        },
-      );
-    const known = this.#settings.get(name) ?? read();
+  #versions(): Promise<Versioning> {
+    const { bucket, prefix } = this.#place;
+    return this.#versioning ??= this.#setting("versioning").then(async (setting) => {
+      if (setting !== "denied" && !(setting && textOf(setting, "Status"))) return "none";
+      const query = { versions: "", "max-keys": "1", prefix };
+      const page = await this.#optional(this.#s3.document({ bucket, query }));
+      return page === "denied" ? "hidden" : page === undefined ? "none" : "listed";
+    });
+  }
+
+  /** If the key may not read the setting, only a version ID that works reveals it. */
+  async #hasVersioning(): Promise<boolean> {
+    const setting = await this.#setting("versioning");
+    if (setting !== "denied") return await this.#versions() !== "none";
+    if (this.#versioned === undefined) return false;
+    return await this.#s3.exchange({ ...this.#askFor(this.#versioned), method: "HEAD" })
+      .then(() => true, (error) => refusalCauseOf(error) !== "unsupported");
+  }
+
+  #setting(name: string): Promise<Setting> {
+    const ask = { bucket: this.#place.bucket, query: { [name]: "" } };
+    const known = this.#settings.get(name) ?? this.#optional(this.#s3.text(ask).then(parseXml));
     this.#settings.set(name, known);
     return known;
   }
 
+  /** The answer to a request that a store need not know, and a key need not be allowed. */
+  #optional(asked: Promise<Element | undefined>): Promise<Setting> {
+    return asked.catch((error) => {
+      const [cause, status] = [refusalCauseOf(error), statusOf(error)];
+      // Backblaze answers 401 to a valid key that lacks a capability. A wrong key fails later.
+      if (cause === "denied" || status === 401) return "denied";
+      if (cause === "unsupported" || status === 400 || status === 404) return undefined;
+      throw this.#failure(error);
+    });
+  }
+
   #failure(cause: unknown): unknown {
-    const status = statusOf(cause);
-    if (status === undefined || !(cause instanceof SkyringError)) return cause;
-    const isFull = status === 507 || fullCodes.test(String(cause.data["code"]));
-    const code = isFull ? "full" : [401, 403].includes(status) ? "forbidden" : "conflict";
+    if (statusOf(cause) === undefined || !(cause instanceof SkyringError)) return cause;
+    const code = errorCodes[refusalCauseOf(cause) ?? "other"] ?? "conflict";
     return new SkyringError(code, cause.message, { cause });
   }
 }
 
-/** The versions of a key are listed from the newest to the oldest. */
-function withItem(object: StoredObject, item: Element): StoredObject {
-  const version = textOf(item, "VersionId");
-  const versions = version === undefined ? undefined : [...object.versions ?? [], version];
-  if (item.name === "DeleteMarker") return { ...object, versions };
-  const writtenAt = Date.parse(textOf(item, "LastModified") ?? "") || 0;
-  return { name: object.name, bytes: Number(textOf(item, "Size")), writtenAt, version, versions };
+function isNoBucket(error: unknown): boolean {
+  return statusOf(error) === 404 && refusalCauseOf(error) !== "bucket_in_host";
+}
+
+/** An object from its items in a list; undefined if it has only delete markers. */
+function objectOf(name: string, listed: readonly Element[]): StoredObject | undefined {
+  // S3 lists the newest version first. Google's generations grow with time.
+  const generationOf = (item: Element) => Number(textOf(item, "Generation") ?? 0);
+  const items = listed.toSorted((one, other) => generationOf(other) - generationOf(one));
+  const oldest = items.findLast((item) => item.name !== "DeleteMarker");
+  if (oldest === undefined) return undefined;
+  const writtenAt = Date.parse(textOf(oldest, "LastModified") ?? "") || 0;
+  const object = { name, bytes: Number(textOf(oldest, "Size")), writtenAt };
+  const versions = items.flatMap((item) => versionIn(item) ?? []);
+  if (versions.length === 0) return object;
+  // Naming a version takes a further permission, so a read does that only if it must.
+  const isCurrent = items.length === 1 && textOf(oldest, "IsLatest") !== "false";
+  return { ...object, versions, version: isCurrent ? undefined : versionIn(oldest) };
 }
 
 function lockedUntilIn(headers: Readonly<Record<string, unknown>>): number {

@@ -50,6 +50,7 @@ export function folderStore(folder: string, pace: Pace | undefined): ObjectStore
     },
     retentionMs: () => Promise.resolve(0),
     retain: () => Promise.resolve(),
+    blindSpots: () => Promise.resolve({ versions: false, objectLock: false }),
     async prepare() {
       // The root of a new file system has lost+found.
       const isOther = (name: string) =>

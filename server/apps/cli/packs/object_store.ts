@@ -14,7 +14,7 @@ export interface StoredObject {
   readonly writtenAt: number;
   /** In a bucket with versioning, the ids of all its versions and markers, the newest first. */
   readonly versions?: readonly string[] | undefined;
-  /** The one of them that is read. */
+  /** The one of them that is read, unless that is the current one. */
   readonly version?: string | undefined;
 }
 
@@ -38,6 +38,14 @@ export interface StoreLock {
   release(): Promise<void>;
 }
 
+/** The parts of a bucket with versioning that an access key may not see. */
+export interface BlindSpots {
+  /** Delete markers then hide objects, and deleting an object frees no space. */
+  readonly versions: boolean;
+  /** Locks are then never extended. */
+  readonly objectLock: boolean;
+}
+
 /** Methods throw SkyringError `full` or `forbidden`, and the errors of a disk or a network. */
 export interface ObjectStore {
   /** Its path or URL. */
@@ -59,6 +67,8 @@ export interface ObjectStore {
   retentionMs(): Promise<number>;
   /** Makes object lock protect an object up to a time. */
   retain(object: StoredObject, until: number): Promise<void>;
+  /** What the store does not show to this access key. Complete only after a write. */
+  blindSpots(): Promise<BlindSpots>;
   /** Gets an empty place ready for a new backup. @throws {SkyringError} bad_setting */
   prepare(): Promise<void>;
   /** @throws {SkyringError} locked */

@@ -10,6 +10,7 @@ import { Buffer } from "node:buffer";
 import { gunzipSync } from "node:zlib";
 import * as v from "valibot";
 import { poolKeysShape } from "../../../../shared/api/backup_answers.ts";
+import { runsByTime } from "../../../../shared/backup/run_times.ts";
 import { SkyringError } from "../../../../shared/base/errors.ts";
 import { asCid, type Cid } from "../../../../shared/base/ids.ts";
 import { recordJsonSchema } from "../../../../shared/names/record_json.ts";
@@ -38,7 +39,12 @@ export const markName = "skyring-encrypted-backup";
 
 const cids = v.array(v.pipe(v.string(), v.transform(asCid)));
 const runShape = v.object({
-  totals: v.object({ files: v.number(), bytes: v.number(), failed: v.number() }),
+  totals: v.object({
+    files: v.number(),
+    bytes: v.number(),
+    failed: v.number(),
+    pool: v.optional(v.string()),
+  }),
   keys: v.optional(poolKeysShape),
   own: cids,
   records: cids,
@@ -84,10 +90,9 @@ export class PackBackup implements Backup, PackPorts {
       this.store.list("runs/"),
     ]);
     const timeOf = (name: string) => Date.parse(name.replace(runPattern, "$1:$2:$3"));
-    this.#runs = new Map(
-      objects.filter(({ name }) => runPattern.test(name) && !Number.isNaN(timeOf(name)))
-        .map((object) => [timeOf(object.name), object]),
-    );
+    const runs = objects.filter(({ name }) => runPattern.test(name))
+      .map((object) => ({ ...object, at: timeOf(object.name) }));
+    this.#runs = runsByTime(runs.filter(({ at }) => !Number.isNaN(at)), Date.now());
     const mark = marks.find(({ name }) => name === markName);
     if (mark === undefined && this.#runs.size === 0) return false;
     const text = mark ? Buffer.from((await this.store.read(mark)).bytes).toString() : "";

@@ -10,6 +10,7 @@ import { hashBlock } from "../../../engine/blocks/block_hash.ts";
 import type { BackupWriter, NewRun } from "../../../engine/rescue/backup_port.ts";
 import { jsonOfRecord } from "../../../engine/rescue/saved_record.ts";
 import { forEachConcurrent } from "../../../platform/work/semaphore.ts";
+import { refusalCauseOf } from "../s3/store_errors.ts";
 import type { StoreLock } from "./object_store.ts";
 import type { PackBackup } from "./pack_backup.ts";
 import type { Copy, Pack } from "./pack_index.ts";
@@ -28,6 +29,8 @@ const retainAheadMs = 7 * 86_400_000;
 /** One run in a backup that is locked, and whose index is loaded. */
 export class PackRun implements BackupWriter {
   readonly hasContent: boolean;
+  /** Why the blocks that each run samples could not be read, if the store has archived them. */
+  archived: unknown;
   readonly #backup: PackBackup;
   readonly #lock: StoreLock;
   readonly #packs: PackWriter;
@@ -40,6 +43,10 @@ export class PackRun implements BackupWriter {
     this.#backup = backup;
     this.#lock = lock;
     this.#packs = new PackWriter(backup);
+  }
+
+  get earlier(): BackupWriter["earlier"] {
+    return this.#backup;
   }
 
   get badCopies(): number {
@@ -56,7 +63,11 @@ export class PackRun implements BackupWriter {
     };
     const readPacks = (packs: readonly Pack[]) =>
       forEachConcurrent(packs, checksAtOnce, (pack) => read(index.copiesIn(pack)));
-    if (share === 0) await read(index.sample(sampleBlocks));
+    // A new run needs only the indexes, so archived packs stop only a check that was asked for.
+    await read(share === 0 ? index.sample(sampleBlocks) : []).catch((error) => {
+      if (refusalCauseOf(error) !== "archived") throw error;
+      this.archived = error;
+    });
     const shuffled = index.packs.filter(({ at }) => at > 0)
       .map((pack) => ({ pack, place: Math.random() }))
       .sort((one, other) => one.place - other.place).map(({ pack }) => pack);
@@ -79,7 +90,7 @@ export class PackRun implements BackupWriter {
     return this.#packs.add(cid, bytes);
   }
 
-  async write({ pages, own, keys, totals }: NewRun): Promise<void> {
+  async write({ at, pages, own, keys, totals }: NewRun): Promise<void> {
     const backup = this.#backup;
     const records = new ListWriter(this);
     for await (const page of pages) {
@@ -93,8 +104,6 @@ export class PackRun implements BackupWriter {
     const lists = { records: await records.cut(), own: await owns.cut() };
     await this.#packs.flush();
     await this.#lock.confirm();
-    // The order of the runs must survive a clock that was put back.
-    const at = Math.max(this.#startedAt, (backup.runs[0] ?? 0) + 1);
     await backup.addRun(at, { totals: totals(), keys, ...lists });
   }
 

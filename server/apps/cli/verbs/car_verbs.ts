@@ -17,7 +17,7 @@ import { encodeFolder, type FolderBlock } from "../../../../shared/blocks/folder
 import { encodeSymlinkNode, readFolderNode } from "../../../../shared/blocks/folder_node.ts";
 import type { KnownFile } from "../../../../web/client/file_info.ts";
 import { importStore } from "../import/import_s3.ts";
-import { isStoreUrl } from "../import/store_login.ts";
+import { isStoreUrl } from "../s3/store_login.ts";
 
 /** The verb `export`. */
 export const exportVerb: Verb = {
@@ -92,7 +92,8 @@ export const importVerb: Verb = {
   },
   flagHelp: {
     "--id ID": "source access key with full read permission",
-    "--secret-file FILE": "file containing the key's secret (default: prompt)",
+    "--secret-file FILE":
+      "the key's secret, or the provider's file of credentials (default: prompt)",
     "--region NAME": "source region (default: the one that the source reports)",
     "--dry-run": "lists what cannot be imported from the source, and copies nothing",
     "--latest": "imports only the current version of objects in versioned buckets",

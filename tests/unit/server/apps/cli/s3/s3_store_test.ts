@@ -5,7 +5,8 @@ import { Buffer } from "node:buffer";
 import { once } from "node:events";
 import { createServer, type RequestListener } from "node:http";
 import type { AddressInfo } from "node:net";
-import { S3Store, statusOf } from "../../../../../../server/apps/cli/import/s3_store.ts";
+import { S3Store } from "../../../../../../server/apps/cli/s3/s3_store.ts";
+import { statusOf } from "../../../../../../server/apps/cli/s3/store_errors.ts";
 
 async function listen(answer: RequestListener) {
   const server = createServer(answer).listen(0, "127.0.0.1");

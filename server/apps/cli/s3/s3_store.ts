@@ -1,23 +1,20 @@
 // A small client of an S3 store, for `import` and `backup`. It uses node:http, since fetch() would
 // unpack objects that have a Content-Encoding, and would change keys with `..` in them.
-// Source: Amazon S3 API Reference, "Authenticating Requests (AWS Signature Version 4)"
 
 import { Buffer } from "node:buffer";
-import { createHash } from "node:crypto";
-import { type ClientRequest, type IncomingMessage, request as plainRequest } from "node:http";
+import {
+  type Agent,
+  type ClientRequest,
+  type IncomingMessage,
+  request as plainRequest,
+} from "node:http";
 import { request as tlsRequest } from "node:https";
 import { setTimeout as sleep } from "node:timers/promises";
-import { hasCode, messageOf, SkyringError } from "../../../../shared/base/errors.ts";
+import { messageOf, SkyringError } from "../../../../shared/base/errors.ts";
 import { type Element, parseXml, textOf } from "../../../api/http/xml.ts";
-import { sign, signingKey } from "../../../api/s3/signature.ts";
-
-/** Where a store is, and a key for it. */
-export interface S3Login {
-  readonly origin: string;
-  readonly id: string;
-  readonly secret: string;
-  readonly region: string;
-}
+import { type S3Login, signedHeaders } from "./signed_headers.ts";
+import { refusalError } from "./store_errors.ts";
+import { agentFor } from "./store_proxy.ts";
 
 /** One request. Without a bucket it goes to the store itself. */
 export interface S3Ask {
@@ -61,21 +58,29 @@ const pieceBytes = 2 ** 20;
 const triesMax = 10;
 const firstPauseMs = 60;
 const redirectsMax = 3;
-const passingStatuses = [408, 429, 500, 502, 503, 504];
-const passingCodes = ["RequestTimeout", "OperationAborted", "SlowDown"];
+/** The element of a page that continues a list, and the parameter that takes its value. */
+const markers = {
+  NextContinuationToken: "continuation-token",
+  NextKeyMarker: "key-marker",
+  NextVersionIdMarker: "version-id-marker",
+  // Google lists versions in a form of its own, in which they are called generations.
+  NextMarker: "marker",
+  NextGenerationMarker: "generation-marker",
+} as const;
 /** Errors of the network that mean a wrong address, as long as the store has never answered. */
 const wrongAddress = /ECONNREFUSED|ENOTFOUND|refused|lookup|certificate/i;
 
 /**
  * Every request is repeated while the store is busy or the line drops it, so it must be safe to
- * send twice. Methods throw SkyringError: `unreachable`, or `conflict` with the store's own code as
- * `data.code` and its status as `data.answered`.
+ * send twice. Methods throw SkyringError: `unreachable`, or as refusalError().
  */
 export class S3Store {
   readonly #login: S3Login;
   readonly #signal: AbortSignal;
   readonly #sites = new Map<string | undefined, Site>();
+  readonly #agents = new Map<string, Agent | undefined>();
   #hasAnswered = false;
+  #hasGenerations = false;
 
   constructor(login: S3Login, signal: AbortSignal) {
     this.#login = login;
@@ -104,6 +109,30 @@ export class S3Store {
       "bad_message",
       `Cannot read ${this.#login.origin}: it is not an S3 endpoint`,
     );
+  }
+
+  /** The pages of a list of objects or versions. @throws {SkyringError} also bad_message */
+  async *pages(ask: S3Ask): AsyncGenerator<Element> {
+    for (let query = ask.query ?? {};;) {
+      const page = await this.document({ ...ask, query });
+      this.#hasGenerations ||= childrenOf(page, "Version")
+        .some((item) => textOf(item, "Generation") && !textOf(item, "VersionId"));
+      yield page;
+      if (textOf(page, "IsTruncated") !== "true") return;
+      const next = Object.entries(markers).flatMap(([name, parameter]) => {
+        const value = childrenOf(page, name)[0]?.text;
+        const isKey = name === "NextKeyMarker" || name === "NextMarker";
+        return value ? [[parameter, isKey ? keyIn(page, value) : value] as const] : [];
+      });
+      // A prune would take what the list lacks for unused.
+      if (next.every(([parameter, value]) => query[parameter] === value)) {
+        const text = `Cannot list ${ask.bucket}: the store does not return the next page`;
+        throw new SkyringError("bad_message", text);
+      }
+      // A store may give both, and accepts only the token.
+      const isByToken = next[0]?.[0] === "continuation-token";
+      query = { ...ask.query, ...Object.fromEntries(isByToken ? next.slice(0, 1) : next) };
+    }
   }
 
   /** Reads a whole object. After a break, its bytes go on where they ended. */
@@ -177,11 +206,15 @@ export class S3Store {
         this.#sites.set(ask.bucket, next);
         continue;
       }
-      const [code = `status ${status}`, message = ""] = ["Code", "Message"]
-        .map((name) => error && textOf(error, name));
-      const text = `${site.origin} answered ${code}${message && `: ${message}`}`;
-      const retriable = passingStatuses.includes(status) || passingCodes.includes(code);
-      throw new SkyringError("conflict", text, { data: { code, answered: status }, retriable });
+      throw refusalError({
+        origin: site.origin,
+        status,
+        code: error && textOf(error, "Code"),
+        message: error && textOf(error, "Message"),
+        skewMs: Date.parse(answer.headers.date ?? "") - Date.now(),
+        isOfBucket: ask.bucket !== undefined && ask.key === undefined,
+        permission: permissionFor(ask),
+      });
     }
   }
 
@@ -216,18 +249,24 @@ export class S3Store {
   }
 
   #send(ask: S3Ask, { origin, region }: Site): Promise<IncomingMessage> {
-    const { method = "GET", bucket, key, query = {}, body = "" } = ask;
+    const { method = "GET", bucket, key, body = "" } = ask;
+    const { versionId, ...others } = ask.query ?? {};
+    const query = { ...others, [this.#hasGenerations ? "generation" : "versionId"]: versionId };
     const url = new URL(origin);
+    if (!this.#agents.has(origin)) this.#agents.set(origin, agentFor(url));
+    const agent = this.#agents.get(origin);
     const path = `/${[bucket, key].filter((part) => part !== undefined).join("/")}`
       .split("/").map(escaped).join("/");
     const search = Object.entries(query).sort(([one], [other]) => one < other ? -1 : 1)
       .flatMap(([name, value]) => value === undefined ? [] : `${name}=${escaped(value)}`).join("&");
     const login = { ...this.#login, origin, region };
-    const headers = signedHeaders(login, { method, path, search, body, more: ask.headers });
+    const request = { method, path, search, body, more: ask.headers, now: Date.now() };
+    const headers = signedHeaders(login, request);
     const send = url.protocol === "https:" ? tlsRequest : plainRequest;
     const target = search === "" ? path : `${path}?${search}`;
     return new Promise((resolve, reject) => {
-      const sent = send(url, { method, path: target, headers, signal: this.#signal }, resolve);
+      const options = { method, path: target, headers, agent, signal: this.#signal };
+      const sent = send(url, options, resolve);
       sent.setTimeout(quietMs, () => sent.destroy(new Error("it stopped responding")));
       sent.on("error", (cause) => reject(this.#unreachable(cause)));
       if (method !== "PUT") sent.end();
@@ -269,10 +308,16 @@ async function sendInPieces(
   sent.end();
 }
 
-/** The status with which a store refused a request; undefined for any other error. */
-export function statusOf(error: unknown): number | undefined {
-  const status = hasCode(error, "conflict") ? error.data["answered"] : undefined;
-  return typeof status === "number" ? status : undefined;
+/** A key as a page of a list gives it, without the page's encoding. */
+export function keyIn(page: Element, text: string): string {
+  const isEncoded = textOf(page, "EncodingType") === "url";
+  return isEncoded ? decodeURIComponent(text.replaceAll("+", " ")) : text;
+}
+
+/** The ID of an item in a list of versions. */
+export function versionIn(item: Element): string | undefined {
+  return textOf(item, "VersionId") || (item.name === "Version" && textOf(item, "Generation")) ||
+    undefined;
 }
 
 /** Where a refusal says that a bucket is. It is `site` again if the refusal has another reason. */
@@ -303,34 +348,22 @@ export function childrenOf(parent: Element | undefined, ...names: readonly strin
   return parent?.children.filter(({ name }) => names.includes(name)) ?? [];
 }
 
-function signedHeaders(
-  { origin, id, secret, region }: S3Login,
-  { method, path, search, body, more }:
-    & Record<"method" | "path" | "search", string>
-    & { readonly body: string | Uint8Array; readonly more: S3Ask["headers"] },
-): Record<string, string> {
-  const hash = (text: string) => createHash("sha256").update(text).digest("hex");
-  const date = new Date().toISOString().replace(/[-:]|\.\d{3}/g, "");
-  const scope = `${date.slice(0, 8)}/${region}/s3/aws4_request`;
-  const payload = typeof body === "string" ? hash(body) : "UNSIGNED-PAYLOAD";
-  const signed = {
-    ...more,
-    host: new URL(origin).host,
-    "x-amz-content-sha256": payload,
-    "x-amz-date": date,
-  };
-  const sorted = Object.entries(signed).sort(([one], [other]) => one < other ? -1 : 1);
-  const names = sorted.map(([name]) => name).join(";");
-  const lines = sorted.map(([name, value]) => `${name}:${value}\n`).join("");
-  const canonical = [method, path, search, lines, names, payload].join("\n");
-  const text = ["AWS4-HMAC-SHA256", date, scope, hash(canonical)].join("\n");
-  const signature = sign(signingKey(secret, scope), text);
-  return {
-    ...signed,
-    ...(method === "PUT" && { "content-length": String(Buffer.byteLength(body)) }),
-    authorization:
-      `AWS4-HMAC-SHA256 Credential=${id}/${scope}, SignedHeaders=${names}, Signature=${signature}`,
-  };
+/** The action that a policy must allow. Source: Amazon S3 User Guide, "Required permissions" */
+function permissionFor({ method = "GET", bucket, key, query = {} }: S3Ask): string {
+  const has = (name: string) => query[name] !== undefined;
+  const verb = { GET: "Get", HEAD: "Get", PUT: "Put", DELETE: "Delete" }[method];
+  if (key !== undefined) {
+    const version = has("versionId") ? "Version" : "";
+    const label = has("tagging") ? "Tagging" : has("acl") ? "Acl" : "";
+    const lock = has("retention") ? "Retention" : has("legal-hold") ? "LegalHold" : undefined;
+    return `s3:${verb}Object${lock ?? version + label}`;
+  }
+  if (bucket === undefined) return "s3:ListAllMyBuckets";
+  if (has("versions") || has("list-type")) {
+    return `s3:ListBucket${has("versions") ? "Versions" : ""}`;
+  }
+  const [setting] = Object.keys(query);
+  return setting === undefined ? "s3:CreateBucket" : `for the bucket's ${setting} setting`;
 }
 
 function escaped(text: string): string {

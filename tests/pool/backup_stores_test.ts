@@ -1,0 +1,149 @@
+// Backups to Skyring and to mocks of cloud providers, and what a wrong clock or a reinstall does.
+
+import assert from "node:assert/strict";
+import { join } from "node:path";
+import * as v from "valibot";
+import { BackupKey } from "../../server/apps/cli/packs/backup_key.ts";
+import { until } from "../e2e/until.ts";
+import { freePort } from "../e2e/free_port.ts";
+import { openLine } from "../e2e/cut_line.ts";
+import { testToken } from "../http/token_fetch.ts";
+import { assertConforms, targetAt, type TestedBucket } from "./backup_conformance.ts";
+import { operate, type Operator, problemsOf } from "./backup_fixture.ts";
+import { startCloudMock } from "./cloud_mock.ts";
+import { inProcess, LocalPool } from "./local_pool.ts";
+import { runVerb } from "./local_verbs.ts";
+
+const providers = ["Amazon S3", "Backblaze B2", "Cloudflare R2", "Google Cloud Storage"] as const;
+const dayMs = 86_400_000;
+
+Deno.test({
+  ...inProcess,
+  name: "backups work with the stores, clocks and pools that people have",
+  async fn(test) {
+    await using pool = await LocalPool.start({ nodes: 1 });
+    await using otherPool = await LocalPool.start({ nodes: 1 });
+    const { folder } = pool;
+    const [ours, other] = [operate(pool), operate(otherPool, folder)];
+    const step = (name: string, fn: () => Promise<void>) => test.step({ ...inProcess, name, fn });
+    await new BackupKey().save(join(folder, "key"));
+    await step("a reinstalled pool", () => tryOtherPool({ ours, other }));
+    for (const provider of providers) {
+      await step(`a mock of ${provider}`, async () => {
+        await using mock = startCloudMock(provider);
+        await assertConforms(mock, { ours, folder });
+      });
+    }
+    await step("Skyring", async () => assertConforms(await bucketIn(other), { ours, folder }));
+    await ours.send("PUT /api/files/note", "text");
+    await step("refusals name their cause", () => tryRefusals({ ours, folder }));
+    await step("a clock that was ahead", () => tryFutureRun({ ours, folder }));
+    await step("a schedule outlasts its node", async () => {
+      await using line = await openLine(ours.url);
+      line.isCut = true;
+      const stop = new AbortController();
+      const words = "backup --every 1s --key-file key scheduled".split(" ");
+      Deno.mkdirSync(join(folder, "scheduled"));
+      const service = runVerb(words, { url: line.url, token: testToken, folder, stop });
+      await until("two attempts", () => line.broken >= 5).finally(() => line.isCut = false);
+      const hasRun = async () => /scheduled.*"done"/.test(await reportsOf(ours));
+      await until("a run", hasRun).finally(() => stop.abort());
+      assert.match((await service).text, /Cannot reach/);
+    });
+  },
+});
+
+async function reportsOf({ send }: Operator): Promise<string> {
+  return JSON.stringify(await send("GET /api/backups"));
+}
+
+async function bucketIn({ run, send, url }: Operator): Promise<TestedBucket> {
+  await run("bucket anna --create --trash 0");
+  const keyOf = async (flags: string) => JSON.parse(await run(`access ${flags}anna --json`));
+  const { id, secret } = await keyOf("--append-only ");
+  return {
+    url: `${url}/anna`,
+    key: await keyOf(""),
+    restricted: { id, secret, code: 1, says: /lacks the permission s3:DeleteObject.*may delete/ },
+    async storedBytes() {
+      const { items } = await send("GET /api/files?prefix=anna/");
+      return items.reduce((sum: number, { size }: { size: number }) => sum + size, 0);
+    },
+    setFull: (isFull) => run(`bucket anna --quota ${isFull ? "1kB" : "1GB"}`),
+  };
+}
+
+async function tryRefusals({ ours, folder }: { ours: Operator; folder: string }): Promise<void> {
+  const { run } = ours;
+  await using mock = startCloudMock("Amazon S3");
+  const { state, url } = mock;
+  const target = targetAt(url, { key: mock.key, folder });
+  state.isBucketHost = true;
+  assert.match(await run(`backup ${target}`, 2), /write https:\/\/HOST\/BUCKET/);
+  assert.equal(await mock.storedBytes(), 0);
+  Object.assign(state, { isBucketHost: false, token: "session" });
+  assert.match(await run(`backup ${target}`, 5), /temporary credentials have expired/);
+  const credentials = { AccessKeyId: "temporary", SecretAccessKey: mock.key.secret };
+  const text = JSON.stringify({ ...credentials, SessionToken: state.token });
+  Deno.writeTextFileSync(join(folder, "session.json"), text);
+  await run(`backup --key-file key --secret-file session.json ${url}/pool`);
+  Object.assign(state, { token: null, refusal: "RequestTimeTooSkewed" });
+  assert.match(await run(`backup ${target}`, 1), /clock differs from the store's/);
+  Object.assign(state, { refusal: undefined, isArchived: true });
+  assert.match(await run(`backup ${target}`), /backed up.*archive storage class/s);
+  for (const flag of ["--check", "--restore"]) {
+    assert.match(await run(`backup ${flag} ${target}`, 1), /archive storage class/);
+  }
+  state.isArchived = false;
+
+  await run(`backup --keep 1 ${targetAt(url, { key: mock.restricted, folder })}`, 5);
+  await run(`backup --prune --keep 1 ${target}`);
+  assert.deepEqual(await problemsOf(ours), ["backup_failed"], "the key is still too weak");
+  await run(`backup --forget ${url}/pool`);
+}
+
+async function tryOtherPool({ ours, other }: Record<"ours" | "other", Operator>): Promise<void> {
+  for (const name of ["a", "b", "c"]) await other.send(`PUT /api/files/old/${name}`, name);
+  await ours.send("PUT /api/files/hello", "a test of the new pool");
+  for (const target of ["--key-file key reinstalled", "reinstalled-plain"]) {
+    await other.run(`backup ${target}`);
+    assert.match(await ours.run(`backup ${target}`, 1), /3 files of another pool.*--restore/);
+    await ours.run(`backup --forget ${target.split(" ").at(-1)}`);
+  }
+  await ours.run("backup --force --key-file key reinstalled");
+  const said = await ours.run("backup --restore --key-file key reinstalled", 1);
+  const [, at] = /far more files: 3.*--at (\S+)/.exec(said) ?? assert.fail(said);
+  assert.ok(Date.parse(at ?? "") <= Date.now());
+  await ours.run("backup --restore reinstalled-plain");
+  await ours.run("backup reinstalled-plain");
+  for (const line of ["rm -r old", "rm hello", "backup --forget reinstalled"]) await ours.run(line);
+  await ours.send("DELETE /api/trash");
+}
+
+async function tryFutureRun({ ours, folder }: { ours: Operator; folder: string }): Promise<void> {
+  const { run, send } = ours;
+  const target = "--key-file key ahead";
+  await run(`backup ${target}`);
+  const key = BackupKey.read(join(folder, "key"));
+  const [{ name } = assert.fail()] = Deno.readDirSync(join(folder, "ahead/runs"));
+  const bytes = Deno.readFileSync(join(folder, "ahead/runs", name));
+  const document = key.openDocument(`runs/${name}`, { bytes, shape: v.unknown() });
+  const future = `runs/${new Date(Date.now() + 400 * dayMs).toISOString().replaceAll(":", "")}`;
+  Deno.writeFileSync(join(folder, "ahead", future), key.sealDocument(future, document));
+  await send("PUT /api/files/note", "later");
+  assert.match(await run(`backup --keep 1 ${target}`), /1 run dated in the future.*pruned 1 run/s);
+  const { items } = JSON.parse(await run(`backup --list --json ${target}`));
+  assert.deepEqual(items.map(({ at }: { at: number }) => at > Date.now()), [false, true]);
+  await run(`rescue ${target} --folder note --to latest`);
+  assert.equal(Deno.readTextFileSync(join(folder, "latest/note")), "later");
+
+  const options = { hostname: "127.0.0.1", port: freePort(), onListen: () => undefined };
+  await using _behind = Deno.serve(options, async ({ url, method, headers }) => {
+    const answer = await fetch(ours.url + new URL(url).pathname, { method, headers });
+    const date = new Date(Date.now() - 3 * dayMs).toUTCString();
+    return new Response(await answer.text() || null, { status: answer.status, headers: { date } });
+  });
+  const place = { url: `http://127.0.0.1:${options.port}`, token: testToken, folder };
+  const { code, text } = await runVerb(`backup ${target}`.split(" "), place);
+  assert.deepEqual([code, /clock is 3 days ahead of the pool's/.test(text)], [1, true], text);
+}

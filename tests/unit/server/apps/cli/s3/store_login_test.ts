@@ -1,0 +1,74 @@
+// Addresses, credentials, proxies and errors of S3 stores, in the forms that providers use.
+
+import assert from "node:assert/strict";
+import { refusalCauseOf, refusalError } from "../../../../../../server/apps/cli/s3/store_errors.ts";
+import { credentialsIn, storeUrlOf } from "../../../../../../server/apps/cli/s3/store_login.ts";
+import { proxyFor } from "../../../../../../server/apps/cli/s3/store_proxy.ts";
+
+Deno.test("storeUrlOf() moves a bucket from the host of a known provider into the path", () => {
+  const hosts = [
+    "s3.amazonaws.com",
+    "s3.eu-central-1.amazonaws.com",
+    "s3.us-west-004.backblazeb2.com",
+    `${"0f".repeat(16)}.eu.r2.cloudflarestorage.com`,
+    "storage.googleapis.com",
+  ];
+  for (const host of hosts) {
+    for (const url of [`https://my.box.${host}/pool`, `https://${host}/my.box/pool`]) {
+      assert.equal(storeUrlOf(url)?.href, `https://${host}/my.box/pool`);
+    }
+  }
+  assert.equal(storeUrlOf("https://s3.example.org/box")?.href, "https://s3.example.org/box");
+});
+
+Deno.test("credentialsIn() reads the files that providers and their tools write", () => {
+  const [id, secret] = ["AKIA1", "a/b+c=="];
+  const files = [
+    `Access key ID,Secret access key\n${id},${secret}\n`,
+    `User name,Password,Access key ID,Secret access key\nanna,,${id},${secret}`,
+    `[default]\naws_access_key_id = ${id}\naws_secret_access_key = ${secret}\n`,
+    `export AWS_ACCESS_KEY_ID=${id}\nexport AWS_SECRET_ACCESS_KEY='${secret}'\n`,
+    `keyID: ${id}\nkeyName: pool\napplicationKey: ${secret}`,
+    JSON.stringify({ url: "http://minio", accessKey: id, secretKey: secret }),
+    JSON.stringify({ id, secret }, null, 2),
+  ];
+  for (const text of files) {
+    assert.deepEqual(credentialsIn(text), { id, secret, token: undefined }, text);
+  }
+  const session = { Credentials: { AccessKeyId: id, SecretAccessKey: secret, SessionToken: "t" } };
+  assert.deepEqual(credentialsIn(JSON.stringify(session, null, 2)), { id, secret, token: "t" });
+  for (const bare of [secret, "a,b", "secret=1", "secret: two words"]) {
+    assert.deepEqual(credentialsIn(` ${bare}\n`), { secret: bare });
+  }
+  assert.throws(() => credentialsIn(`${files[2]}${files[2]}`), /several keys/);
+});
+
+Deno.test("proxyFor() follows the variables, and leaves out loopback and NO_PROXY", () => {
+  const variables: Record<string, string> = {
+    https_proxy: "tls:3128",
+    ALL_PROXY: "http://all:3128",
+    no_proxy: "home.test, .lan,10.0.0.0/8",
+  };
+  const proxyOf = (url: string) => proxyFor(new URL(url), (name) => variables[name]);
+  assert.equal(proxyOf("https://myhome.test"), "http://tls:3128");
+  assert.equal(proxyOf("http://11.0.0.1"), "http://all:3128");
+  for (const host of ["127.0.0.2", "[::1]", "home.test", "s3.home.test", "nas.lan", "10.1.2.3"]) {
+    assert.equal(proxyOf(`https://${host}:9000`), undefined, host);
+  }
+  variables["https_proxy"] = "socks5://tls";
+  assert.throws(() => proxyOf("https://store.test"), /needs an HTTP or HTTPS proxy/);
+});
+
+Deno.test("refusalError() tells apart what providers all call 403", () => {
+  const causeOf = (code: string | undefined, message = "", skewMs = 0) => {
+    const request = { origin: "o", status: 403, isOfBucket: false, permission: "s3:PutObject" };
+    return refusalCauseOf(refusalError({ ...request, code, message, skewMs }));
+  };
+  assert.equal(causeOf("AccessDenied", "Cannot upload files, storage cap exceeded."), "full");
+  assert.equal(causeOf("AccessDenied", "download bandwidth or transaction cap exceeded"), "capped");
+  assert.equal(causeOf("AccessDenied", "Forbidden: Bucket size quota is reached"), "full");
+  assert.equal(causeOf("AccessDenied", "because object protected by object lock"), "locked");
+  assert.equal(causeOf("AccessDenied"), "denied");
+  assert.equal(causeOf("SignatureDoesNotMatch"), "credentials");
+  assert.equal(causeOf(undefined, "", 3_600_000), "clock");
+});
