@@ -3,7 +3,8 @@ name: skyring
 
 x-node: &node
   image: skyring
-  build: .
+  # node-1 builds it. Services that build the same tag at once can fail.
+  pull_policy: never
   profiles: [backend]
   restart: unless-stopped
 
@@ -16,6 +17,7 @@ x-environment: &environment
 services:
   node-1:
     <<: *node
+    build: .
     ports: ["8080:8080"]
     volumes: ["node-1:/data"]
     environment: { <<: *environment, SKYRING_NAME: node-1 }
@@ -48,6 +50,7 @@ services:
 
   client:
     image: skyring
+    pull_policy: never
     profiles: [client]
     entrypoint: [deno, run, --allow-net, --allow-env, /usr/lib/skyring/apps/example/main.js]
     command: ["http://node-1:8080,http://node-2:8080,http://node-3:8080", "1000"]

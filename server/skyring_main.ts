@@ -66,11 +66,15 @@ async function run(): Promise<number | void> {
   const isHelp = args.some((arg) => ["--help", "-h"].includes(arg));
   const isNode = name === "node" && !isHelp;
   if (isPackage && (isNode || name === "cluster" && !isHelp)) parseAhead(programFile("node"));
-  if (isNode && (!isSingleFile || readSettings(args).config.disks.length > 1)) {
+  // A single file takes no --cert, so it starts itself again with the variable that does the same.
+  const isServer = isSingleFile && !isHelp && (name === "node" || name === "gateway");
+  const chain = isServer && rightsOf[name](args).find((flag) => flag.startsWith("--cert="));
+  if (chain) process.env.DENO_CERT = chain.slice("--cert=".length);
+  if (isNode && (!isSingleFile || chain || readSettings(args).config.disks.length > 1)) {
     return await runNodes(args);
   }
   // A single file has all rights of the user, whatever it runs.
-  if (isSingleFile || isDeno && needsAllRights) return await load(file);
+  if (isSingleFile && !chain || isDeno && needsAllRights) return await load(file);
   const rights = rightsOf[name](isHelp ? [] : args);
   const all = [...partArguments(file, rights), ...args];
   return await startDeno(all, { isSupervised: !needsAllRights }).ended;

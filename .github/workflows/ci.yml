@@ -55,7 +55,7 @@ jobs:
       - run: .ci/run --long --without-vectors
 
   node:
-    name: One node on ${{ matrix.os }}
+    name: A node and sync on ${{ matrix.os }}
     strategy:
       fail-fast: false
       matrix:

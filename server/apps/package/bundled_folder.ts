@@ -1,7 +1,7 @@
 // Makes a folder of scripts that need no other package: `deno bundle` puts all that they import
 // inside, and the licences of those packages lie beside them.
 
-import { join } from "node:path";
+import { join, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import { removeIfThere } from "../../platform/disk/durable_file.ts";
 
@@ -72,7 +72,8 @@ async function takePackageNames(folder: string, packages: Map<string, string>): 
       const [, place, id] = /^ *\/\/ (.*\/registry\.npmjs\.org\/((?:@[^/]+\/)?[^/]+\/[^/]+)\/)/
         .exec(line) ?? [];
       if (place !== undefined && id !== undefined) {
-        packages.set(id, join(checkout, place.replace(/^[a-z-]+:/, "")));
+        // The path is absolute if Deno's cache is on another drive of Windows.
+        packages.set(id, resolve(checkout, place.replace(/^[a-z-]{2,}:/, "")));
       }
       return place === undefined;
     });

@@ -171,6 +171,7 @@ async function install(order: Order): Promise<void> {
     ...variables.length > 0 ? [["  variables", variables.join(", ")]] : [],
     ["  log", log],
   ], { name, user: service.user, folder, file, variables, log });
+  if (manager.caveat !== undefined) terminal.warn(`${manager.caveat}. The program is ${program}`);
 }
 
 function serviceOf({ flags, words, account, home }: Order): Service {

@@ -88,6 +88,8 @@ export interface ServiceManager {
   followLog(name: string): () => Promise<string>;
   /** When it runs, for people. */
   readonly runsWhen: string;
+  /** What `install` cannot check on this system. */
+  readonly caveat?: string;
 }
 
 /** The PATH of a setup on Linux and macOS. It needs npm, which lies beside Node.js. */

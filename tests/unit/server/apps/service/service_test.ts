@@ -186,6 +186,14 @@ Deno.test("launchd runs the setup of npm first, and the program even if that fai
   assert.equal(await outputOf(program, args), "set it's up\na  $b\n");
 });
 
+Deno.test("launchd sets no file limit for a daemon, where it would apply to the whole Mac", () => {
+  for (const isSystem of [true, false]) {
+    const manager = launchd({ isSystem, library: "/", uid: 0, logs: "/", run: recorder().run });
+    assert.equal(manager.filesOf(odd)[0]?.text.includes("NumberOfFiles"), !isSystem);
+    assert.equal(manager.caveat?.includes("Local Network"), !isSystem);
+  }
+});
+
 Deno.test("planService() refuses what would fail or do harm at each boot", () => {
   assert.throws(() => plan(["--capacity=lots"]), /Cannot use capacity/);
   assert.throws(() => plan(["--new-pool"]), /for a single manual start/);
