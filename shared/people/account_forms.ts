@@ -1,6 +1,7 @@
 // The forms of the names of users and groups, of passwords, and of the keys of users.
 
 import { SkyringError } from "../base/errors.ts";
+import { sha256Text, toHex } from "../base/hash.ts";
 import { allowed, checkMark } from "../base/name.ts";
 import { isNewBucketName } from "../names/bucket_name.ts";
 import { isOwnName, ownNameRefused } from "../names/own_names.ts";
@@ -19,6 +20,36 @@ const secretForm = /^sky_([A-Z2-7]{14})[A-Za-z0-9]{22}$/;
 /** Whether a user or a group may have this name. From 3 characters on, it is also a bucket's. */
 export function isAccountName(name: string): boolean {
   return /^[a-z0-9]{2}$/.test(name) || name.length <= 32 && isNewBucketName(name);
+}
+
+/** Latin letters that are not a plain letter with an accent, and their usual spellings. */
+const spellings: Readonly<Record<string, string>> = Object.fromEntries(
+  "ßss æae œoe øo łl đd ðd þth ıi ħh ŧt ŋng ĸk əe ǝe ɛe ɔo ɓb ɗd ɖd ƙk ƴy ɲny ƒf ɣg ɨi ʉu ʋv ʒz"
+    .split(" ").map((pair) => [pair.slice(0, 1), pair.slice(1)]),
+);
+
+/** A text in lower case, with Latin letters in ASCII and without apostrophes. */
+function inAscii(text: string): string {
+  return text.normalize("NFKD").toLowerCase().replace(/[\p{M}\p{Cf}'’ʻʼ·]/gu, "")
+    .replace(/[^ -~]/g, (letter) => spellings[letter] ?? letter);
+}
+
+/** The letters, digits and dots of a text, with hyphens for the rest. It may be empty. */
+export function slugOf(text: string, lengthMax: number): string {
+  return inAscii(text).replace(/[^a-z0-9.]+/g, "-").replace(/[.-]{2,}/g, "-")
+    .replace(/^[.-]+/, "").slice(0, lengthMax).replace(/[.-]+$/, "");
+}
+
+/**
+ * The name that stands for any text, such as `sales-team` for `Sales Team`. If that would drop more
+ * than accents and separators, it ends in a hash, so that `C++` and `C#` stay apart.
+ */
+export function accountNameFor(text: string): string {
+  if (isAccountName(text.toLowerCase())) return text.toLowerCase();
+  const slug = slugOf(text, Infinity);
+  if (isAccountName(slug) && /^[\w\s./,=:@&()–-]+$/.test(inAscii(text))) return slug;
+  const hash = toHex(sha256Text(text.normalize("NFC").toLowerCase())).slice(0, 12);
+  return [`${slugOf(text, 19)}-${hash}`].find(isAccountName) ?? `group-${hash}`;
 }
 
 /** The most characters of the name by which pages show a user. */

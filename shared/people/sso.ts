@@ -1,7 +1,7 @@
 // What follows from the claims of an OpenID Connect provider: whether a person is admitted, their
 // role and groups, and which name they get.
 
-import { isAccountName } from "./account_forms.ts";
+import { accountNameFor, isAccountName, slugOf } from "./account_forms.ts";
 import type { Role } from "./rights.ts";
 
 /** Nodes without this feature would accept passwords that are off, and keys that are paused. */
@@ -25,6 +25,8 @@ export type Claims = Readonly<Record<string, unknown>>;
 export interface Verdict {
   /** The person's groups at the provider. */
   readonly groups: readonly string[];
+  /** The names that pool groups must have to follow those. */
+  readonly poolGroups: readonly string[];
   readonly isAdmitted: boolean;
   /** undefined if the pool names no admin group, and so keeps the roles that its admins give. */
   readonly role: Role | undefined;
@@ -35,30 +37,45 @@ const numbersMax = 99;
 
 /** Judges a person. Providers differ in where they tell the groups, so all sources count. */
 export function verdictOf(rule: Admission, sources: readonly Claims[]): Verdict {
-  const told = sources.flatMap((claims) => claims[rule.groupsClaim] ?? []);
-  const groups = [...new Set(told.filter((one) => typeof one === "string").map(plainGroup))];
+  const told = sources.flatMap((claims) => namesIn(claimAt(claims, rule.groupsClaim)));
+  const groups = [...new Set(told.map(plainGroup))];
   const isIn = (wanted: readonly string[]) =>
     wanted.some((one) => groups.includes(plainGroup(one)));
   const isAdmin = isIn(rule.adminGroups);
   return {
     groups,
+    poolGroups: groups.map(accountNameFor),
     isAdmitted: rule.everybody || isAdmin || isIn(rule.allowGroups),
     role: rule.adminGroups.length === 0 ? undefined : isAdmin ? "admin" : "member",
   };
 }
 
-/** Keycloak writes a group as a path. */
+/** A claim by its name, or by a path such as `realm_access.roles`. Names may contain dots too. */
+function claimAt(claims: unknown, path: string): unknown {
+  if (typeof claims !== "object" || claims === null) return undefined;
+  const entries = Object.entries(claims);
+  return entries.find(([name]) => name === path)?.[1] ??
+    entries.filter(([name]) => path.startsWith(`${name}.`))
+      .map(([name, inner]) => claimAt(inner, path.slice(name.length + 1))).find(Boolean);
+}
+
+/** A claim has one name, a list of names, or names as the keys of an object, as in Zitadel. */
+function namesIn(claim: unknown): string[] {
+  if (typeof claim !== "object" || claim === null || Array.isArray(claim)) {
+    return [claim].flat().filter((one) => typeof one === "string");
+  }
+  return Object.entries(claim).filter(([, value]) => value).map(([name]) => name);
+}
+
+/** Keycloak writes a group as a path. A Mac may write an accent as a character of its own. */
 function plainGroup(name: string): string {
-  return name.replace(/^\//, "");
+  return name.normalize("NFC").replace(/^\//, "");
 }
 
 /** The names to try for a new user, the best first. A name is also a folder, so it may be taken. */
 export function namesFor(claims: Claims): string[] {
   const wishes = ["preferred_username", "email", "name"].map((claim) => claims[claim])
-    .filter((text) => typeof text === "string").map((text) =>
-      (text.split("@")[0] ?? "").normalize("NFKD").replace(/\p{M}/gu, "").toLowerCase()
-        .replace(/[^a-z0-9.]+|\.{2,}/g, "-").slice(0, 28).replace(/^[.-]+|[.-]+$/g, "")
-    );
+    .filter((text) => typeof text === "string").map((text) => slugOf(text.split("@")[0] ?? "", 28));
   const base = wishes.find((wish) => wish !== "" && isAccountName(`${wish}-2`)) ?? "user";
   return Array.from({ length: numbersMax }, (_, at) => at === 0 ? base : `${base}-${at + 1}`)
     .filter(isAccountName);

@@ -38,11 +38,11 @@ function serveProvider(codes, ended: AbortSignal) {
         jwks_uri: "keys",
       };
       const places = Object.entries(paths).map(([name, path]) => [name, `${issuer}/${path}`]);
-      return Response.json({ issuer, ...Object.fromEntries(places) });
+      return Response.json({ issuer, scopes_supported: ["groups"], ...Object.fromEntries(places) });
     }
     if (pathname !== "/token") return new Response(null, { status: 404 });
     const form = new URLSearchParams(await request.text());
-    if (request.headers.get("authorization") !== `Basic ${btoa("pool:hush")}`) {
+    if (request.headers.get("authorization") !== `Basic ${btoa("pool:hush-1")}`) {
       return Response.json({ error: "invalid_client" }, { status: 401 });
     }
     const { asked, person, token, fault } = codes.get(form.get("code")) ?? {};
@@ -107,7 +107,7 @@ export async function withProvider(
     const body = {
       issuer,
       client: "pool",
-      secret: "hush",
+      secret: "hush-1",
       url: team.endpoint,
       allowGroups: ["office"],
       adminGroups: ["it"],

@@ -3,8 +3,8 @@
 import assert from "node:assert/strict";
 import { editUser } from "../../server/engine/people/user_changes.ts";
 import { featuresOfOwnRecord } from "../../shared/files/record_features.ts";
-import { isAccountName } from "../../shared/people/account_forms.ts";
-import { namesFor } from "../../shared/people/sso.ts";
+import { accountNameFor, isAccountName } from "../../shared/people/account_forms.ts";
+import { namesFor, verdictOf } from "../../shared/people/sso.ts";
 import { withVerbs } from "../unit/server/apps/cli/verb_bench.ts";
 import { withProvider } from "./fake_provider.ts";
 import { statusFor, withOffice } from "./office.ts";
@@ -245,4 +245,59 @@ Deno.test("a change of links or of the setting brings no ended access back", () 
     await order("PATCH /api/users/dora-b", { password });
     await stranger("POST /login", { body: { name: "dora-b", password } });
     assert.equal((await key("GET /api/me")).status, 200);
+  }));
+
+Deno.test("groups and names are taken in the forms in which providers send them", () => {
+  const groupsIn = (groupsClaim: string, claims: Record<string, unknown>) =>
+    verdictOf({ allowGroups: [], adminGroups: [], everybody: true, groupsClaim }, [claims])
+      .poolGroups;
+  const groups = ["Sales Team", "dev_ops", "/office/north", "Büro", "it.2"];
+  const names = ["sales-team", "dev-ops", "office-north", "buro", "it.2"];
+  assert.deepEqual(groupsIn("groups", { groups }), names);
+  const nested = { resource_access: { "files.example": { roles: ["it"] } } };
+  assert.deepEqual(groupsIn("resource_access.files.example.roles", nested), ["it"]);
+  assert.deepEqual(groupsIn("urn:a.b", { "urn:a.b": { it: { 1: "org" }, hr: false } }), ["it"]);
+  const odd = [
+    "C++ team",
+    "C# team",
+    "营销 team",
+    "销售 team",
+    "x",
+    `${"y".repeat(40)}1`,
+    "y".repeat(41),
+  ];
+  const made = odd.map(accountNameFor);
+  assert.ok(made.every(isAccountName) && new Set(made).size === odd.length, made.join());
+  const people = ["Søren Weiß", "Łukasz Đorđević", "Işıl O’Neil", "Þóra Æ."];
+  assert.deepEqual(
+    people.map((name) => namesFor({ name })[0]),
+    ["soren-weiss", "lukasz-dordevic", "isil-oneil", "thora-ae"],
+  );
+});
+
+Deno.test("a login starts again without a scope that the provider offers and then refuses", () =>
+  withSso(async ({ leave, comeBack, stranger, order }) => {
+    await order("PATCH /api/groups/sales-team", {});
+    const person = { ...dora, groups: ["office", "Sales Team"] };
+    const refuse = ({ request, headers }) =>
+      stranger(request.replace(/code=[^&]*/, "error=invalid_scope"), { headers });
+    const again = await refuse(await leave({ person }));
+    assert.match(again.headers.get("location"), /scope=openid\+profile\+email&/);
+    assert.match((await refuse(await leave({ person }, again))).text, /--scope/);
+    assert.match((await comeBack(await leave({ person }, again))).text, /url=\/ui\/trash/);
+    assert.deepEqual((await order("GET /api/users/dora-b")).groups, ["office", "sales-team"]);
+  }));
+
+Deno.test("after a logout the provider is asked who logs in, and no issuer admits all tenants", () =>
+  withSso(async ({ logIn, stranger, admin, endpoint }) => {
+    const promptAfter = async (cookie: string) => {
+      const { headers } = await stranger("GET /login/sso", { headers: { cookie } });
+      return new URL(headers.get("location")).searchParams.get("prompt");
+    };
+    const { headers } = await (await logIn({ person: dora })).ask("POST /logout");
+    const cookie = headers.getSetCookie().at(-1).split(";")[0];
+    assert.deepEqual([await promptAfter(""), await promptAfter(cookie)], [null, "login"]);
+    const issuer = "https://login.microsoftonline.com/common/v2.0";
+    const body = { issuer, client: "a", secret: "b", url: endpoint, adminGroups: ["it"] };
+    assert.match((await admin("PUT /api/sso", { body })).text, /Use your tenant ID/);
   }));

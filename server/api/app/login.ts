@@ -29,6 +29,7 @@ import { styleSheet } from "./static_files.ts";
 import type { Login, Sessions, Visitors } from "../../engine/people/accounts.ts";
 import { statusOf } from "../http/problems.ts";
 import { clientOf, visitedOrigin } from "./gateway_word.ts";
+import { logoutCookie } from "./sso_state.ts";
 
 const loginBytesMax = 4_096;
 
@@ -253,7 +254,10 @@ function logIn(given: string, headers: Headers, desk: LoginDesk, next = "/"): Re
 /** The browser loses its cookies also if the pool cannot note that, and the visitor is told. */
 async function logOut(request: Request, desk: LoginDesk): Promise<Response> {
   const { headers } = request;
-  const cookies = endOfSessions(headers, { secure: isSecure(headers, desk.config) });
+  const cookies = [
+    ...endOfSessions(headers, { secure: isSecure(headers, desk.config) }),
+    ...userSessionsIn(headers).length > 0 ? [logoutCookie(true)] : [],
+  ];
   try {
     await desk.accounts.logOut(sessionsOf(headers, desk));
     return goTo("/", cookies);
@@ -295,7 +299,8 @@ async function readLogin(
     return typeof value === "string" ? value : "";
   };
   return {
-    token: text("token"),
+    // A token is pasted, often with a space or a line break.
+    token: text("token").trim(),
     name: text("name"),
     password: text("password"),
     next: text("next"),

@@ -30,6 +30,8 @@ import {
   begunSeconds,
   checksOf,
   endOfBegun,
+  hasLoggedOut,
+  logoutCookie,
 } from "./sso_state.ts";
 import { styleSheet } from "./static_files.ts";
 
@@ -78,14 +80,14 @@ function begin(
     const { pathname, searchParams: query } = new URL(request.url);
     const hostOf = (origin: string) => new URL(origin).hostname;
     // A cookie of another host name would not reach the callback.
-    if (
-      hostOf(visitedOrigin(request, services.config)) !== hostOf(sso.url) && !query.has("moved")
-    ) {
+    const isElsewhere = hostOf(visitedOrigin(request, services.config)) !== hostOf(sso.url);
+    if (isElsewhere && !query.has("moved") && !purpose.lacksGroups) {
       query.set("moved", "1");
       return redirect(`${sso.url}${pathname}?${query}`);
     }
     const begun = { ...purpose, state: randomId(), endsAt: services.now() + begunSeconds * 1_000 };
-    const answer = redirect(await loginAddress(providerOf(sso, services), checksOf(begun, sso)));
+    const wish = { ...begun, checks: checksOf(begun, sso), asksWho: hasLoggedOut(request.headers) };
+    const answer = redirect(await loginAddress(providerOf(sso, services), wish));
     answer.headers.append("set-cookie", begunCookie(begun, sso));
     return answer;
   });
@@ -108,6 +110,10 @@ async function finish(
   const state = query.get("state") ?? "";
   const begun = begunOf(request.headers, { state, sso, now: services.now() });
   const answer = await orFailure(async () => {
+    // Keycloak offers every scope of its realm, but refuses those that this client was not given.
+    if (query.get("error") === "invalid_scope" && sso.scope === "" && !begun.lacksGroups) {
+      return await begin(request, { services, purpose: { ...begun, lacksGroups: true } });
+    }
     const checks = checksOf(begun, sso);
     const person = await personOf(providerOf(sso, services), { query, checks });
     return await (begun.isTest ? report : logIn)(person, {
@@ -153,6 +159,7 @@ async function logIn(
     secure: sso.url.startsWith("https:"),
   };
   for (const cookie of userCookies(login, options)) page.headers.append("set-cookie", cookie);
+  if (hasLoggedOut(request.headers)) page.headers.append("set-cookie", logoutCookie(false));
   return page;
 }
 
@@ -165,9 +172,7 @@ async function report(person: Person, { services, sso }: Return): Promise<Respon
     verdict,
     user: linkedUser(directory, person)?.name,
     newName: namesFor({ ...person.userInfo, ...person.idToken })[0],
-    poolGroups: verdict.groups.map((one) => one.toLowerCase()).filter((one) =>
-      directory.groups.has(one)
-    ),
+    poolGroups: verdict.poolGroups.filter((one) => directory.groups.has(one)),
   };
   return lonePage(SsoTest({ style: styleSheet.text, view }), 200);
 }

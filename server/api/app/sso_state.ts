@@ -20,6 +20,8 @@ const shape = v.object({
   next: v.string(),
   /** A test shows what comes back, and logs nobody in. */
   isTest: v.optional(v.boolean()),
+  /** The second attempt, after the provider has refused the scope `groups`. */
+  lacksGroups: v.optional(v.boolean()),
   /** The user who wants to be linked, and their session, which must still hold then. */
   link: v.optional(v.object({ name: v.string(), sessions: v.array(v.string()) })),
 });
@@ -29,6 +31,24 @@ export type Begun = v.InferOutput<typeof shape>;
 
 /** The time for a password and a second factor. */
 export const begunSeconds = 900;
+
+const logoutName = "skyring-sso-logout";
+/** Longer than the sessions of providers usually last. */
+const logoutSeconds = 90 * 86_400;
+
+/**
+ * The Set-Cookie value that makes the next login ask who it is for, or with `false` ends that. The
+ * provider would otherwise log the person who has logged out straight in again.
+ */
+export function logoutCookie(isSet: boolean): string {
+  const seconds = isSet ? logoutSeconds : 0;
+  return `${logoutName}=1; Max-Age=${seconds}; Path=${ssoPath}; HttpOnly; SameSite=Lax`;
+}
+
+/** Whether a user has logged out in this browser since its last single sign-on. */
+export function hasLoggedOut(headers: Headers): boolean {
+  return cookiesIn(headers).some(({ name }) => name === logoutName);
+}
 
 /** Each login has a cookie of its own, so that two tabs do not spoil each other. */
 function nameOf(state: string): string {

@@ -3,6 +3,7 @@
 import type { UserChange } from "../../../shared/api/people_answers.ts";
 import { SkyringError } from "../../../shared/base/errors.ts";
 import {
+  accountNameFor,
   accountNameRule,
   folderOfRight,
   isAccountName,
@@ -49,7 +50,8 @@ export function assertSelfOrAdmin(caller: Caller, name: string, access?: Grant["
 /** Refuses a name that no user or group can have. @throws {SkyringError} bad_name */
 export function assertAccountName(name: string): void {
   if (isAccountName(name)) return;
-  throw new SkyringError("bad_name", `Cannot use this name: expected ${accountNameRule}`);
+  const hint = /\p{L}/u.test(name) ? `, such as ${accountNameFor(name)}` : "";
+  throw new SkyringError("bad_name", `Cannot use this name: expected ${accountNameRule}${hint}`);
 }
 
 /** The present record of a user, read through a quorum. @throws {SkyringError} not_found */

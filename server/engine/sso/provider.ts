@@ -1,6 +1,7 @@
 // Talks to an OpenID Connect provider: discovery, the code flow with PKCE, and UserInfo. Every
 // failure becomes an error that a person can act on.
 
+import { Buffer } from "node:buffer";
 import * as oidc from "openid-client";
 import { messageOf, SkyringError } from "../../../shared/base/errors.ts";
 import { type Claims, ssoCallbackPath } from "../../../shared/people/sso.ts";
@@ -30,22 +31,33 @@ export interface Person {
 const timeoutSeconds = 6;
 /** Anybody can begin a login, and must not be able to flood the provider through a node. */
 const keepMs = 60_000;
+/** With these issuers of Microsoft Entra, the library accepts the tokens of every tenant. */
+const anyTenant = /^https:\/\/login\.[^/]*microsoft[^/]*\/(common|organizations|consumers)(\/|$)/i;
+const anyTenantText =
+  "anyone's tenant could log in and grant roles. Use your tenant ID in that URL";
 
 let last: { key: string; at: number; config: Promise<oidc.Configuration> } | undefined;
 
 /** Reads what the provider offers. @throws {SkyringError} unavailable, bad_setting */
 export async function discover({ issuer, client, secret }: Provider): Promise<oidc.Configuration> {
   // Providers disagree on how a secret is escaped in Basic, so it goes into the body if it may.
-  const authenticate: oidc.ClientAuth = (server, ...rest) => {
-    const takesForm = server.token_endpoint_auth_methods_supported?.includes("client_secret_post");
-    return (takesForm ? oidc.ClientSecretPost : oidc.ClientSecretBasic)(secret)(server, ...rest);
+  const authenticate: oidc.ClientAuth = (server, metadata, body, headers) => {
+    if (server.token_endpoint_auth_methods_supported?.includes("client_secret_post")) {
+      return oidc.ClientSecretPost(secret)(server, metadata, body, headers);
+    }
+    // The library also escapes `-`, `.` and `_`, which Pocket ID up to 2.2 does not decode.
+    const login = [client, secret].map(encodeURIComponent).join(":");
+    headers.set("authorization", `Basic ${Buffer.from(login).toString("base64")}`);
   };
   // By default the library trusts TLS, and does not check the signature of an ID token.
   const execute = [oidc.enableNonRepudiationChecks];
   if (issuer.startsWith("http:")) execute.push(oidc.allowInsecureRequests);
   try {
     const options = { execute, timeout: timeoutSeconds };
-    return await oidc.discovery(new URL(issuer), client, undefined, authenticate, options);
+    if (anyTenant.test(issuer)) throw new Error(anyTenantText);
+    const config = await oidc.discovery(new URL(issuer), client, undefined, authenticate, options);
+    if (config.serverMetadata().issuer.includes("{tenantid}")) throw new Error(anyTenantText);
+    return config;
   } catch (cause) {
     const text = `Cannot read the settings of the provider at ${issuer}: ${reasonOf(cause)}`;
     throw new SkyringError(isSilence(cause) ? "unavailable" : "bad_setting", text, { cause });
@@ -60,14 +72,30 @@ function configOf(provider: Provider): Promise<oidc.Configuration> {
   return mine.config;
 }
 
+/** How a login differs from the usual one. */
+export interface LoginWish {
+  /** The provider has refused the scope `groups`. */
+  readonly lacksGroups?: boolean | undefined;
+  /** Somebody has logged out here, so the provider must not reuse its session without asking. */
+  readonly asksWho: boolean;
+}
+
 /** The address at the provider where a person logs in. @throws as discover() */
-export async function loginAddress(provider: Provider, checks: Checks): Promise<string> {
+export async function loginAddress(
+  provider: Provider,
+  { checks, lacksGroups, asksWho }: LoginWish & { readonly checks: Checks },
+): Promise<string> {
   const config = await configOf(provider);
-  // Google and Keycloak refuse a scope that they do not know.
-  const hasGroups = config.serverMetadata().scopes_supported?.includes("groups");
+  const { scopes_supported: scopes, prompt_values_supported: prompts } = config.serverMetadata();
+  // Google refuses a scope that it does not know.
+  const hasGroups = !lacksGroups && scopes?.includes("groups");
+  // Every provider must know `login`. Only some can show a list of accounts.
+  const hasChooser = Array.isArray(prompts) && prompts.includes("select_account") ||
+    /^https:\/\/(accounts\.google|login\.microsoftonline)\.com/.test(provider.issuer);
   return oidc.buildAuthorizationUrl(config, {
     redirect_uri: provider.url + ssoCallbackPath,
     scope: provider.scope || `openid profile email${hasGroups ? " groups" : ""}`,
+    ...asksWho && { prompt: hasChooser ? "select_account" : "login" },
     state: checks.state,
     nonce: checks.nonce,
     code_challenge: await oidc.calculatePKCECodeChallenge(checks.verifier),
@@ -129,6 +157,7 @@ const wrongTokens: readonly (readonly [RegExp, string])[] = [
 const refusals: Readonly<Record<string, string>> = {
   invalid_grant: "this login has already been used, or has expired",
   invalid_client: "it does not accept the client's id and secret",
+  invalid_scope: "it does not allow a requested scope; an admin can choose others with --scope",
   access_denied: "the login was refused or cancelled there",
 };
 

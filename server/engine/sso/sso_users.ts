@@ -50,7 +50,7 @@ export async function admit(
     throw notAdmitted();
   }
   const name = known ?? await newUser(ports, person);
-  const groups = verdict.groups.flatMap((one) => directory.groups.get(one.toLowerCase())?.id ?? []);
+  const groups = verdict.poolGroups.flatMap((one) => directory.groups.get(one)?.id ?? []);
   const [{ issuer, subject }, now] = [person, ports.now()];
   let before: StoredUser | undefined;
   const stored = await editUser(ports.own, {

@@ -58,6 +58,11 @@ export function SsoTest({ style, view }: { readonly style: string; readonly view
         Subject: <code>{subject}</code>
       </p>
       <p class="said">Groups at the provider: {groups.join(", ") || "none"}</p>
+      {groups.length > 0 && (
+        <p class="said">
+          To follow them, name groups of this pool: {view.verdict.poolGroups.join(", ")}
+        </p>
+      )}
       {Object.entries({ "ID token": idToken, UserInfo: userInfo }).map(([source, claims]) => (
         <details>
           <summary>Claims of the {source}</summary>
