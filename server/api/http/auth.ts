@@ -151,7 +151,7 @@ function sentToken(question: AccessQuestion): string | undefined {
   // Browsers send a password that they know with the requests of strange pages, too.
   const isForeign = /^(cross|same)-site$/.test(headers.get("sec-fetch-site") ?? "");
   if (!isDrive(question) || isForeign) return undefined;
-  return /^[^:]*:(.*)$/s.exec(Buffer.from(value, "base64").toString())?.[1];
+  return /^[^:]*:(.*)$/s.exec(Buffer.from(value, "base64").toString())?.[1]?.trim();
 }
 
 /** Whether a request is for the network drive (WebDAV). */

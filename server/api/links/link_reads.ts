@@ -24,6 +24,7 @@ import { answerCrowd, crowdScript, isCrowdRequest, noCrowd } from "./link_crowd.
 import { isLinkVisit } from "./link_request.ts";
 import { archiveOf } from "../rest/archive.ts";
 import { sendFile } from "../rest/file_pull.ts";
+import { isFinderFile } from "../../../web/pages/files/file_kind.ts";
 import { thumbnailResponse } from "../rest/thumbnail.ts";
 import { type LinkVisit, visitorPage } from "./link_visit.ts";
 import { styleSheet, viewerScript } from "../app/static_files.ts";
@@ -154,15 +155,16 @@ function listPage(
   >,
 ): Response {
   const isFile = ({ size }: SharedRow) => Number(size !== null);
-  const files = view.links.filter(isFile);
+  const links = view.links.filter((row) => !isFinderFile(row));
+  const files = links.filter(isFile);
   const look = lookOf(new URL(request.url).searchParams.get("look"));
-  const isGrid = look === "" ? isAlbum(files, view.links.length - files.length) : look === "grid";
+  const isGrid = look === "" ? isAlbum(files, links.length - files.length) : look === "grid";
   const html = SharedListPage({
     ...view,
     // The next page continues this one, whatever it holds.
     next: view.next && `${view.next}&look=${isGrid ? "grid" : "list"}`,
     viewer: isGrid ? viewerScript : null,
-    links: view.links.toSorted((one, other) =>
+    links: links.toSorted((one, other) =>
       isFile(one) - isFile(other) || compareNames(one.name, other.name)
     ),
     style: styleSheet.text,

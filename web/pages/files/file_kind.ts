@@ -36,9 +36,17 @@ export function iconOf(name: string): FileIcon {
   return (/\.[^/]*$/.test(name) ? icons.get(endingOf(name)) : undefined) ?? "other";
 }
 
+/**
+ * Whether Finder has made this file for itself: `._NAME` with the attributes of NAME, or a folder's
+ * layout. A network drive needs them, but pages that list a folder leave them out.
+ */
+export function isFinderFile({ name }: { readonly name: string }): boolean {
+  return /(^|\/)(\._[^/]*|\.DS_Store)$/.test(name);
+}
+
 /** Whether a page can show the file as a picture. A HEIC or TIFF file would be a broken one. */
 export function isShownPicture(file: { readonly name: string; readonly size: number }): boolean {
-  return file.size > 0 && file.size <= shownBytesMax &&
+  return file.size > 0 && file.size <= shownBytesMax && !isFinderFile(file) &&
     /\.(jpe?g|jpe|jfif|a?png|gif|webp|avif|bmp|ico|svg)$/i.test(file.name);
 }
 

@@ -20,7 +20,7 @@ import { topFolderOf } from "../../../../shared/files/quota.ts";
 import type { FileInfo, Pool } from "../../../engine/files/pool.ts";
 import { attachmentsOfRows, knownAttachments } from "../../../engine/folders/folder_view.ts";
 import { contentView } from "./content.ts";
-import { isAlbum } from "../../../../web/pages/files/file_kind.ts";
+import { isAlbum, isFinderFile } from "../../../../web/pages/files/file_kind.ts";
 import { wordsCharactersMax, wordsOf } from "../../rest/file_views.ts";
 import { encodeCursor, pageOf, queryInteger } from "../../http/requests.ts";
 import type { Services } from "../../app/services.ts";
@@ -224,7 +224,8 @@ async function levelPage(
     readonly from: number;
   },
 ) {
-  const whole = await pool.level(prefix);
+  const all = await pool.level(prefix);
+  const whole = { ...all, files: all.files.filter((file) => !isFinderFile(file)) };
   const { folders, files, isWhole } = sortLevel(whole, order);
   const shown = folders.slice(from, from + pageRows);
   const start = Math.max(0, from - folders.length);

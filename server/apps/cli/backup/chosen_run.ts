@@ -42,12 +42,13 @@ export async function chooseRun(
   const at = backup.runs.find((time) => time <= latest);
   if (at === undefined) throw noRunIn(backup);
   const run = await backup.open(at, onDamage);
-  const name = folder?.replace(/^\/+|\/+$/g, "");
+  // A Mac may write an accent as a character of its own.
+  const name = folder?.normalize("NFC").replace(/^(\.?\/)+|\/+$/g, "");
   async function* below(): AsyncGenerator<SavedRecord> {
     let [isFound, isDeleted] = [false, false];
     for await (const record of run.records()) {
       if (record.key.kind !== "file") continue;
-      if (name && record.key.name !== name && !record.key.name.startsWith(`${name}/`)) continue;
+      if (name && !`${record.key.name.normalize("NFC")}/`.startsWith(`${name}/`)) continue;
       if (record.value.deleted && !args.flags.has("versions")) isDeleted = true;
       else isFound = true;
       yield record;

@@ -1,7 +1,8 @@
 // `access --import FILE.zip`: takes over the keys in the export of a MinIO server.
 
 import { Buffer } from "node:buffer";
-import { basename, resolve } from "node:path";
+import { existsSync, readdirSync } from "node:fs";
+import { join, resolve, win32 } from "node:path";
 import { inflateRawSync } from "node:zlib";
 import * as v from "valibot";
 import { hasCode, messageOf } from "../../../../shared/base/errors.ts";
@@ -9,6 +10,7 @@ import { formatCount } from "../../../../shared/base/units.ts";
 import { keysOfMinio, minioExportShape } from "../../../../shared/buckets/minio_keys.ts";
 import { allowsChanges, asGrant } from "../../../../shared/people/key_grants.ts";
 import { keyRightsText } from "../../../../shared/words/key_words.ts";
+import { decodeText } from "../../../platform/disk/text_file.ts";
 import { CliFailure, exitCodes, misuse } from "../base/cli_failure.ts";
 import type { Command } from "../base/command.ts";
 
@@ -68,10 +70,13 @@ export async function importKeys(command: Command, path: string): Promise<void> 
 
 async function exportAt(path: string): Promise<v.InferOutput<typeof minioExportShape>> {
   try {
-    if ((await Deno.stat(path)).size > fileBytesMax) throw new Error("it is too large");
-    const files = [...filesOfZip(Buffer.from(await Deno.readFile(path)))]
-      .filter(([name]) => name.endsWith(".json"))
-      .map(([name, bytes]) => [basename(name, ".json"), JSON.parse(bytes.toString())]);
+    // A Mac adds ._NAME beside each file when it packs a folder, or copies it to a stick.
+    const files = (await filesAt(path))
+      .filter(([name]) => name.endsWith(".json") && !name.startsWith("._"))
+      .map(([name, bytes]) => [name.replace(/\.json$/, ""), JSON.parse(decodeText(bytes))]);
+    if (new Set(files.map(([name]) => name)).size < files.length) {
+      throw new Error("it contains several exports");
+    }
     if (!files.some(([name]) => name === "users")) throw new Error("it has no users.json");
     const read = v.safeParse(minioExportShape, Object.fromEntries(files));
     if (read.success) return read.output;
@@ -80,6 +85,21 @@ async function exportAt(path: string): Promise<v.InferOutput<typeof minioExportS
     const why = error instanceof SyntaxError ? "it contains invalid JSON" : messageOf(error);
     throw misuse(`Cannot read ${path} as a zip of mc admin cluster iam export: ${why}`);
   }
+}
+
+/** The files of a zip, or of the folder into which Safari unpacks one, by their last names. */
+async function filesAt(path: string): Promise<(readonly [name: string, bytes: Uint8Array])[]> {
+  const read = async (file: string) => {
+    if ((await Deno.stat(file)).size > fileBytesMax) throw new Error("it is too large");
+    return Buffer.from(await Deno.readFile(file));
+  };
+  if (!(await Deno.stat(path)).isDirectory) {
+    // Windows PowerShell writes backslashes into a zip.
+    return [...filesOfZip(await read(path))].map(([name, bytes]) => [win32.basename(name), bytes]);
+  }
+  const folder = [join(path, "iam-assets"), path].find(existsSync) ?? path;
+  const names = readdirSync(folder).filter((name) => name.endsWith(".json"));
+  return await Promise.all(names.map(async (name) => [name, await read(join(folder, name))]));
 }
 
 /** Source: PKWARE's APPNOTE.TXT, 4.3.7, 4.3.12 and 4.3.16 */

@@ -34,9 +34,8 @@ export class BackupKey {
     if (text === undefined) {
       throw misuse(`Cannot read the key ${path}: no such file. Use --new-key to create one`);
     }
-    // A key that was printed and typed again may have spaces.
-    const digits = text.replace(/#.*/g, "").replace(/\s/g, "");
-    if (/^[0-9a-f]{64}$/i.test(digits)) return new BackupKey(Buffer.from(digits, "hex"));
+    const digits = digitsIn(text);
+    if (digits !== undefined) return new BackupKey(Buffer.from(digits, "hex"));
     throw misuse(`Cannot read the key ${path}: expected 64 hex digits, as --new-key writes them`);
   }
 
@@ -73,6 +72,16 @@ export class BackupKey {
     if (read?.success) return read.output;
     throw new SkyringError("corrupt", `${name} was modified, or belongs to a different backup`);
   }
+}
+
+/** The digits of a key as people keep it: printed and typed again, or pasted into other text. */
+function digitsIn(text: string): string | undefined {
+  const typed = text.replace(/#.*/g, "").replace(/[\s\p{Cf}\p{Pd}:"'“”‘’]/gu, "")
+    .replace(/o/gi, "0").replace(/[il]/gi, "1");
+  if (/^[0-9a-f]{64}$/i.test(typed)) return typed;
+  // A password manager joins the comments and the key in one line, and TextEdit saves RTF.
+  const found = new Set(text.toLowerCase().match(/(?<![0-9a-f])[0-9a-f]{64}(?![0-9a-f])/g));
+  return found.size === 1 ? [...found][0] : undefined;
 }
 
 interface Sealing {

@@ -1,5 +1,6 @@
 // Verbs whose first operand says what to do, such as `user add`. Without one, they list.
 
+import { accountNameFor } from "../../../../shared/people/account_forms.ts";
 import { accessLevels } from "../../../../shared/people/rights.ts";
 import { misuse } from "../base/cli_failure.ts";
 import type { Command, Verb } from "../base/command.ts";
@@ -32,7 +33,14 @@ export function runOrder(
   const foreign = Object.values(orders).flatMap(({ flags = [] }) => flags)
     .find((flag) => command.args.flags.has(flag) && !order.flags?.includes(flag));
   if (foreign !== undefined) throw misuse(`Cannot use --${foreign} with ${verb} ${word}`);
-  return order.run(command, operands);
+  const kinds = order.takes.split(" ");
+  return order.run(command, operands.map((text, at) => asMeant(text, kinds[at] ?? kinds.at(-1))));
+}
+
+/** The name of a user or a group in the form that the pool stores, however it was typed. */
+function asMeant(text: string, kind = ""): string {
+  if (kind === "GROUP" && /\p{L}/u.test(text)) return accountNameFor(text.trim());
+  return /^\[?(USER|NAME)\b/.test(kind) ? text.trim().toLowerCase() : text;
 }
 
 /** The change that the operands `read|write|none FOLDER` ask for. @throws {CliFailure} usage */
