@@ -43,6 +43,10 @@ export type Need =
   | "s3cmd"
   | "s3fs"
   | "weed"
+  | "garage"
+  | "traefik"
+  | "podman"
+  | "docker-compose"
   | "git"
   | "glewlwyd"
   | "vectors"
@@ -91,6 +95,10 @@ const remedies: Readonly<Record<Need, string>> = {
   mc: "the package minio-client of conda-forge",
   minio: "the package minio-server of conda-forge",
   weed: "the package seaweedfs of conda-forge",
+  garage: "the package garage of conda-forge",
+  traefik: "the package traefik of conda-forge",
+  podman: "the Debian packages podman, crun, netavark, aardvark-dns and iptables, and root",
+  "docker-compose": "the package docker-compose of conda-forge",
   rclone: "the Debian package rclone",
   restic: "the Debian package restic",
   s3cmd: "the Debian package s3cmd",

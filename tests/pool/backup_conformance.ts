@@ -23,6 +23,8 @@ export interface TestedBucket {
   storedBytes(): Promise<number>;
   /** Makes the bucket refuse all new bytes, or accept them again. */
   setFull(isFull: boolean): Promise<unknown>;
+  /** The error at a store that does not say that it is full. No prune is possible then. */
+  readonly whenFull?: RegExp;
 }
 
 const fileBytes = 400_000;
@@ -60,8 +62,11 @@ export async function assertConforms(
 
   await bucket.setFull(true);
   await send("PUT /api/files/dropped", randomText());
-  assert.match(await run(`backup ${target}`, 4), /it is full.*Earlier runs are intact/);
-  assert.match(await run(`backup --prune --keep 1 ${target}`), /pruned 1 run/);
+  if (bucket.whenFull) assert.match(await run(`backup ${target}`, 1), bucket.whenFull);
+  else {
+    assert.match(await run(`backup ${target}`, 4), /it is full.*Earlier runs are intact/);
+    assert.match(await run(`backup --prune --keep 1 ${target}`), /pruned 1 run/);
+  }
   await bucket.setFull(false);
   await run(`backup ${target}`);
   assert.deepEqual(await problemsOf(ours), []);
@@ -69,6 +74,10 @@ export async function assertConforms(
   const { code, says, ...key } = bucket.restricted;
   assert.match(await run(`backup --keep 1 ${targetAt(bucket.url, { key, folder })}`, code), says);
   assert.deepEqual(await problemsOf(ours), code === 0 ? [] : ["backup_failed"]);
+  if (code === 1) {
+    await run(`backup --prune --keep 1 ${target}`);
+    assert.deepEqual(await problemsOf(ours), [], "a prune clears the warning about a failed one");
+  }
   const wrong = targetAt(bucket.url, { key: { ...key, secret: "0".repeat(64) }, folder });
   assert.match(await run(`backup --list ${wrong}`, 5), /Check the access key and its secret/);
 

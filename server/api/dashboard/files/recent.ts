@@ -1,7 +1,6 @@
 // "Recent". It follows from the present files and the trash, so it needs no log of its own, and
 // shows nothing that the visitor could not list.
 
-import { isFinderFile } from "../../../../web/pages/files/file_kind.ts";
 import { newestFirst, RecentChanges } from "../../../../shared/names/recent_changes.ts";
 import { RecentPage, RecentPart, type RecentView } from "../../../../web/pages/files/recent.tsx";
 import { allowedBelow } from "../../../../shared/people/rights.ts";
@@ -34,14 +33,11 @@ async function recentView(services: Services): Promise<RecentView> {
   for (const prefix of allowedBelow(caller, { action: "list", prefix: "" })) {
     const { items } = await pool.deleted({ prefix, limit: deletedMax });
     for (const { name, deletedAt: at, deletedBy: by } of items) {
-      if (!name.endsWith("/") && !isFinderFile({ name })) deletions.add({ name, at, by });
+      if (!name.endsWith("/")) deletions.add({ name, at, by });
     }
   }
   const changes = newestFirst([
-    ...recent.filter((file) => !isFinderFile(file)).map((change) => ({
-      ...change,
-      isDeletion: false,
-    })),
+    ...recent.map((change) => ({ ...change, isDeletion: false })),
     ...deletions.result().map((change) => ({ ...change, isDeletion: true })),
   ]);
   return { now: services.now(), changes, isWhole, user: caller.name, ...await visitorOf(services) };

@@ -53,6 +53,7 @@ export class BucketStore implements ObjectStore {
   readonly #place: BucketPlace;
   readonly #settings = new Map<string, Promise<Setting>>();
   #versioning: Promise<Versioning> | undefined;
+  #takesVersionIds: Promise<boolean> | undefined;
   /** The last object to which the store gave a version ID. */
   #versioned: Pick<StoredObject, "name" | "version"> | undefined;
 
@@ -109,6 +110,8 @@ export class BucketStore implements ObjectStore {
   }
 
   async remove({ name, versions }: StoredObject): Promise<boolean> {
+    // A delete marker would hide it only from this key, which matters for a lock.
+    if ((await this.blindSpots()).versions) return false;
     // Without versioning, the only version is called "null", and needs no further permission.
     const isPlain = versions === undefined ||
       versions.join() === "null" && await this.#setting("versioning") === "denied" &&
@@ -202,8 +205,9 @@ export class BucketStore implements ObjectStore {
     const setting = await this.#setting("versioning");
     if (setting !== "denied") return await this.#versions() !== "none";
     if (this.#versioned === undefined) return false;
-    return await this.#s3.exchange({ ...this.#askFor(this.#versioned), method: "HEAD" })
-      .then(() => true, (error) => refusalCauseOf(error) !== "unsupported");
+    const ask = { ...this.#askFor(this.#versioned), method: "HEAD" } as const;
+    return await (this.#takesVersionIds ??= this.#s3.exchange(ask)
+      .then(() => true, (error) => refusalCauseOf(error) !== "unsupported"));
   }
 
   #setting(name: string): Promise<Setting> {

@@ -14,7 +14,7 @@ import { messageOf, SkyringError } from "../../../../shared/base/errors.ts";
 import { type Element, parseXml, textOf } from "../../../api/http/xml.ts";
 import { type S3Login, signedHeaders } from "./signed_headers.ts";
 import { refusalError } from "./store_errors.ts";
-import { agentFor } from "./store_proxy.ts";
+import { agentFor, type Environment } from "./store_proxy.ts";
 
 /** One request. Without a bucket it goes to the store itself. */
 export interface S3Ask {
@@ -77,12 +77,14 @@ const wrongAddress = /ECONNREFUSED|ENOTFOUND|refused|lookup|certificate/i;
 export class S3Store {
   readonly #login: S3Login;
   readonly #signal: AbortSignal;
+  readonly #environment: Environment;
   readonly #sites = new Map<string | undefined, Site>();
   readonly #agents = new Map<string, Agent | undefined>();
   #hasAnswered = false;
   #hasGenerations = false;
 
-  constructor(login: S3Login, signal: AbortSignal) {
+  constructor(login: S3Login, signal: AbortSignal, environment: Environment = Deno.env.get) {
+    this.#environment = environment;
     this.#login = login;
     this.#signal = signal;
   }
@@ -208,6 +210,7 @@ export class S3Store {
       }
       throw refusalError({
         origin: site.origin,
+        server: answer.headers["server"]?.toString(),
         status,
         code: error && textOf(error, "Code"),
         message: error && textOf(error, "Message"),
@@ -253,7 +256,7 @@ export class S3Store {
     const { versionId, ...others } = ask.query ?? {};
     const query = { ...others, [this.#hasGenerations ? "generation" : "versionId"]: versionId };
     const url = new URL(origin);
-    if (!this.#agents.has(origin)) this.#agents.set(origin, agentFor(url));
+    if (!this.#agents.has(origin)) this.#agents.set(origin, agentFor(url, this.#environment));
     const agent = this.#agents.get(origin);
     const path = `/${[bucket, key].filter((part) => part !== undefined).join("/")}`
       .split("/").map(escaped).join("/");

@@ -6,6 +6,8 @@ import { hasCode, SkyringError } from "../../../../shared/base/errors.ts";
 /** A store's answer to a request that failed. */
 export interface Refusal {
   readonly origin: string;
+  /** The header Server. */
+  readonly server?: string | undefined;
   readonly status: number;
   readonly code: string | undefined;
   readonly message: string | undefined;
@@ -69,12 +71,16 @@ const advice: Readonly<Partial<Record<RefusalCause, string>>> = {
     "write https://HOST/BUCKET/PREFIX",
 };
 
+const seaweedAdvice =
+  "SeaweedFS answers this when a bucket is over its quota or has no free volume; see its log";
+
 /** A `conflict` whose data has the store's `code`, the `answered` status, and the `cause`. */
 export function refusalError(refusal: Refusal): SkyringError {
   const { origin, status, code = `status ${status}`, message, permission } = refusal;
   const cause = causeIn(refusal);
   const denied = `The access key lacks the permission ${permission}, or is not for this bucket`;
-  const next = cause === "denied" ? denied : advice[cause];
+  const mayBeFull = status === 500 && /SeaweedFS/.test(refusal.server ?? "");
+  const next = cause === "denied" ? denied : mayBeFull ? seaweedAdvice : advice[cause];
   const said = `${origin} answered ${code}${message ? `: ${message.replace(/\.$/, "")}` : ""}`;
   return new SkyringError("conflict", next === undefined ? said : `${said}. ${next}`, {
     data: { code, answered: status, cause },

@@ -11,8 +11,8 @@ import { isLoopback } from "../../../platform/net/loopback.ts";
 export type Environment = (name: string) => string | undefined;
 
 /** The agent for a store; undefined without a proxy. @throws {SkyringError} bad_setting */
-export function agentFor(url: URL): PlainAgent | undefined {
-  const proxy = proxyFor(url, (name) => Deno.env.get(name));
+export function agentFor(url: URL, read: Environment): PlainAgent | undefined {
+  const proxy = proxyFor(url, read);
   if (proxy === undefined) return undefined;
   const options = { keepAlive: true, proxyEnv: { http_proxy: proxy, https_proxy: proxy } };
   return url.protocol === "https:" ? new TlsAgent(options) : new PlainAgent(options);

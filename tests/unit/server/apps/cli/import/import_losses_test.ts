@@ -25,7 +25,7 @@ function hashOf(algorithm: string, bytes: string, form: "hex" | "base64"): strin
   return createHash(algorithm).update(bytes).digest(form);
 }
 
-function answerTo({ method, url }: Request, move: Move): Response {
+function answerTo({ method, url, headers: asked }: Request, move: Move): Response {
   const { pathname, searchParams: query } = new URL(url);
   const { answers, ids, headers } = move;
   const named = [...query.keys()].map((name) => answers[`${pathname.slice(1)}?${name}`]);
@@ -39,6 +39,9 @@ function answerTo({ method, url }: Request, move: Move): Response {
   const id = query.get("versionId");
   if (id !== null && query.size === 1) {
     if (method === "GET") move.downloads.push(id);
+    if (id.startsWith("gzip") && asked.get("accept-encoding") !== "gzip") {
+      return new Response("what Cloudflare R2 has decompressed");
+    }
     const bytes = id.startsWith("rotten") ? "x".repeat(id.length) : id;
     return new Response(bytes, { headers: { ...headers, etag: hashOf("md5", id, "hex") } });
   }
@@ -261,4 +264,11 @@ Deno.test("without the right to read versioning, only --latest goes on", () =>
     answers["box?versioning"] = 403;
     assert.match(await failureOf(bench, ...line), /bucket box: .*GetBucketVersioning; --latest/);
     assert.match(await failureOf(bench, ...line, "--latest"), /^not imported: versioning of box/);
+  }));
+
+Deno.test("an object that the store decompresses is fetched again as it was stored", () =>
+  withMove(async ({ bench, line, ids, downloads }) => {
+    ids.push("gzip");
+    assert.match((await bench.run(...line)).said, /box: imported 2 versions/);
+    assert.deepEqual(downloads, ["v1", "gzip", "gzip"]);
   }));

@@ -70,3 +70,14 @@ Deno.test("S3Store follows a bucket to its region and host, and remembers them",
   assert.equal(await near.store.text({ bucket: "box" }), "near");
   assert.equal(redirects, 1);
 });
+
+Deno.test("S3Store goes through the proxy of the environment", async () => {
+  await using proxy = await listen(({ url, headers }, response) => {
+    response.end(`${url} at ${headers.host}`);
+  });
+  const login = { origin: "http://store.test:9000", id: "id", secret: "secret", region: "eu" };
+  const environment = (name: string) => name === "http_proxy" ? proxy.host : undefined;
+  const store = new S3Store(login, new AbortController().signal, environment);
+  const answer = await store.text({ bucket: "box", key: "a b", query: { acl: "" } });
+  assert.equal(answer, "http://store.test:9000/box/a%20b?acl= at store.test:9000");
+});
