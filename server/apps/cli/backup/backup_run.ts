@@ -54,8 +54,6 @@ export interface RunResult {
 
 interface Run extends Command, RunOrder, RunResult {
   readonly totals: { files: number; bytes: number; failed: number };
-  /** Files whose content the backup already had. */
-  knownFiles: number;
   readonly pool: PoolBlocks;
   readonly progress: Progress;
   /** Blocks on their way, which two files may share. */
@@ -72,6 +70,7 @@ const roomBytes = 8 * MiB;
 
 /** Copies the pool. @throws {CliFailure}, and as the client and the writer */
 export async function runBackup(command: Command, order: RunOrder): Promise<RunResult> {
+  await requireRestored(command, order);
   const keys = await poolKeys(command, order);
   const own = await ownRecords(command);
   const run: Run = {
@@ -85,7 +84,6 @@ export async function runBackup(command: Command, order: RunOrder): Promise<RunR
     }),
     counts: new RecordCounts(command),
     totals: { files: 0, bytes: 0, failed: 0 },
-    knownFiles: 0,
     fetching: new Map(),
     room: new Semaphore(() => roomBytes),
     fetched: { blocks: 0, bytes: 0 },
@@ -136,14 +134,30 @@ async function* savedPages(run: Run): AsyncGenerator<readonly SavedRecord[]> {
       "this command with --restore";
     throw new CliFailure(exitCodes.failed, text);
   }
-  // The same goes for a new pool that nobody has restored yet. It is known to be new only if the
-  // last run names its pool, and else must at least be much smaller.
-  const { foreign, knownFiles, totals } = run;
-  const files = foreign?.pool === undefined ? totals.files : knownFiles;
-  if (foreign === undefined || 2 * files >= foreign.files) return;
-  const text = `Cannot back up: the last run in ${run.name} has ` +
-    `${formatCount(foreign.files, "file")} of another pool, and this pool lacks most of them. To ` +
-    "get them back, run this command with --restore. To back up this pool there anyway, add --force";
+}
+
+/**
+ * Refuses a new pool that nobody has restored yet, whose run the next restore would take. It comes
+ * before any copying, or a second attempt would find that pool's content in the backup.
+ */
+async function requireRestored(command: Command, order: RunOrder): Promise<void> {
+  const { foreign, writer, name } = order;
+  if (foreign === undefined) return;
+  let [records, files] = [0, 0];
+  for await (const answer of answersOf(command, "/api/backup/records")) {
+    for (const record of readShape(savedRecordsAnswer, answer).items.map(recordOfJson)) {
+      records++;
+      if (record.key.kind !== "file" || record.value.deleted) continue;
+      // A run that does not name its pool may be of this one, so then only the number counts.
+      const isKnown = allContentsOf(record).some(({ cid }) => writer.has(cid));
+      if (isKnown || foreign.pool === undefined) files++;
+    }
+  }
+  // An empty pool is refused later, whoever made the last run.
+  if (records === 0 || 2 * files >= foreign.files) return;
+  const text = `Cannot back up: the last run in ${name} has ` +
+    `${formatCount(foreign.files, "file")} of another pool, and this pool lacks most of them. ` +
+    "To get them back, run this command with --restore. To back up this pool anyway, add --force";
   throw new CliFailure(exitCodes.failed, text);
 }
 
@@ -180,7 +194,6 @@ async function saveBlocks(run: Run, record: SavedRecord): Promise<void> {
   if (lacksContent(record)) return counts.fail(name, "the pool has lost its value");
   const loadInner = (cid: Cid) => writer.inner(cid) ?? fetchBlock(run, { cid });
   const contents = allContentsOf(record);
-  const isKnown = contents[0] !== undefined && writer.has(contents[0].cid);
   let failure: unknown;
   for (const { cid: root, size } of contents) {
     try {
@@ -201,7 +214,6 @@ async function saveBlocks(run: Run, record: SavedRecord): Promise<void> {
   counts.add(record);
   if (kind !== "file" || deleted) return;
   totals.files++;
-  if (isKnown) run.knownFiles++;
   totals.bytes += contents[0]?.size ?? 0;
 }
 
