@@ -37,7 +37,7 @@ cp -L --parents $(ldd $DENO | grep -o '/lib\S*') base; cp $DENO "$(command -v bu
 for name in sh chown mkdir env; do ln -s busybox base/bin/$name; done
 printf 'FROM scratch\nCOPY . /\nENV DENO_DIR=/deno-dir PATH=/usr/local/bin:/bin' > base/Dockerfile
 git -C $CHECKOUT archive ${lastRelease.commit} | tar -x -C old
-build() { podman build --quiet --layers=false --isolation chroot --format docker --pull-never "$@"; }
+build() { podman build -q --layers=false --isolation chroot --format docker --pull-never "$@"; }
 build --tag base base
 cache=$($DENO info --json | grep -oP '"denoDir": "\K[^"]*')
 from="--build-arg BASE=localhost/base --volume $cache:/deno-dir"
