@@ -32,7 +32,7 @@ network_backend = "netavark"
 network_config_dir = "$PWD/networks"
 END
 printf '[storage]\ndriver="vfs"\ngraphroot="%s"\nrunroot="/run/store"\n' $PWD/store > storage.conf
-mkdir -p base/{bin,tmp} old; chmod 1777 base/tmp
+mkdir -p base/{bin,tmp} old docker; chmod 1777 base/tmp; echo {} > docker/config.json
 cp -L --parents $(ldd $DENO | grep -o '/lib\S*') base; cp $DENO "$(command -v busybox)" base/bin
 for name in sh chown mkdir env; do ln -s busybox base/bin/$name; done
 printf 'FROM scratch\nCOPY . /\nENV DENO_DIR=/deno-dir PATH=/usr/local/bin:/bin' > base/Dockerfile
