@@ -58,7 +58,16 @@ export const foundFilesAnswer = answer("FoundFiles", v.object({ items: v.array(v
 /** A page of the trash. */
 export const deletedListAnswer = answer(
   "DeletedList",
-  listOf(v.object({ name: text, ...version, deletedAt: time, deletedBy: v.optional(text) })),
+  listOf(
+    v.object({
+      name: text,
+      ...version,
+      deletedAt: time,
+      deletedBy: v.optional(text),
+      isHeld: v.optional(v.pipe(v.boolean(), v.description("Only an admin can purge it for now"))),
+      isForeign: v.optional(v.pipe(v.boolean(), v.description("The caller may not purge it"))),
+    }),
+  ),
 );
 
 /** What was restored from the trash, or given up. */
@@ -70,6 +79,7 @@ export const trashDoneAnswer = answer(
     next: v.nullable(text),
     taken: v.pipe(texts, v.description("Names that now belong to a different file")),
     held: v.optional(v.pipe(count, v.description("Files that are kept because of a hold"))),
+    foreign: v.optional(v.pipe(count, v.description("Files kept since someone else deleted them"))),
   }),
 );
 

@@ -90,7 +90,7 @@ export const newUserShape = v.strictObject({
 });
 export type NewUser = Shaped<typeof newUserShape>;
 
-/** What becomes of the folder of a removed user. `heir` gets the right to write in a kept one. */
+/** What becomes of the folder of a removed user. `heir` becomes the owner of a kept one. */
 export const userRemovalShape = v.object({
   folder: v.picklist(["keep", "trash"]),
   heir: v.optional(text),
@@ -213,6 +213,7 @@ export const callerAnswer = answer(
       actions: v.optional(v.array(v.picklist(actions))),
       isPattern: v.optional(v.boolean()),
     })),
+    inherited: v.pipe(v.optional(texts), v.description("Folders of removed users that they own")),
     maySeed: v.boolean(),
     mayWrite: v.boolean(),
     isLimited: v.optional(v.boolean()),

@@ -109,9 +109,15 @@ export function deleteFile(entry: FileEntry, deletion: Deletion): FileEntry {
 /** Takes a version out of the history, into the trash. The next one may become the present. */
 export function removeVersion(
   entry: FileEntry,
-  { found, open, now }: { readonly found: Found; readonly open: OpenPage; readonly now: number },
+  { found, open, now, by }: {
+    readonly found: Found;
+    readonly open: OpenPage;
+    readonly now: number;
+    readonly by?: string | undefined;
+  },
 ): FileEntry {
-  const expiring = mergeVersions([...asExpiring(found.version, now), ...entry.expiring], now);
+  const removed = asExpiring(found.version, now).map((one) => ({ ...one, deletedBy: by }));
+  const expiring = mergeVersions([...removed, ...entry.expiring], now);
   return withHistory({ ...entry, expiring }, withoutVersion(found, open));
 }
 

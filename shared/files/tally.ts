@@ -33,6 +33,8 @@ export interface Tally {
   linked: number;
   /** The files that stay in the trash because a hold keeps them. */
   held: number;
+  /** Those that stay because someone else deleted them. */
+  foreign?: number;
 }
 
 /** With names in three-byte characters, so many still fit into the job's record. */

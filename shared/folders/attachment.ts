@@ -3,7 +3,7 @@
 // who may end each.
 
 import { topFolderOf } from "../files/quota.ts";
-import { type Access, type Caller, may, owns, sees } from "../people/rights.ts";
+import { type Access, type Caller, may, mayRevokeLink, owns, sees } from "../people/rights.ts";
 
 /** A `link` shows its folder as it changes, or takes uploads. A `file-link` shows fixed files. */
 export const attachmentKinds = [
@@ -86,12 +86,14 @@ export function isHeldBy(caller: Caller, item: Attachment): boolean {
   return !caller.isLimited && item.users?.includes(caller.name ?? "") === true;
 }
 
-/** Whether a caller may end it. A member may end only their own keys, links and shares. */
+/** Whether a caller may end it. A member may end their own keys, and some links and shares. */
 export function mayEnd(caller: Caller, item: Attachment): boolean {
   if (item.kind === "own-folder" || !caller.mayWrite) return false;
   if (caller.role === "admin") return true;
   if (item.isShared) return !caller.isLimited && owns(caller, item.folder);
-  return ["user-key", "link", "file-link"].includes(item.kind) && isHeldBy(caller, item);
+  const isOwn = isHeldBy(caller, item);
+  if (item.kind !== "link" && item.kind !== "file-link") return item.kind === "user-key" && isOwn;
+  return mayRevokeLink(caller, { folder: item.folder, isOwn });
 }
 
 /** Its text with its folder, for lists that mix several folders. */

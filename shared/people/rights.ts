@@ -42,6 +42,8 @@ export interface Caller {
   readonly role: Role;
   /** Those of the user and of their groups, or of the key. */
   readonly grants: readonly Grant[];
+  /** The folders of removed users that this user has inherited, each with its last slash. */
+  readonly inherited?: readonly string[] | undefined;
   /** A tab that seeds can read every block of the pool. */
   readonly maySeed: boolean;
   /** False with a key that only reads. */
@@ -176,9 +178,26 @@ export function homeOf(caller: Caller): string | undefined {
   return isMember(caller) ? `${caller.name}/` : undefined;
 }
 
-/** Whether a name lies in the caller's own folder, or is that folder. */
-export function owns({ name: user }: Pick<Caller, "name">, name: string): boolean {
-  return user !== undefined && name.startsWith(`${user}/`);
+/** Whether a name is in the caller's own folder or in an inherited one, or is such a folder. */
+export function owns(
+  { name: user, inherited = [] }: Pick<Caller, "name" | "inherited">,
+  name: string,
+): boolean {
+  return user !== undefined && [`${user}/`, ...inherited].some((home) => name.startsWith(home));
+}
+
+/** Whether a caller has the last word on what colleagues do with a name: their links and trash. */
+export function controls(caller: Caller, name: string): boolean {
+  return caller.role === "admin" || owns(caller, name);
+}
+
+/** Whether a caller may list and revoke a link: their own, or any into a folder they control. */
+export function mayRevokeLink(
+  caller: Caller,
+  { folder, isOwn }: { readonly folder: string; readonly isOwn: boolean },
+): boolean {
+  // The address of a link has all permissions of its maker, and a restricted key has fewer.
+  return !caller.isLimited && (isOwn || controls(caller, folder));
 }
 
 /** A change of the right that a user or group has on a folder. */

@@ -236,6 +236,14 @@ export function verdictWords({ grade, undoneAt }: Pick<Hold, "grade" | "undoneAt
     : " A sample of the files showed nothing unusual.";
 }
 
+/** What people are told before they purge held files. */
+export function purgeHoldWords(files: number): string {
+  return `A hold protects ${
+    counted(files, "deleted file")
+  } here after a mass change. Only an admin can ` +
+    "purge them, and the change cannot be undone afterwards.";
+}
+
 /** The command that undoes a change and keeps everyone else's work, quoted for a shell. */
 export function undoCommand(
   hold: Pick<Hold, "folder" | "since" | "by"> & { readonly grade?: string | undefined },

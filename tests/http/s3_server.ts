@@ -11,6 +11,7 @@ import { createPool } from "../../server/engine/files/pool_service.ts";
 import { OwnRecords } from "../../server/engine/own/own_records.ts";
 import { createFixturePool } from "./fixture_pool.ts";
 import { createFixture, type Fixture, testAccounts } from "./app_fixture.ts";
+import { audit, type Deed } from "../../server/engine/people/audit.ts";
 import { releaseBucket } from "../../server/engine/folders/reused_names.ts";
 import type { Caller } from "../../shared/people/rights.ts";
 import { logInto } from "./test_logs.ts";
@@ -77,6 +78,7 @@ export async function withS3Server(use: (server: S3Server) => Promise<void>): Pr
     hosts,
     rootKey,
     poolKeys,
+    audit: (caller: Caller, deed: Deed) => audit({ ...services, caller }, deed),
     releaseBucket: (bucket: string, caller: Caller) =>
       releaseBucket({ ...services, caller }, bucket),
     hasMajority: () => true,

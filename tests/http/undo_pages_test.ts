@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { until } from "../e2e/until.ts";
 import { type Office, withOffice } from "./office.ts";
-import type { Ask } from "./team.ts";
+import { type Ask, asking } from "./team.ts";
 
 /** A time after all earlier changes, and before all later ones. */
 async function moment(): Promise<number> {
@@ -14,6 +14,11 @@ async function moment(): Promise<number> {
 
 function form(ask: Ask, path: string, fields: Record<string, string>): ReturnType<Ask> {
   return ask(`POST ${path}`, { body: new URLSearchParams(fields) });
+}
+
+/** This fixture runs no watch, but a request to accept a change first scans the folder. */
+async function look(admin: Ask, folder: string): Promise<void> {
+  assert.equal((await admin(`DELETE /api/holds?folder=${folder}&change=none`)).status, 404);
 }
 
 async function wipe({ bob, order }: Office): Promise<number> {
@@ -46,23 +51,79 @@ Deno.test("a member sees and restores the past of the folders that are theirs", 
     assert.deepEqual([by, size], ["anna", 5]);
   }));
 
-Deno.test("the pages tell of a mass change, and only an admin accepts it", () =>
+Deno.test("a harmless change gets a calm notice, and only an admin purges or accepts it", () =>
   withOffice(async (office) => {
     const { admin, anna, bob } = office;
     const before = await wipe(office);
     assert.match((await form(bob, "/ui/trash/empty", { prefix: "team/" })).text, /Kept 100 files/);
     const told = /100 files in team\/ were deleted since .* by bob/;
-    assert.match((await bob("GET /ui/files?prefix=team/")).text, told);
+    const files = (await bob("GET /ui/files?prefix=team/")).text;
+    assert.match(files, told);
+    assert.doesNotMatch(files, /notice is-risk|That was me/, "it is not his folder");
     assert.doesNotMatch((await anna("GET /ui/files")).text, told, "she has only a part of it");
     const times = await bob("GET /ui/part/times?prefix=team/");
     assert.ok(Number(/at=(\d+)"[^>]*>\s*Before/.exec(times.text)?.[1]) >= before, times.text);
     const plan = await admin("GET /ui/undo?folder=team/");
-    assert.match(plan.text, /Revoke a key of bob.*Restore 100 files.*Always accept mass changes/s);
+    assert.match(plan.text, /Always accept mass changes.*Restore 100 files.*Revoke this key/s);
+
+    assert.match((await admin("GET /ui/trash")).text, /A hold protects 100 deleted files/);
+    assert.equal((await admin("DELETE /api/trash?prefix=team/&limit=10")).json.files, 10);
+    const [entry] = (await admin("GET /api/audit")).json.items;
+    assert.match(`${entry.action} ${entry.detail}`, /^trash.purge 10 files.*10 despite a hold$/);
+
     assert.equal((await form(bob, "/ui/undo/accept", { folder: "team/" })).status, 403);
     await form(admin, "/ui/undo/accept", { folder: "team/", always: "1" });
     assert.deepEqual((await admin("GET /api/holds")).json.items, []);
     assert.equal((await admin("GET /api/buckets/team")).json.hold, false);
-    assert.equal((await bob("DELETE /api/trash?prefix=team/&limit=200")).json.files, 100);
+    assert.equal((await bob("DELETE /api/trash?prefix=team/&limit=200")).json.files, 90);
+  }));
+
+Deno.test("one page revokes the attacker's key, restores their changes and releases the hold", () =>
+  withOffice(async ({ admin, anna, bob, order }) => {
+    for (let at = 0; at < 100; at++) await order(`PUT /api/files/team/${at}.txt`, `text ${at}`);
+    await moment();
+    for (let at = 0; at < 100; at++) {
+      await bob(`PUT /api/files/team/${at}.txt`, { body: `\0\x01 ciphertext ${at}` });
+    }
+    await anna("PUT /api/files/team/offers/a.txt", { body: "her edit" });
+    await look(admin, "team");
+    const banner = (await admin("GET /ui/files")).text;
+    assert.match(banner, /notice is-risk.*by bob.*look encrypted.*Recover/s);
+    const [{ id: change, since }] = (await admin("GET /api/holds")).json.items;
+    const [place, path] = [{ folder: "team/", change }, `/ui/undo?folder=team/&change=${change}`];
+    assert.match(
+      (await admin(`GET ${path}`)).text,
+      /1\. Stop.*Revoke this key.*2\. Preview.*by anna.*will be kept.*3\. Restore.*4\. Release/s,
+    );
+    assert.equal((await form(admin, "/ui/undo/revoke", place)).status, 303);
+    assert.equal((await bob("GET /api/me")).status, 401);
+    assert.match((await admin(`GET ${path}`)).text, /no longer works/);
+    const begun = await form(admin, "/ui/undo", { ...place, at: String(since - 1), by: "bob" });
+    const page = async () => (await admin(`GET ${begun.headers.get("location")}`)).text;
+    await until("the restore", async () => /Restored 100 files.*was undone/s.test(await page()));
+    assert.equal((await admin("GET /api/files/team/7.txt")).text, "text 7");
+    assert.equal((await admin("GET /api/files/team/offers/a.txt")).text, "her edit");
+    await form(admin, "/ui/undo/accept", place);
+    assert.equal((await admin(`GET ${path}`)).status, 303);
+  }));
+
+Deno.test('"That was me" works with a browser login, and not with a key', () =>
+  withOffice(async ({ add, endpoint, stranger, admin }) => {
+    const login = { name: "dora", password: "correct horse battery" };
+    const key = await add(login.name, login);
+    for (let at = 0; at < 100; at++) await key(`PUT /api/files/dora/${at}`, { body: `${at}` });
+    for (let at = 0; at < 100; at++) await key(`DELETE /api/files/dora/${at}`);
+    await look(admin, "dora");
+    const cookie = (await form(stranger, "/login", login)).headers.getSetCookie()
+      .map((one) => one.split(";")[0]).join("; ");
+    const browser = asking(endpoint, { cookie, origin: endpoint });
+    assert.match((await browser("GET /ui/files?prefix=dora/")).text, /That was me/);
+    assert.doesNotMatch((await key("GET /ui/files?prefix=dora/")).text, /That was me/);
+    const place = { folder: "dora/", change: (await key("GET /api/holds")).json.items[0].id };
+    assert.equal((await form(key, "/ui/undo/accept", place)).status, 403);
+    assert.equal((await key("DELETE /api/holds?folder=dora")).status, 403);
+    assert.equal((await form(browser, "/ui/undo/accept", place)).status, 303);
+    assert.equal((await key("DELETE /api/trash?limit=200")).json.files, 100);
   }));
 
 function isOfTeam({ name }: { name: string }): boolean {

@@ -115,17 +115,16 @@ Deno.test({
       }
     });
 
-    await test.step("a full pool says why it refuses, and the trash cannot be emptied", async () => {
+    await test.step("a full pool says why it refuses, and the trash says what is held", async () => {
       let answer = { status: 200, text: "" };
       for (let left = 100; left > 0 && answer.status === 200; left--) {
         answer = await s3("PUT", names[0] ?? "", new Uint8Array(randomBytes(1_000_000)));
       }
       assert.equal(answer.status, 507);
       assert.match(answer.text, /held after a mass change/);
-      const emptied = await run("trash", "--empty", "--force", "docs");
-      assert.equal(emptied.code, 1);
+      const { items } = JSON.parse(await cli("trash", "--json", "docs"));
       // The 30 deleted files, and those of the 15 renamed ones that came after the hold began.
-      assert.match(emptied.text, /^deleted 0 files.*Cannot delete (3\d|4[0-5]) files: .* held/s);
+      assert.ok(items.length >= 30 && items.every(({ isHeld }: { isHeld: boolean }) => isHeld));
     });
 
     await test.step("the folder is listed and downloaded as it was", async () => {

@@ -21,9 +21,24 @@ const fields = [
 const { items, writtenAt } = versionsShape.entries;
 const version = v.object({ ...v.pick(items.item, fields).entries, cid: checkedCid });
 const pastShape = v.object({ cid: v.nullable(checkedCid), writtenAt, items: v.array(version) });
-const { name, deletedAt, deletedBy } = deletedListAnswer.entries.items.item.entries;
-const deletedShape = v.object({ name, deletedAt, deletedBy, ...version.entries });
-const trashChangeShape = fieldsOf(trashDoneAnswer, ["files", "bytes", "taken", "held", "next"]);
+const { name, deletedAt, deletedBy, isHeld, isForeign } =
+  deletedListAnswer.entries.items.item.entries;
+const deletedShape = v.object({
+  name,
+  deletedAt,
+  deletedBy,
+  isHeld,
+  isForeign,
+  ...version.entries,
+});
+const trashChangeShape = fieldsOf(trashDoneAnswer, [
+  "files",
+  "bytes",
+  "taken",
+  "held",
+  "foreign",
+  "next",
+]);
 
 /** A version that was replaced or deleted. Size in bytes, times in ms since the epoch. */
 export interface PastVersion {
@@ -54,6 +69,10 @@ export interface DeletedFile extends PastVersion {
   readonly name: string;
   readonly deletedAt: number;
   readonly deletedBy?: string | undefined;
+  /** True if a hold keeps it after a mass change. Only an admin can purge it then. */
+  readonly isHeld?: boolean | undefined;
+  /** True if the caller may not purge it. */
+  readonly isForeign?: boolean | undefined;
 }
 
 /** What became of deleted files. */
@@ -64,6 +83,8 @@ export interface TrashChange {
   readonly taken: readonly string[];
   /** Files that stay in the trash, because their folder is held after a mass change. */
   readonly held?: number | undefined;
+  /** Files that stay, because someone else deleted them in a shared folder. */
+  readonly foreign?: number | undefined;
 }
 
 /** @throws {SkyringError} bad_message */

@@ -49,7 +49,7 @@ export class Trash {
     return this.#changeAll("POST", folder, call);
   }
 
-  /** Gives up these files for good. */
+  /** Permanently deletes those of these files that the caller may purge. */
   empty(folder = "", call: TrashOptions = {}): Promise<TrashChange> {
     return this.#changeAll("DELETE", folder, call);
   }
@@ -68,10 +68,11 @@ export class Trash {
       if (cursor !== null) search.set("cursor", cursor);
       const path = `/api/trash?${search}`;
       const { value } = await this.#connection.askJson(method, path, call);
-      const { next, files, bytes, taken, held = 0 } = readTrashChange(value);
-      const allHeld = (all.held ?? 0) + held;
+      const { next, files, bytes, taken, held = 0, foreign = 0 } = readTrashChange(value);
+      const [allHeld, allForeign] = [(all.held ?? 0) + held, (all.foreign ?? 0) + foreign];
       all = {
         ...allHeld > 0 && { held: allHeld },
+        ...allForeign > 0 && { foreign: allForeign },
         files: all.files + files,
         bytes: all.bytes + bytes,
         taken: [...all.taken, ...taken.map((name) => names?.show(name) ?? name)],

@@ -40,10 +40,9 @@ export function linkMakerOf({ pool, caller }: Services, signal: AbortSignal): Li
   };
 }
 
-/** Whose links the caller sees. @throws {SkyringError} forbidden */
-export function ownerOf({ caller: { role, id, isLimited } }: Services): LinkOwner {
-  // The address of a link has all rights of its maker, and the key has fewer.
-  if (!isLimited) return { onlyOf: role === "admin" ? undefined : id };
+/** The caller as one who lists or revokes links. @throws {SkyringError} forbidden */
+export function ownerOf({ caller }: Services): LinkOwner {
+  if (!caller.isLimited) return { caller };
   throw new SkyringError("forbidden", "Cannot list or revoke links with a restricted key");
 }
 

@@ -11,6 +11,7 @@ import { SkyringError } from "../../../shared/base/errors.ts";
 import { allowed, checkOldName } from "../../../shared/base/name.ts";
 import { nullVersion } from "../../../shared/files/file_history.ts";
 import type { Pool, VersionInfo, VersionQuery } from "../../engine/files/pool.ts";
+import { audit } from "../../engine/people/audit.ts";
 import { callerOf, encodeCursor, pageOf, readJson } from "../http/requests.ts";
 import { jsonResponse } from "../http/responses.ts";
 import { staleHeader } from "./file_pull.ts";
@@ -20,7 +21,8 @@ import type { Services } from "../app/services.ts";
 const oneVersion = { name: text, id: text };
 
 /** Adds the routes. */
-export function routeKeptVersions(app: App, { pool }: Services): void {
+export function routeKeptVersions(app: App, services: Services): void {
+  const { pool } = services;
   route(app, "GET /api/versions", {
     summary: "The versions that buckets keep of one file, or of all files with a prefix",
     access: "member",
@@ -56,7 +58,9 @@ export function routeKeptVersions(app: App, { pool }: Services): void {
     statuses: [204],
     handle: async ({ req }) => {
       const order = orderOf(req.raw);
-      await pool.kept.remove(order.name, order);
+      const { file } = await pool.kept.remove(order.name, order);
+      const deed = { action: "version.delete", subject: order.name, detail: order.versionId };
+      if (file !== undefined) await audit(services, deed);
       return new Response(null, { status: 204 });
     },
   });

@@ -16,7 +16,9 @@ import { type App, pageQuery, route } from "../app/routes.ts";
 import type { Services } from "../app/services.ts";
 
 /** Adds the routes of the trash. @throws never */
-export function routeTrash(app: App, { pool }: Services): void {
+export function routeTrash(app: App, services: Services): void {
+  const { pool, caller } = services;
+  const undo = services.undoFor(caller);
   route(app, "GET /api/trash", {
     summary: "Deleted files",
     access: "member",
@@ -24,7 +26,7 @@ export function routeTrash(app: App, { pool }: Services): void {
     gives: deletedListAnswer,
     handle: async ({ req }) => {
       const { items, next } = await pool.deleted({ ...trashPage(req.raw), fresh: true });
-      return jsonResponse({ items, next: wireCursor(next) });
+      return jsonResponse({ items: items.map(undo.withPurgeState), next: wireCursor(next) });
     },
   });
   route(app, "POST /api/trash", {
@@ -32,14 +34,14 @@ export function routeTrash(app: App, { pool }: Services): void {
     access: "member",
     query: { prefix: text, ...pageQuery },
     gives: trashDoneAnswer,
-    handle: ({ req }) => changePage(pool, { kind: "restore", request: req.raw }),
+    handle: ({ req }) => changePage(services, { kind: "restore", request: req.raw }),
   });
   route(app, "DELETE /api/trash", {
     summary: "Deletes a page of the trash permanently",
     access: "member",
     query: { prefix: text, ...pageQuery },
     gives: trashDoneAnswer,
-    handle: ({ req }) => changePage(pool, { kind: "purge", request: req.raw }),
+    handle: ({ req }) => changePage(services, { kind: "purge", request: req.raw }),
   });
 }
 
@@ -60,10 +62,11 @@ function trashPage({ url }: Request) {
 }
 
 async function changePage(
-  pool: Pool,
+  services: Services,
   { kind, request }: { readonly kind: "restore" | "purge"; readonly request: Request },
 ) {
-  const done = await changeOnePage(pool, { ...trashPage(request), kind, signal: request.signal });
+  const page = { ...trashPage(request), kind, purger: services, signal: request.signal };
+  const done = await changeOnePage(services.pool, page);
   return jsonResponse({ ...done, next: wireCursor(done.next) });
 }
 

@@ -17,6 +17,7 @@ import {
   versionPlaceOf,
 } from "./object_versions.ts";
 import type { Operation } from "./operation.ts";
+import { counted } from "../../../shared/base/words.ts";
 import { documentIn } from "./request_body.ts";
 import { asS3Error, emptyAnswer, xmlAnswer } from "./s3_answers.ts";
 import { bareTag } from "./s3_conditions.ts";
@@ -42,6 +43,8 @@ interface Deletion {
 interface Deleted {
   readonly versionId?: string | undefined;
   readonly isMarker?: boolean;
+  /** True if a version with content was removed by its id. */
+  readonly isVersion?: boolean;
 }
 
 /** The operations that delete objects. */
@@ -76,6 +79,7 @@ async function deleteObject(request: S3Request, ports: S3Ports): Promise<Respons
   const deletion = { ...versionPlaceOf(request), tags, size, time };
   const deleted = await remove(request, { ports, deletion, caller: callerOf(request) });
   if (deleted === undefined && tags !== undefined) throw noKey(request);
+  await logVersions(request, ports, deleted?.isVersion ? [deletion.key] : []);
   const { versionId = deletion.versionId, isMarker = false } = deleted ?? {};
   return emptyAnswer(204, {
     ...(versionId && versionHeader({ versionId })),
@@ -92,7 +96,7 @@ async function deleteObjects(request: S3Request, ports: S3Ports): Promise<Respon
   }
   await requireBucket(request.bucket, ports);
   const isQuiet = textOf(root, "Quiet")?.toLowerCase() === "true";
-  const answers: string[] = [];
+  const [answers, removed] = [new Array<string>(), new Array<string>()];
   const keyOf = ({ children }: Element) => children.find(({ name }) => name === "Key")?.text ?? "";
   // Changes of one key would only compete with each other.
   const byKey = Map.groupBy(objects.entries(), ([, object]) => keyOf(object));
@@ -110,8 +114,9 @@ async function deleteObjects(request: S3Request, ports: S3Ports): Promise<Respon
           size,
           time,
         };
-        const { versionId, isMarker } =
+        const { versionId, isMarker, isVersion } =
           await remove(request, { ports, deletion, caller: { signal: request.signal } }) ?? {};
+        if (isVersion) removed.push(key);
         const marker = text("DeleteMarker", true) + text("DeleteMarkerVersionId", versionId);
         answers[index] = isQuiet ? "" : element("Deleted", head, isMarker ? marker : "");
       } catch (error) {
@@ -120,7 +125,19 @@ async function deleteObjects(request: S3Request, ports: S3Ports): Promise<Respon
       }
     }
   });
+  await logVersions(request, ports, removed);
   return xmlAnswer("DeleteResult", answers.join(""));
+}
+
+/** Access keys are left out, since backup programs delete versions all day. */
+async function logVersions(
+  { caller, bucket }: S3Request,
+  { audit }: S3Ports,
+  keys: readonly string[],
+): Promise<void> {
+  if (keys.length === 0 || caller.kind !== "user") return;
+  const detail = `${counted(keys.length, "version")}, the first of ${keys[0]}`;
+  await audit?.(caller, { action: "version.delete", subject: `${bucket}/`, detail });
 }
 
 /** @returns undefined if there was nothing to delete */
@@ -152,7 +169,7 @@ async function remove(
     bypassesGovernance: bypassesGovernance(request),
   });
   const done = await undefinedIf("not_found", removal);
-  return done && { versionId, isMarker: done.file === undefined };
+  return done && { versionId, isMarker: done.file === undefined, isVersion: !!done.file };
 }
 
 function fits(file: KnownFile, { tags = "*", size, time }: Deletion): boolean {

@@ -1,18 +1,27 @@
 // Restores or purges one page of the trash. `/api/trash` runs one page for each request, and a job
 // runs all of them.
 
+import { assert } from "../../../shared/base/assert.ts";
 import { hasCode, SkyringError } from "../../../shared/base/errors.ts";
 import { waitFor } from "../../../shared/peer/wait.ts";
 import { trashFilter, type TrashSelection } from "../../../shared/files/trash_level.ts";
+import { mayPurge } from "../../../shared/files/purge_rights.ts";
+import { allowedBelow } from "../../../shared/people/rights.ts";
 import { assertNoFailure, newTally } from "../../../shared/files/tally.ts";
 import type { DeletedFile, Pool, TrashCursor } from "../files/pool.ts";
 import { nameTaken } from "./file_transfer.ts";
+import { assertMay } from "../people/guarded_pool.ts";
+import { purgeFiles, type Purger } from "./purges.ts";
 import { changeEach, type Work } from "./work.ts";
 
 /** What to do with which page. */
 export interface TrashPageChange extends TrashSelection {
   readonly kind: "restore" | "purge";
   readonly prefix: string;
+  /** Needed for a purge. */
+  readonly purger?: Purger;
+  /** Whether held files are kept even if the purger is an admin. */
+  readonly obeysHolds?: boolean | undefined;
   readonly after?: TrashCursor | undefined;
   /** Gets the names that other files have now. Without it, they count as failures. */
   readonly onTaken?: (name: string) => void;
@@ -26,6 +35,8 @@ interface TrashPageResult {
   readonly taken: readonly string[];
   /** Files that were not purged, because a hold keeps them. */
   readonly held?: number;
+  /** Files that were not purged, because someone else deleted them. */
+  readonly foreign?: number;
   readonly next: TrashCursor | null;
 }
 
@@ -35,7 +46,7 @@ interface TrashPageResult {
  */
 export async function changeTrashPage(
   work: Pick<Work, "pool" | "tally" | "signal" | "pageSize" | "retry">,
-  { kind, prefix, after, onTaken, ...selection }: TrashPageChange,
+  { kind, prefix, purger, obeysHolds, after, onTaken, ...selection }: TrashPageChange,
 ): Promise<TrashCursor | null> {
   const { pool, tally, signal, pageSize: limit } = work;
   const { items, next } = await pool.deleted({ prefix, limit, after, fresh: true });
@@ -54,11 +65,20 @@ export async function changeTrashPage(
   };
   const due = items.filter(trashFilter(selection))
     .filter(({ deletedAt }) => deletedAt <= tally.begunAt);
+  if (kind === "purge") {
+    assert(purger !== undefined, "a purge has a caller");
+    const { caller } = purger;
+    // A caller who can delete nothing here gets a refusal instead of a count.
+    const canDelete = allowedBelow(caller, { action: "delete", prefix }).length > 0;
+    if (!canDelete && due[0] !== undefined) assertMay(caller, "delete", due[0].name);
+    const files = due.filter((file) => mayPurge(caller, file))
+      .map(({ name, size, deletedAt }) => ({ name, size, until: deletedAt }));
+    await purgeFiles(work, { purger, prefix, files, obeysHolds });
+    tally.foreign = (tally.foreign ?? 0) + due.length - files.length;
+    return next;
+  }
   await changeEach(work, due, async (file) => {
-    if (kind === "restore" && !await restore(file)) return;
-    if (kind === "purge" && await pool.giveUp(file.name, file.deletedAt) === "held") {
-      return void tally.held++;
-    }
+    if (!await restore(file)) return;
     tally.files++;
     tally.bytes += file.size;
   });
@@ -84,8 +104,8 @@ export async function changeOnePage(
     onTaken,
   });
   assertNoFailure(tally.failures);
-  const { files, bytes, held } = tally;
-  return { files, bytes, taken, ...held > 0 && { held }, next };
+  const { files, bytes, held, foreign = 0 } = tally;
+  return { files, bytes, taken, ...held > 0 && { held }, ...foreign > 0 && { foreign }, next };
 }
 
 /** The last deleted files below a prefix, about `limit` at most. @throws as Pool.deleted() */

@@ -4,7 +4,7 @@
 import { SkyringError } from "../../../shared/base/errors.ts";
 import type { Cid } from "../../../shared/base/ids.ts";
 import type { Value } from "../../../shared/consensus/value.ts";
-import { topFolderOf } from "../../../shared/files/quota.ts";
+import { owns } from "../../../shared/people/rights.ts";
 import {
   decodeEntry,
   encodeEntry,
@@ -59,7 +59,7 @@ export interface WriteForm extends Form {
   fieldsOf(stored: { readonly need: number; readonly size: number }): Chosen;
 }
 
-type Asked = Pick<NameOptions, "need" | "replicas" | "signal" | "isMember" | "by">;
+type Asked = Pick<NameOptions, "need" | "replicas" | "signal" | "isMember" | "by" | "inherited">;
 
 /**
  * Applies the rule to a write. `cid` is that of content which the pool has already.
@@ -92,9 +92,11 @@ export async function formFor(
 
 /** Outside of their own folder, a member cannot make a file that is there bear fewer losses. */
 function allowedForm(name: string, facts: WriteFacts & { readonly asked: Asked }): WantedForm {
-  const { asked: { isMember, by }, source, replaced } = facts;
+  const { asked: { isMember, by, inherited }, source, replaced } = facts;
   const wanted = formOfWrite(facts);
-  if (!isMember || topFolderOf(name) === by || (source ?? replaced) === undefined) return wanted;
+  if (!isMember || owns({ name: by, inherited }, name) || (source ?? replaced) === undefined) {
+    return wanted;
+  }
   if (wanted.replicas >= formOfWrite({ ...facts, asked: {} }).replicas) return wanted;
   const text =
     `Cannot reduce the copies of ${name}: only admins can do that outside of your own folder`;

@@ -21,7 +21,6 @@ import {
   expiringAfter,
   mergeVersions,
 } from "../../../shared/files/file_versions.ts";
-import { topFolderOf } from "../../../shared/files/quota.ts";
 import {
   hasAllOf,
   hasFileOf,
@@ -30,6 +29,7 @@ import {
   versionsThatLeft,
 } from "../../../shared/files/renames.ts";
 import { bucketOf } from "../../../shared/names/bucket_name.ts";
+import { owns } from "../../../shared/people/rights.ts";
 import { isPiledUp } from "../../../shared/undo/mass_change.ts";
 import type { Catalog } from "../names/catalog.ts";
 import { changeOf } from "../names/request_mark.ts";
@@ -145,7 +145,7 @@ function claimedName(
 async function renameCheck(
   ports: RemovalPorts,
   name: string,
-  { movedTo: to, isMarker, isOwn, isMember, by }: RemoveOptions & {
+  { movedTo: to, isMarker, isOwn, isMember, by, inherited }: RemoveOptions & {
     readonly movedTo: string | undefined;
   },
 ): Promise<(entry: FileEntry, time: ChangeTime) => Renamed | undefined> {
@@ -157,8 +157,8 @@ async function renameCheck(
       return isOwn && ports.isOwn || isMarker && isEmpty ? { skipsTrash: true } : undefined;
     };
   }
-  const [from, into] = [topFolderOf(name), topFolderOf(to)];
-  const isTakenHome = isMember === true && into === by && from !== by;
+  const mover = { name: by, inherited };
+  const isTakenHome = isMember === true && owns(mover, to) && !owns(mover, name);
   // At its new name, a held version could leave its folder, or be pushed out by further renames.
   const leavesHold = ports.holds.since(name) !== undefined;
   const leavesTrace = isTakenHome || leavesHold || await ports.losesReaders?.(name, to) === true;

@@ -108,10 +108,12 @@ export class Histories {
   /** Changes the record of a name. Every change keeps its timeline, and obeys a hold. */
   async change(
     name: string,
-    { edit, lock, cause, ...options }: Omit<ChangeOptions, "lock"> & {
+    { edit, lock, cause, overridesHold, ...options }: Omit<ChangeOptions, "lock"> & {
       /** Called after `edit`. `takesVersions`: they leave with a rename, and are not given up. */
       readonly cause?: () => Cause & { readonly takesVersions?: boolean | undefined };
       readonly edit: EntryEdit;
+      /** For an admin who explicitly purges versions. */
+      readonly overridesHold?: boolean | undefined;
       readonly lock?: Omit<LockRights, "open"> | undefined;
       readonly wasChecked?: boolean;
     },
@@ -122,7 +124,7 @@ export class Histories {
       if (isOwnName(name)) return after;
       const { takesVersions, ...why } = cause?.() ?? {};
       const time = { now: this.#ports.now(), heldSince: this.#ports.holds.since(name) };
-      const kept = takesVersions ? after : keepHeld(before, after, time);
+      const kept = takesVersions || overridesHold ? after : keepHeld(before, after, time);
       return withTimeline(before, kept, {
         ...time,
         cause: why,

@@ -3,6 +3,7 @@
 
 import { tombstoneAgeMs } from "../../../shared/base/limits.ts";
 import { isHeld } from "../../../shared/files/held_versions.ts";
+import { foreignVersions } from "../../../shared/files/purge_rights.ts";
 import { Histories, type HoldRules } from "./history_changes.ts";
 import { expireVersions, notFound } from "../../../shared/files/entry_changes.ts";
 import { decodeEntry, type FileEntry } from "../../../shared/files/file_entry.ts";
@@ -90,17 +91,21 @@ export function createPastFiles(
       return size;
     },
 
-    async giveUp(name, replacedUntil, keeps) {
+    async giveUp(name, replacedUntil, keeps = [], { onlyOf, overridesHold } = {}) {
       const heldSince = await ports.holds.check(name);
-      let isAnyHeld = false;
+      let result: "held" | "overridden" | "foreign" | undefined;
       const edit = (entry: FileEntry) => {
-        const due = entry.expiring.filter(({ replacedAt }) => replacedAt <= replacedUntil);
-        const free = due.filter((version) => !isHeld(version, heldSince));
-        isAnyHeld = free.length < due.length;
-        return free.length === 0 ? undefined : expireVersions(entry, replacedUntil, keeps);
+        const kept = [...keeps, ...onlyOf === undefined ? [] : foreignVersions(entry, onlyOf)];
+        const old = entry.expiring.filter(({ replacedAt }) => replacedAt <= replacedUntil);
+        const due = onlyOf === undefined ? old : old.filter(({ cid }) => !kept.includes(cid));
+        const held = due.filter((version) => isHeld(version, heldSince)).length;
+        if (held > 0) result = overridesHold ? "overridden" : "held";
+        else result = due.length === 0 && old.length > 0 ? "foreign" : undefined;
+        const isKept = held === due.length && !overridesHold;
+        return isKept ? undefined : expireVersions(entry, replacedUntil, kept);
       };
-      await ports.histories.change(name, { edit });
-      if (isAnyHeld) return "held";
+      await ports.histories.change(name, { edit, overridesHold });
+      return result;
     },
   };
 }

@@ -70,6 +70,8 @@ export interface ChangeCaller {
   readonly keyId?: string | undefined;
   /** True for an upload through a link. It has the rights of the link's maker, but not the name. */
   readonly isVisitor?: boolean | undefined;
+  /** The folders that this user has inherited. */
+  readonly inherited?: readonly string[] | undefined;
   /** True for a user who is no admin. */
   readonly isMember?: boolean | undefined;
   /** Of a caller who is no admin: it decides what they see of a renamed folder's past. */
@@ -322,13 +324,20 @@ export interface KeptVersions {
    */
   remove(
     name: string,
-    order: VersionOrder & {
+    order: VersionOrder & Pick<PurgeRights, "onlyOf"> & {
       readonly versionId: string;
       readonly allows?: (version: VersionInfo & { readonly isAlone: boolean }) => boolean;
     },
   ): Promise<VersionInfo>;
   /** Sets the fields of the lock that it has; a retention of `undefined` is removed. */
   setLock(name: string, order: VersionOrder & { readonly lock: VersionLock }): Promise<void>;
+}
+
+/** What a caller may purge (shared/files/purge_rights.ts). By default, all that is not held. */
+export interface PurgeRights {
+  /** Only what this user has deleted. */
+  readonly onlyOf?: string | undefined;
+  readonly overridesHold?: boolean | undefined;
 }
 
 /** All methods throw SkyringError. */
@@ -459,9 +468,15 @@ export interface Pool {
   followRenames(folder: string): Promise<void>;
   /**
    * Gives up versions of a name that were replaced or deleted up to a time in ms, but `keeps`.
-   * @returns "held" if a hold keeps some of them
+   * @returns "held" if a hold keeps some, "overridden" if it would have, and "foreign" if `onlyOf`
+   * allows none of them
    */
-  giveUp(name: string, replacedUntil: number, keeps?: readonly Cid[]): Promise<"held" | void>;
+  giveUp(
+    name: string,
+    replacedUntil: number,
+    keeps?: readonly Cid[],
+    rights?: PurgeRights,
+  ): Promise<"held" | "overridden" | "foreign" | void>;
   blocks(
     name: string,
     options: { readonly after: number; readonly limit: number },

@@ -1,9 +1,11 @@
 // Reads, changes and removes one version of a name by its id.
 
+import { SkyringError } from "../../../shared/base/errors.ts";
 import { noVersion, removeVersion, setLock } from "../../../shared/files/entry_changes.ts";
 import { historyOf } from "../../../shared/files/file_entry.ts";
 import { findVersion, idOf } from "../../../shared/files/file_history.ts";
 import type { Version } from "../../../shared/files/kept_list.ts";
+import { mayRemoveVersion } from "../../../shared/files/purge_rights.ts";
 import { changeOf } from "../names/request_mark.ts";
 import { conditionFailed, knownOf } from "./file_info.ts";
 import { type EntryEdit, Histories } from "./history_changes.ts";
@@ -22,15 +24,17 @@ export function createVersionChanges(
 ): Pick<KeptVersions, "remove" | "setLock"> {
   const { histories } = ports;
   return {
-    async remove(name, { versionId: id, allows, bypassesGovernance, ...caller }) {
+    async remove(name, { versionId: id, allows, bypassesGovernance, onlyOf, ...caller }) {
       const now = ports.now();
       let removed: VersionInfo | undefined;
+      let isForeign = false;
       const edit: EntryEdit = (entry, open) => {
         const found = findVersion(historyOf(entry), { id, open });
         if (found === undefined) return removed = undefined;
         removed = versionInfoOf(name, { version: found.version, isLatest: found.at === 0 });
         if (allows?.({ ...removed, isAlone: found.history.length === 1 }) === false) return;
-        return removeVersion(entry, { found, open, now });
+        isForeign = onlyOf !== undefined && !mayRemoveVersion(onlyOf, found);
+        return isForeign ? undefined : removeVersion(entry, { found, open, now, by: caller.by });
       };
       const cause = () => ({ by: caller.by, keyId: caller.keyId });
       const change = {
@@ -40,6 +44,12 @@ export function createVersionChanges(
         ...changeOf(caller, `remove ${id}`),
       };
       const written = await histories.change(name, change);
+      if (!written.ok && isForeign) {
+        const text =
+          `Cannot delete version ${id} of ${name}: only the folder's owner or an admin ` +
+          "can delete a version that someone else stored or deleted";
+        throw new SkyringError("forbidden", text, { data: { name } });
+      }
       if (!written.ok) throw removed ? conditionFailed(name, written.value) : noVersion(name, id);
       await histories.fold(name, { isLazy: true });
       // Another node may have made this change, for the same request.

@@ -29,6 +29,7 @@ import {
   type StoredUser,
   userRecords,
 } from "../people/account_records.ts";
+import { type Caller, owns } from "../../../shared/people/rights.ts";
 import { PolicyStore } from "../policies/policy_store.ts";
 import { type FolderPorts, keyPortsFor } from "./attachments.ts";
 
@@ -56,7 +57,7 @@ export async function copyAttachments(
       await editGrants(
         ports,
         item,
-        (grants) => withCopy(grants, { from: item.folder, to: folder }),
+        (grants) => withCopy(grants, { from: item.folder, to: folder }, ports.caller),
       );
     }
   }
@@ -124,14 +125,19 @@ export function auditWords(verb: string, items: readonly Attachment[]): string {
 }
 
 /** A holder who has a right on the new folder already keeps the stronger one. */
-function withCopy(grants: StoredUser["grants"], { from, to }: Pair): StoredUser["grants"] {
+function withCopy(
+  grants: StoredUser["grants"],
+  { from, to }: Pair,
+  caller: Caller,
+): StoredUser["grants"] {
   const [old, present] = [from, to].map((name) => grants.find(({ folder }) => folder === name));
   if (old === undefined || present?.access === "write") return [...grants];
   // A share that an admin moves out of its owner's folder becomes a right like any other. And a
   // share never raises or replaces a right that an admin gave.
   const isOfAdmin = present !== undefined && !present.isShared;
   if (old.isShared && isOfAdmin) return [...grants];
-  const isShared = topOf(from) === topOf(to) ? old.isShared : undefined;
+  const hasSameOwner = topOf(from) === topOf(to) || owns(caller, from) && owns(caller, to);
+  const isShared = hasSameOwner ? old.isShared : undefined;
   return [...grants.filter((grant) => grant !== present), { ...old, folder: to, isShared }];
 }
 

@@ -14,6 +14,7 @@ import { grantsOfKey, type KeyPorts, listKeys } from "../auth/access_keys.ts";
 import { requireWhole } from "../files/pool_reads.ts";
 import { expiryOfId } from "../links/link_grant.ts";
 import {
+  folderOfLink,
   type LinkEngine,
   type LinkRecord,
   linkRecords,
@@ -76,13 +77,14 @@ function* ofPeople(
   { folder: asked, now }: { readonly folder: string; readonly now: number },
 ): Generator<Attachment> {
   const { users, groups } = directory;
-  for (const { name, stored } of users.values()) {
+  for (const { name, stored, caller } of users.values()) {
     const user = { id: name, users: [name] };
     yield { ...user, kind: "own-folder", folder: `${name}/`, text: `home folder of ${name}` };
     for (const { folder, access, isShared } of stored.grants) {
       // The right on one's own folder is a part of it, and does not end by itself.
       if (folder === `${name}/`) continue;
-      const text = `user ${name} may ${access}`;
+      const isHeir = caller.inherited?.includes(folder) === true;
+      const text = `user ${name} may ${access}${isHeir ? " as its owner" : ""}`;
       yield { ...user, kind: "user-right", folder, access, isShared, text };
     }
     for (const key of stored.keys) {
@@ -145,7 +147,7 @@ function ofLink(
   link: LinkRecord & { readonly id: string; readonly madeAt: number },
   { directory, now }: { readonly directory: Directory; readonly now: number },
 ): Attachment[] {
-  const { id, kind, names: [first = "", ...others] } = link;
+  const { id, kind } = link;
   const maker = makerOfLink(link);
   const isMakerGone = maker !== undefined && callerOfMaker(directory, { maker, now }) === undefined;
   if (link.endedAt !== undefined || isMakerGone) return [];
@@ -156,7 +158,7 @@ function ofLink(
     const showsSince = kind === "upload" ? undefined : link.madeAt;
     return [{ ...common, kind: "link", folder: link.folder, text, showsSince }];
   }
-  const folder = others.length === 0 && first.endsWith("/") ? first : link.folder;
+  const folder = folderOfLink(link);
   const what = link.files === 1 ? link.name : `${link.files} files`;
   return [{
     ...common,

@@ -26,7 +26,8 @@ export type Operation = (MoveRequest | CopyRequest | DeleteRequest | TrashReques
 };
 
 /** What an operation has done. It may still be running. */
-export interface Outcome extends Pick<Tally, "files" | "bytes" | "failed" | "held">, Remarks {
+export interface Outcome
+  extends Pick<Tally, "files" | "bytes" | "failed" | "held" | "foreign">, Remarks {
   /** The first of the names that were left as they were. */
   readonly stayed: readonly Failure[];
   readonly isDone: boolean;
@@ -150,11 +151,11 @@ export class Operations {
   ): Promise<Outcome> {
     const progress = mark === "" ? undefined : JSON.parse(mark) as Progress & Summary;
     if (error !== undefined && progress?.isComplete !== true) throw error;
-    const { files, bytes, failed, held, failures } = progress?.tally ?? newTally(0);
+    const { files, bytes, failed, held, foreign = 0, failures } = progress?.tally ?? newTally(0);
     // The parameters of a large selection are only read at the end.
     const plan = JSON.parse(params["plan"] ?? '{"total":0}') as Plan;
     const job = { id, ...progress?.shown ?? { done: 0, total: plan.total } };
-    const outcome = { files, bytes, failed, held, stayed: failures, isDone: isEnded, job };
+    const outcome = { files, bytes, failed, held, foreign, stayed: failures, isDone: isEnded, job };
     const kind = kinds[params["kind"] as Operation["kind"]];
     if (!isEnded || kind?.remarks === undefined) return outcome;
     return { ...outcome, ...await kind.remarks(this.#ports.portsOf(caller), { plan, failed }) };

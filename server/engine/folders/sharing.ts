@@ -99,7 +99,10 @@ export async function changeRight(ports: FolderPorts, order: RightOrder): Promis
   };
   // This comes first, so that a refusal tells nothing about names.
   assertAllowed();
-  if (owns({ name: user }, folder) && (access !== "none" || folder === `${user}/`)) {
+  const { inherited = [] } = (await ports.accounts.directory()).users.get(user ?? "")?.caller ?? {};
+  const isAdminChange = caller.role === "admin" && inherited.includes(folder);
+  const isOwner = owns({ name: user, inherited: isAdminChange ? [] : inherited }, folder);
+  if (isOwner && (access !== "none" || folder === `${user}/`)) {
     throw refusal("bad_setting", `it belongs to ${user}`);
   }
   if (access !== "none") {

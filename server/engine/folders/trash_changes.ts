@@ -8,9 +8,10 @@ import {
   trashCursorText,
 } from "../bulk/trash_pages.ts";
 import type { Pass } from "../bulk/runner.ts";
-import { changeEach, entryOf, listPage, type NamePorts, type Work } from "../bulk/work.ts";
+import { purgeFiles } from "../bulk/purges.ts";
+import { entryOf, listPage, type NamePorts } from "../bulk/work.ts";
 import { scanCatalog } from "../names/catalog_scan.ts";
-import { type OperationKind, type Plan, shownNames } from "./operation_kind.ts";
+import { type FolderWork, type OperationKind, type Plan, shownNames } from "./operation_kind.ts";
 
 /** Which part of the trash to restore, or to delete permanently. */
 export interface TrashRequest extends TrashSelection {
@@ -55,21 +56,31 @@ function trashKind(verb: string): TrashKind {
     },
     passes: (work, plan) => [{
       page: async (after) =>
-        trashCursorText(await changeTrashPage(work, { ...plan, after: parseTrashCursor(after) })),
+        trashCursorText(
+          await changeTrashPage(work, {
+            ...plan,
+            purger: work.ports,
+            // The share dialog asks for this purge, and does not mention holds.
+            obeysHolds: plan.includesVersions,
+            after: parseTrashCursor(after),
+          }),
+        ),
     }, ...plan.includesVersions ? [purgeVersions(work, plan.prefix)] : []],
   };
 }
 
 /** Purges the versions of current files that were replaced before the job began. */
-function purgeVersions(work: Work, folder: string): Pass {
+function purgeVersions(work: FolderWork, folder: string): Pass {
   const { tally, names } = work;
   return {
     async page(after) {
       const { files, next } = await listPage(work, { folder, after });
-      const due = files.filter(({ name }) => entryOf(names, name).expiring.length > 0);
-      await changeEach(work, due, async ({ name }) => {
-        if (await work.pool.giveUp(name, tally.begunAt) === "held") tally.held++;
+      const due = files.flatMap(({ name }) => {
+        const { expiring } = entryOf(names, name);
+        const size = expiring.reduce((sum, version) => sum + version.size, 0);
+        return expiring.length === 0 ? [] : [{ name, size, until: tally.begunAt }];
       });
+      await purgeFiles(work, { purger: work.ports, prefix: folder, files: due, obeysHolds: true });
       return next;
     },
   };

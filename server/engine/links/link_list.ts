@@ -1,10 +1,12 @@
-// The links that work, and the order that ends one. An admin sees all, and a member only their own.
+// Lists and revokes links. mayRevokeLink() says who sees which.
 
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { asCid } from "../../../shared/base/ids.ts";
+import { type Caller, may, mayRevokeLink } from "../../../shared/people/rights.ts";
 import type { OwnPage } from "../own/own_records.ts";
 import { expiryOfId, isUnlisted, linkIdIn, linkPath } from "./link_grant.ts";
 import {
+  folderOfLink,
   type LinkPorts,
   type LinkRecord,
   linkRecords,
@@ -22,9 +24,9 @@ export interface ListedLink extends Omit<LinkRecord, "password"> {
   readonly hasPassword: boolean;
 }
 
-/** Whose links an order is about: those of a user, or all. */
+/** Who lists or revokes links. */
 export interface LinkOwner {
-  readonly onlyOf: string | undefined;
+  readonly caller: Caller;
 }
 
 /** The link of a record. */
@@ -39,7 +41,7 @@ export async function listedLink(
 /** A page of links; the first to expire comes first. @throws {SkyringError} as OwnRecords.list() */
 export async function listLinks(
   ports: LinkPorts,
-  { onlyOf, after, limit }: LinkOwner & {
+  { caller, after, limit }: LinkOwner & {
     readonly after: string | undefined;
     readonly limit: number;
   },
@@ -51,7 +53,7 @@ export async function listLinks(
     const page: OwnPage<LinkRecord> = await ports.own.list(linkRecords, asked);
     const listed = await Promise.all(page.items.map((record) => listedLink(ports, record)));
     const links = listed.filter((link) =>
-      link.endedAt === undefined && link.expiresAt > ports.now() && isOf(link, { onlyOf })
+      link.endedAt === undefined && link.expiresAt > ports.now() && isOf(link, { caller })
     );
     items.push(...await working(ports, links));
     [next, stale] = [page.next, stale || page.stale];
@@ -85,7 +87,12 @@ export async function endLink(
   const none = { subject: "", name: "", folder: "", names: [], files: 0, bytes: 0, createdAt: now };
   const record = (await ports.own.get(linkRecords, id))?.value ??
     (isUnlisted(id) ? { kind: "files" as const, ...none } : undefined);
-  if (record === undefined || !isOf(record, owner)) throw unknownLink();
+  if (record === undefined) throw unknownLink();
+  if (!isOf(record, owner)) {
+    const isShown = record.endedAt === undefined && may(owner.caller, "read", folderOfLink(record));
+    const text = "Cannot revoke that link: only its creator, the folder's owner or an admin can";
+    throw isShown ? new SkyringError("forbidden", text) : unknownLink();
+  }
   await ports.useFeature(linksFeature, signal);
   const edit = (last: LinkRecord = record) => ({ ...last, endedAt: now });
   const revoke = () => ports.own.change(linkRecords, { id, edit });
@@ -93,8 +100,12 @@ export async function endLink(
   await dropUnfinished(ports, { id, ...record });
 }
 
-function isOf({ maker }: Pick<LinkRecord, "maker">, { onlyOf }: LinkOwner): boolean {
-  return onlyOf === undefined || maker?.id === onlyOf;
+function isOf(
+  link: Pick<LinkRecord, "maker" | "kind" | "folder" | "names">,
+  { caller }: LinkOwner,
+): boolean {
+  const isOwn = link.maker !== undefined && link.maker.id === caller.id;
+  return mayRevokeLink(caller, { folder: folderOfLink(link), isOwn });
 }
 
 /** Leaves out the links of removed users and keys, and those whose only file is gone. */

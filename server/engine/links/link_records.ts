@@ -53,6 +53,13 @@ export function makerOfLink(
   return maker && { ...maker, key };
 }
 
+/** The folder that contains all that a link opens. */
+export function folderOfLink(
+  { kind, folder, names: [first = "", ...others] }: Pick<LinkRecord, "kind" | "folder" | "names">,
+): string {
+  return kind === "files" && others.length === 0 && first.endsWith("/") ? first : folder;
+}
+
 /** The records, by the ids of their links. */
 export const linkRecords = { folder: linkFolder, shape } as const;
 

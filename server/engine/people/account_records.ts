@@ -21,6 +21,8 @@ const grants = v.array(v.looseObject({
   access,
   /** The owner of the folder gave it, and no admin. An older node takes it for an admin's. */
   isShared: v.optional(v.boolean()),
+  /** Its holder has inherited the folder. A node of 0.5.0 takes it for a plain permission. */
+  isInherited: v.optional(v.boolean()),
 }));
 
 const key = v.looseObject({

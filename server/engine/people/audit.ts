@@ -1,5 +1,6 @@
 // The audit log: who changed users, rights, keys and nodes. Each entry is a record of the pool, so
-// every node has it and no route can change it. A pool that never had a user keeps none.
+// every node has it and no route can change it. A pool that never had a user logs only an admin's
+// purge of held files.
 
 import { randomBytes } from "node:crypto";
 import * as v from "valibot";
@@ -67,11 +68,12 @@ export function newAuditEntry(
 export async function storeAuditEntry(
   accounts: Accounts,
   { auditId, entry }: PreparedEntry,
+  { isAlwaysKept = false }: { readonly isAlwaysKept?: boolean } = {},
 ): Promise<void> {
   const { own, log } = accounts.options;
   const { action, subject, detail } = entry;
   try {
-    if (!await hasAuditLog(accounts)) return;
+    if (!isAlwaysKept && !await hasAuditLog(accounts)) return;
     log.info("audit", { by: entry.by, action, subject, detail });
     await own.change(auditRecords, { id: auditId, edit: () => entry });
   } catch (error) {

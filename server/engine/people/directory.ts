@@ -92,13 +92,19 @@ export async function readDirectory(own: OwnRecords): Promise<Directory> {
   }
   const sso = (await own.peek(ssoRecords, ssoId))?.value.sso ?? undefined;
   const records = await Array.fromAsync(own.all(userRecords));
+  const homes = records.flatMap(({ id, value }) => value.user === null ? [] : `${id}/`);
   const users = records.flatMap(({ id: name, value: { user: stored } }): KnownUser[] => {
     if (stored === null) return [];
     const { id, role, maySeed } = stored;
     const joined = [...groups.values()].filter((group) => stored.groups.includes(group.id));
     const grants = [stored, ...joined].flatMap((holder) => plainGrants(holder.grants));
     const rights = { role, grants, maySeed: maySeed || role === "admin", mayWrite: true };
-    return [{ name, stored, caller: { kind: "user", name, id, ...rights } }];
+    // The folder of a user has no other owner, even if its name once belonged to a removed one.
+    const inherited = stored.grants.filter(({ folder, isInherited }) =>
+      isInherited && !homes.some((home) => folder.startsWith(home))
+    ).map(({ folder }) => folder);
+    const heir = inherited.length > 0 && { inherited };
+    return [{ name, stored, caller: { kind: "user", name, id, ...rights, ...heir } }];
   });
   return {
     users: new Map(users.map((user) => [user.name, user])),

@@ -19,6 +19,7 @@ import {
 } from "../../../shared/people/rights.ts";
 import { visitorName } from "../../../shared/people/account_forms.ts";
 import { keyAuthor } from "../../../shared/undo/authors.ts";
+import { purgeLimitOf } from "../../../shared/files/purge_rights.ts";
 import { notFound } from "../../../shared/files/entry_changes.ts";
 import type {
   ChangeCaller,
@@ -108,6 +109,7 @@ function signed(pool: Pool, caller: Caller): Pool {
     keyId: options.isVisitor || caller.name === undefined ? undefined : caller.keyId,
     isMember: isMember(caller),
     mayRead,
+    inherited: caller.inherited,
   });
   return {
     ...pool,
@@ -239,7 +241,10 @@ function guardedChanges(
       const isUpload = options?.isDriveLock && may(caller, "create", name);
       return await pool.setHeaders(isUpload ? name : allowed("replace", name), edit, options);
     },
-    giveUp: async (name, until) => await pool.giveUp(allowed("delete", name), until),
+    async giveUp(name, until, keeps) {
+      const onlyOf = purgeLimitOf(caller, name);
+      return await pool.giveUp(allowed("delete", name), until, keeps, { onlyOf });
+    },
   };
 }
 
@@ -284,7 +289,7 @@ function guardedVersions(kept: KeptVersions, caller: Caller): Omit<KeptVersions,
   return {
     async remove(name, order) {
       check("delete", name, order);
-      return await kept.remove(name, order);
+      return await kept.remove(name, { ...order, onlyOf: purgeLimitOf(caller, name) });
     },
     async setLock(name, order) {
       // A backup with an append-only key must be able to extend its locks.

@@ -45,7 +45,8 @@ export function setSyncReport(
 /** The folders that others have shared with the caller. */
 export function sharedFolders(caller: Caller): string[] {
   const folders = caller.grants.map(({ folder }) => folder);
-  return [...new Set(folders)].filter((folder) => !owns(caller, folder));
+  // An inherited folder is not below "My files", so it is listed with these.
+  return [...new Set(folders)].filter((folder) => !owns({ name: caller.name }, folder));
 }
 
 /** The shared folders that the caller has not seen listed yet. */

@@ -89,7 +89,9 @@ export function withGrants(
   for (const { access, isShared, ...change } of changes) {
     const folder = folderOfRight(change.folder);
     if (access === "none") next.delete(folder);
-    else next.set(folder, { folder, access, ...isShared && { isShared } });
+    else if (access !== "write" || !next.get(folder)?.isInherited) {
+      next.set(folder, { folder, access, ...isShared && { isShared } });
+    }
   }
   if (next.size > grantsMax && next.size > grants.length) {
     throw new SkyringError(

@@ -205,7 +205,8 @@ export async function removeAccount(
   const interrupted = user === undefined ? await findCommand(ports, key) : undefined;
   if (user === undefined && interrupted?.entry.detail !== detail) throw noUser(name);
   if (heir !== undefined) {
-    await changeUser(ports, { name: heir, grants: [{ folder: name, access: "write" }] });
+    const inherited = user?.grants.filter(({ isInherited }) => isInherited) ?? [];
+    await bequeath(ports, { heir, folders: [`${name}/`, ...inherited.map((one) => one.folder)] });
   }
   const pending = interrupted ?? await beginCommand(ports, {
     key,
@@ -225,6 +226,23 @@ export async function removeAccount(
   await own.remove(activityRecords, userId);
   if (folder === "trash") await keepClaimed(ports, { pending, step: trashFolder() });
   await finishCommand(ports, pending);
+}
+
+/** Makes a user the owner of folders. That takes effect once their previous owner is removed. */
+async function bequeath(
+  ports: PeoplePorts,
+  { heir: name, folders }: { readonly heir: string; readonly folders: readonly string[] },
+): Promise<void> {
+  await changeUser(ports, { name, grants: folders.map((folder) => ({ folder, access: "write" })) });
+  await editUser(ports.own, {
+    name,
+    edit: (user) => ({
+      ...user,
+      grants: user.grants.map((one) =>
+        folders.includes(one.folder) ? { ...one, isInherited: true } : one
+      ),
+    }),
+  });
 }
 
 /** The fields of a user that a role replaces. */

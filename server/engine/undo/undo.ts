@@ -7,13 +7,15 @@ import type { RestoreList, UndoPlan } from "../../../shared/api/undo_answers.ts"
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { tombstoneAgeMs } from "../../../shared/base/limits.ts";
 import { allowed, checkOldName } from "../../../shared/base/name.ts";
+import { isHeld } from "../../../shared/files/held_versions.ts";
+import { mayPurge, type PurgeState } from "../../../shared/files/purge_rights.ts";
 import { topFolderOf } from "../../../shared/files/quota.ts";
 import { isOwnName, ownNameRefused } from "../../../shared/names/own_names.ts";
 import { allowedBelow, type Caller, may } from "../../../shared/people/rights.ts";
 import { type Hold, utcText, whyNotAccept } from "../../../shared/undo/hold.ts";
 import { changeSettings } from "../buckets/settings.ts";
 import type { BulkJobs } from "../bulk/bulk_jobs.ts";
-import type { FileInfo, OpenFile } from "../files/pool.ts";
+import type { DeletedFile, FileInfo, OpenFile } from "../files/pool.ts";
 import type { FolderPorts } from "../folders/attachments.ts";
 import { someObstacles } from "../folders/folder_renames.ts";
 import { assertMay, authorOf, forAdmins } from "../people/guarded_pool.ts";
@@ -71,6 +73,8 @@ export interface Undo {
   holds(): readonly Hold[];
   /** Accepts changes in a top folder, which releases their versions. @returns those changes */
   accept(folder: string, options: AcceptOptions): Promise<readonly Hold[]>;
+  /** Adds what stands in the way of purging a deleted file. */
+  withPurgeState(file: DeletedFile): DeletedFile & PurgeState;
   at(time: number): PastPool;
   /** When much changed in a folder, and from when on the pool keeps versions. */
   marks(
@@ -112,6 +116,11 @@ export function createUndo(options: UndoOptions): UndoFor {
   return (caller, onOpen) => ({
     holds: () => holds.all().filter(({ folder }) => may(caller, "list", folder)),
     accept: (folder, which) => accept(options, caller, { folder, ...which }),
+    withPurgeState: (file) => ({
+      ...file,
+      ...isHeld({ replacedAt: file.deletedAt }, holds.since(file.name)) && { isHeld: true },
+      ...!mayPurge(caller, file) && { isForeign: true },
+    }),
     at: (at) => pastPool(options, caller, { at, onOpen }),
 
     async marks(folder, signal) {

@@ -203,11 +203,12 @@ function byAttachments(model: Model, { from, to, who, way }: Pair & Actor): Outc
 /** A drive cannot ask, so its delete ends the rights, keys and links that the caller may end. */
 function endByDrive(model: Model, { folder, who }: { folder: string; who: Credential }): void {
   // A key for one folder learns nothing of its user's other keys, and so ends none.
-  const mayEnd = ({ user }: Credential) =>
-    isAdmin(model, who) || user === who.user && who.folder === undefined;
+  const isOwner = topOf(folder) === `${who.user}/` && who.folder === undefined;
+  const mayEnd = ({ user, kind }: Credential) =>
+    isAdmin(model, who) || user === who.user && who.folder === undefined ||
+    kind === "link" && isOwner;
   const meant = credentialsOn(model, folder).filter((one) => one.kind !== "access" && mayEnd(one));
   endCredentials(model, (one) => meant.includes(one));
-  const isOwner = topOf(folder) === `${who.user}/` && who.folder === undefined;
   for (const [name, holder] of [...model.users, ...model.groups]) {
     const ended = isAdmin(model, who) ? [...holder.grants.keys()] : isOwner ? sharesOf(holder) : [];
     for (const given of ended) {

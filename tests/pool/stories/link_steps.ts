@@ -71,8 +71,10 @@ const end: Step = {
     const links = model.credentials.filter((one) => one.kind === "link" && isLive(model, one));
     const link = dice.pick("link", links, { key: ({ title }) => title });
     if (link === undefined) return;
+    const isMaker = (who: Credential) => who.user !== undefined && who.user === link.user;
+    const isOwner = (who: Credential) => link.folder?.startsWith(`${who.user}/`) === true;
     const isAllowed = (who: Credential) =>
-      isAdmin(model, who) || isLive(model, who) && who.user !== undefined && who.user === link.user;
+      isAdmin(model, who) || isLive(model, who) && (isMaker(who) || isOwner(who));
     const actor = pickActor(model, dice, { ways: ["api", "dashboard", "cli"], isAllowed });
     if (actor === undefined) return;
     const { who, way } = actor;
@@ -81,7 +83,11 @@ const end: Step = {
       ...actor,
       says: `ends ${link.title}`,
       names: [link.folder ?? link.file?.name ?? ""],
-      outcome: allOf(isAllowed(who), isSure || "either"),
+      // The model does not follow the folder of a link to a file, which decides its owner.
+      outcome: allOf(
+        isAllowed(who) || link.file !== undefined && who.user !== undefined && "either",
+        isSure || "either",
+      ),
       perform(visitor) {
         const path = visitor.stage.value(link.id);
         if (way === "cli") return visitor.cli("links", "end", visitor.url + path);

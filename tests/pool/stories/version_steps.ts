@@ -1,6 +1,6 @@
 // Steps with the past of files: the trash, earlier versions, and those that a bucket keeps.
 
-import { type Content, type Credential, type Entry, may, type Model } from "./model.ts";
+import { type Content, type Credential, type Entry, isAdmin, may, type Model } from "./model.ts";
 import { readableContents } from "./model.ts";
 import { contentsOf, entryOf, expire, putFile } from "./model_files.ts";
 import { isAllOrNothing } from "./folder_steps.ts";
@@ -138,7 +138,13 @@ const deleteVersion: Step = {
       ...actor,
       says: `deletes the version of ${name} that has ${content.id}`,
       names: [name],
-      outcome: allOf(isAllowed(actor.who), lockedUntil <= model.now),
+      outcome: allOf(
+        isAllowed(actor.who),
+        lockedUntil <= model.now,
+        // Others may delete only a version that they stored or deleted, which the model omits.
+        isAdmin(model, actor.who) || name.startsWith(`${actor.who.user}/`) ||
+          actor.who.user === undefined || "either",
+      ),
       async perform(visitor) {
         const id = await keptId(visitor, { name, content });
         if (actor.way === "cli") return await visitor.cli("versions", name, "--id", id, "--delete");

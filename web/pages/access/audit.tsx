@@ -36,6 +36,8 @@ const deeds: Readonly<Record<string, string>> = {
   "link.create": "created a link to",
   "link.end": "revoked a link to",
   "hold.accept": "accepted the mass change in",
+  "trash.purge": "permanently deleted files in",
+  "version.delete": "deleted versions in",
   "voters.set": "set the number of voters",
   "policy.set": "set the storage policy",
   "policy.unset": "unset the storage policy",
@@ -52,7 +54,7 @@ export function AuditPage({ view: { items, next }, frame }: PageProps<AuditView>
     <Page view={frame} title="Audit log" page="audit">
       <Head
         title={items.length === 0 ? "The audit log is empty." : "Who changed what."}
-        says="Changes to users, permissions, keys and nodes since the first user was created. Entries are kept for two years."
+        says="Changes to users, permissions, keys and nodes, and purges, since the first user was created. Entries are kept for two years."
       >
         {items.length > 0 && <a class="btn" href="/ui/audit/export" download>Export as CSV</a>}
       </Head>

@@ -78,7 +78,7 @@ export function LinksPage({ view, frame }: PageProps<LinksView & FormOutcome>) {
         </section>
       )}
       {isAsked && <NewLink view={view} />}
-      {items.length > 0 && <LinkTable view={view} />}
+      {items.length > 0 && <LinkTable view={view} user={frame.user?.name} />}
       {next !== null && (
         <div class="tools block-s">
           <a class="btn" href={`/ui/links?${new URLSearchParams({ cursor: next })}`}>Next</a>
@@ -104,13 +104,20 @@ function givesOf({ kind, files, bytes, bytesMax = 0, hasPassword, crowd }: LinkR
   return gives + (hasPassword ? ", with password" : "") + (crowd ? ", crowd" : "");
 }
 
-function LinkTable({ view: { items, now, seesAll } }: { readonly view: LinksView }) {
+function LinkTable(
+  { view, user }: { readonly view: LinksView; readonly user: string | undefined },
+) {
+  const { items, now } = view;
+  const showsMakers = view.seesAll || items.some(({ maker }) => maker?.name !== user);
   return (
     <div class="block-s">
       <Table
         label="Links"
         look="table-stack table-pairs"
-        columns={["Link", "Content", ...seesAll ? ["Created by"] : [], "Expires", ["End", "sr"]]}
+        columns={["Link", "Content", ...showsMakers ? ["Created by"] : [], "Expires", [
+          "End",
+          "sr",
+        ]]}
       >
         {items.toSorted((one, other) => other.createdAt - one.createdAt).map((link) => (
           <tr>
@@ -118,7 +125,7 @@ function LinkTable({ view: { items, now, seesAll } }: { readonly view: LinksView
               <a href={`/ui/links?id=${link.id}`} title={titleOf(link)}>{titleOf(link)}</a>
             </td>
             <td>{givesOf(link)}</td>
-            {seesAll && (
+            {showsMakers && (
               <td>
                 <span class="only-s">created by</span>
                 {link.maker?.name ?? "admin token"}

@@ -6,7 +6,7 @@ import type { RowShares } from "../../../shared/folders/row_shares.ts";
 import type { FolderRow, LevelOrder } from "../../../shared/names/folder_level.ts";
 import type { FileRow, ListView } from "../base/pool_view.ts";
 import type { People } from "../base/words.ts";
-import type { Hold } from "../../../shared/undo/hold.ts";
+import type { ShownHold } from "./times.tsx";
 
 /** Rows on one page of a level. */
 export const pageRows = 100;
@@ -49,7 +49,7 @@ export interface FilesView extends ListView<FileRow> {
   /** The visitor, if they are a user. */
   readonly user: string | undefined;
   /** The mass changes that concern this folder. */
-  readonly holds: readonly Hold[];
+  readonly holds: readonly ShownHold[];
   /** The unfinished jobs that the visitor has started. */
   readonly jobs: readonly JobSnapshot[];
   /** The number of nodes, and the free bytes for new files, after copies. */

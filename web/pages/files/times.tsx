@@ -1,5 +1,6 @@
 // The control for the time of a folder, with marks for large changes, and the notice of a hold.
 
+import type { Child } from "hono/jsx";
 import {
   changeWords,
   type Hold,
@@ -21,6 +22,13 @@ export interface TimesView {
   readonly from: number;
   /** The oldest first. */
   readonly marks: readonly (MassChange & { readonly isRoutine: boolean })[];
+}
+
+/** A held change as one visitor sees it. */
+export interface ShownHold extends Hold {
+  readonly mayAccept: boolean;
+  /** Whether the visitor made it. */
+  readonly isOwn: boolean;
 }
 
 const [minuteMs, hourMs, dayMs] = [60_000, 3_600_000, 86_400_000];
@@ -144,23 +152,64 @@ function markWords(mark: TimesView["marks"][number], prefix: string): string {
     : changeWords(mark, prefix) + by;
 }
 
-/** A mass change, with the ways to look at it, to undo it and to accept it. */
-export function HoldNotice({ hold }: { readonly hold: Hold }) {
-  const { folder, since, undoneAt } = hold;
-  const isUrgent = undoneAt === null && isAlarm(hold);
+/** The address of the page of a mass change. */
+export function recoveryHref(
+  { folder, id }: { readonly folder: string; readonly id?: string | undefined },
+): string {
+  return `/ui/undo?${new URLSearchParams({ folder, ...id && { change: id } })}`;
+}
+
+/** A mass change on the Files page: a red banner for an alarm, and otherwise a calm notice. */
+export function HoldNotice(
+  { hold }: { readonly hold: ShownHold },
+) {
+  const isUrgent = hold.undoneAt === null && isAlarm(hold);
+  const details = <a class="btn" href={recoveryHref(hold)}>Review…</a>;
   return (
     <Notice sign={isUrgent ? "dead" : "seeding"} tone={isUrgent ? "risk" : "held"}>
-      <p data-hold={folder}>
-        <b>{holdWords(hold)}.</b>
+      <p data-hold={hold.folder}>
+        {isUrgent ? <b>{holdWords(hold)}.</b> : `${holdWords(hold)}.`}
         {verdictWords(hold)}
-        {undoneAt === null && " The earlier versions are protected by a hold."}
+        {hold.undoneAt === null && " The earlier versions are protected by a hold."}
       </p>
-      <div class="acts">
-        <a class="btn" href={pastHref(folder, since - 1)}>Look</a>
-        <a class="btn btn-main" href={undoHref(folder, since - 1)}>
-          {undoneAt === null ? "Undo or accept…" : "Release the hold…"}
-        </a>
-      </div>
+      {!isUrgent && hold.mayAccept
+        ? <AcceptForm hold={hold} beside={details} />
+        : (
+          <div class="acts">
+            {isUrgent ? <a class="btn btn-main" href={recoveryHref(hold)}>Recover…</a> : details}
+          </div>
+        )}
     </Notice>
+  );
+}
+
+/** The button that releases the hold of one change. */
+export function AcceptForm(
+  { hold, children, beside }: {
+    readonly hold: ShownHold;
+    readonly children?: Child;
+    readonly beside?: Child;
+  },
+) {
+  const deed = hold.isOwn ? "That was me" : "Accept the change";
+  return (
+    <form class="acts" method="post" action="/ui/undo/accept">
+      <ChangeFields hold={hold} />
+      <button type="submit" class="btn">
+        {hold.undoneAt === null ? deed : "Release the hold"}
+      </button>
+      {beside}
+      {children}
+    </form>
+  );
+}
+
+/** The hidden fields by which a form names a change. */
+export function ChangeFields({ hold: { folder, id } }: { readonly hold: Hold }) {
+  return (
+    <>
+      <input type="hidden" name="folder" value={folder} />
+      <input type="hidden" name="change" value={id} />
+    </>
   );
 }

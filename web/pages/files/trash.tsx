@@ -2,6 +2,8 @@
 
 import { formatSize } from "../../../shared/base/units.ts";
 import type { TrashRow } from "../../../shared/files/trash_level.ts";
+import { foreignWords } from "../../../shared/files/purge_rights.ts";
+import { purgeHoldWords } from "../../../shared/undo/hold.ts";
 import { Head, Page, type PageProps } from "../base/frame.tsx";
 import { Notice, When } from "../base/picture.tsx";
 import type { DeletedRow } from "../base/pool_view.ts";
@@ -22,6 +24,9 @@ export interface TrashView extends Pick<FilesView, "now" | "query" | "from" | "h
   readonly scanned: number | null;
   /** All deleted files with this prefix; bytes of their contents. */
   readonly total: { readonly files: number; readonly bytes: number };
+  /** Of the files that were read: those that the visitor may not purge, and other held ones. */
+  readonly foreign: TrashView["total"];
+  readonly held: number;
   /** What the last form did. */
   readonly told: string | null;
 }
@@ -33,7 +38,7 @@ export function trashHref(place: Partial<Record<"prefix" | "q" | "from", string>
 
 /** The whole page. */
 export function TrashPage({ view, frame }: PageProps<TrashView>) {
-  const { prefix, query, total, home } = view;
+  const { prefix, query, total, home, foreign } = view;
   const folders = [...prefix.matchAll(/\//g)].map(({ index }) => prefix.slice(0, index + 1));
   const isEmpty = total.files + view.rowCount === 0;
   return (
@@ -65,9 +70,9 @@ export function TrashPage({ view, frame }: PageProps<TrashView>) {
         <Sheet
           id="empty"
           action="/ui/trash/empty"
-          title={`Delete ${counted(total.files, "file")} permanently?`}
-          says={`This frees up to ${formatSize(total.bytes)}. ` +
-            "Nobody can restore these files afterwards."}
+          title={`Delete ${counted(total.files - foreign.files, "file")} permanently?`}
+          says={`This frees up to ${formatSize(total.bytes - foreign.bytes)}. ` +
+            `Nobody can restore these files afterwards.${purgeNotes(view)}`}
           given={{ prefix }}
           deed="Delete permanently"
           risky
@@ -75,6 +80,11 @@ export function TrashPage({ view, frame }: PageProps<TrashView>) {
       )}
     </Page>
   );
+}
+
+function purgeNotes({ held, foreign: { files } }: TrashView): string {
+  return (held > 0 ? ` ${purgeHoldWords(held)}` : "") +
+    (files > 0 ? ` ${counted(files, "other file")} will be kept: ${foreignWords}.` : "");
 }
 
 function Contents({ view }: { readonly view: TrashView }) {
@@ -144,7 +154,8 @@ function Contents({ view }: { readonly view: TrashView }) {
 }
 
 /** The boxes of the rows belong to this form, as in the list of files. */
-function Selection({ view: { prefix, query } }: { readonly view: TrashView }) {
+function Selection({ view: { prefix, query, held } }: { readonly view: TrashView }) {
+  const warning = `Nobody can restore them afterwards.${held ? ` ${purgeHoldWords(held)}` : ""}`;
   return (
     <>
       <div class="list-tools needs-script">
@@ -159,7 +170,7 @@ function Selection({ view: { prefix, query } }: { readonly view: TrashView }) {
         <input type="hidden" name="selected" value="1" />
         <span class="soft" data-picked aria-live="polite">What is selected:</span>
         <button type="submit" class="btn btn-main">Restore</button>
-        <Confirm label="Delete permanently…" warning="Nobody can restore them afterwards.">
+        <Confirm label="Delete permanently…" warning={warning}>
           <button type="submit" class="btn btn-risk" formaction="/ui/trash/empty">
             Delete the selection
           </button>

@@ -1,10 +1,9 @@
-// The plan to restore a folder as it was, with the steps around it: stop the cause, restore, and
-// end the hold. And the page that follows the job.
+// The plan to restore a folder as it was, and the page that follows the job.
 
+import type { Child } from "hono/jsx";
 import { jobEnded, type JobSnapshot } from "../../../shared/admin/job.ts";
 import type { UndoPlan } from "../../../shared/api/undo_answers.ts";
 import { formatSize } from "../../../shared/base/units.ts";
-import { type Hold, holdWords } from "../../../shared/undo/hold.ts";
 import { authorWords, changedLaterWords } from "../../../shared/words/restore_words.ts";
 import { Head, Live, Page, pageOfName, type PageProps } from "../base/frame.tsx";
 import { Notice, Section } from "../base/picture.tsx";
@@ -12,21 +11,10 @@ import { capital, counted, exactTime, whole } from "../base/words.ts";
 import { filesHref, Folders } from "./file_list.tsx";
 import { pastHref, undoHref } from "./times.tsx";
 
-/** Who made a mass change, as far as the visitor can stop them. */
-export type Cause =
-  | { readonly kind: "key"; readonly id: string; readonly isRevoked: boolean }
-  /** The page that has the user's keys. */
-  | { readonly kind: "user"; readonly name: string; readonly href: string }
-  | { readonly kind: "other" };
-
 /** What the page of a plan shows. */
 export interface UndoView {
   readonly plan: UndoPlan;
-  /** The hold on the folder's top folder. */
-  readonly hold: Hold | null;
-  readonly cause: Cause;
   readonly mayRestore: boolean;
-  readonly mayAccept: boolean;
 }
 
 /** What the page of a job shows. */
@@ -37,7 +25,7 @@ export interface UndoJobView {
 
 /** The page of a plan. */
 export function UndoPage({ view, frame }: PageProps<UndoView>) {
-  const { plan, hold } = view;
+  const { plan, mayRestore } = view;
   const { folder, at } = plan;
   return (
     <Page view={frame} title="Restore a folder" page={pageOfName(folder, frame)} look="undo">
@@ -46,62 +34,40 @@ export function UndoPage({ view, frame }: PageProps<UndoView>) {
         title={plan.by === undefined
           ? `Restore ${folder} as of ${exactTime(at)}.`
           : `Undo the changes of ${plan.by} in ${folder} since ${exactTime(at)}.`}
-        says={hold === null
-          ? undefined
-          : `${holdWords(hold)}.${hold.undoneAt === null ? "" : " That was undone."}`}
       >
         <a class="btn" href={pastHref(folder, at)}>Browse the files at that time</a>
       </Head>
-      {hold?.undoneAt === null && <StopCause view={view} />}
       <Authors plan={plan} />
-      <Restore view={view} />
-      {hold !== null && <Accept hold={hold} mayAccept={view.mayAccept} />}
+      <Section id="plan" title="What a restore does">
+        <PlanGroups plan={plan} />
+        <RestoreForm plan={plan} mayRestore={mayRestore} trashesNewer={plan.by !== undefined} />
+      </Section>
     </Page>
   );
 }
 
-function StopCause({ view: { cause, plan } }: { readonly view: UndoView }) {
-  return (
-    <Section id="cause" title="First stop the cause">
-      <p>
-        If the program is still running, here or on a synced computer, it will change the files
-        again.{" "}
-        {cause.kind === "other" && "Stop it, and ask an admin to change the key or token it uses."}
-        {cause.kind === "key" && cause.isRevoked && <b>That key no longer works.</b>}
-      </p>
-      {cause.kind === "user" && (
-        <div class="acts">
-          <a class="btn" href={cause.href}>Revoke a key of {cause.name}…</a>
-        </div>
-      )}
-      {cause.kind === "key" && !cause.isRevoked && (
-        <form class="acts" method="post" action="/ui/undo/revoke">
-          <input type="hidden" name="id" value={cause.id} />
-          <Place plan={plan} />
-          <button type="submit" class="btn btn-risk">Revoke this key</button>
-        </form>
-      )}
-    </Section>
-  );
-}
-
-function Place({ plan: { folder, at } }: { readonly plan: UndoPlan }) {
-  return (
-    <>
-      <input type="hidden" name="folder" value={folder} />
-      <input type="hidden" name="at" value={String(at)} />
-    </>
-  );
-}
-
 function Authors({ plan }: { readonly plan: UndoPlan }) {
-  const { folder, at, by, authors = [], changedLater } = plan;
+  const { folder, at, by, authors = [] } = plan;
   if (authors.length === 0 && by === undefined) return null;
   const href = (author: string) => `${undoHref(folder, at)}&by=${encodeURIComponent(author)}`;
   const choices = authors.flatMap((one) => one.keyIds.length > 1 ? [one.by, ...one.keyIds] : one.by)
     .filter((one, _, all) => one !== by && (all.length > 1 || by !== undefined));
   return (
     <Section id="authors" title="Who changed what">
+      <AuthorGroups plan={plan} />
+      <div class="acts">
+        {choices.map((one) => <a class="btn" href={href(one)}>Undo only {one}</a>)}
+        {by !== undefined && <a class="btn" href={undoHref(folder, at)}>Undo everyone</a>}
+      </div>
+    </Section>
+  );
+}
+
+/** Whose changes a plan undoes, and whose it keeps. */
+export function AuthorGroups({ plan }: { readonly plan: UndoPlan }) {
+  const { by, authors = [], changedLater } = plan;
+  return (
+    <>
       {plan.isAuthorFound === false && <p>{by} has changed nothing here since that time.</p>}
       {authors.map((author) => (
         <>
@@ -112,25 +78,21 @@ function Authors({ plan }: { readonly plan: UndoPlan }) {
       {changedLater && (
         <Group files={changedLater} says={changedLaterWords(plan, changedLater.after)} />
       )}
-      <div class="acts">
-        {choices.map((one) => <a class="btn" href={href(one)}>Undo only {one}</a>)}
-        {by !== undefined && <a class="btn" href={undoHref(folder, at)}>Undo everyone</a>}
-      </div>
-    </Section>
+    </>
   );
 }
 
-function Restore({ view: { plan, mayRestore } }: { readonly view: UndoView }) {
+/** What a plan does with the files. */
+export function PlanGroups({ plan }: { readonly plan: UndoPlan }) {
   const { replaced, deleted, renamed, newer, unknown } = plan;
   const back = replaced.files + deleted.files + renamed.files;
-  const hasWork = back + plan.newNames + newer.files > 0;
   return (
-    <Section id="plan" title="What a restore does">
+    <>
       {back === 0 && <p>No file has to be restored.</p>}
       <Group files={replaced} says="overwritten since then; will be restored" />
       <Group files={deleted} says="deleted since then; will be restored" />
       <Group files={renamed} says="renamed since then; will be restored under the old name" />
-      <Group files={newer} says="newer; will be kept unless you choose otherwise" />
+      <Group files={newer} says="added since then; you can keep them or move them to the trash" />
       <Group files={unknown} says="with a gap in the history at that time; will be kept" />
       {plan.folders?.map(({ from, to }) => (
         <p>{from} will be renamed back to {to}, with its permissions, links and trash.</p>
@@ -141,12 +103,32 @@ function Restore({ view: { plan, mayRestore } }: { readonly view: UndoView }) {
           <p>Files deleted since then may no longer be recorded, and will not be restored.</p>
         </Notice>
       )}
+    </>
+  );
+}
+
+/** The form that starts a restore. `trashesNewer` presets its checkbox. */
+export function RestoreForm(
+  { plan, mayRestore, trashesNewer, children }: {
+    readonly plan: UndoPlan;
+    readonly mayRestore: boolean;
+    readonly trashesNewer: boolean;
+    readonly children?: Child;
+  },
+) {
+  const { folder, at, replaced, deleted, renamed, newer } = plan;
+  const back = replaced.files + deleted.files + renamed.files;
+  const hasWork = back + plan.newNames + newer.files > 0;
+  return (
+    <>
       {hasWork && !mayRestore && (
         <p>You have read-only access to this folder, so you cannot restore it.</p>
       )}
       {hasWork && mayRestore && (
         <form method="post" action="/ui/undo">
-          <Place plan={plan} />
+          <input type="hidden" name="folder" value={folder} />
+          <input type="hidden" name="at" value={String(at)} />
+          {children}
           {plan.by !== undefined && <input type="hidden" name="by" value={plan.by} />}
           {newer.files > 0 && (
             <label class="check">
@@ -154,7 +136,7 @@ function Restore({ view: { plan, mayRestore } }: { readonly view: UndoView }) {
                 type="checkbox"
                 name="trash-newer"
                 value="1"
-                checked={plan.by !== undefined}
+                checked={trashesNewer}
                 required={back + plan.newNames === 0}
               />
               Move the {counted(newer.files, "newer file")} to the trash
@@ -174,7 +156,7 @@ function Restore({ view: { plan, mayRestore } }: { readonly view: UndoView }) {
           </div>
         </form>
       )}
-    </Section>
+    </>
   );
 }
 
@@ -212,35 +194,6 @@ function Group(
   );
 }
 
-function Accept({ hold, mayAccept }: { readonly hold: Hold; readonly mayAccept: boolean }) {
-  const isUndone = hold.undoneAt !== null;
-  return (
-    <Section id="accept" title={isUndone ? "Release the hold" : "Or accept the change"}>
-      <p>
-        Until {exactTime(hold.until)}, nobody can permanently delete the earlier versions of{" "}
-        {hold.folder}, even if the pool gets full.{" "}
-        {!mayAccept && "An admin can release the hold earlier."}
-      </p>
-      {mayAccept && (
-        <form method="post" action="/ui/undo/accept">
-          <input type="hidden" name="folder" value={hold.folder} />
-          {!isUndone && (
-            <label class="check">
-              <input type="checkbox" name="always" value="1" />Always accept mass changes in this
-              folder
-            </label>
-          )}
-          <div class="acts">
-            <button type="submit" class="btn">
-              {isUndone ? "Release the hold" : "Accept the change"}
-            </button>
-          </div>
-        </form>
-      )}
-    </Section>
-  );
-}
-
 /** The page of a job. */
 export function UndoJobPage({ view, frame }: PageProps<UndoJobView>) {
   const query = new URLSearchParams({ folder: view.folder, id: view.job.id });
@@ -255,7 +208,7 @@ export function UndoJobPage({ view, frame }: PageProps<UndoJobView>) {
 
 /** The part that a poll replaces. */
 export function UndoJobPart({ view: { folder, job } }: { readonly view: UndoJobView }) {
-  const { state, blocks: { done, total }, error, note, startedAt } = job;
+  const { state, error, note, startedAt } = job;
   const title = state === "done"
     ? `${capital(note)}.`
     : jobEnded(job)
@@ -274,16 +227,20 @@ export function UndoJobPart({ view: { folder, job } }: { readonly view: UndoJobV
             <a class="btn" href={undoHref(folder, startedAt - 1)}>Undo this restore…</a>
           </div>
         )
-        : (
-          <p>
-            <progress
-              {...total > 0 && { max: String(total), value: String(done) }}
-              aria-label="Files"
-            >
-            </progress>{" "}
-            {note}
-          </p>
-        )}
+        : <JobProgress job={job} />}
     </>
+  );
+}
+
+/** The progress bar of a running restore. */
+export function JobProgress(
+  { job: { blocks: { done, total }, note } }: { readonly job: JobSnapshot },
+) {
+  return (
+    <p>
+      <progress {...total > 0 && { max: String(total), value: String(done) }} aria-label="Files">
+      </progress>{" "}
+      {note}
+    </p>
   );
 }

@@ -1,6 +1,11 @@
 // The problems of the health report, each with what to do and the buttons that do it.
 
-import { isAcceptable, isByDesign, type Problem } from "../../../shared/health/problem.ts";
+import {
+  isAcceptable,
+  isByDesign,
+  isCalmChange,
+  type Problem,
+} from "../../../shared/health/problem.ts";
 import { Advice } from "./advice.tsx";
 import { lookOf } from "./health.ts";
 import { orderHref } from "./order.tsx";
@@ -67,18 +72,17 @@ export function ProblemNotice({ problem, cluster = null }: ProblemProps) {
 }
 
 /** The files of a problem, and its buttons. Forget shows what it would lose before it acts. */
-export function Remedies({ problem: { code, files, forget, nodes }, cluster }: ProblemProps) {
+export function Remedies({ problem, cluster }: ProblemProps) {
+  const { code, id, files, forget, nodes } = problem;
   const stopped = (isByDesign(code) ? [] : cluster?.processes ?? [])
     .filter(({ name, state }) => state === "ended" && nodes.some((node) => node.name === name));
   if (code === "mass_change") {
+    const query = new URLSearchParams({ folder: files[0] ?? "", ...id && { change: id } });
     return (
       <div class="acts">
-        <a
-          class="btn btn-main"
-          href={`/ui/undo?${new URLSearchParams({ folder: files[0] ?? "" })}`}
-        >
-          Undo or accept…
-        </a>
+        {isCalmChange(problem)
+          ? <a class="btn" href={`/ui/undo?${query}`}>Review…</a>
+          : <a class="btn btn-main" href={`/ui/undo?${query}`}>Recover…</a>}
       </div>
     );
   }
@@ -97,7 +101,13 @@ export function Remedies({ problem: { code, files, forget, nodes }, cluster }: P
       {(stopped.length + forget.length > 0 || isAcceptable(code)) && (
         <form method="post" action="/ui/health/accept" class="acts">
           {stopped.map(({ name }) => (
-            <button class="btn btn-main" formaction="/ui/cluster/start" name="node" value={name}>
+            <button
+              type="submit"
+              class="btn btn-main"
+              formaction="/ui/cluster/start"
+              name="node"
+              value={name}
+            >
               Start {name}
             </button>
           ))}

@@ -90,7 +90,7 @@ async function viewOf(ui: Ui, { request, fields }: Asked): Promise<LinksView> {
     items,
     next: encodeCursor(next),
     stale,
-    seesAll: owner.onlyOf === undefined,
+    seesAll: owner.caller.role === "admin",
     shown: id === null
       ? null
       : withAddress(await findLink(ports, { id, ...owner }), { ui, request }),

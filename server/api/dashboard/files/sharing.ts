@@ -3,9 +3,17 @@
 import { SkyringError } from "../../../../shared/base/errors.ts";
 import { counted } from "../../../../shared/base/words.ts";
 import { assertNoFailure } from "../../../../shared/files/tally.ts";
+import { foreignWords } from "../../../../shared/files/purge_rights.ts";
 import { heldWords } from "../../../../shared/undo/hold.ts";
 import { isRight, opensFolder, topOf } from "../../../../shared/folders/attachment.ts";
-import { accessLevels, may, owns, sees, whyNotShare } from "../../../../shared/people/rights.ts";
+import {
+  accessLevels,
+  may,
+  mayRevokeLink,
+  owns,
+  sees,
+  whyNotShare,
+} from "../../../../shared/people/rights.ts";
 import { compareNames, type FolderRow, sumOfLevel } from "../../../../shared/names/folder_level.ts";
 import { baseOf } from "../../../../web/pages/base/words.ts";
 import { sharingHref } from "../../../../web/pages/files/share_mark.tsx";
@@ -83,8 +91,16 @@ export function routeSharingPages(app: App, ui: Ui): void {
 /** @returns the address of the next page @throws {SkyringError} conflict during a hold */
 async function purgePast({ operations, caller }: Services, prefix: string): Promise<string> {
   const purge = { kind: "purge", prefix, includesVersions: true } as const;
-  const { stayed, held, isDone } = await operations.run(caller, purge, { waitMs: purgeWaitMs });
+  const { stayed, held, foreign = 0, isDone } = await operations.run(caller, purge, {
+    waitMs: purgeWaitMs,
+  });
   assertNoFailure(stayed);
+  if (foreign > 0) {
+    throw new SkyringError(
+      "forbidden",
+      `Cannot purge ${counted(foreign, "file")}: ${foreignWords}`,
+    );
+  }
   if (held === 0) return `${sharingHref(prefix)}&done=${isDone ? "purged" : "purging"}`;
   throw new SkyringError("conflict", `Cannot purge ${counted(held, "file")}: ${heldWords}`);
 }
@@ -110,7 +126,7 @@ async function sharingView(
       } as const;
       const mayEnd = isRight(item)
         ? item.folder !== "" && whyNotShare(caller, end) === undefined
-        : item.kind.endsWith("link") && (isOfCaller || caller.role === "admin");
+        : item.kind.endsWith("link") && mayRevokeLink(caller, { ...item, isOwn: isOfCaller });
       return { ...item, mayEnd };
     },
   );
@@ -139,7 +155,7 @@ async function sharedView(services: Services): Promise<Omit<SharedView, "told" |
     folders.push({
       ...await sumOf(pool, prefix),
       access: may(caller, "write", prefix) ? "write" : "read",
-      owner: users.get(topOf(prefix))?.name,
+      owner: owns(caller, prefix) ? caller.name : users.get(topOf(prefix))?.name,
     });
   }
   folders.sort((one, other) => compareNames(baseOf(one.prefix), baseOf(other.prefix)));

@@ -6,6 +6,7 @@ import { trashRows } from "../../../../shared/files/trash_level.ts";
 import { pageRows } from "../../../../web/pages/files/files_view.ts";
 import { replicasMax } from "../../../../shared/base/limits.ts";
 import { heldWords } from "../../../../shared/undo/hold.ts";
+import { foreignWords } from "../../../../shared/files/purge_rights.ts";
 import { formatSize } from "../../../../shared/base/units.ts";
 import { counted, fileHref, folderOf } from "../../../../web/pages/base/words.ts";
 import { trashHref, TrashPage, type TrashView } from "../../../../web/pages/files/trash.tsx";
@@ -67,7 +68,11 @@ async function trashView(services: Services, url: string): Promise<TrashView> {
   const rows = trashRows(files, { folder: folderOf(prefix), words });
   const asked = queryInteger(query.get("from") ?? "0", { name: "from", min: 0, max: 2 ** 31 });
   const from = asked < rows.length ? asked : 0;
+  const states = files.map(services.undoFor(services.caller).withPurgeState);
+  const foreign = states.filter(({ isForeign }) => isForeign);
   return {
+    held: states.filter(({ isHeld, isForeign }) => isHeld && !isForeign).length,
+    foreign: { files: foreign.length, bytes: foreign.reduce((sum, { size }) => sum + size, 0) },
     now: services.now(),
     prefix,
     query: words.join(" "),
@@ -81,8 +86,10 @@ async function trashView(services: Services, url: string): Promise<TrashView> {
   };
 }
 
-function keptWords({ held }: Outcome): string {
-  return held === 0 ? "" : ` Kept ${counted(held, "file")}: ${heldWords}.`;
+function keptWords({ held, foreign = 0 }: Outcome): string {
+  const kept = (files: number, why: string) =>
+    files === 0 ? "" : ` Kept ${counted(files, "file")}: ${why}.`;
+  return kept(held, heldWords) + kept(foreign, foreignWords);
 }
 
 function takenWords(taken: number): string {

@@ -1,30 +1,26 @@
-// The past on the dashboard: a folder at an earlier time, the plan to restore it, and the forms
-// that revoke a key, start the job and end a hold. They work without script.
+// The past on the dashboard: a folder at an earlier time, the plan to restore it, and the form that
+// starts the job. They work without script.
 
 import { sortLevel } from "../../../../shared/names/folder_level.ts";
-import { isAccountName } from "../../../../shared/people/account_forms.ts";
 import { may } from "../../../../shared/people/rights.ts";
 import { filesHref } from "../../../../web/pages/files/file_list.tsx";
 import { PastPage, type PastView } from "../../../../web/pages/files/past.tsx";
-import { TimeControl, undoHref } from "../../../../web/pages/files/times.tsx";
+import { recoveryHref, TimeControl } from "../../../../web/pages/files/times.tsx";
 import {
-  type Cause,
   UndoJobPage,
   UndoJobPart,
   UndoPage,
   type UndoView,
 } from "../../../../web/pages/files/undo.tsx";
-import { listKeys, revokeKey } from "../../../engine/auth/access_keys.ts";
-import { authorOf } from "../../../engine/people/guarded_pool.ts";
-import { keyPortsOf } from "../../rest/access.ts";
 import { readForm } from "../../app/form_fields.ts";
 import { seeOther } from "../../app/page_answer.ts";
 import { type App, openTo } from "../../app/routes.ts";
 import type { Services } from "../../app/services.ts";
 import { previewKind } from "../../http/previews.ts";
 import { queryInteger } from "../../http/requests.ts";
-import { acceptChange, readAt } from "../../rest/undo.ts";
+import { readAt } from "../../rest/undo.ts";
 import { page, part, routeLive, type Ui } from "../base/page_routes.ts";
+import { findChange, recoveryPage, routeRecoveryForms } from "./recovery.ts";
 
 /** Adds the pages and their forms. */
 export function routeUndoPages(app: App, ui: Ui): void {
@@ -46,6 +42,11 @@ export function routeUndoPages(app: App, ui: Ui): void {
     return await part(req.raw, TimeControl({ view }));
   });
   members.get("/ui/undo", async ({ req }) => {
+    const query = new URL(req.url).searchParams;
+    const hold = query.has("at") ? undefined : findChange(services, query);
+    if (hold !== undefined) return await recoveryPage(ui, req.raw, hold);
+    // The link of a notice may be older than the release of its hold.
+    if (query.has("change")) return seeOther(filesHref({ prefix: folderOf(query.get("folder")) }));
     const view = await undoView(services, req.raw);
     return await page(ui, req.raw, (frame) => UndoPage({ view, frame }));
   });
@@ -58,6 +59,8 @@ export function routeUndoPages(app: App, ui: Ui): void {
       trashesNewer: fields.has("trash-newer"),
       isConfirmed: fields.has("confirm"),
     });
+    const change = fields.get("change");
+    if (change !== null) return seeOther(`${recoveryHref({ ...asked, id: change })}&job=${id}`);
     return seeOther(`/ui/undo-job?${new URLSearchParams({ folder: asked.folder, id })}`);
   });
   const read = async ({ url }: Request) => {
@@ -71,22 +74,7 @@ export function routeUndoPages(app: App, ui: Ui): void {
     Page: UndoJobPage,
     Part: UndoJobPart,
   });
-  app.post("/ui/undo/accept", async ({ req }) => {
-    const fields = await readForm(req.raw);
-    const folder = fields.get("folder") ?? "";
-    await acceptChange(services, {
-      folder,
-      id: fields.get("change") ?? undefined,
-      always: fields.has("always"),
-    });
-    return seeOther(filesHref({ prefix: folder }));
-  });
-  app.post("/ui/undo/revoke", async ({ req }) => {
-    const fields = await readForm(req.raw);
-    const { folder, at } = placeOf(fields);
-    await revokeKey(keyPortsOf(services), fields.get("id") ?? "");
-    return seeOther(undoHref(folder, at));
-  });
+  routeRecoveryForms(app, ui);
 }
 
 function folderOf(prefix: string | null | undefined): string {
@@ -122,33 +110,7 @@ async function undoView(services: Services, { url, signal }: Request): Promise<U
   const undo = services.undoFor(caller);
   const query = new URL(url).searchParams;
   const folder = query.get("folder") ?? "";
-  const hold = undo.holds().find((one) => `${folder}/`.startsWith(one.folder)) ?? null;
-  // The link of a problem has no time: it means the moment before the change.
-  const at = readAt(query.get("at") ?? String(hold === null ? services.now() : hold.since - 1));
+  const at = readAt(query.get("at") ?? String(services.now()));
   const plan = await undo.plan({ folder, at, by: query.get("by") || undefined }, signal);
-  return {
-    plan,
-    hold,
-    cause: await causeOf(services, hold?.by ?? ""),
-    mayRestore: may(caller, "write", plan.folder),
-    mayAccept: caller.role === "admin",
-  };
-}
-
-/** Records name a user, or an access key by `key` and the start of its id. */
-async function causeOf(services: Services, by: string): Promise<Cause> {
-  const { caller } = services;
-  if (by === caller.name) return { kind: "user", name: by, href: "/ui/account" };
-  if (caller.role !== "admin") return { kind: "other" };
-  if (isAccountName(by)) return { kind: "user", name: by, href: `/ui/person?name=${by}` };
-  const [, start] = /^key (.+)$/.exec(by) ?? [];
-  if (start === undefined || services.rootKey?.id.startsWith(start)) return { kind: "other" };
-  let after: string | undefined;
-  do {
-    const { items, next } = await listKeys(keyPortsOf(services), { after, limit: 1_000 });
-    const key = items.find(({ id }) => authorOf({ keyId: id }) === by);
-    if (key !== undefined) return { kind: "key", id: key.id, isRevoked: false };
-    after = next ?? undefined;
-  } while (after !== undefined);
-  return { kind: "key", id: start, isRevoked: true };
+  return { plan, mayRestore: may(caller, "write", plan.folder) };
 }

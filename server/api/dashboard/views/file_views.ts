@@ -2,7 +2,9 @@
 // Counting copies asks other nodes, so ten open pages share one answer for some seconds.
 
 import { linksMaxOf } from "../../../../shared/blocks/file_layout.ts";
-import { homeOf, may } from "../../../../shared/people/rights.ts";
+import { type Hold, isAlarm, whyNotAccept } from "../../../../shared/undo/hold.ts";
+import type { ShownHold } from "../../../../web/pages/files/times.tsx";
+import { type Caller, homeOf, may } from "../../../../shared/people/rights.ts";
 import type { ContentView, FileView, ShareLink } from "../../../../web/pages/base/file_view.ts";
 import { type LevelOrder, sortLevel } from "../../../../shared/names/folder_level.ts";
 import { lookOf, orderOf } from "../../../../web/pages/files/file_list.tsx";
@@ -111,8 +113,7 @@ export function createFileViews(services: Services, views: Views): FileViews {
         pieces: page.pieces ?? [],
         shares: await sharesOf(request, { folder, level, items: page.items }),
         user: caller.name,
-        holds: services.undoFor(services.caller).holds()
-          .filter(({ folder }) => prefix === "" || prefix.startsWith(folder)),
+        holds: holdsAt(services, prefix),
         jobs: services.nodeActions.jobsOf(caller),
         next: encodeCursor(page.next),
         copies: copies === undefined ? null : {
@@ -256,4 +257,21 @@ async function readWindow(pool: Pool, name: string, from: number): Promise<Piece
     after = page.next;
   }
   return rows;
+}
+
+/** The list of all folders shows every alarm, but only so many calm notices. */
+const calmHoldsMax = 2;
+
+function holdsAt({ undoFor, caller }: Services, prefix: string): ShownHold[] {
+  const holds = undoFor(caller).holds()
+    .filter(({ folder }) => prefix === "" || prefix.startsWith(folder));
+  const calm = holds.filter((hold) => !isAlarm(hold));
+  return [...holds.filter(isAlarm), ...prefix === "" ? calm.slice(0, calmHoldsMax) : calm]
+    .map((hold) => shownHold(caller, hold));
+}
+
+/** A held change with what the caller may do about it. */
+export function shownHold(caller: Caller, hold: Hold): ShownHold {
+  const mayAccept = whyNotAccept(caller, hold) === undefined;
+  return { ...hold, mayAccept, isOwn: hold.by === caller.name };
 }

@@ -4,7 +4,8 @@
 import { hasCode, SkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
 import { checkOldName } from "../../../../shared/base/name.ts";
 import { formatCount, formatSize } from "../../../../shared/base/units.ts";
-import { heldWords } from "../../../../shared/undo/hold.ts";
+import { foreignWords } from "../../../../shared/files/purge_rights.ts";
+import { heldWords, purgeHoldWords } from "../../../../shared/undo/hold.ts";
 import type { PastVersion, PastVersions } from "../../../../web/client/past_files.ts";
 import type { SkyringClient } from "../../../../web/client/skyring_client.ts";
 import type { TrashOptions } from "../../../../web/client/trash.ts";
@@ -206,14 +207,18 @@ async function withCount<T>(
 /** Asks before files go for good. @throws {CliFailure} when there are none, or the answer is no */
 async function emptyBelow(command: Command, folder: string): Promise<void> {
   const { args: { flags }, client, terminal } = command;
-  let [count, bytes] = [0, 0];
-  for await (const { size } of client.files.trash.list(folder)) {
+  let [listed, count, bytes, held] = [0, 0, 0, 0];
+  for await (const { size, isHeld, isForeign } of client.files.trash.list(folder)) {
+    listed++;
+    if (isForeign) continue;
     count++;
     bytes += size;
+    if (isHeld) held++;
   }
-  if (count === 0 && folder !== "") {
+  if (listed === 0 && folder !== "") {
     throw new CliFailure(exitCodes.notFound, `Cannot find deleted files below ${folder}`);
   }
+  if (held > 0) terminal.remark(purgeHoldWords(held));
   const question = `Delete ${formatCount(count, "file")}, ${formatSize(bytes)}, permanently?`;
   const isAsked = count > 0 && !flags.has("force");
   if (isAsked && await agrees(command, question) === false) {
@@ -224,11 +229,15 @@ async function emptyBelow(command: Command, folder: string): Promise<void> {
   await undefinedIf("forbidden", client.json("POST", "/api/collect"));
   const what = `${formatCount(done.files, "file")}, ${formatSize(done.bytes)}`;
   terminal.report(`deleted ${what} permanently`, done);
-  if (done.held === undefined) return;
-  throw new CliFailure(
-    exitCodes.failed,
-    `Cannot delete ${formatCount(done.held, "file")}: ${heldWords}`,
-  );
+  const kept = (files: number, why: string) =>
+    `Cannot delete ${formatCount(files, "file")}: ${why}`;
+  const foreign = done.foreign === undefined ? [] : [kept(done.foreign, foreignWords)];
+  // Without a folder, a member means their own trash, and that is empty now.
+  if (folder === "" && done.foreign) {
+    terminal.remark(`kept ${formatCount(done.foreign, "file")}: ${foreignWords}`);
+  }
+  const faults = [...done.held ? [kept(done.held, heldWords)] : [], ...folder ? foreign : []];
+  if (faults.length > 0) throw new CliFailure(exitCodes.failed, faults.join(". "));
 }
 
 /** The kept version that the arguments mean; undefined if the name has no such one. */

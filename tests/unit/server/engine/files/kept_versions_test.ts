@@ -11,6 +11,7 @@ import { transferFile } from "../../../../../server/engine/bulk/file_transfer.ts
 import type { VersionCursor } from "../../../../../server/engine/files/pool.ts";
 import { createPool } from "../../../../../server/engine/files/pool_service.ts";
 import { changeOnePage } from "../../../../../server/engine/bulk/trash_pages.ts";
+import { plainPurger } from "./real_pool.ts";
 import { pieces } from "../blocks/test_pool.ts";
 import { withBucket } from "./versioned_bucket.ts";
 
@@ -53,7 +54,7 @@ Deno.test("older versions lie in pages that keep all their blocks, and can be ch
       needed.push((await pool.open("box/a")).info.cid);
     }
     await pool.remove("box/a");
-    await changeOnePage(pool, { kind: "purge", prefix: "", limit: 9, signal });
+    await changeOnePage(pool, { kind: "purge", purger: plainPurger, prefix: "", limit: 9, signal });
     const entry = ports.catalog.getAny(fileKey("box/a")) ?? assert.fail();
     const kept = decodeEntry(entry.value).objectVersions;
     assert.ok(kept.length <= 22 && kept.filter(({ kind }) => kind === "page").length === 1);
@@ -100,7 +101,7 @@ Deno.test("a locked version stays through every change of the pool, also inside 
     for (let count = 0; count < 21; count++) await put("later");
     await transferFile(pool, { kind: "move", from: "box/a", to: "away/a", replaces: false });
     await pool.remove("away/a");
-    await changeOnePage(pool, { kind: "purge", prefix: "", limit: 9, signal });
+    await changeOnePage(pool, { kind: "purge", purger: plainPurger, prefix: "", limit: 9, signal });
     await set({});
     await put("without settings");
     await set({ versioning: "Enabled", lock });

@@ -5,7 +5,7 @@ import { writtenAtOf } from "../../../../../server/engine/files/file_info.ts";
 import { createPool } from "../../../../../server/engine/files/pool_service.ts";
 import { changeOnePage } from "../../../../../server/engine/bulk/trash_pages.ts";
 import { pieces } from "../blocks/test_pool.ts";
-import { withPoolPorts } from "./real_pool.ts";
+import { plainPurger, withPoolPorts } from "./real_pool.ts";
 
 Deno.test("a replaced and a deleted file come back, and an emptied trash stays empty", () => {
   let now = Date.now();
@@ -44,7 +44,12 @@ Deno.test("a replaced and a deleted file come back, and an emptied trash stays e
     assert.deepEqual(one, { files: 1, bytes: 9, taken: [] }, "the last deleted file");
     assert.deepEqual(await sizes("b"), [1, 2]);
     assert.ok(next !== null);
-    const two = await changeOnePage(pool, { kind: "purge", ...all, after: next });
+    const two = await changeOnePage(pool, {
+      kind: "purge",
+      purger: plainPurger,
+      ...all,
+      after: next,
+    });
     assert.deepEqual([two.files, two.bytes], [1, 5]);
     assert.deepEqual(await pool.trashSize(""), { files: 0, bytes: 0 });
     await assert.rejects(pool.versions("a/two"), { code: "not_found" });

@@ -24,6 +24,8 @@ import { knownPolicies } from "../../../../../server/engine/policies/policy_tabl
 import { systemClock } from "../../../../../server/platform/work/clock.ts";
 import { createTestPool } from "../blocks/test_pool.ts";
 import { readFileStart } from "../../../../../server/engine/undo/change_grading.ts";
+import { tokenHolder } from "../../../../../shared/people/rights.ts";
+import type { Purger } from "../../../../../server/engine/bulk/purges.ts";
 import { Holds } from "../../../../../server/engine/undo/holds.ts";
 
 type Ports = PoolPorts & {
@@ -120,3 +122,17 @@ function recordsOf(catalog: Catalog, now: () => number): PoolPorts["records"] {
     },
   };
 }
+
+/** A caller for purges in a pool without users, which keeps no audit log. It cannot pass a hold. */
+export const plainPurger: Purger = {
+  caller: {
+    ...tokenHolder,
+    kind: "access-key",
+    role: "member",
+    grants: [{ folder: "", access: "write" }],
+  },
+  accounts: {
+    options: { now: Date.now, nodeName: "a" },
+    directory: () => Promise.resolve({ isUsed: false, groups: new Map() }),
+  } as unknown as Purger["accounts"],
+};

@@ -6,6 +6,7 @@ import { changeSettings } from "../../../../../server/engine/buckets/settings.ts
 import { trimFolder } from "../../../../../server/engine/files/spare_versions.ts";
 import { changeOnePage } from "../../../../../server/engine/bulk/trash_pages.ts";
 import { Holds } from "../../../../../server/engine/undo/holds.ts";
+import { plainPurger } from "../files/real_pool.ts";
 import { dayMs, times, undoPool } from "./undo_pool.ts";
 
 type Given = ReturnType<typeof undoPool>;
@@ -76,7 +77,13 @@ Deno.test("nobody gives up held versions, also before the watch has looked", asy
     giveUp: pool.giveUp,
   };
   assert.equal(await trimFolder({ ...ports, holds }, trim), 1);
-  const emptied = await changeOnePage(pool, { kind: "purge", prefix: "", limit: 100, signal });
+  const emptied = await changeOnePage(pool, {
+    kind: "purge",
+    purger: plainPurger,
+    prefix: "",
+    limit: 100,
+    signal,
+  });
   assert.deepEqual([emptied.files, emptied.held], [0, 10]);
   await times(60, (round) => put("docs/w/50.txt", `junk again ${round}`));
   await given.move("docs/w/60.txt", "other/60.txt");
@@ -88,7 +95,13 @@ Deno.test("nobody gives up held versions, also before the watch has looked", asy
 
   await undo.accept("docs", { always: false });
   assert.equal(
-    (await changeOnePage(pool, { kind: "purge", prefix: "", limit: 100, signal })).held,
+    (await changeOnePage(pool, {
+      kind: "purge",
+      purger: plainPurger,
+      prefix: "",
+      limit: 100,
+      signal,
+    })).held,
     undefined,
   );
   assert.deepEqual(await given.held(), []);

@@ -1,0 +1,108 @@
+// The owner of a shared folder controls its trash, its versions and its links. So does an heir.
+
+import assert from "node:assert/strict";
+import { type Office, withOffice } from "./office.ts";
+import type { Ask } from "./team.ts";
+
+const share = (ask: Ask, user: string, access = "write", folder = "anna/study") =>
+  ask("PUT /api/rights", { body: { folder, user, access } });
+
+/** anna/study/ has the files a, b and c, and bob may write there. */
+function withShare(use: (office: Office) => Promise<void>): Promise<void> {
+  return withOffice(async (office) => {
+    const { anna } = office;
+    for (const name of "abc") await anna(`PUT /api/files/anna/study/${name}`, { body: name });
+    assert.ok((await share(anna, "bob")).status < 300);
+    await use(office);
+  });
+}
+
+async function trashOf(ask: Ask): Promise<string[]> {
+  const { items } = (await ask("GET /api/trash?prefix=anna/")).json;
+  return items.map((file: { name: string; deletedBy: string }) => `${file.name} ${file.deletedBy}`);
+}
+
+Deno.test("a colleague purges only their own deletions, and each purge is logged", () =>
+  withShare(async ({ anna, bob, carl, order }) => {
+    await anna("DELETE /api/files/anna/study/a");
+    await bob("DELETE /api/files/anna/study/b");
+    const { files, foreign } = (await bob("DELETE /api/trash")).json;
+    assert.deepEqual([files, foreign], [1, 1]);
+    const [{ by, action, detail }] = (await order("GET /api/audit")).items;
+    assert.match(`${by} ${action} ${detail}`, /^bob trash.purge 1 file, .*: anna\/study\/b$/);
+
+    // Deleting another file of the same name does not make the earlier deletion his.
+    await bob("PUT /api/files/anna/study/a", { body: "his" });
+    await bob("DELETE /api/files/anna/study/a");
+    const body = new URLSearchParams({ prefix: "" });
+    assert.match((await bob("POST /ui/trash/empty", { body })).text, /Deleted 1 file/);
+    assert.deepEqual(await trashOf(anna), ["anna/study/a anna"]);
+    assert.match((await bob("GET /ui/trash")).text, /Delete 0 files.*1 other file will be kept/s);
+
+    await share(anna, "carl", "read");
+    assert.equal((await carl("DELETE /api/trash")).json.foreign, 1);
+    assert.equal((await carl("DELETE /api/trash?prefix=anna/study/")).status, 403);
+    await bob("DELETE /api/files/anna/study/c");
+    assert.equal((await anna("DELETE /api/trash")).json.files, 2);
+  }));
+
+Deno.test("a colleague deletes only versions that they stored or deleted", () =>
+  withShare(async ({ anna, bob, order }) => {
+    await order("PATCH /api/buckets/anna", { versioning: "Enabled" });
+    const name = "anna/study/v";
+    await anna(`PUT /api/files/${name}`, { body: "hers" });
+    await bob(`PUT /api/files/${name}`, { body: "his" });
+    const [his, hers] = (await anna(`GET /api/versions?name=${name}`)).json.items;
+    const remove = async (ask: Ask, { id }: { id: string }) =>
+      (await ask(`DELETE /api/versions?name=${name}&id=${id}`)).status;
+    assert.equal(await remove(bob, hers), 403);
+    await anna(`DELETE /api/files/${name}`);
+    assert.equal(await remove(bob, his), 403, "she has deleted that file");
+    const [marker] = (await anna(`GET /api/versions?name=${name}`)).json.items;
+    assert.deepEqual([await remove(anna, marker), await remove(bob, his)], [204, 204]);
+    assert.equal((await order("GET /api/audit")).items[0].action, "version.delete");
+    await bob(`DELETE /api/files/${name}`);
+    assert.equal(await remove(bob, hers), 204);
+  }));
+
+Deno.test("the owner lists and revokes a colleague's links, and others are told why not", () =>
+  withShare(async ({ anna, bob, carl, link, stranger }) => {
+    await share(anna, "carl");
+    await bob("PUT /api/files/bob/own", { body: "own" });
+    const own = await link(bob, { names: ["bob/own"] });
+    const links = [
+      await link(bob, { kind: "folder", names: ["anna/study/"] }),
+      await link(bob, { names: ["anna/study/a"] }),
+    ];
+    assert.equal((await anna("GET /api/links")).json.items.length, 2);
+    assert.match((await anna("GET /ui/links")).text, /Created by.*bob/s);
+    assert.equal((await anna(`DELETE /api/links/${own.id}`)).status, 404);
+    for (const { id, url } of links) {
+      assert.match((await carl(`DELETE /api/links/${id}`)).text, /only its creator/);
+      assert.equal((await anna(`DELETE /api/links/${id}`)).status, 204);
+      assert.ok((await stranger(`GET ${url}`)).status >= 400);
+    }
+  }));
+
+Deno.test("an heir has the powers of the owner, and passes them on", () =>
+  withShare(async ({ add, bob, carl, link, order }) => {
+    const dora = await add("dora");
+    await bob("DELETE /api/files/anna/study/a");
+    const { id } = await link(bob, { kind: "folder", names: ["anna/study/"] });
+    await order("DELETE /api/users/anna?folder=keep&heir=carl");
+    assert.equal((await carl(`DELETE /api/links/${id}`)).status, 204);
+    assert.equal((await carl("DELETE /api/trash?prefix=anna/")).json.files, 1);
+    assert.ok((await share(carl, "dora", "read")).status < 300);
+    assert.ok((await share(carl, "bob", "none")).status < 300);
+    assert.equal((await bob("GET /api/files/anna/study/b")).status, 403);
+
+    const moved = await carl("POST /api/moves", { body: { from: "anna/study/", to: "carl/s/" } });
+    assert.equal(moved.status, 200, moved.text);
+    assert.ok((await share(carl, "dora", "none", "carl/s")).status < 300, "it is still a share");
+
+    await order("DELETE /api/users/carl?folder=keep&heir=dora");
+    const inherited = async () => (await dora("GET /api/me")).json.inherited;
+    assert.deepEqual(await inherited(), ["carl/", "anna/"]);
+    await order("PATCH /api/users/dora", { grants: [{ folder: "anna", access: "read" }] });
+    assert.deepEqual(await inherited(), ["carl/"]);
+  }));
