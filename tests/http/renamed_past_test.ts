@@ -205,6 +205,20 @@ Deno.test("a restore that would show files to others needs a confirmation", () =
     assert.equal(await textOf(bob, "bob/beta/margin"), "secret");
   }));
 
+Deno.test("a file that returns into a renamed folder does not get that folder's share unasked", () =>
+  withOffice(async ({ bob }) => {
+    await put(bob, { "bob/draft/margin": "secret", "bob/draft/offer": "offer" });
+    const at = await moment();
+    await move(bob, "bob/draft/margin", "bob/margin");
+    await move(bob, "bob/draft/", "bob/final/");
+    await share(bob, "bob/final/", "carl");
+    for (const folder of ["bob/", "bob/final/"]) {
+      assert.deepEqual((await bob(`GET /api/undo?folder=${folder}&at=${at}`)).json.obstacles, [
+        "would apply to the restored files: user carl may write (bob/final/)",
+      ]);
+    }
+  }));
+
 Deno.test("a restore checks the quota first, and creates no clashing names unasked", () =>
   withOffice(async ({ bob, order }) => {
     const files = { "bob/d/Report": "1", "bob/d/plan": "2", "bob/d/É/a": "3", "bob/d/case": "4" };

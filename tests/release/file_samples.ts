@@ -70,6 +70,13 @@ export const fileEntries = {
       { from: 1_000, content: "nopqrstuvwxy", mtime: -5, mode: 0o100644, other: "a", isCopy: true },
     ],
   }),
+  "with a key and a moved trash": entry({
+    current: plain,
+    timeline: [
+      { from: 4_000, content: "bcdefghijklm", by: "anna", keyId: "SKYABCDEFGHIJKLMN" },
+      { from: 3_000, content: "", keptAt: "new/name" },
+    ],
+  }),
   "with object versions": entry({ current: locked, objectVersions: versions, expiring: earlier }),
   "below a delete marker": entry({ gone: plain, objectVersions: versions }),
   "with pages": entry({ current: locked, objectVersions: [marker, page, codedPage] }),

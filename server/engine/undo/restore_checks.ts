@@ -9,6 +9,7 @@ import {
   isKnownTo,
   isRight,
   opensFolder,
+  renamed,
   topOf,
 } from "../../../shared/folders/attachment.ts";
 import type { Named, PastFile, UndoStep } from "../../../shared/undo/past_state.ts";
@@ -50,10 +51,24 @@ export class RestoreChecks {
   #clashes = 0;
   #bytes = 0;
   #freedBytes = 0;
+  readonly #renames: Pair[] = [];
+  #refusal: SkyringError | undefined;
 
   constructor(ports: PastPorts, checked: Checked) {
     this.#ports = ports;
     this.#checked = checked;
+  }
+
+  /** Checks the renames of folders. Call it first, since their attachments go along. */
+  async begin(): Promise<void> {
+    for (const pair of await this.#checked.past.renamesToUndo()) {
+      try {
+        if (await this.#checkRename(pair)) this.#renames.push(pair);
+      } catch (error) {
+        if (!hasCode(error, "forbidden", "conflict")) throw error;
+        this.#refusal ??= error;
+      }
+    }
   }
 
   async add(named: Named, step: UndoStep): Promise<void> {
@@ -69,19 +84,13 @@ export class RestoreChecks {
   }
 
   async finish(): Promise<Findings> {
-    const folders: Pair[] = [];
-    let refusal = await this.#checkQuota();
-    for (const pair of await this.#checked.past.renamesToUndo()) {
-      try {
-        if (await this.#checkRename(pair, folders)) folders.push(pair);
-      } catch (error) {
-        if (!hasCode(error, "forbidden", "conflict")) throw error;
-        refusal ??= error;
-      }
-    }
     const more = this.#clashes - clashesNamedMax;
     const obstacles = [...this.#obstacles, ...more > 0 ? [`${more} more names would clash`] : []];
-    return { folders, obstacles, refusal };
+    return {
+      folders: this.#renames,
+      obstacles,
+      refusal: this.#refusal ?? await this.#checkQuota(),
+    };
   }
 
   /** Whether a step replaces or removes the current file. */
@@ -125,7 +134,7 @@ export class RestoreChecks {
     const place = file.keptBy?.name ?? departure ?? past.currentName(name);
     (await this.#gained({ from: place, to: name })).forEach(note);
     // Whoever has a permission can read the trash and earlier versions, but a link cannot.
-    (await this.#attachedTo(name))
+    (await this.#attachedTo(name, this.#renames))
       .filter(({ showsSince = 0 }) => showsSince > (present?.from ?? Infinity)).forEach(note);
   }
 
@@ -137,7 +146,7 @@ export class RestoreChecks {
     const isOfPeople = (item: Attachment) => isRight(item) || item.kind === "own-folder";
     const readers = new Set(before.filter(isOfPeople).flatMap(({ users = [] }) => users))
       .add(this.#checked.folders.caller.name ?? "");
-    const gained = (await this.#attachedTo(to)).filter((item) =>
+    const gained = (await this.#attachedTo(to, this.#renames)).filter((item) =>
       (opensFolder(item) || item.kind === "setting" && item.id === "expiry") &&
       !before.some(({ kind, id }) => kind === item.kind && id === item.id) &&
       !(isOfPeople(item) && item.users?.every((user) => readers.has(user)))
@@ -146,20 +155,21 @@ export class RestoreChecks {
     return gained;
   }
 
-  async #attachedTo(name: string): Promise<readonly Attachment[]> {
+  /** What applies to a name now, or will after some renames. */
+  async #attachedTo(name: string, renames: readonly Pair[] = []): Promise<readonly Attachment[]> {
     const folder = topOf(name) && `${topOf(name)}/`;
     const all = this.#attachments.get(folder) ??
       await attachmentsOf(this.#checked.folders, { folder, isSure: false });
     this.#attachments.set(folder, all);
     const composed = name.normalize("NFC");
-    return all.filter((item) => composed.startsWith(item.folder));
+    return all.filter((item) => composed.startsWith(renames.reduce(renamed, item.folder)));
   }
 
   /** @returns false if the folder's files must go back one by one */
-  async #checkRename(pair: Pair, earlier: readonly Pair[]): Promise<boolean> {
+  async #checkRename(pair: Pair): Promise<boolean> {
     const { past, folders } = this.#checked;
     // What is attached to that name now will have left with its folder.
-    if (earlier.some(({ from }) => pair.to.startsWith(from))) return true;
+    if (this.#renames.some(({ from }) => pair.to.startsWith(from))) return true;
     // A merge could replace files of other authors.
     if (past.author !== undefined && (await folders.own.facts.usageOf(pair.to)).hasFiles) {
       return false;

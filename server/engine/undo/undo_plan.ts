@@ -30,6 +30,7 @@ export async function planUndo(
   const checks = folders && may(folders.caller, "write", folder)
     ? new RestoreChecks(ports, { past, folders, trashesNewer })
     : undefined;
+  await checks?.begin();
   for await (const { names } of past.names(folder, { isChanged: true, signal })) {
     for (const named of names) {
       const step = await past.stepOf(named);
