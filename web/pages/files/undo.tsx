@@ -161,16 +161,14 @@ export function RestoreForm(
 }
 
 function Warnings({ plan: { obstacles = [], refusal } }: { readonly plan: UndoPlan }) {
-  if (obstacles.length === 0 && refusal === undefined) return null;
   return (
-    <Notice sign="looking" tone="wanted">
-      {refusal !== undefined && (
-        <p>
-          <b>{refusal}.</b>
-        </p>
-      )}
-      {obstacles.map((obstacle) => <p>{capital(obstacle)}.</p>)}
-    </Notice>
+    <>
+      {[...refusal === undefined ? [] : [refusal], ...obstacles].map((text) => (
+        <Notice sign="looking" tone="wanted">
+          <p>{capital(text)}.</p>
+        </Notice>
+      ))}
+    </>
   );
 }
 
