@@ -80,6 +80,7 @@ Deno.test("the past and the trash follow a folder through several renames", () =
       then.map((name) => name.replace("final", "draft")),
     );
     for (const ask of [bob, carl]) assert.deepEqual(await names(ask, "trash"), ["bob/final/gone"]);
+    assert.match((await carl("GET /ui/part/times?prefix=bob/final/")).text, /2 files/);
     await restore(carl, { folder: "bob/final", at, trashNewer: true });
     assert.deepEqual(await names(carl, "files?prefix=bob/final/"), then);
     assert.equal(await textOf(carl, "bob/final/a"), "good");

@@ -3,6 +3,7 @@
 // create such a pair unasked, since `sync` and drives would then have to leave one of them out.
 
 import { SkyringError } from "../../../shared/base/errors.ts";
+import type { RecentMap } from "../../../shared/base/recent_map.ts";
 import { kindOf } from "../../../shared/files/file_attributes.ts";
 import { decodeCurrent } from "../../../shared/files/file_entry.ts";
 import { fileKey } from "../../../shared/files/file_record.ts";
@@ -11,10 +12,21 @@ import type { Catalog } from "../names/catalog.ts";
 
 type Names = Pick<Catalog, "namesOnly" | "get">;
 
-/** The file or folder with which a new name would clash. Clashes of its folders are not new. */
-export function findClash(catalog: Names, name: string): string | undefined {
-  const isUsed = (prefix: string) =>
-    catalog.namesOnly("file", { prefix, after: undefined, limit: 1 }).length > 0;
+/**
+ * The file or folder with which a new name would clash. Clashes of its folders are not new.
+ * `known` saves searches while many names are checked, and nothing changes.
+ */
+export function findClash(
+  catalog: Names,
+  name: string,
+  known?: RecentMap<string, boolean>,
+): string | undefined {
+  const isUsed = (prefix: string): boolean => {
+    const answer = known?.get(prefix) ??
+      catalog.namesOnly("file", { prefix, after: undefined, limit: 1 }).length > 0;
+    known?.set(prefix, answer);
+    return answer;
+  };
   const parts = partsOf(name);
   let [folder, part] = ["", parts.shift()];
   while (part?.endsWith("/") && isUsed(folder + part)) {
@@ -26,7 +38,8 @@ export function findClash(catalog: Names, name: string): string | undefined {
   for (const letter of part.replace(/\/$/, "").normalize("NFC")) {
     const cases = [letter, letter.toLowerCase(), letter.toUpperCase()];
     const forms = new Set(cases.flatMap((one) => [one, one.normalize("NFD")]));
-    spellings = spellings.flatMap((start) => [...forms].map((form) => start + form)).filter(isUsed);
+    spellings = spellings.flatMap((start) => [...forms].map((form) => start + form))
+      .filter((start) => forms.size === 1 || isUsed(start));
   }
   const isFile = (one: string) => {
     const body = catalog.get(fileKey(one))?.value.body;

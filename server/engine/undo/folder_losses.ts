@@ -16,7 +16,9 @@ import {
   Repositories,
   sumOf,
 } from "../../../shared/undo/mass_change.ts";
+import type { Catalog } from "../names/catalog.ts";
 import { scanCatalog, type ScanPorts } from "../names/catalog_scan.ts";
+import type { PastFolder } from "./past_folder.ts";
 
 /** What a scan has found in a folder. */
 export interface FolderCount {
@@ -129,23 +131,22 @@ class AuthorTally {
 
 /** The largest changes in some folders since a time, the oldest first. @throws as scanCatalog() */
 export async function findMarks(
-  ports: ScanPorts,
+  { catalog }: { readonly catalog: Pick<Catalog, "namesOnly"> },
   { folders, from, signal }: {
-    readonly folders: readonly string[];
+    /** Views of the time `from`, so that the changes under a folder's earlier names count. */
+    readonly folders: readonly PastFolder[];
     readonly from: number;
     readonly signal: AbortSignal | undefined;
   },
 ): Promise<readonly Mark[]> {
   const [usual, routine] = [new Losses(), new Losses()];
   let files = 0;
-  for (const prefix of folders) {
-    for await (const page of scanCatalog(ports, { kind: "file", prefix, signal })) {
-      for (const { key: { name }, value } of page) {
-        if (!value.deleted) files++;
-        if (value.stamp[0] < from) continue;
-        for (const change of changesOf({ name, entry: decodeEntry(value) }, from)) {
-          (change.isRoutine ? routine : usual).add(change);
-        }
+  for (const past of folders) {
+    const limit = Math.ceil(markedFilesLeast / markedShareLeast);
+    files += catalog.namesOnly("file", { prefix: past.folder, after: undefined, limit }).length;
+    for await (const { names } of past.names(past.folder, { isChanged: true, signal })) {
+      for (const change of names.flatMap((named) => changesOf(named, from))) {
+        (change.isRoutine ? routine : usual).add(change);
       }
     }
   }

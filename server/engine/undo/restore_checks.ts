@@ -2,6 +2,7 @@
 // names that clash, unless its user confirms that. And it must fit into the folder's quota.
 
 import { hasCode, isRefusal, type SkyringError } from "../../../shared/base/errors.ts";
+import { RecentMap } from "../../../shared/base/recent_map.ts";
 import { timelineOf } from "../../../shared/files/timeline_changes.ts";
 import {
   type Attachment,
@@ -38,6 +39,8 @@ interface Checked {
 
 /** A plan names so many clashes, and counts the others. */
 const clashesNamedMax = 20;
+/** Names come in order, so only the prefixes of the last few are needed again. */
+const prefixesMax = 1_000;
 
 /** Gets each step of one plan. Methods throw as those of Pool. */
 export class RestoreChecks {
@@ -48,6 +51,7 @@ export class RestoreChecks {
   readonly #attachments = new Map<string, readonly Attachment[]>();
   #last: { readonly key: string; readonly gained: readonly Attachment[] } | undefined;
   #lastClash: { readonly other: string; readonly isNew: boolean } | undefined;
+  readonly #prefixes = new RecentMap<string, boolean>(prefixesMax);
   #clashes = 0;
   #bytes = 0;
   #freedBytes = 0;
@@ -100,7 +104,7 @@ export class RestoreChecks {
   }
 
   async #checkName(name: string): Promise<void> {
-    const other = findClash(this.#ports.catalog, name);
+    const other = findClash(this.#ports.catalog, name, this.#prefixes);
     if (other === undefined) return;
     // All files of a folder clash with the same name.
     if (this.#lastClash?.other === other) return;

@@ -28,6 +28,7 @@ import {
   type PastPage,
   viewpointOf,
 } from "./past_pool.ts";
+import { PastFolder } from "./past_folder.ts";
 import { countPast, type PastSize } from "./past_size.ts";
 import { runUndo, type UndoOrder, type UndoPorts } from "./undo_job.ts";
 import { planUndo } from "./undo_plan.ts";
@@ -125,7 +126,8 @@ export function createUndo(options: UndoOptions): UndoFor {
 
     async marks(folder, signal) {
       const from = now() - Math.min(options.keepVersionsMs, tombstoneAgeMs);
-      const folders = listable(caller, folder);
+      const views = listable(caller, folder).map((one) => viewpointOf({ caller, at: from }, one));
+      const folders = await Promise.all(views.map((view) => PastFolder.open(options, view)));
       return { from, marks: await findMarks(options, { folders, from, signal }) };
     },
 
