@@ -81,6 +81,7 @@ const level: FolderLevel = {
     size: 1e6,
     changedAt: now,
   })).sort((one, other) => one.name < other.name ? -1 : 1),
+  recent: [],
   isWhole: true,
 };
 

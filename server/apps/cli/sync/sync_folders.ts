@@ -3,7 +3,7 @@
 // the disk. That also completes an own rename after which `sync` was interrupted.
 
 import { dirname } from "node:path";
-import { hasCode, isRefusal, SkyringError } from "../../../../shared/base/errors.ts";
+import { hasCode, isRefusal, messageOf, SkyringError } from "../../../../shared/base/errors.ts";
 import { renamed } from "../../../../shared/folders/attachment.ts";
 import {
   type FolderRename,
@@ -205,7 +205,7 @@ async function reasonToWait(
     (flag ? `, or run: skyring mv ${flag} ${JSON.stringify(from)} ${JSON.stringify(to)}` : "");
   if (obstacles) return advice(`the pool needs a confirmation: ${obstacles}`, "--yes");
   if (hasCode(error, "not_found")) return "";
-  if (!hasCode(error, "exists")) return advice(`the pool refuses the rename: ${error.message}`);
+  if (!hasCode(error, "exists")) return advice(`the pool refuses the rename: ${messageOf(error)}`);
   const opened = isReplaced ? "" : await attachedTo(command, to);
   if (opened) return advice(`the new name is taken, and this would apply: ${opened}`, "--force");
   const attached = await attachedTo(command, from);
