@@ -62,6 +62,8 @@ Deno.test("Undo reverses a move or a deletion, and nothing else", () =>
     assert.deepEqual(await files(), ["anna/to/in/y"]);
     assert.match(await send(anna, "files/revert", undo), /2 files were restored/);
     assert.deepEqual(await files(), before, "earlier deletions stay in the trash");
+    await send(anna, "files/move", "pick=anna/in/&into=anna/&as=to&rename=1");
+    assert.deepEqual(await files(), before, "a rename never merges two folders");
     const merged = await send(anna, "files/move", `${picks}&into=anna/to/`);
     assert.match(merged, /2 files were moved/);
     assert.equal(undoOn(merged), "", "it would also move the file that was there before");

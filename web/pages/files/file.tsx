@@ -33,6 +33,7 @@ import {
   counted,
   exactTime,
   fileHref,
+  folderOf,
   listed,
   whole,
 } from "../base/words.ts";
@@ -150,6 +151,12 @@ export function FilePart({ view }: { readonly view: FileView }) {
         <div class="acts">
           <a class="btn btn-main" href={downloadHref(file.name)}>Download</a>
           {view.mayWrite && <a class="btn" href="#rename" data-sheet="rename">Rename…</a>}
+          {view.mayWrite && (
+            <form method="post" action="/ui/files/move">
+              <input type="hidden" name="folder" value={folderOf(file.name)} />
+              <button type="submit" class="btn" name="pick" value={file.name}>Move…</button>
+            </form>
+          )}
           <a class="btn" href="#copy" data-sheet="copy">Duplicate…</a>
           {home === undefined && <a class="btn" href="#copies" data-sheet="copies">Copies…</a>}
           {view.mayWrite && <a class="btn btn-risk" href="#delete" data-sheet="delete">Delete…</a>}

@@ -176,7 +176,9 @@ async function transfer(ui: Ui, order: Order, kind: "move" | "copy"): Promise<Re
     return await listAfter(ui, order, { folder: shown });
   }
   try {
-    const operation = { kind, pairs, onTaken: "keep", isConfirmed } as const;
+    // Somebody who renames a folder does not expect it to be merged with another one.
+    const onTaken = fields.has("rename") && picks[0]?.endsWith("/") ? "refuse" : "keep";
+    const operation = { kind, pairs, onTaken, isConfirmed } as const;
     return await runOrShowJob(ui, operation, { folder: shown, answer, undo });
   } catch (error) {
     const obstacles = hasCode(error, "conflict") ? error.data["obstacles"] : undefined;
