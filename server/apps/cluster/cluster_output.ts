@@ -15,8 +15,8 @@ import {
 
 /** A node that hangs at its start must not keep the link from the user. */
 const readyMsMax = 30_000;
-/** Nodes that are ready log a few more lines, and the banner should come after those. */
-const lastLinesMs = 2_000;
+/** Nodes that are ready log a few more lines. The banner waits for a pause, but not for long. */
+const [pauseMs, pauseWaitMsMax] = [2_000, 8_000];
 
 /** The output of a cluster and of its processes. */
 export interface ClusterOutput {
@@ -53,7 +53,17 @@ function forPrograms(isJson: boolean, facts: Facts): ClusterOutput {
   const { nodeCount } = facts;
   let link = "";
   let timer: ReturnType<typeof setTimeout> | undefined;
-  const say = (name: string, line: string) => console.log(namedLine(name, line, isJson));
+  let bannerDueAt = 0;
+  const showBanner = () => {
+    bannerDueAt = 0;
+    console.log(clusterBanner(facts, "is ready", link));
+  };
+  const say = (name: string, line: string) => {
+    console.log(namedLine(name, line, isJson));
+    if (performance.now() > bannerDueAt) return;
+    clearTimeout(timer);
+    timer = setTimeout(showBanner, pauseMs);
+  };
   const tell = (line: string) => isJson ? say("cluster", line) : console.log(line);
   tell(`Skyring cluster of ${nodeCount} nodes, pid ${Deno.pid}; press Ctrl-C to stop it`);
   return {
@@ -64,12 +74,14 @@ function forPrograms(isJson: boolean, facts: Facts): ClusterOutput {
       say("gateway", `dashboard ${dashboard}  line ${line}`);
     },
     ready: () => {
-      say("gateway", `the cluster is ready, with ${formatCount(nodeCount, "node")}`);
       // People read this output too, through a pipe or in the panel of an editor.
-      const show = () => console.log(clusterBanner(facts, "is ready", link));
-      if (!isJson) timer = setTimeout(show, lastLinesMs);
+      if (!isJson) bannerDueAt = performance.now() + pauseWaitMsMax;
+      say("gateway", `the cluster is ready, with ${formatCount(nodeCount, "node")}`);
     },
-    stopping: () => clearTimeout(timer),
+    stopping: () => {
+      bannerDueAt = 0;
+      clearTimeout(timer);
+    },
     stopped: () => tell("Skyring cluster stopped"),
   };
 }
