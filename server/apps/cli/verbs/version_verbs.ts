@@ -188,7 +188,7 @@ async function restoreBelow(command: Command, folder: string): Promise<ExitCode 
   terminal.report(`restored ${formatCount(done.files, "file")}, ${formatSize(done.bytes)}`, done);
   for (const name of done.taken) {
     terminal.remark(
-      `${name} stays there: its name is in use, perhaps in other capitals or by a folder`,
+      `${name} stays in the trash: its name is in use, perhaps in another case or by a folder`,
     );
   }
   return done.taken.length === 0 ? undefined : exitCodes.failed;
