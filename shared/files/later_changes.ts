@@ -71,7 +71,8 @@ export function wasRemovedByOthers(
   source: FileEntry,
   { to, begunAt }: Pick<MoveTimes, "begunAt"> & { readonly to: string },
 ): boolean {
-  const [removal] = timelineOf(source);
-  return source.current === undefined && removal !== undefined && removal.from >= begunAt &&
-    removal.other !== to;
+  const since = timelineOf(source).filter(({ from }) => from >= begunAt);
+  // Whatever took the name after the move had freed it is another file.
+  const wasMoved = since.some(({ content, other }) => content === noFile && other === to);
+  return source.current === undefined && since.length > 0 && !wasMoved;
 }

@@ -82,6 +82,8 @@ Deno.test("an unfinished rename is reported, and another rename of the folder as
     const { status, json } = await rename(bob, { from: offers.from, to: "team/other/" });
     assert.equal(status, 409);
     assert.match(json.obstacles.join(), /rename of team\/offers\/ to team\/2026\/ is unfinished/);
+    const refused = await bob("DELETE /api/folders?name=team/offers/");
+    assert.match(refused.json.detail, /its rename to team\/2026\/ is unfinished/);
     assert.equal((await rename(bob, offers)).status, 200);
     assert.deepEqual(unfinished(), []);
   }));

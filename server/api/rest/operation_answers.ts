@@ -28,7 +28,7 @@ export async function runOrFollow(
   const id = query.get("job");
   return v.is(jobId, id)
     ? await operations.follow(caller, { id, waitMs })
-    : await operations.run(caller, operation, { waitMs });
+    : await operations.run(caller, operation, { waitMs, mayBePoll: !query.has("wait") });
 }
 
 /** The common fields of the answer. Clients add up `files`, so only the last answer has a count. */

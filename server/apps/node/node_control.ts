@@ -120,7 +120,7 @@ export function makeControl(options: NodeControlOptions): NodeControl {
   const bulkJobs = bulkJobsOf(options, jobs);
   const actions = createNodeActions({
     ...about,
-    cancelOrphan: (id) => bulkJobs.cancelOrphan(id),
+    cancelPoolJob: (id, atNode) => bulkJobs.cancel(id, atNode),
     poolJobs: followJobs(engines.catalog),
     self,
     consensus,

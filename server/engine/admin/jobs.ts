@@ -164,9 +164,9 @@ export class Jobs {
     return job.snapshot;
   }
 
-  /** Lists a job of another node as cancelled, since that node is down and cannot report it. */
+  /** Lists a job as cancelled whose own node cannot report that. */
   async addCancelled(kind: string, title: Pick<JobSnapshot, "id" | "what">): Promise<JobSnapshot> {
-    const snapshot = { ...this.#firstSnapshot(kind, title), note: "its node was down" };
+    const snapshot = { ...this.#firstSnapshot(kind, title), note: "cancelled" };
     const job = jobOf(snapshot, { params: {}, mark: "" });
     await this.#end(job, { state: "cancelled", error: null });
     this.#jobs.set(title.id, job);

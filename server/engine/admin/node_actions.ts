@@ -5,17 +5,11 @@
 // member has some of their blocks. A dry run gives the same list. The order counts again after the
 // decision, since other operators may have given up more nodes meanwhile.
 
-import * as v from "valibot";
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { asNodeId, endsAs, idEnding, type NodeId } from "../../../shared/base/ids.ts";
 import { formatCount } from "../../../shared/base/units.ts";
 import { listed } from "../../../shared/base/words.ts";
-import {
-  jobId,
-  type JobSnapshot,
-  type MovePlan,
-  type RoomChange,
-} from "../../../shared/admin/job.ts";
+import { type JobSnapshot, type MovePlan, type RoomChange } from "../../../shared/admin/job.ts";
 import type { Roster } from "../../../shared/ring/roster.ts";
 import { isNamed } from "../../../shared/membership/netmap.ts";
 import { stateWord } from "../../../shared/membership/state_word.ts";
@@ -75,8 +69,11 @@ export interface NodeActionsOptions extends KnownJobPorts {
   /** This node's own name, known even before the list of nodes has it. */
   readonly name: string;
   readonly consensus: Pick<ConsensusDriver, "status" | "propose" | "roster" | "history">;
-  /** Cancels a job whose node is down, if it is recorded in the pool. */
-  readonly cancelOrphan?: (id: string) => Promise<JobSnapshot | undefined>;
+  /** Cancels a job if it is recorded in the pool, as BulkJobs.cancel() does. */
+  readonly cancelPoolJob?: (
+    id: string,
+    cancelAtNode: () => Promise<JobSnapshot>,
+  ) => Promise<JobSnapshot | undefined>;
   readonly look: () => NodeLook;
   readonly settings: readonly NodeSetting[];
   readonly obey: (order: Order) => Promise<ControlReply>;
@@ -138,14 +135,15 @@ export function createNodeActions(options: NodeActionsOptions): NodeActions {
       );
     },
     cancel: async (id) => {
-      const orphan = v.is(jobId, id) ? await options.cancelOrphan?.(id) : undefined;
-      if (orphan !== undefined) return orphan;
-      const job = await known.job(id);
-      const given: Order = { kind: "cancel", id };
-      const reply = job.node === self
-        ? await obey(given)
-        : await control.ask(asNodeId(job.node), given, { timeoutMs: orderMsMax });
-      return reply.kind === "job" ? reply.job : job;
+      const atNode = async (): Promise<JobSnapshot> => {
+        const job = await known.job(id);
+        const given: Order = { kind: "cancel", id };
+        const reply = job.node === self
+          ? await obey(given)
+          : await control.ask(asNodeId(job.node), given, { timeoutMs: orderMsMax });
+        return reply.kind === "job" ? reply.job : job;
+      };
+      return await options.cancelPoolJob?.(id, atNode) ?? await atNode();
     },
     checkAll: async () =>
       jobs.unfinished("heal")[0]?.snapshot ?? await jobs.start("heal", { what: "read all blocks" }),

@@ -3,7 +3,7 @@
 //
 // Invariant: the record exists before the first change, and is removed after the last.
 
-import type { JobSnapshot } from "../../../shared/admin/job.ts";
+import { jobEnded, type JobSnapshot } from "../../../shared/admin/job.ts";
 import {
   type ErrorCode,
   hasCode,
@@ -20,7 +20,7 @@ import { type BulkParams, type JobRecord, JobRecords } from "./job_records.ts";
 
 /** What bulk jobs need of their node. */
 export interface BulkPorts extends Omit<RunPorts, "records"> {
-  readonly jobs: Pick<Jobs, "register" | "start" | "get" | "addCancelled">;
+  readonly jobs: Pick<Jobs, "register" | "start" | "cancel" | "addCancelled">;
   readonly own: OwnRecords;
   /** Whether a node answers. */
   readonly isUp: (node: string) => boolean;
@@ -137,14 +137,31 @@ export class BulkJobs {
   }
 
   /**
-   * Cancels a job whose node is down.
-   * @returns undefined if this is no such job @throws {SkyringError} no_quorum
+   * Cancels a job. Its record changes first, since otherwise another node could take it over.
+   * `cancelAtNode` then tells the node that runs it.
+   * @returns undefined if the pool has no such job @throws {SkyringError} no_quorum
    */
-  async cancelOrphan(id: string): Promise<JobSnapshot | undefined> {
-    const { records, jobs } = this.#ports;
+  async cancel(
+    id: string,
+    cancelAtNode: () => Promise<JobSnapshot> = () => this.#ports.jobs.cancel(id),
+  ): Promise<JobSnapshot | undefined> {
+    const { records, jobs, now } = this.#ports;
     const record = (await records.all()).find((one) => one.id === id)?.value;
-    if (record === undefined || !this.#isOrphan(id, record)) return undefined;
-    await records.remove(id, record);
+    if (record === undefined || record.ended !== undefined) return undefined;
+    if (this.#isOrphan(id, record)) await records.remove(id, record);
+    else {
+      const ended = { at: now(), error: { code: "conflict", detail: "The job was cancelled" } };
+      // A full pool may refuse the longer record. The job's node then removes it.
+      const isEnded = await records.end(id, ended).catch((error) => {
+        if (!hasCode(error, "full", "metadata_full")) throw error;
+      });
+      if (!isEnded) return undefined;
+      const local = this.#running.get(id);
+      if (local !== undefined) local.run.isDetached = true;
+      // If the node does not answer or has not listed the job, it stops at its next page.
+      const job = await cancelAtNode().catch(() => undefined);
+      if (job !== undefined && jobEnded(job)) return job;
+    }
     return await jobs.addCancelled(record.kind, { id, what: record.what });
   }
 

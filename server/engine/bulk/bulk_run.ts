@@ -1,8 +1,9 @@
 // One run of a bulk job on this node. A run starts inside its request. If it takes longer than a
 // moment, it is also listed as a job, which shows its progress and lets people cancel it.
 //
-// Invariant: such a run confirms through a quorum, before each page, that the job still belongs to
-// this node. So a node that returns never continues a job that was finished or cancelled.
+// Invariant: such a run confirms through a quorum, before each page and after each wait, that the
+// job still belongs to this node. So a node that returns does not continue a job that was
+// finished or cancelled.
 
 import { hasCode, isRefusal, SkyringError } from "../../../shared/base/errors.ts";
 import { type Caller, type Maker, makerOf, tokenHolder } from "../../../shared/people/rights.ts";
@@ -19,7 +20,7 @@ export interface RunPorts {
   readonly clock: Pick<Clock, "sleep">;
 }
 
-/** Thrown into a run whose record is gone or names another node. */
+/** Thrown into a run whose record is gone, has ended, or names another node. */
 export class JobLeft extends Error {}
 
 const retryPauseMs = 500;
@@ -41,6 +42,8 @@ export class BulkRun {
   isResumed = true;
   /** False during the first moments of a request, whose credentials have just been checked. */
   isDetached = true;
+  /** Whether the current pass continues even if the job's user is gone. */
+  mustFinish = false;
   /** Why the run has been waiting for the pool, and for how long. */
   stall: { readonly error: SkyringError; readonly ms: number } | undefined;
 
@@ -48,6 +51,8 @@ export class BulkRun {
   readonly #abort = new AbortController();
   #job: JobRun | undefined;
   #report: JobReport = {};
+  /** The check after a wait, which all changes that were waiting share. */
+  #recheck: Promise<unknown> | undefined;
 
   constructor(id: string, ports: RunPorts) {
     this.id = id;
@@ -99,7 +104,7 @@ export class BulkRun {
     const { records, node } = this.#ports;
     const change = { mark, progress: this.#report.blocks };
     try {
-      const saved = await this.retry(() => records.update(this.id, { node, change }));
+      const saved = await this.#repeat(() => records.update(this.id, { node, change }));
       if (saved === undefined) throw new JobLeft();
     } catch (error) {
       // Deleting must still work when the pool has become full.
@@ -111,8 +116,8 @@ export class BulkRun {
   async assertOwned(): Promise<void> {
     this.signal.throwIfAborted();
     if (!this.isDetached || !this.isRecorded) return;
-    const record = await this.retry(() => this.#ports.records.get(this.id));
-    if (record?.node !== this.#ports.node) throw new JobLeft();
+    const record = await this.#repeat(() => this.#ports.records.get(this.id));
+    if (record?.node !== this.#ports.node || record.ended !== undefined) throw new JobLeft();
   }
 
   /**
@@ -122,15 +127,25 @@ export class BulkRun {
   async activeCaller(): Promise<Caller> {
     await this.assertOwned();
     const maker = makerOf(this.initialCaller);
-    if (maker === undefined || !this.isDetached) return this.initialCaller;
-    const caller = await this.retry(() => this.#ports.accounts.callerOf(maker));
+    if (maker === undefined || !this.isDetached || this.mustFinish) return this.initialCaller;
+    const caller = await this.#repeat(() => this.#ports.accounts.callerOf(maker));
     if (caller !== undefined) return caller;
     const text = `Cannot continue the job: user ${maker.name} or their key has been removed`;
     throw new SkyringError("forbidden", text);
   }
 
   /** Repeats work for as long as the pool is not ready for it. The job shows why it waits. */
-  async retry<Result>(work: () => Promise<Result>): Promise<Result> {
+  retry<Result>(work: () => Promise<Result>): Promise<Result> {
+    let attempts = 0;
+    return this.#repeat(async () => {
+      if (attempts++ > 0) {
+        await (this.#recheck ??= this.activeCaller().finally(() => this.#recheck = undefined));
+      }
+      return await work();
+    });
+  }
+
+  async #repeat<Result>(work: () => Promise<Result>): Promise<Result> {
     for (const startedAt = performance.now();;) {
       try {
         const result = await work();

@@ -102,6 +102,16 @@ export class JobRecords {
     return await this.#own.changeIfThere(records, { id, edit }) ? updated : undefined;
   }
 
+  /** Ends a job from outside. @returns false if it has already ended */
+  async end(id: string, ended: JobRecord["ended"]): Promise<boolean> {
+    let wasRunning = false;
+    const edit = (record: JobRecord): JobRecord => {
+      wasRunning = record.ended === undefined;
+      return wasRunning ? { ...record, ended } : record;
+    };
+    return await this.#own.changeIfThere(records, { id, edit }) && wasRunning;
+  }
+
   /** Removes a record, which may be gone already. */
   async remove(id: string, record: JobRecord): Promise<void> {
     if (record.params === undefined) {

@@ -127,13 +127,14 @@ export async function survey(
   ports: NamePorts,
   names: readonly string[],
   counts: (name: string) => boolean,
-): Promise<{ readonly total: number; readonly begunAt: number }> {
+): Promise<{ readonly total: number; readonly begunAt: number; readonly lastStamp: number }> {
   const startedAt = ports.now();
-  const found = { total: 0, begunAt: startedAt };
+  const found = { total: 0, begunAt: startedAt, lastStamp: startedAt };
   const note = (name: string, entry: FileEntry): void => {
     const { current } = entry;
     if (current && isCounted({ name, mode: current.mode }) && counts(name)) found.total++;
     found.begunAt = Math.max(found.begunAt, changedAtOf(entry, startedAt));
+    found.lastStamp = Math.max(found.lastStamp, entry.changedAt);
   };
   for (const prefix of names) {
     if (!isFolder(prefix)) note(prefix, entryOf(ports, prefix));

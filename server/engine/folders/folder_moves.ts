@@ -6,7 +6,7 @@
 //   4. commit                                      the move finishes, whatever happens to its user
 //   5. move keys and links, revoke the rest        only the new name is open, and it has all files
 //   6. delete the old names
-//   7. delete what others removed under an old name
+//   7. delete what others removed under an old name, and move what they added there
 //   8. purge the old names in a bucket that keeps versions
 //   9. remove the old settings and marker          the old name is free, and nothing is on it
 //  10. move the trash                              the new name has the folder's deleted files
@@ -43,6 +43,7 @@ import {
   failureOf,
   hasFolder,
   isCounted,
+  isFolder,
   isLater,
   listPage,
   type Pair,
@@ -62,6 +63,7 @@ import {
   filePasses,
   planTransfer,
   replacesFiles,
+  reportLateFiles,
   type TransferPlan,
   type TransferRequest,
 } from "./transfers.ts";
@@ -71,6 +73,8 @@ export interface MoveRequest extends TransferRequest {
   readonly kind: "move";
   /** Whether to continue although an attachment cannot move. It is then removed or left behind. */
   readonly isConfirmed?: boolean | undefined;
+  /** When the job began that this move is a part of, in ms. Newer files are not replaced. */
+  readonly begunAt?: number | undefined;
 }
 
 interface FolderMove extends Pair, Pick<MoveMarks, "ids"> {
@@ -110,7 +114,7 @@ export const moveKind: OperationKind<MoveRequest, MovePlan> = {
     const obstacles = folders.flatMap(({ rename }) => rename?.obstacles ?? []);
     for (const folder of folders) obstacles.push(...await unfinishedRenames(check.ports, folder));
     if (obstacles.length > 0 && !request.isConfirmed) throw needsConfirmation(folders, obstacles);
-    return { ...plan, folders, startedAt };
+    return { ...plan, folders, startedAt, begunAt: request.begunAt ?? plan.begunAt };
   },
 
   passes(work, plan) {
@@ -126,7 +130,7 @@ export const moveKind: OperationKind<MoveRequest, MovePlan> = {
     ];
   },
 
-  async remarks({ own, pool }, { plan: { folders, startedAt }, failed }) {
+  async remarks({ own, pool }, { plan: { files, folders, startedAt }, failed }) {
     const [carried, ended] = [new Array<string>(), new Array<string>()];
     for (const { rename } of folders) {
       if (rename === undefined || rename.carried.length + rename.ended.length === 0) continue;
@@ -137,10 +141,10 @@ export const moveKind: OperationKind<MoveRequest, MovePlan> = {
       carried.push(...rename.carried);
       ended.push(...rename.ended);
     }
-    const [first] = folders;
+    const [{ from = "" } = {}] = [...folders, ...files];
     // The caller may have lost access to the old name.
-    const isRenewed = failed === 0 && first !== undefined &&
-      await hasFolder(pool, first.from).catch(() => false);
+    const isUsed = isFolder(from) ? hasFolder(pool, from) : pool.peek(from).then(Boolean);
+    const isRenewed = await isUsed.catch(() => false) && failed === 0;
     return { carried, ended, isRenewed };
   },
 };
@@ -215,13 +219,12 @@ function folderPasses(moving: Moving): Pass[] {
       if (!tally.skipsFolder) await rename?.commit();
     }, { commits: true }),
     pass(async () => await rename?.releaseAccess(), mustFinish),
-    pass(async ({ after, move }) => {
-      const { files, next } = await listPage(work, { folder: folder.from, after });
-      const items = withTargets(files.filter(({ name }) => name !== folder.from), folder);
-      await finishPage(work, { items, move });
-      return next;
-    }, mustFinish),
+    pass((page) => finishNames(moving, page), mustFinish),
     pass((page) => followRemovals(work, { ...folder, ...page }), mustFinish),
+    pass(
+      async (page) => hasFolderFailed(tally) ? null : await finishNames(moving, page),
+      mustFinish,
+    ),
     pass(
       async ({ after }) => hasFolderFailed(tally) ? null : await rename?.dropVersions(after),
       mustFinish,
@@ -267,6 +270,7 @@ async function activeMove({ work, plan, folder, rename }: Moving): Promise<Move 
     return { ...times, replaces: replacesFiles(plan) };
   }
   const isFinished = ids[0] !== id && (await rename?.isCommitted() ?? true);
+  if (!isFinished) await rename?.revokeStaleCopies();
   if (ids[0] === id) await unmark(pool, from);
   await dropImplied(pool, to);
   tally.skipsFolder = true;
@@ -296,8 +300,19 @@ async function linkNames(
   return next;
 }
 
+async function finishNames(
+  { work, folder }: Moving,
+  { after, move }: { readonly after: string | undefined; readonly move: Move },
+): Promise<string | null> {
+  const { files, next } = await listPage(work, { folder: folder.from, after });
+  const items = withTargets(files.filter(({ name }) => name !== folder.from), folder);
+  await finishPage(work, { items, move });
+  return next;
+}
+
 async function end({ work, folder, rename }: Moving): Promise<void> {
   const { pool, tally, signal, unlocks } = work;
+  if (!hasFolderFailed(tally)) await reportLateFiles(work, { name: folder.from, verb: "move" });
   const { source } = await readMarks(pool, folder);
   if (source === undefined || hasFolderFailed(tally)) await unmark(pool, folder.from);
   else {

@@ -3,6 +3,7 @@
 // ended on purpose, and whoever deletes is told of them.
 
 import { SkyringError } from "../../../shared/base/errors.ts";
+import { moveHeader } from "../../../shared/files/file_labels.ts";
 import {
   attachedWithin,
   type Attachment,
@@ -23,6 +24,7 @@ import { assertMay } from "../people/guarded_pool.ts";
 import { auditWords, releaseAccess, releaseSettings } from "./attachment_changes.ts";
 import { attachmentsOf, type FolderPorts } from "./attachments.ts";
 import { type OperationKind, type Plan, shownNames } from "./operation_kind.ts";
+import { otherNamesOf } from "./rename_records.ts";
 
 /** What to put into the trash. */
 export interface DeleteRequest extends Deletion {
@@ -64,6 +66,7 @@ export const deleteKind: OperationKind<DeleteRequest, DeletePlan> = {
     given.forEach(assertNotOwn);
     const folders: Detachment[] = [];
     for (const name of given.filter(isFolder)) {
+      await assertNotMoving(ports, name);
       if (request.keepsNames) await assertEmpty(ports, name);
       const exists = await hasFolder(ports.pool, name);
       const folder = name.normalize("NFC");
@@ -76,14 +79,19 @@ export const deleteKind: OperationKind<DeleteRequest, DeletePlan> = {
     }
     await ports.pool.find([]); // This brings the catalog up to date.
     const names = request.keepsNames ? [] : given;
-    const found = await survey(known, names, (name) => may(ports.caller, "list", name));
+    const { lastStamp, ...found } = await survey(
+      known,
+      names,
+      (name) => may(ports.caller, "list", name),
+    );
     const what = `${request.keepsNames ? "detach" : "delete"} ${shownNames(given)}`;
     return {
       ...found,
       begunAt: request.startedAt ?? found.begunAt,
       what,
       names,
-      seenUntil,
+      // The timeline does not show an upload of the same content, but the record's stamp does.
+      seenUntil: seenUntil ?? lastStamp,
       folders,
     };
   },
@@ -122,6 +130,18 @@ export async function endChosen(
   choice: { readonly folder: string; readonly ends: Choice },
 ): Promise<{ readonly stay: Attachment[] }> {
   return await detach(ports, await planDetachment(ports, choice));
+}
+
+/** The files and permissions of such a folder would live on under its new name. */
+async function assertNotMoving(ports: FolderPorts, folder: string): Promise<void> {
+  if ((await ports.pool.peek(folder))?.headers?.[moveHeader] === undefined) return;
+  const to = (await otherNamesOf(ports, folder.normalize("NFC"))).find(({ isNew }) => isNew)
+    ?.folder;
+  if (to === undefined) return;
+  const target = may(ports.caller, "read", to) ? ` to ${to}` : "";
+  const text = `Cannot delete ${folder}: its rename${target} is unfinished. Wait for it, or run ` +
+    "it again, and then delete the renamed folder";
+  throw new SkyringError("conflict", text, { data: { name: folder } });
 }
 
 async function assertEmpty({ caller, pool }: FolderPorts, folder: string): Promise<void> {

@@ -136,6 +136,13 @@ export class FolderRename {
     if (audit !== undefined) await storeAuditEntry(this.#work.ports.accounts, audit);
   }
 
+  /** Revokes the copies of permissions that the old name has lost. */
+  async revokeStaleCopies(): Promise<void> {
+    const { moves, facts, record: { copied = [] } } = await this.#plan();
+    const { stale } = changesOfCopies(facts, { moves, copied });
+    await releaseAccess(this.#work.ports, { from: this.#pair.to, items: stale });
+  }
+
   /** Records that all files have their new names, so that the new folder counts from now on. */
   async commit(): Promise<void> {
     const { own, now } = this.#work.ports;

@@ -89,7 +89,9 @@ export class Operations {
   async run(
     caller: Caller,
     operation: Operation,
-    { waitMs = Infinity, onChecked }: Waiting & {
+    { waitMs = Infinity, onChecked, mayBePoll = false }: Waiting & {
+      /** Clients of 0.5.0 poll by repeating their request, and must learn of a failure that way. */
+      readonly mayBePoll?: boolean;
       readonly onChecked?: (() => Promise<void>) | undefined;
     } = {},
   ): Promise<Outcome> {
@@ -99,7 +101,7 @@ export class Operations {
       : undefined;
     const earlier = key === undefined ? undefined : await this.#findEarlier(caller, key);
     if (earlier?.isEnded === false) return await this.follow(caller, { id: earlier.id, waitMs });
-    if (earlier !== undefined) {
+    if (earlier !== undefined && (mayBePoll || earlier.error === undefined)) {
       const outcome = await this.#outcomeOf(caller, earlier);
       if (!outcome.isRenewed) return outcome;
     }
@@ -209,9 +211,9 @@ async function runKind(
   await runPasses(passes, {
     from: saved ?? { pass: 0 },
     isStopped: () => tally.isStopped,
-    async assertActive({ mustFinish }) {
-      if (mustFinish) await run.assertOwned();
-      ports = node.portsOf(mustFinish ? run.initialCaller : await run.activeCaller());
+    async assertActive({ mustFinish = false }) {
+      run.mustFinish = mustFinish;
+      ports = node.portsOf(await run.activeCaller());
     },
     save(checkpoint, options) {
       const isComplete = checkpoint.pass === passes.length || tally.isStopped;

@@ -125,19 +125,25 @@ export async function withAudit<Result>(
   return result;
 }
 
-/** Awaits a long step of a command, and keeps other nodes from taking the command over. */
+/**
+ * Awaits a long step of a command, and keeps other nodes from taking the command over. If the step
+ * is cancelled or refused, only a person can repeat the command.
+ */
 export async function keepClaimed(
   ports: AuditPorts,
   { pending, step }: { readonly pending: PendingCommand; readonly step: Promise<void> },
 ): Promise<void> {
   const { own, now, log } = ports.accounts.options;
-  const renew = () =>
+  const note = (change: Partial<PendingCommand>) =>
     own.changeIfThere(pendingRecords, {
       id: idOf(pending.key),
-      edit: (record) => ({ ...record, claimedAt: now() }),
+      edit: (record) => ({ ...record, ...change }),
     }).catch((error) => log.warn("command_claim_not_renewed", { error }));
-  const timer = setInterval(renew, claimMs / 3);
-  await step.finally(() => clearInterval(timer));
+  const timer = setInterval(() => note({ claimedAt: now() }), claimMs / 3);
+  await step.finally(() => clearInterval(timer)).catch(async (error) => {
+    if (isFinalRefusal(error)) await note({ hasFailed: true });
+    throw error;
+  });
 }
 
 /**

@@ -24,6 +24,7 @@ import { tokenAuthor } from "../../../shared/undo/authors.ts";
 import { type Named, type UndoStep, versionsBefore } from "../../../shared/undo/past_state.ts";
 import { forEachConcurrent } from "../../platform/work/semaphore.ts";
 import type { BulkRun } from "../bulk/bulk_run.ts";
+import { isMoveUnfinished } from "../bulk/move_marks.ts";
 import { type Pass, runPasses } from "../bulk/runner.ts";
 import { keepFolder } from "../files/folder_marks.ts";
 import type { KnownFile } from "../files/pool.ts";
@@ -191,11 +192,11 @@ async function renameFolders(
     const isDone = (await renames.lineage()).moves.some(({ from, to, movedAt }) =>
       from === pair.from && to === pair.to && movedAt >= order.begunAt
     );
-    if (isDone) continue;
+    if (isDone && !await run.retry(() => isMoveUnfinished(pool, pair))) continue;
     // The attachments and the trash of a folder that was deleted since must go back too.
     await run.retry(() => keepFolder(pair.from.slice(0, -1), pool, { implied: true }));
-    const { isConfirmed } = order;
-    const move = { kind: "move", pairs: [pair], onTaken: "replace", isConfirmed } as const;
+    const { isConfirmed, begunAt } = order;
+    const move = { kind: "move", pairs: [pair], onTaken: "replace", isConfirmed, begunAt } as const;
     const [caller, waitMs] = [await run.activeCaller(), renameTurnMs];
     let outcome = await run.retry(() => operations.run(caller, move, { waitMs }));
     while (!outcome.isDone) {

@@ -3,6 +3,7 @@
 
 import { hasCode, undefinedIf } from "../../../../shared/base/errors.ts";
 import { formatCount } from "../../../../shared/base/units.ts";
+import { kindOf } from "../../../../shared/files/file_attributes.ts";
 import { attachmentLine } from "../../../../shared/folders/attachment.ts";
 import type { KnownFile } from "../../../../web/client/file_info.ts";
 import type { DeletedFolder } from "../../../../web/client/folders.ts";
@@ -16,6 +17,7 @@ import { lastingAttachments } from "./folder_reports.ts";
 
 /** `rm` asks before it removes more files than this. */
 const askedFrom = 100;
+const movedShownMax = 10;
 
 /** The verb `rm`. */
 export const rmVerb: Verb = {
@@ -96,9 +98,9 @@ async function removeFolder(
   const deleted = await withJobProgress(
     command,
     (onProgress) => client.folders.delete(folder, { detach, until, onProgress }),
-  ).catch((error) => {
+  ).catch((error): DeletedFolder => {
     // Somebody has been faster, or an earlier operand contained this folder.
-    if (hasCode(error, "not_found")) return { stayed: [], ended: [] };
+    if (hasCode(error, "not_found")) return { files: 0, stayed: [], ended: [] };
     throw error;
   });
   if (deleted === undefined) {
@@ -111,7 +113,25 @@ async function removeFolder(
   if (deleted.stayed.length > 0) {
     for await (const { name } of client.files.list(folder, { copies: false })) left.add(name);
   }
-  return { ...deleted, removed: names.filter((name) => !left.has(name)) };
+  const gone = names.filter((name) => !left.has(name));
+  const expected = files.filter((file) => !left.has(file.name) && isFile(file));
+  if (deleted.files >= expected.length) return { ...deleted, removed: gone };
+  // The others are either in the trash already, or have been moved since they were listed.
+  const moved = new Set(expected.map(({ name }) => name));
+  for await (const { name } of client.files.trash.list(folder)) moved.delete(name);
+  const detail = "it was moved before it could be deleted";
+  const missed = [...moved].slice(0, movedShownMax)
+    .map((name) => ({ name, code: "not_found", detail }));
+  return {
+    ended: deleted.ended,
+    stayed: [...deleted.stayed, ...missed],
+    failed: (deleted.failed ?? deleted.stayed.length) + moved.size,
+    removed: gone.filter((name) => !moved.has(name)),
+  };
+}
+
+function isFile(file: KnownFile): boolean {
+  return !file.name.endsWith("/") && kindOf(file) !== "folder";
 }
 
 function removeEach(command: Command, names: readonly string[]): Promise<Removal> {

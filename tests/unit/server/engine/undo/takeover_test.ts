@@ -63,7 +63,7 @@ Deno.test("another node takes an undo over, and the first one drops it on its re
 
 Deno.test("an undo that is cancelled while its node is down never resumes", async () => {
   const { id, pass, texts, restart, other } = await interrupted();
-  assert.equal((await other.bulkJobs.cancelOrphan(id))?.state, "cancelled");
+  assert.equal((await other.bulkJobs.cancel(id))?.state, "cancelled");
   pass(takeOverAfterMs);
   assert.equal(await other.bulkJobs.sweep({ isOnDuty: true }), 0);
   assert.equal(await ended(restart(), id), undefined);
