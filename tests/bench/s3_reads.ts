@@ -85,6 +85,20 @@ export async function inTurns(
   };
 }
 
+/** Writes new objects to each store in turn, and reads each of them once right afterwards. */
+export async function firstReads(stores: readonly Way[], read: Read): Promise<Tally[]> {
+  const done = stores.map((store) => ({ store, rounds: [] as Round[] }));
+  for (let round = 0; round <= rounds; round++) {
+    const fresh = { ...read, folder: `fresh-${round}` };
+    for (const { store, rounds } of done) {
+      await fill(store, fresh);
+      rounds.push(await roundOf(store, { read: fresh, ms: Infinity, countMax: read.objects }));
+    }
+  }
+  // V8 compiles the code in the first round.
+  return done.map(({ store, rounds }) => tallyOf(store.name, rounds.slice(1)));
+}
+
 type Round = Readonly<Record<"count" | "seconds" | "cpuSeconds", number>>;
 
 function tallyOf(of: string, rounds: readonly Round[]): Tally {
@@ -93,14 +107,18 @@ function tallyOf(of: string, rounds: readonly Round[]): Tally {
   return { of, perSecond: count / sum("seconds"), cpuMs: sum("cpuSeconds") * 1_000 / count };
 }
 
-async function roundOf(store: Way, { read, ms }: { read: Read; ms: number }): Promise<Round> {
+async function roundOf(
+  store: Way,
+  { read, ms, countMax = Infinity }: { read: Read; ms: number; countMax?: number },
+): Promise<Round> {
   const [cpu, until] = [store.cpuSeconds(), performance.now() + ms];
   const placed = { ...read, folder: (store.below ?? "") + read.folder };
   let count = 0;
   const failures: string[] = [];
+  const isOn = () => performance.now() < until && count < countMax;
   const lane = async () => {
     using client = await connectS3(store.door);
-    while (performance.now() < until) {
+    while (isOn()) {
       const bytes = await client.ask(callOf(placed, count++));
       if (read.method === "PUT") continue;
       if (bytes !== (read.rangeBytes ?? read.objectBytes)) throw new Error(`${bytes} bytes came`);
@@ -108,7 +126,7 @@ async function roundOf(store: Way, { read, ms }: { read: Read; ms: number }): Pr
   };
   const { clients = 32 } = read;
   const seconds = await inLanes({ count: clients, lanes: clients }, async () => {
-    while (performance.now() < until) await lane().catch((error) => failures.push(`${error}`));
+    while (isOn()) await lane().catch((error) => failures.push(`${error}`));
   });
   if (failures.length > 0) {
     const [first] = failures[0]?.split("\r\n") ?? [];

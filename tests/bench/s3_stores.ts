@@ -48,6 +48,7 @@ const starters = {
   "Skyring 2+2": (site: Site) => startSkyring(site, { nodes: 4, code: [2, "bench"] }),
   "MinIO": (site: Site) => startMinio(site, { hasTls: false }),
   "MinIO with TLS": (site: Site) => startMinio(site, { hasTls: true }),
+  "MinIO 4+2": (site: Site) => startMinio(site, { hasTls: false, processes: 6 }),
   "Garage": startGarage,
 } as const;
 const capacityGiB = 40;
@@ -143,12 +144,15 @@ async function startSkyring(
   return { port, gateway };
 }
 
-async function startMinio({ folder, key, start }: Site, { hasTls }: { hasTls: boolean }): Ports {
+async function startMinio(
+  { folder, key, start }: Site,
+  { hasTls, processes = 4 }: { hasTls: boolean; processes?: number },
+): Ports {
   // In a container, MinIO waits for ever for members on loopback.
   const own = Deno.networkInterfaces()
     .find(({ family, address }) => family === "IPv4" && !address.startsWith("127."));
   const host = existsSync("/.dockerenv") && own?.address || "127.0.0.1";
-  const ports = Array.from({ length: 4 }, freePort);
+  const ports = Array.from({ length: processes }, freePort);
   const certificate = hasTls
     ? await makeCertificate(join(folder, ".minio/certs"), host)
     : undefined;
@@ -163,6 +167,7 @@ async function startMinio({ folder, key, start }: Site, { hasTls }: { hasTls: bo
       MINIO_ROOT_PASSWORD: key.secret,
       // Else it refuses drives on the system's disk.
       MINIO_CI_CD: "1",
+      MINIO_STORAGE_CLASS_STANDARD: "EC:2",
       MINIO_UPDATE: "off",
       MINIO_BROWSER: "off",
       MINIO_CALLHOME_ENABLE: "off",

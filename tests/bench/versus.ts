@@ -11,7 +11,7 @@ import { folderPushes } from "./folder_push.ts";
 import { type Figure, quantile, type Report } from "./report.ts";
 import { areInstalled } from "./rival_process.ts";
 import { region } from "./s3_client.ts";
-import { fill, inTurns, type Read, readsOf, type Tally } from "./s3_reads.ts";
+import { fill, firstReads, inTurns, type Read, readsOf, type Tally } from "./s3_reads.ts";
 import { isInstalled, type S3Store, startStore, type StoreName } from "./s3_stores.ts";
 import type { Bench } from "./scenarios.ts";
 
@@ -22,6 +22,7 @@ const rivalsOf = {
   get4k: ["MinIO"],
   put4k: ["MinIO"],
   get1m: ["Garage"],
+  fresh: ["Garage"],
   large: ["MinIO"],
   gateway: [],
   six: [],
@@ -61,7 +62,8 @@ export async function versus(bench: Bench, options: VersusOptions): Promise<void
   });
   if (rows.includes("six")) {
     const read = (stores: readonly S3Store[]) => readsOfSix(bench, { ...options, stores });
-    await withStores(bench, ["Skyring", "Skyring, six nodes"], read);
+    const rival = await isInstalled("MinIO 4+2") ? ["MinIO 4+2" as const] : [];
+    await withStores(bench, ["Skyring", "Skyring, six nodes", ...rival], read);
   }
   if (rows.includes("fair") && await isInstalled("MinIO with TLS")) {
     const names = ["Skyring 2+2", "MinIO with TLS"] as const;
@@ -93,20 +95,21 @@ async function withStores(
 /** Among three nodes, the one that is asked holds every block. Among six it must fetch them. */
 async function readsOfSix(
   { report, bytes }: Bench,
-  { stores: [three, six], roundMs }: VersusOptions & { stores: readonly S3Store[] },
+  { stores: [three, six, ...rivals], roundMs }: VersusOptions & { stores: readonly S3Store[] },
 ): Promise<void> {
   if (three === undefined || six === undefined) return;
   const ways = [
     { ...three, name: "3 nodes" },
     { ...six, name: "6 nodes" },
     { ...six, name: "6 in 4+2", below: "coded/" },
+    ...rivals,
   ];
   const { range, get1m } = readsOf(bytes);
   for (const read of [range, get1m]) {
     for (const way of ways) await fill(way, read);
     const { first, later } = await inTurns(ways, { read, roundMs });
     report.compare(`${read.name}: first round`, "a second", ratesOf(first));
-    tell(report, read.name, later);
+    tellGoal(report, read.name, { figures: tell(report, read.name, later).slice(2), atLeast: 1 });
   }
 }
 
@@ -152,6 +155,11 @@ async function reads(
     const { first, later } = await measure(kinds[row], stores.filter((one) => isIn(row, one.name)));
     report.compare(`${name}: first round`, "a second", ratesOf(first));
     tellGoal(report, name, { figures: tell(report, name, later), atLeast: readGoals[row] });
+  }
+  if (rows.includes("fresh")) {
+    const name = "GET of 1 MiB that was just written";
+    const tallies = await firstReads(stores.filter((one) => isIn("fresh", one.name)), kinds.get1m);
+    tellGoal(report, name, { figures: tell(report, name, tallies), atLeast: readGoals.get1m });
   }
   const [node] = stores;
   if (!rows.includes("gateway") || node?.gateway === undefined) return;
