@@ -32,7 +32,7 @@ export async function crowdCosts(
   if (rows.includes("crowd")) await measure("crowd", {});
   if (rows.includes("plain")) await measure("plain", { crowd: false });
   if (rows.includes("memory")) {
-    for (const size of [128 * MiB, GiB]) await measureMemory(report, { room, bytes: size });
+    for (const size of [64 * MiB, GiB]) await measureMemory(report, { room, bytes: size });
   }
   if (rows.includes("churn")) {
     await measure("a third leaves, a node dies", { leavers: Math.ceil(visitors / 3) });
