@@ -74,13 +74,12 @@ const { values: args } = parseArgs({
     "last-release": { type: "boolean", default: false },
     /** For pools: their numbers of nodes. */
     pools: { type: "string", default: "3,12,25" },
-    /** For crowd: the size of the class, and the rate of its connection. */
+    /** For crowd: the size of the class. */
     visitors: { type: "string", default: "30" },
-    mbit: { type: "string", default: "1" },
     /** For versus and crowd: which rows. For versus: the length of one round of reads. */
     rows: { type: "string" },
-    /** For changed: the rate of the connection; 0 for no limit. */
-    mbit: { type: "string", default: "20" },
+    /** The rate of the connection. For changed: 20, or 0 for no limit. For crowd: 1. */
+    mbit: { type: "string" },
     "round-ms": { type: "string", default: "1500" },
   },
 });
@@ -93,7 +92,7 @@ const longParts: Readonly<Record<string, (bench: Bench) => Promise<void>>> = {
   changed: async (bench) =>
     changedBlocks(bench, {
       tools: args.rows?.split(","),
-      megabits: Number(args.mbit),
+      megabits: Number(args.mbit ?? 20),
       program: args["last-release"] ? await programOf(lastRelease) : presentProgram,
     }),
   coder: ({ report }) => Promise.resolve(coderRates(report)),
@@ -101,7 +100,7 @@ const longParts: Readonly<Record<string, (bench: Bench) => Promise<void>>> = {
     crowdCosts(report, {
       rows: args.rows?.split(","),
       visitors: Number(args.visitors),
-      mbit: Number(args.mbit),
+      mbit: Number(args.mbit ?? 1),
     }),
   erasure: erasureCost,
   folders: async (bench) =>
