@@ -52,7 +52,8 @@ export async function copyAtNode(
       job = readShape(jobShape, (await connection.askJson("GET", path, call)).value);
       heardAt = Date.now();
     } catch (error) {
-      const isFinal = call.signal?.aborted || hasCode(error, "unauthorized", "forbidden");
+      const isAborted = call.signal?.aborted || connection.signal?.aborted;
+      const isFinal = isAborted || hasCode(error, "unauthorized", "forbidden");
       if (isFinal || Date.now() - heardAt > silenceMsMax) throw error;
     }
   }

@@ -235,7 +235,8 @@ export class Undo {
       try {
         [job, heardAt] = [await ask("GET", `/api/undo/${job.id}`), Date.now()];
       } catch (error) {
-        if (call.signal?.aborted || Date.now() - heardAt > silenceMsMax) throw error;
+        const isAborted = call.signal?.aborted || this.#connection.signal?.aborted;
+        if (isAborted || Date.now() - heardAt > silenceMsMax) throw error;
       }
     }
     if (job.state === "done") return { id: job.id, note: job.note, startedAt: job.startedAt };
