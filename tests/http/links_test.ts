@@ -82,13 +82,14 @@ Deno.test("a link outlives a change, a rename and the trash, but not an emptied 
 Deno.test("an older copy keeps no link alive, and a list loses only its deleted files", () =>
   withRealFixture(async (fixture) => {
     const { put, create, read, send } = helpersOf(fixture);
-    await put("d/a.txt", "same");
-    await put("d/b.txt");
     fixture.time -= 1;
     await put("d/c.txt");
     await put("older.txt", "same");
+    fixture.time += 1;
+    await put("d/a.txt", "same");
+    await put("d/b.txt");
     const [one, list] = [await create({ names: ["d/a.txt"] }), await create({ names: ["d/"] })];
-    fixture.time += 2;
+    fixture.time += 1;
     await send("DELETE /api/files/d/a.txt");
     await send("DELETE /api/trash");
     assert.match(await read(one.url), /^404/);

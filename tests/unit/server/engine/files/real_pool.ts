@@ -3,7 +3,6 @@
 import { DatabaseSync } from "node:sqlite";
 import { asNodeId } from "../../../../../shared/base/ids.ts";
 import type { Value } from "../../../../../shared/consensus/value.ts";
-import { assertLocksKept } from "../../../../../shared/files/object_lock.ts";
 import { createTimings } from "../../../../../server/apps/node/node_timings.ts";
 import {
   type Buckets,
@@ -15,6 +14,8 @@ import { Activity } from "../../../../../server/engine/files/activity.ts";
 import { createPool, type PoolPorts } from "../../../../../server/engine/files/pool_service.ts";
 import { Catalog } from "../../../../../server/engine/names/catalog.ts";
 import { catalogMigrations } from "../../../../../server/engine/names/catalog_table.ts";
+import type { CatalogSync } from "../../../../../server/engine/names/catalog_sync.ts";
+import { clockMigrations, Records } from "../../../../../server/engine/names/records.ts";
 import type {
   Database,
   Migrations,
@@ -98,28 +99,35 @@ export function memoryDatabase({ steps }: Migrations = catalogMigrations): Datab
   return used as Database;
 }
 
+/** The real `Records`, so that its rules apply. Only consensus is replaced, by a map. */
 function recordsOf(catalog: Catalog, now: () => number): PoolPorts["records"] {
   let round = 0;
   const registers = new Map<string, Value>();
-  const live = (value: Value | undefined) => value?.deleted ? undefined : value;
-  return {
-    assertDecidable: () => Promise.resolve(),
-    read: (key) => {
-      const last = registers.get(key.name);
-      return Promise.resolve({ value: live(last), last, stale: false, requests: [] });
-    },
-    change: async (key, edit, { lock, keepsTime } = {}) => {
-      const last = registers.get(key.name);
-      const written = edit(live(last), last);
-      if (written === undefined) return { ok: false, value: live(last) };
-      assertLocksKept({ ...lock, name: key.name, before: last, after: written, now: now() });
+  const records = new Records({
+    catalog,
+    now,
+    database: memoryDatabase(clockMigrations),
+    sync: { announce: () => undefined } as unknown as CatalogSync,
+    sleptMs: () => 0,
+    second: () => Promise.resolve(),
+    operate({ name }, change) {
+      const last = registers.get(name);
+      if (change.kind !== "edit") {
+        return Promise.resolve({ kind: "ok", value: last, version: last?.version });
+      }
+      const written = change.edit(last);
+      if (written === undefined) return Promise.resolve({ kind: "failed", value: last });
       const version = [1, ++round, asNodeId("a"), 1] as const;
-      const stamp = [keepsTime && last ? last.stamp[0] : now(), round] as const;
-      const value = { ...written, version, n: round, stamp, recent: [version] };
-      registers.set(key.name, value);
-      await catalog.merge([{ key, value }]);
-      return { ok: true, value, before: live(last), version };
+      const value = { ...written, version, n: round, recent: [version] };
+      registers.set(name, value);
+      return Promise.resolve({ kind: "ok", value, version });
     },
+  });
+  // Tests replace single methods in a copy of this object.
+  return {
+    assertDecidable: (key) => records.assertDecidable(key),
+    read: (key, options) => records.read(key, options),
+    change: (key, edit, options) => records.change(key, edit, options),
   };
 }
 
