@@ -9,6 +9,7 @@
 
 import assert from "node:assert/strict";
 import { join } from "node:path";
+import type { Config } from "../../server/apps/launch/config.ts";
 import { readProcessConfig } from "../../server/apps/launch/process_config.ts";
 import { startNode } from "../../server/apps/node/node.ts";
 import type { RunningNode } from "../../server/apps/node/node_process.ts";
@@ -30,6 +31,8 @@ export class LocalNode {
   readonly url: string;
   /** Its newest log lines from `info` on, over all its starts. */
   readonly log: string[] = [];
+  /** What later starts use in place of the configuration, for values that have no flag. */
+  overrides: Partial<Config> = {};
   readonly #args: readonly string[];
   #started: { readonly node: RunningNode; readonly seat: Seat } | undefined;
 
@@ -56,7 +59,7 @@ export class LocalNode {
 
   /** Starts it, and returns when it listens. `flags` count for this start alone. */
   async start(flags: readonly string[] = []): Promise<void> {
-    const config = readProcessConfig([...this.#args, ...flags]);
+    const config = { ...readProcessConfig([...this.#args, ...flags]), ...this.overrides };
     const seat = await takeSeat(config, Date.now);
     const write = (line: string) => {
       if (this.log.push(line) > logLinesMax) this.log.shift();

@@ -8,7 +8,8 @@
 
 import assert from "node:assert/strict";
 import { inProcess } from "../pool/local_pool.ts";
-import { allSteps, Storyteller } from "../pool/stories/story.ts";
+import { allSteps } from "../pool/stories/plot.ts";
+import { Storyteller } from "../pool/stories/story.ts";
 
 const given = (name: string) =>
   Deno.args.find((arg) => arg.split("=")[0] === `--${name}`)?.slice(name.length + 3);
@@ -34,9 +35,8 @@ for (const nodes of sizes) {
         console.log(failure);
         failed.push(seed);
       }
-      const steps = teller.counts.values().reduce((sum, count) => sum + count, 0);
-      console.log(`  ${seed - firstSeed} stories with ${steps} steps`);
-      const left = allSteps.filter((step) => !teller.hasDone(step)).map(({ name }) => name);
+      console.log(`  ${seed - firstSeed} stories with ${teller.steps} steps`);
+      const left = allSteps.map(({ name }) => name).filter((name) => !teller.reached.has(name));
       if (left.length > 0) console.log(`  never done: ${left.join(", ")}`);
       assert.deepEqual(failed, []);
     },

@@ -32,6 +32,7 @@ const make: Step = {
       says: `makes ${title}`,
       names: [folder],
       outcome: allOf(isAllowed(actor.who)),
+      situations: { "an append-only key is made": true },
       async perform(visitor) {
         const grants = [{ prefix: folder, actions: ["list", "read", "create"] }];
         const flags = [`--user=${user}`, "--append-only", `--folder=${folder}`];
@@ -66,7 +67,7 @@ const make: Step = {
 
 const use: Step = {
   name: "use an append-only key",
-  weight: 5,
+  weight: 25,
   plan(model, dice) {
     const keys = model.credentials.filter(({ appends }) => appends);
     const who = dice.pick("key", keys, {

@@ -1,39 +1,86 @@
 // The operator backs the pool up, and restores all of it or one file.
 
+import { existsSync } from "node:fs";
+import { join } from "node:path";
 import { LocalPool } from "../local_pool.ts";
 import { checkSettings } from "./checks.ts";
-import { type Model, token, topOf } from "./model.ts";
+import { copyOf, type Model, token, topOf } from "./model.ts";
 import { filesBelow, putFile } from "./model_files.ts";
+import { mayBeHeld } from "./model_past.ts";
 import { type Act, byQuota, type Step, Violation } from "./step.ts";
 import { contentsIn, surveyFiles } from "./survey.ts";
-import { Visitor } from "./visitor.ts";
+import { textOf, Visitor } from "./visitor.ts";
 
 const byOperator = { who: token, way: "cli", names: [], outcome: "done" } as const;
 
-/** Every second backup is encrypted. */
-function targetOf({ step }: Model): string[] {
-  return [`backup-${step}`, ...step % 2 === 0 ? ["--key-file", `key-${step}`] : []];
+/** A prune keeps this many runs. */
+const runsKept = 2;
+
+function targetOf({ backupRuns }: Model): string[] {
+  return backupRuns?.target ?? [];
 }
 
 const backUp: Step = {
   name: "back up",
-  weight: 1.2,
-  plan(model) {
-    if (model.backup || model.stoppedNode !== undefined) return;
-    const target = targetOf(model);
+  weight: 2,
+  plan(model, dice) {
+    const { step, backupRuns: runs } = model;
+    if (model.stoppedNode !== undefined) return;
+    const key = dice.chance("encrypted", 0.7) ? ["--key-file", `key-${step}`] : [];
+    const target = runs?.target ?? [`backup-${step}`, ...key];
+    const isEncrypted = target.length > 1;
+    const all = [...runs?.files ?? [], filesBelow(model)];
+    const isHeld = [...model.files.keys()].some((name) => mayBeHeld(model, topOf(name)));
+    const prunes = isEncrypted && all.length > runsKept && !isHeld;
+    const files = prunes ? all.slice(-runsKept) : all;
+    const ids = all.slice(-2).map((run) => new Set(run.values().map(({ id }) => id)));
+    const hasOlderFile = ids[0]?.difference(ids[1] ?? ids[0]).size !== 0;
     return {
       ...byOperator,
-      says: "makes a backup",
-      perform: (visitor) => visitor.cli("backup", ...target, target.length > 1 && "--new-key"),
-      apply: (model) => void (model.backup = structuredClone(model)),
+      says: `makes run ${all.length} of a backup${prunes ? ", and prunes it" : ""}`,
+      situations: {
+        "an encrypted backup is started": isEncrypted && all.length === 1,
+        "an encrypted backup gets a second run": isEncrypted && all.length === 2,
+        "a prune keeps an older run that has other files": prunes && hasOlderFile,
+      },
+      async perform(visitor) {
+        const flags = [isEncrypted && !runs && "--new-key", prunes && `--keep=${runsKept}`];
+        const answer = await visitor.cli("backup", ...target, ...flags);
+        if (answer.ok && prunes) await checkRuns(visitor, { target, files });
+        return answer;
+      },
+      apply(model) {
+        model.backup = copyOf(model);
+        model.backupRuns = { target, files };
+      },
     };
   },
 };
 
+/** The backup has exactly these runs, and each gives its files back without the pool. */
+async function checkRuns(visitor: Visitor, { target, files }: NonNullable<Model["backupRuns"]>) {
+  const listed = await visitor.cli("backup", "--list", "--json", ...target);
+  const times: number[] = listed.ok
+    ? JSON.parse(listed.text).items.map(({ at }: { at: number }) => at).sort()
+    : [];
+  if (times.length !== files.length) {
+    throw new Violation("kept", `the backup must have ${files.length} whole runs: ${listed.text}`);
+  }
+  for (const [index, at] of times.entries()) {
+    const [time, saved] = [new Date(at).toISOString(), `saved-${visitor.lines.length}`];
+    const { text } = await visitor.cli("rescue", ...target, "--at", time, "--to", saved);
+    for (const [name, content] of files[index] ?? []) {
+      const path = join(visitor.stage.folder, saved, name);
+      if (existsSync(path) && Deno.readTextFileSync(path) === textOf(content)) continue;
+      throw new Violation("kept", `run ${index + 1} lacks ${name} with ${content.id}: ${text}`);
+    }
+  }
+}
+
 /** All that the backup has is in the pool, or has changed since. Only --replace changes a file. */
 const restore: Step = {
   name: "restore the backup",
-  weight: 2,
+  weight: 1,
   plan(model, dice) {
     const { backup, stoppedNode, files } = model;
     if (backup === undefined || stoppedNode !== undefined) return;
@@ -46,7 +93,7 @@ const restore: Step = {
       ...byOperator,
       says: "restores the backup into the pool",
       async perform(visitor) {
-        const { ok, text } = await visitor.cli("backup", "--restore", ...targetOf(backup));
+        const { ok, text } = await visitor.cli("backup", "--restore", ...targetOf(model));
         // The command also says so of folders, which the model does not have.
         const isLeft = /changed or deleted names? not restored/.test(text) &&
           !/not restored whole/.test(text);
@@ -68,14 +115,14 @@ function replacing(model: Model, { backup, name }: { backup: Model; name: string
     says: `restores ${name} from the backup, over what came later`,
     names: [name],
     // Kept versions may come back first, and count for the quota.
-    outcome: byQuota(model, apply) === "done" ? "done" : "either",
-    perform: (visitor) =>
-      visitor.cli("backup", "--restore", "--replace", ...targetOf(backup), name),
+    outcome: byQuota(model, apply, { isInParts: true }) === "done" ? "done" : "either",
+    perform: (visitor) => visitor.cli("backup", "--restore", "--replace", ...targetOf(model), name),
     apply,
   };
 }
 
 function bringKept(model: Model, backup: Model, name: string): void {
+  model.wasRestored = true;
   const { present, kept = [] } = backup.files.get(name) ?? {};
   const entry = model.files.get(name);
   const now = [entry?.present, ...entry?.kept ?? []].map((one) => one?.content.id);
@@ -89,17 +136,18 @@ function bringKept(model: Model, backup: Model, name: string): void {
 /** The living pool has most of a backup anyway. Only an empty one shows that all comes back. */
 const restoreElsewhere: Step = {
   name: "restore the backup elsewhere",
-  weight: 1.5,
-  plan({ backup }) {
+  weight: 0.5,
+  plan(model) {
+    const { backup } = model;
     return backup && {
       ...byOperator,
       says: "restores the backup into a new pool",
       async perform({ stage }) {
         await using pool = await LocalPool.start({ nodes: backup.nodes });
         const admin = new Visitor(stage, { who: token, url: pool.node(0).url });
-        const { ok, text } = await admin.cli("backup", "--restore", ...targetOf(backup));
+        const { ok, text } = await admin.cli("backup", "--restore", ...targetOf(model));
         if (!ok) throw new Violation("kept", `a new pool does not take the backup: ${text}`);
-        const survey = await surveyFiles(admin, { hasKept: true });
+        const survey = await surveyFiles(admin);
         const ids = await contentsIn(admin, survey.files);
         const found = survey.files.map(({ name }, at) => `${name} is ${ids[at]}`);
         for (const [name, { id }] of filesBelow(backup)) {

@@ -1,10 +1,11 @@
 // Compares the real pool with the model after a step. reads.ts has what visitors can read.
 
-import { isInBucket, isLive, may, type Model } from "./model.ts";
+import { type Content, isInBucket, isLive, may, type Model } from "./model.ts";
 import type { Dice } from "./dice.ts";
 import { contentsOf, filesBelow, mayOverflow, usage } from "./model_files.ts";
+import { type Allowed, isRenamedSince, mayBeHeld } from "./model_past.ts";
 import { checkReadable, readAs } from "./reads.ts";
-import { Violation } from "./step.ts";
+import { filePath, queryOf, Violation } from "./step.ts";
 import { bucketLines, contentsIn, earlierOf, type Survey, surveySettings } from "./survey.ts";
 import { Visitor } from "./visitor.ts";
 import { labelsOf } from "./write_steps.ts";
@@ -58,6 +59,63 @@ export async function checkFiles({ admin, model, survey, names }: Scene): Promis
   if (changes !== "") throw new Violation("result", changes);
 }
 
+/** What the pool has under names that may have one of several results. */
+export async function findResults(
+  admin: Visitor,
+  allowed: Allowed,
+): Promise<Map<string, Content | undefined>> {
+  const found = new Map<string, Content | undefined>();
+  const { items } = await admin.get("/api/files?limit=1000");
+  for (const [name, contents] of allowed) {
+    const [id] = await contentsIn(
+      admin,
+      items.filter((row: { name: string }) => row.name === name),
+    );
+    const index = contents.findIndex((one) => one?.id === id);
+    if (index === -1) {
+      const wanted = contents.map((one) => one?.id ?? "no file").join(" or ");
+      throw new Violation("result", `${name} has ${id ?? "no file"}, and must have ${wanted}`);
+    }
+    found.set(name, contents[index]);
+  }
+  return found;
+}
+
+/** The list of an earlier time has the files of that time, and one of them can be downloaded. */
+export async function checkPast({ admin: { admin }, model }: Scene, dice: Dice): Promise<void> {
+  const point = dice.pick("time", model.points, { key: ({ step }) => `${step}` });
+  if (point === undefined) return;
+  const at = admin.stage.timeOf(point.step);
+  const list = await admin.get(`/api/files${queryOf({ at, limit: "1000" })}`);
+  const rows = list.items.filter(({ name }: { name: string }) => !name.endsWith("/"));
+  const ids = await contentsIn(admin, rows);
+  const known = [...point.files]
+    .filter(([name]) => !(point.doubtful.has(name) && list.unknown?.includes(name)));
+  const changes = differences(
+    known.map(([name, { content }]) => `${name} is ${content.id}`),
+    rows.map(({ name }: { name: string }, index: number) => `${name} is ${ids[index]}`),
+  );
+  const fail = (text: string) => new Violation("past", `at $T${point.step}, ${text}`, admin.lines);
+  if (changes !== "") throw fail(changes);
+  const [name, version] = dice.pick("past file", known, { key: ([name]) => name }) ?? [];
+  if (name === undefined || model.stoppedNode !== undefined || isRenamedSince(point, name)) return;
+  const { text } = await admin.api("GET", filePath(name, { at }), {
+    headers: { range: "bytes=0-39" },
+  });
+  if (text.trim() !== version?.content.id) throw fail(`${name} reads as ${text.slice(0, 200)}`);
+}
+
+/** A revoked key is gone. If it only lacked a permission, the next share would revive it. */
+export function checkKeys({ admin: { stage }, model, survey }: Scene): void {
+  for (const key of model.credentials.filter(({ kind }) => kind === "key")) {
+    const isListed = survey.credentials.some(({ id }) => id === stage.value(`${key.id}_ID`));
+    if (isListed && key.endsAt === 0) throw new Violation("ended", `${key.title} is still listed`);
+    if (!isListed && isLive(model, key)) {
+      throw new Violation("result", `${key.title} is not listed`);
+    }
+  }
+}
+
 /** Each file can be read, and has the media type, metadata, tag and ETag that S3 gave it. */
 export async function checkContents({ admin, model, names }: Scene): Promise<void> {
   const who = model.credentials.find(({ kind, folder }) => kind === "access" && !folder);
@@ -106,7 +164,7 @@ export function checkQuotas(model: Model): void {
 
 /** After a write, the trash and earlier versions of a top folder are about its quota in size. */
 export async function checkChurn({ admin, model, survey }: Scene, top: string): Promise<void> {
-  if (!mayOverflow(model, top)) return;
+  if (!mayOverflow(model, top) || mayBeHeld(model, top)) return;
   let bytes = 0;
   for (const name of model.files.keys().filter((name) => name.startsWith(top))) {
     const isKept = (cid: string | null) =>
@@ -128,12 +186,20 @@ function largestIn({ files }: Model, top: string): number {
   return Math.max(0, ...contents.map(({ size }) => size));
 }
 
-/** Each credential tries `tries` names, most often those that it could once read. */
+/** A `share` of the credentials try `tries` names each. */
+export interface Reads {
+  readonly dice: Dice;
+  readonly tries: number;
+  readonly share: number;
+}
+
+/** Credentials try to read names, most often those that they could once read. */
 export async function checkAccess(
   { admin, model, names }: Scene,
-  { dice, tries }: { readonly dice: Dice; readonly tries: number },
+  { dice, tries, share }: Reads,
 ): Promise<void> {
   for (const who of model.credentials.filter(({ kind }) => kind !== "token")) {
+    if (!dice.chance(`${who.title} tries`, share)) continue;
     const untried = new Set(names);
     const weight = (name: string) =>
       (model.files.get(name)?.present ? 4 : 1) *

@@ -3,16 +3,19 @@
 // the same when shrinking takes other candidates away.
 // Source: weighted rendezvous hashing; Schindelhauer and Schomaker, SPAA 2005
 
-import { createHash } from "node:crypto";
-
 /** Choices that follow from a story's seed and a step's number alone. */
 export class Dice {
   readonly #seed: number;
-  readonly #roll: number;
+  readonly #roll: string;
 
-  constructor(seed: number, roll: number) {
+  constructor(seed: number, roll: string) {
     this.#seed = seed;
     this.#roll = roll;
+  }
+
+  /** Independent choices for a step inside this one. */
+  fork(name: string): Dice {
+    return new Dice(this.#seed, `${this.#roll} ${name}`);
   }
 
   /** True in `share` of all steps. */
@@ -49,7 +52,11 @@ export class Dice {
   }
 }
 
-/** A number between 0 and 1. */
+/** A number between 0 and 1. Source: FNV-1a, with the finalizer of MurmurHash3 */
 function lot(text: string): number {
-  return (createHash("sha256").update(text).digest().readUInt32BE() + 0.5) / 2 ** 32;
+  let hash = 0x811c9dc5;
+  for (let at = 0; at < text.length; at++) hash = Math.imul(hash ^ text.charCodeAt(at), 0x01000193);
+  hash = Math.imul(hash ^ hash >>> 16, 0x85ebca6b);
+  hash = Math.imul(hash ^ hash >>> 13, 0xc2b2ae35);
+  return (((hash ^ hash >>> 16) >>> 0) + 0.5) / 2 ** 32;
 }

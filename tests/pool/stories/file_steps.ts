@@ -12,6 +12,7 @@ import {
 import { bringPast, deleteFile, moveFile, putFile } from "./model_files.ts";
 import { allOf, allWays, byQuota, cidOf, filePath, pickActor, pickFile } from "./step.ts";
 import { pickTarget, reachesByS3, type Step, transferByDav } from "./step.ts";
+import { bySync, orSync } from "./sync_way.ts";
 import type { Visitor } from "./visitor.ts";
 
 const copy: Step = {
@@ -71,7 +72,10 @@ const move: Step = {
     if (from === undefined || content === undefined) return;
     const to = pickTarget(model, dice, { not: from });
     const isAllowed = (who: Credential) => [from, to].every((one) => may(model, who, "write", one));
-    const actor = pickActor(model, dice, { ways: ["api", "dav", "dashboard", "cli"], isAllowed });
+    const picked = pickActor(model, dice, { ways: ["api", "dav", "dashboard", "cli"], isAllowed });
+    // To `sync`, a move onto another file is an edit and a delete.
+    const isFree = !model.files.get(to)?.present;
+    const actor = isFree ? orSync(model, { dice, actor: picked, names: [from, to] }) : picked;
     if (actor === undefined) return;
     const { who, way } = actor;
     const replace = way !== "dashboard" && dice.chance("replace", 0.8);
@@ -85,6 +89,7 @@ const move: Step = {
     const isSplit = way === "api" && outcome === "done" && dice.chance("split", 0.4);
     const fitsTwice = !isSplit || byQuota(model, (model) => putFile(model, to, content)) === "done";
     const perform = async (visitor: Visitor) => {
+      if (way === "sync") return await bySync(visitor, { from, to });
       if (way === "cli") return await visitor.cli("mv", replace && "--force", from, to);
       if (way === "dav") return await transferByDav(visitor, { method: "MOVE", from, to, replace });
       if (way === "api" && !isSplit) {
@@ -97,7 +102,11 @@ const move: Step = {
     };
     const variant = isSplit ? "in two requests" : undefined;
     const act = { ...actor, says: `moves ${from} to ${to}`, names: [from, to], variant };
-    return { ...act, outcome: fitsTwice ? outcome : "either", perform, apply };
+    const situations = {
+      "sync renames a file": way === "sync",
+      "a locked file is renamed": (model.files.get(from)?.present?.lockedUntil ?? 0) > model.now,
+    };
+    return { ...act, situations, outcome: fitsTwice ? outcome : "either", perform, apply };
   },
 };
 
@@ -109,11 +118,13 @@ const remove: Step = {
     if (name === undefined) return;
     const isAllowed = (who: Credential) => may(model, who, "write", name);
     const ways = allWays.filter((way) => way !== "s3" || reachesByS3(model, name));
-    const actor = pickActor(model, dice, { ways, isAllowed });
+    const picked = pickActor(model, dice, { ways, isAllowed });
+    const actor = orSync(model, { dice, actor: picked, names: [name] });
     if (actor === undefined) return;
     const { who, way } = actor;
     const variant = way === "api" && dice.chance("lie", 0.6) ? "called a move" : undefined;
     const perform = async (visitor: Visitor) => {
+      if (way === "sync") return await bySync(visitor, { remove: name });
       if (way === "cli") return await visitor.cli("rm", name);
       if (way === "dav" || way === "s3") return await visitor[way]("DELETE", name);
       if (way === "api") {
@@ -123,7 +134,9 @@ const remove: Step = {
     };
     const outcome = allOf(isAllowed(who), variant === undefined || "either");
     const apply = (model: Model) => deleteFile(model, name);
-    return { ...actor, says: `deletes ${name}`, names: [name], variant, outcome, perform, apply };
+    const situations = { "sync deletes a file": way === "sync" };
+    const says = `deletes ${name}`;
+    return { ...actor, says, names: [name], variant, outcome, situations, perform, apply };
   },
 };
 

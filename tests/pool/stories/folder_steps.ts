@@ -1,14 +1,18 @@
 // Steps with a folder and all that is in it: rename, copy and delete.
 
 import type { Dice } from "./dice.ts";
-import { type Credential, endCredentials, isAdmin, may, type Model } from "./model.ts";
+import { copyOf, type Credential, endCredentials, isAdmin, may, type Model } from "./model.ts";
 import { type Pair, parentOf, sharesOf, topOf, type Way } from "./model.ts";
-import { deleteFile, entryOf, filesBelow, moveFile, putFile, usage } from "./model_files.ts";
-import { credentialsOn, endSettings, hasAttachments } from "./model_folders.ts";
+import { deleteFile, entryOf, filesBelow, moveFile, moveTrash } from "./model_files.ts";
+import { putFile, usage } from "./model_files.ts";
+import { credentialsOn, endSettings, hasAttachments, isShared } from "./model_folders.ts";
 import { losesAttachments, moveAttachments } from "./model_folders.ts";
 import { allOf, byQuota, knownFolders, type Outcome, pickActor, pickName } from "./step.ts";
 import { type Actor, type Step, transferByDav } from "./step.ts";
+import { bySync, orSync } from "./sync_way.ts";
 import type { Visitor } from "./visitor.ts";
+
+type Transfer = Pair & { readonly way: Way; readonly replace: boolean };
 
 const rename: Step = {
   name: "rename a folder",
@@ -23,7 +27,9 @@ const rename: Step = {
     // The dashboard merges folders and leaves the files that have a namesake.
     const ways = ["api", "dav", "cli", !isTaken && "dashboard"] as const;
     const isFit = (who: Credential) => isAllOrNothing(model, who, [from, to]);
-    const actor = pickActor(model, dice, { ways, isAllowed, isFit });
+    const picked = pickActor(model, dice, { ways, isAllowed, isFit });
+    const names = [from, to];
+    const actor = isNew(model, to) ? orSync(model, { dice, actor: picked, names }) : picked;
     if (actor === undefined) return;
     const { who, way } = actor;
     const mayConfirm = (way === "api" || way === "cli") && isAdmin(model, who) && isNew(model, to);
@@ -38,32 +44,31 @@ const rename: Step = {
       usage(model, from).most <= quota || "either",
       confirm || byAttachments(model, { ...pair, ...actor }),
     );
-    const perform = async (visitor: Visitor) => {
-      if (way === "cli") {
-        return await visitor.cli("mv", replace && "--force", confirm && "--yes", from, to);
-      }
-      if (way === "dav") return await transferByDav(visitor, { method: "MOVE", ...pair, replace });
-      if (way === "dashboard") {
-        const [folder, into] = [parentOf(from), parentOf(to)];
-        const fields = { pick: from, folder, into, as: to.slice(into.length, -1) };
-        return await visitor.form(
-          "/ui/files/move",
-          fields,
-          /[1-9]\d* files? w\w+ moved\.(<| Moved along)/,
-        );
-      }
-      const answer = await visitor.json("POST", "/api/moves", { ...pair, replace, confirm });
-      return { ok: answer.ok && JSON.parse(answer.text).stayed.length === 0 };
+    const hasShare = [...model.users.values()].flatMap(sharesOf).some((one) =>
+      one.startsWith(from)
+    );
+    return {
+      ...actor,
+      says: `renames ${from} to ${to}`,
+      names: [from, to],
+      variant: confirm && "and confirms",
+      outcome,
+      renames: pair,
+      situations: {
+        "a shared folder is renamed": isShared(model, from),
+        "an owner renames a folder that they share": hasShare && topOf(from) === `${who.user}/`,
+        "two folders are merged": isTaken && way !== "dav",
+        "sync renames a folder": way === "sync",
+      },
+      perform: (visitor) => sendRename(visitor, { ...pair, way, replace, confirm }),
+      apply,
     };
-    const variant = confirm && "and confirms";
-    const says = `renames ${from} to ${to}`;
-    return { ...actor, says, names: [from, to], variant, outcome, perform, apply };
   },
 };
 
 const copy: Step = {
   name: "copy a folder",
-  weight: 2,
+  weight: 3,
   plan(model, dice) {
     const pair = pickPair(model, dice);
     if (pair === undefined) return;
@@ -71,19 +76,29 @@ const copy: Step = {
     const isAllowed = (who: Credential) =>
       may(model, who, "read", from) && may(model, who, "write", to);
     const isFit = (who: Credential) => isAllOrNothing(model, who, [from, to]);
-    const actor = pickActor(model, dice, { ways: ["dav"], isAllowed, isFit });
+    const actor = pickActor(model, dice, { ways: ["api", "dav", "cli"], isAllowed, isFit });
+    if (actor === undefined) return;
+    const { who, way } = actor;
+    const replace = way === "dav" || dice.chance("replace", 0.7);
+    const isTaken = filesBelow(model, to).size > 0;
+    const files = [...filesBelow(model, from)]
+      .map(([name, content]) => ({ name: to + name.slice(from.length), content }));
+    // A job may leave a target that has the content already, or write another version of it.
+    const hasTwin = files.some((one) => filesBelow(model, to).get(one.name)?.id === one.content.id);
+    if (hasTwin && way !== "dav") return;
     const apply = (model: Model) => {
-      deleteFiles(model, to);
-      for (const [name, content] of filesBelow(model, from)) {
-        putFile(model, to + name.slice(from.length), content);
-      }
+      // The drive replaces a folder. The other ways merge the two.
+      if (way === "dav") deleteFiles(model, to);
+      for (const { name, content } of files) putFile(model, name, content);
     };
-    return actor && {
+    const isFree = replace || !isTaken && (isNew(model, to) || "either");
+    return {
       ...actor,
       says: `copies ${from} to ${to}`,
       names: [from, to],
-      outcome: allOf(isAllowed(actor.who), byQuota(model, apply)),
-      perform: (visitor) => transferByDav(visitor, { method: "COPY", ...pair, replace: true }),
+      outcome: allOf(isAllowed(who), isFree, byQuota(model, apply)),
+      situations: { "a copy job merges two folders": way !== "dav" && isTaken },
+      perform: (visitor) => sendCopy(visitor, { ...pair, way, replace }),
       apply,
     };
   },
@@ -97,7 +112,11 @@ const remove: Step = {
     if (folder === undefined) return;
     const isAllowed = (who: Credential) => may(model, who, "write", folder);
     const isFit = (who: Credential) => isAllOrNothing(model, who, [folder]);
-    const actor = pickActor(model, dice, { ways: ["dav", "dashboard", "cli"], isAllowed, isFit });
+    const ways = ["api", "dav", "dashboard", "cli"] as const;
+    const picked = pickActor(model, dice, { ways, isAllowed, isFit });
+    // `sync` asks before it deletes more than 20 files.
+    const isSmall = filesBelow(model, folder).size <= 20;
+    const actor = isSmall ? orSync(model, { dice, actor: picked, names: [folder] }) : picked;
     if (actor === undefined) return;
     const { who, way } = actor;
     return {
@@ -105,11 +124,17 @@ const remove: Step = {
       says: `deletes ${folder}`,
       names: [folder],
       outcome: allOf(isAllowed(who)),
-      perform(visitor) {
-        if (way === "cli") return visitor.cli("rm", "-r", folder);
-        if (way === "dav") return visitor.dav("DELETE", folder);
+      situations: { "sync deletes a folder": way === "sync" },
+      async perform(visitor) {
+        if (way === "api") {
+          const { ok, text } = await visitor.folders("delete", folder);
+          return { ok: ok && JSON.parse(text).stayed.length === 0 };
+        }
+        if (way === "sync") return await bySync(visitor, { remove: folder });
+        if (way === "cli") return await visitor.cli("rm", "-r", folder);
+        if (way === "dav") return await visitor.dav("DELETE", folder);
         const fields = { pick: folder, folder: parentOf(folder) };
-        return visitor.form("/ui/files/delete", fields, /^(?!.*\.txt( and \d+ \w+)? stay)/s);
+        return await visitor.form("/ui/files/delete", fields, /^(?!.*\.txt( and \d+ \w+)? stay)/s);
       },
       apply(model) {
         deleteFiles(model, folder);
@@ -138,7 +163,9 @@ export function isAllOrNothing(model: Model, who: Credential, folders: readonly 
 
 function pickFilled(model: Model, dice: Dice): string | undefined {
   const names = [...knownFolders(model)].filter((folder) => filesBelow(model, folder).size > 0);
-  return pickName(dice, { question: "source", names });
+  const weight = (folder: string) =>
+    (filesBelow(model, folder).size > 2 ? 3 : 1) * (parentOf(folder) === "" ? 1 : 2);
+  return pickName(dice, { question: "source", names, weight });
 }
 
 function pickPair(model: Model, dice: Dice): Pair | undefined {
@@ -158,10 +185,44 @@ function isNew(model: Model, folder: string): boolean {
   return !knownFolders(model).has(folder) && !hasAttachments(model, folder);
 }
 
+async function sendRename(
+  visitor: Visitor,
+  { way, replace, confirm, ...pair }: Transfer & { readonly confirm: true | undefined },
+): Promise<{ readonly ok: boolean }> {
+  const { from, to } = pair;
+  if (way === "sync") return await bySync(visitor, pair);
+  if (way === "cli") {
+    return await visitor.cli("mv", replace && "--force", confirm && "--yes", from, to);
+  }
+  if (way === "dav") return await transferByDav(visitor, { method: "MOVE", ...pair, replace });
+  if (way === "dashboard") {
+    const [folder, into] = [parentOf(from), parentOf(to)];
+    const fields = { pick: from, folder, into, as: to.slice(into.length, -1) };
+    const done = /[1-9]\d* files? w\w+ moved\.(<| Moved along)/;
+    return await visitor.form("/ui/files/move", fields, done);
+  }
+  const answer = await visitor.json("POST", "/api/moves", { ...pair, replace, confirm });
+  return { ok: answer.ok && JSON.parse(answer.text).stayed.length === 0 };
+}
+
+async function sendCopy(
+  visitor: Visitor,
+  { way, replace, ...pair }: Transfer,
+): Promise<{ readonly ok: boolean }> {
+  if (way === "dav") return await transferByDav(visitor, { method: "COPY", ...pair, replace });
+  if (way === "cli") return await visitor.cli("cp", "-r", replace && "--force", pair.from, pair.to);
+  return await visitor.folders("copy", pair.from, pair.to, { replace });
+}
+
 function renameFolder(model: Model, { from, to, way }: Pair & { readonly way: Way }): void {
   // The drive replaces a folder. The other ways merge the two.
   if (way === "dav") deleteFiles(model, to);
   moveAttachments(model, { from, to });
+  for (const { renames } of model.points) renames.push({ from, to });
+  for (const [name, { present }] of [...model.files]) {
+    if (present || !name.startsWith(from)) continue;
+    moveTrash(model, { from: name, to: to + name.slice(from.length) });
+  }
   for (const name of filesBelow(model, from).keys()) {
     const entry = entryOf(model, name);
     const isOnly = entry.kept.length === 0 && (entry.present?.lockedUntil ?? 0) <= model.now;
@@ -177,7 +238,7 @@ function renameFolder(model: Model, { from, to, way }: Pair & { readonly way: Wa
 function byAttachments(model: Model, { from, to, who, way }: Pair & Actor): Outcome {
   const entries = [...model.files].filter(([name]) => name.startsWith(from)).map(([, one]) => one);
   const versions = entries.flatMap(({ present, kept }) => present ? [present, ...kept] : kept);
-  const next = structuredClone(model);
+  const next = copyOf(model);
   moveAttachments(next, { from, to });
   // What the drive replaces goes to the trash, which links and strangers do not see.
   const opensTarget = filesBelow(model, to).keys().some((name) =>

@@ -5,62 +5,76 @@ import { type Credential, dayMs, endCredentials, endWithin, isAdmin, isLive } fr
 import { may, type Model } from "./model.ts";
 import { putFile } from "./model_files.ts";
 import { allOf, byQuota, filePath, newContent, pickActor, pickFile, pickFolder } from "./step.ts";
-import { type Step, Violation } from "./step.ts";
+import { type Act, type Actor, type Step, Violation } from "./step.ts";
 import type { Visitor } from "./visitor.ts";
 
 /** It outlasts one short jump of time, and no long one. */
 const days = 3;
+
+interface LinkWish {
+  readonly kind: "files" | "folder" | "upload";
+  readonly name: string;
+}
+
+/** A link is made by a POST, which a key that only reads cannot send. */
+function mayLink(model: Model, who: Credential, { kind, name }: LinkWish): boolean {
+  return may(model, who, kind === "upload" ? "write" : "read", name) && who.kind !== "none" &&
+    who.access === "write";
+}
+
+export function makeLink(model: Model, { kind, name, ...actor }: Actor & LinkWish): Act {
+  const { who, way } = actor;
+  const content = model.files.get(name)?.present?.content;
+  const access = kind === "upload" ? "write" : "read";
+  const id = `LINK${model.step}`;
+  const title = `a link ${kind === "upload" ? "for uploads " : ""}to ${name}`;
+  const place = content ? { file: { name, content } } : { folder: name };
+  const perform = async (visitor: Visitor) => {
+    const bytesMax = kind === "upload" ? 1_000_000 : undefined;
+    const flag = { files: undefined, folder: "--follow", upload: "--upload=1MB" }[kind];
+    const wish = { kind, names: [name], expires: Date.now() + days * dayMs, bytesMax };
+    let answer = way === "cli"
+      ? await visitor.cli("share", `--for=${days}d`, flag, name)
+      : way === "api"
+      ? await visitor.json("POST", "/api/links", wish)
+      : await visitor.form("/ui/links", { kind, name, days, size: bytesMax });
+    const page = answer.ok && answer.headers.get("location");
+    if (way === "dashboard" && page) answer = await visitor.api("GET", page);
+    if (answer.ok) visitor.keep({ [id]: /\/s\/[\w.-]+\/[\w.-]*/ });
+    return answer;
+  };
+  return {
+    ...actor,
+    says: `makes ${title}`,
+    names: [name],
+    outcome: allOf(mayLink(model, who, { kind, name })),
+    situations: { "a link for uploads is made": kind === "upload" },
+    perform,
+    apply(model) {
+      const endsAt = endWithin(who, model.now + days * dayMs);
+      const maker = { maker: who.id, user: who.user };
+      model.credentials.push({ id, title, kind: "link", access, endsAt, ...maker, ...place });
+    },
+  };
+}
 
 const make: Step = {
   name: "make a link",
   weight: 4,
   plan(model, dice) {
     const kind = dice.oneOf("kind", ["files", "folder", "folder", "upload"]);
-    const [fileName, content] = pickFile(model, dice) ?? [];
-    if (fileName === undefined || content === undefined) return;
+    const [fileName] = pickFile(model, dice) ?? [];
+    if (fileName === undefined) return;
     const name = kind === "files"
       ? fileName
       : pickFolder(model, dice, (folder) => fileName.startsWith(folder));
-    const access = kind === "upload" ? "write" : "read";
-    // A link is made by a POST, which a key that only reads cannot send.
-    const isAllowed = (who: Credential) =>
-      may(model, who, access, name) && who.kind !== "none" && who.access === "write";
+    const isAllowed = (who: Credential) => mayLink(model, who, { kind, name });
     const actor = pickActor(model, dice, {
       ways: ["api", "dashboard", "cli"],
       isAllowed,
       isFit: (who) => who.folder !== undefined || !dice.chance("by a key for a folder", 0.3),
     });
-    if (actor === undefined) return;
-    const { who, way } = actor;
-    const id = `LINK${model.step}`;
-    const title = `a link ${kind === "upload" ? "for uploads " : ""}to ${name}`;
-    const place = kind === "files" ? { file: { name, content } } : { folder: name };
-    const perform = async (visitor: Visitor) => {
-      const bytesMax = kind === "upload" ? 1_000_000 : undefined;
-      const flag = { files: undefined, folder: "--follow", upload: "--upload=1MB" }[kind];
-      const wish = { kind, names: [name], expires: Date.now() + days * dayMs, bytesMax };
-      let answer = way === "cli"
-        ? await visitor.cli("share", `--for=${days}d`, flag, name)
-        : way === "api"
-        ? await visitor.json("POST", "/api/links", wish)
-        : await visitor.form("/ui/links", { kind, name, days, size: bytesMax });
-      const page = answer.ok && answer.headers.get("location");
-      if (way === "dashboard" && page) answer = await visitor.api("GET", page);
-      if (answer.ok) visitor.keep({ [id]: /\/s\/[\w.-]+\/[\w.-]*/ });
-      return answer;
-    };
-    return {
-      ...actor,
-      says: `makes ${title}`,
-      names: [name],
-      outcome: allOf(isAllowed(who)),
-      perform,
-      apply(model) {
-        const endsAt = endWithin(who, model.now + days * dayMs);
-        const maker = { maker: who.id, user: who.user };
-        model.credentials.push({ id, title, kind: "link", access, endsAt, ...maker, ...place });
-      },
-    };
+    return actor && makeLink(model, { ...actor, kind, name });
   },
 };
 

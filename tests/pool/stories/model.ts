@@ -6,7 +6,7 @@
 export const dayMs = 86_400_000;
 
 export type Access = "read" | "write";
-export type Way = "api" | "s3" | "dav" | "dashboard" | "cli";
+export type Way = "api" | "s3" | "dav" | "dashboard" | "cli" | "sync";
 
 /** A text that no other step stores: its id, and spaces up to its size. */
 export interface Content {
@@ -22,6 +22,32 @@ export interface Version {
   readonly hasId: boolean;
   readonly writtenAt: number;
   readonly lockedUntil: number;
+  /** The step that gave it its name. */
+  readonly step: number;
+  /** The user who stored its content in that step. */
+  author?: string | undefined;
+}
+
+/** The files after a step. */
+export interface Point {
+  readonly step: number;
+  readonly files: Map<string, Version>;
+  /** The users and links that could read each file. */
+  readonly readers: Map<string, string[]>;
+  /** Files whose content has since left its name, so that the pool may no longer know it. */
+  readonly doubtful: Set<string>;
+  /** The folders that have been renamed since. Their past has followed them. */
+  readonly renames: Pair[];
+}
+
+/** An upload in parts that is open. */
+export interface OpenUpload {
+  readonly name: string;
+  readonly content: Content;
+  /** The id of the only credential that can complete it. An S3 upload has none. */
+  readonly owner?: string | undefined;
+  /** The pool may have dropped it. */
+  isOld: boolean;
 }
 
 /** All that belongs to the name of one file. */
@@ -33,7 +59,11 @@ export interface Entry {
   expiring: { readonly content: Content; readonly until: number; readonly step: number }[];
   /** What a restore from the trash brings back. */
   deleted?: Content | undefined;
+  /** The user who deleted it; "" for an admin. */
+  deletedBy?: string | undefined;
   isEmptied?: boolean;
+  /** A file was once renamed to this name. */
+  hasArrival?: boolean;
   /** Its last file was deleted while its bucket had versioning, on or suspended. */
   hasMarker?: boolean;
   /** All contents that were ever stored, copied or moved here, by their ids. */
@@ -107,13 +137,21 @@ export interface Model {
   readonly usedWhenLimited: Map<string, number>;
   /** Storage policies by folder, such as "2+1". */
   readonly policies: Map<string, string>;
-  /** Uploads in parts that are open. The pool may have dropped those that are `isOld`. */
-  uploads: { readonly name: string; readonly content: Content; isOld: boolean }[];
+  uploads: OpenUpload[];
+  /** The earlier times that the pool must know, the oldest first. */
+  points: Point[];
+  /** The top folders that a step has put on hold. */
+  readonly holds: Map<string, { readonly step: number; readonly until: number }>;
   /** Some content needs every node: it has one copy. */
   needsAllNodes: boolean;
   /** Bytes of kept versions that a backup may have brought back. */
   restoredBytes: number;
+  /** A restored backup has no timeline, and its stamps may be ahead of the clock. */
+  wasRestored?: boolean;
+  /** The pool at the last run of the backup. */
   backup?: Model | undefined;
+  /** The arguments that name the backup, and the files of each of its runs. */
+  backupRuns?: { readonly target: string[]; readonly files: Map<string, Content>[] } | undefined;
 }
 
 export const token: Credential = {
@@ -140,9 +178,27 @@ export function emptyModel(nodes: number): Model {
     usedWhenLimited: new Map(),
     policies: new Map(),
     uploads: [],
+    points: [],
+    holds: new Map(),
     needsAllNodes: false,
     restoredBytes: 0,
   };
+}
+
+/** A copy to try a change on. It leaves out the past and the backup, which are large. */
+export function copyOf(model: Model): Model {
+  return clone({ ...model, points: [], backup: undefined, backupRuns: undefined }) as Model;
+}
+
+/** Several times quicker than `structuredClone()`, in which planning spent most of its time. */
+function clone(value: unknown): unknown {
+  if (typeof value !== "object" || value === null) return value;
+  if (Array.isArray(value)) return value.map(clone);
+  if (value instanceof Set) return new Set(value);
+  if (value instanceof Map) return new Map([...value].map(([key, one]) => [key, clone(one)]));
+  const copy: Record<string, unknown> = { ...value };
+  for (const key in copy) copy[key] = clone(copy[key]);
+  return copy;
 }
 
 /** The top folder of a name. */

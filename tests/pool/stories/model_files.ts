@@ -24,11 +24,11 @@ export function entryOf({ files }: Model, name: string): Entry {
 
 /** The present files that have a prefix. */
 export function filesBelow({ files }: Model, prefix = ""): Map<string, Content> {
-  return new Map(
-    [...files].flatMap(([name, { present }]) =>
-      present && name.startsWith(prefix) ? [[name, present.content]] : []
-    ),
-  );
+  const found = new Map<string, Content>();
+  for (const [name, { present }] of files) {
+    if (present && name.startsWith(prefix)) found.set(name, present.content);
+  }
+  return found;
 }
 
 /** All that the pool must have under a name. */
@@ -46,7 +46,8 @@ export function putFile(model: Model, name: string, content: Content): void {
   retire(model, name);
   const { versioning, lockDays = 0 } = model.buckets.get(topOf(name)) ?? {};
   const lockedUntil = model.now + lockDays * dayMs;
-  entry.present = { content, hasId: versioning === "Enabled", writtenAt: model.now, lockedUntil };
+  const { now: writtenAt, step } = model;
+  entry.present = { content, hasId: versioning === "Enabled", writtenAt, lockedUntil, step };
   entry.placed.set(content.id, content);
 }
 
@@ -69,8 +70,23 @@ export function moveFile(model: Model, { from, to }: Pair): void {
   source.movedTo = to;
 }
 
+/** A name without a file takes its trash along when its folder is renamed. */
+export function moveTrash(model: Model, { from, to }: Pair): void {
+  const [source, target] = [entryOf(model, from), entryOf(model, to)];
+  const isVersioned = source.hasMarker || model.buckets.get(topOf(to))?.versioning !== undefined;
+  // Of two deleted files with one name, the model does not work out which a restore brings back.
+  const isSure = !isVersioned && target.placed.size === 0;
+  if (!isVersioned && source.movedTo === undefined) target.expiring.push(...source.expiring);
+  target.deleted = isSure ? source.deleted : undefined;
+  target.deletedBy = isSure ? source.deletedBy : undefined;
+  target.isEmptied = false;
+  bringPast(model, { from, to });
+  Object.assign(source, { expiring: [], deleted: undefined, deletedBy: undefined });
+}
+
 /** From now on, a name may show all that another one has had. */
 export function bringPast(model: Model, { from, to }: Pair): void {
+  entryOf(model, to).hasArrival = true;
   for (const [id, content] of entryOf(model, from).placed) {
     entryOf(model, to).placed.set(id, content);
   }
@@ -113,7 +129,11 @@ function retire(model: Model, name: string): void {
   for (const version of all) {
     if (!entry.kept.includes(version)) expire(model, name, version.content);
   }
-  entry.present = entry.deleted = entry.movedTo = undefined;
+  entry.present =
+    entry.deleted =
+    entry.deletedBy =
+    entry.movedTo =
+      undefined;
   entry.isEmptied = false;
   entry.hasMarker = model.buckets.get(topOf(name))?.versioning !== undefined;
 }
@@ -124,7 +144,10 @@ export function expireFiles(model: Model): string[] {
     const days = model.buckets.get(topOf(name))?.expireDays ?? Infinity;
     return present !== undefined && model.now - present.writtenAt > days * dayMs;
   }).map(([name]) => name);
-  for (const name of due) deleteFile(model, name);
+  for (const name of due) {
+    deleteFile(model, name);
+    entryOf(model, name).deletedBy = "";
+  }
   return due;
 }
 

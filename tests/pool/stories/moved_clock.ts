@@ -6,6 +6,7 @@ export class MovedClock {
   /** How far it is ahead of the real time. */
   aheadMs = 0;
   readonly #real = Date;
+  readonly #fetch = fetch;
 
   constructor() {
     const now = () => this.#real.now() + this.aheadMs;
@@ -13,9 +14,18 @@ export class MovedClock {
       construct: (real, args) => Reflect.construct(real, args.length === 0 ? [now()] : args),
       get: (real, key) => key === "now" ? now : Reflect.get(real, key),
     });
+    // The runtime writes the `Date` header by its own clock, and `backup` compares the two.
+    globalThis.fetch = async (...args) => {
+      const response = await this.#fetch.apply(globalThis, args);
+      if (this.aheadMs === 0) return response;
+      const headers = new Headers(response.headers);
+      headers.set("date", new Date().toUTCString());
+      return Object.defineProperty(response, "headers", { value: headers });
+    };
   }
 
   [Symbol.dispose](): void {
     globalThis.Date = this.#real;
+    globalThis.fetch = this.#fetch;
   }
 }

@@ -62,6 +62,8 @@ const wait: Step = {
     const time = dice.oneOf("time", ["11 minutes", "2 days", "31 days"]);
     // The others would remove a node that stays away for long.
     if (model.stoppedNode !== undefined || model.now % times["31 days"] > shortJumpsMsMax) return;
+    // Nodes that have not compared their catalogs for a month rebuild them, at no fixed moment.
+    if (model.nodes > 1 && time === "31 days") return;
     return {
       ...byOperator,
       says: `waits ${time}`,
@@ -76,7 +78,8 @@ const wait: Step = {
         for (const upload of model.uploads) upload.isOld ||= times[time] > dayMs;
         if (times[time] < keepMs) return;
         // The pool forgets a delete after 30 days, and an older backup would undo it.
-        model.backup = undefined;
+        model.backup = model.backupRuns = undefined;
+        model.points = [];
         for (const entry of model.files.values()) entry.deleted = undefined;
       },
     };

@@ -4,7 +4,15 @@
 import { type Access, type Credential, holderOf, isAdmin, isLive, type Model } from "./model.ts";
 import { endCredentials, parentOf, setRight, sharesOf, topOf } from "./model.ts";
 import { filesBelow } from "./model_files.ts";
-import { type Act, allOf, knownFolders, pickActor, pickAdmin, type Step } from "./step.ts";
+import {
+  type Act,
+  type Actor,
+  allOf,
+  knownFolders,
+  pickActor,
+  pickAdmin,
+  type Step,
+} from "./step.ts";
 import type { Dice } from "./dice.ts";
 
 interface Right {
@@ -23,18 +31,35 @@ function mayChange(model: Model, who: Credential, { holder, folder, access }: Ri
 }
 
 function change(model: Model, dice: Dice, right: Right): Act | undefined {
-  const { holder, folder, access } = right;
   const isAllowed = (who: Credential) => mayChange(model, who, right);
   const isFit = (who: Credential) => who.user !== undefined;
   const actor = pickActor(model, dice, { ways: ["api", "dashboard", "cli"], isAllowed, isFit });
+  return actor && changeShare(model, { ...actor, ...right });
+}
+
+/** Shares a folder, or revokes a share. */
+export function changeShare(model: Model, { who, way, ...right }: Actor & Right): Act {
+  const { holder, folder, access } = right;
+  const actor = { who, way };
   const kind = model.groups.has(holder) ? "group" : "user";
-  return actor && {
+  const keys = model.credentials.filter((one) =>
+    one.kind === "key" && one.user === holder && one.folder?.startsWith(folder)
+  );
+  const known = holderOf(model, holder);
+  const wasShared = known !== undefined && sharesOf(known).includes(folder);
+  return {
     ...actor,
+    situations: {
+      "a share is revoked while a key depends on it": access === "none" && wasShared &&
+        keys.some((one) => isLive(model, one)),
+      "a folder is shared again after its key was revoked": access !== "none" && !wasShared &&
+        keys.some(({ endsAt }) => endsAt === 0),
+    },
     says: `shares ${folder} with ${holder}, with the right "${access}"`,
     names: [folder],
     // The model has no empty folders, and only a folder that exists can be shared.
     outcome: allOf(
-      isAllowed(actor.who),
+      mayChange(model, who, right),
       access === "none" || filesBelow(model, folder).size > 0 || "either",
     ),
     perform(visitor) {
@@ -54,9 +79,10 @@ function change(model: Model, dice: Dice, right: Right): Act | undefined {
       );
     },
     apply(model) {
-      const known = holderOf(model, holder);
-      const wasShared = known !== undefined && sharesOf(known).includes(folder);
-      setRight(known, { ...right, isShare: topOf(folder) === `${actor.who.user}/` });
+      setRight(holderOf(model, holder), {
+        ...right,
+        isShare: topOf(folder) === `${actor.who.user}/`,
+      });
       if (access !== "none" || !wasShared) return;
       endCredentials(model, (one) => isStranded(model, { one, folder }));
     },
@@ -87,12 +113,14 @@ export const shareSteps: Step[] = [{
   },
 }, {
   name: "end a share",
-  weight: 1.5,
+  weight: 2,
   plan(model, dice) {
     const rights = [...model.users, ...model.groups].flatMap(([holder, { grants }]) =>
       [...grants.keys()].map((folder) => ({ holder, folder, access: "none" as const }))
     ).filter(({ holder, folder }) => folder !== `${holder}/`);
-    const right = dice.pick("right", rights, { key: (one) => JSON.stringify(one) });
+    const weight = ({ holder, folder }: Right) =>
+      holderOf(model, holder)?.shares?.has(folder) ? 8 : 1;
+    const right = dice.pick("right", rights, { key: (one) => JSON.stringify(one), weight });
     return right && change(model, dice, right);
   },
 }, {

@@ -9,6 +9,9 @@ import { testToken } from "../../http/token_fetch.ts";
 import { LocalPool } from "../local_pool.ts";
 import { MovedClock } from "./moved_clock.ts";
 
+/** So small that 1 MiB of replaced files is a mass change. */
+const capacity = "100MiB";
+
 export class Stage {
   readonly pool: LocalPool;
   readonly clock = new MovedClock();
@@ -18,13 +21,21 @@ export class Stage {
   script: string[] = [];
   /** Secrets and ids by the shell variable that stands for them in the script. */
   #values = new Map([["TOKEN", testToken]]);
+  /** The time after each step. A story overwrites those of the story before it. */
+  readonly #times = new Map<number, number>();
+  readonly #home = Deno.env.get("SKYRING_HOME");
   #saved: { readonly script: string[]; readonly values: Map<string, string> } | undefined;
 
   private constructor(pool: LocalPool) {
     this.pool = pool;
     this.folder = join(pool.folder, "user");
     Deno.mkdirSync(this.folder);
-    this.script.push(`# skyring cluster --nodes ${pool.nodes.length} --token "$TOKEN"`);
+    // `sync` records its disks in Skyring's home.
+    Deno.env.set("SKYRING_HOME", join(this.folder, "home"));
+    const flags = `--nodes ${pool.nodes.length} --capacity ${capacity}`;
+    this.script.push(`# skyring cluster ${flags} --token "$TOKEN"`);
+    // Stories have few files, and a job must still need several pages.
+    for (const node of pool.nodes) node.overrides = { bulkPageSize: 2 };
     for (const [index, { url }] of pool.nodes.entries()) {
       this.#values.set(`NODE${index + 1}`, url);
       this.script.push(`NODE${index + 1}=http://127.0.0.1:${7_000 + 2 * index}`);
@@ -32,7 +43,7 @@ export class Stage {
   }
 
   static async open(nodes: number): Promise<Stage> {
-    return new Stage(await LocalPool.start({ nodes }));
+    return new Stage(await LocalPool.start({ nodes, flags: [`--capacity=${capacity}`] }));
   }
 
   value(variable: string): string {
@@ -45,9 +56,35 @@ export class Stage {
     this.script.push(`${variable}=$(${source})`);
   }
 
+  /** Notes a time after all changes of a step, and before all later ones. */
+  async markTime(step: number): Promise<void> {
+    const at = Date.now();
+    this.#times.set(step, at);
+    this.script.push(`T${step}=$(date +%s%3N)`);
+    await until("the clock to move", () => Date.now() > at, { everyMs: 1 });
+  }
+
+  /** The time after a step, in milliseconds since the epoch. */
+  timeOf(step: number): string {
+    const at = String(this.#times.get(step));
+    this.#values.set(`T${step}`, at);
+    return at;
+  }
+
+  /** Makes a worker of each running node take its next turn at once. */
+  async wake(worker: string): Promise<void> {
+    for (const node of this.pool.running) {
+      for (const verb of ["pause", "resume"]) {
+        await node.json(`/api/workers/${worker}/${verb}`, { method: "POST" });
+      }
+    }
+  }
+
   /** Words as a shell needs them, with variables in the place of their values. */
   quoted(words: readonly string[]): string {
-    const values = [...this.#values].sort(([, one], [, other]) => other.length - one.length);
+    const whole = words.join(" ");
+    const values = [...this.#values].filter(([, value]) => whole.includes(value))
+      .sort(([, one], [, other]) => other.length - one.length);
     return words.map((word) => {
       const text = values.reduce(
         (text, [name, value]) => text.replaceAll(value, `\${${name}}`),
@@ -83,15 +120,19 @@ export class Stage {
     await this.settled();
   }
 
-  /** Waits until each running node takes changes. After a start or a jump of time, it does not. */
+  /** Waits until each running node takes changes and has all names, as after a jump of time. */
   async settled(): Promise<void> {
     await this.pool.formed();
     for (const node of this.pool.running) {
-      await until(`${node.name} to take changes`, async () => {
-        const answer = await node.fetch("/api/kv/probe", { method: "PUT", body: "" });
+      const accepts = async (path: string, init?: RequestInit) => {
+        const answer = await node.fetch(path, init);
         await answer.body?.cancel();
         return answer.ok;
-      }, { detail: () => this.pool.logs() });
+      };
+      const isSettled = async () =>
+        await accepts("/api/kv/probe", { method: "PUT", body: "" }) &&
+        await accepts("/api/backup/records?limit=1");
+      await until(`${node.name} to settle`, isSettled, { detail: () => this.pool.logs() });
     }
   }
 
@@ -102,5 +143,7 @@ export class Stage {
   async [Symbol.asyncDispose](): Promise<void> {
     await this.pool[Symbol.asyncDispose]();
     this.clock[Symbol.dispose]();
+    if (this.#home === undefined) Deno.env.delete("SKYRING_HOME");
+    else Deno.env.set("SKYRING_HOME", this.#home);
   }
 }

@@ -1,10 +1,12 @@
 // What a step is, and the choices that steps of all families make: which name, and who by which
-// way. To add a step, add it to the list of its family, and a new family to story.ts.
+// way. To add a step, add it to the list of its family, and a new family to plot.ts.
 
+import { until } from "../../e2e/until.ts";
 import type { Dice } from "./dice.ts";
 import { type Credential, isAdmin, isInBucket, isLive, type Model, topOf } from "./model.ts";
-import type { Content, Way } from "./model.ts";
+import { type Content, copyOf, type Pair, type Point, type Way } from "./model.ts";
 import { filesBelow, usage } from "./model_files.ts";
+import { type Allowed, mayBeHeld } from "./model_past.ts";
 import type { Answer, Visitor } from "./visitor.ts";
 
 /** "either" where the manual allows both. The model then follows the answer. */
@@ -24,10 +26,21 @@ export interface Act extends Actor {
   /** Which of several kinds of request it sends. */
   readonly variant?: string | undefined;
   readonly outcome: Outcome;
-  /** Does it in the real pool. */
-  perform(visitor: Visitor): Promise<Pick<Answer, "ok">>;
+  /**
+   * The situations that it reaches if it is done, and if it is refused. Stories prefer acts that
+   * reach one, and the gate fails unless its stories reach every one that any act lists.
+   */
+  readonly situations?: Readonly<Record<string, boolean>>;
+  readonly refusals?: Readonly<Record<string, boolean>>;
+  /** Set for the rename of a folder, and for a restore, so that expectations.ts can judge them. */
+  readonly renames?: Pair | undefined;
+  readonly restores?: { readonly folder: string; readonly point: Point } | undefined;
+  /** Does it in the real pool. `isMissed` says that it did not reach its situations after all. */
+  perform(visitor: Visitor): Promise<{ readonly ok: boolean; readonly isMissed?: boolean }>;
   /** Does it in the model, whichever way it took. It is not called after a refusal. */
   apply(model: Model): void;
+  /** Names that may have one of several results. After `apply()`, the model takes the pool's. */
+  allows?(): Allowed;
 }
 
 export interface Step {
@@ -38,7 +51,7 @@ export interface Step {
   plan(model: Model, dice: Dice): Act | undefined;
 }
 
-/** The seven things that hold after each step. */
+/** The things that hold after each step. */
 export const invariants = {
   private: "1. Nobody reads a content that was not put where they may read",
   kept: "2. Each acknowledged content is the file, a version, or in the trash",
@@ -47,6 +60,8 @@ export const invariants = {
   quota: "5. No quota is exceeded by more than one file",
   result: "6. One act has one result, whichever API did it",
   readable: "7. If health has no problem about copies, every file can be read",
+  past: "8. An earlier time shows the files of that time",
+  expected: "9. The pool does what people expect",
 } as const;
 
 export class Violation extends Error {
@@ -76,7 +91,7 @@ const firstFolders = [
   ...["anna/", "anna/work/", "ben/", "Büro/"],
 ];
 /** They are empty until a folder is renamed to them. */
-const spareFolders = ["crew/", "team/old/"];
+const spareFolders = ["crew/", "team/old/", "anna/old/"];
 
 /** Each story keeps mostly to a few top folders, so that its steps meet. */
 export function pickName(
@@ -96,10 +111,13 @@ export function pickName(
 
 /** The folders of all names so far, and those to begin with. */
 export function knownFolders({ files }: Model, { withSpare = false } = {}): Set<string> {
-  const used = [...files.keys()].flatMap((name) =>
-    [...name.matchAll(/\//g)].map(({ index }) => name.slice(0, index + 1))
-  );
-  return new Set([...firstFolders, ...used, ...withSpare ? spareFolders : []]);
+  const folders = new Set(firstFolders);
+  for (const name of files.keys()) {
+    for (let end = name.indexOf("/"); end !== -1; end = name.indexOf("/", end + 1)) {
+      folders.add(name.slice(0, end + 1));
+    }
+  }
+  return withSpare ? folders.union(new Set(spareFolders)) : folders;
 }
 
 /** A folder, most often one that has files. */
@@ -185,14 +203,22 @@ export function byQuota(
   apply: (model: Model) => void,
   { isInParts = false } = {},
 ): Outcome {
-  const next = structuredClone(model);
+  if (model.buckets.values().every(({ quota }) => quota === undefined)) return "done";
+  const next = copyOf(model);
   apply(next);
   return allOf(...[...next.buckets].map(([top, { quota = Infinity }]) => {
     const [before, after] = [usage(model, top), usage(next, top)];
     const ids = [...filesBelow(model, top).values()].map(({ id }) => id);
     const mayFreeLess = new Set(ids).size < ids.length || isInParts && before.most > quota;
     const addsNothing = after.most <= before.most && after.least <= before.least;
-    if (after.most <= quota || addsNothing && !mayFreeLess) return true;
+    const isTouched = [...filesBelow(next, top).keys()].some((name) =>
+      next.files.get(name)?.present?.step === model.step
+    ) || after.most > before.most;
+    // Held versions count as well.
+    const mayBeFull = quota < Infinity && isTouched && mayBeHeld(model, top);
+    if (after.most <= quota || addsNothing && !mayFreeLess) {
+      return !mayBeFull || "either";
+    }
     return after.least > Math.max(quota, before.most) ? "refused" : "either";
   }));
 }
@@ -235,4 +261,15 @@ export async function transferByDav(
   const destination = `${visitor.url}/dav/${encodeURI(to)}`;
   const headers = { destination, overwrite: replace ? "T" : "F" };
   return await visitor.dav(method, from, { headers });
+}
+
+/** Polls the job at `path`. @returns its last state and note */
+export function untilJobEnds(
+  { admin }: Visitor,
+  path: string,
+): Promise<{ readonly state: string; readonly note: string }> {
+  return until(`the end of ${path}`, async () => {
+    const job = await admin.get(path);
+    return job.state !== "running" && job;
+  }, { everyMs: 10 });
 }

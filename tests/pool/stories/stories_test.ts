@@ -1,34 +1,77 @@
-// The stories of the gate. Their seeds are fixed, so each run has the same steps. One node is
-// enough for most faults in a sequence of steps, and is several times quicker than three.
+// The stories of the gate. They must do every step, and reach every situation that a step declares.
+// The test rehearses seeds against the model alone, and tells the pool those that reach the most of
+// what is still missing. So nobody has to choose seeds after a change, and each run has the same.
+//
+// One node is enough for most faults in a sequence of steps, and is much quicker than three.
 
 import assert from "node:assert/strict";
 import { inProcess } from "../local_pool.ts";
-import { allSteps, features, Storyteller } from "./story.ts";
+import { allSteps, features, rehearse } from "./plot.ts";
+import type { Step } from "./step.ts";
+import { Storyteller } from "./story.ts";
 
-const forThree = ["stop a node", "start the node", "set a storage policy", "set the voters"];
-const upTo = (last: number) => Array.from({ length: last }, (_, at) => at + 1);
-const pools = [
-  { nodes: 1, seeds: [...upTo(16), 18, 19, 21, 138] },
-  { nodes: 3, seeds: [10, 11, 77] },
-];
-/** A step that none of the stories up to this seed has done can hardly be done at all. */
-const seedMax = 300;
+const needsThree = /^(stop a node|start the node|set a storage policy|set the voters)$|of three$/;
+const pools = [{ nodes: 1, firstSeeds: 80 }, { nodes: 3, firstSeeds: 30 }];
+/** What no story up to this seed reaches is too rare for new seeds to test. */
+const seedMax = 3_000;
+const storiesMax = 48;
 
-for (const { nodes, seeds } of pools) {
-  const steps = allSteps.filter(({ name }) => forThree.includes(name) === (nodes === 3));
+for (const { nodes, firstSeeds } of pools) {
   Deno.test({
     ...inProcess,
-    name: `the stories with fixed seeds hold in a pool of ${nodes}, and do every step`,
+    name: `the stories hold in a pool of ${nodes}, and reach every step and situation`,
     async fn() {
+      const seeds = new Seeds(nodes, firstSeeds);
       await using teller = await Storyteller.open(nodes);
-      const left = () => steps.filter((step) => !teller.hasDone(step));
-      // A new step changes all stories. Further seeds then do what these have left out.
-      for (const seed of new Set([...seeds, ...upTo(seedMax)])) {
-        if (!seeds.includes(seed) && !left().some((step) => features(seed, step))) continue;
+      for (let told = 0; told < storiesMax; told++) {
+        const seed = seeds.takeBest(teller.reached);
+        if (seed === undefined) break;
         const failure = await teller.tell(seed, { shrinkMs: 120_000 });
         if (failure !== undefined) assert.fail(failure);
       }
-      assert.deepEqual(left().map(({ name }) => name), []);
+      assert.deepEqual(seeds.missing(teller.reached), [], "no story has reached these");
     },
   });
+}
+
+/** The seeds that have been rehearsed and not yet told. */
+class Seeds {
+  readonly #nodes: number;
+  readonly #required = new Map<string, Step>(allSteps.map((step) => [step.name, step]));
+  readonly #untold = new Map<number, Set<string>>();
+  #last = 0;
+
+  constructor(nodes: number, firstSeeds: number) {
+    this.#nodes = nodes;
+    while (this.#last < firstSeeds) this.#rehearse(++this.#last);
+  }
+
+  missing(reached: ReadonlySet<string>): string[] {
+    return [...this.#required.keys()]
+      .filter((name) => !reached.has(name) && needsThree.test(name) === (this.#nodes === 3));
+  }
+
+  /** The seed that reaches the most of what is missing; undefined if none reaches anything. */
+  takeBest(reached: ReadonlySet<string>): number | undefined {
+    while (this.#last < seedMax) {
+      const missing = this.missing(reached);
+      if (missing.length === 0) return;
+      const gains = [...this.#untold]
+        .map(([seed, names]) => ({ seed, gain: missing.filter((one) => names.has(one)).length }));
+      const [best] = gains.sort((one, other) => other.gain - one.gain);
+      if (best !== undefined && best.gain > 0) {
+        this.#untold.delete(best.seed);
+        return best.seed;
+      }
+      const seed = ++this.#last;
+      const steps = missing.flatMap((name) => this.#required.get(name) ?? []);
+      if (steps.some((step) => features(seed, step))) this.#rehearse(seed);
+    }
+  }
+
+  #rehearse(seed: number): void {
+    const { reached, declared } = rehearse(seed, this.#nodes);
+    this.#untold.set(seed, reached);
+    for (const [name, step] of declared) this.#required.set(name, step);
+  }
 }

@@ -30,10 +30,8 @@ export async function contentIn(admin: Visitor, cid: string): Promise<string> {
   return text.trim();
 }
 
-export async function surveyFiles(
-  admin: Visitor,
-  { hasKept }: { hasKept: boolean },
-): Promise<Survey> {
+/** `known` saves the requests for keys and links after a step that cannot have changed them. */
+export async function surveyFiles(admin: Visitor, known?: Survey["credentials"]): Promise<Survey> {
   const list = async (path: string) =>
     (await admin.get(`${path}?prefix=&limit=1000`)).items
       .filter(({ name }: Row) => !name.endsWith("/"))
@@ -43,15 +41,19 @@ export async function surveyFiles(
         id,
         modifiedAt,
       }));
-  const items = async (path: string) => (await admin.get(`/api/${path}`)).items;
-  const keys = (await items("users")).map(({ name }: Row) => `users/${name}/keys`);
-  const credentials = await Promise.all(["links", "access", ...keys].map(items));
   return {
-    credentials: credentials.flat().map(({ id }) => ({ id })),
+    credentials: known ?? await surveyCredentials(admin),
     files: await list("/api/files"),
     trash: await list("/api/trash"),
-    kept: hasKept ? await list("/api/versions") : [],
+    kept: await list("/api/versions"),
   };
+}
+
+async function surveyCredentials(admin: Visitor): Promise<Survey["credentials"]> {
+  const items = async (path: string) => (await admin.get(`/api/${path}`)).items;
+  const keys = (await items("users")).map(({ name }: Row) => `users/${name}/keys`);
+  const lists = await Promise.all(["links", "access", ...keys].map(items));
+  return lists.flat().map(({ id }) => ({ id }));
 }
 
 /** The ids of the contents of some rows. */

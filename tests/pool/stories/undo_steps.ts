@@ -1,11 +1,21 @@
-// The step in which a program damages a folder, and somebody restores it as it was before.
+// Steps that restore a folder: to any earlier point of the story, or after a program damaged it.
+// Source: docs/undo.md
 
 import { until } from "../../e2e/until.ts";
-import { type Content, type Credential, may, type Model, token, topOf } from "./model.ts";
-import { deleteFile, entryOf, filesBelow, moveFile, putFile } from "./model_files.ts";
+import {
+  type Content,
+  type Credential,
+  may,
+  type Model,
+  type Point,
+  token,
+  topOf,
+} from "./model.ts";
+import { bringPast, deleteFile, entryOf, filesBelow, moveFile, putFile } from "./model_files.ts";
+import { isRenamedSince, resultsOfRestore } from "./model_past.ts";
 import { allOf, filePath, newContent, pickActor, pickFolder, reachesByS3 } from "./step.ts";
-import { type Actor, queryOf, type Step, transferByDav, Violation } from "./step.ts";
-import { type Answer, Visitor } from "./visitor.ts";
+import { type Actor, queryOf, type Step, transferByDav, untilJobEnds, Violation } from "./step.ts";
+import { Visitor } from "./visitor.ts";
 
 /** What the program does with the first three files of a folder. */
 interface Damage {
@@ -18,19 +28,14 @@ interface Damage {
 
 const undo: Step = {
   name: "damage and undo",
-  weight: 3,
+  weight: 2,
   plan(model, dice) {
-    // A quota may give up versions at once, and a bucket's rules may delete files meanwhile.
-    const isFit = (folder: string) => {
-      const { quota, expireDays } = model.buckets.get(topOf(folder)) ?? {};
-      return filesBelow(model, folder).size > 0 && (quota ?? expireDays) === undefined;
-    };
+    const isFit = (folder: string) => filesBelow(model, folder).size > 0 && isCalm(model, folder);
     const folder = pickFolder(model, dice, isFit);
     const files = new Map([...filesBelow(model, folder)].slice(0, 3));
     const [locked, replaced, deleted] = files.keys();
     if (locked === undefined || !isFit(folder) || model.stoppedNode !== undefined) return;
-    // What a backup restores has no timeline, and its stamp may be ahead of the clock.
-    if (model.backup !== undefined || filesBelow(model).has(`${locked}.locked`)) return;
+    if (model.wasRestored || filesBelow(model).has(`${locked}.locked`)) return;
     const isAllowed = (who: Credential) => may(model, who, "write", folder);
     const ways = ["api", "dav", reachesByS3(model, folder) && "s3"] as const;
     const program = pickActor(model, dice, { ways, isAllowed, isFit: isAllowed });
@@ -49,15 +54,96 @@ const undo: Step = {
         const { stage, url, lines } = visitor;
         const other = new Visitor(stage, { who: program.who, url, lines });
         if (isAllowed(actor.who)) await harm(other, { ...damage, way: program.way });
-        return await restore(visitor, { folder, at, way: actor.way });
+        const { ok } = await restore(visitor, { folder, at, way: actor.way, trashNewer: false });
+        const plan = await visitor.admin.get(`/api/undo${queryOf({ folder, at: String(at) })}`);
+        const left = ["replaced", "deleted", "renamed", "unknown"].some((kind) => plan[kind].files);
+        return { ok: ok && !left };
       },
       apply: (model) => applyBoth(model, { ...damage, files }),
     };
   },
 };
 
+const restorePoint: Step = {
+  name: "restore an earlier time",
+  weight: 5,
+  plan(model, dice) {
+    const point = dice.pick("point", model.points, { key: ({ step }) => `${step}` });
+    if (point === undefined || model.stoppedNode !== undefined) return;
+    const trashNewer = dice.chance("trash newer", 0.4);
+    const restoredIn = (folder: string) =>
+      [...resultsOfRestore(model, { folder, point, trashNewer })]
+        .filter(([name, results]) => point.files.has(name) && results.length === 1)
+        .map(([name]) => name);
+    const all = restoredIn("");
+    const isFit = (folder: string) =>
+      all.some((name) => name.startsWith(folder)) && isCalm(model, folder) &&
+      !hasRewrite(model, { folder, point }) && !isRenamedSince(point, folder);
+    const folder = pickFolder(model, dice, isFit);
+    const isAllowed = (who: Credential) => may(model, who, "write", folder);
+    const actor = pickActor(model, dice, { ways: ["api", "dashboard", "cli"], isAllowed });
+    if (actor === undefined || !isFit(folder)) return;
+    const allowed = resultsOfRestore(model, { folder, point, trashNewer });
+    const versionsSince = (name: string) =>
+      new Set(
+        model.points.filter(({ step }) => step >= point.step)
+          .flatMap(({ files }) => files.get(name)?.content.id ?? []),
+      ).size;
+    const replaced = restoredIn(folder).filter((name) => model.files.get(name)?.present);
+    return {
+      ...actor,
+      says: `restores ${folder} as of $T${point.step}`,
+      names: [folder],
+      variant: trashNewer ? "without newer files" : undefined,
+      outcome: allOf(isAllowed(actor.who)),
+      restores: { folder, point },
+      situations: {
+        "undo replaces a file": replaced.length > 0,
+        "undo replaces a file that changed twice": replaced.some((one) => versionsSince(one) > 2),
+        "undo brings back a deleted file": replaced.length < restoredIn(folder).length,
+        "undo brings back a renamed file": [...allowed.keys()].some((name) =>
+          point.files.has(name) && model.files.get(name)?.movedTo !== undefined
+        ),
+        "undo moves a newer file to the trash": allowed.values().some((one) =>
+          one.length === 1 && one[0] === undefined
+        ),
+      },
+      perform(visitor) {
+        const at = Number(visitor.stage.timeOf(point.step));
+        return restore(visitor, { folder, at, way: actor.way, trashNewer });
+      },
+      apply(model) {
+        // A renamed file comes back with its earlier versions.
+        for (const [to, [content]] of allowed) {
+          if (content === undefined || !point.doubtful.has(to)) continue;
+          for (const [from, { placed }] of model.files) {
+            if (placed.has(content.id)) bringPast(model, { from, to });
+          }
+        }
+      },
+      allows: () => allowed,
+    };
+  },
+};
+
 /** The steps of this family. */
-export const undoSteps = [undo];
+export const undoSteps = [undo, restorePoint];
+
+/** A quota may purge versions at once, and a bucket's rules may delete files meanwhile. */
+function isCalm(model: Model, folder: string): boolean {
+  const { quota, expireDays } = model.buckets.get(topOf(folder)) ?? {};
+  return (quota ?? expireDays) === undefined;
+}
+
+/** A restore may write a file that has the right content but another date, which is hard to see. */
+function hasRewrite(model: Model, { folder, point }: { folder: string; point: Point }): boolean {
+  const isVersioned = model.buckets.get(topOf(folder))?.versioning !== undefined;
+  return [...point.files].some(([name, { content, step }]) => {
+    const now = model.files.get(name)?.present;
+    return name.startsWith(folder) && now?.content.id === content.id && now.step !== step &&
+      (isVersioned || now.content.isLabelled !== content.isLabelled);
+  });
+}
 
 /** A time after all earlier changes, and before all later ones. */
 async function momentBetween(): Promise<number> {
@@ -89,27 +175,39 @@ async function harm(
   if (refused) throw new Violation("result", `the program got ${refused.status} ${refused.text}`);
 }
 
+/** Reads the plan, and accepts its warnings. A gap in the history of a file is no failure here. */
 async function restore(
   visitor: Visitor,
-  { folder, at, way }: Pick<Actor, "way"> & { readonly folder: string; readonly at: number },
-): Promise<Answer> {
+  { way, ...asked }: Pick<Actor, "way"> & { folder: string; at: number; trashNewer: boolean },
+): Promise<{ readonly ok: boolean }> {
+  const { folder, at, trashNewer } = asked;
   if (way === "cli") {
-    return await visitor.cli("restore", "--force", `${folder}@${new Date(at).toISOString()}`);
+    const time = `${folder}@${new Date(at).toISOString()}`;
+    const { ok, text } = await visitor.cli(
+      "restore",
+      "--yes",
+      trashNewer && "--trash-newer",
+      time,
+    );
+    return { ok: ok || text.includes("Cannot restore all of") };
   }
+  const query = { folder, at: String(at), ...trashNewer && { "trash-newer": "1" } };
+  await visitor.api("GET", `/api/undo${queryOf(query)}`);
   const begun = way === "api"
-    ? await visitor.json("POST", "/api/undo", { folder, at })
-    : await visitor.form("/ui/undo", { folder, at });
+    ? await visitor.json("POST", "/api/undo", { ...asked, confirm: true })
+    : await visitor.form("/ui/undo", {
+      folder,
+      at,
+      confirm: 1,
+      "trash-newer": trashNewer ? 1 : undefined,
+    });
   const next = begun.headers.get("location") ?? "";
   // A form of somebody whose login has ended leads to the login.
-  if (!begun.ok || way !== "api" && !next.startsWith("/ui/undo-job")) {
-    return { ...begun, ok: false };
-  }
+  if (!begun.ok || way !== "api" && !next.startsWith("/ui/undo-job")) return { ok: false };
   const id = way === "api" ? JSON.parse(begun.text).id : /\bid=(\w+)/.exec(next)?.[1];
-  const state = async () => (await visitor.admin.get(`/api/undo/${id}`)).state;
-  await until("the end of the restore", async () => await state() !== "running");
-  const plan = await visitor.admin.get(`/api/undo${queryOf({ folder, at: String(at) })}`);
-  const left = plan.replaced.files + plan.deleted.files + plan.renamed.files + plan.unknown.files;
-  return { ...begun, ok: await state() === "done" && left === 0 };
+  const { state, note } = await untilJobEnds(visitor, `/api/undo/${id}`);
+  if (state !== "done") throw new Violation("result", `the restore has ${state}: ${note}`);
+  return begun;
 }
 
 function applyBoth(

@@ -1,8 +1,9 @@
 // Steps with the past of files: the trash, earlier versions, and those that a bucket keeps.
 
-import { type Content, type Credential, type Entry, isAdmin, may, type Model } from "./model.ts";
-import { readableContents } from "./model.ts";
+import { type Content, type Credential, type Entry, may, type Model } from "./model.ts";
+import { isAdmin, readableContents, topOf } from "./model.ts";
 import { contentsOf, entryOf, expire, putFile } from "./model_files.ts";
+import { heldSince, isHeld, mayBeHeld } from "./model_past.ts";
 import { isAllOrNothing } from "./folder_steps.ts";
 import { contentIn } from "./survey.ts";
 import { allOf, byQuota, filePath, knownFolders, pickActor, pickName, queryOf } from "./step.ts";
@@ -13,13 +14,15 @@ const undelete: Step = {
   name: "restore from the trash",
   weight: 4,
   plan(model, dice) {
-    const trashed = [...model.files.keys()].filter((name) => trashOf(model, name).length > 0);
+    const trashed = trashOf(model, "").map(([name]) => name);
+    // The API takes a name as a prefix, and the command line does not.
+    const singles = trashed.filter((name) => trashOf(model, name).length === 1);
     // A name that was moved or emptied may have a trace in the trash, or not.
     const isKnown = (folder: string) =>
       entriesBelow(model, folder).every(([name, { present }]) => present || trashed.includes(name));
     const folders = [...knownFolders(model)]
       .filter((folder) => trashOf(model, folder).length > 0 && isKnown(folder));
-    const prefix = pickName(dice, { question: "prefix", names: [...trashed, ...folders] });
+    const prefix = pickName(dice, { question: "prefix", names: [...singles, ...folders] });
     if (prefix === undefined) return;
     const isAllowed = (who: Credential) => may(model, who, "write", prefix);
     const isFit = (who: Credential) => isAllOrNothing(model, who, [prefix]);
@@ -47,29 +50,46 @@ const undelete: Step = {
 
 const emptyTrash: Step = {
   name: "empty the trash",
-  weight: 2,
+  weight: 2.5,
   plan(model, dice) {
     const names = [...knownFolders(model)].filter((folder) => trashOf(model, folder).length > 0);
-    const prefix = pickName(dice, { question: "prefix", names });
+    const hasHeld = (folder: string) => trashOf(model, folder).some(([one]) => isHeld(model, one));
+    const weight = (folder: string) => hasHeld(folder) ? 20 : 1;
+    const prefix = pickName(dice, { question: "prefix", names, weight });
     if (prefix === undefined) return;
     const isAllowed = (who: Credential) => may(model, who, "write", prefix);
     const isFit = (who: Credential) => isAllOrNothing(model, who, [prefix]);
     const actor = pickActor(model, dice, { ways: ["api", "dashboard", "cli"], isAllowed, isFit });
-    return actor && {
+    if (actor === undefined) return;
+    const { who, way } = actor;
+    const fates = entriesBelow(model, prefix).filter(([, { present }]) => !present)
+      .map(([name]) => ({ name, fate: fateInPurge(model, who, name) }));
+    const isPartial = isAllowed(who) && fates.some(({ fate }) => fate !== "purged");
+    return {
       ...actor,
       says: `empties the trash of ${prefix}`,
       names: [prefix],
-      outcome: allOf(isAllowed(actor.who)),
+      outcome: allOf(isAllowed(who)),
+      situations: {
+        "a hold keeps the trash from a member": hasHeld(prefix) && !isAdmin(model, who),
+        "a colleague empties the trash of a shared folder": isColleague(model, who, prefix),
+      },
       async perform(visitor) {
-        if (actor.way === "cli") return await visitor.cli("trash", "--empty", "--force", prefix);
-        return actor.way === "api"
+        const { ok } = way === "cli"
+          ? await visitor.cli("trash", "--empty", "--force", prefix)
+          : way === "api"
           ? withFiles(await visitor.api("DELETE", `/api/trash${queryOf({ prefix })}`))
           : await visitor.form("/ui/trash/empty", { prefix }, /Deleted [1-9]/);
+        // A purge that keeps some files reports a failure, but has still deleted the others.
+        return { ok: ok || isPartial };
       },
       apply(model) {
-        for (const [, entry] of entriesBelow(model, prefix)) {
-          if (entry.present) continue;
-          Object.assign(entry, { expiring: [], deleted: undefined, isEmptied: true });
+        for (const { name, fate } of fates.filter(({ fate }) => fate !== "kept")) {
+          const entry = entryOf(model, name);
+          const since = fate === "held" ? heldSince(model, name) ?? 0 : Infinity;
+          entry.expiring = entry.expiring.filter(({ step }) => step >= since);
+          if (fate !== "held") entry.deleted = undefined;
+          entry.isEmptied ||= fate === "purged";
         }
       },
     };
@@ -125,7 +145,8 @@ const deleteVersion: Step = {
   weight: 2,
   plan(model, dice) {
     const names = [...model.files].filter(([, { kept }]) => kept.length > 0).map(([name]) => name);
-    const name = pickName(dice, { question: "file", names });
+    const weight = (name: string) => model.files.get(name)?.movedTo === undefined ? 1 : 8;
+    const name = pickName(dice, { question: "file", names, weight });
     const kept = model.files.get(name ?? "")?.kept ?? [];
     const version = kept.at(dice.oneOf("which", [0, -1]));
     // The pool's list tells versions apart only by their contents, and a backup may add some.
@@ -134,8 +155,14 @@ const deleteVersion: Step = {
     if (kept.filter((one) => one.content.id === content.id).length > 1) return;
     const isAllowed = (who: Credential) => may(model, who, "write", name);
     const actor = pickActor(model, dice, { ways: ["api", "s3", "cli"], isAllowed });
+    const isLocked = actor !== undefined && isAllowed(actor.who) && lockedUntil > model.now;
+    const { present, movedTo } = entryOf(model, name);
     return actor && {
       ...actor,
+      refusals: {
+        "refused by a lock": isLocked && present !== undefined,
+        "refused by a lock after a rename": isLocked && movedTo !== undefined,
+      },
       says: `deletes the version of ${name} that has ${content.id}`,
       names: [name],
       outcome: allOf(
@@ -163,6 +190,26 @@ const deleteVersion: Step = {
 };
 
 export const versionSteps = [undelete, emptyTrash, restoreVersion, deleteVersion];
+
+/** What happens to a deleted file when somebody empties the trash. */
+function fateInPurge(
+  model: Model,
+  who: Credential,
+  name: string,
+): "purged" | "held" | "kept" | "either" {
+  const isMember = !isAdmin(model, who);
+  const isOfOther = isMember && topOf(name) !== `${who.user}/` &&
+    entryOf(model, name).deletedBy !== who.user;
+  if (isOfOther && isColleague(model, who, name)) return "kept";
+  if (isMember && isHeld(model, name)) return "held";
+  return isOfOther || mayBeHeld(model, topOf(name)) ? "either" : "purged";
+}
+
+/** Whether a user acts in another user's home folder. */
+function isColleague(model: Model, { user }: Credential, name: string): boolean {
+  const owner = topOf(name).slice(0, -1);
+  return user !== undefined && user !== owner && model.users.has(owner);
+}
 
 function entriesBelow({ files }: Model, prefix: string): [string, Entry][] {
   return [...files].filter(([name]) => name.startsWith(prefix));

@@ -1,9 +1,10 @@
-// Somebody with one credential at one node, and the five ways in. Each request is also written down
+// Somebody with one credential at one node, and the ways in. Each request is also written down
 // as the command that a person would type for it.
 
 import { Buffer } from "node:buffer";
 import { createHash, createHmac } from "node:crypto";
 import { dirname, join } from "node:path";
+import { type Folders, SkyringClient, SkyringError } from "../../../web/client/skyring_client.ts";
 import { until } from "../../e2e/until.ts";
 import { runVerb } from "../local_verbs.ts";
 import { type Content, type Credential, token } from "./model.ts";
@@ -36,19 +37,28 @@ export class Visitor {
   readonly url: string;
   /** The commands of its requests. */
   readonly lines: string[];
+  /** The text of each answer that it has received. */
+  readonly heard: string[];
+  /** Once it aborts, requests fail and are not repeated. */
+  readonly signal: AbortSignal | undefined;
   /** The last answer, for the message of a failure. */
   last: Answer | undefined;
 
-  constructor(stage: Stage, given: { who: Credential; url: string; lines?: string[] }) {
+  constructor(
+    stage: Stage,
+    given: Pick<Visitor, "who" | "url"> & Partial<Pick<Visitor, "lines" | "heard" | "signal">>,
+  ) {
     this.stage = stage;
     this.who = given.who;
     this.url = given.url;
     this.lines = given.lines ?? [];
+    this.heard = given.heard ?? [];
+    this.signal = given.signal;
   }
 
   /** The admin at the same node, who only looks and so is left out of the script. */
   get admin(): Visitor {
-    return new Visitor(this.stage, { who: token, url: this.url });
+    return new Visitor(this.stage, { who: token, url: this.url, signal: this.signal });
   }
 
   get #secret(): string {
@@ -114,8 +124,33 @@ export class Visitor {
     const words = given.filter((word) => typeof word === "string");
     const [url, token] = [this.url, this.#secret];
     this.lines.push(this.stage.quoted(["skyring", ...words, "--node", url, "--token", token]));
-    const { code, text } = await runVerb(words, { url, token, folder: this.stage.folder });
+    const stop = new AbortController();
+    this.signal?.throwIfAborted();
+    this.signal?.addEventListener("abort", () => stop.abort(), { signal: stop.signal });
+    const { code, text } = await runVerb(words, { url, token, folder: this.stage.folder, stop });
+    this.heard.push(text);
     return this.last = { ok: code === 0, status: code, text, headers: new Headers() };
+  }
+
+  /** Calls a method of `folders` in the client library. The answer has its result as JSON. */
+  async folders<Method extends keyof Folders>(
+    method: Method,
+    ...args: Parameters<Folders[Method]>
+  ): Promise<Answer> {
+    const { url, signal, who } = this;
+    const call = `folders.${method}(${JSON.stringify(args).slice(1, -1)})`;
+    this.lines.push(`# In a program, with $${who.id}: ${call}`);
+    const options = { ...this.#secret && { token: this.#secret }, ...signal && { signal } };
+    const { folders } = new SkyringClient(url, { ...options, patienceMs: 30_000 });
+    const answer = await Promise.resolve(Reflect.apply(folders[method], folders, args)).then(
+      (result) => ({ ok: true, status: 0, text: JSON.stringify(result) }),
+      (error) => {
+        if (!(error instanceof SkyringError)) throw error;
+        return { ok: false, status: 1, text: error.message };
+      },
+    );
+    this.heard.push(answer.text);
+    return this.last = { ...answer, headers: new Headers() };
   }
 
   /** Writes a content into a local file. @returns its path */
@@ -161,11 +196,13 @@ export class Visitor {
     const bytes = body === undefined
       ? null
       : new TextEncoder().encode(typeof body === "string" ? body : textOf(body));
+    const signal = this.signal ?? null;
     let text = "";
     return this.last = await until(`an answer to ${method} ${path}`, async () => {
       const init = { method, headers: { ...headers, ...sign?.() }, body: form ?? bytes };
-      const answer = await fetch(this.url + path, { ...init, redirect: "manual" });
+      const answer = await fetch(this.url + path, { ...init, redirect: "manual", signal });
       text = await answer.text();
+      this.heard.push(text);
       const { status } = answer;
       // WebDAV names the files that it could not change in a 207.
       const ok = answer.ok && (status !== 207 || method === "PROPFIND");

@@ -1,9 +1,11 @@
 // Steps that store new content: one file, many at once, and in parts.
 
-import { type Content, type Credential, may, type Model, topOf } from "./model.ts";
+import { type Content, type Credential, isLive, may, type Model, topOf } from "./model.ts";
 import { filesBelow, putFile, usage } from "./model_files.ts";
-import { sendInParts } from "./api_parts.ts";
+import { completeParts, sendInParts, sendParts } from "./api_parts.ts";
 import { allOf, allWays, byQuota, cidOf, filePath, makeParents, newContent } from "./step.ts";
+import { type Act, type Actor } from "./step.ts";
+import { bySync, orSync } from "./sync_way.ts";
 import { pickActor, pickFolder, pickTarget, reachesByS3, type Step, Violation } from "./step.ts";
 import { type Answer, textOf, type Visitor } from "./visitor.ts";
 
@@ -22,7 +24,8 @@ const write: Step = {
     const name = pickTarget(model, dice);
     const isAllowed = (who: Credential) => may(model, who, "write", name);
     const ways = allWays.filter((way) => way !== "s3" || reachesByS3(model, name));
-    const actor = pickActor(model, dice, { ways, isAllowed });
+    const picked = pickActor(model, dice, { ways, isAllowed });
+    const actor = orSync(model, { dice, actor: picked, names: [name] });
     if (actor === undefined) return;
     const { who, way } = actor;
     const small = newContent(model, dice, { isLabelled: way === "s3" });
@@ -41,6 +44,7 @@ const write: Step = {
       if (variant === "in parts") {
         return await (way === "s3" ? putInParts : sendInParts)(visitor, { name, content });
       }
+      if (way === "sync") return await bySync(visitor, { write: name, content });
       if (way === "dav") return await putOnDrive(visitor, { name, content, locks: !!variant });
       if (way === "cli") return await visitor.cli("upload", "--force", visitor.file(content), name);
       if (way === "api") return await visitor.api("PUT", filePath(name), { body: content });
@@ -49,7 +53,19 @@ const write: Step = {
       return await visitor.form("/ui/edit", { name, cid, text: content });
     };
     const says = `writes ${content.id} to ${name}`;
-    return { ...actor, says, names: [name], variant, outcome, perform, apply };
+    const situations = { "sync writes a file": way === "sync" };
+    const refusals = { "refused by a quota": isAllowed(who) };
+    return {
+      ...actor,
+      says,
+      names: [name],
+      variant,
+      outcome,
+      situations,
+      refusals,
+      perform,
+      apply,
+    };
   },
 };
 
@@ -93,24 +109,34 @@ const writeMany: Step = {
   },
 };
 
+/** Begins an upload by S3 or the API, and sends its only part. */
+export function openUpload(model: Model, { name, content, ...actor }: Actor & Upload): Act {
+  const { who, way } = actor;
+  const upload = { name, content, owner: way === "api" ? who.id : undefined };
+  const apply = (model: Model) => void model.uploads.push({ ...upload, isOld: false });
+  return {
+    ...actor,
+    says: `sends ${content.id} as a part of ${name}`,
+    names: [name],
+    outcome: allOf(may(model, who, "write", name), byQuota(model, apply)),
+    perform: (visitor) =>
+      way === "s3"
+        ? sendPart(visitor, upload)
+        : sendParts(visitor, { ...upload, variable: variableOf(upload) }),
+    apply,
+  };
+}
+
 const beginUpload: Step = {
   name: "begin an upload",
-  weight: 1.5,
+  weight: 2,
   plan(model, dice) {
     const name = pickTarget(model, dice);
     const isAllowed = (who: Credential) => may(model, who, "write", name);
-    const actor = pickActor(model, dice, { ways: ["s3"], isAllowed });
-    if (actor === undefined || !reachesByS3(model, name)) return;
-    const content = newContent(model, dice, { isLabelled: true });
-    const apply = (model: Model) => void model.uploads.push({ name, content, isOld: false });
-    return {
-      ...actor,
-      says: `sends ${content.id} as a part of ${name}`,
-      names: [name],
-      outcome: allOf(isAllowed(actor.who), byQuota(model, apply)),
-      perform: (visitor) => sendPart(visitor, { name, content }),
-      apply,
-    };
+    const ways = ["api", reachesByS3(model, name) && "s3"] as const;
+    const actor = pickActor(model, dice, { ways, isAllowed });
+    const content = newContent(model, dice, { isLabelled: actor?.way === "s3" });
+    return actor && openUpload(model, { ...actor, name, content });
   },
 };
 
@@ -120,23 +146,39 @@ const endUpload: Step = {
   plan(model, dice) {
     const upload = dice.pick("upload", model.uploads, { key: ({ name }) => name });
     if (upload === undefined) return;
-    const { name, content, isOld } = upload;
+    const { name, content, isOld, owner } = upload;
     const isAllowed = (who: Credential) => may(model, who, "write", name);
-    const actor = pickActor(model, dice, { ways: ["s3"], isAllowed });
+    const who = model.credentials.find(({ id }) => id === owner);
+    const actor = who
+      ? { who, way: "api" } as const
+      : pickActor(model, dice, { ways: ["s3"], isAllowed, tryShare: 0.6 });
+    // An upload stays open for a while, so that permissions can change before its end.
+    if (actor === undefined || isAllowed(actor.who) && dice.chance("not yet", 0.5)) return;
     const apply = (model: Model) => {
       model.uploads = model.uploads.filter((one) => one.content.id !== content.id);
       putFile(model, name, content);
     };
     const top = topOf(name);
+    const quota = model.buckets.get(top)?.quota ?? Infinity;
     // Its bytes were counted when they came, so the pool may take them also above the quota.
-    const isSure = !isOld && filesBelow(model, top).size > 0 &&
-      usage(model, top).most <= (model.buckets.get(top)?.quota ?? Infinity);
-    return actor && {
+    const isSure = !isOld && filesBelow(model, top).size > 0 && usage(model, top).most <= quota &&
+      byQuota(model, apply) === "done";
+    const isDenied = !isOld && isLive(model, actor.who) && !isAllowed(actor.who);
+    return {
       ...actor,
       says: `ends the upload of ${content.id} to ${name}`,
       names: [name],
       outcome: allOf(isAllowed(actor.who), isSure || "either"),
-      perform: (visitor) => joinParts(visitor, upload),
+      situations: {
+        "an API upload is completed later": !!who,
+        "an S3 upload is completed later": !who,
+      },
+      refusals: {
+        "the owner of an API upload has lost the permission": isDenied && !!who,
+        "an S3 upload is completed without permission": isDenied && !who,
+      },
+      perform: (visitor) =>
+        who ? completeParts(visitor, { variable: variableOf(upload) }) : joinParts(visitor, upload),
       apply,
     };
   },

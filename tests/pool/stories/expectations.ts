@@ -1,0 +1,186 @@
+// What people expect of a pool, whatever the manual says. The model follows the manual, and so it
+// accepts harm that the manual documents. To add a check, add it to the table.
+
+import type { Scene } from "./checks.ts";
+import type { Dice } from "./dice.ts";
+import { type Credential, isLive, may, type Model, parentOf, token } from "./model.ts";
+import { filesBelow } from "./model_files.ts";
+import { type Reader, readersIn } from "./model_past.ts";
+import { type Act, knownFolders, queryOf, Violation } from "./step.ts";
+import { Visitor } from "./visitor.ts";
+
+/** For each user, the names that had a file, trash or versions while the user could list them. */
+export type SeenNames = Map<string, Set<string>>;
+
+/** The pool and the model after a step, and what that step was. */
+interface Aftermath extends Scene {
+  readonly before: Model;
+  /** undefined if the pool refused the step. */
+  readonly done: Act | undefined;
+  /** All responses that the actor received, including any plan. */
+  readonly heard: string;
+  readonly seen: SeenNames;
+  readonly dice: Dice;
+}
+
+/** Returns what is wrong, or undefined. It adds the commands that show it to `lines`. */
+type Expectation = (
+  step: Aftermath,
+  lines: string[],
+) => Promise<string | undefined> | string | undefined;
+
+const expectations: Readonly<Record<string, Expectation>> = {
+  "a rename keeps the readers of each file": renameKeepsReaders,
+  "a rename keeps the trash for its readers": renameKeepsTrash,
+  "a renamed folder shows its past under the new name": renameKeepsPast,
+  "a restore names the people who gain access": restoreNamesReaders,
+  "a restore names the people whose work it removes": restoreNamesAuthors,
+  "users see only names that existed while they had access": findForeignName,
+};
+
+/** @throws {Violation} for the first expectation that the step has broken */
+export async function checkExpectations(step: Aftermath): Promise<void> {
+  for (const [name, check] of Object.entries(expectations)) {
+    const lines: string[] = [];
+    const fault = await check(step, lines);
+    if (fault !== undefined) throw new Violation("expected", `${name}, but ${fault}`, lines);
+  }
+}
+
+/** Adds the names that each user can list now. A new user does not inherit those of a namesake. */
+export function noteNames(
+  seen: SeenNames,
+  { model, survey, renames }: Pick<Scene, "model" | "survey"> & Pick<Act, "renames">,
+): void {
+  for (const user of seen.keys()) if (!model.users.has(user)) seen.delete(user);
+  for (const user of model.users.keys()) {
+    const names = [...survey.files, ...survey.trash, ...survey.kept].map(({ name }) => name)
+      .filter((name) => may(model, { ...token, user }, "read", name));
+    const known = [...seen.get(user) ?? []];
+    const { from = "", to = "" } = renames ?? {};
+    const moved = known.flatMap((name) =>
+      name.startsWith(from) ? to + name.slice(from.length) : []
+    );
+    seen.set(user, new Set([...known, ...moved, ...names]));
+  }
+}
+
+/** Moving a folder to a place with other readers changes its readers on purpose. */
+function renameKeepsReaders(step: Aftermath): string | undefined {
+  const { before, model, done } = step;
+  if (done?.renames === undefined) return;
+  const { from, to } = done.renames;
+  for (const reader of readersIn(before)) {
+    const { id, who } = reader;
+    const later = readersIn(model).find((one) => one.id === id)?.who;
+    const reads = (name: string) => may(before, { ...who, folder: undefined }, "read", name);
+    if (reads(parentOf(from)) !== reads(parentOf(to)) || isNamed(step, reader)) continue;
+    for (const name of filesBelow(before, from).keys()) {
+      const target = to + name.slice(from.length);
+      const can = later !== undefined && may(model, later, "read", target);
+      if (can === may(before, who, "read", name) || can && reads(target)) continue;
+      return `${who.title} ${can ? "gains" : "loses"} access to ${target}`;
+    }
+  }
+}
+
+async function renameKeepsTrash(step: Aftermath, lines: string[]): Promise<string | undefined> {
+  const { before, model, done, admin: { stage, url } } = step;
+  if (done?.renames === undefined) return;
+  const { from, to } = done.renames;
+  for (const who of model.credentials.filter((one) => listsAsUser(model, one) && !one.folder)) {
+    const { text } = await new Visitor(stage, { who, url, lines }).api("GET", "/api/trash");
+    const listed = namesIn(text);
+    for (const [name, { deleted }] of before.files) {
+      const target = to + name.slice(from.length);
+      const isOwed = deleted && name.startsWith(from) && may(before, who, "read", name) &&
+        may(model, who, "read", target) && !model.files.get(target)?.present;
+      if (!isOwed || listed.includes(name) || listed.includes(target)) continue;
+      if (!isNamed(step, { id: who.user ?? "", who })) return `${who.title} loses ${name} there`;
+    }
+  }
+}
+
+async function renameKeepsPast(step: Aftermath, lines: string[]): Promise<string | undefined> {
+  const { before, model, done, admin: { stage, url } } = step;
+  const point = model.points.at(-2);
+  if (done?.renames === undefined || point === undefined) return;
+  const { from, to } = done.renames;
+  // After a merge, the new name has two pasts.
+  if (knownFolders(before).has(to)) return;
+  const query = queryOf({ prefix: to, at: stage.timeOf(point.step), limit: "1000" });
+  const { text } = await new Visitor(stage, { who: token, url, lines })
+    .api("GET", `/api/files${query}`);
+  const lost = [...filesBelow(before, from).keys()].map((name) => to + name.slice(from.length))
+    .find((name) => !namesIn(text).includes(name));
+  return lost && `the list of $T${point.step} lacks ${lost}`;
+}
+
+function restoreNamesReaders(step: Aftermath): string | undefined {
+  const { before, model, done } = step;
+  if (done?.restores === undefined) return;
+  const { folder, point } = done.restores;
+  for (const [name, { id }] of filesBelow(model, folder)) {
+    const places = [...filesBelow(before)].filter(([, one]) => one.id === id).map(([one]) => one);
+    const gains = (reader: Reader) =>
+      may(model, reader.who, "read", name) && !point.readers.get(name)?.includes(reader.id) &&
+      !places.some((place) => may(before, reader.who, "read", place));
+    const reader = readersIn(model).find((one) => gains(one) && !isNamed(step, one));
+    if (reader !== undefined) return `${reader.who.title} can now read ${id} as ${name}`;
+  }
+}
+
+function restoreNamesAuthors(step: Aftermath): string | undefined {
+  const { before, model, done } = step;
+  if (done?.restores === undefined) return;
+  const remaining = new Set([...filesBelow(model).values()].map(({ id }) => id));
+  for (const [name, { present }] of before.files) {
+    if (!name.startsWith(done.restores.folder)) continue;
+    const { author, content } = present ?? {};
+    if (author === undefined || author === done.who.user || !before.users.has(author)) continue;
+    if (remaining.has(content?.id ?? "") || isNamed(step, { id: author, who: token })) continue;
+    return `the plan does not say that ${author} wrote ${name}`;
+  }
+}
+
+/** One user reads one list, of the present or of an earlier time. */
+async function findForeignName(
+  { model, dice, seen, admin: { stage, url } }: Aftermath,
+  lines: string[],
+): Promise<string | undefined> {
+  const users = model.credentials.filter((one) => listsAsUser(model, one));
+  const who = dice.pick("lister", users, { key: ({ title }) => title });
+  const point = dice.pick("listed time", model.points, { key: ({ step }) => `${step}` });
+  if (who === undefined || point === undefined) return;
+  const at = stage.timeOf(point.step);
+  const folders = [...knownFolders(model)].filter((one) => may(model, who, "read", one));
+  const folder = dice.pick("listed folder", folders) ?? "";
+  const path = dice.oneOf("list", [
+    "/api/files",
+    "/api/trash",
+    "/api/versions?prefix=",
+    `/api/files${queryOf({ at })}`,
+    `/api/files${queryOf({ at, prefix: folder })}`,
+    `/api/undo${queryOf({ at, folder })}`,
+  ]);
+  const { ok, text } = await new Visitor(stage, { who, url, lines }).api("GET", path);
+  const foreign = (ok ? namesIn(text) : []).find((name) =>
+    model.files.has(name) && !seen.get(who.user ?? "")?.has(name)
+  );
+  return foreign && `${who.title} sees ${foreign} in ${path}`;
+}
+
+function listsAsUser(model: Model, who: Credential): boolean {
+  return who.user !== undefined && who.kind !== "link" && isLive(model, who);
+}
+
+/** All strings in a JSON response. */
+function namesIn(json: string): string[] {
+  return [...json.matchAll(/"([^"]*)"/g)].map(([, text = ""]) => text);
+}
+
+/** A user is named by their name, other than as a folder, and a link by its id. */
+function isNamed({ heard, admin: { stage } }: Aftermath, { id, who }: Reader): boolean {
+  if (who.kind === "link") return heard.includes(stage.value(id).split(".")[1] ?? id);
+  return new RegExp(`\\b${id}\\b(?![/%])`).test(heard);
+}

@@ -1,0 +1,156 @@
+// Decides the steps of a story, and applies them to the model. None of this needs a pool, so a
+// story can be rehearsed in milliseconds to find out which situations it reaches.
+
+import { appendSteps } from "./append_steps.ts";
+import { bucketSteps } from "./bucket_steps.ts";
+import { crashSteps } from "./crash_steps.ts";
+import { Dice } from "./dice.ts";
+import { fileSteps } from "./file_steps.ts";
+import { folderSteps } from "./folder_steps.ts";
+import { holdSteps } from "./hold_steps.ts";
+import { keySteps } from "./key_steps.ts";
+import { linkSteps } from "./link_steps.ts";
+import { type Content, emptyModel, type Model } from "./model.ts";
+import { deleteFile, expireFiles, giveUpVersions, putFile, usage } from "./model_files.ts";
+import { addPoint } from "./model_past.ts";
+import { prologue } from "./office.ts";
+import { peopleSteps } from "./people_steps.ts";
+import { poolSteps } from "./pool_steps.ts";
+import { shareSteps } from "./share_steps.ts";
+import type { Act, Step } from "./step.ts";
+import { undoSteps } from "./undo_steps.ts";
+import { versionSteps } from "./version_steps.ts";
+import { writeSteps } from "./write_steps.ts";
+
+/** These change no permission and no setting, so the checks after them are shorter. */
+export const stepsOnFiles = [...writeSteps, ...fileSteps, ...versionSteps, ...holdSteps];
+export const allSteps: readonly Step[] = [
+  ...stepsOnFiles,
+  ...undoSteps,
+  ...folderSteps,
+  ...peopleSteps,
+  ...shareSteps,
+  ...keySteps,
+  ...appendSteps,
+  ...linkSteps,
+  ...bucketSteps,
+  ...poolSteps,
+  ...crashSteps,
+];
+
+const storySteps = 36;
+/** A story opens with up to this many settings, so that most of its steps happen under them. */
+const settingsMax = 4;
+/** Each step is the best of this many candidates. */
+const candidates = 6;
+/** A story seeks out steps with a lower weight as it does situations. */
+const rareWeight = 1;
+
+/** A step with its choices. It can be planned again after shrinking has changed the model. */
+export interface Command {
+  readonly step: Step;
+  readonly dice: Dice;
+}
+
+/** The commands of a story. The caller applies each one to `model` before it takes the next. */
+export function* commandsOf(model: Model, seed: number): Generator<Command> {
+  const taste = new Dice(seed, "story");
+  const settings = taste.pick("settings", Array(settingsMax + 1).keys()) ?? 0;
+  // Each story prefers some steps, so that rare ones meet. Source: Swarm Testing, ISSTA 2012
+  const isFeatured = (step: Step) => features(seed, step);
+  const liking = (step: Step) =>
+    isFeatured(step)
+      ? Math.max(step.weight, 20)
+      : step.weight * (step.name !== "write" && taste.favours(step.name, 0.2) ? 4 : 1);
+  const weights = new Map(allSteps.map((step) => [step, liking(step)]));
+  const reached = new Set<string>();
+  for (let position = 0; position < storySteps; position++) {
+    let best: Command & { readonly names: string[] } | undefined;
+    for (let attempt = 0; attempt < candidates; attempt++) {
+      const dice = new Dice(seed, `${seed} ${position} ${attempt}`);
+      const step = dice.pick("step", position < settings ? bucketSteps : allSteps, {
+        key: ({ name }) => name,
+        weight: (step) => weights.get(step) ?? 0,
+      });
+      const act = step?.plan(model, dice);
+      if (step === undefined || act === undefined) continue;
+      const ok = act.outcome !== "refused";
+      const names = [
+        ...ok && (step.weight < rareWeight || isFeatured(step)) ? [step.name] : [],
+        ...situationsOf(act, { ok }),
+      ];
+      const isWanted = names.some((name) =>
+        !reached.has(name) && (isFeatured(step) || taste.favours(`reach ${name}`, 0.4))
+      );
+      if (best === undefined || isWanted) best = { step, dice, names };
+      if (isWanted) break;
+    }
+    if (best === undefined) continue;
+    for (const name of best.names) reached.add(name);
+    yield best;
+  }
+}
+
+/** Whether a story does this step often, and seeks out all its situations. */
+export function features(seed: number, { name }: Step): boolean {
+  return new Dice(seed, "story").favours(`feature ${name}`, 0.08);
+}
+
+/** The situations that an act has reached, given whether the pool accepted it. */
+export function situationsOf(act: Act, { ok }: { readonly ok: boolean }): string[] {
+  return Object.entries((ok ? act.situations : act.refusals) ?? {})
+    .flatMap(([name, isReached]) => isReached ? [name] : []);
+}
+
+/**
+ * Applies an act to the model. `found` has the pool's choice among the results that the act allows.
+ * @returns the files that expire as a result
+ */
+export function advance(
+  model: Model,
+  { act, ok, found }: {
+    readonly act: Act;
+    readonly ok: boolean;
+    readonly found?: ReadonlyMap<string, Content | undefined> | undefined;
+  },
+): string[] {
+  const quotas = new Map([...model.buckets].map(([top, { quota }]) => [top, quota]));
+  if (ok) act.apply(model);
+  for (const [name, [usual]] of ok && act.allows?.() || []) {
+    const content = found === undefined ? usual : found.get(name);
+    if (content?.id === model.files.get(name)?.present?.content.id) continue;
+    if (content === undefined) deleteFile(model, name);
+    else putFile(model, name, content);
+  }
+  for (const [top, { quota }] of model.buckets) {
+    if (quota !== quotas.get(top)) model.usedWhenLimited.set(top, usage(model, top).most);
+  }
+  const expired = expireFiles(model);
+  giveUpVersions(model, { only: act.names.length === 1 ? act.names[0] : undefined });
+  addPoint(model, act.who);
+  model.step++;
+  return expired;
+}
+
+/** What a story would do, by the model alone. The pool may differ where two answers are allowed. */
+export interface Rehearsal {
+  /** The steps that succeed, and the situations that it reaches. */
+  readonly reached: Set<string>;
+  /** All situations that its acts declare, each with its step. */
+  readonly declared: Map<string, Step>;
+}
+
+export function rehearse(seed: number, nodes: number): Rehearsal {
+  const model = emptyModel(nodes);
+  for (const plan of prologue) advance(model, { act: plan(model), ok: true });
+  const { reached, declared }: Rehearsal = { reached: new Set(), declared: new Map() };
+  for (const { step, dice } of commandsOf(model, seed)) {
+    const act = step.plan(model, dice);
+    if (act === undefined) continue;
+    const ok = act.outcome !== "refused";
+    for (const name in { ...act.situations, ...act.refusals }) declared.set(name, step);
+    for (const name of [...ok ? [step.name] : [], ...situationsOf(act, { ok })]) reached.add(name);
+    advance(model, { act, ok });
+  }
+  return { reached, declared };
+}
