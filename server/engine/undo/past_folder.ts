@@ -94,6 +94,11 @@ export class PastFolder {
     return new PastFolder(ports, { ...view, followed });
   }
 
+  /** The time of the view, in ms since the epoch. */
+  get at(): number {
+    return this.#look.at;
+  }
+
   /** Whether the time is so long ago that files which were deleted since may have left no trace. */
   get mayLackNames(): boolean {
     return this.#look.at <= this.#look.forgottenUntil;

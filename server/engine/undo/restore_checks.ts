@@ -139,7 +139,7 @@ export class RestoreChecks {
     (await this.#gained({ from: place, to: name })).forEach(note);
     // Whoever has a permission can read the trash and earlier versions, but a link cannot.
     (await this.#attachedTo(name, this.#renames))
-      .filter(({ showsSince = 0 }) => showsSince > (present?.from ?? Infinity)).forEach(note);
+      .filter(({ showsSince = 0 }) => showsSince > past.at).forEach(note);
   }
 
   /** What would newly open or expire a file that goes from one name to another. */
