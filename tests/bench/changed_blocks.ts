@@ -136,6 +136,8 @@ async function startRclone({ folder }: Site): Promise<Tool> {
       cwd: folder,
       timeoutMs,
       env: {
+        // The connection has no TLS, and rclone 1.60 fails whenever this variable has a value.
+        AWS_CA_BUNDLE: "",
         AWS_EC2_METADATA_DISABLED: "true",
         RCLONE_S3_ACCESS_KEY_ID: "bench",
         RCLONE_S3_SECRET_ACCESS_KEY: secret,
