@@ -195,6 +195,7 @@ export function createFixture(
   const own = services.own ?? new OwnRecords(createPool({ ...ports, isOwn: true }));
   const accounts = services.accounts ??
     testAccounts({ own, catalog: ports.catalog, now: ports.now });
+  pool.useAccounts(accounts);
   const portsOf = (caller: Services["caller"]): Services => servicesOf(full, caller);
   const { operations, undoFor, jobs } = fixtureJobs(ports, { pool, own, accounts, portsOf });
   const full: Services = {

@@ -9,10 +9,13 @@ import { fileOf, infoOf, ownersUsable } from "../../server/engine/files/file_inf
 import { isImpliedRecord } from "../../server/engine/files/folder_marks.ts";
 import type { FileInfo, Pool } from "../../server/engine/files/pool.ts";
 import { createPool, type PoolPorts } from "../../server/engine/files/pool_service.ts";
+import { accessRules } from "../../server/engine/people/directory.ts";
 import { createPoolPorts } from "../unit/server/engine/files/real_pool.ts";
 
 export interface FixturePool extends Pool {
   readonly ports: ReturnType<typeof createPoolPorts>;
+  /** Lets moves depend on the pool's users, as they do on a real node. */
+  useAccounts(accounts: Parameters<typeof accessRules>[0]): void;
   /** The present files by name, in byte order, without own records and implied marks. */
   files(): ReadonlyMap<string, FileInfo>;
   holds(cid: Cid): boolean;
@@ -46,9 +49,15 @@ export function createFixturePool(
     await ports.records.change(key, () => ({ deleted, body }));
     stampMs = undefined;
   };
+  let access: ReturnType<typeof accessRules> | undefined;
   return {
-    ...createPool(ports),
+    ...createPool({
+      ...ports,
+      losesReaders: async (from, to) => await access?.losesReaders(from, to) === true,
+      gainsOwner: async (from, to) => await access?.gainsOwner(from, to) === true,
+    }),
     ports,
+    useAccounts: (accounts) => void (access = accessRules(accounts)),
     files() {
       const entries = catalog.names("file", { prefix: "", after: undefined, limit: 1e6 });
       return new Map(

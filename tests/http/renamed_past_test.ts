@@ -287,3 +287,14 @@ Deno.test("a new colleague gets a count of purged and moved names, and the owner
     }
     assert.doesNotMatch((await carl(`GET /api/undo?${query}&by=anna`)).text, /secret/);
   }));
+
+Deno.test("a member who moves a folder home cannot purge what others deleted in it", () =>
+  withOffice(async ({ admin, add }) => {
+    const dora = await add("dora", { grants: [{ folder: "proj/a", access: "write" }] });
+    await put(admin, { "proj/a/sub/gone": "gone", "proj/a/sub/x": "x" });
+    await admin("DELETE /api/files/proj/a/sub/gone");
+    await move(dora, "proj/a/sub/", "dora/sub/");
+    await dora("DELETE /api/trash");
+    assert.equal((await admin("POST /api/trash?prefix=proj/a/sub/gone")).json.files, 1);
+    assert.equal(await textOf(admin, "proj/a/sub/gone"), "gone");
+  }));

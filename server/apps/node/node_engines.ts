@@ -23,7 +23,7 @@ import { Holds, type HoldsPorts } from "../../engine/undo/holds.ts";
 import { createPool, type PoolPorts } from "../../engine/files/pool_service.ts";
 import { createFindContents } from "../../engine/links/kept_contents.ts";
 import type { LinkEngine } from "../../engine/links/link_records.ts";
-import { losesReaders } from "../../engine/people/directory.ts";
+import { accessRules } from "../../engine/people/directory.ts";
 import { KnownRenames } from "../../engine/folders/rename_records.ts";
 import { OwnRecords } from "../../engine/own/own_records.ts";
 import { Converter } from "../../engine/policies/converter.ts";
@@ -123,10 +123,7 @@ export async function makeEngines(options: EngineParts): Promise<NodeEngines> {
   const wholePool = createPool({ ...files, isOwn: true });
   const own: OwnRecords = new OwnRecords(wholePool, { spread: named.spread, useFeature });
   const accounts: Accounts = makeAccounts(options, { ...named, own });
-  const pool = createPool({
-    ...files,
-    losesReaders: async (from, to) => losesReaders(await accounts.directory(), from, to),
-  });
+  const pool = createPool({ ...files, ...accessRules(accounts) });
   const isWritable = () => network.consensus.status().member && named.sync.synced;
   const channel = network.host.channel("sets", setChannelLimits);
   const members = () => network.netmap.roster()?.members.length ?? 0;

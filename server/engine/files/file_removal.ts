@@ -47,15 +47,24 @@ export interface Claim {
   readonly to: string;
 }
 
+/** Comparisons of who reaches two names. A pool without users has none. */
+export interface AccessRules {
+  /** Whether some user may read the first name, but not the second. */
+  readonly losesReaders?: ((from: string, to: string) => Promise<boolean>) | undefined;
+  /** Whether some member owns the second name, but not the first. */
+  readonly gainsOwner?: ((from: string, to: string) => Promise<boolean>) | undefined;
+}
+
 export interface RemovalPorts
-  extends FileRecordsPorts, Pick<PastFilesPorts, "now" | "keepVersionsMs" | "clock" | "holds"> {
+  extends
+    FileRecordsPorts,
+    AccessRules,
+    Pick<PastFilesPorts, "now" | "keepVersionsMs" | "clock" | "holds"> {
   readonly catalog: Pick<Catalog, "get" | "getAny" | "page" | "cleared">;
   readonly buckets: BucketRules;
   readonly histories: Histories;
   /** The last such rename of each content. */
   readonly claims: RecentMap<Cid, Claim>;
-  /** Whether some user may read the old name of a file, but not its new one. */
-  readonly losesReaders?: ((from: string, to: string) => Promise<boolean>) | undefined;
 }
 
 /** The part of the pool that deletes. */

@@ -22,7 +22,7 @@ import { createFileHeaders } from "./file_headers.ts";
 import { fileOf, infoOf, ownersUsable } from "./file_info.ts";
 import { changeForm, type FormRules, prepare } from "./file_forms.ts";
 import { readRecord } from "./file_records.ts";
-import { type Claim, createFileRemoval, type RemovalPorts } from "./file_removal.ts";
+import { type AccessRules, type Claim, createFileRemoval } from "./file_removal.ts";
 import { createFileLists } from "./file_lists.ts";
 import type { FreshCatalog } from "../names/fresh_page.ts";
 import type { ChangePorts, OpenFile, Pool } from "./pool.ts";
@@ -39,12 +39,15 @@ import { createVersionChanges } from "./version_changes.ts";
 import { createVersionLists } from "./version_lists.ts";
 
 export interface PoolPorts
-  extends PullPorts, ChangePorts, Omit<PastFilesPorts, "records" | "catalog" | "clock"> {
+  extends
+    PullPorts,
+    ChangePorts,
+    AccessRules,
+    Omit<PastFilesPorts, "records" | "catalog" | "clock"> {
   readonly records: Pick<Records, "read" | "change" | "assertDecidable">;
   readonly catalog: Catalog;
   readonly buckets: BucketRules;
   readonly policies: FormRules;
-  readonly losesReaders?: RemovalPorts["losesReaders"];
   /** The name of this node, which becomes the writer of files pushed here. */
   readonly nodeName: string;
   /** How long this process has slept since its start, in milliseconds. */

@@ -92,7 +92,7 @@ export class TrashMoves {
     name: string,
     { lineage, move }: { readonly lineage: Lineage; readonly move: FolderMove },
   ): Promise<void> {
-    const { histories, holds, losesReaders, now } = this.#ports;
+    const { histories, holds, losesReaders, gainsOwner, now } = this.#ports;
     const source = decodeEntry((await readRecord(this.#ports, name)).last);
     const [to, versions] = [movedName(name, move), versionsToMove(source, { name, lineage, move })];
     if (versions.length === 0) return;
@@ -102,7 +102,8 @@ export class TrashMoves {
       cause: () => ({ isRoutine: true }),
     });
     // Otherwise a member could take a folder home, and purge what others had deleted in it.
-    const leavesTrace = await losesReaders?.(move.from.replace(/[^/]*\/$/, ""), to) === true;
+    const leavesTrace = await losesReaders?.(move.from.replace(/[^/]*\/$/, ""), to) === true ||
+      await gainsOwner?.(name, to) === true;
     const moved = { name, move, versions: leavesTrace ? [] : versions };
     const edit = (entry: FileEntry) => withoutMovedVersions(entry, moved);
     await histories.change(name, { edit, keepsTime: true });

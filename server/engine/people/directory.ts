@@ -2,7 +2,13 @@
 // without a quorum and without the disk.
 
 import { limitedBy } from "../../../shared/people/key_grants.ts";
-import { type Caller, type Grant, type Maker, may } from "../../../shared/people/rights.ts";
+import {
+  type Caller,
+  controls,
+  type Grant,
+  type Maker,
+  may,
+} from "../../../shared/people/rights.ts";
 import type { OwnRecords } from "../own/own_records.ts";
 import {
   groupRecords,
@@ -36,9 +42,17 @@ export interface Directory {
   readonly isUsed: boolean;
 }
 
-/** Whether some user may read the name `from`, but not the name `to`. */
-export function losesReaders({ users }: Directory, from: string, to: string): boolean {
-  return users.values().some(({ caller }) => may(caller, "read", from) && !may(caller, "read", to));
+/** Compares who reaches two names, for the pool's moves (AccessRules in file_removal.ts). */
+export function accessRules(
+  accounts: { directory(): Promise<Directory> },
+): Record<"losesReaders" | "gainsOwner", (from: string, to: string) => Promise<boolean>> {
+  const someUser = async (test: (caller: Caller) => boolean) =>
+    (await accounts.directory()).users.values().some(({ caller }) => test(caller));
+  return {
+    losesReaders: (from, to) =>
+      someUser((user) => may(user, "read", from) && !may(user, "read", to)),
+    gainsOwner: (from, to) => someUser((user) => controls(user, to) && !controls(user, from)),
+  };
 }
 
 /**
