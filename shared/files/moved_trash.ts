@@ -29,7 +29,10 @@ export function visibleVersions(
   if (lineage.pathOf(name, 0).length === 0) return entry.expiring;
   return entry.expiring.filter((version) => {
     const end = endOf(entry, version);
-    return end === undefined || lineage.reveals(mayRead, name, end.from);
+    if (end === undefined) return true;
+    // A trace is for the readers of the place that the folder has left, not for its current ones.
+    const current = lineage.currentName(name, end.from);
+    return lineage.reveals((one) => one !== current && mayRead(one), name, end.from);
   });
 }
 

@@ -3,7 +3,7 @@
 // of past_state.ts need not know about them. Such an entry is for reading, and is never stored.
 
 import { type FileEntry, noEntry } from "../files/file_entry.ts";
-import type { Lineage, MayRead } from "../files/lineage.ts";
+import type { FolderMove, Lineage, MayRead } from "../files/lineage.ts";
 import { visibleVersions } from "../files/moved_trash.ts";
 import { shortCid } from "../files/renames.ts";
 import { hasFile, type NameState, noFile, placeAt } from "../files/timeline.ts";
@@ -17,6 +17,8 @@ export interface Following {
   readonly lineage: Lineage;
   /** Those that the view hides. The others show as renames of single files. */
   readonly followed: Lineage;
+  /** Those whose trash is still under the old name. */
+  readonly pending: readonly FolderMove[];
   readonly mayRead: MayRead;
   readonly recordOf: (name: string) => FileEntry;
 }
@@ -36,7 +38,7 @@ export function followedEntry(name: string, following: Following): FileEntry {
       (former !== name || lineage.reveals(mayRead, name, time));
     const states = timelineOf(entry);
     const then = belongs(at) ? states[placeAt(states, at)] : undefined;
-    return { entry, then, later: states.filter(({ from }) => from > at && belongs(from)) };
+    return { former, entry, then, later: states.filter(({ from }) => from > at && belongs(from)) };
   });
   // After a merge, the file that was there before comes first.
   const then = parts.find((part) => part.then !== undefined && part.then.content !== noFile)?.then;
@@ -53,7 +55,7 @@ export function followedEntry(name: string, following: Following): FileEntry {
   if (timeline.length === 0) return { ...noEntry, expiring: visible };
   const others = parts.slice(1).map(({ entry }) => entry);
   const contents = new Set(timeline.map(({ content }) => content));
-  const brought = others.flatMap(({ expiring }) => expiring)
+  const brought = parts.slice(1).flatMap((part) => versionsLeftBehind(part, following))
     .filter(({ cid }) => contents.has(shortCid(cid)));
   return {
     ...own,
@@ -62,6 +64,19 @@ export function followedEntry(name: string, following: Following): FileEntry {
     objectVersions: [own, ...others].flatMap(({ objectVersions }) => objectVersions),
     changedAt: own.changedAt || at + 1,
   };
+}
+
+/**
+ * The versions under a former name that the caller sees. Once the trash has moved, only traces are
+ * left there. No purge of the new name reaches them, so access to the new name must not either.
+ */
+function versionsLeftBehind(
+  { former: name, entry }: { readonly former: string; readonly entry: FileEntry },
+  { at, lineage, pending, mayRead }: Following,
+): FileEntry["expiring"] {
+  const isPending = pending.some(({ from, movedAt }) => movedAt >= at && name.startsWith(from));
+  if (isPending) return entry.expiring;
+  return mayRead(name) ? visibleVersions(entry, { name, lineage, mayRead }) : [];
 }
 
 /** Gives the other names of states their current form. A move to the same name is none. */

@@ -121,10 +121,10 @@ Deno.test("the trash of a rename by release 0.5.0 moves when somebody looks at i
     const { pending } = ports.renames;
     ports.renames.pending = () => Promise.resolve([]);
     const at = await renamedTwice(office);
+    ports.renames.pending = pending;
     await put(bob, { "bob/draft/gone": "of a new folder" });
     assert.equal(await textOf(carl, `bob/final/gone?at=${at}`), "gone");
     assert.equal(ports.catalog.getAny(fileKey("bob/final/gone")), undefined);
-    ports.renames.pending = pending;
     assert.equal((await carl("POST /api/trash?prefix=bob/final/")).json.files, 1);
     assert.equal(await textOf(carl, "bob/final/gone"), "gone");
     assert.deepEqual((await bob("GET /api/files/bob/draft/gone?view=versions")).json.items, []);
@@ -297,4 +297,40 @@ Deno.test("a member who moves a folder home cannot purge what others deleted in 
     await dora("DELETE /api/trash");
     assert.equal((await admin("POST /api/trash?prefix=proj/a/sub/gone")).json.files, 1);
     assert.equal(await textOf(admin, "proj/a/sub/gone"), "gone");
+  }));
+
+Deno.test("a new colleague reads nothing that moves have left under a folder's former names", () =>
+  withOffice(async ({ anna, bob, carl }) => {
+    const files = { "bob/s/d/moved": "moved", "bob/s/d/gone": "gone", "bob/s/d/x": "old" };
+    await put(bob, files);
+    await share(bob, "bob/s/", "anna");
+    const at = await moment();
+    await move(bob, "bob/s/d/moved", "bob/private/moved");
+    await bob("DELETE /api/files/bob/s/d/gone");
+    await put(bob, { "bob/s/d/x": "new" });
+    await move(bob, "bob/s/d/", "bob/d/");
+    await bob("POST /ui/sharing/purge", { body: new URLSearchParams({ name: "bob/d/" }) });
+    assert.match((await bob("GET /ui/sharing?name=bob/d/")).text, /no earlier versions or deleted/);
+    // Access to a new folder with the old name adds nothing.
+    for (const folder of ["bob/d/", "bob/s/d/"]) {
+      await put(bob, { [`${folder}later`]: "later" });
+      await share(bob, folder, "carl");
+      const { json } = await carl(`GET /api/files?prefix=bob/d/&at=${at}`);
+      assert.deepEqual([json.items, json.unknown, json.withheld], [[], ["bob/d/x"], 2]);
+      for (const name of ["moved", "gone", "x"]) {
+        assert.equal(await statusFor(carl, `bob/d/${name}?at=${at}`), 404, name);
+      }
+      assert.deepEqual(await names(carl, "trash"), []);
+    }
+    for (const [name, text] of Object.entries(files)) {
+      assert.equal(await textOf(anna, `${name}?at=${at}`), text);
+    }
+  }));
+
+Deno.test("the share dialog mentions versions that a bucket retains under a former name", () =>
+  withOffice(async ({ admin, order }) => {
+    await order("PATCH /api/buckets/team", { versioning: "Enabled" });
+    for (const text of ["1", "2"]) await put(admin, { "team/d/a": text });
+    await move(admin, "team/d/", "crew/d/");
+    assert.match((await admin("GET /ui/sharing?name=crew/d/")).text, /KEPT/);
   }));

@@ -68,7 +68,7 @@ export class PastFolder {
     ports: PastPorts,
     { folder, at, readable, author, isOwner = false, ...renames }:
       & FolderViewpoint
-      & Pick<Following, "lineage" | "followed">,
+      & Pick<Following, "lineage" | "followed" | "pending">,
   ) {
     [this.folder, this.author, this.#ports, this.#isOwner] = [folder, author, ports, isOwner];
     this.#histories = new Histories(ports);
@@ -91,7 +91,7 @@ export class PastFolder {
   ): Promise<PastFolder> {
     const view = { ...viewpoint, lineage: await ports.renames.lineage() };
     const followed = isLiteral ? new Lineage([]) : await followedMoves(ports, view);
-    return new PastFolder(ports, { ...view, followed });
+    return new PastFolder(ports, { ...view, followed, pending: await ports.renames.pending() });
   }
 
   /** The time of the view, in ms since the epoch. */
