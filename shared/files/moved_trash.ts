@@ -36,6 +36,16 @@ export function visibleVersions(
   });
 }
 
+/** The rename that has taken away the folder of a version, unless that folder has come back. */
+export function moveAfter(
+  entry: FileEntry,
+  { name, lineage, trace }: Place & { readonly trace: ExpiringVersion },
+): FolderMove | undefined {
+  const end = endOf(entry, trace);
+  const isAway = end !== undefined && lineage.currentName(name, end.from) !== name;
+  return isAway ? lineage.pathOf(name, end.from)[0] : undefined;
+}
+
 /** The deleted versions that a rename takes along. */
 export function versionsToMove(
   entry: FileEntry,

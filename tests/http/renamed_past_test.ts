@@ -334,3 +334,19 @@ Deno.test("the share dialog mentions versions that a bucket retains under a form
     await move(admin, "team/d/", "crew/d/");
     assert.match((await admin("GET /ui/sharing?name=crew/d/")).text, /KEPT/);
   }));
+
+Deno.test("the trash restores no file of a renamed folder into a new, shared one", () =>
+  withOffice(async ({ bob, carl }) => {
+    await put(bob, { "bob/s/d/secret": "secret", "bob/s/d/open": "open" });
+    await share(bob, "bob/s/", "anna");
+    await move(bob, "bob/s/d/", "bob/d/");
+    assert.equal((await bob("POST /api/trash?prefix=bob/s/d/open")).json.files, 1);
+    await put(bob, { "bob/s/d/new": "new" });
+    await share(bob, "bob/s/d/", "carl");
+    await bob("DELETE /api/files/bob/s/d/new");
+    for (const prefix of ["bob/s/d/", "bob/"]) {
+      const { taken } = (await bob(`POST /api/trash?prefix=${prefix}`)).json;
+      assert.deepEqual(taken, ["bob/s/d/secret"]);
+    }
+    assert.deepEqual(await names(carl, "files?prefix=bob/"), ["bob/s/d/new", "bob/s/d/open"]);
+  }));

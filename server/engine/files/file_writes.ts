@@ -23,6 +23,8 @@ import {
   fileKey,
   type FileRecord,
 } from "../../../shared/files/file_record.ts";
+import { moveAfter } from "../../../shared/files/moved_trash.ts";
+import { parentOf } from "../../../shared/folders/attachment.ts";
 import { topFolderOf } from "../../../shared/files/quota.ts";
 import type { Cause } from "../../../shared/files/timeline.ts";
 import { isOwnRecord, ownNameRefused } from "../../../shared/names/own_names.ts";
@@ -214,7 +216,7 @@ async function assertNotOverheld(ports: WritePorts, name: string): Promise<void>
   throw new SkyringError("full", text, { data: { bucket, quota, held: true } });
 }
 
-/** A version that a name keeps. @throws {SkyringError} not_found */
+/** A version that a name keeps. @throws {SkyringError} not_found, exists (another folder) */
 async function earlierVersion(
   ports: WritePorts,
   cid: Cid,
@@ -227,6 +229,13 @@ async function earlierVersion(
   if (known === undefined) {
     const text = `Cannot restore ${name}: it no longer has the version ${cid}`;
     throw new SkyringError("not_found", text, { data: { name, cid } });
+  }
+  const trace = earlier.find((version) => version === known);
+  const move = trace && moveAfter(entry, { name, trace, lineage: await ports.renames.lineage() });
+  if (move !== undefined && await ports.losesReaders?.(name, parentOf(move.from))) {
+    const text = `Cannot restore ${name}: it belongs to an earlier ${move.from}, and the folder ` +
+      "that has this name now is shared with other people";
+    throw new SkyringError("exists", text, { data: { name, cid } });
   }
   return { cid, fields: { ...labelsOfContent(known), ...attributesOfVersion(known) }, entry };
 }
