@@ -350,3 +350,16 @@ Deno.test("the trash restores no file of a renamed folder into a new, shared one
     }
     assert.deepEqual(await names(carl, "files?prefix=bob/"), ["bob/s/d/new", "bob/s/d/open"]);
   }));
+
+Deno.test("a member who moves a folder home does not learn the names that were purged in it", () =>
+  withOffice(async ({ anna, bob }) => {
+    await put(anna, { "anna/study/sub/secret": "secret", "anna/study/sub/x": "x" });
+    const at = await moment();
+    await anna("DELETE /api/files/anna/study/sub/secret");
+    await anna("DELETE /api/trash");
+    await share(anna, "anna/study/", "bob");
+    await move(bob, "anna/study/sub/", "bob/sub/");
+    const { json } = await bob(`GET /api/files?prefix=bob/sub/&at=${at}`);
+    assert.deepEqual([json.unknown, json.withheld], [[], 1]);
+    assert.doesNotMatch((await bob(`GET /api/undo?folder=bob/sub/&at=${at}`)).text, /secret/);
+  }));

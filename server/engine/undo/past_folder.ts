@@ -40,8 +40,8 @@ export interface Viewpoint {
   readonly at: number;
   /** The prefixes that the caller may read. A file that was moved elsewhere is unknown. */
   readonly readable: readonly string[];
-  /** True for an admin, and in the caller's own folder. */
-  readonly isOwner?: boolean | undefined;
+  /** The folders that the caller owns; "" for an admin. */
+  readonly owned?: readonly string[] | undefined;
   /** As Look.author. */
   readonly author?: string | undefined;
 }
@@ -62,15 +62,15 @@ export class PastFolder {
   readonly #histories: Histories;
   readonly #following: Following;
   readonly #look: Omit<Look, "open">;
-  readonly #isOwner: boolean;
+  readonly #owned: readonly string[];
 
   private constructor(
     ports: PastPorts,
-    { folder, at, readable, author, isOwner = false, ...renames }:
+    { folder, at, readable, author, owned = [], ...renames }:
       & FolderViewpoint
       & Pick<Following, "lineage" | "followed" | "pending">,
   ) {
-    [this.folder, this.author, this.#ports, this.#isOwner] = [folder, author, ports, isOwner];
+    [this.folder, this.author, this.#ports, this.#owned] = [folder, author, ports, owned];
     this.#histories = new Histories(ports);
     const mayRead = (name: string) =>
       !isOwnName(name) && readable.some((prefix) => name.normalize("NFC").startsWith(prefix));
@@ -128,9 +128,15 @@ export class PastFolder {
    * Whether only the past knows this name, because its file was purged or moved away. That may have
    * been done before the folder was shared, so only its owner and admins learn such a name.
    */
-  isSecret({ entry: { current, expiring, objectVersions } }: Named): boolean {
-    return !this.#isOwner && current === undefined && objectVersions.length === 0 &&
-      expiring.every(({ replacedAt }) => replacedAt <= this.#look.expiredUntil);
+  isSecret({ name, entry: { current, expiring, objectVersions } }: Named): boolean {
+    const { followed, recordOf } = this.#following;
+    // Moving a folder home does not make a member the owner of what happened in it before.
+    const isForeign = (one: string) =>
+      !this.#owned.some((folder) => one.startsWith(folder)) &&
+      (one === name || recordOf(one).changedAt > 0);
+    return current === undefined && objectVersions.length === 0 &&
+      expiring.every(({ replacedAt }) => replacedAt <= this.#look.expiredUntil) &&
+      followed.formerNames(name).some(isForeign);
   }
 
   /** What a name held. */

@@ -4,7 +4,7 @@ import { nothing } from "../../../shared/base/bytes.ts";
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { decodeEntry } from "../../../shared/files/file_entry.ts";
 import { type FolderLevel, LevelCount } from "../../../shared/names/folder_level.ts";
-import { allowedBelow, type Caller, owns } from "../../../shared/people/rights.ts";
+import { allowedBelow, type Caller } from "../../../shared/people/rights.ts";
 import { utcText } from "../../../shared/undo/hold.ts";
 import type { PastFile } from "../../../shared/undo/past_state.ts";
 import { infoOf, ownersUsable } from "../files/file_info.ts";
@@ -38,7 +38,8 @@ const levelNamesMax = 100_000;
 export function viewpointOf({ caller, at }: Looking, folder: string): FolderViewpoint {
   const topFolders = [folder.slice(0, folder.indexOf("/") + 1)];
   const readable = allowedBelow(caller, { action: "read", prefix: "", topFolders });
-  return { folder, at, readable, isOwner: caller.role === "admin" || owns(caller, folder) };
+  const homes = caller.name === undefined ? [] : [`${caller.name}/`, ...caller.inherited ?? []];
+  return { folder, at, readable, owned: caller.role === "admin" ? [""] : homes };
 }
 
 /**

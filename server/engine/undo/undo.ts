@@ -151,6 +151,7 @@ export function createUndo(options: UndoOptions): UndoFor {
       const order: UndoOrder = {
         ...viewpoint,
         readable: [...viewpoint.readable],
+        owned: [...viewpoint.owned ?? []],
         trashesNewer,
         renames: [...folders ?? []],
         isConfirmed,

@@ -46,7 +46,7 @@ const orderShape = v.object({
   folder: v.string(),
   at: v.number(),
   readable: v.array(v.string()),
-  isOwner: v.optional(v.boolean()),
+  owned: v.optional(v.array(v.string())),
   trashesNewer: v.boolean(),
   /** The renames of the plan, and whether its obstacles were confirmed. */
   renames: v.optional(v.array(v.object({ from: v.string(), to: v.string() }))),
