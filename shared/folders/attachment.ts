@@ -33,7 +33,7 @@ export interface Attachment {
   readonly access?: Access;
   /** Of a link to fixed files: the first few files and folders that were picked for it. */
   readonly picks?: readonly string[];
-  /** Of a link that shows a folder: when it was created, in ms since the epoch. */
+  /** Of a folder link or public access: the latest time at which it may have begun, in ms. */
   readonly showsSince?: number | undefined;
   /** Of a right: the owner of the folder gave it, and no admin. */
   readonly isShared?: boolean | undefined;

@@ -363,3 +363,20 @@ Deno.test("a member who moves a folder home does not learn the names that were p
     assert.deepEqual([json.unknown, json.withheld], [[], 1]);
     assert.doesNotMatch((await bob(`GET /api/undo?folder=bob/sub/&at=${at}`)).text, /secret/);
   }));
+
+Deno.test("a restore warns of public access that began after its time", () =>
+  withOffice(async ({ admin, order }) => {
+    await put(admin, { "site/margin": "secret", "site/x": "x" });
+    await order("PATCH /api/buckets/site", { trashDays: 20 });
+    const before = await moment();
+    await admin("DELETE /api/files/site/margin");
+    await order("PATCH /api/buckets/site", { public: "download" });
+    const after = await moment();
+    await put(admin, { "site/x": "edited" });
+    const warnings = async (at: number) =>
+      (await order(`GET /api/undo?folder=site/&at=${at}`)).obstacles;
+    assert.deepEqual(await warnings(before), [
+      "would apply to the restored files: anyone can read (site/)",
+    ]);
+    assert.deepEqual(await warnings(after), []);
+  }));

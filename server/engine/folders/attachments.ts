@@ -45,6 +45,8 @@ export async function attachmentsOf(
   const directory = await accounts.directory();
   const bucket = topOf(folder);
   const settings = bucket === "" ? undefined : await own.peek(bucketRecords, bucket);
+  // The record does not say when a bucket became public, but it was not after its last change.
+  const stored = settings && await own.files.peek(bucketRecords.folder + bucket);
   const policies = await Array.fromAsync(own.all(policyRecords));
   const all: Attachment[] = [
     ...ofPeople(directory, { folder, now: now() }),
@@ -52,7 +54,8 @@ export async function attachmentsOf(
     ...links.flatMap(({ id, value, madeAt }) =>
       expiryOfId(id) > now() ? ofLink({ ...value, id, madeAt }, { directory, now: now() }) : []
     ),
-    ...settingAttachments(settings?.value ?? {}, bucket),
+    ...settingAttachments(settings?.value ?? {}, bucket)
+      .map((item) => item.id === "public" ? { ...item, showsSince: stored?.modifiedAt } : item),
     ...policies.filter(({ value }) => !value.isUnset).map(({ value }): Attachment => ({
       kind: "storage-policy",
       folder: value.folder,
