@@ -332,7 +332,10 @@ Deno.test("the share dialog mentions versions that a bucket retains under a form
     await order("PATCH /api/buckets/team", { versioning: "Enabled" });
     for (const text of ["1", "2"]) await put(admin, { "team/d/a": text });
     await move(admin, "team/d/", "crew/d/");
-    assert.match((await admin("GET /ui/sharing?name=crew/d/")).text, /KEPT/);
+    assert.match(
+      (await admin("GET /ui/sharing?name=crew/d/")).text,
+      /versions that the bucket retains/,
+    );
   }));
 
 Deno.test("the trash restores no file of a renamed folder into a new, shared one", () =>

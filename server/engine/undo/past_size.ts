@@ -1,7 +1,6 @@
 // Counts what somebody would see of a folder's past if it were shared with them.
 
 import { decodeEntry } from "../../../shared/files/file_entry.ts";
-import type { Lineage } from "../../../shared/files/lineage.ts";
 import { visibleVersions } from "../../../shared/files/moved_trash.ts";
 import { scanCatalog } from "../names/catalog_scan.ts";
 import type { PastPorts } from "./past_folder.ts";
@@ -31,31 +30,22 @@ export async function countPast(
   const [lineage, since] = [await ports.renames.lineage(), ports.now() - ports.keepVersionsMs];
   const mayRead = (name: string) => name.startsWith(folder);
   const size = { versions: 0, deleted: 0, hasKeptVersions: false };
-  size.hasKeptVersions = await hasKeptVersionsBehind(ports, { folder, lineage });
   let names = 0;
-  for await (const page of scanCatalog(ports, { kind: "file", prefix: folder, signal })) {
-    for (const { key: { name }, value } of page) {
-      const entry = decodeEntry(value);
-      const { length } = visibleVersions(entry, { name, lineage, mayRead })
-        .filter(({ replacedAt }) => replacedAt > since);
-      const deleted = value.deleted ? Math.min(1, length) : 0;
-      size.deleted += deleted;
-      size.versions += length - deleted;
-      size.hasKeptVersions ||= entry.objectVersions.length > 0;
+  // Retained versions stay under a folder's former names, and its past shows them.
+  for (const prefix of new Set(lineage.formerPrefixes(folder).map(({ former }) => former))) {
+    for await (const page of scanCatalog(ports, { kind: "file", prefix, signal })) {
+      for (const { key: { name }, value } of page) {
+        const entry = decodeEntry(value);
+        size.hasKeptVersions ||= entry.objectVersions.length > 0;
+        if (prefix !== folder) continue;
+        const { length } = visibleVersions(entry, { name, lineage, mayRead })
+          .filter(({ replacedAt }) => replacedAt > since);
+        const deleted = value.deleted ? Math.min(1, length) : 0;
+        size.deleted += deleted;
+        size.versions += length - deleted;
+      }
+      if ((names += page.length) > namesMax) return { ...size, isWhole: false };
     }
-    if ((names += page.length) > namesMax) return { ...size, isWhole: false };
   }
   return { ...size, isWhole: true };
-}
-
-/** Retained versions stay under a folder's former names, and its past shows them. */
-async function hasKeptVersionsBehind(
-  { pool }: PastPorts,
-  { folder, lineage }: { readonly folder: string; readonly lineage: Lineage },
-): Promise<boolean> {
-  for (const { former: prefix } of lineage.formerPrefixes(folder).slice(1)) {
-    const { items } = await pool.kept.list({ prefix, after: undefined, limit: 1 });
-    if (items.some(({ file }) => file === undefined || file.versionId !== undefined)) return true;
-  }
-  return false;
 }
