@@ -383,3 +383,36 @@ Deno.test("a restore warns of public access that began after its time", () =>
     ]);
     assert.deepEqual(await warnings(after), []);
   }));
+
+Deno.test("folders that were renamed from one name never get each other's past", () =>
+  withOffice(async ({ bob }) => {
+    // Only 20 of these names fit into the record of the renames.
+    const day = (count: number) => `bob/${`${"x".repeat(230)}/`.repeat(4)}${count}/`;
+    const times: number[] = [];
+    for (let count = 0; count < 23; count++) {
+      await put(bob, { [`bob/scans/${count}`]: `${count}` });
+      times.push(await moment());
+      await move(bob, "bob/scans/", day(count));
+    }
+    const past = (count: number, time: number) =>
+      names(bob, `files?prefix=${day(count)}&at=${times[time]}`);
+    assert.deepEqual(await past(2, 2), [`${day(2)}2`]);
+    assert.deepEqual([await past(2, 0), await past(2, 1), await past(1, 1)], [[], [], []]);
+    assert.deepEqual(await names(bob, `files?prefix=bob/&at=${times[0]}`), ["bob/scans/0"]);
+  }));
+
+Deno.test("a restore that would only empty a folder needs a confirmation", () =>
+  withOffice(async ({ bob }) => {
+    await put(bob, { "bob/draft/a": "a", "bob/kept/a": "a" });
+    const at = await moment();
+    await move(bob, "bob/draft/a", "bob/final/a");
+    await put(bob, { "bob/kept/new": "new" });
+    const body = { folder: "bob/final", at, trashNewer: true };
+    const refused = await bob("POST /api/undo", { body });
+    assert.equal(refused.status, 409);
+    assert.match(refused.json.obstacles[0], /all files of bob\/final\/ to the trash/);
+    assert.match((await bob(`GET /ui/undo?folder=bob/final/&at=${at}`)).text, /name="confirm"/);
+    await restore(bob, { ...body, folder: "bob/kept" });
+    await restore(bob, { ...body, confirm: true });
+    assert.deepEqual(await names(bob, "files?prefix=bob/"), ["bob/kept/a"]);
+  }));

@@ -2,6 +2,7 @@
 // name held before, `sync` reads where its folder went, and the past follows these records.
 
 import * as v from "valibot";
+import { utf8Of } from "../../../shared/base/bytes.ts";
 import { sha256Text, toHex } from "../../../shared/base/hash.ts";
 import { tombstoneAgeMs } from "../../../shared/base/limits.ts";
 import { dayMs } from "../../../shared/buckets/lifecycle.ts";
@@ -29,6 +30,8 @@ const shape = v.object({
   copied: v.optional(v.array(v.string())),
   /** Where earlier folders of this name went, the oldest first. */
   earlier: v.optional(v.array(v.object({ to: v.string(), movedAt: v.number() }))),
+  /** The time of the last rename that no longer fits into `earlier`. */
+  forgottenUntil: v.optional(v.number()),
   /** The trash has followed the renames of this name up to this time. */
   trashMovedUntil: v.optional(v.number()),
 });
@@ -47,7 +50,9 @@ export const renameRecords = {
 const keepMs = 366 * dayMs;
 const checkedForAge = 8;
 /** With these two limits, a record always fits. */
-const [earlierMax, copiedMax] = [16, 3_000];
+const [earlierBytesMax, copiedMax] = [20_000, 3_000];
+/** Where a forgotten rename leads. Otherwise the next folder of that name would get its past. */
+const nowhere = `${renameRecords.folder}forgotten/`;
 /** A folder that was renamed more often than this is told by one of its earlier names. */
 const stepsMax = 32;
 
@@ -102,7 +107,10 @@ export class KnownRenames implements RenameRules {
     const [changes, since] = [this.#changes, now() - Math.max(keepVersionsMs, tombstoneAgeMs)];
     const moves: (FolderMove & { readonly isPending: boolean })[] = [];
     for await (const { value } of own().all(renameRecords)) {
-      const { from, trashMovedUntil = 0 } = value;
+      const { from, trashMovedUntil = 0, forgottenUntil = 0 } = value;
+      if (forgottenUntil > Math.max(since, 0)) {
+        moves.push({ from, to: nowhere, movedAt: forgottenUntil, isPending: false });
+      }
       for (const move of movesIn(value).filter(({ movedAt }) => movedAt > since)) {
         moves.push({ ...move, from, isPending: move.movedAt > trashMovedUntil });
       }
@@ -124,11 +132,17 @@ export async function noteRename(own: OwnRecords, rename: RenameRecord): Promise
   const id = idOf(rename.from);
   const edit = (last: RenameRecord | undefined): RenameRecord => {
     const isSame = last?.to === rename.to && last.begunAt === rename.begunAt;
+    const all = isSame ? last.earlier ?? [] : movesIn(last);
+    let bytes = 0;
+    const dropped = all.findLastIndex((move) =>
+      (bytes += utf8Of(JSON.stringify(move)).length + 1) > earlierBytesMax
+    );
     return {
       ...rename,
       movedAt: rename.movedAt ?? (isSame ? last.movedAt : undefined),
       copied: rename.copied?.slice(0, copiedMax),
-      earlier: isSame ? last.earlier : movesIn(last).slice(-earlierMax),
+      earlier: all.slice(dropped + 1),
+      forgottenUntil: all[dropped]?.movedAt ?? last?.forgottenUntil,
       trashMovedUntil: last?.trashMovedUntil,
     };
   };

@@ -53,6 +53,8 @@ export class RestoreChecks {
   #lastClash: { readonly other: string; readonly isNew: boolean } | undefined;
   readonly #prefixes = new RecentMap<string, boolean>(prefixesMax);
   #clashes = 0;
+  #newer = 0;
+  #restored = 0;
   #bytes = 0;
   #freedBytes = 0;
   readonly #renames: Pair[] = [];
@@ -81,13 +83,21 @@ export class RestoreChecks {
     if (this.#ends(step) && current?.versionId === undefined) {
       this.#freedBytes += current?.size ?? 0;
     }
+    if (step.kind === "newer") this.#newer++;
     if (!("past" in step)) return;
+    this.#restored++;
     this.#bytes += step.past.file.size;
     if (current === undefined) await this.#checkName(named.name);
     if (!named.name.endsWith("/")) await this.#checkAccess(named, step.past);
   }
 
   async finish(): Promise<Findings> {
+    if (await this.#emptiesFolder()) {
+      this.#obstacles.add(
+        `would move all files of ${this.#checked.past.folder} to the trash and restore none. If ` +
+          "they were in another folder at that time, restore that one or a folder above both",
+      );
+    }
     const more = this.#clashes - clashesNamedMax;
     const obstacles = [...this.#obstacles, ...more > 0 ? [`${more} more names would clash`] : []];
     return {
@@ -101,6 +111,19 @@ export class RestoreChecks {
   #ends({ kind }: UndoStep): boolean {
     return kind === "replaced" || kind === "new name" ||
       kind === "newer" && this.#checked.trashesNewer;
+  }
+
+  /** A folder that was renamed file by file has no past under its new name. */
+  async #emptiesFolder(): Promise<boolean> {
+    const { past, trashesNewer } = this.#checked;
+    if (!trashesNewer || this.#newer === 0 || this.#restored > 0) return false;
+    for await (const { names } of past.names(past.folder)) {
+      for (const named of names) {
+        const isFile = named.entry.current !== undefined && !named.name.endsWith("/");
+        if (isFile && !this.#ends(await past.stepOf(named))) return false;
+      }
+    }
+    return true;
   }
 
   async #checkName(name: string): Promise<void> {

@@ -22,6 +22,7 @@ import { keyPortsOf } from "../../rest/access.ts";
 import { acceptChange } from "../../rest/undo.ts";
 import { shownHold } from "../views/file_views.ts";
 import { page, type Ui } from "../base/page_routes.ts";
+import { planForForm } from "./restore_plan.ts";
 
 const refreshSeconds = 2;
 
@@ -71,7 +72,9 @@ export async function recoveryPage(ui: Ui, request: Request, hold: Hold): Promis
   const view = {
     hold: shownHold(caller, hold),
     job: job ?? null,
-    plan: isRunning || hold.undoneAt !== null ? null : await undo.plan(asked, request.signal),
+    plan: isRunning || hold.undoneAt !== null
+      ? null
+      : await planForForm(undo, asked, request.signal),
     cause: await causeOf(services, hold),
     mayRestore: may(caller, "write", hold.folder),
     isAdmin: caller.role === "admin",

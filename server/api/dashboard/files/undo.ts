@@ -21,6 +21,7 @@ import { queryInteger } from "../../http/requests.ts";
 import { readAt } from "../../rest/undo.ts";
 import { page, part, routeLive, type Ui } from "../base/page_routes.ts";
 import { findChange, recoveryPage, routeRecoveryForms } from "./recovery.ts";
+import { planForForm } from "./restore_plan.ts";
 
 /** Adds the pages and their forms. */
 export function routeUndoPages(app: App, ui: Ui): void {
@@ -111,6 +112,6 @@ async function undoView(services: Services, { url, signal }: Request): Promise<U
   const query = new URL(url).searchParams;
   const folder = query.get("folder") ?? "";
   const at = readAt(query.get("at") ?? String(services.now()));
-  const plan = await undo.plan({ folder, at, by: query.get("by") || undefined }, signal);
+  const plan = await planForForm(undo, { folder, at, by: query.get("by") || undefined }, signal);
   return { plan, mayRestore: may(caller, "write", plan.folder) };
 }
