@@ -416,3 +416,33 @@ Deno.test("a restore that would only empty a folder needs a confirmation", () =>
     await restore(bob, { ...body, confirm: true });
     assert.deepEqual(await names(bob, "files?prefix=bob/"), ["bob/kept/a"]);
   }));
+
+Deno.test("a restore merges no folder into a newer one, and names the shares that stay", () =>
+  withOffice(async ({ bob }) => {
+    await put(bob, { "bob/draft/a": "a" });
+    await share(bob, "bob/draft/", "carl");
+    const at = await moment();
+    await move(bob, "bob/draft/", "bob/final/");
+    await put(bob, { "bob/final/k": "of final", "bob/draft/k": "of the new draft" });
+    const { json } = await bob(`GET /api/undo?folder=bob/&at=${at}`);
+    assert.deepEqual([json.folders, json.obstacles], [[], [
+      "would not follow the files back to bob/draft/: user carl may write (bob/final/)",
+    ]]);
+    await restore(bob, { folder: "bob", at, confirm: true });
+    const all = await names(bob, "files?prefix=bob/");
+    assert.deepEqual(all, ["bob/draft/a", "bob/draft/k", "bob/final/k"]);
+    const texts = await Promise.all(all.map((name) => textOf(bob, name)));
+    assert.deepEqual(texts, ["a", "of the new draft", "of final"]);
+  }));
+
+Deno.test("a restore warns that the shares of swapped folders do not follow their files", () =>
+  withOffice(async ({ bob }) => {
+    await put(bob, { "bob/a/1": "1", "bob/b/2": "2" });
+    await share(bob, "bob/a/", "carl");
+    const at = await moment();
+    for (const [from, to] of ["at", "ba", "tb"]) await move(bob, `bob/${from}/`, `bob/${to}/`);
+    assert.deepEqual((await bob(`GET /api/undo?folder=bob/&at=${at}`)).json.obstacles, [
+      "would not follow the files back to bob/a/: user carl may write (bob/b/)",
+      "would apply to the restored files: user carl may write (bob/b/)",
+    ]);
+  }));

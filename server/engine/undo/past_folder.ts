@@ -22,12 +22,11 @@ import {
   type UndoStep,
   undoStep,
 } from "../../../shared/undo/past_state.ts";
-import type { Pair } from "../bulk/work.ts";
 import { Histories } from "../files/history_changes.ts";
 import type { Pool } from "../files/pool.ts";
 import type { PoolPorts } from "../files/pool_service.ts";
 import { scanCatalog, type ScanPorts } from "../names/catalog_scan.ts";
-import { followedMoves, renamesToUndo } from "./renamed_folders.ts";
+import { followedMoves, type RenamesToUndo, renamesToUndo } from "./renamed_folders.ts";
 
 export interface PastPorts extends PoolPorts {
   /** The pool without the rights of any caller. */
@@ -119,7 +118,7 @@ export class PastFolder {
   }
 
   /** The renames by which a restore gives folders their old names. */
-  renamesToUndo(): Promise<Pair[]> {
+  renamesToUndo(): Promise<RenamesToUndo> {
     const { folder, author } = this;
     return renamesToUndo(this.#ports, { ...this.#following, folder, author });
   }

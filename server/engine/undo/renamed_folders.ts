@@ -52,26 +52,35 @@ export async function followedMoves(ports: ScanPorts, view: View): Promise<Linea
   return new Lineage(followed);
 }
 
-/** The renames by which a restore gives folders their old names, in the order to run them. */
+/** How a restore gives folders their old names. */
+export interface RenamesToUndo {
+  /** In the order to run them. */
+  readonly renames: readonly Pair[];
+  /** The folders whose files go back one by one. */
+  readonly skipped: readonly Pair[];
+}
+
+/** Finds the folders that were renamed within a view. */
 export async function renamesToUndo(
   ports: ScanPorts,
   view: View & { readonly followed: Lineage },
-): Promise<Pair[]> {
+): Promise<RenamesToUndo> {
   const { folder, at, followed } = view;
   const recent = recentMoves(view);
   const isInside = (name: string) => name !== folder && name.startsWith(folder);
   const names = recent.moves.filter((move) => !followed.moves.includes(move))
     .map(({ from, movedAt }) => recent.currentName(from, movedAt)).filter(isInside);
-  const pairs: Pair[] = [];
+  const [pairs, beyond] = [new Array<Pair>(), new Array<Pair>()];
   let length = 0;
   for (const from of new Set(names)) {
     const [origin, ...merged] = await originsOf(ports, { folder: from, at, lineage: recent });
     const to = followed.currentName(origin ?? "", at);
     if (merged.length > 0 || !isInside(to) || overlap(from, to)) continue;
-    if ((length += from.length + to.length) > renamedCharactersMax) break;
-    pairs.push({ from, to });
+    length += from.length + to.length;
+    (length > renamedCharactersMax ? beyond : pairs).push({ from, to });
   }
-  return inOrder(pairs);
+  const { renames, skipped } = inOrder(pairs);
+  return { renames, skipped: [...skipped, ...beyond] };
 }
 
 function recentMoves({ lineage, at }: View): Lineage {
@@ -144,9 +153,9 @@ async function findState(
 
 /**
  * A folder goes before the one around it, and before one that needs its name. Folders that have
- * swapped their names are left out, so their files go one by one.
+ * swapped their names are skipped.
  */
-function inOrder(pairs: readonly Pair[]): Pair[] {
+function inOrder(pairs: readonly Pair[]): RenamesToUndo {
   const waiting = pairs.map(({ from, to }) => {
     const around = pairs.filter((other) =>
       other.from !== from && from.startsWith(other.from) && to.startsWith(other.to)
@@ -161,7 +170,7 @@ function inOrder(pairs: readonly Pair[]): Pair[] {
   const ordered: Pair[] = [];
   for (;;) {
     const next = waiting.findIndex((pair) => !waiting.some((other) => waitsFor(pair, other)));
-    if (next === -1) return ordered;
+    if (next === -1) return { renames: ordered, skipped: waiting };
     ordered.push(...waiting.splice(next, 1));
   }
 }

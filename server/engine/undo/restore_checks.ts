@@ -5,6 +5,7 @@ import { hasCode, isRefusal, type SkyringError } from "../../../shared/base/erro
 import { RecentMap } from "../../../shared/base/recent_map.ts";
 import { timelineOf } from "../../../shared/files/timeline_changes.ts";
 import {
+  attachedWithin,
   type Attachment,
   attachmentLine,
   isKnownTo,
@@ -14,6 +15,7 @@ import {
   topOf,
 } from "../../../shared/folders/attachment.ts";
 import type { Named, PastFile, UndoStep } from "../../../shared/undo/past_state.ts";
+import { isMoveUnfinished } from "../bulk/move_marks.ts";
 import type { Pair } from "../bulk/work.ts";
 import { clashWords, findClash } from "../files/name_clashes.ts";
 import { attachmentsOf, type FolderPorts } from "../folders/attachments.ts";
@@ -67,9 +69,12 @@ export class RestoreChecks {
 
   /** Checks the renames of folders. Call it first, since their attachments go along. */
   async begin(): Promise<void> {
-    for (const pair of await this.#checked.past.renamesToUndo()) {
+    const { renames, skipped } = await this.#checked.past.renamesToUndo();
+    for (const pair of skipped) await this.#checkSkipped(pair);
+    for (const pair of renames) {
       try {
         if (await this.#checkRename(pair)) this.#renames.push(pair);
+        else await this.#checkSkipped(pair);
       } catch (error) {
         if (!hasCode(error, "forbidden", "conflict")) throw error;
         this.#refusal ??= error;
@@ -151,11 +156,8 @@ export class RestoreChecks {
   }
 
   async #checkAccess({ name, entry }: Named, file: PastFile): Promise<void> {
-    const { past, folders: { caller } } = this.#checked;
-    const note = (item: Attachment) => {
-      const line = isKnownTo(caller, item) ? attachmentLine(item) : "access of other people";
-      this.#obstacles.add(`would apply to the restored files: ${line}`);
-    };
+    const { past } = this.#checked;
+    const note = (item: Attachment) => this.#warn("would apply to the restored files", item);
     const [present] = timelineOf(entry);
     const departure = entry.current === undefined ? present?.other : undefined;
     const place = file.keptBy?.name ?? departure ?? past.currentName(name);
@@ -184,23 +186,40 @@ export class RestoreChecks {
 
   /** What applies to a name now, or will after some renames. */
   async #attachedTo(name: string, renames: readonly Pair[] = []): Promise<readonly Attachment[]> {
+    const [all, composed] = [await this.#attachmentsAround(name), name.normalize("NFC")];
+    return all.filter((item) => composed.startsWith(renames.reduce(renamed, item.folder)));
+  }
+
+  /** The attachments of a name's top folder, and of all folders in it. */
+  async #attachmentsAround(name: string): Promise<readonly Attachment[]> {
     const folder = topOf(name) && `${topOf(name)}/`;
     const all = this.#attachments.get(folder) ??
       await attachmentsOf(this.#checked.folders, { folder, isSure: false });
     this.#attachments.set(folder, all);
-    const composed = name.normalize("NFC");
-    return all.filter((item) => composed.startsWith(renames.reduce(renamed, item.folder)));
+    return all;
+  }
+
+  #warn(effect: string, item: Attachment): void {
+    const isKnown = isKnownTo(this.#checked.folders.caller, item);
+    this.#obstacles.add(`${effect}: ${isKnown ? attachmentLine(item) : "access of other people"}`);
+  }
+
+  /** Attachments follow only a folder that is renamed as a whole. */
+  async #checkSkipped({ from, to }: Pair): Promise<void> {
+    for (const item of attachedWithin(await this.#attachmentsAround(from), from.normalize("NFC"))) {
+      // A link to fixed files finds them by their content.
+      if (item.kind !== "file-link") this.#warn(`would not follow the files back to ${to}`, item);
+    }
   }
 
   /** @returns false if the folder's files must go back one by one */
   async #checkRename(pair: Pair): Promise<boolean> {
-    const { past, folders } = this.#checked;
+    const { folders } = this.#checked;
     // What is attached to that name now will have left with its folder.
     if (this.#renames.some(({ from }) => pair.to.startsWith(from))) return true;
-    // A merge could replace files of other authors.
-    if (past.author !== undefined && (await folders.own.facts.usageOf(pair.to)).hasFiles) {
-      return false;
-    }
+    // A merge could replace newer files. An earlier restore may have begun this rename.
+    const { hasFiles } = await folders.own.facts.usageOf(pair.to);
+    if (hasFiles && !await isMoveUnfinished(this.#ports.pool, pair)) return false;
     const merge = { hasBegun: false, sharesTarget: false, replaces: false };
     const { obstacles = [] } = await checkRename(folders, { ...pair, ...merge }) ?? {};
     for (const obstacle of obstacles) {
