@@ -106,3 +106,21 @@ Deno.test("an heir has the powers of the owner, and passes them on", () =>
     await order("PATCH /api/users/dora", { grants: [{ folder: "anna", access: "read" }] });
     assert.deepEqual(await inherited(), ["carl/"]);
   }));
+
+Deno.test("an owner revokes a link that also has other files, and does not get its address", () =>
+  withOffice(async ({ anna, bob, carl, link, stranger }) => {
+    const names = ["bob/1", "bob/2", "bob/3", "anna/study/a"];
+    for (const name of names) {
+      await (name.startsWith("bob") ? bob : anna)(`PUT /api/files/${name}`, { body: name });
+    }
+    await anna("PUT /api/rights", { body: { folder: "anna/study", user: "bob", access: "read" } });
+    const { id, url } = await link(bob, { names });
+    const [listed] = (await anna("GET /api/links")).json.items;
+    assert.deepEqual([listed.id, listed.url, listed.names], [id, "", ["anna/"]]);
+    assert.match((await anna("GET /ui/links")).text, /anna\/ and files of others/);
+    assert.equal((await anna(`GET /ui/links?id=${id}`)).status, 404);
+    assert.deepEqual((await carl("GET /api/links")).json.items, []);
+    assert.equal((await carl(`DELETE /api/links/${id}`)).status, 404);
+    assert.equal((await anna(`DELETE /api/links/${id}`)).status, 204);
+    assert.equal((await stranger(`GET ${url}`)).status, 403);
+  }));

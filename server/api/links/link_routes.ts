@@ -102,7 +102,7 @@ function answerOf(link: ListedLink, { config }: Services): Shaped<typeof linkAns
   return {
     id,
     kind,
-    ...placeOf(link.url, config),
+    ...link.url === "" ? { url: "" } : placeOf(link.url, config),
     names,
     files,
     bytes,

@@ -2,7 +2,7 @@
 
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { asCid } from "../../../shared/base/ids.ts";
-import { type Caller, may, mayRevokeLink } from "../../../shared/people/rights.ts";
+import { type Caller, controls, may, mayRevokeLink } from "../../../shared/people/rights.ts";
 import type { OwnPage } from "../own/own_records.ts";
 import { expiryOfId, isUnlisted, linkIdIn, linkPath } from "./link_grant.ts";
 import {
@@ -18,7 +18,7 @@ import { dropUnfinished } from "./link_uploads.ts";
 /** A link as its maker sees it. */
 export interface ListedLink extends Omit<LinkRecord, "password"> {
   readonly id: string;
-  /** Its path. */
+  /** Its path; "" for a caller who may revoke it, but not open all its files. */
   readonly url: string;
   readonly expiresAt: number;
   readonly hasPassword: boolean;
@@ -53,9 +53,9 @@ export async function listLinks(
     const page: OwnPage<LinkRecord> = await ports.own.list(linkRecords, asked);
     const listed = await Promise.all(page.items.map((record) => listedLink(ports, record)));
     const links = listed.filter((link) =>
-      link.endedAt === undefined && link.expiresAt > ports.now() && isOf(link, { caller })
+      link.endedAt === undefined && link.expiresAt > ports.now() && mayRevoke(link, { caller })
     );
-    items.push(...await working(ports, links));
+    items.push(...(await working(ports, links)).map((link) => shownTo(caller, link)));
     [next, stale] = [page.next, stale || page.stale];
   }
   return { items, next: next ?? null, stale };
@@ -88,7 +88,7 @@ export async function endLink(
   const record = (await ports.own.get(linkRecords, id))?.value ??
     (isUnlisted(id) ? { kind: "files" as const, ...none } : undefined);
   if (record === undefined) throw unknownLink();
-  if (!isOf(record, owner)) {
+  if (!mayRevoke(record, owner)) {
     const isShown = record.endedAt === undefined && may(owner.caller, "read", folderOfLink(record));
     const text = "Cannot revoke that link: only its creator, the folder's owner or an admin can";
     throw isShown ? new SkyringError("forbidden", text) : unknownLink();
@@ -106,6 +106,24 @@ function isOf(
 ): boolean {
   const isOwn = link.maker !== undefined && link.maker.id === caller.id;
   return mayRevokeLink(caller, { folder: folderOfLink(link), isOwn });
+}
+
+/** The owner of any of its files may revoke a link. Records of 0.5.0 name only the first few. */
+function mayRevoke(link: LinkRecord, { caller }: LinkOwner): boolean {
+  return isOf(link, { caller }) ||
+    placesOf(link).some((folder) => mayRevokeLink(caller, { folder, isOwn: false }));
+}
+
+function placesOf({ folder, names, topFolders = [] }: Omit<LinkRecord, "password">): string[] {
+  return [...names.filter((name) => name.startsWith(folder)), ...topFolders];
+}
+
+/** The owner of only some of a link's files gets neither its address nor the other names. */
+function shownTo(caller: Caller, link: ListedLink): ListedLink {
+  if (isOf(link, { caller })) return link;
+  const own = placesOf(link).filter((place) => controls(caller, place));
+  const names = own.filter((place) => !own.some((one) => one !== place && one.startsWith(place)));
+  return { ...link, url: "", names };
 }
 
 /** Leaves out the links of removed users and keys, and those whose only file is gone. */

@@ -19,6 +19,8 @@ const shape = v.object({
   folder: v.string(),
   /** The first few of the files and folders that were picked. */
   names: v.array(v.string()),
+  /** If its files are in several top folders: those. The owner of each may revoke it. */
+  topFolders: v.optional(v.array(v.string())),
   /** What it opens, or what was uploaded so far. */
   files: v.number(),
   bytes: v.number(),

@@ -50,7 +50,7 @@ export interface LinkMaker extends MakerRights {
   readonly signal: AbortSignal;
 }
 
-type Target = Pick<LinkRecord, "subject" | "name" | "folder" | "files" | "bytes">;
+type Target = Pick<LinkRecord, "subject" | "name" | "folder" | "topFolders" | "files" | "bytes">;
 
 const cleanedAtOnce = 100;
 const namesShown = 3;
@@ -147,7 +147,10 @@ async function fixedFiles(
     contentLength: list.size,
   });
   const name = `${titleOf(picked) ?? formatCount(files.length, "file")}/`;
-  return { subject: info.cid, name, folder: picked.folder, ...sum };
+  const tops = picked.folder === "" ? files.map((file) => file.name.replace(/\/.*/s, "/")) : [];
+  const topFolders = [...new Set(tops)].filter((top) => top.endsWith("/"));
+  const spread = topFolders.length > 0 && { topFolders };
+  return { subject: info.cid, name, folder: picked.folder, ...spread, ...sum };
 }
 
 async function liveFolder(

@@ -19,6 +19,8 @@ import { counted, sizeOf } from "../base/words.ts";
 
 interface LinkRow {
   readonly id: string;
+  /** Empty if the visitor may revoke the link, but not open it. */
+  readonly url?: string;
   readonly kind: ShareLink["kind"];
   readonly names: readonly string[];
   readonly files: number;
@@ -122,7 +124,9 @@ function LinkTable(
         {items.toSorted((one, other) => other.createdAt - one.createdAt).map((link) => (
           <tr>
             <td class="name clip">
-              <a href={`/ui/links?id=${link.id}`} title={titleOf(link)}>{titleOf(link)}</a>
+              {link.url === ""
+                ? `${titleOf(link)} and files of others`
+                : <a href={`/ui/links?id=${link.id}`} title={titleOf(link)}>{titleOf(link)}</a>}
             </td>
             <td>{givesOf(link)}</td>
             {showsMakers && (
