@@ -446,3 +446,15 @@ Deno.test("a restore warns that the shares of swapped folders do not follow thei
       "would apply to the restored files: user carl may write (bob/b/)",
     ]);
   }));
+
+Deno.test("a move says so if it shows a folder's trash to more people", () =>
+  withOffice(async ({ bob }) => {
+    await put(bob, { "team/private/a": "a", "team/private/gone": "gone" });
+    await bob("DELETE /api/files/team/private/gone");
+    const carried = async (from: string, to: string) =>
+      (await rename(bob, { from, to })).json.carried;
+    assert.equal(await carried("team/private/", "team/other/"), undefined);
+    assert.deepEqual(await carried("team/other/", "team/offers/other/"), [
+      "the folder's trash, which more people can now read (team/offers/other/)",
+    ]);
+  }));

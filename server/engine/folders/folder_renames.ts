@@ -8,6 +8,7 @@ import {
   type Attachment,
   attachmentLine,
   isKnownTo,
+  isRight,
   parentOf,
   renamed,
   topOf,
@@ -43,7 +44,7 @@ export interface RenameCheck extends Pair, Pick<RenameFacts, "targetHeld"> {
   /** Hashes of what was attached to the old name. */
   readonly planned: readonly string[];
   readonly hasAttachments: boolean;
-  /** One line for each attachment that the caller may know. */
+  /** One line for each attachment that the caller may know, and for a trash with new readers. */
   readonly carried: readonly string[];
   readonly ended: readonly string[];
   readonly audit: PreparedEntry | undefined;
@@ -94,11 +95,26 @@ export async function checkRename(
     obstacles,
     planned: attachedWithin(facts.source, from).map((item) => attachmentHash(item, from)),
     hasAttachments,
-    carried: lines(moves, (name) => renamed(name, pair)),
+    carried: [...lines(moves, (name) => renamed(name, pair)), ...await exposedTrash(ports, facts)],
     ended: lines(ends, (name) => name),
     audit: hasAttachments && !hasBegun ? newAuditEntry(ports, deed) : undefined,
     resumesFrom: begun?.begunAt,
   };
+}
+
+/** Whoever moves a folder sees its files, but may not think of those that were deleted in it. */
+async function exposedTrash(
+  { own }: FolderPorts,
+  { from, to, source, target }: RenameFacts,
+): Promise<string[]> {
+  const readersOf = (items: readonly Attachment[], folder: string) =>
+    new Set(
+      items.filter((item) => isRight(item) || item.kind === "own-folder")
+        .flatMap((item) => folder.startsWith(item.folder) ? item.users ?? [] : []),
+    );
+  const isExposed = !readersOf(target, to).isSubsetOf(readersOf(source, from)) &&
+    await own.facts.lastDeletedAt(from) !== undefined;
+  return isExposed ? [`the folder's trash, which more people can now read (${to})`] : [];
 }
 
 /** The steps of a rename that concern attachments. Each can be repeated. */
