@@ -119,11 +119,15 @@ async function renameKeepsPast(step: Aftermath, lines: string[]): Promise<string
 function restoreNamesReaders(step: Aftermath): string | undefined {
   const { before, model, done } = step;
   if (done?.restores === undefined) return;
-  const { folder, point } = done.restores;
-  for (const [name, { id }] of filesBelow(model, folder)) {
+  for (const [name, { id }] of filesBelow(model, done.restores.folder)) {
+    // The last point is the one after the restore.
+    const earlier = model.points.slice(0, -1)
+      .flatMap(({ files, readers }) =>
+        files.get(name)?.content.id === id && readers.get(name) || []
+      );
     const places = [...filesBelow(before)].filter(([, one]) => one.id === id).map(([one]) => one);
     const gains = (reader: Reader) =>
-      may(model, reader.who, "read", name) && !point.readers.get(name)?.includes(reader.id) &&
+      may(model, reader.who, "read", name) && !earlier.includes(reader.id) &&
       !places.some((place) => may(before, reader.who, "read", place));
     const reader = readersIn(model).find((one) => gains(one) && !isNamed(step, one));
     if (reader !== undefined) return `${reader.who.title} can now read ${id} as ${name}`;
