@@ -191,7 +191,7 @@ function Top({ view, page }: Pick<FrameProps, "view" | "page">) {
                   {unseen > 0 && (
                     <span class="badge">
                       {unseen > 99 ? "99+" : unseen}
-                      <span class="sr">{" new"}</span>
+                      <span class="sr">&nbsp;new</span>
                     </span>
                   )}
                 </a>
