@@ -111,9 +111,12 @@ Deno.test("the trash has folders, pages and a search, and acts only on the selec
     assert.match(await shown(prefix), /^project 102 files, 102 B .* bob .* older\.bak 1 B .* anna/);
     assert.match(await shown(`${prefix}project/&from=100`), /Previous 101 to 102 of 102/);
     assert.match(await shown("q=PROJECT+101"), /^101 in team\/offers\/project 1 B [^B]*$/);
-    assert.match(await send(bob, "trash/empty", `${prefix}&selected=1`), /no file is selected/);
-    const picks = "selected=1&pick=team/offers/older&pick=team/offers/project/1";
-    assert.match(await send(anna, "trash/restore", `${prefix}&${picks}`), /Restored 2 files/);
+    assert.match(await send(bob, "trash-selection/delete", prefix), /no file is selected/);
+    const picks = "pick=team/offers/older&pick=team/offers/project/1";
+    assert.match(
+      await send(anna, "trash-selection/restore", `${prefix}&${picks}`),
+      /Restored 2 files/,
+    );
     assert.deepEqual((await names()).filter((name) => /older|project\/./.test(name)), [
       "team/offers/older",
       "team/offers/project/1",

@@ -368,8 +368,8 @@ const labelWays = {
   "restore by REST": ({ send, cid }) => send(`PUT /api/files/site/a?from=${cid}`),
   "restore of the whole trash": ({ send }) => send("POST /api/trash?prefix=site/"),
   "restore by the dashboard": ({ send }) =>
-    send("POST /ui/trash/restore", {
-      body: new URLSearchParams({ selected: "1", pick: "site/a" }),
+    send("POST /ui/trash-selection/restore", {
+      body: new URLSearchParams({ pick: "site/a" }),
     }),
   "restore by the command line": ({ run }) => run("restore", "site/a"),
 };

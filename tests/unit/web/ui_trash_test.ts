@@ -33,11 +33,11 @@ Deno.test("a deleted file comes back by one form, and never over a name taken si
     /1 deleted file can be restored, 5 B/,
   );
   await put(fixture, "a/plan.txt", "second");
-  const fields = { selected: "1", pick: "a/plan.txt" };
-  await post(fixture, "/ui/trash/restore", fields);
+  const fields = { pick: "a/plan.txt" };
+  await post(fixture, "/ui/trash-selection/restore", fields);
   assert.equal(await (await fixture.ask("/api/files/a/plan.txt")).text(), "second");
   await fixture.ask("/api/files/a/plan.txt", { method: "DELETE" });
-  const back = await post(fixture, "/ui/trash/restore", fields);
+  const back = await post(fixture, "/ui/trash-selection/restore", fields);
   assert.match(await back.text(), /Restored 1 file/);
   assert.equal(await (await fixture.ask("/api/files/a/plan.txt")).text(), "second");
 });
@@ -68,4 +68,30 @@ Deno.test("the file's page lists what was replaced, and brings it back", async (
   const fields = { name: "plan.txt", cid, replicas: "3" };
   assert.equal((await post(fixture, "/ui/file/restore", fields)).status, 303);
   assert.equal(await (await fixture.ask("/api/files/plan.txt")).text(), "first");
+});
+
+Deno.test("a selection is never sent to a route by which 0.5.0 changes the whole trash", async () => {
+  const fixture = createFixture();
+  for (const name of ["a.txt", "b.txt"]) {
+    await put(fixture, name);
+    await fixture.ask(`/api/files/${name}`, { method: "DELETE" });
+  }
+  const forms = (await (await fixture.ask("/ui/trash")).text()).match(/<form.*?<\/form>/gs) ?? [];
+  const paths = forms.filter((form) => /name="pick"|data-picked/.test(form))
+    .flatMap((form) => [...form.matchAll(/action="(.*?)"/g)].map(([, path]) => path));
+  const [restore, purge] = ["/ui/trash-selection/restore", "/ui/trash-selection/delete"];
+  assert.deepEqual(paths, [restore, purge, restore, restore]);
+  const purged = await (await post(fixture, purge, { pick: "a.txt" })).text();
+  assert.match(purged, /Deleted 1 file.*1 deleted file can be restored/s);
+});
+
+Deno.test("the trash form of 0.5.0 restores a file, but only under a free name", async () => {
+  const fixture = createFixture();
+  const fields = { name: "a.txt", cid: await put(fixture, "a.txt", "first"), replicas: "3" };
+  await fixture.ask("/api/files/a.txt", { method: "DELETE" });
+  assert.equal((await post(fixture, "/ui/file/undelete", fields)).status, 303);
+  assert.equal(await (await fixture.ask("/api/files/a.txt")).text(), "first");
+  await fixture.ask("/api/files/a.txt", { method: "PUT", body: "second" });
+  assert.equal((await post(fixture, "/ui/file/undelete", fields)).status, 412);
+  assert.equal(await (await fixture.ask("/api/files/a.txt")).text(), "second");
 });

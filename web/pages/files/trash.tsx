@@ -164,14 +164,13 @@ function Selection({ view: { prefix, query, held } }: { readonly view: TrashView
           Select this page
         </label>
       </div>
-      <form id={pickForm} class="tools picked" method="post" action="/ui/trash/restore">
+      <form id={pickForm} class="tools picked" method="post" action="/ui/trash-selection/restore">
         <input type="hidden" name="prefix" value={prefix} />
         <input type="hidden" name="q" value={query} />
-        <input type="hidden" name="selected" value="1" />
         <span class="soft" data-picked aria-live="polite">What is selected:</span>
         <button type="submit" class="btn btn-main">Restore</button>
         <Confirm label="Delete permanently…" warning={warning}>
-          <button type="submit" class="btn btn-risk" formaction="/ui/trash/empty">
+          <button type="submit" class="btn btn-risk" formaction="/ui/trash-selection/delete">
             Delete the selection
           </button>
         </Confirm>
@@ -215,10 +214,9 @@ function Row({ row, view }: { readonly row: TrashRow<DeletedRow>; readonly view:
         {file && sinceText(file.keptUntil - now)}
       </td>
       <td class="num">
-        <form method="post" action="/ui/trash/restore">
+        <form method="post" action="/ui/trash-selection/restore">
           <input type="hidden" name="prefix" value={view.prefix} />
           <input type="hidden" name="q" value={view.query} />
-          <input type="hidden" name="selected" value="1" />
           <button type="submit" class="btn" name="pick" value={name} aria-label={`Restore ${name}`}>
             Restore
           </button>

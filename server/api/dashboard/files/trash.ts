@@ -27,6 +27,11 @@ import { runOrShowJob } from "./jobs.ts";
 /** Reading so many takes about a second. A folder of the trash has this limit for itself. */
 const scannedMax = 50_000;
 
+interface TrashForm {
+  readonly isRestore: boolean;
+  readonly isSelection: boolean;
+}
+
 /** Adds the routes. @throws never */
 export function routeTrashPages(app: App, ui: Ui): void {
   const { services } = ui;
@@ -34,15 +39,14 @@ export function routeTrashPages(app: App, ui: Ui): void {
     const view = await trashView(services, req.url);
     return await page(ui, req.raw, (frame) => TrashPage({ view, frame }));
   });
-  openTo(app, "member").post("/ui/trash/:verb{restore|empty}", async ({ req }) => {
-    const fields = await readForm(req.raw, picksBytesMax);
+  const change = async (request: Request, { isRestore, isSelection }: TrashForm) => {
+    const fields = await readForm(request, picksBytesMax);
     const prefix = fields.get("prefix") ?? "";
     // An empty selection must never stand for the whole trash.
-    const picks = fields.has("selected") ? fields.getAll("pick") : undefined;
+    const picks = isSelection || fields.has("pick") ? fields.getAll("pick") : undefined;
     if (picks?.length === 0) {
       throw new SkyringError("bad_request", "Cannot do this: no file is selected");
     }
-    const isRestore = req.param("verb") === "restore";
     const scope = picks?.length === 1 ? picks[0] ?? prefix : prefix;
     const operation = { kind: isRestore ? "restore" : "purge", prefix: scope, picks } as const;
     const answer = async (done: Outcome): Promise<Response> => {
@@ -52,12 +56,20 @@ export function routeTrashPages(app: App, ui: Ui): void {
         formatSize(done.bytes)
       }.${takenWords(done.failed)}${keptWords(done)}`;
       const here = trashHref({ prefix, q: fields.get("q") ?? "" });
-      const view = { ...await trashView(services, new URL(here, req.url).href), told };
-      return await page(ui, req.raw, (frame) => TrashPage({ view, frame: { ...frame, here } }));
+      const view = { ...await trashView(services, new URL(here, request.url).href), told };
+      return await page(ui, request, (frame) => TrashPage({ view, frame: { ...frame, here } }));
     };
     return await runOrShowJob(ui, operation, { folder: folderOf(prefix), answer });
+  };
+  openTo(app, "member").post("/ui/trash/:verb{restore|empty}", ({ req }) => {
+    return change(req.raw, { isRestore: req.param("verb") === "restore", isSelection: false });
   });
-  routeRestoreForm(app, ui);
+  // A node of 0.5.0 must not know this path: it would ignore the selection and change everything.
+  openTo(app, "member").post("/ui/trash-selection/:verb{restore|delete}", ({ req }) => {
+    return change(req.raw, { isRestore: req.param("verb") === "restore", isSelection: true });
+  });
+  routeRestoreForm(app, ui, "restore");
+  routeRestoreForm(app, ui, "undelete");
 }
 
 async function trashView(services: Services, url: string): Promise<TrashView> {
@@ -100,10 +112,10 @@ function takenWords(taken: number): string {
   } in use.`;
 }
 
-/** Restores an earlier version of a file. */
-function routeRestoreForm(app: App, ui: Ui): void {
+/** Restores a version of a file. "undelete", which pages of 0.5.0 use, never replaces a file. */
+function routeRestoreForm(app: App, ui: Ui, verb: "restore" | "undelete"): void {
   const { pool } = ui.services;
-  openTo(app, "member").post("/ui/file/restore", async ({ req }) => {
+  openTo(app, "member").post(`/ui/file/${verb}`, async ({ req }) => {
     const fields = await readForm(req.raw);
     const name = nameIn(fields, "name");
     const text = fields.get("replicas") ?? "";
@@ -111,6 +123,7 @@ function routeRestoreForm(app: App, ui: Ui): void {
     await pool.restore(name, { cid: parseCid(fields.get("cid") ?? "") }, {
       replicas,
       signal: req.raw.signal,
+      ...verb === "undelete" && { condition: { kind: "absent" } },
     });
     return seeOther(fileHref(name));
   });
