@@ -62,13 +62,16 @@ export interface TrashSelection {
   readonly picks?: readonly string[] | undefined;
   /** Only files that were deleted at this time or later, in ms since the epoch. */
   readonly since?: number | undefined;
+  /** Only files that this author deleted. "" stands for the admin token, which has no name. */
+  readonly by?: string | undefined;
 }
 
 /** Returns the test whether a deleted file is selected. */
-export function trashFilter({ picks, since = 0 }: TrashSelection): (file: Deleted) => boolean {
+export function trashFilter({ picks, since = 0, by }: TrashSelection): (file: Deleted) => boolean {
   const picked = picks && new Set(picks.map((pick) => pick.normalize("NFC")));
   const isPicked = (name: string) =>
     picked === undefined || picked.has(name) ||
     [...name.matchAll(/\//g)].some(({ index }) => picked.has(name.slice(0, index + 1)));
-  return ({ name, deletedAt }) => deletedAt >= since && isPicked(name.normalize("NFC"));
+  return ({ name, deletedAt, deletedBy = "" }) =>
+    deletedAt >= since && (by === undefined || deletedBy === by) && isPicked(name.normalize("NFC"));
 }

@@ -69,6 +69,60 @@ Deno.test("Undo reverses a move or a deletion, and nothing else", () =>
     assert.equal(undoOn(merged), "", "it would also move the file that was there before");
   }));
 
+Deno.test("Undo never merges a folder into a new one that has its old name", () =>
+  withOffice(async ({ anna, carl }) => {
+    const share = () => send(anna, "sharing", "name=anna/draft/&holder=user:carl&access=read");
+    const rename = () => send(anna, "files/move", "pick=anna/draft/&into=anna/&as=final&rename=1");
+    await anna("PUT /api/files/anna/draft/private", { body: "private" });
+    const undo = undoOn(await rename());
+    await anna("PUT /api/files/anna/draft/new", { body: "new" });
+    await share();
+    assert.match(await send(anna, "files/revert", undo), /Cannot [^<]*anna\/draft/);
+    assert.equal((await carl("GET /api/files/anna/draft/private")).status, 404);
+    assert.equal((await anna("GET /api/files/anna/final/private")).text, "private");
+    const moved = await send(anna, "files/move", "pick=anna/draft/&into=anna/old/");
+    assert.match(moved, /1 file was moved\. Also moved: user carl may read/);
+    assert.match(await send(anna, "files/revert", undoOn(moved)), /1 file was moved back/);
+    assert.equal((await carl("GET /api/files/anna/draft/new")).text, "new");
+  }));
+
+Deno.test("Undo restores only the visitor's deletions, and reports what is missing", () =>
+  withOffice(async ({ anna, bob, admin, names, order }) => {
+    const folder = "team/offers/d/";
+    const inFolder = async () => (await names()).filter((name) => name.startsWith(folder));
+    const remove = async (ask: Ask) => undoOn(await send(ask, "files/delete", `pick=${folder}`));
+    for (const name of "xy") await bob(`PUT /api/files/${folder}${name}`, { body: "first" });
+    const undo = await remove(anna);
+    for (const name of ["x", "oops"]) {
+      await bob(`PUT /api/files/${folder}${name}`, { body: "second" });
+      await bob(`DELETE /api/files/${folder}${name}`);
+    }
+    assert.match(
+      await send(anna, "files/revert", undo),
+      /1 file was restored\. 1 file is no longer/,
+    );
+    assert.deepEqual(await inFolder(), [`${folder}y`]);
+    assert.match(await send(admin, "files/revert", await remove(admin)), /1 file was restored\.</);
+    const purged = await remove(anna);
+    await send(admin, "trash/empty", `prefix=${folder}`);
+    assert.match(await send(anna, "files/revert", purged), /Nothing was restored\. 1 file is no/);
+    assert.deepEqual(await inFolder(), []);
+    await order("PUT /api/buckets/team", { versioning: "enabled" });
+    await bob(`PUT /api/files/${folder}z`, { body: "versioned" });
+    assert.match(await send(anna, "files/revert", await remove(anna)), /1 file was restored\.</);
+  }));
+
+Deno.test("Undo restores an empty folder, but is not offered once its shares are revoked", () =>
+  withOffice(async ({ anna }) => {
+    await send(anna, "files/folder", "folder=anna/&name=d");
+    const undo = undoOn(await send(anna, "files/delete", "pick=anna/d/"));
+    assert.match(await send(anna, "files/revert", undo), /The empty folder was restored\.</);
+    await send(anna, "sharing", "name=anna/d/&holder=user:carl&access=read");
+    const detached = await send(anna, "files/detach", "folder=anna/d/");
+    assert.match(detached, /The empty folder was deleted/);
+    assert.equal(undoOn(detached), "");
+  }));
+
 Deno.test("rows say with whom they are shared", () =>
   withOffice(async ({ anna, admin, link, order }) => {
     for (const name of ["deep/in/x", "own/x", "trip/x", "linked.txt", "own.txt"]) {

@@ -34,12 +34,12 @@ export const purgeKind: TrashKind = trashKind("purged");
 function trashKind(verb: string): TrashKind {
   return {
     verb,
-    async plan({ ports: { pool }, names }, { kind, prefix, picks, since, includesVersions }) {
+    async plan({ ports: { pool }, names }, { kind, prefix, picks, since, by, includesVersions }) {
       const { items: [last] } = await pool.deleted({ prefix, limit: 1, fresh: true });
       const total = picks === undefined && since === undefined
         ? (await pool.trashSize(prefix)).files
         : (await readTrash(pool, { prefix, limit: countedMax })).files
-          .filter(trashFilter({ picks, since })).length;
+          .filter(trashFilter({ picks, since, by })).length;
       const changedAt = includesVersions ? await lastChangeIn(names, prefix) : 0;
       return {
         what: picks
@@ -51,6 +51,7 @@ function trashKind(verb: string): TrashKind {
         prefix,
         picks,
         since,
+        by,
         includesVersions,
       };
     },

@@ -198,7 +198,7 @@ async function sendRename(
   if (way === "dashboard") {
     const [folder, into] = [parentOf(from), parentOf(to)];
     const fields = { pick: from, folder, into, as: to.slice(into.length, -1) };
-    const done = /[1-9]\d* files? w\w+ moved\.(<| Moved along)/;
+    const done = /[1-9]\d* files? w\w+ moved\.(<| Also moved)/;
     return await visitor.form("/ui/files/move", fields, done);
   }
   const answer = await visitor.json("POST", "/api/moves", { ...pair, replace, confirm });

@@ -57,7 +57,7 @@ export function routeFilePages(app: App, ui: Ui): void {
 function afterDeletion(query: URLSearchParams, now: number): { told?: string; undo?: string } {
   const [name, since] = [query.get("deleted"), Number(query.get("since"))];
   if (name === null || !(now - since < reportMsMax)) return {};
-  const undo = undoOfDeletion({ folder: folderOf(name), names: [name], since });
+  const undo = undoOfDeletion({ folder: folderOf(name), names: [name], since, files: 1 });
   return { told: `${baseOf(name)} was deleted.`, undo };
 }
 

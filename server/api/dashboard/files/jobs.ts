@@ -43,10 +43,10 @@ export function routeFileJobs(app: App, ui: Ui): void {
 export async function runOrShowJob(
   { services: { operations, caller } }: Ui,
   operation: Operation,
-  { folder, answer, undo = "" }: {
+  { folder, answer, undoOf }: {
     readonly folder: string;
-    /** The form that reverses the operation (undo_offers.ts). */
-    readonly undo?: string | undefined;
+    /** Returns the form that reverses the operation on so many files (undo_offers.ts). */
+    readonly undoOf?: (files: number) => string | undefined;
     readonly answer: (outcome: Outcome) => Promise<Response>;
   },
 ): Promise<Response> {
@@ -56,5 +56,6 @@ export async function runOrShowJob(
     outcome = await operations.follow(caller, { id, waitMs: fewFilesWaitMs });
   }
   if (outcome.isDone) return await answer(outcome);
+  const undo = undoOf?.(total) ?? "";
   return seeOther(fileJobHref(folder, id, { undo: undo.length > undoLengthMax ? "" : undo }));
 }

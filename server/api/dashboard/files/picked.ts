@@ -26,7 +26,7 @@ import { hasFolder } from "../../../engine/bulk/work.ts";
 import { copyName } from "../../../../web/pages/files/file_sheets.tsx";
 import { pickerView } from "./folder_picker.ts";
 import { runOrShowJob } from "./jobs.ts";
-import { revertingOperation, undoOfDeletion, undoOfMove } from "./undo_offers.ts";
+import { offeredFiles, revertingOperation, undoOfDeletion, undoOfMove } from "./undo_offers.ts";
 
 /** The names of a folder in which all is selected come back from the folder picker. */
 export const picksBytesMax = 8 * 1_024 * 1_024;
@@ -51,12 +51,9 @@ export function routePicked(app: App, ui: Ui): void {
     const { operations, caller } = ui.services;
     const detachment = { names: [folder], detaches: "all", keepsNames: true } as const;
     await operations.run(caller, { kind: "delete", ...detachment });
-    return await remove(ui, {
-      fields,
-      picks: [folder],
-      folder: parentOf(folder),
-      request: req.raw,
-    });
+    const order = { fields, picks: [folder], folder: parentOf(folder), request: req.raw };
+    // Revoked permissions and links cannot be restored.
+    return await remove(ui, order, { offersUndo: false });
   });
   const selected = "/ui/files/:order{move|copy|delete|archive|share|revert}";
   openTo(app, "member").post(selected, async ({ req }) => {
@@ -126,9 +123,11 @@ interface Order {
   readonly request: Request;
 }
 
-function remove(ui: Ui, order: Order): Promise<Response> {
+function remove(ui: Ui, order: Order, { offersUndo = true } = {}): Promise<Response> {
   const { folder, picks: names } = order;
-  const undo = undoOfDeletion({ folder, names, since: ui.services.now() });
+  const since = ui.services.now();
+  const undoOf = (files: number) =>
+    offersUndo ? undoOfDeletion({ folder, names, since, files }) : undefined;
   const answer = (change: Outcome): Promise<Response> => {
     const { attached = [], hasHidden = false, files, failed } = change;
     const isOne = names.length === 1 && files === 1 && !names[0]?.endsWith("/");
@@ -137,10 +136,10 @@ function remove(ui: Ui, order: Order): Promise<Response> {
       folder,
       left: { attached, hasHidden },
       told: `${what} deleted.${restWords(change, "deleted")}`,
-      ...(files > 0 || failed === 0) && { undo },
+      ...(files > 0 || failed === 0) && { undo: undoOf(files) },
     });
   };
-  return runOrShowJob(ui, { kind: "delete", names }, { folder, answer, undo });
+  return runOrShowJob(ui, { kind: "delete", names }, { folder, answer, undoOf });
 }
 
 /** Moves or copies the selection. Without a target, it returns the folder picker. */
@@ -169,7 +168,7 @@ async function transfer(ui: Ui, order: Order, kind: "move" | "copy"): Promise<Re
   const verb = kind === "copy" ? "copied" : fields.has("rename") ? "renamed" : "moved";
   const answer = (change: Outcome): Promise<Response> => {
     const told = `${wasWords(change)} ${verb}.${restWords(change, verb)}` +
-      sentence("Moved along", change.carried) + sentence("Removed", change.ended);
+      sentence("Also moved", change.carried) + sentence("Removed", change.ended);
     return listAfter(ui, order, { folder: shown, told, ...change.failed === 0 && { undo } });
   };
   if (pairs.every(({ from, to }) => from.replace(/\/$/, "") === to)) {
@@ -179,7 +178,7 @@ async function transfer(ui: Ui, order: Order, kind: "move" | "copy"): Promise<Re
     // Somebody who renames a folder does not expect it to be merged with another one.
     const onTaken = fields.has("rename") && picks[0]?.endsWith("/") ? "refuse" : "keep";
     const operation = { kind, pairs, onTaken, isConfirmed } as const;
-    return await runOrShowJob(ui, operation, { folder: shown, answer, undo });
+    return await runOrShowJob(ui, operation, { folder: shown, answer, undoOf: () => undo });
   } catch (error) {
     const obstacles = hasCode(error, "conflict") ? error.data["obstacles"] : undefined;
     if (!Array.isArray(obstacles)) throw error;
@@ -192,21 +191,29 @@ async function transfer(ui: Ui, order: Order, kind: "move" | "copy"): Promise<Re
 /** "Undo" after a deletion or a move. */
 function revert(ui: Ui, order: Order): Promise<Response> {
   const { fields, folder, picks } = order;
-  const operation = revertingOperation(fields);
+  const operation = revertingOperation(fields, ui.services.caller);
+  const offered = offeredFiles(fields);
   const verb = operation.kind === "move" ? "moved back" : "restored";
   const answer = async (change: Outcome): Promise<Response> => {
+    const missing = offered - change.files - change.failed;
     // An empty folder does not go to the trash.
-    for (const pick of operation.kind === "move" ? [] : picks) {
+    for (const pick of operation.kind === "move" || missing > 0 ? [] : picks) {
       if (!pick.endsWith("/") || await hasFolder(ui.services.pool, pick)) continue;
       if (change.failed === 0) await keepFolder(pick.slice(0, -1), ui.services.pool);
     }
-    const isNothing = change.files + change.failed === 0 && !picks.some((one) => one.endsWith("/"));
-    const told = isNothing
-      ? "There is nothing to undo."
+    const isEmptyFolder = missing <= 0 && picks.some((one) => one.endsWith("/"));
+    const done = change.files + change.failed === 0 && !isEmptyFolder
+      ? `Nothing was ${verb}.`
       : `${wasWords(change)} ${verb}.${restWords(change, verb)}`;
-    return await listAfter(ui, order, { folder, told });
+    return await listAfter(ui, order, { folder, told: done + missingWords(missing) });
   };
   return runOrShowJob(ui, operation, { folder, answer });
+}
+
+function missingWords(files: number): string {
+  if (files <= 0) return "";
+  return ` ${counted(files, "file", "is")} no longer in the trash, or someone else has deleted ` +
+    "a newer version.";
 }
 
 function sentence(label: string, lines: readonly string[] = []): string {
