@@ -22,7 +22,10 @@ export function sharesOfRows(
   const found = new Map<string, RowShares>();
   for (const row of rows) {
     const own = shares.filter(({ picks, folder }) => picks?.includes(row) ?? folder === row);
-    const hasInner = row.endsWith("/") && shares.some(({ folder }) => folder.startsWith(row));
+    const hasInner = row.endsWith("/") &&
+      shares.some(({ folder, picks = [] }) =>
+        folder.startsWith(row) || picks.some((pick) => pick.startsWith(row))
+      );
     if (own.length > 0 || hasInner) found.set(row, { own, hasInner });
   }
   return found;

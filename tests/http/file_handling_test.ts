@@ -147,6 +147,15 @@ Deno.test("rows say with whom they are shared", () =>
       ]);
     }
     assert.ok((await marks(admin, "/ui/files")).includes("team/ the public and bob"));
+    const linked = [..."abcde"].map((name) => `anna/many/${name}`);
+    for (const name of [...linked, "anna/many/private", "anna/many/sub/x"]) {
+      await anna(`PUT /api/files/${name}`, { body: name });
+    }
+    await link(anna, { kind: "files", names: [...linked, "anna/many/sub/"] });
+    assert.deepEqual(await marks(anna, "/ui/files?prefix=anna/many/"), [
+      "anna/many/sub/ some items inside",
+      ...linked.map((name) => `${name} 1 link`),
+    ]);
   }));
 
 Deno.test("the trash has folders, pages and a search, and acts only on the selection", () =>

@@ -12,9 +12,17 @@ import {
 import { settingAttachments } from "../../../shared/folders/folder_settings.ts";
 import { bucketRecords } from "../../../shared/buckets/bucket_settings.ts";
 import { may, sees } from "../../../shared/people/rights.ts";
+import { forEachConcurrent } from "../../platform/work/semaphore.ts";
+import { within } from "../../platform/work/until_aborted.ts";
+import { linkLists, linkNamesMax } from "../links/link_records.ts";
+import { readLinkList } from "../links/open_link.ts";
 import { assertMay } from "../people/guarded_pool.ts";
 import { attachmentsOf, type FolderPorts } from "./attachments.ts";
 import { otherNamesOf, presentName } from "./rename_records.ts";
+
+/** A list of files must appear even if the nodes that store the lists of links are offline. */
+const listsMsMax = 2_000;
+const listsAtOnce = 8;
 
 /** The attachments of a folder that the caller may know, as this node has them. */
 export async function knownAttachments(
@@ -34,10 +42,14 @@ export async function knownAttachments(
   };
 }
 
-/** The attachments that the caller may know, for a list of a folder that shows these subfolders. */
+/** The attachments that the caller may know, for a list with these subfolders and files. */
 export async function attachmentsOfRows(
   ports: FolderPorts,
-  { folder, folders }: { readonly folder: string; readonly folders: readonly string[] },
+  { folder, folders, files }: {
+    readonly folder: string;
+    readonly folders: readonly string[];
+    readonly files: readonly string[];
+  },
 ): Promise<Attachment[]> {
   const all = await attachmentsOf(ports, { folder, isSure: false });
   // That has the settings of one bucket only, and at the top each folder is a bucket.
@@ -45,7 +57,38 @@ export async function attachmentsOfRows(
     const settings = await ports.own.peek(bucketRecords, bucket);
     all.push(...settingAttachments(settings?.value ?? {}, bucket));
   }
-  return all.filter((item) => isKnownTo(ports.caller, item));
+  const known = all.filter((item) => isKnownTo(ports.caller, item));
+  const partial = known.filter(({ picks = [], folder: base }) =>
+    picks.length >= linkNamesMax && (base === folder || files.some((name) => name.startsWith(base)))
+  );
+  const linked = await readLinkedNames(ports, partial);
+  return known.map((item) => {
+    const names = linked.get(item);
+    return names ? { ...item, picks: [...item.picks ?? [], ...names] } : item;
+  });
+}
+
+/** The names of all files of some links. A list that cannot be read in time is left out. */
+async function readLinkedNames(
+  { own }: FolderPorts,
+  links: readonly Attachment[],
+): Promise<Map<Attachment, string[]>> {
+  const linked = new Map<Attachment, string[]>();
+  const stop = new AbortController();
+  const reading = forEachConcurrent(links, listsAtOnce, async (link) => {
+    if (stop.signal.aborted) return;
+    try {
+      const files = await readLinkList(
+        await own.files.open(linkLists.folder + link.id),
+        stop.signal,
+      );
+      linked.set(link, files.map(({ name }) => link.folder + name));
+    } catch (error) {
+      if (!(error instanceof SkyringError)) throw error;
+    }
+  });
+  await within(reading, listsMsMax).finally(() => stop.abort());
+  return linked;
 }
 
 /** An attachment as the API shows it: without the members of its group. */

@@ -10,6 +10,9 @@ import type { Pool } from "../files/pool.ts";
 import type { OwnRecords } from "../own/own_records.ts";
 import type { FindContents } from "./kept_contents.ts";
 
+/** A record names at most this many of the picked files and folders. */
+export const linkNamesMax = 3;
+
 const shape = v.object({
   kind: v.picklist(linkKinds),
   /** As in its grant. */

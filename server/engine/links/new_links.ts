@@ -15,6 +15,7 @@ import { hashLinkPassword } from "./link_passwords.ts";
 import {
   crowdsFeature,
   linkLists,
+  linkNamesMax,
   type LinkPorts,
   type LinkRecord,
   linkRecords,
@@ -53,7 +54,6 @@ export interface LinkMaker extends MakerRights {
 type Target = Pick<LinkRecord, "subject" | "name" | "folder" | "topFolders" | "files" | "bytes">;
 
 const cleanedAtOnce = 100;
-const namesShown = 3;
 
 /** Creates a link. @throws {SkyringError} bad_setting, not_found, conflict (an old node) */
 export async function createLink(
@@ -76,7 +76,7 @@ export async function createLink(
   const record: LinkRecord = {
     kind,
     ...target,
-    names: picked.picks.slice(0, namesShown),
+    names: picked.picks.slice(0, linkNamesMax),
     bytesMax,
     crowd: crowd || undefined,
     createdAt,

@@ -65,9 +65,14 @@ export async function filesOfLink(
   { link, signal }: { readonly link: OpenLink; readonly signal: AbortSignal },
 ): Promise<readonly PickedFile[]> {
   const opened = await ports.openContent(asCid(link.subject), signal);
+  return await stillKept(ports, { link, files: await readLinkList(opened, signal) });
+}
+
+/** Reads the stored list of a link to several files. @throws {SkyringError} not_found */
+export async function readLinkList(opened: OpenFile, signal: AbortSignal): Promise<PickedFile[]> {
   const pieces = await Array.fromAsync(opened.read({ start: 0, end: opened.info.size }, signal));
   const list = v.safeParse(listShape, JSON.parse(new TextDecoder().decode(joined(pieces))));
-  if (list.success) return await stillKept(ports, { link, files: list.output });
+  if (list.success) return list.output;
   throw new SkyringError("not_found", "Cannot open link: its list of files cannot be read");
 }
 

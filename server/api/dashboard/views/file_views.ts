@@ -184,9 +184,11 @@ function createShareReader(services: Services) {
     { folder, level, items }: Pick<FilesView, "level" | "items"> & { readonly folder: string },
   ): Promise<FilesView["shares"]> => {
     const folders = level?.folders.map(({ prefix }) => prefix) ?? [];
-    const read = () => attachmentsOfRows(services, { folder, folders });
-    const attached = await (isPoll(request) ? recent(`${folder}/${folders[0]}`, read) : read());
-    return sharesOfRows([...folders, ...items.map(({ name }) => name)], attached);
+    const files = items.map(({ name }) => name);
+    const read = () => attachmentsOfRows(services, { folder, folders, files });
+    const key = JSON.stringify([folder, folders[0], files[0]]);
+    const attached = await (isPoll(request) ? recent(key, read) : read());
+    return sharesOfRows([...folders, ...files], attached);
   };
 }
 
