@@ -115,6 +115,30 @@ Deno.test("batched uploads wait for a silent pool only once, but not one for ano
   assert.deepEqual(await run((at) => at === 0), { sent: 200, failed: 1 });
 });
 
+Deno.test("cancelled uploads are not sent, unless their batch has begun", async () => {
+  const cancel = new AbortController();
+  let requests = 0;
+  const askJson = async () => {
+    requests++;
+    await turn();
+    cancel.abort();
+    return { value: { items: Array(4).fill({ status: 201, file: "stored" }) } } as never;
+  };
+  const batches = new UploadBatches({ ...connect(["http://127.0.0.1:1"], {}), askJson });
+  const upload = { query: {}, headers: {}, bytes: new Uint8Array(200_000) };
+  const sendAlone = () => Promise.resolve("alone");
+  const results = await Promise.all(Array.from({ length: 41 }, (_, at) => {
+    const signal = at < 40 ? cancel.signal : undefined;
+    return batches.add({ ...upload, name: `${at}`, signal, sendAlone }).catch(({ name }) => name);
+  }));
+  assert.equal(requests, 4);
+  assert.deepEqual(results, [
+    ...Array(16).fill("stored"),
+    ...Array(24).fill("AbortError"),
+    "alone",
+  ]);
+});
+
 Deno.test("the client sends batches, and single files when a batch fails", () =>
   withTeam(async ({ endpoint, admin }) => {
     for (const manner of ["whole", "old", "lost"]) {

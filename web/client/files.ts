@@ -368,7 +368,7 @@ export class Files {
     const sendWhole = (body: SentBody) => sendAlone({ headers, body });
     const infoPath = `/api/files/${encodeName(hidden)}?view=info`;
     const answer = batched
-      ? this.#batches.add({ ...upload, sendAlone, bytes: batched })
+      ? this.#batches.add({ ...upload, sendAlone, signal, bytes: batched })
       : sent
       ? this.#parts.put({ ...upload, ...call, ...sent, sendWhole, infoPath })
       : sendAlone({ headers });

@@ -35,6 +35,8 @@ const resultsShape = v.object({
 /** One upload. */
 export interface SmallUpload extends Omit<BatchedFile, "size"> {
   readonly bytes: Uint8Array;
+  /** Cancels it, unless its batch is already being sent. */
+  readonly signal?: AbortSignal | undefined;
   /** Sends it by a request of its own, and gives the answer's JSON. */
   readonly sendAlone: (ask: Pick<Ask, "headers" | "doubt" | "patienceMs">) => Promise<unknown>;
 }
@@ -81,8 +83,16 @@ export class UploadBatches {
     if (this.#waiting.length === 0 || this.#running >= runningMax) return;
     this.#timer ??= setTimeout(() => {
       this.#timer = undefined;
+      this.#dropCancelled();
       while (this.#waiting.length > 0 && this.#running < runningMax) void this.#run(this.#take());
     }, 2);
+  }
+
+  #dropCancelled(): void {
+    for (const upload of this.#waiting.splice(0)) {
+      if (upload.signal?.aborted) upload.reject(upload.signal.reason);
+      else this.#waiting.push(upload);
+    }
   }
 
   #take(): Waiting[] {

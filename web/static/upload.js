@@ -280,7 +280,9 @@
     lineOf(upload).bar.classList.remove("waits");
     running.delete(upload);
     runningAlone.delete(upload);
-    if (upload.state === "cancelled") return start();
+    // A batch that was already being sent still stores its files.
+    const isStoredAnyway = () => status === 201 && uploads.includes(upload);
+    if (upload.state === "cancelled" && !isStoredAnyway()) return start();
     lineOf(upload).acts.replaceChildren();
     if (status === 200 || status === 201) {
       upload.state = "stored";

@@ -20,7 +20,7 @@ interface Sending {
   readonly headers: Readonly<Record<string, string>>;
   /** The same name, size and key resume an upload. */
   readonly key: string;
-  /** Sends a small file in one request with others. Cancelling does not stop that request. */
+  /** Sends a small file in one request with others. Once that has begun, it is not cancelled. */
   readonly isBatched?: boolean;
   /** Cancels the upload, and deletes its parts. */
   readonly signal: AbortSignal;
@@ -59,12 +59,12 @@ const sendFile: SendFile = async ({ file, wholePath, onSent, isBatched, ...sendi
   const whole = { headers, signal, onSent: onProgress, patienceMs: 0 };
   const sendBatched = async () => {
     const bytes = new Uint8Array(await file.arrayBuffer());
-    signal.throwIfAborted();
     return await batches.add({
       name,
       query,
       headers,
       bytes,
+      signal,
       sendAlone: async (ask) =>
         (await connection.askJson("PUT", path, { ...whole, ...ask, body: bodyOf(file) })).value,
     });
