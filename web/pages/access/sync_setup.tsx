@@ -90,7 +90,9 @@ export function Computers({ syncs, now }: SyncView) {
         <Notice sign="suspect" tone="wanted">
           <p>
             <b>{listed(names)} {agreeing(names.length, "has")} stopped syncing.</b>{" "}
-            If the computer is on and online, run <code>skyring service status</code> on it.
+            A very long sync pass also causes this warning. If the computer is on and online, run
+            {" "}
+            <code>skyring service status</code> on it.
           </p>
         </Notice>
       )}

@@ -18,7 +18,7 @@ export class SyncReporter implements Disposable {
   readonly #command: Command;
   readonly #session: SyncSession;
   #timer: ReturnType<typeof setInterval> | undefined;
-  /** Of the last pass; undefined if that pass did not finish. */
+  /** Of the last pass; undefined while it runs, or if it did not finish. */
   #failed: number | undefined;
   #failedReported: number | undefined;
 
@@ -27,10 +27,19 @@ export class SyncReporter implements Disposable {
     this.#session = session;
   }
 
+  /** Suspends the reports until the pass ends, so that one that hangs does not look healthy. */
+  beginPass(): void {
+    this.#failed = undefined;
+  }
+
   /** Notes the result of a pass, or undefined if it failed as a whole. @throws never */
   async note(result: RunResult | undefined): Promise<void> {
     this.#failed = result?.refusal === undefined ? result?.failed.length : undefined;
-    this.#timer ??= setInterval(() => this.#send(), syncReportEveryMs);
+    this.#timer ??= setInterval(() => {
+      // If a pass is running, the report stays due until its end.
+      this.#failedReported = undefined;
+      void this.#send();
+    }, syncReportEveryMs);
     if (this.#failed !== this.#failedReported) await this.#send();
   }
 

@@ -123,6 +123,7 @@ async function keepInStep(command: Command, given: SyncSession): Promise<ExitCod
     while (!signal.aborted) {
       let waitMsMax: number | undefined;
       try {
+        reporter.beginPass();
         last = await runSync(command, session);
         tell(linesOf(last));
         watch.follow(last);
