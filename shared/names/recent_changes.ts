@@ -30,7 +30,7 @@ export class RecentChanges {
   add(file: FileChange): void {
     const { name, at, by } = file;
     const folder = name.slice(0, name.lastIndexOf("/") + 1);
-    const key = `${Math.floor(at / hourMs)}/${by ?? ""}/${folder}`;
+    const key = changeKey({ folder, by, at });
     const { files = 0, latest = [], at: last = at } = this.#changes.get(key) ?? {};
     const named = newestFirst([...latest, file]).slice(0, namedMax);
     this.#changes.set(key, { folder, by, files: files + 1, latest: named, at: Math.max(at, last) });
@@ -39,6 +39,11 @@ export class RecentChanges {
   result(): RecentChange[] {
     return newestFirst([...this.#changes.values()]);
   }
+}
+
+/** Identifies a change, even while more files are added to it. */
+export function changeKey({ folder, by, at }: Pick<RecentChange, "folder" | "by" | "at">): string {
+  return `${Math.floor(at / hourMs)}/${by ?? ""}/${folder}`;
 }
 
 /** The newest of some changes, as many as a page shows. */

@@ -166,6 +166,11 @@ Deno.test("the menu counts new shares and uploads through links until they are s
     assert.deepEqual(await counts(), ["Recent 1"]);
     await anna("GET /ui/recent");
     assert.deepEqual(await counts(), []);
+    for (const names of ["abcde", "f"]) {
+      for (const name of names) await stranger(`PUT ${url}${name}`, { body: name });
+      assert.deepEqual(await counts(), [`Recent ${names.length}`]);
+      await anna("GET /ui/recent");
+    }
   }));
 
 Deno.test("a new text gets the name that was typed, or else Notes.md", () =>

@@ -139,5 +139,7 @@ export const activityRecords = {
     seenShares: v.optional(v.array(v.string())),
     /** The time of the last upload through a link that the user has seen listed. */
     seenUploadsAt: v.optional(v.number()),
+    /** How many files each of the listed changes had then, by the hash of its key. */
+    seenUploads: v.optional(v.record(v.string(), v.number())),
   }),
 } as const;

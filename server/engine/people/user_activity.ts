@@ -2,7 +2,7 @@
 
 import type * as v from "valibot";
 import { sha256Text, toHex } from "../../../shared/base/hash.ts";
-import type { RecentChange } from "../../../shared/names/recent_changes.ts";
+import { changeKey, type RecentChange } from "../../../shared/names/recent_changes.ts";
 import { visitorName } from "../../../shared/people/account_forms.ts";
 import { type Caller, owns } from "../../../shared/people/rights.ts";
 import type { ReceivedSync } from "../../../shared/people/sync_report.ts";
@@ -62,13 +62,19 @@ export async function markSharesSeen(ports: ActivityPorts): Promise<void> {
   await changeActivity(ports, () => ({ seenShares }));
 }
 
-/** The uploads through links, among some changes, that the caller has not seen listed yet. */
-export async function unseenUploads(
+/** Counts the uploads through links, among some changes, that the caller has not seen listed. */
+export async function countUnseenUploads(
   ports: ActivityPorts,
   changes: readonly RecentChange[],
-): Promise<RecentChange[]> {
-  const { seenUploadsAt = 0 } = await readActivity(ports);
-  return changes.filter(({ by, at }) => by === visitorName && at > seenUploadsAt);
+): Promise<number> {
+  const { seenUploadsAt = 0, seenUploads = {} } = await readActivity(ports);
+  return changes.filter(isUpload).reduce((sum, change) => {
+    const newer = change.latest.filter(({ at }) => at > seenUploadsAt).length;
+    if (newer < change.latest.length) return sum + newer;
+    // A change names only its last few files.
+    const seen = seenUploads[shortHash(changeKey(change))] ?? 0;
+    return sum + Math.max(newer, change.files - seen);
+  }, 0);
 }
 
 /** Records that the caller has seen these changes. @throws as OwnRecords.change() */
@@ -76,10 +82,18 @@ export async function markUploadsSeen(
   ports: ActivityPorts,
   changes: readonly RecentChange[],
 ): Promise<void> {
-  const times = (await unseenUploads(ports, changes)).map(({ at }) => at);
-  if (times.length > 0) await changeActivity(ports, () => ({ seenUploadsAt: Math.max(...times) }));
+  if (await countUnseenUploads(ports, changes) === 0) return;
+  const uploads = changes.filter(isUpload);
+  await changeActivity(ports, () => ({
+    seenUploadsAt: Math.max(...uploads.map(({ at }) => at)),
+    seenUploads: Object.fromEntries(uploads.map((one) => [shortHash(changeKey(one)), one.files])),
+  }));
 }
 
-function shortHash(folder: string): string {
-  return toHex(sha256Text(folder)).slice(0, 10);
+function isUpload({ by }: RecentChange): boolean {
+  return by === visitorName;
+}
+
+function shortHash(text: string): string {
+  return toHex(sha256Text(text)).slice(0, 10);
 }

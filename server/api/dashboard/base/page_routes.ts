@@ -3,7 +3,7 @@
 import { SkyringError } from "../../../../shared/base/errors.ts";
 import { FailurePage } from "../../../../web/pages/base/failure.tsx";
 import type { FrameView, PageProps } from "../../../../web/pages/base/frame.tsx";
-import { unseenShares, unseenUploads } from "../../../engine/people/user_activity.ts";
+import { countUnseenUploads, unseenShares } from "../../../engine/people/user_activity.ts";
 import { within } from "../../../platform/work/until_aborted.ts";
 import { statusOf } from "../../http/problems.ts";
 import { type App, openTo, type RouteAccess } from "../../app/routes.ts";
@@ -54,10 +54,8 @@ export async function page(
 export async function frameFor({ services, views }: Ui, request: Request): Promise<FrameView> {
   const frame = views.frame(request);
   if (!frame.user?.isMember) return frame;
-  const countUploads = async () => {
-    const uploads = await unseenUploads(services, (await services.pool.level("")).recent);
-    return uploads.reduce((sum, { files }) => sum + files, 0);
-  };
+  const countUploads = async () =>
+    await countUnseenUploads(services, (await services.pool.level("")).recent);
   const [shares, recent = 0] = await Promise.all([
     unlessRefused(unseenShares(services)),
     within(unlessRefused(countUploads()), countMsMax),
