@@ -107,7 +107,7 @@ Deno.test("Undo restores only the visitor's deletions, and reports what is missi
     await send(admin, "trash/empty", `prefix=${folder}`);
     assert.match(await send(anna, "files/revert", purged), /Nothing was restored\. 1 file is no/);
     assert.deepEqual(await inFolder(), []);
-    await order("PUT /api/buckets/team", { versioning: "enabled" });
+    await order("PUT /api/buckets/team", { versioning: "Enabled" });
     await bob(`PUT /api/files/${folder}z`, { body: "versioned" });
     assert.match(await send(anna, "files/revert", await remove(anna)), /1 file was restored\.</);
   }));

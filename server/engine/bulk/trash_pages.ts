@@ -12,7 +12,7 @@ import type { DeletedFile, Pool, TrashCursor } from "../files/pool.ts";
 import { nameTaken } from "./file_transfer.ts";
 import { assertMay } from "../people/guarded_pool.ts";
 import { purgeFiles, type Purger } from "./purges.ts";
-import { changeEach, type Work } from "./work.ts";
+import { changeEach, isCounted, type Work } from "./work.ts";
 
 /** What to do with which page. */
 export interface TrashPageChange extends TrashSelection {
@@ -79,7 +79,8 @@ export async function changeTrashPage(
   }
   await changeEach(work, due, async (file) => {
     if (!await restore(file)) return;
-    tally.files++;
+    // "Undo" compares its count with that of the deletion, which leaves out folder markers.
+    if (selection.by === undefined || isCounted(file)) tally.files++;
     tally.bytes += file.size;
   });
   return next;
