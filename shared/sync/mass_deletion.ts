@@ -1,5 +1,5 @@
 // A folder that has lost most of its files may be a mistake. Such deletions wait for somebody's
-// consent, and all other steps of the round go on.
+// consent, with the files that replace them. All other steps of the round go on.
 
 import { foldersAround, isFolder, type Step } from "./sides.ts";
 
@@ -23,6 +23,24 @@ export function massDeletion(
 /** Whether the loss of `count` out of `all` files needs consent. */
 export function isMass(count: number, all: number): boolean {
   return count > deletionsMax && count > all / 2;
+}
+
+/**
+ * The uploads of new files that may have replaced the deleted ones, as `a.txt.locked` or `a.locked`
+ * replaces `a.txt`. They wait too, so that ransomware's files do not reach other computers.
+ */
+export function replacementsOf(
+  steps: readonly Step[],
+  { gone, common }: { readonly gone: readonly Step[]; readonly common: Pick<Set<string>, "has"> },
+): Step[] {
+  const stems = new Set(
+    gone.filter(({ deed }) => deed === "delete there")
+      .flatMap(({ name }) => [name, name.replace(/(?<=[^/])\.[^./]*$/, "")]),
+  );
+  return steps.filter(({ deed, name }) =>
+    deed === "push" && !common.has(name) &&
+    name.matchAll(/\.(?=[^/]*$)/g).some(({ index }) => stems.has(name.slice(0, index)))
+  );
 }
 
 /** The steps without these deletions, and without those of the folders around them. */

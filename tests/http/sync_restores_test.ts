@@ -45,6 +45,10 @@ function afterUndo(use: (scene: Scene) => Promise<void>): Promise<void> {
           const at = Date.now();
           await until("a later time", () => Date.now() > at);
           for (let index = 0; index < uploaded; index++) encrypt(index);
+          change(here, "docs/unrelated.txt", "new");
+          await assert.rejects(annas.run(...sync), /Not uploaded.*30 new files with similar names/);
+          await bobs.run(...sync);
+          assert.deepEqual(filesOf(bobs), { ...good, "docs/unrelated.txt": "new" });
           await annas.run(...sync, "--force");
           await assert.rejects(bobs.run(...sync), /files are missing from the pool/);
           await order(`DELETE /api/users/anna/keys/${person.key.id}`);
@@ -84,6 +88,8 @@ Deno.test("after an undo, sync holds back local changes and offers to replace th
     assert.equal((await bobs.run(...sync)).said, "");
     change(annas.folder, "here/a.txt", "work resumes");
     assert.deepEqual(await annas.run(...sync), { said: "uploaded a.txt", complaints: "" });
+    change(annas.folder, "here/after the reset", "the decision is remembered");
+    assert.match((await annas.run(...sync, "--reset")).said, /uploaded after the reset/);
   }));
 
 Deno.test("after an undo, sync holds back local changes without its state, until it is told", () =>

@@ -4,7 +4,11 @@
 import { basename } from "node:path";
 import { SkyringError } from "../../../../shared/base/errors.ts";
 import { formatCount } from "../../../../shared/base/units.ts";
-import { massDeletion, withoutDeletions } from "../../../../shared/sync/mass_deletion.ts";
+import {
+  massDeletion,
+  replacementsOf,
+  withoutDeletions,
+} from "../../../../shared/sync/mass_deletion.ts";
 import { bare, foldersAbove, isFolder, type Step } from "../../../../shared/sync/sides.ts";
 import { planRound } from "../../../../shared/sync/sync_plan.ts";
 import { CliFailure, exitCodes } from "../base/cli_failure.ts";
@@ -31,7 +35,7 @@ import {
   type SeenRoot,
   seeRoot,
 } from "./sync_root.ts";
-import { emptyState, followedFolder, stateText, type SyncState } from "./sync_state.ts";
+import { followedFolder, stateAfterReset, stateText, type SyncState } from "./sync_state.ts";
 import { carryOut, isMeanwhile, noteSettled, type Round, turnOf } from "./sync_steps.ts";
 import { checkContents, listSides, type Survey, type SyncedFolder } from "./sync_survey.ts";
 import { holdUnsent, patternChanges } from "./sync_unsent.ts";
@@ -137,9 +141,9 @@ async function runWith(
     followedFolder(session.unsaved ?? saved, givenFolder);
   const formerName = folder === givenFolder ? undefined : givenFolder;
   const place = { root, binding: { pool: roster.lineage, folder, hidesNames, formerName } };
-  const text = session.resets ? undefined : session.unsaved ?? saved;
-  const { state, anew } = text === undefined
-    ? { state: emptyState() }
+  const text = session.unsaved ?? saved;
+  const { state, anew } = text === undefined || session.resets
+    ? { state: stateAfterReset(text, place) }
     : await stateAfterRename(command, { text, ...place });
   if (anew !== undefined) {
     command.terminal.warn(`${root} is merged with ${folder}/, and nothing is deleted: ${anew}`);
@@ -265,6 +269,11 @@ async function withConsent(
   const here = gone.filter(({ deed }) => deed === "delete there").length;
   const side = here === gone.length ? "this folder" : here === 0 ? "the pool" : "one side";
   const names = someOf(gone.map(({ name }) => `${session.folder}/${name}`));
+  const waiting = new Set(replacementsOf(steps, { gone, common: state.common }));
+  const similar = waiting.size === 0
+    ? ""
+    : `. Not uploaded, since ransomware may have written them: ` +
+      `${formatCount(waiting.size, "new file")} with similar names`;
   const what = `${gone.length} of ${all} files are missing from ${side}: ${names}`;
   const isAllowed = gone.length === 0 || command.args.flags.has("force") ||
     await confirms(command, `${what}. Delete them on the other side, too?`, session.declined);
@@ -272,8 +281,8 @@ async function withConsent(
   if (isAllowed) return { allowed: steps, refusal: undefined };
   const message = `${what}; --force deletes them on the other side, too, and --reset restores them`;
   return {
-    allowed: withoutDeletions(steps, gone),
-    refusal: new CliFailure(exitCodes.failed, message),
+    allowed: withoutDeletions(steps, gone).filter((step) => !waiting.has(step)),
+    refusal: new CliFailure(exitCodes.failed, message + similar),
   };
 }
 

@@ -89,7 +89,7 @@ const stateShape = v.object({
 });
 
 /** The state of a folder that was never synced. */
-export function emptyState(): SyncState {
+function emptyState(): SyncState {
   const flags = { wereRefused: false, isUnbound: false, isCopy: false, isUnproven: false };
   return { common: new Map(), folders: new Map(), mounts: new Map(), ...flags };
 }
@@ -130,6 +130,15 @@ export function parseState(
   } catch (error) {
     return { state: emptyState(), anew: `its ${stateName} is damaged (${reasonOf(error)})` };
   }
+}
+
+/** An empty state that still knows the restores, since `--reset` must not upload damaged files. */
+export function stateAfterReset(
+  text: string | undefined,
+  place: Parameters<typeof parseState>[1],
+): SyncState {
+  const restores = text === undefined ? undefined : parseState(text, place).state.restores;
+  return { ...emptyState(), restores };
 }
 
 /** The folder of the pool that a name on the command line stands for, according to a state. */
