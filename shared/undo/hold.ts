@@ -17,7 +17,7 @@ const grades = ["encrypted", "ordinary"] as const;
 export interface FoundChange extends MassChange {
   /** Absent if a node of 0.5.0 has recorded the change. */
   readonly grade?: typeof grades[number] | undefined;
-  /** Ordinary work that the same author did just before this attack. */
+  /** Ordinary work that the same author did just before this change. */
   readonly earlier?: MassChange;
 }
 
@@ -53,6 +53,7 @@ const shape = v.object({
     deleted: v.number(),
     by: author,
     keyId: v.optional(v.string()),
+    otherKeyIds: v.optional(v.array(v.string())),
     grade: v.fallback(v.optional(v.picklist(grades)), undefined),
   })),
 });
@@ -99,6 +100,11 @@ export function isAlarm({ grade }: { readonly grade?: string | undefined }): boo
   return grade !== "ordinary";
 }
 
+/** The keys of a user that made a change, the main one first. */
+export function keyIdsOf(change: Pick<MassChange, "keyId" | "otherKeyIds">): string[] {
+  return [change.keyId ?? [], change.otherKeyIds ?? []].flat();
+}
+
 /** From when on replaced versions are kept; undefined without a hold. */
 export function heldSinceOf(record: HoldRecord | undefined, now: number): number | undefined {
   return record?.changes.find(({ until }) => until > now)?.since;
@@ -136,11 +142,16 @@ export function withChange(
     const until = Math.max(now + holdMs, ...changes.map((other) => other.until + 1));
     changes.push({ ...one, until, undoneAt: null });
   };
-  if (known === undefined || known.undoneAt === null && !isAlarm(known) && isAlarm(change)) {
-    // The attack gets a new id, so that it is reported again and an outdated page cannot accept it.
+  const isSeparate = known?.undoneAt === null && known.grade !== "encrypted" &&
+    (change.grade === "encrypted" || earlier !== undefined && known.since < change.since);
+  if (known === undefined || isSeparate) {
+    // It gets a new id, so that it is reported again and an outdated page cannot accept it.
     changes = changes.filter((one) => one !== known);
     if (known && known.since < change.since) {
-      changes.push({ ...known, lastAt: Math.min(known.lastAt, change.since - 1), ...earlier });
+      const lastAt = Math.min(known.lastAt, change.since - 1);
+      const recounted = earlier &&
+        { otherKeyIds: undefined, ...earlier, grade: "ordinary" as const };
+      changes.push({ ...known, lastAt, ...recounted });
     } else if (earlier) add({ ...earlier, grade: "ordinary" });
     add(change);
   } else if (change.files > known.files && isAlarm(known) === isAlarm(change)) {
@@ -171,18 +182,20 @@ export function withoutChange(
 
 /**
  * The record after a restore of the whole folder to the time `at`, which began at `begunAt`. With
- * `by`, only the changes of that author were undone.
+ * `by`, only the changes of that author were undone, and with `keyId` only those of that key.
  */
 export function withUndo(
   record: HoldRecord,
-  { at, begunAt, by }: {
+  { at, begunAt, by, keyId }: {
     readonly at: number;
     readonly begunAt: number;
     readonly by?: string | undefined;
+    readonly keyId?: string | undefined;
   },
 ): HoldRecord {
   const changes = record.changes.map((change) => {
     if (by !== undefined && by !== (change.by ?? tokenAuthor)) return change;
+    if (keyId !== undefined && keyIdsOf(change).join() !== keyId) return change;
     if (at < change.since && change.lastAt <= begunAt) return { ...change, undoneAt: begunAt };
     // A restore to a time between the change and its undo takes that undo back.
     return at <= (change.undoneAt ?? 0) ? { ...change, undoneAt: null } : change;

@@ -37,6 +37,8 @@ export interface MassChange extends Amount, Author {
   readonly replaced: number;
   readonly renamed: number;
   readonly deleted: number;
+  /** The author's other keys that made a considerable part of it. */
+  readonly otherKeyIds?: string[] | undefined;
 }
 
 /** The end of one file as it was. */
@@ -86,7 +88,7 @@ const [shareLeast, filesAlways] = [0.2, 10_000];
 /** Restic deletes within this time of storing its lock, and git of storing a pack. */
 const workMs = 600_000;
 const repositoriesMax = 10_000;
-const authorsMax = 64;
+const [authorsMax, otherKeysMax] = [64, 8];
 
 const temporaryName = /^(?:[.~]|.*\.(?:tmp|temp|part|partial|crdownload|swp|lock)$|.*~$)/i;
 const gitFile = /^(.*\/)\.git\/(?:(HEAD)|logs\/HEAD|(objects\/(?:[0-9a-f]{2}|pack)\/.*))$/;
@@ -101,6 +103,31 @@ export function isMassChange(
   const filesLeast = Math.max(massFilesLeast, shareLeast * folder.files);
   return lost.files >= Math.min(filesAlways, filesLeast) ||
     lost.files >= largeFilesLeast && lost.bytes >= Math.max(bytesLeast, shareLeast * folder.bytes);
+}
+
+/**
+ * When a second mass change of one author began: after a pause, or with another key. `samples` has
+ * one in `stride` of their losses.
+ */
+export function secondChangeAt(
+  { samples, stride }: { readonly samples: readonly Overwrite[]; readonly stride: number },
+  isMass: (lost: Amount) => boolean,
+): number | undefined {
+  const losses = samples.toSorted((one, other) => one.at - other.at);
+  const [names, keyIds] = [new Set<string>(), new Set<string | undefined>()];
+  let [lost, lastAt, from]: [Amount, number, number?] = [noAmount, 0];
+  for (const { name, at, bytes, keyId } of losses) {
+    const isBreak = at - lastAt > pauseMs || !keyIds.has(keyId);
+    if (from === undefined && isBreak && isMass(lost)) {
+      [lost, from] = [noAmount, Math.min(lastAt + 1, at)];
+      names.clear();
+    }
+    if (!names.has(name)) lost = sumOf(lost, { files: stride, bytes: stride * bytes });
+    names.add(name);
+    keyIds.add(keyId);
+    lastAt = at;
+  }
+  return isMass(lost) ? from : undefined;
 }
 
 /** The sum of two amounts. */
@@ -286,7 +313,7 @@ export class Losses {
   }
 }
 
-type Sum = Record<Exclude<keyof MassChange, keyof Author>, number> & {
+type Sum = Record<Exclude<keyof MassChange, keyof Author | "otherKeyIds">, number> & {
   /** Files by author and key, which a line break separates. */
   authors: Map<string, number>;
 };
@@ -312,7 +339,12 @@ function addTo(sum: Sum, more: Sum): Sum {
 }
 
 function changeOf({ authors, ...sum }: Sum): MassChange {
-  const [[main = ""] = []] = [...authors].sort(([, one], [, other]) => other - one);
+  const [[main = ""] = [], ...rest] = [...authors].sort(([, one], [, other]) => other - one);
   const [by, keyId] = main.split("\n");
-  return { ...sum, by: by || null, ...keyId && { keyId } };
+  const otherKeyIds = rest.flatMap(([author, files]) => {
+    const [user, id] = author.split("\n");
+    return user === by && id && files >= largeFilesLeast ? [id] : [];
+  }).slice(0, otherKeysMax);
+  const keys = { ...keyId && { keyId }, ...otherKeyIds.length > 0 && { otherKeyIds } };
+  return { ...sum, by: by || null, ...keys };
 }

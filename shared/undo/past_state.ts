@@ -66,7 +66,7 @@ const renamesMax = 16;
 
 /** What a name held at a time. @throws what `open` throws */
 export function stateAt({ name, entry }: Named, look: Look): PastState {
-  const timeline = timelineOf(entry);
+  const timeline = timelineFor(entry, look);
   const place = timeline.findIndex((state) => !isUndone(state, look));
   const state = timeline[place];
   if (state === undefined) return { kind: look.at > look.forgottenUntil ? "absent" : "unknown" };
@@ -101,7 +101,7 @@ export function stateAt({ name, entry }: Named, look: Look): PastState {
 
 /** What an undo of `folder` does with a name in it. @throws what `open` throws */
 export function undoStep(named: Named, look: Look & { readonly folder: string }): UndoStep {
-  const [present] = timelineOf(named.entry);
+  const [present] = timelineFor(named.entry, look);
   if (present === undefined || present.from <= look.at) return { kind: "same" };
   if (!isUndone(present, look)) {
     const entry = beforeRenames(named, look);
@@ -127,8 +127,8 @@ export function undoStep(named: Named, look: Look & { readonly folder: string })
 /** The changes of a name since the time, and of its file under other names. The newest first. */
 export function changesSince(named: Named, look: Omit<Look, "open">): readonly NameState[] {
   const entry = beforeRenames(named, look);
-  const inherited = entry === named.entry ? [] : statesAfter(entry, look.at);
-  return [...statesAfter(named.entry, look.at), ...inherited]
+  return [...new Set([named.entry, entry])].flatMap((one) => timelineFor(one, look))
+    .filter(({ from }) => from > look.at)
     .sort((one, other) => other.from - one.from);
 }
 
@@ -139,6 +139,31 @@ export function versionsBefore({ keptBy }: PastFile, at: number): readonly Expir
 
 function isUndone(state: NameState, { at, author }: Pick<Look, "at" | "author">): boolean {
   return state.from > at && (author === undefined || isMadeBy(state, author));
+}
+
+/**
+ * The timeline as a restore by one author sees it. If an earlier restore has brought back a change
+ * of that author, it counts as their change, and the changes that it reverted are left out.
+ */
+function timelineFor(entry: FileEntry, look: Pick<Look, "at" | "author">): readonly NameState[] {
+  const timeline = timelineOf(entry);
+  if (look.author === undefined) return timeline;
+  const states: NameState[] = [];
+  let reverted = -1;
+  for (const [place, state] of timeline.entries()) {
+    if (place <= reverted) continue;
+    const origin = state.isRoutine && !isUndone(state, look)
+      ? timeline.findIndex((one, at) =>
+        at > place && !one.isRoutine && one.content === state.content
+      )
+      : -1;
+    const source = timeline[origin];
+    if (source !== undefined && isUndone(source, look)) {
+      states.push({ ...state, by: source.by, keyId: source.keyId, isRoutine: false });
+      reverted = origin;
+    } else states.push(state);
+  }
+  return states;
 }
 
 /**
@@ -157,7 +182,7 @@ function beforeRenames(named: Named, look: Omit<Look, "open">): FileEntry {
     if (left === -1 || timeline[0]?.content !== state.content) break;
     [name, entry] = [state.other, { ...entry, timeline }];
   }
-  const [first] = timelineOf(entry);
+  const [first] = timelineFor(entry, look);
   return first !== undefined && isUndone(first, look) ? entry : named.entry;
 }
 

@@ -107,6 +107,28 @@ Deno.test("one page revokes the attacker's key, restores their changes and relea
     assert.equal((await admin(`GET ${path}`)).status, 303);
   }));
 
+Deno.test("the recovery page offers each key that took part in an attack", () =>
+  withOffice(async ({ admin, bob, order }) => {
+    for (let at = 0; at < 100; at++) await order(`PUT /api/files/team/${at}.txt`, `text ${at}`);
+    const second = await order("POST /api/users/bob/keys", { label: "desktop" });
+    for (let at = 0; at < 100; at++) {
+      const headers: Record<string, string> = at % 3 === 0
+        ? { authorization: `Bearer ${second.secret}` }
+        : {};
+      await bob(`PUT /api/files/team/${at}.txt`, { body: `\0\x01 ciphertext ${at}`, headers });
+    }
+    await look(admin, "team");
+    const { json, text } = await admin("GET /api/holds");
+    assert.ok(!text.includes(second.id));
+    const place = { folder: "team/", change: json.items[0].id };
+    const page = async () => (await admin(`GET /ui/undo?folder=team/&change=${place.change}`)).text;
+    assert.match(await page(), /Revoke desktop/);
+    await form(admin, "/ui/undo/revoke", { ...place, key: bob.key.id });
+    assert.match(await page(), /It used the key .*desktop.*Revoke this key/s);
+    await form(admin, "/ui/undo/revoke", { ...place, key: second.id });
+    assert.match(await page(), /no longer works/);
+  }));
+
 Deno.test('"That was me" works with a browser login, and not with a key', () =>
   withOffice(async ({ add, endpoint, stranger, admin }) => {
     const login = { name: "dora", password: "correct horse battery" };

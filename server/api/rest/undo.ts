@@ -29,7 +29,7 @@ export function routeUndo(app: App, services: Services): void {
     access: "member",
     gives: holdListAnswer,
     handle() {
-      const holds = undo.holds().map(({ keyId: _, ...hold }) => hold);
+      const holds = undo.holds().map(({ keyId: _, otherKeyIds: _others, ...hold }) => hold);
       const items = [...Map.groupBy(holds, ({ folder }) => folder).values()].flatMap((all) => {
         const changes = all.map(({ folder: _, ...change }) => change);
         return all.slice(0, 1).map((first) => ({ ...first, changes }));

@@ -19,6 +19,7 @@ import {
   massFilesLeast,
   massWindowMs,
   noAmount,
+  secondChangeAt,
   sumOf,
 } from "../../../shared/undo/mass_change.ts";
 import type { ScanPorts } from "../names/catalog_scan.ts";
@@ -63,10 +64,11 @@ export async function findChanges(ports: FinderPorts, search: Search): Promise<F
     .flatMap(([, { change }]) => change ?? []);
   const reaches = new Map<string | null, Amount>();
   for (const [by, { lost, change }] of authors) {
-    if (lost.files < largeFilesLeast || openChange(record, { by, now })) continue;
+    const isAttack = openChange(record, { by, now })?.grade === "encrypted";
+    if (lost.files < largeFilesLeast || isAttack) continue;
     reaches.set(by, await reachOf(ports, search, change ?? { by }) ?? folder);
   }
-  const isMass = (change: MassChange) =>
+  const isMass = (change: Amount & Author) =>
     isMassChange(change, { folder: reaches.get(change.by) ?? folder, bytesLeast });
   const joint = mainAuthorsOf(unreported.filter((one) => !isMass(one)), { folder, bytesLeast });
 
@@ -77,14 +79,21 @@ export async function findChanges(ports: FinderPorts, search: Search): Promise<F
     const { change, lost } = author;
     const open = openChange(record, { by, now });
     const isReported = change && (open !== undefined || isMass(change) || joint.includes(change));
-    const isGraded = change && (open === undefined || open.grade === "ordinary") &&
+    const isGraded = change && open?.grade !== "encrypted" &&
       (isReported || change.files >= massFilesLeast);
-    const grade = isGraded ? await search.grader.grade(author, open?.lastAt) : undefined;
+    const ordinaryUntil = open?.grade === "ordinary" ? open.lastAt : undefined;
+    const grade = isGraded ? await search.grader.grade(author, ordinaryUntil) : undefined;
+    const samples = { samples: author.overwrites, stride: author.stride };
+    const from = ordinaryUntil && secondChangeAt(samples, (lost) => isMass({ ...lost, by }));
     if (grade?.isPartial && !grade.attack) ungraded.push(by);
     if (change && grade?.attack) {
-      const { attack, earlier } = await splitAt(ports, search, { ...author, ...grade.attack, by });
+      const { later, earlier } = await splitAt(ports, search, { ...author, ...grade.attack, by });
       const keepsEarlier = earlier && (open !== undefined || isMass(earlier));
-      changes.push({ ...attack ?? change, grade: "encrypted", ...keepsEarlier && { earlier } });
+      changes.push({ ...later ?? change, grade: "encrypted", ...keepsEarlier && { earlier } });
+    } else if (change && from) {
+      const split = { by, change, from, copiedAt: Infinity };
+      const { later = change, earlier } = await splitAt(ports, search, split);
+      changes.push({ ...later, grade: "ordinary", ...earlier && { earlier } });
     } else if (isReported) changes.push({ ...change, grade: open ? open.grade : "ordinary" });
     else others.set(by, { lost, reach: reaches.get(by) ?? noAmount });
   }
@@ -135,7 +144,7 @@ function mainAuthorsOf(
     .filter(({ files }, at) => at === 0 || files >= jointShareLeast * all.files);
 }
 
-/** Counts an attack, and the ordinary work of the same author before it. */
+/** Counts an author's changes from a time on, and their ordinary work before it. */
 async function splitAt(
   ports: FinderPorts,
   search: Search,
@@ -144,16 +153,16 @@ async function splitAt(
     readonly from: number | undefined;
     readonly copiedAt: number;
   },
-): Promise<Record<"attack" | "earlier", MassChange | undefined>> {
+): Promise<Record<"later" | "earlier", MassChange | undefined>> {
   const counted = countedOf(search);
   const count = async (isPart: (at: number) => boolean) => {
     const counts: Counted["counts"] = (one, at) =>
       one === by && counted.counts(one, at) && isPart(at);
     return (await countLosses(ports, { ...search, ...counted, counts })).authors.get(by)?.change;
   };
-  const attack = from === undefined ? change : await count((at) => at >= from);
+  const later = from === undefined ? change : await count((at) => at >= from);
   const earlier = from === undefined ? undefined : await count((at) => at < from);
   const earliest = from ?? countedFrom(search.record, { by, now: search.now });
-  const since = Math.max(earliest, Math.min(attack?.since ?? Infinity, copiedAt));
-  return { attack: attack && { ...attack, since }, earlier };
+  const since = Math.max(earliest, Math.min(later?.since ?? Infinity, copiedAt));
+  return { later: later && { ...later, since }, earlier };
 }

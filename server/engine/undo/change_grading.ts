@@ -44,7 +44,7 @@ export interface Grade {
 
 interface Finding {
   readonly change: Overwrite;
-  /** `deleted`: no encrypted file has taken its place. */
+  /** `deleted`: no file that may be its encrypted copy has taken its place. */
   readonly evidence: Evidence | "deleted" | "unread";
   /** The encrypted file that was stored in the place of a deleted one. */
   readonly copy?: Successor;
@@ -58,6 +58,8 @@ export const copiesApartMs = 600_000;
 /** Fewer encrypted samples, or fewer changes since the first one, may be someone's own work. */
 const [encryptedSamplesMin, attackChangesMin] = [3, 10];
 const samplesPerRange = 8;
+/** A harmless change may be an ordinary save during an attack, so this many before it are read. */
+const precedingSamples = 4;
 /** The newest changes get samples of their own, since an attack may follow a large job. */
 const newestRanges = [128, 4];
 /** Ransomware adds a header or a wrapped key of at most this size. */
@@ -110,11 +112,21 @@ export class Grader {
     const isHarmless = ({ change: { at }, evidence }: Finding) =>
       evidence === "intact" || evidence === "deleted" &&
         (first.change.at - at > pauseMs || copies.length === 0 && at <= reportedUntil);
-    const harmless = findings.slice(0, findings.indexOf(first)).findLast(isHarmless);
-    const end = changes.indexOf(first.change);
-    const start = harmless === undefined
-      ? 0
-      : await this.#findStart(changes, { from: changes.indexOf(harmless.change), end, isHarmless });
+    const isBeforeAttack = async (change: Overwrite) => {
+      const preceding = changes.slice(0, changes.indexOf(change))
+        .filter(({ at, keyId }) => keyId === first.change.keyId && change.at - at <= pauseMs);
+      const samples = [change, ...preceding.slice(-precedingSamples)];
+      return (await Promise.all(samples.map((one) => this.#examine(one)))).every(isHarmless);
+    };
+    let start = 0;
+    for (
+      const { change } of findings.slice(0, findings.indexOf(first)).filter(isHarmless).reverse()
+    ) {
+      if (!await isBeforeAttack(change)) continue;
+      const [from, end] = [changes.indexOf(change), changes.indexOf(first.change)];
+      start = await this.#findStart(changes, { from, end, isBeforeAttack });
+      break;
+    }
     if (changes.length - start < attackChangesMin) return { isPartial };
     const [last, next] = [changes[start - 1], changes[start]];
     const copiedAt = Math.min(...copies.map(({ change, copy: { name, writtenAt } }) => {
@@ -128,17 +140,17 @@ export class Grader {
   /** Bisects between a harmless change and an encrypted one. @returns the attack's first index */
   async #findStart(
     changes: readonly Overwrite[],
-    { from, end, isHarmless }: {
+    { from, end, isBeforeAttack }: {
       readonly from: number;
       readonly end: number;
-      readonly isHarmless: (finding: Finding) => boolean;
+      readonly isBeforeAttack: (change: Overwrite) => Promise<boolean>;
     },
   ): Promise<number> {
     let start = end;
     for (let good = from; start - good > 1;) {
       const middle = (good + start) >> 1;
       const change = changes[middle];
-      if (change && isHarmless(await this.#examine(change))) good = middle;
+      if (change && await isBeforeAttack(change)) good = middle;
       else start = middle;
     }
     // An ordinary edit in the middle of the attack may have misled the bisection.
@@ -159,11 +171,13 @@ export class Grader {
         const isChanged = after !== undefined && after.cid !== before.cid;
         return { change, evidence: isChanged ? await this.#compare(before, after) : "opaque" };
       }
+      let mayBeEncrypted = false;
       for (const copy of this.#successorsOf(change, before)) {
         const evidence = await this.#compare(before, copy, { isGuess: true });
         if (evidence === "encrypted") return { change, evidence, copy };
+        mayBeEncrypted ||= evidence === "opaque";
       }
-      return { change, evidence: "deleted" };
+      return { change, evidence: mayBeEncrypted ? "opaque" : "deleted" };
     } catch (error) {
       if (error instanceof SkyringError) return { change, evidence: "unread" };
       throw error;

@@ -34,6 +34,8 @@ export interface AuthorCount {
   readonly change: MassChange | undefined;
   /** An even sample of their changes. A file that was replaced twice has two. */
   readonly overwrites: readonly Overwrite[];
+  /** How many changes each of those samples stands for. */
+  readonly stride: number;
   /** When they created their first file with each extension. */
   readonly firstCreated: ReadonlyMap<string, number>;
 }
@@ -125,7 +127,7 @@ class AuthorTally {
 
   count(): AuthorCount {
     const samples = { overwrites: this.#overwrites, firstCreated: this.#firstCreated };
-    return { lost: this.#lost, change: this.#losses.total(), ...samples };
+    return { lost: this.#lost, change: this.#losses.total(), stride: this.#stride, ...samples };
   }
 }
 

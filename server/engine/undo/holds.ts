@@ -68,6 +68,8 @@ interface Watched {
 const restTimes = 10;
 /** It rests no longer than this, so that an alarm is in time. */
 const restMsMax = 30_000;
+/** Below the threshold, since the last scan may have seen the first few files of an attack. */
+const regradedFiles = massFilesLeast / 2;
 /** A program that moves a folder may copy so many files before it deletes the first. */
 const copiesMax = 100_000;
 /** Few files are a mass change only if their bytes matter to the pool or to their quota. */
@@ -132,10 +134,8 @@ export class Holds implements HoldRules {
     if (!this.#isRecounted) await this.#recount("", signal);
     this.#isRecounted = true;
     for (const [folder, watched] of this.#watched) {
-      const { at = 0, tookMs = 0 } = watched.last ?? {};
-      const isRested = this.#ports.now() - at >= Math.min(restMsMax, restTimes * tookMs);
-      if (!isRested || this.#isExempt(folder) || !this.#mayBeMass(folder, watched)) continue;
-      await this.#scan(folder, signal);
+      if (!isRested(watched.last, this.#ports.now()) || this.#isExempt(folder)) continue;
+      if (this.#mayBeMass(folder, watched)) await this.#scan(folder, signal);
     }
     const folders = new Set(this.all().map(({ folder }) => folder));
     return { more: false, progress: `${counted(folders.size, "folder")} held` };
@@ -214,11 +214,14 @@ export class Holds implements HoldRules {
     const [now, record] = [this.#ports.now(), this.#recordOf(folder)];
     const known = last !== undefined && now - last.at < massWindowMs ? last : undefined;
     const bytesLeast = this.#bytesLeast(folder);
+    const isAffordable = isRested(last, now);
+    if (isAffordable && known?.ungraded.length) return true;
     for (const [by, amount] of unseen) {
       const { lost = noAmount, reach = noAmount } = known?.others.get(by) ?? {};
       const all = sumOf(lost, amount);
-      // Encrypted files count in a folder of any size. Doubling keeps those scans few.
-      const gradedAt = lost.files < massFilesLeast ? massFilesLeast : 2 * lost.files;
+      // Encrypted files count in a folder of any size. Until a rest ends, doubling keeps scans few.
+      const step = isAffordable ? regradedFiles : lost.files;
+      const gradedAt = lost.files < massFilesLeast ? massFilesLeast : lost.files + step;
       const isMass = isMassChange(all, { folder: reach, bytesLeast });
       if (all.files >= gradedAt || isMass || openChange(record, { by, now })) return true;
     }
@@ -318,6 +321,10 @@ function valueIn<Value>(
   const json = decodeCurrent(body)?.headers?.[valueHeader] ?? "{}";
   const read = v.safeParse(v.pipe(v.string(), v.parseJson(), shape), json);
   return read.success ? read.output : undefined;
+}
+
+function isRested(last: Watched["last"], now: number): boolean {
+  return last === undefined || now - last.at >= Math.min(restMsMax, restTimes * last.tookMs);
 }
 
 function addUnseen({ unseen }: Watched, by: string | null, amount: Amount): void {

@@ -8,6 +8,7 @@ import { hasCode } from "../../../shared/base/errors.ts";
 import { sha256Text, toHex } from "../../../shared/base/hash.ts";
 import { dayMs } from "../../../shared/buckets/lifecycle.ts";
 import { ownFolders } from "../../../shared/names/own_names.ts";
+import { keyAuthor } from "../../../shared/undo/authors.ts";
 import { presentName } from "../folders/rename_records.ts";
 import type { OwnRecords } from "../own/own_records.ts";
 
@@ -34,26 +35,42 @@ const [keepMs, recordsMax] = [366 * dayMs, 500];
 /** With this limit a record always fits. A full list stands for everybody. */
 const authorsMax = 500;
 
-/** @returns a function that a job must await before it takes back a change of an author */
+/** Writes the record of one restore. */
+export interface RestoreRecorder {
+  /** A job must await this before it takes back a change of an author. */
+  record(author: string | undefined): Promise<void>;
+  /** The authors that the record lacks, because the pool had no space for it. */
+  readonly missing: Set<string>;
+  /** Tries to record those authors again. */
+  recordMissing(): Promise<void>;
+}
+
+/** The recorder of a job. */
 export function restoreRecorder(
   { own, now }: { readonly own: OwnRecords; readonly now: () => number },
   restore: Pick<RestoreRecord, "folder" | "at" | "startedAt">,
-): (author: string | undefined) => Promise<void> {
+): RestoreRecorder {
   // The id sorts by time, and is the same when another node takes the job over.
   const id = `${restore.startedAt}-${toHex(sha256Text(restore.folder)).slice(0, 16)}`;
   const writes = new Map<string, { readonly at: number; readonly done: Promise<void> }>();
+  const missing = new Set<string>();
   const write = async (author: string) => {
-    if (writes.size === 0) await removeOldRecords(own, now());
+    const isFirst = writes.size === 0;
     const edit = (known: RestoreRecord | undefined) => {
       const authors = [...new Set([...known?.authors ?? [], author])].slice(0, authorsMax);
       return { ...restore, lastAt: now(), authors };
     };
-    await own.change(restoreRecords, { id, edit }).catch((error) => {
+    try {
+      if (isFirst) await removeOldRecords(own, now());
+      await own.change(restoreRecords, { id, edit });
+      missing.delete(author);
+    } catch (error) {
       // A full pool must still restore.
       if (!hasCode(error, "full", "metadata_full")) throw error;
-    });
+      missing.add(author);
+    }
   };
-  return async (author = "") => {
+  const record = async (author = "") => {
     const last = writes.get(author);
     if (last !== undefined && now() - last.at < refreshMs) return await last.done;
     const done = write(author);
@@ -61,26 +78,37 @@ export function restoreRecorder(
     done.catch(() => writes.delete(author));
     await done;
   };
+  const recordMissing = async () => {
+    for (const author of [...missing]) await write(author);
+  };
+  return { record, missing, recordMissing };
 }
 
-/** The restores since a time that concern a folder. `authors` are the names of the caller. */
+/**
+ * The restores since a time that concern a folder. `author` is the caller, and `former` the author
+ * with which their computer synced before. Without it, an access key may have replaced any other.
+ */
 export async function listRestores(
   { own, now }: { readonly own: OwnRecords; readonly now: () => number },
-  { folder, authors, since = now() - firstLookMs }: {
+  { folder, author, former, since = now() - firstLookMs }: {
     readonly folder: string;
-    readonly authors: readonly string[];
+    readonly author: string;
+    readonly former: string | undefined;
     readonly since?: number | undefined;
   },
 ): Promise<Omit<RestoreList, "author">> {
   const items: RestoreList["items"][number][] = [];
   const overlaps = (other: string) => other.startsWith(folder) || folder.startsWith(other);
+  const isCaller = (one: string) =>
+    one === author || one === former ||
+    former === undefined && [one, author].every((name) => name.startsWith(keyAuthor("")));
   let latest = 0;
   for await (const { id, value } of own.all(restoreRecords)) {
     const { at, startedAt, lastAt } = value;
     latest = Math.max(latest, lastAt + 1);
     if (lastAt < since) continue;
     const isYours = value.authors.length === authorsMax ||
-      authors.some((author) => value.authors.includes(author));
+      value.authors.some(isCaller);
     const place = isYours && !overlaps(value.folder)
       ? await presentName(own, { folder: value.folder, at: startedAt })
       : value.folder;

@@ -171,8 +171,7 @@ export function createUndo(options: UndoOptions): UndoFor {
     async restores(given, { since, author: former }) {
       const [folder, author] = [storedFolder(options, given), authorOf(caller) ?? ""];
       listable(caller, folder);
-      const authors = [author, former ?? author];
-      return { ...await listRestores(options, { folder, since, authors }), author };
+      return { ...await listRestores(options, { folder, since, author, former }), author };
     },
 
     async job(id) {

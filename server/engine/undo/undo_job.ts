@@ -34,7 +34,7 @@ import { assertMay } from "../people/guarded_pool.ts";
 import type { Holds } from "./holds.ts";
 import { PastFolder, type PastPorts } from "./past_folder.ts";
 import { bytesOf, planUndo } from "./undo_plan.ts";
-import { restoreRecorder } from "./restore_records.ts";
+import { type RestoreRecorder, restoreRecorder } from "./restore_records.ts";
 
 export interface UndoPorts extends PastPorts {
   readonly holds: Holds;
@@ -75,6 +75,8 @@ const progressShape = v.object({
   newer: v.number(),
   /** The name that records have for the order's `author`. */
   authorName: v.optional(v.string()),
+  /** As RestoreRecorder.missing. */
+  unrecorded: v.optional(v.array(v.string())),
   failed: v.number(),
   firstFailure: v.optional(v.string()),
 });
@@ -86,7 +88,7 @@ interface Work {
   readonly past: PastFolder;
   readonly run: BulkRun;
   readonly signal: AbortSignal;
-  readonly recordAuthor: ReturnType<typeof restoreRecorder>;
+  readonly recorder: RestoreRecorder;
 }
 
 const walks: readonly (readonly UndoStep["kind"][])[] = [
@@ -104,7 +106,7 @@ export async function runUndo(ports: UndoPorts, run: BulkRun): Promise<void> {
   const order = v.parse(orderShape, JSON.parse(String(run.params["order"])));
   const { folder, at, begunAt } = order;
   const { signal } = run;
-  const recordAuthor = restoreRecorder(ports, { folder, at, startedAt: begunAt });
+  const recorder = restoreRecorder(ports, { folder, at, startedAt: begunAt });
   await run.retry(async () => {
     await ports.assertReadable();
     if (await ports.freshCatalog()) return;
@@ -112,7 +114,7 @@ export async function runUndo(ports: UndoPorts, run: BulkRun): Promise<void> {
     throw new SkyringError("no_quorum", text, { retriable: true });
   });
   const progress = run.mark === ""
-    ? await begin(ports, { order, signal, recordAuthor })
+    ? await begin(ports, { order, signal, recorder })
     : v.parse(progressShape, JSON.parse(run.mark));
   const report = () => {
     const { done, total } = progress;
@@ -124,16 +126,11 @@ export async function runUndo(ports: UndoPorts, run: BulkRun): Promise<void> {
       bytes,
     });
   };
-  await run.save(JSON.stringify(progress));
+  for (const author of progress.unrecorded ?? []) recorder.missing.add(author);
+  const save = () => run.save(JSON.stringify({ ...progress, unrecorded: [...recorder.missing] }));
+  await save();
   await renameFolders(ports, { order, run });
-  const work = {
-    ports,
-    order,
-    run,
-    signal,
-    recordAuthor,
-    past: await PastFolder.open(ports, order),
-  };
+  const work = { ports, order, run, signal, recorder, past: await PastFolder.open(ports, order) };
   const passes = walks.map((kinds): Pass => ({
     async page(after) {
       for await (const page of work.past.names(folder, { after, isChanged: true, signal })) {
@@ -152,10 +149,20 @@ export async function runUndo(ports: UndoPorts, run: BulkRun): Promise<void> {
     assertActive: async () => assertMay(await run.activeCaller(), "write", folder),
     save({ pass, after }) {
       [progress.walk, progress.after] = [pass, after];
-      return run.save(JSON.stringify(progress));
+      return save();
     },
   });
+  await finish(work, progress);
+  progress.done = progress.total;
+  report();
+  run.report({ note: lastNote(progress, order) });
+}
+
+/** Records the result. @throws {SkyringError} conflict for failed files or a missing record */
+async function finish(work: Work, progress: Progress): Promise<void> {
+  const { order, order: { folder }, run, recorder } = work;
   const { total, failed, firstFailure } = progress;
+  await run.retry(recorder.recordMissing);
   if (failed > 0) {
     const text =
       `Cannot restore ${whole(failed)} of ${counted(total.files, "file")} in ${folder}. First ` +
@@ -163,22 +170,34 @@ export async function runUndo(ports: UndoPorts, run: BulkRun): Promise<void> {
     throw new SkyringError("conflict", text);
   }
   if (progress.unknown.met === 0) {
-    const by = progress.authorName ?? order.author;
-    await work.run.retry(() => ports.holds.noteUndo(folder, { at, begunAt, by }));
+    await run.retry(() => noteUndo(work, progress.authorName ?? order.author));
   }
-  progress.done = total;
-  report();
-  run.report({ note: lastNote(progress, order) });
+  if (recorder.missing.size === 0) return;
+  const text = `Cannot record the restore of ${folder}: the pool has no space. The job ` +
+    `${lastNote(progress, order)}, but sync will not hold back damaged local files. On the ` +
+    "affected computers, sync into a new, empty folder";
+  throw new SkyringError("conflict", text);
+}
+
+/** Marks the mass changes of `by` as undone, unless another of their keys has left damage. */
+async function noteUndo({ ports, order, signal }: Work, by: string | undefined): Promise<void> {
+  const { folder, at, begunAt, author } = order;
+  let keyId: string | undefined;
+  if (by !== author) {
+    const { plan } = await planUndo(ports, { ...order, author: by, signal });
+    if (plan.replaced.files + plan.deleted.files + plan.renamed.files > 0) keyId = author;
+  }
+  await ports.holds.noteUndo(folder, { at, begunAt, by, keyId });
 }
 
 /** Counts the files. No step will note who renamed a folder, so that is done now. */
 async function begin(
   ports: UndoPorts,
-  { order, signal, recordAuthor }: Pick<Work, "order" | "signal" | "recordAuthor">,
+  { order, signal, recorder }: Pick<Work, "order" | "signal" | "recorder">,
 ): Promise<Progress> {
   const { plan } = await planUndo(ports, { ...order, signal });
   for (const { by, undone } of order.renames?.length ? plan.authors ?? [] : []) {
-    if (undone.files > 0) await recordAuthor(by === tokenAuthor ? undefined : by);
+    if (undone.files > 0) await recorder.record(by === tokenAuthor ? undefined : by);
   }
   return firstProgress(plan, order);
 }
@@ -251,7 +270,7 @@ async function undoName(
       const step = await past.stepOf(named);
       if (step.kind === "unknown" && progress.walk === 1) progress.unknown.met++;
       if (!kinds.includes(step.kind)) return;
-      await work.recordAuthor(timelineOf(named.entry)[0]?.by);
+      await work.recorder.record(past.changesOf(named)[0]?.by);
       await take(work, named, step);
       if (step.kind === "new name") return;
       progress.done.files++;

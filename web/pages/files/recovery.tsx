@@ -3,6 +3,7 @@
 
 import { jobEnded, type JobSnapshot } from "../../../shared/admin/job.ts";
 import type { UndoPlan } from "../../../shared/api/undo_answers.ts";
+import { listed } from "../../../shared/base/words.ts";
 import { type Hold, holdWords, isAlarm, verdictWords } from "../../../shared/undo/hold.ts";
 import { Head, Page, pageOfName, type PageProps } from "../base/frame.tsx";
 import { Section } from "../base/picture.tsx";
@@ -20,9 +21,9 @@ import { AuthorGroups, JobProgress, PlanGroups, RestoreForm } from "./undo.tsx";
 
 /** What the visitor can do about the author of a change. */
 export interface Cause {
-  /** The key that made it, if the visitor may revoke it. */
-  readonly key?: { readonly id: string; readonly label?: string | undefined } | undefined;
-  /** True if a key made it, and that key no longer works. */
+  /** The keys that made it and still work, if the visitor may revoke them. */
+  readonly keys: readonly { readonly id: string; readonly label?: string | undefined }[];
+  /** True if keys made it, and none of them works any more. */
   readonly isRevoked: boolean;
   /** A page on which the visitor can stop that author in other ways. */
   readonly more?: { readonly href: string; readonly text: string } | undefined;
@@ -74,7 +75,7 @@ export function RecoveryPage({ view, frame }: PageProps<RecoveryView>) {
             <Release view={view} step="" />
             <Preview view={view} step="" />
             <Restore view={view} step="" />
-            {view.cause.key && <StopCause view={view} step="" />}
+            {view.cause.keys.length > 0 && <StopCause view={view} step="" />}
           </>
         )}
       {others.length > 0 && (
@@ -91,7 +92,8 @@ export function RecoveryPage({ view, frame }: PageProps<RecoveryView>) {
   );
 }
 
-function StopCause({ view: { cause: { key, isRevoked, more }, hold }, step }: StepProps) {
+function StopCause({ view: { cause: { keys, isRevoked, more }, hold }, step }: StepProps) {
+  const used = keys.map(({ id, label }) => `the key ${label ? `"${label}" (${id})` : id}`);
   return (
     <Section id="cause" title={`${step}Stop the cause`}>
       {isRevoked
@@ -103,14 +105,18 @@ function StopCause({ view: { cause: { key, isRevoked, more }, hold }, step }: St
         )
         : (
           <p>
-            A program that is still running will change the files again. {key === undefined
+            A program that is still running will change the files again. {keys.length === 0
               ? "Disconnect its computer, and have its key, login or token revoked."
-              : `It used the key ${key.label ? `"${key.label}" (${key.id})` : key.id}.`}
+              : `It used ${listed(used, "and")}.`}
           </p>
         )}
       <form class="acts" method="post" action="/ui/undo/revoke">
         <ChangeFields hold={hold} />
-        {key && <button type="submit" class="btn btn-risk">Revoke this key</button>}
+        {keys.map(({ id, label }) => (
+          <button type="submit" name="key" value={id} class="btn btn-risk">
+            {keys.length === 1 ? "Revoke this key" : `Revoke ${label || id}`}
+          </button>
+        ))}
         {more && <a class="btn" href={more.href}>{more.text}</a>}
       </form>
     </Section>

@@ -5,7 +5,7 @@ import { jobEnded } from "../../../../shared/admin/job.ts";
 import { SkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
 import { may, owns } from "../../../../shared/people/rights.ts";
 import { tokenAuthor } from "../../../../shared/undo/authors.ts";
-import { type Hold } from "../../../../shared/undo/hold.ts";
+import { type Hold, keyIdsOf } from "../../../../shared/undo/hold.ts";
 import { filesHref } from "../../../../web/pages/files/file_list.tsx";
 import { type Cause, RecoveryPage } from "../../../../web/pages/files/recovery.tsx";
 import { sharingHref } from "../../../../web/pages/files/share_mark.tsx";
@@ -42,11 +42,13 @@ export function routeRecoveryForms(app: App, { services }: Ui): void {
       const text = "Cannot find that change: it may have been accepted, or turned into an alarm";
       throw new SkyringError("not_found", text);
     }
-    const { key, isRevoked } = await causeOf(services, hold);
-    if (key === undefined && !isRevoked) throw forAdmins("revoke someone else's key");
-    if (key && key.id === hold.keyId) {
-      await revokeUserKey(services, { ...key, name: hold.by ?? "" });
-    } else if (key) await revokeKey(keyPortsOf(services), key.id);
+    const { keys, isRevoked } = await causeOf(services, hold);
+    if (keys.length === 0 && !isRevoked) throw forAdmins("revoke someone else's key");
+    for (const key of keys.filter(({ id }) => id === (fields.get("key") ?? id))) {
+      if (keyIdsOf(hold).includes(key.id)) {
+        await revokeUserKey(services, { ...key, name: hold.by ?? "" });
+      } else await revokeKey(keyPortsOf(services), key.id);
+    }
     return seeOther(recoveryHref(hold));
   });
 }
@@ -90,13 +92,17 @@ export async function recoveryPage(ui: Ui, request: Request, hold: Hold): Promis
 async function causeOf(services: Services, hold: Hold): Promise<Cause> {
   const { caller, accounts, rootKey } = services;
   const { by, folder } = hold;
-  const author = await findAuthor({ ...keyPortsOf(services), accounts }, hold);
+  const [ports, keyIds] = [{ ...keyPortsOf(services), accounts }, keyIdsOf(hold)];
+  const authors = await Promise.all(
+    (keyIds.length > 0 ? keyIds : [undefined]).map((keyId) => findAuthor(ports, { by, keyId })),
+  );
+  const [author] = authors;
+  const liveKeys = authors.flatMap((one) => one?.key ?? []).map(({ id, label }) => ({ id, label }));
   const isAccessKey = by?.startsWith("key ") === true;
   // The root key is a setting of the nodes, so no list has it.
   const isRootKey = isAccessKey && rootKey?.id.startsWith(by.slice("key ".length)) === true;
-  const isRevoked = (isAccessKey || hold.keyId !== undefined) && !isRootKey && !author?.key;
+  const isRevoked = (isAccessKey || keyIds.length > 0) && !isRootKey && liveKeys.length === 0;
   const [isAdmin, isOwn] = [caller.role === "admin", by === caller.name];
-  const key = isAdmin || isOwn ? author?.key : undefined;
   const more = author?.caller.name === undefined
     ? undefined
     : isOwn
@@ -106,5 +112,5 @@ async function causeOf(services: Services, hold: Hold): Promise<Cause> {
     : owns(caller, folder)
     ? { href: sharingHref(folder), text: `Remove the access of ${by}…` }
     : undefined;
-  return { key: key && { id: key.id, label: key.label }, isRevoked, more };
+  return { keys: isAdmin || isOwn ? liveKeys : [], isRevoked, more };
 }

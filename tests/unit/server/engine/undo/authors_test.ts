@@ -1,4 +1,6 @@
 import assert from "node:assert/strict";
+import { SkyringError } from "../../../../../shared/base/errors.ts";
+import { type Caller, tokenHolder } from "../../../../../shared/people/rights.ts";
 import { transferFile } from "../../../../../server/engine/bulk/file_transfer.ts";
 import { times, undoPool } from "./undo_pool.ts";
 
@@ -80,4 +82,60 @@ Deno.test("a restore by one author passes the versions that were thinned out", a
   await times(70, (turn) => put("d/a", `junk ${turn}`, { by: "key AKIA1" }));
   await restore("d/", at, false, "AKIA1");
   assert.equal((await files("d/"))["d/a"]?.text, "first");
+});
+
+Deno.test("a restore by one author passes restores that brought their damage back", async () => {
+  const { restore, pass, at, texts } = await attacked();
+  const expected = await attacked();
+  await expected.restore("d/", expected.at, true, laptop);
+  const damaged = pass();
+  pass();
+  await restore("d/", at, true);
+  await restore("d/", damaged, true);
+  await restore("d/", at, true, laptop);
+  // Ben's rename was replayed by the restores, so the file's earlier name is out of reach.
+  const { "moved 2": _, ...rest } = await expected.texts();
+  const { "moved 2": _moved, ...found } = await texts();
+  assert.deepEqual(found, rest);
+});
+
+Deno.test("the damage of two authors to one file is undone one after the other", async () => {
+  const { put, pass, restore, files, undo, signal } = undoPool();
+  await put("d/a", "first");
+  const at = pass();
+  for (const author of [anna, ben]) await put("d/a", `junk of ${author.by}`, author);
+  await restore("d/", at, false, "ben");
+  assert.equal((await undo.plan({ folder: "d/", at, by: "anna" }, signal)).changedLater, undefined);
+  await restore("d/", at, false, "anna");
+  assert.equal((await files("d/"))["d/a"]?.text, "first");
+});
+
+Deno.test("a restore tries again to write its record when it ends", async () => {
+  const { put, pass, restore, own, undo } = undoPool();
+  await put("d/a", "first");
+  const at = pass();
+  await put("d/a", "junk");
+  const change = own.change.bind(own);
+  own.change = () => {
+    own.change = change;
+    return Promise.reject(new SkyringError("metadata_full", "Cannot store file"));
+  };
+  assert.equal((await restore("d/", at)).state, "done");
+  const { items } = await undo.restores("d", { since: undefined, author: undefined });
+  assert.deepEqual(items.map(({ isYours }) => isYours), [true]);
+});
+
+Deno.test("an access key without a sync state takes any key's restores as its own", async () => {
+  const { put, pass, restore, undoFor } = undoPool();
+  await put("d/a", "first");
+  const at = pass();
+  await put("d/a", "junk", { by: "key OLD" });
+  await restore("d/", at);
+  const isYours = async (caller: Caller, author?: string) =>
+    (await undoFor(caller).restores("d", { since: undefined, author })).items[0]?.isYours;
+  const key = { ...tokenHolder, keyId: "NEW" };
+  assert.equal(await isYours(key), true);
+  assert.equal(await isYours(key, "key OLD"), true);
+  assert.equal(await isYours(key, "key NEW"), false);
+  assert.equal(await isYours({ ...key, name: "ben" }), false);
 });

@@ -2,7 +2,9 @@
 
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
+import { SkyringError } from "../../../../../shared/base/errors.ts";
 import { type Caller, tokenHolder } from "../../../../../shared/people/rights.ts";
+import { holdId, type HoldRecord, holdRecords } from "../../../../../shared/undo/hold.ts";
 import { Holds, type HoldsPorts } from "../../../../../server/engine/undo/holds.ts";
 import { readFileStart } from "../../../../../server/engine/undo/change_grading.ts";
 import { dayMs, times, undoPool } from "./undo_pool.ts";
@@ -170,4 +172,98 @@ Deno.test("a page that showed a harmless change cannot accept the attack that it
   const [{ id } = assert.fail()] = await held();
   await times(150, (at) => encrypt(`anna/docs/${at}.txt.locked`));
   await assert.rejects(undo.accept("anna", { id, always: false }), /turned into an alarm/);
+});
+
+Deno.test("an attack that begins with files of an unknown format includes them", async () => {
+  for (const isInPlace of [false, true]) {
+    const { put, pool, encrypt, pass, told, held, restore, files } = await office();
+    await times(60, (at) => put(`anna/cad/${at}.rvt`, `\x02\x02 drawing ${at}`));
+    await put("anna/notes", "notes");
+    const whole = await files("anna/cad/");
+    pass(dayMs);
+    const hit = async (name: string) => {
+      await encrypt(isInPlace ? name : `${name}.locked`);
+      if (!isInPlace) await pool.remove(name, { by: "anna", keyId: "SKY1" });
+    };
+    await times(60, async (at) => {
+      if (at === 52) await put("anna/notes", "saved", { by: "anna", keyId: "SKY2" });
+      await hit(`anna/cad/${at}.rvt`);
+      pass(10_000);
+    });
+    await times(147, (at) => hit(`anna/docs/${at}.txt`));
+    assert.deepEqual(await told(), ["encrypted anna 208"]);
+    await restore("anna/", ((await held())[0]?.since ?? 0) - 1, true, "anna");
+    assert.deepEqual(await files("anna/cad/"), whole);
+  }
+});
+
+Deno.test("a second mass change after a pause, or with another key, is separate", async () => {
+  for (const [pause, keyId] of [[2_700_000, undefined], [0, "SKY1"]] as const) {
+    const { photos, pool, pass, held, told } = await office();
+    await photos("again");
+    const [first] = await held();
+    const before = pass(pause);
+    await times(150, async (at) => {
+      await pool.remove(`anna/docs/${at}.txt`, { by: "anna", keyId });
+      if (at === 50) assert.deepEqual(await told(), ["ordinary anna 171"]);
+    });
+    assert.deepEqual(await told(), ["ordinary anna 120", "ordinary anna 150"]);
+    const [kept, second = assert.fail()] = await held();
+    assert.deepEqual([kept?.id, second.keyId], [first?.id, keyId]);
+    assert.ok(second.since > before);
+  }
+});
+
+Deno.test("100 encrypted files raise an alarm after many ordinary edits", async () => {
+  const { put, encrypt, told } = await office({ others: 1_100 });
+  await times(160, (at) => put(`anna/other/${at}`, "edited", { by: "anna" }));
+  assert.deepEqual(await told(), []);
+  await times(100, (at) => encrypt(`anna/docs/${at}.txt`));
+  assert.deepEqual(await told(), ["encrypted anna 100"]);
+});
+
+Deno.test("a change counts as undone only when the damage of all its keys is undone", async () => {
+  const { put, encrypt, held, restore } = await office();
+  await times(150, (at) => encrypt(`anna/docs/${at}.txt`));
+  await times(10, (at) => put(`anna/photos/${at}.gif`, "\0", { by: "anna", keyId: "SKY2" }));
+  await put("anna/photos/50.gif", "\0", { by: "anna", keyId: "SKY3" });
+  const [{ since, keyId, otherKeyIds } = assert.fail()] = await held();
+  assert.deepEqual([keyId, otherKeyIds], ["SKY1", ["SKY2"]]);
+  for (const key of ["SKY3", "SKY1", "SKY2"]) {
+    await restore("anna/", since - 1, true, key);
+    assert.equal((await held())[0]?.undoneAt !== null, key === "SKY2");
+  }
+});
+
+Deno.test("an attack is separate from a change whose grade 0.5.0 has dropped", async () => {
+  const { photos, encrypt, held, told, own } = await office();
+  await photos("again");
+  const [first] = await held();
+  const edit = (record: HoldRecord) => (
+    { ...record, changes: record.changes.map(({ grade: _, ...change }) => change) }
+  );
+  await own.changeIfThere(holdRecords, { id: holdId("anna/"), edit });
+  await times(150, (at) => encrypt(`anna/docs/${at}.txt`));
+  assert.deepEqual(await told(), ["encrypted anna 150", "ordinary anna 120"]);
+  assert.equal((await held())[1]?.id, first?.id);
+});
+
+Deno.test("files that could not be read are graded again without a further change", async () => {
+  const { encrypt, ports, own, signal, pass } = await office({ others: 600 });
+  await times(100, (at) => encrypt(`anna/docs/${at}.txt`));
+  let isReadable = false;
+  const holds = new Holds({
+    ...ports,
+    own: () => own,
+    capacity: () => Infinity,
+    callerOf: () => Promise.resolve(undefined),
+    readStart: (file) =>
+      isReadable ? readFileStart(ports, file) : Promise.reject(new SkyringError("timeout", "late")),
+  });
+  await holds.look(signal);
+  assert.equal(holds.isAny(), false);
+  isReadable = true;
+  pass(60_000);
+  await holds.look(signal);
+  assert.equal(holds.all()[0]?.grade, "encrypted");
 });

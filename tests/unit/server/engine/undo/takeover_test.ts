@@ -70,13 +70,15 @@ Deno.test("an undo that is cancelled while its node is down never resumes", asyn
   assert.deepEqual(await texts(), ["junk", "junk", "junk", "junk"]);
 });
 
-Deno.test("an undo runs although the pool has no space for its record", async () => {
+Deno.test("an undo runs although the pool has no space for its record, and reports that", async () => {
   const { own, put, pass, files, restore } = undoPool();
   await put("d/a", "good");
   const at = pass();
   await put("d/a", "junk");
   own.change = () => Promise.reject(new SkyringError("full", "Cannot store: the pool is full"));
-  assert.equal((await restore("d/", at)).state, "done");
+  const { state, error } = await restore("d/", at);
+  assert.equal(state, "failed");
+  assert.match(error?.detail ?? "", /restored 1 file, but sync will not hold back/);
   assert.equal((await files("d/"))["d/a"]?.text, "good");
 });
 
