@@ -194,6 +194,39 @@ Deno.test("a download is right when the old copy changes, shrinks or cannot be r
     await assert.rejects(files.get("none", { old }), { code: "not_found" });
   }));
 
+Deno.test("a download does not trust the length in a proxy's answer to HEAD", async () => {
+  let headers: Record<string, string> = {};
+  await withVerbs(async ({ url }) => {
+    const { files } = new SkyringClient(url, { token });
+    const etag = `"${(await files.put("file", base)).cid}"`;
+    const download = async () =>
+      await (await files.get("file", { old: new Blob([edited(base, 5)]) })).bytes();
+    for (headers of [{ etag }, { etag, "content-length": "0" }] as typeof headers[]) {
+      assertSameBytes(await download(), base);
+    }
+    headers = { etag, "content-length": String(MiB) };
+    await assert.rejects(download(), { code: "bad_block" });
+  }, ({ method }) => method === "HEAD" ? new Response(null, { headers }) : undefined);
+});
+
+Deno.test("a member's download continues at a node that has not seen its replaced version", () =>
+  withTeam(async ({ add, keyOf, endpoint }) => {
+    // A node remembers CIDs for each key, so a second key stands for another node.
+    const [anna, elsewhere] = [await add("anna"), await keyOf("anna")];
+    const tokens = { [endpoint]: anna.key.secret };
+    const { files } = new SkyringClient(endpoint, { tokens });
+    const { cid } = await files.put("anna/file", base);
+    const { body } = await files.get("anna/file", { old: new Blob([edited(base, 3 * MiB)]) });
+    const pieces: Uint8Array[] = [];
+    for await (const piece of body) {
+      if (pieces.push(piece) > 1) continue;
+      await anna("PUT /api/files/anna/file", { body: "replaced" });
+      assert.equal((await elsewhere(`HEAD /ipfs/${cid}`)).status, 404);
+      tokens[endpoint] = elsewhere.key.secret;
+    }
+    assertSameBytes(joined(pieces), base);
+  }));
+
 Deno.test("nobody gets content by naming its CID as the base", () =>
   withTeam(async ({ add, keyOf, admin, stranger, endpoint }) => {
     const [anna, ben] = [await add("anna"), await add("ben")];

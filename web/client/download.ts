@@ -1,7 +1,7 @@
 // The bytes of a file on their way to the reader. When the connection breaks, another node sends
 // the rest, by CID: so it is always the rest of the same version, even if the file has changed.
 
-import { SkyringError } from "../../shared/base/errors.ts";
+import { hasCode, SkyringError } from "../../shared/base/errors.ts";
 import type { Cid } from "../../shared/base/ids.ts";
 import { unreachable } from "./answer_error.ts";
 import type { CallOptions, Connection } from "./connection.ts";
@@ -25,6 +25,11 @@ export interface Download extends CallOptions {
   readonly cid: string;
   readonly part: Part;
   readonly onProgress?: Progress | undefined;
+  /**
+   * Requests the same version by the file's name. A node serves a replaced version to a member by
+   * CID only while it remembers having given them that CID.
+   */
+  readonly versionPath?: string;
   /** Nodes that sent bytes. They are added here, and those that are here are asked last. */
   readonly sources?: Set<string>;
   /** Waits for nodes that do not answer. Default: if a first answer has come. */
@@ -52,8 +57,9 @@ export function streamOf(pieces: AsyncGenerator<Uint8Array>): ReadableStream<Uin
 export async function* downloadedBytes(
   connection: Connection,
   first: Response | undefined,
-  { cid, part, onProgress, sources = new Set(), insists = first !== undefined, ...call }: Download,
+  { cid, part, onProgress, versionPath, ...options }: Download,
 ): AsyncGenerator<Uint8Array> {
+  const { sources = new Set<string>(), insists = first !== undefined, ...call } = options;
   const total = part.end - part.start;
   const avoided = [...sources];
   let base = "";
@@ -61,13 +67,12 @@ export async function* downloadedBytes(
   let done = 0;
   const rest = () => {
     const range = `bytes=${part.start + done}-${part.end - 1}`;
-    const options = {
-      ...call,
-      headers: { range },
-      insists,
-      except: [base, ...avoided],
-    };
-    return connection.ask("GET", `/ipfs/${cid}`, options);
+    const ask = { ...call, headers: { range }, insists, except: [base, ...avoided] };
+    return connection.ask("GET", `/ipfs/${cid}`, ask).catch((error) => {
+      if (versionPath === undefined || !hasCode(error, "not_found")) throw error;
+      const headers = { range, "if-range": `"${cid}"` };
+      return connection.ask("GET", versionPath, { ...ask, headers });
+    });
   };
   for (let breaks = 0; done < total; breaks++) {
     response ??= await rest();

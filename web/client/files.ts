@@ -207,8 +207,14 @@ export class Files {
       : at === undefined
       ? ""
       : `?at=${at}`;
-    const path = await this.#path(name) + query;
-    const answer = await this.#connection.ask(old ? "HEAD" : "GET", path, { ...call, headers });
+    const path = await this.#path(name);
+    const method = old ? "HEAD" : "GET";
+    const answer = await this.#connection.ask(method, path + query, { ...call, headers });
+    // A proxy may drop the length of a HEAD response, or set it to 0. Any other length is verified
+    // with the first block.
+    if (old && !Number(answer.headers.get("content-length"))) {
+      return await this.get(name, { ...options, old: undefined, verify: true });
+    }
     if (query.startsWith("?at=") && !answer.headers.has(atHeader)) {
       await answer.body?.cancel();
       throw noPast();
@@ -216,7 +222,8 @@ export class Files {
     const found = /"(.*)"/.exec(answer.headers.get("etag") ?? "")?.[1] ?? "";
     const offered = partOf(answer);
     const part = old && (cid ?? found) === found ? partIn(offered.size, { start, end }) : offered;
-    const download = { ...call, cid: found, part, onProgress };
+    const versionPath = path + (query || `?version=${found}`);
+    const download = { ...call, cid: found, part, onProgress, versionPath };
     const bytes = old
       ? changedDownload(this.#connection, { ...download, old })
       : (verify ? checkedDownload : downloadedBytes)(this.#connection, answer, download);
