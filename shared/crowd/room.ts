@@ -57,7 +57,10 @@ interface Visitor {
   /** A child has lost it, and it has not reported since. */
   isDoubted: boolean;
   demotedUntil: number;
+  /** When a child last compared it with the node. */
   probedAt: number;
+  /** When it last compared its own parent with the node. */
+  measuredAt: number;
   probe: number | undefined;
 }
 
@@ -157,6 +160,7 @@ export class Room {
       isDoubted: false,
       demotedUntil: -Infinity,
       probedAt: -Infinity,
+      measuredAt: -Infinity,
       probe: undefined,
     };
     this.#visitors.set(report.visitor, visitor);
@@ -274,15 +278,18 @@ export class Room {
   #assignProbe(now: number): void {
     if (now - this.#probedAt < probePauseMs.room) return;
     const loading = [...this.#visitors.values()].filter((one) => !this.#isComplete(one));
-    for (const visitor of loading) {
+    // Visitors take turns, because one with a weak connection of its own measures nothing useful.
+    for (const visitor of loading.sort((one, other) => one.measuredAt - other.measuredAt || 0)) {
       const { parent, since = now } = visitor.pair ?? {};
       if (parent === undefined || now - since < probePauseMs.pair) continue;
       if (now - parent.probedAt < probePauseMs.parent) continue;
-      const isAhead = parent.report.have > visitor.report.have + lagLeavesMax;
+      // A child keeps level with a parent that receives slowly. Then only the grandparent is ahead.
+      const isAhead = chainOf(parent).slice(0, 2)
+        .some(({ report }) => report.have > visitor.report.have + lagLeavesMax);
       if (parent.readsNodeSince === undefined && !isAhead) continue;
       // With plain downloads, all of these visitors would share the measured rate.
       visitor.probe = Math.max(slowFactorMin, loading.length);
-      this.#probedAt = parent.probedAt = now;
+      this.#probedAt = parent.probedAt = visitor.measuredAt = now;
       return;
     }
   }

@@ -209,6 +209,27 @@ Deno.test("one child probes the root, and a slow root loses its place", () => {
   assert.equal([root, ...pages].filter(({ readsNode }) => readsNode).length, 1);
 });
 
+Deno.test("each child of a slow visitor in the middle of the tree gets to probe it", () => {
+  const crowd = new Crowd();
+  crowd.join(leaves);
+  const pages = Array.from({ length: childrenMax + 2 }, () => crowd.join());
+  const settle = () => [...crowd.pages.values()].forEach((page) => crowd.exchange(page));
+  for (let round = 0; round < 4; round++) settle();
+  const children = pages.slice(childrenMax);
+  const slow = crowd.parentOf(children[0] ?? assert.fail()) ?? assert.fail();
+  assert.ok(pages.includes(slow) && children.every((one) => crowd.parentOf(one) === slow));
+  for (const page of pages.slice(0, childrenMax)) if (page !== slow) page.have = leaves;
+  for (let step = 0; step < 20; step++) {
+    crowd.now += 5_000;
+    for (const page of [slow, ...children]) page.have += 1;
+    settle();
+  }
+  assert.ok(children.every(({ probe }) => probe !== undefined));
+  Object.assign(children[0]?.parent ?? assert.fail(), { failure: "slow" });
+  for (let round = 0; round < 4; round++) settle();
+  assert.deepEqual(children.map((one) => crowd.parentOf(one)?.have), [leaves, leaves]);
+});
+
 Deno.test("a visitor can write only to its parent and its children", () => {
   const crowd = new Crowd();
   const [root, child, other] = [crowd.join(), crowd.join(), crowd.join()];
