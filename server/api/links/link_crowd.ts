@@ -9,7 +9,7 @@ import { piecesOf } from "../../engine/blocks/dag_blocks.ts";
 import type { FileInfo } from "../../engine/files/pool.ts";
 import { readTabBundle } from "../app/tab_bundle.ts";
 import { readJson } from "../http/requests.ts";
-import { jsonResponse } from "../http/responses.ts";
+import { bytesResponse, jsonResponse } from "../http/responses.ts";
 import type { LinkVisit } from "./link_visit.ts";
 
 type SharedFile = Pick<FileInfo, "cid" | "size">;
@@ -34,7 +34,11 @@ export async function answerCrowd(visit: LinkVisit, file: SharedFile): Promise<R
   const { request, services, link, client: network } = visit;
   if (!hasCrowd(visit, file)) throw noCrowd("this link does not enable one for it");
   const headers = { "cache-control": "private, no-store" };
-  if (request.method !== "POST") return jsonResponse(await listLeaves(visit, file), { headers });
+  const leaves = () => services.crowds.leafLists.get(file.cid, () => listLeaves(visit, file));
+  if (request.method !== "POST") {
+    const head = { status: 200, headers: { ...headers, "content-type": "application/json" } };
+    return bytesResponse((await leaves()).json, head);
+  }
   const report = await readJson(request, crowdReportShape, reportBytesMax);
   if (report.cid !== file.cid) {
     throw new SkyringError("precondition_failed", "Cannot join the crowd: the file has changed");
@@ -44,7 +48,7 @@ export async function answerCrowd(visit: LinkVisit, file: SharedFile): Promise<R
     network,
     report,
     fileBytes: file.size,
-    countLeaves: async () => (await listLeaves(visit, file)).leaves.length,
+    countLeaves: async () => (await leaves()).count,
     signal: request.signal,
   });
   return jsonResponse(orders, { headers });
@@ -59,13 +63,14 @@ function hasCrowd({ link }: LinkVisit, { size }: SharedFile): boolean {
   return link.record?.crowd === true && size >= crowdFileBytesMin;
 }
 
+/** Several requests share the result, so it ignores the signal of the one that started it. */
 async function listLeaves(
-  { services: { pool }, request: { signal } }: LinkVisit,
+  { services: { pool } }: LinkVisit,
   { cid, size }: SharedFile,
 ): Promise<LeafList> {
   const leaves: LeafList["leaves"][number][] = [];
   let innerBlocks = 0;
-  for await (const block of piecesOf({ root: cid, size }, (inner) => pool.block(inner, signal))) {
+  for await (const block of piecesOf({ root: cid, size }, (inner) => pool.block(inner))) {
     if (block.kind === "leaf") leaves.push({ cid: block.cid, size: block.size });
     else innerBlocks += 1;
     if (Math.max(leaves.length, innerBlocks) > crowdLeavesMax) throw noCrowd("it is too large");

@@ -8,6 +8,7 @@ import { httpConnectionsMax } from "../../../shared/base/limits.ts";
 import { crowdWaitMsMax } from "../../../shared/base/crowd_limits.ts";
 import { Room } from "../../../shared/crowd/room.ts";
 import { type CrowdCounts, reportedCrowdsMax } from "../../../shared/membership/node_report.ts";
+import { LeafLists } from "./leaf_lists.ts";
 
 const roomVisitorsMax = 100;
 /** Each visitor keeps a connection open, and most connections must remain for other clients. */
@@ -50,6 +51,7 @@ export interface CrowdPorts {
 
 /** All crowds of a node. */
 export class Crowds {
+  readonly leafLists: LeafLists = new LeafLists();
   readonly #ports: CrowdPorts;
   readonly #rooms = new Map<string, OpenRoom>();
   /** By link, the least recently used first. */
