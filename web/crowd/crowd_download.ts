@@ -6,7 +6,7 @@
 
 import type { CrowdOrders, CrowdReport } from "../../shared/api/crowd_answers.ts";
 import { toHex } from "../../shared/base/hash.ts";
-import { blockBytesMax, KiB } from "../../shared/base/limits.ts";
+import { blockBytesMax } from "../../shared/base/limits.ts";
 import { failedParentsMax, servedMax } from "../../shared/base/crowd_limits.ts";
 import { waitFor } from "../../shared/peer/wait.ts";
 import { type LeafStore, markEveryMs } from "./leaf_store.ts";
@@ -18,7 +18,6 @@ const patienceMs = 8_000;
 const retryPauseMs = { min: 500, max: 8_000 } as const;
 /** Chromium releases closed connections late, and allows 500 in a page. */
 const connectionsMax = 300;
-const probeBytes = 128 * KiB;
 const probeWindowMsMin = 3_000;
 
 /** What the page shows. */
@@ -246,9 +245,8 @@ export class CrowdDownload {
     const { signal } = this.#leaving;
     const [began, before] = [performance.now(), this.#counts.received];
     try {
-      const end = probeBytes;
-      for await (const _ of this.#ports.api.read({ start: 0, end }, signal)) continue;
-      const slowBytesPerMs = probeBytes / (performance.now() - began) / factor;
+      const { api, store } = this.#ports;
+      const slowBytesPerMs = await api.measureRate(store.size, signal) / factor;
       // A parent sends only whole leaves, so it may have almost one more than it has sent.
       await waitFor(Math.max(probeWindowMsMin, 2 * blockBytesMax / slowBytesPerMs), signal);
       const bytesMax = this.#counts.received - before + blockBytesMax;

@@ -2,6 +2,7 @@
 
 import type { CrowdOrders, CrowdReport, LeafList } from "../../shared/api/crowd_answers.ts";
 import { crowdWaitMsMax } from "../../shared/base/crowd_limits.ts";
+import { KiB, MiB } from "../../shared/base/limits.ts";
 import { waitFor } from "../../shared/peer/wait.ts";
 
 /** A congested connection may pause for long. A request is retried only after this time. */
@@ -9,6 +10,9 @@ const quietMsMax = 30_000;
 /** How long a download is retried while no bytes arrive. */
 const outageMsMax = 120_000;
 const retryPauseMs = 1_000;
+/** A test download that ends sooner has mostly measured latency, so a larger one follows. */
+const probeMsMin = 500;
+const probeBytes = { min: 128 * KiB, max: 8 * MiB, growth: 4, fileShareMax: 1 / 16 } as const;
 
 /** The node has answered, and a retry would get the same answer. */
 export class Refusal extends Error {
@@ -78,6 +82,17 @@ export class LinkApi {
     }
   }
 
+  /** The node's download rate in bytes per ms, for a file of this size. @throws as read() */
+  async measureRate(fileBytes: number, signal: AbortSignal): Promise<number> {
+    const bytesMax = Math.min(probeBytes.max, fileBytes * probeBytes.fileShareMax);
+    for (let end: number = probeBytes.min;; end *= probeBytes.growth) {
+      const began = performance.now();
+      for await (const _ of this.read({ start: 0, end }, signal)) continue;
+      const ms = performance.now() - began;
+      if (ms >= probeMsMin || end * probeBytes.growth > bytesMax) return end / ms;
+    }
+  }
+
   async *#readOnce(
     { start, end }: { readonly start: number; readonly end: number },
     outer: AbortSignal,
@@ -91,8 +106,13 @@ export class LinkApi {
     };
     outer.addEventListener("abort", abort);
     try {
-      const headers = { range: `bytes=${start}-${end - 1}`, "if-match": `"${this.#cid}"` };
+      // A node without a quorum would refuse If-Match, so the version is compared here.
+      const headers = { range: `bytes=${start}-${end - 1}` };
       const response = await watched(this.#ask("raw=1", { headers, signal: request.signal }));
+      if (response.headers.get("etag")?.includes(this.#cid) === false) {
+        if (!response.headers.has("skyring-stale")) throw new Refusal(412);
+        throw new Error("Cannot read the file: the node has an outdated version");
+      }
       // A proxy may ignore the range, and send the file from its start.
       if (response.status !== 206 && start > 0) throw new Refusal(501);
       const reader = response.body?.getReader();
@@ -112,7 +132,12 @@ export class LinkApi {
     const response = await fetch(`${this.#path}?${query}`, { ...init, cache: "no-store" });
     if (response.ok) return response;
     await response.body?.cancel();
-    if (response.status < 500 && response.status !== 408) throw new Refusal(response.status);
-    throw new Error(`Cannot reach the pool: it answered with status ${response.status}`);
+    const { status, headers } = response;
+    const isFromNode = headers.get("content-type")?.includes("problem+json") ?? false;
+    // A proxy may answer 403 or 404 while the node restarts. That does not mean a revoked link.
+    const isOutage = status >= 500 || status === 408 ||
+      (!isFromNode && [403, 404].includes(status));
+    if (!isOutage) throw new Refusal(status);
+    throw new Error(`Cannot reach the pool: it answered with status ${status}`);
   }
 }
