@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
+import { canSeed } from "../../server/api/app/tab_bundle.ts";
 import { SkyringError } from "../../shared/base/errors.ts";
 import { MiB } from "../../shared/base/limits.ts";
 import { cidOfDigest } from "../../shared/blocks/cid.ts";
@@ -102,7 +103,7 @@ Deno.test("a crowd introduces only visitors of the same link, file and network",
 Deno.test("a crowd needs the link's password, and ends with the link", async () => {
   let time = now;
   await withRealFixture(async (fixture) => {
-    const { create, statuses } = await helpersOf(fixture);
+    const { create, page, statuses } = await helpersOf(fixture);
     const [locked, revoked] = [await create({ password: "sesame" }), await create()];
     const authorization = `Basic ${btoa(":sesame")}`;
     assert.deepEqual(await statuses(locked.url), [401, 401]);
@@ -111,6 +112,10 @@ Deno.test("a crowd needs the link's password, and ends with the link", async () 
     assert.deepEqual(await statuses(revoked.url), [403, 403]);
     time = expires;
     assert.deepEqual(await statuses(locked.url, { authorization }), [403, 403]);
+    for (const { url } of [locked, revoked]) {
+      // The script deletes temporary copies. Without a bundle, no page has it.
+      assert.equal(/<script>.*skyring-crowd/s.test(await page(url)), canSeed());
+    }
   }, { now: () => time });
 });
 

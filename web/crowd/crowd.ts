@@ -1,13 +1,14 @@
 // The script of a crowd link's page (web/pages/files/crowd_box.tsx). It makes no request and opens
 // no connection until the visitor clicks. If the browser lacks anything that a crowd needs, it
-// starts the plain download instead.
+// starts the plain download instead. On the page of an expired or revoked link, which has no box,
+// it only deletes temporary copies.
 
 import { formatSize } from "../../shared/base/units.ts";
 import { waitFor } from "../../shared/peer/wait.ts";
 import { type KeyValues, openKeyValues } from "../tab/key_values.ts";
 import { createTabHash } from "../tab/tab_hash.ts";
 import { CrowdDownload, type CrowdProgress } from "./crowd_download.ts";
-import { deleteFiles, LeafStore, StorageFailure, sweep } from "./leaf_store.ts";
+import { abandonedMs, deleteFiles, LeafStore, StorageFailure, sweep } from "./leaf_store.ts";
 import { LinkApi, Refusal } from "./link_api.ts";
 
 const drawEveryMs = 1_000;
@@ -194,7 +195,17 @@ async function requireSpace(bytes: number): Promise<void> {
   if (quota - usage < bytes) throw new StorageFailure("Cannot store the file: it is too large");
 }
 
+/** Deletes unused copies, and later again, since that of a page just closed still seems in use. */
+async function sweepTwice(): Promise<void> {
+  const values = await openDatabase();
+  if (values === undefined) return;
+  for (const pauseMs of [0, abandonedMs]) {
+    await waitFor(pauseMs);
+    await sweep(values, "").catch(() => false); // a later visit sweeps what is left
+  }
+}
+
 // Otherwise the page keeps its plain download.
 if (typeof RTCPeerConnection === "function" && "withResolvers" in Promise) {
-  void new CrowdPage().open();
+  void (part("box") === null ? sweepTwice() : new CrowdPage().open());
 }

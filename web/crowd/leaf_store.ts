@@ -16,7 +16,7 @@ import type { TabHash } from "../tab/tab_hash.ts";
 /** A page that is open renews its mark this often. */
 export const markEveryMs = 30_000;
 /** Browsers run the timers of a hidden page as rarely as once a minute. */
-const abandonedMs = 180_000;
+export const abandonedMs = 180_000;
 
 /** The browser has refused to store a leaf, or has lost one. */
 export class StorageFailure extends Error {}

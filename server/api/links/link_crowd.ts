@@ -25,7 +25,12 @@ export function isCrowdRequest({ method, url }: Request): boolean {
 
 /** The script for the page of a file; undefined if its visitors download it directly. */
 export function crowdScript(visit: LinkVisit, file: SharedFile): string | undefined {
-  const script = hasCrowd(visit, file) ? readTabBundle()?.get("crowd.js") : undefined;
+  return hasCrowd(visit, file) ? readCrowdScript() : undefined;
+}
+
+/** The script itself; undefined if this node has no bundle. */
+export function readCrowdScript(): string | undefined {
+  const script = readTabBundle()?.get("crowd.js");
   return script && new TextDecoder().decode(script.plain);
 }
 

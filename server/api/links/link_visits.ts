@@ -13,7 +13,7 @@ import type { Connection } from "../http/http_sockets.ts";
 import { statusOf } from "../http/problems.ts";
 import { decodeSegments, nameFromPath, refuseServiceWorker, typeOf } from "../http/requests.ts";
 import { inOtherForm } from "../http/responses.ts";
-import { isCrowdRequest } from "./link_crowd.ts";
+import { isCrowdRequest, readCrowdScript } from "./link_crowd.ts";
 import { routeLinkParts } from "./link_parts.ts";
 import { linkPortsOf } from "./link_ports.ts";
 import { wantsPage } from "./link_request.ts";
@@ -45,8 +45,7 @@ export function routeLinkVisits(app: App, services: Services): void {
     } catch (error) {
       const isForm = request.method === "GET" || typeOf(request).includes("form");
       if (!isRefusal(error) || !isForm || !wantsPage(request)) throw error;
-      const html = LinkFailurePage({ style: styleSheet.text, fault: faultOf(error) });
-      return visitorPage(html, { status: statusOf(error.code) });
+      return failurePage(error, request);
     }
   };
   routeLinkParts(app, {
@@ -115,6 +114,15 @@ function partsOf(url: string): { readonly grant: string; readonly name: string }
     if (!hasCode(error, "bad_request", "bad_name") || grant.startsWith("upload.")) throw error;
     throw linkRefused("damaged");
   }
+}
+
+function failurePage(error: SkyringError, request: Request): Response {
+  const fault = faultOf(error);
+  // The script deletes what a crowd has left in the browser. An expired link has no record that
+  // could tell whether it had a crowd.
+  const script = ["expired", "ended", "deleted"].includes(fault) ? readCrowdScript() : undefined;
+  const html = LinkFailurePage({ style: styleSheet.text, fault, script });
+  return visitorPage(html, { status: statusOf(error.code), ...(script && { script, request }) });
 }
 
 function faultOf({ code, data: { fault } }: SkyringError): LinkFailure {

@@ -1,5 +1,6 @@
 // What stands between a visitor and a link's content: its password, or why it opens nothing.
 
+import { raw } from "hono/html";
 import { LoneBox } from "../base/lone_page.tsx";
 import { Refusal } from "../base/picture.tsx";
 
@@ -30,12 +31,17 @@ const refusals = {
 
 /** The page of a link that opens nothing. */
 export function LinkFailurePage(
-  { style, fault }: { readonly style: string; readonly fault: LinkFailure },
+  { style, fault, script }: {
+    readonly style: string;
+    readonly fault: LinkFailure;
+    readonly script?: string | undefined;
+  },
 ) {
   const [title, advice] = failures[fault];
   return (
     <LoneBox title="Link" heading={title} style={style}>
       <p class="soft">{advice}</p>
+      {script && <script>{raw(script)}</script>}
     </LoneBox>
   );
 }

@@ -1,6 +1,11 @@
 // What the page of a crowd link adds to a file's page. It stays hidden until its script
 // (web/crowd/crowd.ts) has found that the browser can take part.
 
+import { MiB } from "../../../shared/base/limits.ts";
+
+/** A private window may have too little storage for a file of this size. */
+const warnedBytesMin = 100 * MiB;
+
 /** The buttons before the plain download. */
 export function CrowdButtons() {
   return (
@@ -20,7 +25,9 @@ export function CrowdButtons() {
 }
 
 /** What will happen, and then the progress. */
-export function CrowdBox({ name, cid }: { readonly name: string; readonly cid: string }) {
+export function CrowdBox(
+  { name, cid, size }: { readonly name: string; readonly cid: string; readonly size: number },
+) {
   return (
     <section
       class="share crowd"
@@ -48,6 +55,13 @@ export function CrowdBox({ name, cid }: { readonly name: string; readonly cid: s
         copy until you delete it here or use a similar link later. A direct download connects to
         nobody else.
       </p>
+      {size >= warnedBytesMin && (
+        <p>
+          The temporary copy needs as much space as the file itself. If the browser runs out of
+          space, the download starts again from the beginning. In a private window, or with little
+          free disk space, choose “Download directly”.
+        </p>
+      )}
       <div class="acts">
         <button class="btn" type="button" id="crowd-stop" hidden>Stop</button>
       </div>

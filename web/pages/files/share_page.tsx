@@ -69,7 +69,7 @@ export function SharePage(
             )}
           </div>
         </Head>
-        {crowdScript && <CrowdBox name={name} cid={cid} />}
+        {crowdScript && <CrowdBox name={name} cid={cid} size={size} />}
         <MediaPreview kind={view.preview} name={name} source={view.bytes} preload={preload} />
         <p class="caption">
           Each block is verified against its hash before it is sent. The file's CID is{" "}
