@@ -192,6 +192,8 @@ Deno.test("a download is right when the old copy changes, shrinks or cannot be r
     assert.equal((await files.get("file", { old, cid: "other", start: 5 })).start, 0);
     await assert.rejects(files.get("file", { old, start: base.length }), /file has 6291456 bytes/);
     await assert.rejects(files.get("none", { old }), { code: "not_found" });
+    await files.put("file", new Uint8Array());
+    assert.equal(await (await files.get("file", { old, end: 5 })).text(), "");
   }));
 
 Deno.test("a download does not trust the length in a proxy's answer to HEAD", async () => {

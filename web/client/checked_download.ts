@@ -8,6 +8,7 @@ import { hasCode, SkyringError } from "../../shared/base/errors.ts";
 import type { Cid } from "../../shared/base/ids.ts";
 import { checkedBytes } from "../../shared/blocks/checked_content.ts";
 import { digestOf, parseCid } from "../../shared/blocks/cid.ts";
+import { fileSizeOf } from "../../shared/blocks/dag_reader.ts";
 import type { CallOptions, Connection } from "./connection.ts";
 import { type Download, downloadedBytes } from "./download.ts";
 
@@ -20,11 +21,7 @@ export async function* checkedDownload(
   first: Response | undefined,
   { cid: text, part, onProgress, load: given, ...call }: Download,
 ): AsyncGenerator<Uint8Array> {
-  const parsed = parseCid(text);
-  if (!parsed.ok) {
-    throw new SkyringError("bad_message", "Cannot verify the file: the node did not send its CID");
-  }
-  const { cid } = parsed;
+  const cid = requireCid(text);
   const { start, end, size: total } = part;
   const load = given ?? ((wanted: Cid) => blockOf(connection, wanted, call));
   const sources = new Set<string>();
@@ -50,6 +47,18 @@ export async function* checkedDownload(
       response = undefined;
     }
   }
+}
+
+/** A file's size according to its root block. @throws {SkyringError} bad_message, bad_block */
+export async function verifiedSize(
+  connection: Connection,
+  text: string,
+  call: CallOptions,
+): Promise<number> {
+  const cid = requireCid(text);
+  const root = fileSizeOf(cid, await blockOf(connection, cid, call));
+  if (root.ok) return root.size;
+  throw new SkyringError("bad_block", `Cannot verify the file: ${cid} is not the root of a file`);
 }
 
 /** A whole block from a node that sends the right one. @throws {SkyringError} bad_block */
@@ -79,4 +88,10 @@ export async function hashPieces(pieces: readonly Uint8Array[]): Promise<Uint8Ar
   const subtle = globalThis.crypto.subtle as SubtleCrypto | undefined;
   if (subtle === undefined) return sha256(whole);
   return new Uint8Array(await subtle.digest("SHA-256", whole));
+}
+
+function requireCid(text: string): Cid {
+  const parsed = parseCid(text);
+  if (parsed.ok) return parsed.cid;
+  throw new SkyringError("bad_message", "Cannot verify the file: the node did not send its CID");
 }

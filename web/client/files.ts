@@ -14,7 +14,7 @@ import {
 import { dateOf, type FileAttributes, kindOf, modeOf } from "../../shared/files/file_attributes.ts";
 import type { Ask, CallOptions, Connection } from "./connection.ts";
 import { changedDownload, type OldCopy } from "./changed_leaves.ts";
-import { checkedDownload } from "./checked_download.ts";
+import { checkedDownload, verifiedSize } from "./checked_download.ts";
 import { downloadedBytes, type Part, streamOf } from "./download.ts";
 import type { DecryptWith, EncryptFor } from "./encryption.ts";
 import {
@@ -210,17 +210,16 @@ export class Files {
     const path = await this.#path(name);
     const method = old ? "HEAD" : "GET";
     const answer = await this.#connection.ask(method, path + query, { ...call, headers });
-    // A proxy may drop the length of a HEAD response, or set it to 0. Any other length is verified
-    // with the first block.
-    if (old && !Number(answer.headers.get("content-length"))) {
-      return await this.get(name, { ...options, old: undefined, verify: true });
-    }
     if (query.startsWith("?at=") && !answer.headers.has(atHeader)) {
       await answer.body?.cancel();
       throw noPast();
     }
     const found = /"(.*)"/.exec(answer.headers.get("etag") ?? "")?.[1] ?? "";
-    const offered = partOf(answer);
+    // A proxy may drop the length of a HEAD response, or set it to 0. Any other length is verified
+    // with the first block.
+    const offered = old && !Number(answer.headers.get("content-length"))
+      ? partIn(await verifiedSize(this.#connection, found, call), {})
+      : partOf(answer);
     const part = old && (cid ?? found) === found ? partIn(offered.size, { start, end }) : offered;
     const versionPath = path + (query || `?version=${found}`);
     const download = { ...call, cid: found, part, onProgress, versionPath };
