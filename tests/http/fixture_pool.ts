@@ -36,7 +36,7 @@ export function createFixturePool(
 ): FixturePool {
   let stampMs: number | undefined;
   const ports = {
-    ...createPoolPorts(() => stampMs ?? now()),
+    ...createPoolPorts(now, () => stampMs),
     nodeName: "node-1",
     replicas: 3,
     ...changes,

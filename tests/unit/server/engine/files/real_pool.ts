@@ -40,8 +40,11 @@ export function withPoolPorts(now: () => number, use: (ports: Ports) => Promise<
   return use(createPoolPorts(now));
 }
 
-/** The ports of an empty pool. All is in memory, so nothing has to be stopped. */
-export function createPoolPorts(now: () => number): Ports {
+/**
+ * The ports of an empty pool. All is in memory, so nothing has to be stopped. Real stamps never go
+ * back, so a test that dates a record gives `forcedStamp`.
+ */
+export function createPoolPorts(now: () => number, forcedStamp?: () => number | undefined): Ports {
   const catalog = new Catalog({ database: memoryDatabase(), tombstoneAgeMs: 30 * 86_400_000, now });
   const own = () => new OwnRecords(createPool({ ...ports, isOwn: true }));
   const buckets = createBucketRules({
@@ -65,7 +68,7 @@ export function createPoolPorts(now: () => number): Ports {
     policies: knownPolicies({ catalog, useFeature: () => Promise.resolve() }),
     ...createTestPool({ nodes: 1, clock: systemClock }).ports(0),
     catalog,
-    records: recordsOf(catalog, now),
+    records: recordsOf(catalog, now, forcedStamp),
     nodeName: "a",
     replicas: 1,
     keepVersionsMs: 1_000_000,
@@ -100,7 +103,11 @@ export function memoryDatabase({ steps }: Migrations = catalogMigrations): Datab
 }
 
 /** The real `Records`, so that its rules apply. Only consensus is replaced, by a map. */
-function recordsOf(catalog: Catalog, now: () => number): PoolPorts["records"] {
+function recordsOf(
+  catalog: Catalog,
+  now: () => number,
+  forcedStamp?: () => number | undefined,
+): PoolPorts["records"] {
   let round = 0;
   const registers = new Map<string, Value>();
   const records = new Records({
@@ -118,7 +125,8 @@ function recordsOf(catalog: Catalog, now: () => number): PoolPorts["records"] {
       const written = change.edit(last);
       if (written === undefined) return Promise.resolve({ kind: "failed", value: last });
       const version = [1, ++round, asNodeId("a"), 1] as const;
-      const value = { ...written, version, n: round, recent: [version] };
+      const stamp = [forcedStamp?.() ?? written.stamp[0], written.stamp[1]] as const;
+      const value = { ...written, stamp, version, n: round, recent: [version] };
       registers.set(name, value);
       return Promise.resolve({ kind: "ok", value, version });
     },
