@@ -23,6 +23,8 @@ export interface TrashPageChange extends TrashSelection {
   /** Whether held files are kept even if the purger is an admin. */
   readonly obeysHolds?: boolean | undefined;
   readonly after?: TrashCursor | undefined;
+  /** Whether a file was deleted after the job began. It then stays in the trash. */
+  readonly isLater?: (name: string) => boolean;
   /** Gets the names that other files have now. Without it, they count as failures. */
   readonly onTaken?: (name: string) => void;
 }
@@ -46,7 +48,7 @@ interface TrashPageResult {
  */
 export async function changeTrashPage(
   work: Pick<Work, "pool" | "tally" | "signal" | "pageSize" | "retry">,
-  { kind, prefix, purger, obeysHolds, after, onTaken, ...selection }: TrashPageChange,
+  { kind, prefix, purger, obeysHolds, after, onTaken, isLater, ...selection }: TrashPageChange,
 ): Promise<TrashCursor | null> {
   const { pool, tally, signal, pageSize: limit } = work;
   const { items, next } = await pool.deleted({ prefix, limit, after, fresh: true });
@@ -63,8 +65,7 @@ export async function changeTrashPage(
       return false;
     }
   };
-  const due = items.filter(trashFilter(selection))
-    .filter(({ deletedAt }) => deletedAt <= tally.begunAt);
+  const due = items.filter(trashFilter(selection)).filter(({ name }) => !isLater?.(name));
   if (kind === "purge") {
     assert(purger !== undefined, "a purge has a caller");
     const { caller } = purger;

@@ -46,7 +46,7 @@ function trashKind(verb: string): TrashKind {
           ? `${kind} ${shownNames(picks)} from the trash`
           : `${kind} the trash${prefix && ` of ${shownNames([prefix])}`}`,
         total,
-        begunAt: Math.max(names.now(), last?.deletedAt ?? 0, changedAt),
+        begunAt: Math.max(names.now(), last ? entryOf(names, last.name).changedAt : 0, changedAt),
         kind,
         prefix,
         picks,
@@ -64,6 +64,8 @@ function trashKind(verb: string): TrashKind {
             // The share dialog asks for this purge, and does not mention holds.
             obeysHolds: plan.includesVersions,
             after: parseTrashCursor(after),
+            // Unlike the times of deletions, stamps keep their order after a node has restarted.
+            isLater: (name) => entryOf(work.names, name).changedAt > work.tally.begunAt,
           }),
         ),
     }, ...plan.includesVersions ? [purgeVersions(work, plan.prefix)] : []],

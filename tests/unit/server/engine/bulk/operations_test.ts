@@ -195,6 +195,14 @@ Deno.test("a deletion includes files from a node whose clock is ahead", async ()
   assert.deepEqual([stayed, await all()], [[], []]);
 });
 
+Deno.test("a purge includes a file whose time of deletion is ahead of the later ones", async () => {
+  const { ports, pool, other } = await poolWith(["1", "2"]);
+  await createPool({ ...ports, now: () => ports.now() + 20_000 }).remove("top/a/1");
+  await pool.remove("top/a/2");
+  await other.operations.run(tokenHolder, { kind: "purge", prefix: "top/" });
+  assert.deepEqual((await pool.deleted({ limit: 9 })).items, []);
+});
+
 Deno.test("a move lists at most six times as many names as its folder has", async () => {
   const { ports, pool } = await poolWith(Array.from({ length: 200 }, (_, at) => `${at}`));
   let listed = 0;
