@@ -124,7 +124,7 @@ async function takeTurn(ports: LeavePorts, run: JobRun): Promise<void> {
     if (hasTurn(ports)) return;
     const leaving = membersOf(ports).find((member) => member.leaving);
     const note = leaving === undefined
-      ? "asking the voting nodes for its turn"
+      ? "waiting for its turn to leave"
       : `waiting for ${nameOf(leaving.id)}: only one node can leave at a time`;
     run.report({ state: "waiting", note });
     await clock.sleep(pollMs, run.signal);

@@ -66,8 +66,8 @@ export function FileSheets(
         id="delete"
         action="/ui/file/delete"
         title={`Delete ${file.name}?`}
-        says={`The file moves to the trash, with its ${formatSize(file.size)}. ` +
-          "You can restore it there for some weeks."}
+        says={`The file (${formatSize(file.size)}) moves to the trash. ` +
+          "You can restore it from there until it expires."}
         given={given}
         deed="Delete"
         risky

@@ -379,7 +379,7 @@ const signWords: readonly (readonly [Sign, string])[] = [
   ["paused", "paused"],
   ["suspect", "not answering"],
   ["dead", "dead"],
-  ["tab", "a browser tab with extra copies, or a link's crowd"],
+  ["tab", "a browser tab with extra copies, or the visitors of a crowd link"],
 ];
 
 /** Explains the signs that the ring has now. */

@@ -1,6 +1,7 @@
 // `policy`: shows and changes whether files are stored as copies or in an erasure code. A change
 // shows its plan first, and then the job that converts. Ctrl-C stops only the command.
 
+import { replicasMax } from "../../../../shared/base/limits.ts";
 import { fieldsOf } from "../../../../shared/api/fields.ts";
 import { policyListAnswer } from "../../../../shared/api/policy_answers.ts";
 import { waitFor } from "../../../../shared/peer/wait.ts";
@@ -62,7 +63,10 @@ function policy(command: Command): Promise<void> {
     return show(command, folder);
   }
   if (isForm && /^\d\d+$/.test(form)) {
-    throw misuse(`Cannot keep ${form} copies. For a folder of that name, write ${form}/`);
+    const text =
+      `Cannot keep ${form} copies: the limit is ${replicasMax}. If ${form} is a folder, ` +
+      `write ${form}/`;
+    throw misuse(text);
   }
   formIn(form);
   return change(command, { folder: folder ?? "", form });
