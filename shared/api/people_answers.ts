@@ -100,8 +100,17 @@ export type UserRemoval = Shaped<typeof userRemovalShape>;
 /** An address at which a user chooses a password, once. */
 export const invitationAnswer = answer("Invitation", v.object({ ...link, expires: time }));
 
+const follows = v.optional(v.pipe(
+  v.array(v.pipe(v.string(), v.minLength(1), v.maxLength(512))),
+  v.maxLength(20),
+  v.description("The provider groups whose members join at login. Default: the group's own name"),
+));
+
 /** A group of users. */
-export const groupAnswer = answer("Group", v.object({ name: text, members: texts, grants }));
+export const groupAnswer = answer(
+  "Group",
+  v.object({ name: text, members: texts, grants, follows }),
+);
 export type GroupRow = Shaped<typeof groupAnswer>;
 
 /** All groups. */
@@ -112,6 +121,7 @@ export const groupChangeShape = v.strictObject({
   add: v.optional(texts),
   remove: v.optional(texts),
   grants: v.optional(grantChanges),
+  follows,
 });
 export type GroupChange = Shaped<typeof groupChangeShape>;
 

@@ -1,7 +1,7 @@
 // What follows from the claims of an OpenID Connect provider: whether a person is admitted, their
 // role and groups, and which name they get.
 
-import { accountNameFor, isAccountName, slugOf } from "./account_forms.ts";
+import { isAccountName, slugOf } from "./account_forms.ts";
 import type { Role } from "./rights.ts";
 
 /** Nodes without this feature would accept passwords that are off, and keys that are paused. */
@@ -25,8 +25,8 @@ export type Claims = Readonly<Record<string, unknown>>;
 export interface Verdict {
   /** The person's groups at the provider. */
   readonly groups: readonly string[];
-  /** The names that pool groups must have to follow those. */
-  readonly poolGroups: readonly string[];
+  /** False if the claim for groups is missing, and not just empty. */
+  readonly hasClaim: boolean;
   readonly isAdmitted: boolean;
   /** undefined if the pool names no admin group, and so keeps the roles that its admins give. */
   readonly role: Role | undefined;
@@ -37,17 +37,33 @@ const numbersMax = 99;
 
 /** Judges a person. Providers differ in where they tell the groups, so all sources count. */
 export function verdictOf(rule: Admission, sources: readonly Claims[]): Verdict {
-  const told = sources.flatMap((claims) => namesIn(claimAt(claims, rule.groupsClaim)));
-  const groups = [...new Set(told.map(plainGroup))];
+  const told = sources.map((claims) => claimAt(claims, rule.groupsClaim));
+  const groups = [...new Set(told.flatMap(namesIn).map(plainGroup))];
   const isIn = (wanted: readonly string[]) =>
-    wanted.some((one) => groups.includes(plainGroup(one)));
+    wanted.flatMap(spellingsOf).some((one) => groups.includes(one));
   const isAdmin = isIn(rule.adminGroups);
   return {
     groups,
-    poolGroups: groups.map(accountNameFor),
+    hasClaim: told.some((claim) => claim !== undefined),
     isAdmitted: rule.everybody || isAdmin || isIn(rule.allowGroups),
     role: rule.adminGroups.length === 0 ? undefined : isAdmin ? "admin" : "member",
   };
+}
+
+/**
+ * The pool groups that follow any of a person's groups. Only case is ignored: people can often
+ * create groups at the provider, so a similar name must not be enough.
+ */
+export function poolGroupsOf<Group extends { readonly follows?: readonly string[] | undefined }>(
+  { groups }: Verdict,
+  poolGroups: ReadonlyMap<string, Group>,
+): Map<string, Group> {
+  const theirs = new Set(groups.map((one) => one.toLowerCase()));
+  return new Map(
+    [...poolGroups].filter(([name, { follows = [name] }]) =>
+      follows.flatMap(spellingsOf).some((one) => theirs.has(one.toLowerCase()))
+    ),
+  );
 }
 
 /** A claim by its name, or by a path such as `realm_access.roles`. Names may contain dots too. */
@@ -67,9 +83,14 @@ function namesIn(claim: unknown): string[] {
   return Object.entries(claim).filter(([, value]) => value).map(([name]) => name);
 }
 
-/** Keycloak writes a group as a path. A Mac may write an accent as a character of its own. */
+/** Keycloak writes a group as a path. */
 function plainGroup(name: string): string {
-  return name.normalize("NFC").replace(/^\//, "");
+  return name.replace(/^\//, "");
+}
+
+/** What an admin may mean by a name. A Mac may write an accent as a character of its own. */
+function spellingsOf(typed: string): string[] {
+  return [typed, typed.normalize("NFC")].map(plainGroup);
 }
 
 /** The names to try for a new user, the best first. A name is also a folder, so it may be taken. */

@@ -1,6 +1,7 @@
 // The login by OpenID Connect: who is admitted as which user, and each way in which it must fail.
 
 import assert from "node:assert/strict";
+import { ssoId, ssoRecords } from "../../server/engine/people/account_records.ts";
 import { editUser } from "../../server/engine/people/user_changes.ts";
 import { featuresOfOwnRecord } from "../../shared/files/record_features.ts";
 import { accountNameFor, isAccountName } from "../../shared/people/account_forms.ts";
@@ -250,10 +251,10 @@ Deno.test("a change of links or of the setting brings no ended access back", () 
 Deno.test("groups and names are taken in the forms in which providers send them", () => {
   const groupsIn = (groupsClaim: string, claims: Record<string, unknown>) =>
     verdictOf({ allowGroups: [], adminGroups: [], everybody: true, groupsClaim }, [claims])
-      .poolGroups;
+      .groups;
   const groups = ["Sales Team", "dev_ops", "/office/north", "Büro", "it.2"];
   const names = ["sales-team", "dev-ops", "office-north", "buro", "it.2"];
-  assert.deepEqual(groupsIn("groups", { groups }), names);
+  assert.deepEqual(groups.map(accountNameFor), names);
   const nested = { resource_access: { "files.example": { roles: ["it"] } } };
   assert.deepEqual(groupsIn("resource_access.files.example.roles", nested), ["it"]);
   assert.deepEqual(groupsIn("urn:a.b", { "urn:a.b": { it: { 1: "org" }, hr: false } }), ["it"]);
@@ -277,7 +278,7 @@ Deno.test("groups and names are taken in the forms in which providers send them"
 
 Deno.test("a login starts again without a scope that the provider offers and then refuses", () =>
   withSso(async ({ leave, comeBack, stranger, order }) => {
-    await order("PATCH /api/groups/sales-team", {});
+    await order("PATCH /api/groups/sales-team", { follows: ["Sales Team"] });
     const person = { ...dora, groups: ["office", "Sales Team"] };
     const refuse = ({ request, headers }) =>
       stranger(request.replace(/code=[^&]*/, "error=invalid_scope"), { headers });
@@ -300,4 +301,77 @@ Deno.test("after a logout the provider is asked who logs in, and no issuer admit
     const issuer = "https://login.microsoftonline.com/common/v2.0";
     const body = { issuer, client: "a", secret: "b", url: endpoint, adminGroups: ["it"] };
     assert.match((await admin("PUT /api/sso", { body })).text, /Use your tenant ID/);
+  }));
+
+Deno.test("a pool group follows only its own name, or the provider groups that an admin named", () =>
+  withSso(({ app, logIn, order }) =>
+    withVerbs(async ({ run }) => {
+      const joined = async (...groups) => {
+        await logIn({ person: { ...dora, groups: ["it", ...groups] } });
+        return (await order("GET /api/users/dora-b")).groups.toSorted();
+      };
+      for (const name of ["finance", "acme-hr", "Sales Team"]) await run("group", "add", name);
+      assert.match((await run("group", "add", "acme/hr")).complaints, /does not follow/);
+      const similar = ["Finance.", "_finance", "fínance", "/acme/hr", "sales_team", "sales-team"];
+      assert.deepEqual(await joined(...similar), []);
+      assert.deepEqual(await joined("/Finance", "sales team"), ["finance", "sales-team"]);
+      await run("group", "follow", "acme-hr", "/acme/hr");
+      await run("group", "follow", "finance");
+      await run("group", "grant", "acme-hr", "read", "team");
+      assert.deepEqual(await joined("/acme/hr", "finance"), ["acme-hr"]);
+      assert.deepEqual(await joined("acme_hr"), []);
+      const rule = { allowGroups: ["Bu\u0308ro"], adminGroups: ["Keys"], everybody: false };
+      const claims = { groups: ["Büro", "\u212aeys"] };
+      const { isAdmitted, role } = verdictOf({ ...rule, groupsClaim: "groups" }, [claims]);
+      assert.deepEqual([isAdmitted, role], [true, "member"]);
+    }, (request) => app.fetch(request))
+  ));
+
+Deno.test("a refused scope takes nothing from a user whose groups depend on it", () =>
+  withSso(async ({ logIn, leave, stranger, order }) => {
+    const withoutScope = async (person) => {
+      const { request, headers } = await leave({ person });
+      const again = stranger(request.replace(/code=[^&]*/, "error=invalid_scope"), { headers });
+      return await logIn({ person }, again);
+    };
+    const { ask } = await logIn({ person: { ...dora, groups: ["it"] } });
+    for (const everybody of [false, true]) {
+      await order("PUT /api/sso", { everybody });
+      assert.match((await withoutScope({ sub: "1" })).text, /refused the scope groups/);
+      assert.equal((await ask("GET /api/me")).json.role, "admin");
+    }
+    assert.equal((await withoutScope({ sub: "2" })).me.role, "member");
+    assert.equal((await withoutScope({ sub: "1", groups: [] })).me.role, "member");
+  }));
+
+Deno.test("Entra's issuer common admits linked users only, who stay linked at their tenant", () =>
+  withSso(async ({ logIn, order, issuer, endpoint, ports: { own } }) => {
+    const entra = "https://login.microsoftonline.com";
+    const realFetch = globalThis.fetch;
+    // Every request for Entra goes to the fake provider.
+    globalThis.fetch = async (url, init) => {
+      if (!String(url).startsWith(entra)) return await realFetch(url, init);
+      const [, tenant, path] = /^(?:\/(\w+)\/v2\.0)?(.*)/.exec(String(url).slice(entra.length));
+      const answer = await realFetch(issuer + path, init);
+      if (tenant === undefined) return answer;
+      const settings = JSON.parse((await answer.text()).replaceAll(issuer, entra));
+      const named = `${entra}/${tenant === "common" ? "{tenantid}" : tenant}/v2.0`;
+      return Response.json({ ...settings, issuer: named });
+    };
+    const from = (tid, sub) =>
+      logIn({ person: { ...dora, sub }, token: { tid, iss: `${entra}/${tid}/v2.0` } });
+    try {
+      const edit = ({ sso }) => ({ sso: { ...sso, issuer: `${entra}/common/v2.0` } });
+      await own.change(ssoRecords, { id: ssoId, edit });
+      await order("PUT /api/users/bob/sso", { subject: "1" });
+      assert.equal((await from("ours", "1")).me.name, "bob");
+      assert.match((await from("theirs", "2")).text, /stands for every tenant/);
+      const setting = { client: "pool", secret: "hush-1", url: endpoint, allowGroups: ["office"] };
+      await order("PUT /api/sso", { ...setting, issuer: `${entra}/ours/v2.0` });
+      assert.equal((await from("ours", "1")).me.name, "bob");
+      assert.equal((await from("ours", "3")).me.name, "dora-b");
+      assert.match((await from("theirs", "2")).text, /issuer differs/);
+    } finally {
+      globalThis.fetch = realFetch;
+    }
   }));

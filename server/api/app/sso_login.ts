@@ -11,7 +11,14 @@ import {
   sessionMs,
 } from "../../engine/auth/credentials.ts";
 import type { StoredSso } from "../../engine/people/account_records.ts";
-import { namesFor, ssoCallbackPath, ssoPath, verdictOf } from "../../../shared/people/sso.ts";
+import {
+  namesFor,
+  poolGroupsOf,
+  ssoCallbackPath,
+  ssoPath,
+  type Verdict,
+  verdictOf,
+} from "../../../shared/people/sso.ts";
 import { browserText } from "../../../shared/words/people_words.ts";
 import { isRefusal, SkyringError } from "../../../shared/base/errors.ts";
 import { SsoFailure, SsoOnward, SsoTest } from "../../../web/pages/access/sso_login.tsx";
@@ -116,6 +123,11 @@ async function finish(
     }
     const checks = checksOf(begun, sso);
     const person = await personOf(providerOf(sso, services), { query, checks });
+    if (person.isOfAnyTenant && !linkedUser(await services.accounts.current(), person)) {
+      const text = "Cannot log in for the first time: this pool's issuer stands for every " +
+        "tenant. An admin must run sso set with the tenant ID in its URL";
+      throw new SkyringError("forbidden", text);
+    }
     return await (begun.isTest ? report : logIn)(person, {
       request,
       services,
@@ -134,6 +146,7 @@ async function logIn(
 ): Promise<Response> {
   const { accounts, config } = services;
   const verdict = verdictOf(sso, [person.idToken, person.userInfo]);
+  if (begun.lacksGroups && !verdict.hasClaim) await requireNoLoss(services, { person, verdict });
   if (begun.link !== undefined) {
     const { name, sessions } = begun.link;
     const caller = await accounts.identify({ sessions });
@@ -163,6 +176,19 @@ async function logIn(
   return page;
 }
 
+/** Groups that are missing because of a refused scope must not demote a user or pause keys. */
+async function requireNoLoss(
+  { accounts }: Services,
+  { person, verdict }: { readonly person: Person; readonly verdict: Verdict },
+): Promise<void> {
+  const user = linkedUser(await accounts.current(), person)?.stored;
+  const isDemoted = user?.role === "admin" && verdict.role === "member";
+  if (verdict.isAdmitted && !isDemoted && !user?.sso?.groups.length) return;
+  const text = "Cannot log in: the provider refused the scope groups, and sent no groups without " +
+    "it. An admin must assign that scope to the client, or choose others with --scope";
+  throw new SkyringError("forbidden", text);
+}
+
 async function report(person: Person, { services, sso }: Return): Promise<Response> {
   const directory = await services.accounts.current();
   const verdict = verdictOf(sso, [person.idToken, person.userInfo]);
@@ -172,7 +198,7 @@ async function report(person: Person, { services, sso }: Return): Promise<Respon
     verdict,
     user: linkedUser(directory, person)?.name,
     newName: namesFor({ ...person.userInfo, ...person.idToken })[0],
-    poolGroups: verdict.poolGroups.filter((one) => directory.groups.has(one)),
+    poolGroups: [...poolGroupsOf(verdict, directory.groups).keys()],
   };
   return lonePage(SsoTest({ style: styleSheet.text, view }), 200);
 }

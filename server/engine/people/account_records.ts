@@ -74,7 +74,12 @@ const user = v.looseObject({
   keys: v.array(key),
 });
 
-const group = v.looseObject({ id: v.string(), grants });
+const group = v.looseObject({
+  id: v.string(),
+  grants,
+  /** The provider groups whose members join it. Default, and at a node of 0.5.0: its own name. */
+  follows: v.optional(v.array(v.string())),
+});
 
 const sso = v.looseObject({
   ...ssoSettingShape.entries,

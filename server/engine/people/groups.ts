@@ -29,7 +29,7 @@ export async function listGroups(ports: PeoplePorts): Promise<readonly GroupRow[
 /** Creates or changes a group. @throws {SkyringError} bad_name, not_found (a user), forbidden */
 export async function changeGroup(
   ports: PeoplePorts,
-  { name, add = [], remove = [], grants }: GroupChange & { readonly name: string },
+  { name, add = [], remove = [], grants, follows }: GroupChange & { readonly name: string },
 ): Promise<GroupRow> {
   const { accounts, own } = ports;
   assertAdmin(ports.caller);
@@ -44,6 +44,7 @@ export async function changeGroup(
     ...add.map((user) => `${user} added`),
     ...remove.map((user) => `${user} removed`),
     ...grantWords(grants),
+    ...follows ? [`follows ${JSON.stringify(follows)}`] : [],
   ].join(", ");
   const action = before === undefined ? "group.create" : "group.change";
   await withAudit(ports, { action, subject: name, detail }, async () => {
@@ -56,6 +57,7 @@ export async function changeGroup(
       edit(record) {
         const known = record?.group;
         group = known ? { ...known, grants: withGrants(known.grants, grants) } : made;
+        if (follows) group = { ...group, follows: [...follows] };
         return { group };
       },
     });
@@ -114,5 +116,7 @@ async function rowOf(
 ): Promise<GroupRow> {
   const users = [...(await accounts.directory()).users.values()];
   const members = users.filter(({ stored }) => stored.groups.includes(group.id));
-  return { name, members: members.map((user) => user.name), grants: plainGrants(group.grants) };
+  const { grants, follows } = group;
+  const names = members.map((user) => user.name);
+  return { name, members: names, grants: plainGrants(grants), ...follows && { follows } };
 }

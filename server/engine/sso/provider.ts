@@ -25,6 +25,8 @@ export interface Person {
   readonly subject: string;
   readonly idToken: Claims;
   readonly userInfo: Claims;
+  /** Whether anybody who runs a tenant at the provider could have issued these claims. */
+  readonly isOfAnyTenant: boolean;
 }
 
 /** How long the provider may take for each request. */
@@ -33,13 +35,25 @@ const timeoutSeconds = 6;
 const keepMs = 60_000;
 /** With these issuers of Microsoft Entra, the library accepts the tokens of every tenant. */
 const anyTenant = /^https:\/\/login\.[^/]*microsoft[^/]*\/(common|organizations|consumers)(\/|$)/i;
-const anyTenantText =
-  "anyone's tenant could log in and grant roles. Use your tenant ID in that URL";
 
 let last: { key: string; at: number; config: Promise<oidc.Configuration> } | undefined;
 
+/** Checks a provider before a pool adopts it. @throws {SkyringError} unavailable, bad_setting */
+export async function checkProvider(provider: Provider): Promise<void> {
+  const { issuer } = provider;
+  if (!isForAnyTenant(issuer) && !isForAnyTenant(issuer, await discover(provider))) return;
+  const text = `Cannot use the provider at ${issuer}: anyone's tenant could log in and grant ` +
+    "roles. Use your tenant ID in that URL";
+  throw new SkyringError("bad_setting", text);
+}
+
+/** Whether an issuer stands for many tenants. Release 0.5.0 accepted such a setting. */
+export function isForAnyTenant(issuer: string, config?: oidc.Configuration): boolean {
+  return anyTenant.test(issuer) || !!config?.serverMetadata().issuer.includes("{tenantid}");
+}
+
 /** Reads what the provider offers. @throws {SkyringError} unavailable, bad_setting */
-export async function discover({ issuer, client, secret }: Provider): Promise<oidc.Configuration> {
+async function discover({ issuer, client, secret }: Provider): Promise<oidc.Configuration> {
   // Providers disagree on how a secret is escaped in Basic, so it goes into the body if it may.
   const authenticate: oidc.ClientAuth = (server, metadata, body, headers) => {
     if (server.token_endpoint_auth_methods_supported?.includes("client_secret_post")) {
@@ -54,10 +68,7 @@ export async function discover({ issuer, client, secret }: Provider): Promise<oi
   if (issuer.startsWith("http:")) execute.push(oidc.allowInsecureRequests);
   try {
     const options = { execute, timeout: timeoutSeconds };
-    if (anyTenant.test(issuer)) throw new Error(anyTenantText);
-    const config = await oidc.discovery(new URL(issuer), client, undefined, authenticate, options);
-    if (config.serverMetadata().issuer.includes("{tenantid}")) throw new Error(anyTenantText);
-    return config;
+    return await oidc.discovery(new URL(issuer), client, undefined, authenticate, options);
   } catch (cause) {
     const text = `Cannot read the settings of the provider at ${issuer}: ${reasonOf(cause)}`;
     throw new SkyringError(isSilence(cause) ? "unavailable" : "bad_setting", text, { cause });
@@ -125,7 +136,9 @@ export async function personOf(
     const userInfo = config.serverMetadata().userinfo_endpoint === undefined
       ? {}
       : await oidc.fetchUserInfo(config, tokens.access_token, idToken.sub);
-    return { issuer: provider.issuer, subject: idToken.sub, idToken, userInfo };
+    const { issuer } = provider;
+    const isOfAnyTenant = isForAnyTenant(issuer, config);
+    return { issuer, subject: idToken.sub, idToken, userInfo, isOfAnyTenant };
   } catch (cause) {
     const code = isSilence(cause) ? "unavailable" : "unauthorized";
     throw new SkyringError(code, `Cannot log in through the provider: ${reasonOf(cause)}`, {

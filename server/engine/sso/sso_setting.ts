@@ -12,8 +12,8 @@ import { assertAdmin, type PeoplePorts } from "../people/user_changes.ts";
 import { ssoCallbackPath } from "../../../shared/people/sso.ts";
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { isLoopback } from "../../platform/net/loopback.ts";
-import { discover, type Provider } from "./provider.ts";
-import { keepPauses } from "./sso_users.ts";
+import { checkProvider, isForAnyTenant, type Provider } from "./provider.ts";
+import { keepPauses, moveLinks } from "./sso_users.ts";
 
 const defaults = {
   allowGroups: [],
@@ -58,7 +58,7 @@ export async function changeSso(ports: PeoplePorts, change: SsoChange): Promise<
   });
   const secret = change.secret ?? (kept && providerOf(kept, ports).secret) ?? "";
   if (secret === "") throw badSetting("it needs the client's secret");
-  if (kept === undefined) await discover({ ...setting, secret });
+  if (kept === undefined) await checkProvider({ ...setting, secret });
   const sso = {
     ...v.parse(ssoSettingShape, setting),
     sealed: sealSecret({ id: ssoId, secret }, ports.accessKeys()),
@@ -66,6 +66,9 @@ export async function changeSso(ports: PeoplePorts, change: SsoChange): Promise<
   };
   await accounts.options.switchOn();
   if (kept === undefined) await keepPauses(ports);
+  if (present && !kept && narrowsTenant(present, sso)) {
+    await moveLinks(ports, { from: present.issuer, to: sso.issuer });
+  }
   const admitted = sso.everybody ? "everybody" : sso.allowGroups.join(" ") || "nobody else";
   const detail = `admins: ${sso.adminGroups.join(" ") || "none"}, admitted: ${admitted}, ` +
     `passwords ${sso.passwords ? "on" : "off"}`;
@@ -86,6 +89,12 @@ export async function changeSso(ports: PeoplePorts, change: SsoChange): Promise<
       }),
   );
   return viewOf(sso);
+}
+
+/** Entra gives a person the same subject for one client, whichever issuer URL the client uses. */
+function narrowsTenant(before: StoredSso, after: StoredSso): boolean {
+  return isForAnyTenant(before.issuer) && before.client === after.client &&
+    new URL(before.issuer).origin === new URL(after.issuer).origin;
 }
 
 /** Ends it. Users and their folders stay. @throws {SkyringError} not_found, forbidden */

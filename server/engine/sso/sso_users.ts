@@ -9,7 +9,7 @@ import { withAudit } from "../people/pending_commands.ts";
 import type { Directory, KnownUser } from "../people/directory.ts";
 import { editUser, type PeoplePorts } from "../people/user_changes.ts";
 import { roleChange } from "../people/users.ts";
-import { keysPauseAt, namesFor, type Verdict } from "../../../shared/people/sso.ts";
+import { keysPauseAt, namesFor, poolGroupsOf, type Verdict } from "../../../shared/people/sso.ts";
 import { hasCode, SkyringError } from "../../../shared/base/errors.ts";
 import type { FolderPorts } from "../folders/attachments.ts";
 import { addUser } from "../folders/reused_names.ts";
@@ -50,7 +50,7 @@ export async function admit(
     throw notAdmitted();
   }
   const name = known ?? await newUser(ports, person);
-  const groups = verdict.poolGroups.flatMap((one) => directory.groups.get(one)?.id ?? []);
+  const groups = [...poolGroupsOf(verdict, directory.groups).values()].map(({ id }) => id);
   const [{ issuer, subject }, now] = [person, ports.now()];
   let before: StoredUser | undefined;
   const stored = await editUser(ports.own, {
@@ -58,7 +58,7 @@ export async function admit(
     edit(user) {
       if (!isLinked(before = user, person)) throw notAdmitted();
       const own = ownGroups(user);
-      const given = [...new Set(groups)].filter((id) => !own.includes(id));
+      const given = groups.filter((id) => !own.includes(id));
       return {
         ...user,
         ...roleChange(user, { role: verdict.role, now }),
@@ -161,6 +161,20 @@ export async function linkUser(
         return { ...user, sso, keysPaused, ...ended };
       },
     }));
+}
+
+/** Moves all links to another issuer that has the same subjects. It can be repeated. */
+export async function moveLinks(
+  { accounts, own }: PeoplePorts,
+  { from, to }: Readonly<Record<"from" | "to", string>>,
+): Promise<void> {
+  const directory = await accounts.current();
+  for (const { name, stored: { sso } } of directory.users.values()) {
+    if (sso?.issuer !== from || linkedUser(directory, { ...sso, issuer: to })) continue;
+    const edit = (user: StoredUser) =>
+      user.sso && isLinked(user, sso) ? { ...user, sso: { ...user.sso, issuer: to } } : user;
+    await editUser(own, { name, edit });
+  }
 }
 
 /** Call it before the pool leaves its provider, which would otherwise resume all paused keys. */

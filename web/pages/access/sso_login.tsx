@@ -60,7 +60,7 @@ export function SsoTest({ style, view }: { readonly style: string; readonly view
       <p class="said">Groups at the provider: {groups.join(", ") || "none"}</p>
       {groups.length > 0 && (
         <p class="said">
-          To follow them, name groups of this pool: {view.verdict.poolGroups.join(", ")}
+          To give one of them a group in this pool, run <code>skyring group add "NAME"</code>.
         </p>
       )}
       {Object.entries({ "ID token": idToken, UserInfo: userInfo }).map(([source, claims]) => (

@@ -14,10 +14,7 @@ const head = ["group", "members", "folders"];
 
 const orders: Orders = {
   list: { takes: "", run: list },
-  add: {
-    takes: "GROUP [USER...]",
-    run: (command, [name = "", ...add]) => change(command, { name, json: { add }, creates: true }),
-  },
+  add: { takes: "GROUP [USER...]", run: addMembers },
   remove: {
     takes: "GROUP USER...",
     run: (command, [name = "", ...remove]) => change(command, { name, json: { remove } }),
@@ -25,6 +22,10 @@ const orders: Orders = {
   grant: {
     takes: "GROUP read|write|none FOLDER",
     run: (command, [name = "", ...right]) => change(command, { name, json: grantOf(right) }),
+  },
+  follow: {
+    takes: "GROUP [PROVIDER_GROUP...]",
+    run: (command, [name = "", ...follows]) => change(command, { name, json: { follows } }),
   },
   delete: {
     takes: "GROUP",
@@ -39,9 +40,11 @@ const orders: Orders = {
 export const groupVerb: Verb = {
   group: "Sharing and access",
   usage: "group [list] | group add|remove GROUP USER... | " +
-    "group grant GROUP read|write|none FOLDER | group delete GROUP",
+    "group grant GROUP read|write|none FOLDER | group follow GROUP [PROVIDER_GROUP...] | " +
+    "group delete GROUP",
   help: "manages groups and their permissions",
-  details: "`add` also creates the group.",
+  details: "`add` also creates the group. `follow` sets the groups at the single sign-on " +
+    "provider whose members join it.",
   examples: ["group add office anna ben", "group grant office write shared"],
   operands: [0, operandsMax],
   flags: {},
@@ -58,6 +61,17 @@ async function list(command: Command): Promise<void> {
   command.terminal.table([head, ...items.map(rowOf)], { items });
 }
 
+/** A new group that is typed as `Sales Team` follows exactly that group at the provider. */
+async function addMembers(command: Command, [name = "", ...add]: readonly string[]): Promise<void> {
+  const typed = command.args.operands[1]?.trim() ?? name;
+  const isDerived = typed.toLowerCase() !== name;
+  const known = isDerived && (await groupsOf(command)).find((group) => group.name === name);
+  const json = { add, ...isDerived && !known && { follows: [typed] } };
+  await change(command, { name, json, creates: true });
+  if (!known || known.follows?.some((one) => one.toLowerCase() === typed.toLowerCase())) return;
+  command.terminal.remark(`${name} does not follow the provider group ${typed}; see group follow`);
+}
+
 async function change(
   command: Command,
   { name, json, creates = false }: { name: string; json: object; creates?: boolean },
@@ -71,6 +85,7 @@ async function change(
   command.terminal.table([head, rowOf(readShape(groupShape, answer))], answer);
 }
 
-function rowOf({ name, members, grants }: GroupRow): string[] {
-  return [name, members.join(", ") || "none", grantsText(grants)];
+function rowOf({ name, members, grants, follows }: GroupRow): string[] {
+  const source = follows ? ` (follows ${follows.join(", ") || "no provider group"})` : "";
+  return [name + source, members.join(", ") || "none", grantsText(grants)];
 }
