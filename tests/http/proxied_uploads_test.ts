@@ -110,6 +110,10 @@ Deno.test("an upload whose last response is lost succeeds only if the file has i
       assert.equal(cid, (await direct.info("film")).cid);
       isPassed = false;
       await assert.rejects(files.put("film", bytesOf(6, size), options), /responded with 524/);
+      for (const change of [{ mode: 0o100755 }, { replicas: 5 }]) {
+        const put = files.put("film", bytesOf(5, size), { ...options, ...change });
+        await assert.rejects(put, /responded with 524/);
+      }
     }
   });
 });

@@ -17,7 +17,7 @@ import {
 } from "../../shared/api/part_answers.ts";
 import { hasCode, SkyringError } from "../../shared/base/errors.ts";
 import { toHex } from "../../shared/base/hash.ts";
-import { MiB } from "../../shared/base/limits.ts";
+import { KiB, MiB } from "../../shared/base/limits.ts";
 import { waitFor, workIsOver } from "../../shared/peer/wait.ts";
 import { readShape } from "./answer_shape.ts";
 import { type ByteRange, PoolVersion } from "./changed_leaves.ts";
@@ -30,7 +30,7 @@ import {
   mayHaveHappened,
   newRequestKey,
 } from "./connection.ts";
-import { doubtsOf, readKnownFile } from "./file_info.ts";
+import { doubtsOf, type FileInfo, readFileInfo } from "./file_info.ts";
 import {
   bodyOfPart,
   cidOfBody,
@@ -185,13 +185,14 @@ export class PartUploads {
 
   /** The stored file's description, if only the response was lost and the file has this content. */
   async #storedDespite(error: unknown, upload: LargeUpload): Promise<unknown> {
-    const { body, infoPath, query: { mtime }, signal } = upload;
+    const { body, infoPath, query, signal } = upload;
     if (!isCutOff(error) || infoPath === undefined || body.isSpent) return undefined;
     try {
       const ask = { ...afterFailure, signal };
       const { value, headers } = await this.#connection.askJson("GET", infoPath, ask);
-      const { cid, size, chunkBytes = MiB, mtime: storedMtime } = readKnownFile(value);
-      const isLike = size === (body.size ?? size) && storedMtime?.toString() === mtime &&
+      const file = readFileInfo(value);
+      const { cid, size, chunkBytes = MiB } = file;
+      const isLike = size === (body.size ?? size) && hasOptions(file, query) &&
         !doubtsOf(headers).stale;
       return isLike && cid === await cidOfBody(body, chunkBytes) ? value : undefined;
     } catch {
@@ -484,6 +485,19 @@ function keptOpen(body: SentBody): SentBody {
     open: () => body.open(),
     end: () => undefined,
   };
+}
+
+/** Whether a file has an upload's options. Its content may be from an earlier upload. */
+function hasOptions(file: FileInfo, query: LargeUpload["query"]): boolean {
+  const stored: Record<string, string | undefined> = {
+    mtime: file.mtime?.toString(),
+    mode: file.mode?.toString(8),
+    replicas: `${file.replicas.wanted}`,
+    need: `${file.need ?? 1}`,
+    "chunk-size": file.chunkBytes === 256 * KiB ? "256KiB" : "1MiB",
+  };
+  const asked = Object.entries({ mtime: undefined, ...query });
+  return asked.every(([name, value]) => stored[name] === value);
 }
 
 /** The failure itself, if the connection has wrapped it in a doubt. */
