@@ -12,6 +12,8 @@ export interface KeptRun {
   readonly localAt: number;
   readonly files: number;
   readonly isComplete: boolean;
+  /** The lineage of the pool that made it. Runs of 0.5.0 have none. */
+  readonly pool?: string | undefined;
 }
 
 const hourMs = 3_600_000;
@@ -60,8 +62,8 @@ export function doubtAbout(runs: readonly KeptRun[], now: number): string | unde
   const [newest] = runs;
   if (newest === undefined) return undefined;
   if (newest.at > now + dayMs) return "the last run has a time in the future";
-  const larger = runs.find(({ files }, at) =>
-    files >= shrunkFilesMin && files > 2 * newest.files &&
+  const larger = runs.find(({ files, pool = newest.pool }, at) =>
+    (files >= shrunkFilesMin || pool !== newest.pool) && files > 2 * newest.files &&
     (runs[at - 1]?.at ?? 0) > newest.at - shrunkMs
   );
   return larger && `the pool has shrunk from ${larger.files} to ${newest.files} files`;

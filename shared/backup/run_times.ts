@@ -5,6 +5,9 @@
 /** Clocks differ, and so does a clock that was set to the wrong side of summer time. */
 export const clockToleranceMs = 2 * 3_600_000;
 
+/** Runs that inherited a date are a millisecond apart, and more once some were pruned. */
+const inheritedGapMs = 60_000;
+
 /** The runs that are not dated in the future, in the same order. */
 export function runsUpTo(runs: readonly number[], now: number): number[] {
   return runs.filter((at) => at <= now + clockToleranceMs);
@@ -23,20 +26,23 @@ export function timeOfNewRun(
 
 /**
  * Runs by their times. Release 0.5.0 named each run after a future one as its successor. Such runs
- * get the time at which they were written.
+ * get the time at which they were written. The first one is left alone: in a copied backup, that
+ * time would make it the latest run.
+ * @param now the latest of all known clocks
  */
 export function runsByTime<Run extends { readonly at: number; readonly writtenAt: number }>(
   runs: readonly Run[],
   now: number,
 ): Map<number, Run> {
-  const named = new Set(runs.map(({ at }) => at));
   const byTime = new Map<number, Run>();
-  let last = 0;
+  let [previous, lastInherited] = [-Infinity, 0];
   for (const run of runs.toSorted((one, other) => one.at - other.at)) {
-    const isFuture = run.at > now + clockToleranceMs;
-    const isInherited = isFuture && named.has(run.at - 1) && run.writtenAt <= now;
-    const at = isInherited ? Math.max(run.writtenAt, last + 1) : run.at;
-    if (isInherited || !isFuture) last = at;
+    const isInherited = previous > now + clockToleranceMs && run.at - previous <= inheritedGapMs &&
+      run.writtenAt <= now;
+    let at = isInherited ? Math.max(run.writtenAt, lastInherited) : run.at;
+    while (byTime.has(at)) at++;
+    if (isInherited) lastInherited = at;
+    previous = run.at;
     byTime.set(at, run);
   }
   return byTime;

@@ -9,12 +9,18 @@ import { freePort } from "../e2e/free_port.ts";
 import { openLine } from "../e2e/cut_line.ts";
 import { testToken } from "../http/token_fetch.ts";
 import { assertConforms, targetAt, type TestedBucket } from "./backup_conformance.ts";
-import { operate, type Operator, problemsOf } from "./backup_fixture.ts";
+import { filesIn, operate, type Operator, problemsOf } from "./backup_fixture.ts";
 import { startCloudMock } from "./cloud_mock.ts";
 import { inProcess, LocalPool } from "./local_pool.ts";
 import { runVerb } from "./local_verbs.ts";
 
-const providers = ["Amazon S3", "Backblaze B2", "Cloudflare R2", "Google Cloud Storage"] as const;
+const providers = [
+  "Amazon S3",
+  "Backblaze B2",
+  "Cloudflare R2",
+  "Google Cloud Storage",
+  "Google Cloud Storage without versioning",
+] as const;
 const dayMs = 86_400_000;
 
 Deno.test({
@@ -38,6 +44,7 @@ Deno.test({
     await ours.send("PUT /api/files/note", "text");
     await step("refusals name their cause", () => tryRefusals({ ours, folder }));
     await step("a clock that was ahead", () => tryFutureRun({ ours, folder }));
+    await step("a clock that is behind", () => tryClockBehind({ ours, folder }));
     await step("a schedule outlasts its node", async () => {
       await using line = await openLine(ours.url);
       line.isCut = true;
@@ -96,7 +103,13 @@ async function tryRefusals({ ours, folder }: { ours: Operator; folder: string })
   }
   state.isArchived = false;
 
-  await run(`backup --keep 1 ${targetAt(url, { key: mock.restricted, folder })}`, 5);
+  const restricted = targetAt(url, { key: mock.restricted, folder });
+  await run(`backup --keep 1 ${restricted}`, 5);
+  state.isFull = true;
+  assert.match(await run(`backup --prune --keep 1 ${restricted}`, 1), /would free no space/);
+  state.isFull = false;
+  const forced = await run(`backup --prune --force --keep 1 ${restricted}`);
+  assert.match(forced, /until a lifecycle rule.*pruned 2 runs, freed 0/s);
   await run(`backup --prune --keep 1 ${target}`);
   assert.deepEqual(await problemsOf(ours), ["backup_failed"], "the key is still too weak");
   await run(`backup --forget ${url}/pool`);
@@ -110,7 +123,10 @@ async function tryOtherPool({ ours, other }: Record<"ours" | "other", Operator>)
     assert.match(await ours.run(`backup ${target}`, 1), /3 files of another pool.*--restore/);
     await ours.run(`backup --forget ${target.split(" ").at(-1)}`);
   }
+  await ours.run("backup --force --keep 1 --key-file key reinstalled", 2);
   await ours.run("backup --force --key-file key reinstalled");
+  const refused = await ours.run("backup --prune --keep 1 --key-file key reinstalled", 1);
+  assert.match(refused, /shrunk from 3 to 1/);
   const said = await ours.run("backup --restore --key-file key reinstalled", 1);
   const [, at] = /far more files: 3.*--at (\S+)/.exec(said) ?? assert.fail(said);
   assert.ok(Date.parse(at ?? "") <= Date.now());
@@ -146,4 +162,36 @@ async function tryFutureRun({ ours, folder }: { ours: Operator; folder: string }
   const place = { url: `http://127.0.0.1:${options.port}`, token: testToken, folder };
   const { code, text } = await runVerb(`backup ${target}`.split(" "), place);
   assert.deepEqual([code, /clock is 3 days ahead of the pool's/.test(text)], [1, true], text);
+}
+
+/** The pool's clock is three days later, and so is the last run. */
+async function tryClockBehind({ ours, folder }: { ours: Operator; folder: string }): Promise<void> {
+  const options = { hostname: "127.0.0.1", port: 0, onListen: () => undefined };
+  await using ahead = Deno.serve(options, async (request) => {
+    const { method, headers, url } = request;
+    const [{ pathname, search }, body] = [new URL(url), request.body && await request.bytes()];
+    const answer = await fetch(ours.url + pathname + search, { method, headers, body });
+    const changed = new Headers(answer.headers);
+    changed.set("date", new Date(Date.now() + 3 * dayMs).toUTCString());
+    return new Response(answer.body, { status: answer.status, headers: changed });
+  });
+  const place = { url: `http://127.0.0.1:${ahead.addr.port}`, token: testToken, folder };
+  const run = async (line: string) => {
+    const { code, text } = await runVerb(line.split(" "), place);
+    return assert.equal(code, 0, text), text;
+  };
+  await run("backup behind");
+  const stamp = new Date(Date.now() + 2 * dayMs).toISOString().replaceAll(":", "");
+  const first = filesIn(join(folder, "behind")).find((path) => path.endsWith(".records")) ?? "";
+  for (const ending of [".records", ".own"]) {
+    Deno.copyFileSync(first.replace(/\.records$/, ending), join(first, "..", stamp + ending));
+  }
+  for (const text of ["one", "two", "three"]) {
+    await ours.send("PUT /api/files/note", text);
+    assert.match(await run("backup behind"), /behind the pool's/);
+  }
+  assert.equal(JSON.parse(await ours.run("backup --list --json behind")).items.length, 5);
+  await ours.send("PUT /api/files/note", "overwritten");
+  assert.doesNotMatch(await run("backup --restore --replace behind"), /future/);
+  assert.equal(await ours.read("note"), "three");
 }

@@ -5,7 +5,12 @@ import { Buffer } from "node:buffer";
 import { signedHeaders } from "../../server/apps/cli/s3/signed_headers.ts";
 import type { TestedBucket } from "./backup_conformance.ts";
 
-export type Provider = "Amazon S3" | "Backblaze B2" | "Cloudflare R2" | "Google Cloud Storage";
+export type Provider =
+  | "Amazon S3"
+  | "Backblaze B2"
+  | "Cloudflare R2"
+  | "Google Cloud Storage"
+  | "Google Cloud Storage without versioning";
 
 /** A mock, and the conditions that a test can switch on. */
 export interface CloudMock extends TestedBucket, AsyncDisposable {
@@ -44,7 +49,7 @@ export function startCloudMock(provider: Provider): CloudMock {
     options,
     async (request) => bucket.answer(request, await request.bytes()),
   );
-  const outcome = provider === "Cloudflare R2"
+  const outcome = provider === "Cloudflare R2" || provider.startsWith("Google")
     ? { code: 0, says: /pruned 2 runs/ }
     : { code: 5, says: /lacks s3:GetBucketObjectLockConf.*s3:ListBucketVersions.*Cannot prune/s };
   return {
@@ -72,12 +77,14 @@ class Bucket {
   readonly #provider: Provider;
   readonly #isR2: boolean;
   readonly #isGoogle: boolean;
+  readonly #hasVersioning: boolean;
   #lastId = 0;
 
   constructor(provider: Provider) {
     this.#provider = provider;
     this.#isR2 = provider === "Cloudflare R2";
-    this.#isGoogle = provider === "Google Cloud Storage";
+    this.#isGoogle = provider.startsWith("Google");
+    this.#hasVersioning = !this.#isR2 && !provider.endsWith("without versioning");
   }
 
   answer(request: Request, body: Uint8Array<ArrayBuffer>): Response {
@@ -89,14 +96,17 @@ class Bucket {
     if (request.headers.get("x-amz-security-token") !== token) return refuse(400, "ExpiredToken");
     if (this.#isR2 && asks("versions", "versionId")) return refuse(501, "NotImplemented");
     const isPlain = request.headers.get("authorization")?.includes("Credential=plain/");
-    if (isPlain && asks("versioning", "versions", "object-lock", "versionId", "generation")) {
+    // Google has no separate permissions for the versions of objects.
+    const asksVersions = !this.#isGoogle && asks("versions", "versionId");
+    if (isPlain && (asksVersions || asks("versioning", "object-lock"))) {
       return refuse(403, "AccessDenied", "Access Denied");
     }
     const key = pathname.split("/").slice(isBucketHost ? 1 : 2).join("/");
     if (key !== "") return this.#answerObject(request, { key, query, body });
     if (asks("object-lock")) return refuse(404, "ObjectLockConfigurationNotFoundError");
     if (!asks("versioning")) return new Response(this.#list(query));
-    return new Response(xml("VersioningConfiguration", this.#isR2 ? "" : xml("Status", "Enabled")));
+    const status = this.#hasVersioning ? xml("Status", "Enabled") : "";
+    return new Response(xml("VersioningConfiguration", status));
   }
 
   #answerObject(
@@ -110,20 +120,21 @@ class Bucket {
         ? refuse(403, "AccessDenied", "Cannot upload files, storage cap exceeded.")
         : refuse(403, "QuotaExceeded");
     }
+    const header = this.#isGoogle ? "x-goog-generation" : "x-amz-version-id";
     if (method === "PUT" || method === "DELETE") {
-      if (this.#isR2 || id !== null) this.versions = this.versions.filter((one) => !isNamed(one));
-      if (method === "PUT" || !(this.#isR2 || id !== null)) {
+      const removes = !this.#hasVersioning || id !== null;
+      if (removes) this.versions = this.versions.filter((one) => !isNamed(one));
+      if (method === "PUT" || !removes) {
         const bytes = method === "PUT" ? body : undefined;
         this.versions.push({ key, id: ++this.#lastId, at: new Date().toISOString(), bytes });
       }
-      const header = this.#isGoogle ? "x-goog-generation" : "x-amz-version-id";
       return new Response(null, { headers: { [header]: `${this.#lastId}` } });
     }
-    const bytes = this.versions.findLast(isNamed)?.bytes;
+    const { bytes, id: found } = this.versions.findLast(isNamed) ?? {};
     if (bytes === undefined) return refuse(404, "NoSuchKey");
     if (this.state.isArchived && key.includes("packs/")) return refuse(403, "InvalidObjectState");
     const [, from, to] = /(\d+)-(\d+)/.exec(headers.get("range") ?? "") ?? [];
-    if (from === undefined) return new Response(bytes);
+    if (from === undefined) return new Response(bytes, { headers: { [header]: `${found}` } });
     return new Response(bytes.slice(Number(from), Number(to) + 1), { status: 206 });
   }
 

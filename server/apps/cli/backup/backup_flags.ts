@@ -40,6 +40,9 @@ export function readBackupWish({ flags, operands }: CliArguments): BackupWish {
   if (operands.length > 1 && action !== "restore") {
     throw misuse("Cannot back up part of the pool: FOLDER can be used only with --restore");
   }
+  if (flags.has("force") && flags.has("keep") && !flags.has("prune")) {
+    throw misuse("Cannot force a run with --keep: it could prune the other pool's runs");
+  }
   if (flags.has("force") && flags.has("every")) {
     throw misuse("Cannot use --force with --every: run it once, by hand");
   }

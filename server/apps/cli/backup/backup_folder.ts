@@ -57,14 +57,20 @@ const markText = "A backup of a Skyring pool, format 1.\n" +
 
 const keysJson = v.pipe(v.string(), v.parseJson(), poolKeysShape);
 
+interface WriterOptions {
+  readonly pace: Pace | undefined;
+  /** The latest of all known clocks. */
+  readonly now: number;
+}
+
 /** Whether a folder is such a backup. */
 export function isPlainBackup(folder: string): boolean {
   return namesIn(folder).includes(markFile);
 }
 
 /** Opens a backup to read it. Any other folder has no runs. @throws system errors */
-export function readPlainBackup(folder: string): Backup {
-  const { pathOf, ...runs } = runsIn(folder);
+export function readPlainBackup(folder: string, now: number): Backup {
+  const { pathOf, ...runs } = runsIn(folder, now);
   const blocks = new FoundBlocks();
   return {
     name: folder,
@@ -80,7 +86,7 @@ export function readPlainBackup(folder: string): Backup {
 /** Locks a backup, or makes one in an empty folder. @throws {SkyringError} bad_setting, locked */
 export async function writePlainBackup(
   folder: string,
-  pace: Pace | undefined,
+  options: WriterOptions,
 ): Promise<BackupWriter> {
   // The root of a new file system has lost+found.
   const isEmpty = namesIn(folder).every((name) => ["lost+found", "lock"].includes(name));
@@ -92,17 +98,20 @@ export async function writePlainBackup(
   const lock = await lockFolder(folder);
   try {
     if (isEmpty) await writeDurably(join(folder, markFile), Buffer.from(markText), { mode: 0o644 });
-    return new FolderWriter(lock, pace);
+    return new FolderWriter(lock, options);
   } catch (error) {
     await lock.release();
     throw error;
   }
 }
 
-function runsIn(folder: string): BackupWriter["earlier"] & { pathOf(at: number): string } {
+function runsIn(
+  folder: string,
+  now: number,
+): BackupWriter["earlier"] & { pathOf(at: number): string } {
   const found = (isPlainBackup(folder) ? recordFilesIn(folder) : [])
     .map((file) => ({ ...file, writtenAt: Deno.statSync(file.path).mtime?.getTime() ?? file.at }));
-  const files = runsByTime(found, Date.now());
+  const files = runsByTime(found, now);
   const pathOf = (at: number) => files.get(at)?.path ?? "";
   const runs = [...files.keys()].sort((one, other) => other - one);
   return { runs, pathOf, totalsOf: (at) => Promise.resolve(totalsIn(pathOf(at))) };
@@ -174,12 +183,12 @@ class FolderWriter implements BackupWriter {
   #segment: number;
   #open: { readonly file: Deno.FsFile; readonly path: string; end: number } | undefined;
 
-  constructor(lock: FolderLock, pace: Pace | undefined) {
+  constructor(lock: FolderLock, { pace, now }: WriterOptions) {
     this.#pace = pace;
     this.#lock = lock;
     this.#folder = lock.folder;
     this.#segment = addBackupBlocks(lock.folder, this.#blocks);
-    this.earlier = runsIn(lock.folder);
+    this.earlier = runsIn(lock.folder, now);
     this.hasContent = this.earlier.runs.length > 0 && this.#blocks.hasAny();
   }
 

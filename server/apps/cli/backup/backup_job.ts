@@ -19,6 +19,7 @@ import type { PackBackup } from "../packs/pack_backup.ts";
 import type { Pruned } from "../packs/pack_prune.ts";
 import { PackRun } from "../packs/pack_run.ts";
 import { refusalCauseOf } from "../s3/store_errors.ts";
+import { proxyWarning } from "../s3/store_proxy.ts";
 import type { BackupWish } from "./backup_flags.ts";
 import { writePlainBackup } from "./backup_folder.ts";
 import { pruneBackup } from "./backup_prune.ts";
@@ -37,8 +38,8 @@ interface PoolFacts {
   /** About how many bytes the pool has. */
   readonly poolBytes: number;
   readonly lineage: string;
-  /** The pool's clock minus this computer's, in ms. */
-  readonly skewMs: number;
+  /** The start of the run by the pool's clock or this computer's, whichever is later. */
+  readonly latestTime: number;
 }
 
 interface Job extends Command, JobOrder, PoolFacts {
@@ -63,6 +64,8 @@ export async function backUp(command: Command, order: JobOrder): Promise<ExitCod
   const { terminal } = command;
   const { target, everyMs } = order;
   using reporter = new Reporter(command, { place: target, everyMs });
+  const warning = target.inBucket && proxyWarning(target.inBucket.url, Deno.env.get);
+  if (warning) terminal.warn(warning);
   let written: Written;
   try {
     // This also finds a pool that does not answer, before anything is made at the target.
@@ -118,13 +121,28 @@ export function failureAt({ name, inBucket, encrypted }: Target, error: unknown)
   return new CliFailure(exitCodes.notEnough, text, { cause: error });
 }
 
+/** The pool's clock minus this computer's, in ms; 0 if the pool does not tell. */
+export async function readSkewMs({ client }: Command): Promise<number> {
+  const status = await client.request("GET", "/api/status").catch(() => undefined);
+  await status?.arrayBuffer();
+  return status === undefined ? 0 : skewIn(status);
+}
+
+function skewIn({ headers }: Pick<Response, "headers">): number {
+  return Date.parse(headers.get("date") ?? "") - Date.now() || 0;
+}
+
 /** @throws {CliFailure} if this computer's clock is ahead, and as the client */
-async function readPoolFacts({ client }: Command): Promise<PoolFacts> {
+async function readPoolFacts({ client, terminal }: Command): Promise<PoolFacts> {
   const { room } = readShape(roomShape, await client.json("GET", "/api/health"));
   const status = await client.request("GET", "/api/status");
-  const skewMs = Date.parse(status.headers.get("date") ?? "") - Date.now() || 0;
+  const skewMs = skewIn(status);
   const { roster: { lineage } } = readShape(lineageShape, await status.json());
-  if (skewMs >= -clockToleranceMs) return { poolBytes: room?.used ?? 0, lineage, skewMs };
+  if (skewMs > clockToleranceMs) {
+    terminal.warn(`this computer's clock is ${sinceText(skewMs)} behind the pool's`);
+  }
+  const latestTime = Date.now() + Math.max(0, skewMs);
+  if (skewMs >= -clockToleranceMs) return { poolBytes: room?.used ?? 0, lineage, latestTime };
   const text = `Cannot back up: this computer's clock is ${sinceText(-skewMs)} ahead of the ` +
     "pool's, so the run could get a date in the future. Correct the clock that is wrong";
   throw new CliFailure(exitCodes.failed, text);
@@ -149,12 +167,13 @@ async function requireTarget({ target, reporter, everyMs }: Job): Promise<void> 
 }
 
 async function toFolder(job: Job): Promise<Written> {
-  return await copyPool(job, await writePlainBackup(job.target.name, job.target.pace));
+  const { target: { name, pace }, latestTime: now } = job;
+  return await copyPool(job, await writePlainBackup(name, { pace, now }));
 }
 
 async function toEncrypted(job: Job, encrypted: Required<Target>["encrypted"]): Promise<Written> {
-  const { keep, terminal, target, signal } = job;
-  await using locked = await lockBackup(job, { ...encrypted, isForPrune: false });
+  const { keep, terminal, target, signal, latestTime: now } = job;
+  await using locked = await lockBackup(job, { ...encrypted, isForPrune: false, now });
   const { backup, lock } = locked;
   await backup.loadIndex();
   for (const fault of backup.index.faults) terminal.warn(`in ${backup.name}, ${fault}`);
@@ -175,7 +194,9 @@ async function toEncrypted(job: Job, encrypted: Required<Target>["encrypted"]): 
   if (keep === undefined) return written;
   if (written.totals.failed > 0) terminal.warn("skipped pruning because this run is incomplete");
   else {
-    const pruning = pruneBackup(job, { backup, lock, keep }).then((one) => written.pruned = one);
+    const pruning = pruneBackup(job, { backup, lock, keep, now }).then((one) =>
+      written.pruned = one
+    );
     written.pruneFault = await attempt(pruning);
   }
   return written;
@@ -200,10 +221,9 @@ async function extendLocks({ store, name }: PackBackup, run: PackRun): Promise<v
 
 /** The time of a new run, and the last run's totals if that run is of another pool. */
 async function placeAmong(
-  { reporter, skewMs, lineage, terminal, args }: Job,
+  { reporter, latestTime: now, lineage, terminal, args }: Job,
   earlier: BackupWriter["earlier"],
 ): Promise<{ readonly at: number; readonly foreign: RunTotals | undefined }> {
-  const now = Date.now() + Math.max(0, skewMs);
   const at = timeOfNewRun(earlier.runs, { startedAt: Date.now(), now });
   const dated = runsUpTo(earlier.runs, now);
   if (dated.length < earlier.runs.length) terminal.warn(futureRunsText(earlier.runs, dated));

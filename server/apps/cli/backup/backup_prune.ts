@@ -23,13 +23,19 @@ import type { LockedBackup } from "./backup_target.ts";
 
 const healthShape = v.object({ problems: v.array(v.object({ code: v.string() })) });
 
+interface PruneRequest extends Pick<LockedBackup, "backup" | "lock"> {
+  readonly keep: KeepRule;
+  /** The latest of all known clocks. */
+  readonly now: number;
+}
+
 /** Prunes by a rule, and says so. @throws {CliFailure} with the reason if it may not, or cannot */
 export async function pruneBackup(
   command: Command,
-  { backup, lock, keep }: Pick<LockedBackup, "backup" | "lock"> & { readonly keep: KeepRule },
+  { backup, lock, keep, now }: PruneRequest,
 ): Promise<Pruned> {
   const { args, client, terminal, signal } = command;
-  const isForced = args.flags.has("force") && args.flags.has("prune");
+  const isForced = args.flags.has("force");
   const refusal = (why: string) =>
     new CliFailure(exitCodes.failed, `Cannot prune ${backup.name}: ${why}`);
   const { problems } = readShape(healthShape, await client.json("GET", "/api/health"));
@@ -39,18 +45,19 @@ export async function pruneBackup(
         "holds",
     );
   }
-  if ((await backup.store.blindSpots()).versions) {
-    const why = "the access key lacks s3:ListBucketVersions, so deleting would free no space";
-    throw refusal(`its bucket has versioning, and ${why}`);
-  }
+  // Reading the runs can reveal versioning.
   const all = await runsOf(backup);
+  if ((await backup.store.blindSpots()).versions && !isForced) {
+    throw refusal(
+      "its bucket has versioning, and the access key lacks s3:ListBucketVersions, so deleting " +
+        "would free no space. If a lifecycle rule expires old versions, use --prune --force",
+    );
+  }
   if (all.length === 0) throw refusal("it has no finished run");
-  const dated = runsUpTo(backup.runs, Date.now());
+  const dated = runsUpTo(backup.runs, now);
   const runs = all.filter(({ at }) => dated.includes(at));
   const judged = runs.length > 0 ? runs : all;
-  const doubt = judged[0]?.isComplete
-    ? doubtAbout(judged, Date.now())
-    : "its last run is incomplete";
+  const doubt = judged[0]?.isComplete ? doubtAbout(judged, now) : "its last run is incomplete";
   if (doubt !== undefined && !isForced) {
     throw refusal(`${doubt}. Use --prune --force to prune anyway`);
   }
@@ -61,6 +68,11 @@ export async function pruneBackup(
     const first = args.flags.has("prune") ? "Run" : "Leave out --keep, and run";
     throw refusal(`${error.message}. ${first} --prune with an access key that may delete`);
   });
+  const isHidden = (await backup.store.blindSpots()).versions;
+  if (isHidden) {
+    pruned.freedBytes = 0;
+    terminal.warn("the bucket keeps the deleted objects until a lifecycle rule expires them");
+  }
   const { runs: count, freedBytes, lockedRuns } = pruned;
   const days = Math.round(await backup.store.retentionMs() / dayMs);
   const period = days === 0 ? "" : ` (the bucket locks a new run for ${formatCount(days, "day")})`;
@@ -78,7 +90,8 @@ async function runsOf(backup: PackBackup): Promise<KeptRun[]> {
       if (!isDamage(error)) throw error;
     });
     const localAt = at - new Date(at).getTimezoneOffset() * 60_000;
-    runs.push({ at, localAt, files: totals?.files ?? 0, isComplete: totals?.failed === 0 });
+    const { files = 0, failed, pool } = totals ?? {};
+    runs.push({ at, localAt, files, pool, isComplete: failed === 0 });
   }
   return runs;
 }

@@ -62,11 +62,15 @@ const restoreQuietMs = 3_600_000;
 /** Runs `backup --restore`, for the whole pool or one folder. @throws {CliFailure} */
 export async function restoreBackup(
   command: Command,
-  { backup, folder }: { readonly backup: Backup; readonly folder: string | undefined },
+  { backup, folder, now }: {
+    readonly backup: Backup;
+    readonly folder: string | undefined;
+    readonly now: number;
+  },
 ): Promise<ExitCode> {
   const counts = new RecordCounts(command);
   const onDamage = (what: string, reason: string) => counts.fail(what, reason);
-  const saved = await chooseRun(command, { backup, folder, onDamage });
+  const saved = await chooseRun(command, { backup, folder, onDamage, now });
   const run: Run = {
     ...command,
     blocks: saved.blocks,

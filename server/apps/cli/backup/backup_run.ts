@@ -157,7 +157,8 @@ async function requireRestored(command: Command, order: RunOrder): Promise<void>
   if (records === 0 || 2 * files >= foreign.files) return;
   const text = `Cannot back up: the last run in ${name} has ` +
     `${formatCount(foreign.files, "file")} of another pool, and this pool lacks most of them. ` +
-    "To get them back, run this command with --restore. To back up this pool anyway, add --force";
+    "To get them back, run this command with --restore. To back up this pool, use a new " +
+    "target, or add --force; a later --keep then prunes the other pool's runs";
   throw new CliFailure(exitCodes.failed, text);
 }
 

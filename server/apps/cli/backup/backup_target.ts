@@ -112,10 +112,10 @@ export function isEncryptedFolder(folder: string): boolean {
 }
 
 /** Opens a backup to read it. An empty place has no runs. @throws as PackBackup.find() */
-export async function readBackup({ name, encrypted }: Target): Promise<Backup> {
-  if (encrypted === undefined) return readPlainBackup(name);
+export async function readBackup({ name, encrypted }: Target, now = Date.now()): Promise<Backup> {
+  if (encrypted === undefined) return readPlainBackup(name, now);
   const backup = new PackBackup(encrypted.store(), BackupKey.read(encrypted.keyPath));
-  await backup.find();
+  await backup.find(now);
   return backup;
 }
 
@@ -125,14 +125,17 @@ export async function readBackup({ name, encrypted }: Target): Promise<Backup> {
  */
 export async function lockBackup(
   { args: { flags }, terminal }: Command,
-  { keyPath, store: storeOf, isForPrune }: Required<Target>["encrypted"] & { isForPrune: boolean },
+  { keyPath, store: storeOf, isForPrune, now }: Required<Target>["encrypted"] & {
+    isForPrune: boolean;
+    now: number;
+  },
 ): Promise<LockedBackup> {
   const isNewKey = flags.has("new-key") && await statIfThere(keyPath) === undefined;
   const [store, key] = [storeOf(), isNewKey ? new BackupKey() : BackupKey.read(keyPath)];
   const backup = new PackBackup(store, key);
   await using undo = new AsyncDisposableStack();
   undo.use(backup);
-  if (!await backup.find()) {
+  if (!await backup.find(now)) {
     if (isForPrune) throw misuse(`Cannot use ${store.name}: it contains no backup`);
     if (flags.has("new-key") && !isNewKey) {
       throw misuse(`Cannot write a new key: ${keyPath} exists. To use it, leave out --new-key`);
@@ -142,7 +145,7 @@ export async function lockBackup(
   const lock = await store.lock({ key, isForPrune });
   undo.defer(() => lock.release());
   // Another process may have changed it before the lock.
-  if (!await backup.find()) {
+  if (!await backup.find(now)) {
     if (isNewKey) {
       await key.save(keyPath);
       terminal.warn(

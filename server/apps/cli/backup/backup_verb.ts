@@ -3,7 +3,7 @@
 import type { ExitCode } from "../base/cli_failure.ts";
 import type { Command, Verb } from "../base/command.ts";
 import { type BackupWish, readBackupWish } from "./backup_flags.ts";
-import { backUp, failureAt } from "./backup_job.ts";
+import { backUp, failureAt, readSkewMs } from "./backup_job.ts";
 import { listRuns } from "./backup_list.ts";
 import { pruneBackup } from "./backup_prune.ts";
 import { forgetBackup, Reporter } from "./backup_reporter.ts";
@@ -55,8 +55,8 @@ export const backupVerb: Verb = {
     "--sample SHARE": "verifies only a random sample, such as 5%",
     "--list": "lists the runs",
     "--prune": "only prunes, using --keep",
-    "--force":
-      "backs up over the runs of another pool; with --prune, prunes despite damage or a shrunken pool",
+    "--force": "backs up over the runs of another pool; with --prune, prunes despite damage, a " +
+      "shrunken pool or a key that cannot list versions",
     "--forget": "stops pool warnings about this backup",
     "--restore": "restores the pool or one FOLDER; keeps later changes in the pool",
     "--replace": "also restores changed and deleted files, as new versions",
@@ -79,12 +79,14 @@ async function useRuns(
   command: Command,
   { action, keep, target }: BackupWish & { readonly target: Target },
 ): Promise<ExitCode | void> {
+  // If this computer's clock is behind, the newest runs must not count as dated in the future.
+  const now = Date.now() + (action === "list" ? 0 : Math.max(0, await readSkewMs(command)));
   if (keep !== undefined && target.encrypted !== undefined) {
-    await using locked = await lockBackup(command, { ...target.encrypted, isForPrune: true });
-    command.terminal.give({ pruned: await pruneBackup(command, { ...locked, keep }) });
+    await using locked = await lockBackup(command, { ...target.encrypted, isForPrune: true, now });
+    command.terminal.give({ pruned: await pruneBackup(command, { ...locked, keep, now }) });
     return await new Reporter(command, { place: target, everyMs: undefined }).pruned();
   }
-  using backup = await readBackup(target);
+  using backup = await readBackup(target, now);
   if (action === "list") return await listRuns(command, backup);
-  return await restoreBackup(command, { backup, folder: command.args.operands[1] });
+  return await restoreBackup(command, { backup, folder: command.args.operands[1], now });
 }

@@ -27,14 +27,16 @@ export interface ChosenRun extends SavedRun {
  */
 export async function chooseRun(
   { args, terminal }: Command,
-  { backup, folder, onDamage }: {
+  { backup, folder, onDamage, now = Date.now() }: {
     readonly backup: Backup;
     readonly folder: string | undefined;
     readonly onDamage: OnDamage;
+    /** The latest of all known clocks. */
+    readonly now?: number;
   },
 ): Promise<ChosenRun> {
   const text = args.flags.get("at");
-  const dated = runsUpTo(backup.runs, Date.now());
+  const dated = runsUpTo(backup.runs, now);
   const latest = text === undefined ? dated[0] ?? Infinity : readTime(text, Date.now());
   if (text === undefined && dated.length > 0 && dated.length < backup.runs.length) {
     terminal.warn(futureRunsText(backup.runs, dated));

@@ -134,6 +134,9 @@ function isLeft(path: string): boolean {
 
 /** @returns false at the first that stays, as with object lock or a key that may only add */
 async function removeAll(store: ObjectStore, objects: readonly StoredObject[]): Promise<boolean> {
-  for (const object of objects) if (!await store.remove(object).catch(() => false)) return false;
+  // A delete marker would hide a lock only from a key that cannot list versions.
+  const remove = async (object: StoredObject) =>
+    !(await store.blindSpots()).versions && await store.remove(object);
+  for (const object of objects) if (!await remove(object).catch(() => false)) return false;
   return true;
 }

@@ -3,7 +3,7 @@
 // hides nothing. Objects are deleted by their versions, since a marker frees no space.
 //
 // An ID in the answer to a PUT does not prove versioning: Cloudflare R2 sends one, and then rejects
-// every request that uses it.
+// every request that uses it. Google numbers generations even in a bucket without versioning.
 
 import { createHash } from "node:crypto";
 import { type ErrorCode, hasCode, SkyringError } from "../../../../shared/base/errors.ts";
@@ -87,6 +87,8 @@ export class BucketStore implements ObjectStore {
     try {
       const ask = { ...this.#askFor(object), ...headers && { headers }, ...pace && { pace } };
       const answer = await this.#s3.exchange(ask, Math.max(end, object.bytes));
+      // A full bucket accepts no write that would reveal its versioning.
+      this.#noteVersion(object.name, answer.headers);
       // A store may ignore the range.
       const bytes = answer.status === 206 ? answer.bytes : answer.bytes.subarray(start, end);
       return { bytes, lockedUntil: lockedUntilIn(answer.headers) };
@@ -105,13 +107,11 @@ export class BucketStore implements ObjectStore {
     const writtenAt = Date.parse(headers.date ?? "") || Date.now();
     const object = { name, bytes: body.length, writtenAt };
     if (version === undefined || version === "null") return object;
-    this.#versioned = { name, version };
+    this.#noteVersion(name, headers);
     return await this.#versions() === "listed" ? { ...object, versions: [version] } : object;
   }
 
   async remove({ name, versions }: StoredObject): Promise<boolean> {
-    // A delete marker would hide it only from this key, which matters for a lock.
-    if ((await this.blindSpots()).versions) return false;
     // Without versioning, the only version is called "null", and needs no further permission.
     const isPlain = versions === undefined ||
       versions.join() === "null" && await this.#setting("versioning") === "denied" &&
@@ -119,7 +119,8 @@ export class BucketStore implements ObjectStore {
     for (const version of isPlain ? [undefined] : versions) {
       const ask = this.#askFor({ name, version });
       try {
-        await this.#s3.exchange({ ...ask, method: "DELETE" });
+        const { headers } = await this.#s3.exchange({ ...ask, method: "DELETE" });
+        if (headers["x-amz-delete-marker"] === "true") this.#noteVersion(name, headers);
       } catch (error) {
         if (statusOf(error) === 404) continue;
         if (refusalCauseOf(error) === "locked") return false;
@@ -169,6 +170,12 @@ export class BucketStore implements ObjectStore {
 
   lock(wish: LockWish): Promise<StoreLock> {
     return lockBucket(this, wish);
+  }
+
+  #noteVersion(name: string, headers: Readonly<Record<string, unknown>>): void {
+    const version = headers["x-amz-version-id"];
+    if (typeof version !== "string" || version === "null" || "x-goog-generation" in headers) return;
+    this.#versioned = { name, version };
   }
 
   #askFor({ name, version }: Pick<StoredObject, "name" | "version">): S3Ask {

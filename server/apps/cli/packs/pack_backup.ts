@@ -82,9 +82,10 @@ export class PackBackup implements Backup, PackPorts {
 
   /**
    * Lists the runs, and checks the key. @returns false if the store has no backup
+   * @param now the latest of all known clocks
    * @throws {SkyringError} cannot_decrypt; conflict for a later format
    */
-  async find(): Promise<boolean> {
+  async find(now = Date.now()): Promise<boolean> {
     const [marks, objects] = await Promise.all([
       this.store.list(markName),
       this.store.list("runs/"),
@@ -92,7 +93,7 @@ export class PackBackup implements Backup, PackPorts {
     const timeOf = (name: string) => Date.parse(name.replace(runPattern, "$1:$2:$3"));
     const runs = objects.filter(({ name }) => runPattern.test(name))
       .map((object) => ({ ...object, at: timeOf(object.name) }));
-    this.#runs = runsByTime(runs.filter(({ at }) => !Number.isNaN(at)), Date.now());
+    this.#runs = runsByTime(runs.filter(({ at }) => !Number.isNaN(at)), now);
     const mark = marks.find(({ name }) => name === markName);
     if (mark === undefined && this.#runs.size === 0) return false;
     const text = mark ? Buffer.from((await this.store.read(mark)).bytes).toString() : "";

@@ -4,13 +4,12 @@
 import { Agent as PlainAgent } from "node:http";
 import { Agent as TlsAgent } from "node:https";
 import { BlockList, isIP } from "node:net";
-import { SkyringError } from "../../../../shared/base/errors.ts";
 import { isLoopback } from "../../../platform/net/loopback.ts";
 
 /** Reads an environment variable. */
 export type Environment = (name: string) => string | undefined;
 
-/** The agent for a store; undefined without a proxy. @throws {SkyringError} bad_setting */
+/** The agent for a store; undefined without a proxy. */
 export function agentFor(url: URL, read: Environment): PlainAgent | undefined {
   const proxy = proxyFor(url, read);
   if (proxy === undefined) return undefined;
@@ -18,17 +17,25 @@ export function agentFor(url: URL, read: Environment): PlainAgent | undefined {
   return url.protocol === "https:" ? new TlsAgent(options) : new PlainAgent(options);
 }
 
-/** The URL of the proxy for a store, if it has one. @throws {SkyringError} bad_setting */
-export function proxyFor({ protocol, hostname }: URL, read: Environment): string | undefined {
+/** The URL of the proxy for a store, if it has one that node:http can use. */
+export function proxyFor(url: URL, read: Environment): string | undefined {
+  const proxy = configuredProxy(url, read) ?? "";
+  return /^https?:/.test(proxy) && URL.canParse(proxy) ? proxy : undefined;
+}
+
+/** The warning about a proxy that is not used. Services of 0.5.0 may have saved one for SOCKS. */
+export function proxyWarning(url: URL, read: Environment): string | undefined {
+  if (configuredProxy(url, read) === proxyFor(url, read)) return undefined;
+  return `connecting to ${url.hostname} directly, because S3 needs an HTTP or HTTPS proxy`;
+}
+
+function configuredProxy({ protocol, hostname }: URL, read: Environment): string | undefined {
   const valueOf = (name: string) => (read(name.toUpperCase()) || read(name))?.trim();
   const given = valueOf(`${protocol.slice(0, -1)}_proxy`) || valueOf("all_proxy");
   const host = hostname.replace(/^\[|\]$/g, "");
   const exceptions = valueOf("no_proxy")?.toLowerCase().split(/[\s,]+/) ?? [];
   if (!given || isLoopback(hostname) || exceptions.some((one) => covers(one, host))) return;
-  const proxy = given.includes("://") ? given : `http://${given}`;
-  if (/^https?:/.test(proxy) && URL.canParse(proxy)) return proxy;
-  const text = `Cannot reach ${hostname} through the proxy: S3 needs an HTTP or HTTPS proxy`;
-  throw new SkyringError("bad_setting", text);
+  return given.includes("://") ? given : `http://${given}`;
 }
 
 /** Whether an entry of NO_PROXY applies to a host: a domain, an address, a subnet, or `*`. */

@@ -19,6 +19,12 @@ Deno.test("runsByTime() gives runs that inherited a future date their own back",
   assert.deepEqual([...runsByTime(copied, now).keys()], [dayMs, future, now, now + 1]);
 });
 
+Deno.test("runsByTime() keeps those dates after a prune, and before later runs", () => {
+  const runs = [[future, future], [future + 7, 3 * dayMs], [future + 14, 10 * dayMs], [now, now]]
+    .map(([at = 0, writtenAt = 0]) => ({ at, writtenAt }));
+  assert.deepEqual([...runsByTime(runs, now).keys()], [now, future, 3 * dayMs, 10 * dayMs]);
+});
+
 Deno.test("withNews() clears the error of a prune, and no other, after a later prune", () => {
   for (const step of [{ failedStep: "prune" }, {}]) {
     const run = { id: "a", state: "done", error: "It failed", ...step } as const;

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { refusalCauseOf, refusalError } from "../../../../../../server/apps/cli/s3/store_errors.ts";
 import { credentialsIn, storeUrlOf } from "../../../../../../server/apps/cli/s3/store_login.ts";
-import { proxyFor } from "../../../../../../server/apps/cli/s3/store_proxy.ts";
+import { proxyFor, proxyWarning } from "../../../../../../server/apps/cli/s3/store_proxy.ts";
 
 Deno.test("storeUrlOf() moves a bucket from the host of a known provider into the path", () => {
   const hosts = [
@@ -56,7 +56,10 @@ Deno.test("proxyFor() follows the variables, and leaves out loopback and NO_PROX
     assert.equal(proxyOf(`https://${host}:9000`), undefined, host);
   }
   variables["https_proxy"] = "socks5://tls";
-  assert.throws(() => proxyOf("https://store.test"), /needs an HTTP or HTTPS proxy/);
+  const warningOf = (url: string) => proxyWarning(new URL(url), (name) => variables[name]);
+  assert.equal(proxyOf("https://store.test"), undefined);
+  assert.match(warningOf("https://store.test") ?? "", /directly.*needs an HTTP or HTTPS proxy/);
+  assert.deepEqual(["https://nas.lan", "http://store.test"].map(warningOf), [undefined, undefined]);
 });
 
 Deno.test("refusalError() tells apart what providers all call 403", () => {
