@@ -6,7 +6,7 @@
 import { readdir, readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { SkyringError } from "../../../shared/base/errors.ts";
-import { type App, openTo } from "../../api/app/routes.ts";
+import { type App, route } from "../../api/app/routes.ts";
 import type { Services } from "../../api/app/services.ts";
 import { packagePath } from "../../api/dashboard/access/devices.ts";
 import { isSame } from "../../engine/auth/signing.ts";
@@ -20,14 +20,19 @@ const tarBlockBytes = 512;
 
 /** Adds the route. */
 export function routePackage(app: App, services: Services): void {
-  openTo(app, "public").get("/api/package/:signature/skyring.tgz", ({ req }) => {
-    if (!isSame(req.path, packagePath(services))) {
-      const text = "Cannot find that package: copy its address from “Connect a device”";
-      throw new SkyringError("not_found", text);
-    }
-    const body = ReadableStream.from(tarBlocks()).pipeThrough(new CompressionStream("gzip"));
-    const headers = { "content-type": "application/gzip", "cache-control": "no-store" };
-    return new Response(body, { headers });
+  route(app, "GET /api/package/:signature/skyring.tgz", {
+    summary: "This node's program as an npm archive. “Connect a device” shows the address",
+    access: "public",
+    answers: "application/gzip",
+    handle: ({ req }) => {
+      if (!isSame(req.path, packagePath(services))) {
+        const text = "Cannot find that package: copy its address from “Connect a device”";
+        throw new SkyringError("not_found", text);
+      }
+      const body = ReadableStream.from(tarBlocks()).pipeThrough(new CompressionStream("gzip"));
+      const headers = { "content-type": "application/gzip", "cache-control": "no-store" };
+      return new Response(body, { headers });
+    },
   });
 }
 
