@@ -61,8 +61,11 @@ Deno.test("createRingReader() adds up the copies that the nodes have counted", (
   const view = reader.view(rowsOf(counts), moment);
   assert.deepEqual(view?.copies, { blocks: [0, 1, 1, 3], short: 2, at: now });
   const [a, b] = view?.arcs ?? [];
-  assert.deepEqual([...a?.ticks.keys() ?? []], [3]);
-  assert.equal(b?.ticks.get(1), 1, "the tick has the state of its weakest block");
+  for (const arc of [a, b]) {
+    const [whole = 0, weak = 0] = [arc?.ticks.get(3), arc?.ticks.get(1)];
+    assert.equal(whole, Math.ceil((whole + weak) * 3 / 5), "3 of 5 blocks have all their copies");
+    assert.equal(arc?.ticks.size, 2, "the other ticks have the state of the weakest block");
+  }
   const ticks = view?.arcs.flatMap((arc) => [...arc.ticks.values()]) ?? [];
   assert.equal(ticks.reduce((sum, count) => sum + count, 0), ringTicks);
 });
