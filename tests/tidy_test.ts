@@ -24,7 +24,11 @@ import { readTree, type Violation } from "./gate/source_tree.ts";
 import { entryPoints } from "./gate/entry_points.ts";
 
 const sources = readTree(fileURLToPath(new URL("..", import.meta.url)));
-const threats = await Deno.readTextFile(new URL("../SECURITY.md", import.meta.url));
+/** The attackers of SECURITY.md, each with the prevented attacks and the names of their tests. */
+const threats: Record<string, Record<string, string[]>> = JSON.parse(
+  await Deno.readTextFile(new URL("threats.json", import.meta.url)),
+);
+const security = await Deno.readTextFile(new URL("../SECURITY.md", import.meta.url));
 
 Deno.test("the tree imports only downwards", () => holds(upwardImports(sources)));
 Deno.test("the tree has no import cycles", () => holds(importCycles(sources)));
@@ -42,10 +46,12 @@ Deno.test("files have a header and a name of their own", () => holds(badFiles(so
 Deno.test("exports say what they do", () => holds(undocumentedExports(sources)));
 
 Deno.test("every test that the threat model names is there", () => {
-  const names = [...threats.matchAll(/"([^"]+)"/g)].map(([, name]) => name?.replace(/\s+/g, " "));
+  const attackers = [...security.matchAll(/^### (.*)$/gm)].map(([, attacker]) => attacker);
+  assert.deepEqual(Object.keys(threats), attackers);
+  const names = Object.values(threats).flatMap((attacks) => Object.values(attacks).flat());
   assert.ok(names.length > 30, `${names.length} names`);
   const tests = sources.filter(({ path }) => path.endsWith("_test.ts")).map(({ text }) => text);
-  assert.deepEqual(names.filter((name) => !tests.some((text) => text.includes(name ?? ""))), []);
+  assert.deepEqual(names.filter((name) => !tests.some((text) => text.includes(name))), []);
 });
 
 function holds(violations: readonly Violation[]): void {

@@ -89,8 +89,7 @@ function settingsPage(): string {
   const settings: readonly Setting<unknown>[] = Object.values(settingTable);
   const entries = settings.map(({ flag, takes, help, allowed }) => {
     const usage = takes === "switch" ? `--${flag}` : `--${flag} ${takes}`;
-    const isListed = takes === "switch" || takes.includes("|") || takes === "FILE";
-    return `- **\`${usage}\`**: ${marked(help)}.${isListed ? "" : ` Allowed: ${marked(allowed)}.`}`;
+    return `- **\`${usage}\`**: ${marked(help)}.${limitOf(takes, marked(allowed))}`;
   });
   return `# Settings
 
@@ -101,11 +100,10 @@ in this order of precedence:
 | --- | --- |
 | a flag | \`skyring node --keep-versions 90d\` |
 | an environment variable | \`SKYRING_KEEP_VERSIONS=90d\` |
-| a key in \`skyring.json\` in [Skyring's home](install.md), or in the file given with \
-\`--config\` | \`{ "keep-versions": "90d" }\` |
+| a key in \`skyring.json\` in [Skyring's home](install.md#file-locations), or in the file \
+given with \`--config\` | \`{ "keep-versions": "90d" }\` |
 
-A flag without a value, such as \`--public\`, is \`true\` or \`false\` in a variable or the file. A
-node reads its settings when it starts.
+A flag without a value, such as \`--public\`, is a switch. A node reads its settings when it starts.
 
 | type | format |
 | --- | --- |
@@ -114,15 +112,31 @@ node reads its settings when it starts.
 | a duration | \`30s\`, \`30 min\`, \`1h30m\`, \`7d\`, \`2w\`, \`6mo\`, \`1y\`. \`6M\` is rejected |
 | a switch | \`true\`, \`yes\`, \`on\`, \`1\`, or \`false\`, \`no\`, \`off\`, \`0\`, in any case |
 | a list | items separated by commas or spaces; the file also accepts \`["a", "b"]\` |
+| an address | an IP address or a host name |
+| a port | 1 to 65535, or 0 for any free port |
 | a path | relative to the current folder; \`~/\` is your home folder. Variables are not expanded |
 
 A month is 30 days and a year is 365. An empty variable counts as unset.
-The file may contain \`//\` comments and trailing commas. All files may be
-UTF-8, UTF-16 or Windows-1252, with any line endings. Blank lines around a password or secret, and
-trailing spaces, are ignored.
+
+\`skyring.json\` may contain \`//\` comments and trailing commas. It and the files that contain
+secrets may be UTF-8, UTF-16 or Windows-1252, with any line endings. Blank lines around a secret,
+and trailing spaces, are ignored.
+
+## All settings
 
 ${entries.join("\n")}
 `;
+}
+
+/** What a setting allows, without what the page's table of formats already says. */
+function limitOf(takes: string, allowed: string): string {
+  if (["switch", "FILE", "PORT", "ADDRESS", "URL"].includes(takes) || takes.includes("|")) {
+    return "";
+  }
+  const least = /, at least (.*)$/.exec(allowed)?.[1];
+  if (least !== undefined) return least === "0s" ? "" : ` At least ${least}.`;
+  const rule = allowed.replace(/,? separated by commas$/, "");
+  return rule === "host names" ? "" : ` Allowed: ${rule}.`;
 }
 
 function sentence(text: string): string {
