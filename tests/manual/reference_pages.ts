@@ -7,6 +7,7 @@ import { promisify } from "node:util";
 import { commonFlagHelp, type VerbUsage } from "../../server/apps/cli/base/cli_arguments.ts";
 import { exitCodes } from "../../server/apps/cli/base/cli_failure.ts";
 import { withoutAliases } from "../../server/apps/cli/base/cli_help.ts";
+import { verbGroups } from "../../server/apps/cli/base/command.ts";
 import { verbs } from "../../server/apps/cli/verb_table.ts";
 import { type Setting, settingTable } from "../../server/apps/launch/setting_table.ts";
 import { type Page, root } from "./pages.ts";
@@ -34,11 +35,15 @@ async function commandsPage(): Promise<string> {
   const [cluster, ...others] = await Promise.all(
     ["cluster", "gateway", "edge", "service"].map(helpOf),
   );
+  const groups = verbGroups.flatMap((heading) => [
+    `## ${heading}`,
+    ...all.filter(([, { group }]) => group === heading).map(([name, verb]) =>
+      verbSection(name, verb)
+    ),
+  ]);
   return `# Commands
 
 \`skyring --help\` lists all commands, and \`skyring COMMAND --help\` describes one.
-
-${all.map(([name]) => `[${name}](#${name})`).join(" · ")}
 
 ## Programs
 
@@ -48,7 +53,7 @@ ${block([cluster?.split("\n\n")[0], ...others].join("\n\n"))}
 
 ## Global flags
 
-${table(["flag", "meaning"], flagRows(commonFlagHelp))}
+${flagList(commonFlagHelp)}
 
 ## Exit codes
 
@@ -62,27 +67,30 @@ ${
     )
   }
 
-## Subcommands
-
-${all.map(([name, verb]) => verbSection(name, verb)).join("\n\n")}
+${groups.join("\n\n")}
 `;
 }
 
 function verbSection(name: string, verb: VerbUsage): string {
-  const { usage, help, details = "", aliases = [], examples, flagHelp } = verb;
+  const { usage, help, details = "", aliases = [], examples, flagHelp = {} } = verb;
+  const forms = usage.slice(name.length).split(` | ${name} `).map((form) =>
+    `${name} ${form.trim()}`.trim()
+  );
+  const shown = examples.filter((example) => !forms.includes(example));
   return [
     `### ${name}`,
-    `\`skyring ${usage}\``,
+    forms.map((form) => `\`skyring ${form}\``).join("\\\n"),
     [`${sentence(help)}.`, marked(details), ...aliases.map((alias) => `Also: \`${alias}\`.`)].join(
       " ",
     ),
-    flagHelp === undefined ? "" : table(["flag", "meaning"], flagRows(flagHelp)),
-    block(examples.map((example) => `skyring ${example}`).join("\n")),
+    flagList(flagHelp),
+    shown.length === 0 ? "" : block(shown.map((example) => `skyring ${example}`).join("\n")),
   ].join("\n\n");
 }
 
-function flagRows(help: Readonly<Record<string, string>>): string[][] {
-  return Object.entries(help).map(([flag, meaning]) => [`\`${flag}\``, marked(meaning)]);
+function flagList(help: Readonly<Record<string, string>>): string {
+  return Object.entries(help).map(([flag, meaning]) => `- \`${flag}\`: ${marked(meaning)}`)
+    .join("\n");
 }
 
 function settingsPage(): string {
