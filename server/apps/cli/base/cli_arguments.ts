@@ -49,7 +49,7 @@ export const commonFlags: Flags = {
 export const commonFlagHelp: Readonly<Record<string, string>> = {
   "--node URL|FOLDER":
     "node URLs or a data folder (default: SKYRING_NODE, saved login, local node)",
-  "--token TOKEN": "admin token (default: SKYRING_TOKEN, saved login, local node)",
+  "--token TOKEN": "admin token or user key (default: SKYRING_TOKEN, saved login, local node)",
   "--json": "prints JSON, for scripts",
   "--quiet": "suppresses progress and notes",
   "--hide-names": "encrypts file names with SKYRING_PASSPHRASE, or prompts for one",

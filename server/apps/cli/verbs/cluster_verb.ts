@@ -18,7 +18,7 @@ const changes = ["start", "stop", "kill", "pause", "resume", "remove"];
 export const clusterVerb: Verb = {
   group: "Nodes",
   usage: "cluster [list | add | start|stop|kill|pause|resume|remove NAME]",
-  help: "lists or controls processes of deno task cluster",
+  help: "lists or controls the nodes of a test pool",
   examples: ["cluster list", "cluster pause node-2"],
   operands: [0, 2],
   flags: { force: "switch" },

@@ -279,7 +279,7 @@ export const copiesVerb: Verb = {
   group: "Files",
   usage: "copies NAME COUNT",
   help: "changes how many copies a file has",
-  details: "COUNT may also be an erasure code such as 4+2. For a folder, see policy.",
+  details: "COUNT may also be an erasure code such as 4+2. For a folder, use `policy`.",
   examples: ["copies photo.jpg 5"],
   operands: [2, 2],
   run: copies,

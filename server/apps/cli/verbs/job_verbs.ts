@@ -35,7 +35,7 @@ const notEnough: ReadonlySet<string> = new Set(["conflict", "full", "no_quorum",
 export const jobsVerb: Verb = {
   group: "Pool",
   usage: "jobs [--cancel] [ID]",
-  help: "lists jobs, shows one, or cancels it",
+  help: "lists background jobs, shows one, or cancels it",
   examples: ["jobs"],
   operands: [0, 1],
   flags: { cancel: "switch" },
@@ -65,7 +65,7 @@ export const collectVerb: Verb = {
   help: "deletes unused blocks now",
   examples: ["collect"],
   flags: { force: "switch" },
-  flagHelp: { "--force": "also deletes blocks whose names were lost, not deleted" },
+  flagHelp: { "--force": "also deletes the blocks of files whose names were lost" },
   run: collect,
 };
 

@@ -58,7 +58,7 @@ export const shareVerb: Verb = {
     "--password": "prompts for a password to protect the link",
     "--password-file FILE": "reads that password from a file",
     "--with USER": "grants a user read access, without a link",
-    "--with-group GROUP": "likewise for a group",
+    "--with-group GROUP": "grants a group read access",
     "--write": "also allows writing",
     "--end": "revokes access to the folder",
   },

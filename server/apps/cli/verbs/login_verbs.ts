@@ -25,7 +25,7 @@ export const loginVerb: Verb = {
   group: "This computer",
   usage: "login [URL...]",
   help: "saves a pool's address and token for reuse",
-  details: "Users enter an access key's secret as the token. Without a URL, shows the saved login.",
+  details: "Users enter their key's secret as the token. Without a URL, shows the saved login.",
   examples: ["login attic:8080 desk:8080", "login https://pool.example --token-stdin"],
   operands: [0, addressesMax],
   flags: { "token-stdin": "switch" },

@@ -210,7 +210,7 @@ async function dashboard({ client, terminal }: Command): Promise<void> {
 export const inviteVerb: Verb = {
   group: "Nodes",
   usage: "invite [--folder DIR]",
-  help: "prints an invite token for another node",
+  help: "prints an invitation for a new node",
   examples: ["invite"],
   flags: { folder: "value" },
   flagHelp: { "--folder": "creates it from a running node's data folder (needed for object lock)" },

@@ -31,9 +31,8 @@ export const policyVerb: Verb = {
   usage: "policy [FOLDER] [4+2 | 3 | --unset] [--dry-run] [--force] [--detach]",
   help: "shows or sets the storage policy: copies or an erasure code",
   details: "3 means three copies. K+M stores each block as K+M shards on separate nodes and " +
-    "tolerates M failures. Without FOLDER, the policy applies to the whole pool. A bucket" +
-    " is a folder. Existing files are converted. For access policies, see bucket " +
-    "--policy.",
+    "tolerates M failures. Without FOLDER, the policy applies to the whole pool. Existing files " +
+    "are converted. For S3 access policies, use `bucket --policy`.",
   examples: ["policy", "policy 4+2 --dry-run", "policy backups 4+2", "policy backups --unset"],
   operands: [0, 2],
   flags: { "unset": "switch", "dry-run": "switch", "force": "switch", "detach": "switch" },

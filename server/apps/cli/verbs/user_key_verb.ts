@@ -34,7 +34,7 @@ const orders: Orders = {
 export const userKeyVerb: Verb = {
   group: "Sharing and access",
   usage: "key [list] | key create LABEL | key revoke ID",
-  help: "manages a user's access keys for S3, WebDAV, the API and login",
+  help: "manages a user's keys for S3, WebDAV, the API and login",
   examples: ["key create laptop", "key create backup --user anna --folder anna/restic"],
   operands: [0, 2],
   takesTexts: true,

@@ -44,7 +44,7 @@ export const userVerb: Verb = {
   group: "Sharing and access",
   usage: "user [list] | user add|show|set|invite|remove NAME | " +
     "user grant NAME read|write|none FOLDER | user password | user sharing on|off",
-  help: "manages user accounts and their private folders",
+  help: "manages user accounts and their home folders",
   details: "Without a password, `add` prints an invitation link. `invite` prints a new link, " +
     "which can also reset a password. `password` changes your own password. `sharing` " +
     "sets whether members can share their own folders.",
@@ -72,7 +72,7 @@ export const userVerb: Verb = {
     "--admin": "add: grants the same access as the admin token",
     "--name TEXT": "add, set: display name, such as 'Anna Meier'",
     "--role admin|member": "set: changes the role",
-    "--quota SIZE|none": "add, set: size limit of the user's private folder",
+    "--quota SIZE|none": "add, set: size limit of the user's home folder",
     "--seed yes|no": "set: allows seeding from a tab, which can read all files",
     "--password": "add, set: prompts for the password",
     "--password-file FILE": "add, set: reads it from a file",

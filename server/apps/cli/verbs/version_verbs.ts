@@ -31,7 +31,7 @@ export const versionsVerb: Verb = {
   flags: { id: "value", delete: "switch", bypass: "switch", hold: "value" },
   flagHelp: {
     "--delete": "deletes the version or delete marker with this ID",
-    "--bypass": "even if it is locked in governance mode",
+    "--bypass": "deletes it even if it is locked in governance mode",
     "--hold on|off": "sets or clears a legal hold",
   },
   run: versions,
@@ -96,9 +96,9 @@ export const restoreVerb: Verb = {
     "--id ID": "version ID in a versioned bucket, from `versions`",
     "--by USER|KEY": "undoes only the changes of this user or key ID, and keeps all others",
     "--dry-run": "only shows the plan for a folder",
-    "--force": "no prompt",
+    "--force": "skips the confirmation, unless the plan has warnings",
     "--trash-newer": "moves files created after that time to the trash",
-    "--yes": "no prompt, even if the plan changes who can read a file or creates clashing names",
+    "--yes": "also accepts warnings, such as a change in who can read a file",
   },
   run: restore,
 };
