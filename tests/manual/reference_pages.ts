@@ -142,7 +142,8 @@ function limitOf(takes: string, allowed: string): string {
     return "";
   }
   const least = /, at least (.*)$/.exec(allowed)?.[1];
-  if (least !== undefined) return least === "0s" ? "" : ` At least ${least}.`;
+  const unit = /^\d+$/.test(least ?? "") ? " bytes" : "";
+  if (least !== undefined) return least === "0s" ? "" : ` At least ${least}${unit}.`;
   const rule = allowed.replace(/,? separated by commas$/, "");
   return rule === "host names" ? "" : ` Allowed: ${rule}.`;
 }
