@@ -330,6 +330,34 @@ for (const [action, [request, body, shownBy]] of Object.entries(changes)) {
     }));
 }
 
+/** Audited requests whose changes are not writes of records in this fixture. */
+const orders: Record<string, [request: string, body: object]> = {
+  "node.leave": ["POST /api/nodes/node-1/leave", {}],
+  "node.invite": ["POST /api/invites", {}],
+  "policy.set": ["PUT /api/policies/team", { replicas: 2 }],
+  "token.change": ["PUT /api/token", { token: "another-token-0123456789abcdef" }],
+  "file.copies": ["PATCH /api/files/team/offers/a.txt", { replicas: 2 }],
+};
+
+Deno.test("a crash after a change of nodes, policies or the token loses no audit entry", () =>
+  withOffice(async (office) => {
+    const { own } = office.accounts.options;
+    const { change } = own;
+    own.change = (kind, edit) =>
+      kind.folder.endsWith("/audit/")
+        ? Promise.reject(new Error("killed"))
+        : change.call(own, kind, edit) as never;
+    for (const [request, body] of Object.values(orders)) {
+      assert.equal((await office.admin(request, { body })).status, 500, request);
+    }
+    assert.equal((await office.admin("POST /api/nodes/thin/leave")).status, 409);
+    own.change = change;
+    await sweep(office);
+    for (const action of Object.keys(orders)) {
+      assert.match((await audited(office, action)).join("\n"), /^.*interrupted.*$/, action);
+    }
+  }));
+
 const revocations: Record<string, (office: Office, folder: string) => ReturnType<Ask>> = {
   "the owner": ({ anna }, folder) => share(anna, { folder, access: "none" }),
   "an admin": ({ admin }, folder) =>

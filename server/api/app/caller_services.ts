@@ -8,11 +8,11 @@ import { formatSize } from "../../../shared/base/units.ts";
 import { PoolHistory } from "../../../shared/membership/pool_history.ts";
 import { type Caller, may, sees } from "../../../shared/people/rights.ts";
 import { formOfFile } from "../../engine/files/file_info.ts";
-import type { Pool } from "../../engine/files/pool.ts";
+import type { FileInfo, Pool } from "../../engine/files/pool.ts";
 import { formOf, formWords } from "../../../shared/policies/form.ts";
 import type { NodeActions, OrderOptions } from "../../engine/admin/node_actions.ts";
-import { audit, type Deed } from "../../engine/people/audit.ts";
 import { assertMay, forAdmins, guardedPool } from "../../engine/people/guarded_pool.ts";
+import { withAudit } from "../../engine/people/pending_commands.ts";
 import { inEitherForm } from "../http/name_forms.ts";
 import type { EventHub, SentEvent } from "./event_hub.ts";
 import type { Services } from "./services.ts";
@@ -23,16 +23,12 @@ export function servicesOf(node: Services, caller: Caller): Services {
   const { pool, content } = caller.kind !== "user"
     ? { pool: node.pool, content: undefined }
     : guardedPool(node.pool, caller);
-  const setReplicas: Pool["setReplicas"] = async (name, ...change) => {
-    const info = await pool.setReplicas(name, ...change);
-    const deed = {
+  const setReplicas: Pool["setReplicas"] = (name, ...change) =>
+    withAudit({ accounts: node.accounts, caller }, {
       action: "file.copies",
       subject: name,
-      detail: formWords(formOf(formOfFile(info))),
-    };
-    await audit({ accounts: node.accounts, caller }, deed);
-    return info;
-  };
+      detailOf: (info: FileInfo) => formWords(formOf(formOfFile(info))),
+    }, () => pool.setReplicas(name, ...change));
   const common = { ...node, caller, pool: inEitherForm({ ...pool, setReplicas }) };
   if (content === undefined) return { ...common, ...audited(common) };
   return {
@@ -123,11 +119,8 @@ function audited(
   services: Services,
 ): Pick<Services, "nodeActions" | "policies" | "voters" | "invite" | "changeToken"> {
   const { nodeActions: actions, policies, voters, invite, changeToken } = services;
-  const noted = async <Result>(work: Promise<Result>, deed: Deed): Promise<Result> => {
-    const result = await work;
-    await audit(services, deed);
-    return result;
-  };
+  // A plan that does not fit the pool is refused with these codes.
+  const refusals = ["full", "too_few_copies"] as const;
   const ordered = <Result>(
     { verb, node, options, detail = "" }: {
       readonly verb: string;
@@ -140,29 +133,32 @@ function audited(
     if (options.dryRun) return order();
     const subject = services.nodes().find(({ id }) => id === node)?.name ?? node;
     const words = [detail, options.force && "by force"].filter(Boolean).join(", ");
-    return noted(order(), { action: `node.${verb}`, subject, detail: words });
+    return withAudit(services, { action: `node.${verb}`, subject, detail: words, refusals }, order);
   };
   const plain = (verb: "leave" | "stop") => (node: string, options: OrderOptions) =>
     ordered({ verb, node, options }, () => actions[verb](node, options));
   return {
-    invite: () => noted(invite(), { action: "node.invite", subject: "" }),
-    changeToken: (token) => noted(changeToken(token), { action: "token.change", subject: "" }),
+    invite: () => withAudit(services, { action: "node.invite", subject: "" }, invite),
+    changeToken: (token) =>
+      withAudit(services, { action: "token.change", subject: "" }, () => changeToken(token)),
     policies: {
       ...policies,
       change(folder, order) {
         const { form, dryRun, force } = order;
-        const work = policies.change(folder, order);
+        const work = () => policies.change(folder, order);
         const detail = [form && formWords(form), force && "by force"].filter(Boolean).join(", ");
         const action = form === undefined ? "policy.unset" : "policy.set";
-        return dryRun ? work : noted(work, { action, subject: folder, detail });
+        return dryRun
+          ? work()
+          : withAudit(services, { action, subject: folder, detail, refusals }, work);
       },
     },
     voters: {
       ...voters,
       change(count, order) {
-        const work = voters.change(count, order);
+        const work = () => voters.change(count, order);
         const deed = { action: "voters.set", subject: "", detail: String(count) };
-        return order.dryRun ? work : noted(work, deed);
+        return order.dryRun ? work() : withAudit(services, deed, work);
       },
     },
     nodeActions: {

@@ -1,5 +1,5 @@
-// Records of commands that change accounts, keys, links or settings and have not finished yet. A
-// command stores its record before its first write, and deletes it after its audit entry.
+// Records of commands that change accounts, keys, links, nodes or settings and have not finished.
+// A command stores its record before its first write, and deletes it after its audit entry.
 //
 // The record lets a repeated command tell an interrupted run from a wrong name, and lets any node
 // finish a command whose node has crashed (folders/interrupted_commands.ts).
@@ -97,31 +97,44 @@ export async function discardCommand(ports: AuditPorts, key: readonly string[]):
 /** Awaits a step of a command. If the step is rejected for certain, the command is discarded. */
 export async function discardIfRejected<Result>(
   ports: AuditPorts,
-  { pending, step }: { readonly pending: PendingCommand; readonly step: Promise<Result> },
+  { pending, step, refusals = [] }: Pick<AuditedChange<Result>, "refusals"> & {
+    readonly pending: PendingCommand;
+    readonly step: Promise<Result>;
+  },
 ): Promise<Result> {
   try {
     return await step;
   } catch (error) {
-    if (isFinalRefusal(error)) await discardCommand(ports, pending.key);
+    if (isFinalRefusal(error) || hasCode(error, ...refusals)) {
+      await discardCommand(ports, pending.key);
+    }
     throw error;
   }
+}
+
+interface AuditedChange<Result> extends Deed {
+  /** The detail of the entry, if only the result tells it. */
+  readonly detailOf?: (result: Result) => string;
+  /** Further codes with which this change is rejected before its first write. */
+  readonly refusals?: readonly ErrorCode[];
 }
 
 /** Makes a change and writes its audit entry. A crash in between leaves a record of the attempt. */
 export async function withAudit<Result>(
   ports: AuditPorts,
-  deed: Deed,
+  { detailOf, refusals = [], ...deed }: AuditedChange<Result>,
   change: () => Promise<Result>,
 ): Promise<Result> {
   if (!await undefinedIf("not_ready", hasAuditLog(ports.accounts))) {
     const result = await change();
-    await audit(ports, deed); // The change may have created the first group.
+    // The change may have created the first group.
+    await audit(ports, { ...deed, ...detailOf && { detail: detailOf(result) } });
     return result;
   }
   const key = [deed.action, deed.subject, deed.detail ?? ""];
   const pending = await beginCommand(ports, { key, deed });
-  const result = await discardIfRejected(ports, { pending, step: change() });
-  await finishCommand(ports, pending);
+  const result = await discardIfRejected(ports, { pending, refusals, step: change() });
+  await finishCommand(ports, pending, detailOf?.(result));
   return result;
 }
 
