@@ -46,11 +46,11 @@ function afterUndo(use: (scene: Scene) => Promise<void>): Promise<void> {
           await until("a later time", () => Date.now() > at);
           for (let index = 0; index < uploaded; index++) encrypt(index);
           change(here, "docs/unrelated.txt", "new");
-          await assert.rejects(annas.run(...sync), /Not uploaded.*30 new files with similar names/);
+          await assert.rejects(annas.run(...sync), /30 new files with similar names.*revoke this/);
           await bobs.run(...sync);
           assert.deepEqual(filesOf(bobs), { ...good, "docs/unrelated.txt": "new" });
           await annas.run(...sync, "--force");
-          await assert.rejects(bobs.run(...sync), /files are missing from the pool/);
+          await assert.rejects(bobs.run(...sync), /missing from the pool.*`skyring holds`/);
           await order(`DELETE /api/users/anna/keys/${person.key.id}`);
           for (let index = uploaded; index < all; index++) encrypt(index);
           change(here, "a.txt", "encrypted");

@@ -270,20 +270,31 @@ async function withConsent(
   const side = here === gone.length ? "this folder" : here === 0 ? "the pool" : "one side";
   const names = someOf(gone.map(({ name }) => `${session.folder}/${name}`));
   const waiting = new Set(replacementsOf(steps, { gone, common: state.common }));
-  const similar = waiting.size === 0
-    ? ""
-    : `. Not uploaded, since ransomware may have written them: ` +
-      `${formatCount(waiting.size, "new file")} with similar names`;
+  const warning = deletionWarning({ isFromPool: here < gone.length, similar: waiting.size });
   const what = `${gone.length} of ${all} files are missing from ${side}: ${names}`;
+  const question = `${what}${warning}. Delete them on the other side, too?`;
   const isAllowed = gone.length === 0 || command.args.flags.has("force") ||
-    await confirms(command, `${what}. Delete them on the other side, too?`, session.declined);
+    await confirms(command, question, session.declined);
   state.wereRefused = !isAllowed;
   if (isAllowed) return { allowed: steps, refusal: undefined };
   const message = `${what}; --force deletes them on the other side, too, and --reset restores them`;
   return {
     allowed: withoutDeletions(steps, gone).filter((step) => !waiting.has(step)),
-    refusal: new CliFailure(exitCodes.failed, message + similar),
+    refusal: new CliFailure(exitCodes.failed, message + warning),
   };
+}
+
+/** What to do if an attack has caused a mass deletion. Neither flag is the answer then. */
+function deletionWarning(
+  { isFromPool, similar }: { readonly isFromPool: boolean; readonly similar: number },
+): string {
+  if (isFromPool) {
+    return ". If nobody meant to delete them, `skyring holds` shows how to undo that in the pool";
+  }
+  if (similar === 0) return "";
+  return `. Not uploaded, since ransomware may have written them: ` +
+    `${formatCount(similar, "new file")} with similar names. If so, the pool still has the ` +
+    "originals: revoke this computer's key, clean it, and sync into a new, empty folder";
 }
 
 async function carryOutAll(
