@@ -77,11 +77,16 @@ export const trashDoneAnswer = answer(
     files: count,
     bytes,
     next: v.nullable(text),
-    taken: v.pipe(texts, v.description("Names that now belong to a different file")),
+    taken: v.pipe(texts, v.description("Names that are in use, and the `unconfirmed` ones")),
+    unconfirmed: v.optional(v.pipe(texts, v.description("Files that need `confirm`"))),
+    obstacles: v.optional(v.pipe(texts, v.description("Why they need it"))),
     held: v.optional(v.pipe(count, v.description("Files that are kept because of a hold"))),
     foreign: v.optional(v.pipe(count, v.description("Files kept since someone else deleted them"))),
   }),
 );
+
+/** What speaks against restoring one deleted file or earlier version. */
+export const restoreObstaclesAnswer = answer("RestoreObstacles", v.object({ obstacles: texts }));
 
 /** A link that needs no token. */
 export const shareAnswer = answer(

@@ -53,6 +53,10 @@ export const undoPlanAnswer = answer(
       v.optional(v.object({ after: text, ...group.entries })),
       v.description("Files that someone else changed after `by`, or after the first of `authors`"),
     ),
+    changedEarlier: v.pipe(
+      v.optional(group),
+      v.description("With `by`: files that go back to a version of someone else after `at`"),
+    ),
     replaced: group,
     deleted: group,
     renamed: group,

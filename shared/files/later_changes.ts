@@ -4,7 +4,7 @@
 import type { Cid } from "../base/ids.ts";
 import type { FileEntry } from "./file_entry.ts";
 import { shortCid } from "./renames.ts";
-import { noFile, unknownFile } from "./timeline.ts";
+import { type NameState, noFile, unknownFile } from "./timeline.ts";
 import { timelineOf } from "./timeline_changes.ts";
 
 /** When the move of a folder began, in ms since the epoch. */
@@ -39,6 +39,14 @@ export function isChangedAfter(
   { at, now }: { readonly at: number; readonly now: number },
 ): boolean {
   return changedAtOf(entry, now) > at;
+}
+
+/** The states that a name got after a time, the newest first. */
+export function statesAfter(
+  entry: FileEntry,
+  { at, now }: { readonly at: number; readonly now: number },
+): NameState[] {
+  return timelineOf(entry).filter(({ from }) => from > at && from <= now + clockSkewMsMax);
 }
 
 /** Whether the file at `target` came from the name `from` in this move, and has not changed. */

@@ -109,6 +109,7 @@ export const poolCases: readonly ClientTest[] = [
       const deleted: string[] = [];
       for await (const { name } of files.trash.list("past/")) deleted.push(name);
       same(deleted, ["past/a"]);
+      same(await files.trash.obstacles("past/a", 0), []);
       same((await files.trash.restore("past/")).files, 1);
       same(await (await files.get("past/a")).text(), "two");
       await files.delete("past/a");

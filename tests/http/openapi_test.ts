@@ -74,6 +74,7 @@ const requests: readonly (readonly [operation: string, path: string, json?: unkn
   ["DELETE /api/attachments", "/api/attachments?folder=media/"],
   ["DELETE /api/files/{name}", "/api/files/b"],
   ["GET /api/trash", "/api/trash"],
+  ["GET /api/trash/obstacles", "/api/trash/obstacles?name=a&at=0"],
   ["POST /api/trash", "/api/trash"],
   ["DELETE /api/trash", "/api/trash"],
   ["GET /api/restores", "/api/restores?folder=media"],

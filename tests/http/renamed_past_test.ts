@@ -6,7 +6,7 @@ import { fileKey } from "../../shared/files/file_record.ts";
 import { keepFolder } from "../../server/engine/files/folder_marks.ts";
 import { until } from "../e2e/until.ts";
 import type { FixturePool } from "./fixture_pool.ts";
-import { type Office, rename, statusFor, withOffice } from "./office.ts";
+import { type Office, rename, statusFor, withCommandLine, withOffice } from "./office.ts";
 import type { Ask } from "./team.ts";
 
 /** A time after all earlier changes, and before all later ones. */
@@ -208,6 +208,69 @@ Deno.test("a restore that would show files to others needs a confirmation", () =
     await restore(bob, { folder: "bob", at, confirm: true });
     assert.equal(await textOf(bob, "bob/beta/margin"), "secret");
   }));
+
+/** Bob deletes or replaces three secrets, creates a link to their folder, and deletes `d/seen`. */
+async function linkedAfterDeletion({ bob, link }: Office): Promise<void> {
+  await put(bob, { "bob/d/a": "secret", "bob/d/b": "secret", "bob/d/c": "secret" });
+  for (const name of ["a", "b"]) await bob(`DELETE /api/files/bob/d/${name}`);
+  await put(bob, { "bob/d/c": "cleaned", "bob/d/seen": "seen" });
+  const { items: [{ replacedAt }] } = (await bob("GET /api/files/bob/d/c?view=versions")).json;
+  await until("a later time", () => Date.now() > replacedAt + 5, { everyMs: 1 });
+  await link(bob, { kind: "folder", names: ["bob/d/"] });
+  await share(bob, "bob/d/", "carl");
+  await moment();
+  await bob("DELETE /api/files/bob/d/seen");
+}
+
+Deno.test("the API keeps files in the trash that a newer link would show, until confirmed", () =>
+  withOffice(async (office) => {
+    const { bob, anna } = office;
+    await linkedAfterDeletion(office);
+    const { files, taken, unconfirmed, obstacles } = (await bob("POST /api/trash")).json;
+    assert.deepEqual([files, taken.sort(), unconfirmed.sort()], [1, ["bob/d/a", "bob/d/b"], taken]);
+    assert.match(obstacles.join("\n"), /^would apply .* of bob shows the folder \(bob\/d\/\)$/);
+    assert.equal((await anna("GET /api/trash/obstacles?name=bob/d/a&at=0")).status, 403);
+    assert.equal((await bob("POST /api/trash?confirm=1")).json.files, 2);
+  }));
+
+Deno.test("the dashboard asks before it restores a file that a newer link would show", () =>
+  withOffice(async (office) => {
+    const { bob } = office;
+    await linkedAfterDeletion(office);
+    const [{ cid }] = (await bob("GET /api/files/bob/d/c?view=versions")).json.items;
+    const forms = {
+      a: ["/ui/trash-selection/restore", "pick=bob/d/a"],
+      b: ["/ui/trash/restore", "prefix=bob/"],
+      c: ["/ui/file/restore", `name=bob/d/c&cid=${cid}&replicas=1`],
+    };
+    for (const [name, [path, fields]] of Object.entries(forms)) {
+      const asked = await bob(`POST ${path}`, { body: new URLSearchParams(fields) });
+      assert.equal(asked.status, 409, path);
+      assert.notEqual(await textOf(bob, `bob/d/${name}`), "secret");
+      const [form = ""] = new RegExp(`action="${path}".*?</form>`, "s").exec(asked.text) ?? [];
+      assert.match(form, /shows the folder/);
+      const inputs = [...form.matchAll(/name="(.*?)" value="(.*?)"/g)].map((one) => one.slice(1));
+      await bob(`POST ${path}`, { body: new URLSearchParams(inputs) });
+      assert.equal(await textOf(bob, `bob/d/${name}`), "secret");
+    }
+  }));
+
+Deno.test("the command line asks before it restores a file that a newer link would show", () =>
+  withOffice((office) =>
+    withCommandLine({ ...office, person: office.bob }, async ({ run, answers }) => {
+      await linkedAfterDeletion(office);
+      for (const name of ["bob/d/a", "bob/d/c"]) {
+        await assert.rejects(run("restore", name), /Nothing was restored; use --yes/);
+      }
+      const { said, complaints } = await run("trash", "--restore", "bob/d");
+      assert.match(said + complaints, /restored 1 file.*shows the folder.*kept in the trash/);
+      await run("restore", "--yes", "bob/d/a");
+      answers.push("y", "y");
+      assert.match((await run("restore", "bob/d/")).said, /restored 1 file/);
+      await run("restore", "bob/d/c");
+      for (const name of "abc") assert.equal(await textOf(office.bob, `bob/d/${name}`), "secret");
+    })
+  ));
 
 Deno.test("a file that returns into a renamed folder does not get that folder's share unasked", () =>
   withOffice(async ({ bob }) => {

@@ -35,6 +35,8 @@ const trashChangeShape = fieldsOf(trashDoneAnswer, [
   "files",
   "bytes",
   "taken",
+  "unconfirmed",
+  "obstacles",
   "held",
   "foreign",
   "next",
@@ -79,8 +81,11 @@ export interface DeletedFile extends PastVersion {
 export interface TrashChange {
   readonly files: number;
   readonly bytes: number;
-  /** Names that were not restored, because another file has them now. */
+  /** Names that were not restored, because another file has them now, or for lack of `confirm`. */
   readonly taken: readonly string[];
+  /** Those of `taken` that need `confirm`, and the links or public access that would show them. */
+  readonly unconfirmed?: readonly string[] | undefined;
+  readonly obstacles?: readonly string[] | undefined;
   /** Files that stay in the trash, because their folder is held after a mass change. */
   readonly held?: number | undefined;
   /** Files that stay, because someone else deleted them in a shared folder. */

@@ -1,5 +1,9 @@
 // The trash: files that were deleted lately. They can be restored, or given up for good.
 
+import { restoreObstaclesAnswer } from "../../shared/api/file_answers.ts";
+import { allFieldsOf } from "../../shared/api/fields.ts";
+import { undefinedIf } from "../../shared/base/errors.ts";
+import { readShape } from "./answer_shape.ts";
 import type { CallOptions, Connection } from "./connection.ts";
 import type { NameCipher } from "./hidden_names.ts";
 import { pagesOf } from "./pages.ts";
@@ -12,6 +16,8 @@ const filesAtOnce = 200;
 export interface TrashOptions extends CallOptions {
   /** Called with the number of files that are done. */
   readonly onProgress?: (files: number) => void;
+  /** Also restores the files that a newer link or public access would show. */
+  readonly confirm?: boolean | undefined;
 }
 
 /** A folder's prefix as nodes know it. They cannot search in hidden names. */
@@ -49,6 +55,15 @@ export class Trash {
     return this.#changeAll("POST", folder, call);
   }
 
+  /** The links and public access that would newly show a content deleted or replaced at a time. */
+  async obstacles(name: string, at: number, call: CallOptions = {}): Promise<readonly string[]> {
+    const query = { name: (await this.#names())?.hide(name) ?? name, at: String(at) };
+    const path = `/api/trash/obstacles?${new URLSearchParams(query)}`;
+    // Nodes of 0.5.0 do not have the route.
+    const answer = await undefinedIf("not_found", this.#connection.askJson("GET", path, call));
+    return answer ? readShape(allFieldsOf(restoreObstaclesAnswer), answer.value).obstacles : [];
+  }
+
   /** Permanently deletes those of these files that the caller may purge. */
   empty(folder = "", call: TrashOptions = {}): Promise<TrashChange> {
     return this.#changeAll("DELETE", folder, call);
@@ -57,25 +72,30 @@ export class Trash {
   async #changeAll(
     method: "POST" | "DELETE",
     folder: string,
-    { onProgress, ...call }: TrashOptions,
+    { onProgress, confirm, ...call }: TrashOptions,
   ): Promise<TrashChange> {
     const names = await this.#names();
     const prefix = hiddenPrefix(names, folder);
+    const shown = (name: string): string => names?.show(name) ?? name;
     let all: TrashChange = { files: 0, bytes: 0, taken: [] };
     let cursor: string | null = null;
     do {
       const search = new URLSearchParams({ prefix, limit: String(filesAtOnce) });
       if (cursor !== null) search.set("cursor", cursor);
+      if (confirm) search.set("confirm", "1");
       const path = `/api/trash?${search}`;
       const { value } = await this.#connection.askJson(method, path, call);
-      const { next, files, bytes, taken, held = 0, foreign = 0 } = readTrashChange(value);
+      const { next, files, bytes, taken, held = 0, foreign = 0, ...page } = readTrashChange(value);
+      const unconfirmed = [...all.unconfirmed ?? [], ...(page.unconfirmed ?? []).map(shown)];
+      const obstacles = [...new Set([...all.obstacles ?? [], ...page.obstacles ?? []])];
       const [allHeld, allForeign] = [(all.held ?? 0) + held, (all.foreign ?? 0) + foreign];
       all = {
         ...allHeld > 0 && { held: allHeld },
         ...allForeign > 0 && { foreign: allForeign },
+        ...unconfirmed.length > 0 && { unconfirmed, obstacles },
         files: all.files + files,
         bytes: all.bytes + bytes,
-        taken: [...all.taken, ...taken.map((name) => names?.show(name) ?? name)],
+        taken: [...all.taken, ...taken.map(shown)],
       };
       onProgress?.(all.files);
       cursor = next;

@@ -76,6 +76,8 @@ export interface RestorePlan {
   readonly authors?: readonly PlanAuthor[] | undefined;
   /** Files that someone else changed after `by`, or else after the first of `authors`. */
   readonly changedLater?: PlannedFiles & { readonly after: string } | undefined;
+  /** With `by`: files that go back to a version which someone else stored after `at`. */
+  readonly changedEarlier?: PlannedFiles | undefined;
   readonly replaced: PlannedFiles;
   readonly deleted: PlannedFiles;
   readonly renamed: PlannedFiles;
@@ -196,9 +198,10 @@ export class Undo {
       const text = `Cannot undo only the changes of ${by}: this node runs an older release`;
       throw new SkyringError("conflict", text);
     }
-    const { replaced, deleted, renamed, newer, unknown, changedLater, authors = [] } = plan;
+    const { replaced, deleted, renamed, newer, unknown, authors = [] } = plan;
+    const ofOthers = [plan.changedLater, plan.changedEarlier];
     const ofAuthors = authors.flatMap(({ undone, kept }) => [undone, kept]);
-    for (const group of [replaced, deleted, renamed, newer, unknown, changedLater, ...ofAuthors]) {
+    for (const group of [replaced, deleted, renamed, newer, unknown, ...ofOthers, ...ofAuthors]) {
       if (group) group.names = await Promise.all(group.names.map((name) => this.#shown(name)));
     }
     for (const pair of plan.folders ?? []) {
@@ -240,7 +243,8 @@ export class Undo {
       }
     }
     if (job.state === "done") return { id: job.id, note: job.note, startedAt: job.startedAt };
-    const text = job.error?.detail ?? `Cannot restore ${folder}: the job was ${job.state}`;
+    const text = job.error?.detail ??
+      `Cannot restore ${folder}: the job was ${job.state}. Last status: ${job.note}`;
     throw new SkyringError("conflict", text, { data: { id: job.id } });
   }
 

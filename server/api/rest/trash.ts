@@ -3,13 +3,17 @@
 
 import {
   deletedListAnswer,
+  restoreObstaclesAnswer,
   trashDoneAnswer,
   type versionsShape,
 } from "../../../shared/api/file_answers.ts";
-import { type Shaped, text } from "../../../shared/api/fields.ts";
-import type { Pool, TrashCursor } from "../../engine/files/pool.ts";
+import { isOn, type Shaped, text, time } from "../../../shared/api/fields.ts";
+import { mtimeMax } from "../../../shared/files/file_attributes.ts";
+import type { DeletedFile, Pool, TrashCursor } from "../../engine/files/pool.ts";
 import { changeOnePage, parseTrashCursor, trashCursorText } from "../../engine/bulk/trash_pages.ts";
-import { encodeCursor, pageOf } from "../http/requests.ts";
+import { RestoreAccess } from "../../engine/folders/restore_access.ts";
+import { assertMay } from "../../engine/people/guarded_pool.ts";
+import { encodeCursor, pageOf, queryInteger } from "../http/requests.ts";
 import { type JsonResponse, jsonResponse } from "../http/responses.ts";
 import { staleHeader } from "./file_pull.ts";
 import { type App, pageQuery, route } from "../app/routes.ts";
@@ -32,16 +36,32 @@ export function routeTrash(app: App, services: Services): void {
   route(app, "POST /api/trash", {
     summary: "Restores a page of deleted files",
     access: "member",
-    query: { prefix: text, ...pageQuery },
+    query: { prefix: text, confirm: isOn, ...pageQuery },
     gives: trashDoneAnswer,
-    handle: ({ req }) => changePage(services, { kind: "restore", request: req.raw }),
+    handle: ({ req }) => restorePage(services, req.raw),
+  });
+  route(app, "GET /api/trash/obstacles", {
+    summary: "The links and public access that would newly show a content deleted or replaced then",
+    access: "member",
+    query: { name: text, at: time },
+    gives: restoreObstaclesAnswer,
+    handle: async ({ req }) => {
+      const name = (req.query("name") ?? "").normalize("NFC");
+      const at = queryInteger(req.query("at") ?? "", { name: "at", min: 0, max: mtimeMax });
+      assertMay(caller, "read", name);
+      return jsonResponse({ obstacles: await new RestoreAccess(services).obstacles(name, at) });
+    },
   });
   route(app, "DELETE /api/trash", {
     summary: "Deletes a page of the trash permanently",
     access: "member",
     query: { prefix: text, ...pageQuery },
     gives: trashDoneAnswer,
-    handle: ({ req }) => changePage(services, { kind: "purge", request: req.raw }),
+    handle: async ({ req: { raw } }) => {
+      const page = { ...trashPage(raw), purger: services, signal: raw.signal };
+      const done = await changeOnePage(pool, { ...page, kind: "purge" });
+      return jsonResponse({ ...done, next: wireCursor(done.next) });
+    },
   });
 }
 
@@ -61,13 +81,28 @@ function trashPage({ url }: Request) {
   return { prefix, limit, after: parseTrashCursor(after) };
 }
 
-async function changePage(
-  services: Services,
-  { kind, request }: { readonly kind: "restore" | "purge"; readonly request: Request },
-) {
-  const page = { ...trashPage(request), kind, purger: services, signal: request.signal };
-  const done = await changeOnePage(services.pool, page);
-  return jsonResponse({ ...done, next: wireCursor(done.next) });
+/** Programs that know nothing of `confirm` find the withheld files in `taken`, and report them. */
+async function restorePage(services: Services, request: Request) {
+  const access = new RestoreAccess(services);
+  const [unconfirmed, obstacles] = [new Array<string>(), new Set<string>()];
+  const isWithheld = async ({ name, deletedAt }: DeletedFile): Promise<boolean> => {
+    const found = await access.obstacles(name, deletedAt);
+    for (const obstacle of found) obstacles.add(obstacle);
+    if (found.length > 0) unconfirmed.push(name);
+    return found.length > 0;
+  };
+  const done = await changeOnePage(services.pool, {
+    ...trashPage(request),
+    kind: "restore",
+    signal: request.signal,
+    isWithheld: new URL(request.url).searchParams.get("confirm") === "1" ? undefined : isWithheld,
+  });
+  return jsonResponse({
+    ...done,
+    taken: [...done.taken, ...unconfirmed],
+    ...unconfirmed.length > 0 && { unconfirmed, obstacles: [...obstacles] },
+    next: wireCursor(done.next),
+  });
 }
 
 function wireCursor(next: TrashCursor | null): string | null {

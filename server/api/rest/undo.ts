@@ -11,10 +11,7 @@ import {
 } from "../../../shared/api/undo_answers.ts";
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { mtimeMax } from "../../../shared/files/file_attributes.ts";
-import { holdWords } from "../../../shared/undo/hold.ts";
-import type { AcceptOptions } from "../../engine/undo/undo.ts";
 import type { Pool } from "../../engine/files/pool.ts";
-import { audit } from "../../engine/people/audit.ts";
 import { type App, route } from "../app/routes.ts";
 import type { Services } from "../app/services.ts";
 import { urlOf } from "../http/plain_request.ts";
@@ -45,7 +42,7 @@ export function routeUndo(app: App, services: Services): void {
     handle: async ({ req }) => {
       const always = req.query("always") === "1";
       const [folder, id] = [req.query("folder") ?? "", req.query("change")];
-      await acceptChange(services, { folder, id, always });
+      await undo.accept(folder, { id, always });
       return new Response(null, { status: 204 });
     },
   });
@@ -94,16 +91,6 @@ export function routeUndo(app: App, services: Services): void {
     gives: jobAnswer,
     handle: async ({ req }) => jsonResponse(await undo.job(req.param("id"))),
   });
-}
-
-/** Accepts changes, and logs that. @throws {SkyringError} forbidden, not_found */
-export async function acceptChange(
-  services: Services,
-  { folder, ...options }: AcceptOptions & { readonly folder: string },
-): Promise<void> {
-  const accepted = await services.undoFor(services.caller).accept(folder, options);
-  const detail = [...options.always ? ["always"] : [], ...accepted.slice(0, 3).map(holdWords)];
-  await audit(services, { action: "hold.accept", subject: folder, detail: detail.join("; ") });
 }
 
 /** The time in a request's `at`; undefined without one. @throws {SkyringError} bad_setting */

@@ -165,8 +165,13 @@ export class Jobs {
   }
 
   /** Lists a job as cancelled whose own node cannot report that. */
-  async addCancelled(kind: string, title: Pick<JobSnapshot, "id" | "what">): Promise<JobSnapshot> {
-    const snapshot = { ...this.#firstSnapshot(kind, title), note: "cancelled" };
+  async addCancelled(
+    kind: string,
+    { note = "cancelled", ...title }: Pick<JobSnapshot, "id" | "what"> & {
+      readonly note?: string | undefined;
+    },
+  ): Promise<JobSnapshot> {
+    const snapshot = { ...this.#firstSnapshot(kind, title), note };
     const job = jobOf(snapshot, { params: {}, mark: "" });
     await this.#end(job, { state: "cancelled", error: null });
     this.#jobs.set(title.id, job);

@@ -162,7 +162,7 @@ export class BulkJobs {
       const job = await cancelAtNode().catch(() => undefined);
       if (job !== undefined && jobEnded(job)) return job;
     }
-    return await jobs.addCancelled(record.kind, { id, what: record.what });
+    return await jobs.addCancelled(record.kind, { id, what: record.what, note: record.note });
   }
 
   /**

@@ -102,7 +102,7 @@ export class BulkRun {
     if (!this.isRecorded) return await this.#job?.setMark(mark, { final: false });
     if (!this.isDetached && !commits) return;
     const { records, node } = this.#ports;
-    const change = { mark, progress: this.#report.blocks };
+    const change = { mark, progress: this.#report.blocks, note: this.#report.note };
     try {
       const saved = await this.#repeat(() => records.update(this.id, { node, change }));
       if (saved === undefined) throw new JobLeft();

@@ -8,7 +8,7 @@ import { trashFilter, type TrashSelection } from "../../../shared/files/trash_le
 import { mayPurge } from "../../../shared/files/purge_rights.ts";
 import { allowedBelow } from "../../../shared/people/rights.ts";
 import { assertNoFailure, newTally } from "../../../shared/files/tally.ts";
-import type { DeletedFile, Pool, TrashCursor } from "../files/pool.ts";
+import type { DeletedFile, Pool, TrashCursor, TrashPage } from "../files/pool.ts";
 import { nameTaken } from "./file_transfer.ts";
 import { assertMay } from "../people/guarded_pool.ts";
 import { purgeFiles, type Purger } from "./purges.ts";
@@ -25,6 +25,8 @@ export interface TrashPageChange extends TrashSelection {
   readonly after?: TrashCursor | undefined;
   /** Whether a file was deleted after the job began. It then stays in the trash. */
   readonly isLater?: (name: string) => boolean;
+  /** Whether a file must stay in the trash, because restoring it needs a confirmation. */
+  readonly isWithheld?: ((file: DeletedFile) => Promise<boolean>) | undefined;
   /** Gets the names that other files have now. Without it, they count as failures. */
   readonly onTaken?: (name: string) => void;
 }
@@ -48,8 +50,9 @@ interface TrashPageResult {
  */
 export async function changeTrashPage(
   work: Pick<Work, "pool" | "tally" | "signal" | "pageSize" | "retry">,
-  { kind, prefix, purger, obeysHolds, after, onTaken, isLater, ...selection }: TrashPageChange,
+  change: TrashPageChange,
 ): Promise<TrashCursor | null> {
+  const { kind, prefix, purger, obeysHolds, after, onTaken, isLater, isWithheld } = change;
   const { pool, tally, signal, pageSize: limit } = work;
   const { items, next } = await pool.deleted({ prefix, limit, after, fresh: true });
   const restore = async ({ name, cid }: DeletedFile): Promise<boolean> => {
@@ -65,7 +68,7 @@ export async function changeTrashPage(
       return false;
     }
   };
-  const due = items.filter(trashFilter(selection)).filter(({ name }) => !isLater?.(name));
+  const due = items.filter(trashFilter(change)).filter(({ name }) => !isLater?.(name));
   if (kind === "purge") {
     assert(purger !== undefined, "a purge has a caller");
     const { caller } = purger;
@@ -79,9 +82,9 @@ export async function changeTrashPage(
     return next;
   }
   await changeEach(work, due, async (file) => {
-    if (!await restore(file)) return;
+    if (await isWithheld?.(file) || !await restore(file)) return;
     // "Undo" compares its count with that of the deletion, which leaves out folder markers.
-    if (selection.by === undefined || isCounted(file)) tally.files++;
+    if (change.by === undefined || isCounted(file)) tally.files++;
     tally.bytes += file.size;
   });
   return next;
@@ -116,14 +119,21 @@ export async function readTrash(
   { prefix, limit }: { readonly prefix: string; readonly limit: number },
 ): Promise<{ readonly files: DeletedFile[]; readonly isWhole: boolean }> {
   const files: DeletedFile[] = [];
+  for await (const { items, next } of trashPages(pool, prefix)) {
+    if (files.push(...items) >= limit) return { files, isWhole: next === null };
+  }
+  return { files, isWhole: true };
+}
+
+/** All deleted files below a prefix, the last deleted first. @throws as Pool.deleted() */
+export async function* trashPages(pool: Pool, prefix: string): AsyncGenerator<TrashPage> {
   let after: TrashCursor | undefined;
   do {
     const page = await pool.deleted({ prefix, limit: 1_000, after, fresh: true });
-    files.push(...page.items);
+    yield page;
     after = page.next ?? undefined;
     await waitFor(0);
-  } while (after !== undefined && files.length < limit);
-  return { files, isWhole: after === undefined };
+  } while (after !== undefined);
 }
 
 /** A cursor as text. */

@@ -6,12 +6,15 @@ import {
   parseTrashCursor,
   readTrash,
   trashCursorText,
+  trashPages,
 } from "../bulk/trash_pages.ts";
 import type { Pass } from "../bulk/runner.ts";
 import { purgeFiles } from "../bulk/purges.ts";
 import { entryOf, listPage, type NamePorts } from "../bulk/work.ts";
 import { scanCatalog } from "../names/catalog_scan.ts";
+import type { FolderPorts } from "./attachments.ts";
 import { type FolderWork, type OperationKind, type Plan, shownNames } from "./operation_kind.ts";
+import { assertNoObstacles, RestoreAccess } from "./restore_access.ts";
 
 /** Which part of the trash to restore, or to delete permanently. */
 export interface TrashRequest extends TrashSelection {
@@ -19,6 +22,8 @@ export interface TrashRequest extends TrashSelection {
   readonly prefix: string;
   /** Of a purge: whether the earlier versions of current files go too. */
   readonly includesVersions?: boolean | undefined;
+  /** Of a restore: whether to continue although a newer link or public access would show files. */
+  readonly isConfirmed?: boolean | undefined;
 }
 
 /** The total only scales the progress bar. */
@@ -34,8 +39,12 @@ export const purgeKind: TrashKind = trashKind("purged");
 function trashKind(verb: string): TrashKind {
   return {
     verb,
-    async plan({ ports: { pool }, names }, { kind, prefix, picks, since, by, includesVersions }) {
+    async plan({ ports, ports: { pool }, names }, request) {
+      const { kind, prefix, picks, since, by, includesVersions } = request;
       const { items: [last] } = await pool.deleted({ prefix, limit: 1, fresh: true });
+      if (kind === "restore" && !request.isConfirmed) {
+        assertNoObstacles("these files", await findObstacles(ports, request));
+      }
       const total = picks === undefined && since === undefined
         ? (await pool.trashSize(prefix)).files
         : (await readTrash(pool, { prefix, limit: countedMax })).files
@@ -70,6 +79,17 @@ function trashKind(verb: string): TrashKind {
         ),
     }, ...plan.includesVersions ? [purgeVersions(work, plan.prefix)] : []],
   };
+}
+
+async function findObstacles(ports: FolderPorts, request: TrashRequest): Promise<string[]> {
+  const [access, isSelected] = [new RestoreAccess(ports), trashFilter(request)];
+  const found = new Set<string>();
+  for await (const { items } of trashPages(ports.pool, request.prefix)) {
+    for (const { name, deletedAt } of items.filter(isSelected)) {
+      for (const obstacle of await access.obstacles(name, deletedAt)) found.add(obstacle);
+    }
+  }
+  return [...found];
 }
 
 /** Purges the versions of current files that were replaced before the job began. */

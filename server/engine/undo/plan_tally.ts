@@ -2,7 +2,7 @@
 // does not grow with the folder.
 
 import type { UndoPlan } from "../../../shared/api/undo_answers.ts";
-import type { NameState } from "../../../shared/files/timeline.ts";
+import { hasFile, type NameState } from "../../../shared/files/timeline.ts";
 import { isMadeBy, tokenAuthor } from "../../../shared/undo/authors.ts";
 import { undoKinds, type UndoStep } from "../../../shared/undo/past_state.ts";
 
@@ -45,6 +45,7 @@ export class PlanTally {
   >;
   readonly #authors = new Map<string, Author>();
   readonly #changedLater = newGroup();
+  readonly #changedEarlier = newGroup();
   #newNames = 0;
   #isAuthorFound = false;
 
@@ -72,7 +73,7 @@ export class PlanTally {
   /** The plan's groups. `showsKeysOf` says whose key ids the caller may see. */
   result(
     showsKeysOf: (user: string) => boolean,
-  ): Pick<UndoPlan, Kind | "newNames" | "authors" | "changedLater" | "isAuthorFound"> {
+  ): Omit<UndoPlan, "folder" | "at" | "mayLackNames"> {
     const all = [...this.#authors].filter(([, one]) => one.undone.files + one.kept.files > 0)
       .sort(([, one], [, other]) => other.undone.files - one.undone.files);
     const authors = all.map(([by, { keyIds, undone, kept }]) => (
@@ -86,6 +87,7 @@ export class PlanTally {
       newNames: this.#newNames,
       authors,
       ...after !== undefined && later.files > 0 && { changedLater: { after, ...later } },
+      ...this.#changedEarlier.files > 0 && { changedEarlier: this.#changedEarlier },
       ...this.#by !== undefined && { isAuthorFound: this.#isAuthorFound },
     };
   }
@@ -99,6 +101,8 @@ export class PlanTally {
     // A file that somebody has only renamed since is restored under its new name.
     const isRestoredInFull = kind !== "same" && other === changes[0];
     if (!isRestoredInFull && isChangedAfter(changes, by)) addTo(this.#changedLater, planned);
+    const isRestored = kind === "replaced" || kind === "deleted" || kind === "renamed";
+    if (isRestored && followsOthersEdit(changes, by)) addTo(this.#changedEarlier, planned);
   }
 
   /** The sums of whoever made these changes. */
@@ -123,6 +127,13 @@ function isChangedAfter(changes: readonly NameState[], author: string): boolean 
   const first = changes.findLastIndex((state) => isMadeBy(state, author));
   return changes.slice(0, Math.max(0, first))
     .some((state) => !state.isRoutine && !isMadeBy(state, author));
+}
+
+/** Whether the last changes of `author` replaced a version that somebody else had just stored. */
+function followsOthersEdit(changes: readonly NameState[], author: string): boolean {
+  const last = changes.findIndex((state) => isMadeBy(state, author));
+  const base = changes.slice(Math.max(0, last)).find((state) => !isMadeBy(state, author));
+  return base !== undefined && hasFile(base) && !base.isRoutine && base.other === undefined;
 }
 
 function newGroup(): Group {

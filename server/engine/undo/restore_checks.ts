@@ -7,19 +7,17 @@ import { timelineOf } from "../../../shared/files/timeline_changes.ts";
 import {
   attachedWithin,
   type Attachment,
-  attachmentLine,
-  isKnownTo,
   isRight,
   opensFolder,
   renamed,
-  topOf,
 } from "../../../shared/folders/attachment.ts";
 import type { Named, PastFile, UndoStep } from "../../../shared/undo/past_state.ts";
 import { isMoveUnfinished } from "../bulk/move_marks.ts";
 import type { Pair } from "../bulk/work.ts";
 import { clashWords, findClash } from "../files/name_clashes.ts";
-import { attachmentsOf, type FolderPorts } from "../folders/attachments.ts";
+import type { FolderPorts } from "../folders/attachments.ts";
 import { checkRename } from "../folders/folder_renames.ts";
+import { appliesWords, RestoreAccess, warningAbout } from "../folders/restore_access.ts";
 import type { PastFolder, PastPorts } from "./past_folder.ts";
 
 /** What the checks have found. */
@@ -49,8 +47,7 @@ export class RestoreChecks {
   readonly #ports: PastPorts;
   readonly #checked: Checked;
   readonly #obstacles = new Set<string>();
-  /** By top folder. */
-  readonly #attachments = new Map<string, readonly Attachment[]>();
+  readonly #access: RestoreAccess;
   #last: { readonly key: string; readonly gained: readonly Attachment[] } | undefined;
   #lastClash: { readonly other: string; readonly isNew: boolean } | undefined;
   readonly #prefixes = new RecentMap<string, boolean>(prefixesMax);
@@ -65,6 +62,7 @@ export class RestoreChecks {
   constructor(ports: PastPorts, checked: Checked) {
     this.#ports = ports;
     this.#checked = checked;
+    this.#access = new RestoreAccess(checked.folders);
   }
 
   /** Checks the renames of folders. Call it first, since their attachments go along. */
@@ -157,7 +155,7 @@ export class RestoreChecks {
 
   async #checkAccess({ name, entry }: Named, file: PastFile): Promise<void> {
     const { past } = this.#checked;
-    const note = (item: Attachment) => this.#warn("would apply to the restored files", item);
+    const note = (item: Attachment) => this.#warn(appliesWords, item);
     const [present] = timelineOf(entry);
     const departure = entry.current === undefined ? present?.other : undefined;
     const place = file.keptBy?.name ?? departure ?? past.currentName(name);
@@ -186,27 +184,17 @@ export class RestoreChecks {
 
   /** What applies to a name now, or will after some renames. */
   async #attachedTo(name: string, renames: readonly Pair[] = []): Promise<readonly Attachment[]> {
-    const [all, composed] = [await this.#attachmentsAround(name), name.normalize("NFC")];
+    const [all, composed] = [await this.#access.around(name), name.normalize("NFC")];
     return all.filter((item) => composed.startsWith(renames.reduce(renamed, item.folder)));
   }
 
-  /** The attachments of a name's top folder, and of all folders in it. */
-  async #attachmentsAround(name: string): Promise<readonly Attachment[]> {
-    const folder = topOf(name) && `${topOf(name)}/`;
-    const all = this.#attachments.get(folder) ??
-      await attachmentsOf(this.#checked.folders, { folder, isSure: false });
-    this.#attachments.set(folder, all);
-    return all;
-  }
-
   #warn(effect: string, item: Attachment): void {
-    const isKnown = isKnownTo(this.#checked.folders.caller, item);
-    this.#obstacles.add(`${effect}: ${isKnown ? attachmentLine(item) : "access of other people"}`);
+    this.#obstacles.add(warningAbout(item, { caller: this.#checked.folders.caller, effect }));
   }
 
   /** Attachments follow only a folder that is renamed as a whole. */
   async #checkSkipped({ from, to }: Pair): Promise<void> {
-    for (const item of attachedWithin(await this.#attachmentsAround(from), from.normalize("NFC"))) {
+    for (const item of attachedWithin(await this.#access.around(from), from.normalize("NFC"))) {
       // A link to fixed files finds them by their content.
       if (item.kind !== "file-link") this.#warn(`would not follow the files back to ${to}`, item);
     }

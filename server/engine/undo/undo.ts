@@ -12,13 +12,14 @@ import { mayPurge, type PurgeState } from "../../../shared/files/purge_rights.ts
 import { topFolderOf } from "../../../shared/files/quota.ts";
 import { isOwnName, ownNameRefused } from "../../../shared/names/own_names.ts";
 import { allowedBelow, type Caller, may } from "../../../shared/people/rights.ts";
-import { type Hold, utcText, whyNotAccept } from "../../../shared/undo/hold.ts";
+import { type Hold, holdWords, utcText, whyNotAccept } from "../../../shared/undo/hold.ts";
 import { changeSettings } from "../buckets/settings.ts";
 import type { BulkJobs } from "../bulk/bulk_jobs.ts";
 import type { DeletedFile, FileInfo, OpenFile } from "../files/pool.ts";
 import type { FolderPorts } from "../folders/attachments.ts";
-import { someObstacles } from "../folders/folder_renames.ts";
+import { assertNoObstacles } from "../folders/restore_access.ts";
 import { assertMay, authorOf, forAdmins } from "../people/guarded_pool.ts";
+import { withAudit } from "../people/pending_commands.ts";
 import { findMarks, type Mark } from "./folder_losses.ts";
 import {
   listPast,
@@ -72,7 +73,7 @@ export interface AcceptOptions {
 export interface Undo {
   /** The held changes in folders that the caller may read as a whole. */
   holds(): readonly Hold[];
-  /** Accepts changes in a top folder, which releases their versions. @returns those changes */
+  /** Accepts changes in a top folder, releases their versions and logs that. @returns them */
   accept(folder: string, options: AcceptOptions): Promise<readonly Hold[]>;
   /** Adds what stands in the way of purging a deleted file. */
   withPurgeState(file: DeletedFile): DeletedFile & PurgeState;
@@ -146,7 +147,7 @@ export function createUndo(options: UndoOptions): UndoFor {
       const begunAt = now();
       const { plan: { obstacles = [], folders }, refusal } = await planFor(options, caller, asked);
       if (refusal !== undefined) throw refusal;
-      if (obstacles.length > 0 && !isConfirmed) throw needsConfirmation(folder, obstacles);
+      if (!isConfirmed) assertNoObstacles(folder, obstacles);
       const viewpoint = viewpointOf({ caller, at }, folder);
       const order: UndoOrder = {
         ...viewpoint,
@@ -206,10 +207,14 @@ async function accept(
     throw new SkyringError("not_found", text, { data: { name: folder } });
   }
   for (const { by } of changes) assertAllowed(folder, by);
-  if (isAdmin && id === undefined) await options.holds.accept(folder);
-  else for (const change of changes) await options.holds.accept(folder, change.id);
-  const bucket = always ? topFolderOf(folder) : undefined;
-  if (bucket) await changeSettings(options, { bucket, edit: () => ({ isNeverHeld: true }) });
+  const detail = [...always ? ["always"] : [], ...changes.slice(0, 3).map(holdWords)].join("; ");
+  const deed = { action: "hold.accept", subject: given, detail };
+  await withAudit(options.portsOf(caller), deed, async () => {
+    if (isAdmin && id === undefined) await options.holds.accept(folder);
+    else for (const change of changes) await options.holds.accept(folder, change.id);
+    const bucket = always ? topFolderOf(folder) : undefined;
+    if (bucket) await changeSettings(options, { bucket, edit: () => ({ isNeverHeld: true }) });
+  });
   return changes;
 }
 
@@ -245,12 +250,6 @@ async function planFor(
   const viewpoint = { ...viewpointOf({ caller, at }, folder), author: checkedAuthor(by) };
   const folders = options.portsOf(caller);
   return await planUndo(options, { ...viewpoint, trashesNewer, folders, signal });
-}
-
-function needsConfirmation(folder: string, obstacles: readonly string[]): SkyringError {
-  const text = `Cannot restore ${folder} without confirmation: ${someObstacles(obstacles)}. ` +
-    "Confirm it in the dashboard, or with `restore --yes`";
-  return new SkyringError("conflict", text, { data: { obstacles } });
 }
 
 /** An empty variable in a script must not undo everybody's work. @throws {SkyringError} */

@@ -17,21 +17,18 @@ import { counted, whole } from "../../../shared/base/words.ts";
 import { isImplied } from "../../../shared/files/file_labels.ts";
 import type { FileRecord } from "../../../shared/files/file_record.ts";
 import { isChangedAfter } from "../../../shared/files/later_changes.ts";
-import { timelineOf } from "../../../shared/files/timeline_changes.ts";
-import { assertNoFailure } from "../../../shared/files/tally.ts";
 import type { UndoPlan } from "../../../shared/api/undo_answers.ts";
 import { tokenAuthor } from "../../../shared/undo/authors.ts";
 import { type Named, type UndoStep, versionsBefore } from "../../../shared/undo/past_state.ts";
 import { forEachConcurrent } from "../../platform/work/semaphore.ts";
 import type { BulkRun } from "../bulk/bulk_run.ts";
-import { isMoveUnfinished } from "../bulk/move_marks.ts";
 import { type Pass, runPasses } from "../bulk/runner.ts";
-import { keepFolder } from "../files/folder_marks.ts";
 import type { KnownFile } from "../files/pool.ts";
 import type { Operations } from "../folders/operations.ts";
 import type { OwnRecords } from "../own/own_records.ts";
 import { assertMay } from "../people/guarded_pool.ts";
 import type { Holds } from "./holds.ts";
+import { isChangedBesideRenames, renameFolders } from "./job_renames.ts";
 import { PastFolder, type PastPorts } from "./past_folder.ts";
 import { bytesOf, planUndo } from "./undo_plan.ts";
 import { type RestoreRecorder, restoreRecorder } from "./restore_records.ts";
@@ -77,6 +74,8 @@ const progressShape = v.object({
   authorName: v.optional(v.string()),
   /** As RestoreRecorder.missing. */
   unrecorded: v.optional(v.array(v.string())),
+  /** When all folders had their old names. */
+  renamedAt: v.optional(v.number()),
   failed: v.number(),
   firstFailure: v.optional(v.string()),
 });
@@ -89,6 +88,7 @@ interface Work {
   readonly run: BulkRun;
   readonly signal: AbortSignal;
   readonly recorder: RestoreRecorder;
+  readonly renamedAt: number;
 }
 
 const walks: readonly (readonly UndoStep["kind"][])[] = [
@@ -98,8 +98,6 @@ const walks: readonly (readonly UndoStep["kind"][])[] = [
 ];
 /** Changes that wait at the same time share their messages and their writes to disk. */
 const namesAtOnce = 64;
-/** While a folder is being renamed, the job checks this often whether it must stop. */
-const renameTurnMs = 2_000;
 
 /** Runs the job of an undo. @throws {SkyringError} conflict if files could not be changed */
 export async function runUndo(ports: UndoPorts, run: BulkRun): Promise<void> {
@@ -129,8 +127,13 @@ export async function runUndo(ports: UndoPorts, run: BulkRun): Promise<void> {
   for (const author of progress.unrecorded ?? []) recorder.missing.add(author);
   const save = () => run.save(JSON.stringify({ ...progress, unrecorded: [...recorder.missing] }));
   await save();
-  await renameFolders(ports, { order, run });
-  const work = { ports, order, run, signal, recorder, past: await PastFolder.open(ports, order) };
+  if (order.renames?.length && progress.renamedAt === undefined) {
+    await renameFolders(ports, { order, run });
+    progress.renamedAt = ports.now();
+    await save();
+  }
+  const [past, { renamedAt = 0 }] = [await PastFolder.open(ports, order), progress];
+  const work = { ports, order, run, signal, recorder, past, renamedAt };
   const passes = walks.map((kinds): Pass => ({
     async page(after) {
       for await (const page of work.past.names(folder, { after, isChanged: true, signal })) {
@@ -202,31 +205,6 @@ async function begin(
   return firstProgress(plan, order);
 }
 
-/** Runs the renames of the plan that have not been made yet. @throws as Operations.run() */
-async function renameFolders(
-  { operations, renames, pool }: UndoPorts,
-  { order, run }: Pick<Work, "order" | "run">,
-): Promise<void> {
-  for (const pair of order.renames ?? []) {
-    const isDone = (await renames.lineage()).moves.some(({ from, to, movedAt }) =>
-      from === pair.from && to === pair.to && movedAt >= order.begunAt
-    );
-    if (isDone && !await run.retry(() => isMoveUnfinished(pool, pair))) continue;
-    // The attachments and the trash of a folder that was deleted since must go back too.
-    await run.retry(() => keepFolder(pair.from.slice(0, -1), pool, { implied: true }));
-    const { isConfirmed, begunAt } = order;
-    const move = { kind: "move", pairs: [pair], onTaken: "replace", isConfirmed, begunAt } as const;
-    const [caller, waitMs] = [await run.activeCaller(), renameTurnMs];
-    let outcome = await run.retry(() => operations.run(caller, move, { waitMs }));
-    while (!outcome.isDone) {
-      await run.assertOwned();
-      const { id } = outcome.job;
-      outcome = await run.retry(() => operations.follow(caller, { id, waitMs }));
-    }
-    assertNoFailure(outcome.stayed);
-  }
-}
-
 function firstProgress(plan: UndoPlan, { trashesNewer }: UndoOrder): Progress {
   const groups = [plan.replaced, plan.deleted, plan.renamed, ...trashesNewer ? [plan.newer] : []];
   const sum = (of: "files" | "bytes") => groups.reduce((all, group) => all + group[of], 0);
@@ -285,14 +263,18 @@ async function undoName(
 }
 
 async function take(work: Work, { name, entry }: Named, step: UndoStep): Promise<void> {
-  const { ports: { pool }, order: { at, by, keyId, begunAt }, past, signal } = work;
+  const { ports, order, past, signal, renamedAt } = work;
+  const [{ pool }, { at, by, keyId, begunAt }] = [ports, order];
   const cidOf = (file: Pick<FileRecord, "cid" | "headers"> | undefined) =>
     isImplied(file) ? undefined : file?.cid;
   const allows = (file: KnownFile | undefined) => cidOf(file) === cidOf(entry.current);
   const condition = { kind: "judged", allows } as const;
   const options = { by, keyId, signal, isRoutine: true, condition };
-  const isLater = isChangedAfter(entry, { at: begunAt, now: work.ports.now() }) &&
-    !isOwnRename(work.order, { name, entry });
+  // A new name stays as long as the old one lacks the file.
+  const origin = step.kind === "new name" ? past.named(step.origin.name) : undefined;
+  if (origin !== undefined && (await past.stepOf(origin)).kind !== "same") return;
+  const isLater = isChangedBesideRenames(ports, { ...order, name, renamedAt }) ??
+    isChangedAfter(entry, { at: begunAt, now: ports.now() });
   if (isLater && step.kind !== "newer") {
     // A folder's marker has no content, and drives rewrite it on their own.
     if (name.endsWith("/")) return;
@@ -310,19 +292,8 @@ async function take(work: Work, { name, entry }: Named, step: UndoStep): Promise
     const movedFrom = step.kind === "renamed" ? step.to : undefined;
     await pool.restore(name, { file, brought: versionsBefore(step.past, at), movedFrom }, options);
   } else if (step.kind === "new name") {
-    const origin = past.named(step.origin.name);
-    const { kind } = await past.stepOf(origin);
-    if (kind === "same") await pool.remove(name, { ...options, otherName: origin.name });
+    await pool.remove(name, { ...options, otherName: step.origin.name });
   } else if (!isLater) {
-    await pool.remove(name, { ...options, isRoutine: !work.order.countsNewer });
+    await pool.remove(name, { ...options, isRoutine: !order.countsNewer });
   }
-}
-
-/** Whether the last change of a name came from one of this job's renames of folders. */
-function isOwnRename({ renames = [], by }: UndoOrder, { name, entry }: Named): boolean {
-  const [last] = timelineOf(entry);
-  const isMove = last !== undefined && last.by === by &&
-    (last.other !== undefined || last.isRoutine);
-  return isMove === true &&
-    renames.some(({ from, to }) => name.startsWith(from) || name.startsWith(to));
 }

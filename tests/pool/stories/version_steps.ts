@@ -38,10 +38,10 @@ const undelete: Step = {
       names: files.map(([name]) => name),
       outcome: allOf(isAllowed(actor.who), fits),
       async perform(visitor) {
-        if (actor.way === "cli") return await visitor.cli("restore", prefix);
+        if (actor.way === "cli") return await visitor.cli("restore", "--yes", prefix);
         return actor.way === "api"
-          ? withFiles(await visitor.api("POST", `/api/trash${queryOf({ prefix })}`))
-          : await visitor.form("/ui/trash/restore", { prefix }, /Restored [1-9]/);
+          ? withFiles(await visitor.api("POST", `/api/trash${queryOf({ prefix, confirm: "1" })}`))
+          : await visitor.form("/ui/trash/restore", { prefix, confirm: 1 }, /Restored [1-9]/);
       },
       apply,
     };
@@ -131,7 +131,7 @@ const restoreVersion: Step = {
       const { cid } = await rowOf(visitor, { path: versions, content });
       if (way === "cli") return await visitor.cli("link", "--force", cid, name);
       if (way === "api") return await visitor.api("PUT", filePath(name, { from: cid }));
-      return await visitor.form("/ui/file/restore", { name, cid, replicas: 3 });
+      return await visitor.form("/ui/file/restore", { name, cid, replicas: 3, confirm: 1 });
     };
     const mayRead = readableContents(model, who).has(content.id);
     const outcome = allOf(isAllowed(who), mayRead, byQuota(model, apply));

@@ -138,7 +138,9 @@ function Preview({ view: { plan, hold: { folder, since } }, step }: StepProps) {
 
 function Restore({ view: { plan, job, hold, mayRestore }, step }: StepProps) {
   const result = job && jobEnded(job) &&
-    (job.state === "done" ? capital(job.note) : job.error?.detail ?? "The restore was cancelled");
+    (job.state === "done"
+      ? capital(job.note)
+      : job.error?.detail ?? `The restore was cancelled. Last status: ${job.note}`);
   return (
     <Section id="restore" title={`${step}Restore`}>
       {job && !jobEnded(job) && <JobProgress job={job} />}

@@ -10,6 +10,7 @@ import type { DeletedRow } from "../base/pool_view.ts";
 import { Confirm, Sheet } from "../base/sheet.tsx";
 import { Table } from "../base/table.tsx";
 import { authorText, counted, exactTime, folderOf, sinceText, whole } from "../base/words.ts";
+import { Lines } from "./attachments.tsx";
 import { Box, filesHref, folderTitle, Pager, pickForm } from "./file_list.tsx";
 import type { FilesView } from "./files_view.ts";
 import { Icon } from "./photo_grid.tsx";
@@ -78,6 +79,39 @@ export function TrashPage({ view, frame }: PageProps<TrashView>) {
           risky
         />
       )}
+    </Page>
+  );
+}
+
+interface Confirmation {
+  /** The form to send again, and where "Cancel" leads. */
+  readonly action: string;
+  readonly fields: readonly (readonly [name: string, value: string])[];
+  readonly back: string;
+  readonly obstacles: readonly string[];
+}
+
+/** Asks before a restore shows files to more people. */
+export function ConfirmRestorePage({ view, frame }: PageProps<Confirmation>) {
+  return (
+    <Page view={frame} title="Restore" page="files">
+      <form method="post" action={view.action} class="order stack">
+        <h1>Restore, and let more people read?</h1>
+        {view.fields.map(([name, value]) => <input type="hidden" name={name} value={value} />)}
+        <input type="hidden" name="confirm" value="1" />
+        <Notice sign="leaving" tone="wanted">
+          <div role="alert">
+            <p>
+              <b>Nothing has been restored yet.</b>
+            </p>
+            <Lines lines={view.obstacles} />
+          </div>
+        </Notice>
+        <div class="acts">
+          <a class="btn" href={view.back}>Cancel</a>
+          <button type="submit" class="btn btn-risk">Restore anyway</button>
+        </div>
+      </form>
     </Page>
   );
 }

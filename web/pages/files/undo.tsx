@@ -4,7 +4,11 @@ import type { Child } from "hono/jsx";
 import { jobEnded, type JobSnapshot } from "../../../shared/admin/job.ts";
 import type { UndoPlan } from "../../../shared/api/undo_answers.ts";
 import { formatSize } from "../../../shared/base/units.ts";
-import { authorWords, changedLaterWords } from "../../../shared/words/restore_words.ts";
+import {
+  authorWords,
+  changedEarlierWords,
+  changedLaterWords,
+} from "../../../shared/words/restore_words.ts";
 import { Head, Live, Page, pageOfName, type PageProps } from "../base/frame.tsx";
 import { Notice, Section } from "../base/picture.tsx";
 import { capital, counted, exactTime, whole } from "../base/words.ts";
@@ -65,7 +69,7 @@ function Authors({ plan }: { readonly plan: UndoPlan }) {
 
 /** Whose changes a plan undoes, and whose it keeps. */
 export function AuthorGroups({ plan }: { readonly plan: UndoPlan }) {
-  const { by, authors = [], changedLater } = plan;
+  const { by, authors = [], changedLater, changedEarlier } = plan;
   return (
     <>
       {plan.isAuthorFound === false && <p>{by} has changed nothing here since that time.</p>}
@@ -78,6 +82,7 @@ export function AuthorGroups({ plan }: { readonly plan: UndoPlan }) {
       {changedLater && (
         <Group files={changedLater} says={changedLaterWords(plan, changedLater.after)} />
       )}
+      {changedEarlier && <Group files={changedEarlier} says={changedEarlierWords(plan)} />}
     </>
   );
 }
@@ -213,7 +218,7 @@ export function UndoJobPart({ view: { folder, job } }: { readonly view: UndoJobV
     ? `The restore ${state === "failed" ? "has failed" : "was cancelled"}.`
     : "The restore is running.";
   const says = jobEnded(job)
-    ? error?.detail ?? capital(job.what)
+    ? error?.detail ?? (state === "done" ? capital(job.what) : `Last status: ${note}`)
     : "It continues if you close this page";
   return (
     <>

@@ -1,15 +1,17 @@
 // Operations on many files in the dashboard. A short one is answered with its result, and a long
 // one with the page that follows its job.
 
+import { hasCode } from "../../../../shared/base/errors.ts";
 import {
   fileJobHref,
   FileJobPage,
   FileJobPart,
   type FileJobView,
 } from "../../../../web/pages/files/job.tsx";
+import { ConfirmRestorePage } from "../../../../web/pages/files/trash.tsx";
 import type { Operation, Outcome } from "../../../engine/folders/operations.ts";
 import { readForm } from "../../app/form_fields.ts";
-import { seeOther } from "../../app/page_answer.ts";
+import { seeOther, uiResponse } from "../../app/page_answer.ts";
 import { type App, openTo } from "../../app/routes.ts";
 import { routeLive, type Ui } from "../base/page_routes.ts";
 
@@ -58,4 +60,21 @@ export async function runOrShowJob(
   if (outcome.isDone) return await answer(outcome);
   const undo = undoOf?.(total) ?? "";
   return seeOther(fileJobHref(folder, id, { undo: undo.length > undoLengthMax ? "" : undo }));
+}
+
+/** The page that repeats a restore with `confirm`. @throws the error unless it has obstacles */
+export function askToConfirm(
+  ui: Ui,
+  { error, request, fields, back }: {
+    readonly error: unknown;
+    readonly request: Request;
+    readonly fields: URLSearchParams;
+    readonly back: string;
+  },
+): Response {
+  const obstacles = hasCode(error, "conflict") ? error.data["obstacles"] : undefined;
+  if (!Array.isArray(obstacles)) throw error;
+  const view = { action: new URL(request.url).pathname, fields: [...fields], obstacles, back };
+  const frame = { ...ui.views.frame(request), here: back };
+  return uiResponse(String(ConfirmRestorePage({ view, frame })), { request, status: 409 });
 }

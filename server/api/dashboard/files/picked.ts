@@ -25,7 +25,7 @@ import { page, type Ui } from "../base/page_routes.ts";
 import { hasFolder } from "../../../engine/bulk/work.ts";
 import { copyName } from "../../../../web/pages/files/file_sheets.tsx";
 import { pickerView } from "./folder_picker.ts";
-import { runOrShowJob } from "./jobs.ts";
+import { askToConfirm, runOrShowJob } from "./jobs.ts";
 import { offeredFiles, revertingOperation, undoOfDeletion, undoOfMove } from "./undo_offers.ts";
 
 /** The names of a folder in which all is selected come back from the folder picker. */
@@ -207,7 +207,10 @@ function revert(ui: Ui, order: Order): Promise<Response> {
       : `${wasWords(change)} ${verb}.${restWords(change, verb)}`;
     return await listAfter(ui, order, { folder, told: done + missingWords(missing) });
   };
-  return runOrShowJob(ui, operation, { folder, answer });
+  return runOrShowJob(ui, operation, { folder, answer }).catch((error) => {
+    if (operation.kind === "move") throw error;
+    return askToConfirm(ui, { ...order, error, back: filesHref({ prefix: folder }) });
+  });
 }
 
 function missingWords(files: number): string {

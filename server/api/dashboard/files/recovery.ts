@@ -19,7 +19,6 @@ import { seeOther } from "../../app/page_answer.ts";
 import { type App, openTo } from "../../app/routes.ts";
 import type { Services } from "../../app/services.ts";
 import { keyPortsOf } from "../../rest/access.ts";
-import { acceptChange } from "../../rest/undo.ts";
 import { shownHold } from "../views/file_views.ts";
 import { page, type Ui } from "../base/page_routes.ts";
 import { planForForm } from "./restore_plan.ts";
@@ -32,7 +31,7 @@ export function routeRecoveryForms(app: App, { services }: Ui): void {
   members.post("/ui/undo/accept", async ({ req }) => {
     const fields = await readForm(req.raw);
     const [folder, id] = [fields.get("folder") ?? "", fields.get("change") ?? undefined];
-    await acceptChange(services, { folder, id, always: fields.has("always") });
+    await services.undoFor(services.caller).accept(folder, { id, always: fields.has("always") });
     return seeOther(filesHref({ prefix: folder }));
   });
   members.post("/ui/undo/revoke", async ({ req }) => {

@@ -1,7 +1,7 @@
 // The trash and earlier versions on the dashboard: the page, and forms that restore or give up
 // files. They work without script.
 
-import { SkyringError } from "../../../../shared/base/errors.ts";
+import { SkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
 import { trashRows } from "../../../../shared/files/trash_level.ts";
 import { pageRows } from "../../../../web/pages/files/files_view.ts";
 import { replicasMax } from "../../../../shared/base/limits.ts";
@@ -12,6 +12,7 @@ import { counted, fileHref, folderOf } from "../../../../web/pages/base/words.ts
 import { trashHref, TrashPage, type TrashView } from "../../../../web/pages/files/trash.tsx";
 import { assertNoFailure } from "../../../../shared/files/tally.ts";
 import type { Outcome } from "../../../engine/folders/operations.ts";
+import { assertNoObstacles, RestoreAccess } from "../../../engine/folders/restore_access.ts";
 import { parseCid, queryInteger } from "../../http/requests.ts";
 import { type App, openTo } from "../../app/routes.ts";
 import { seeOther } from "../../app/page_answer.ts";
@@ -22,7 +23,7 @@ import { wordsOf } from "../../rest/file_views.ts";
 import { readTrash } from "../../../engine/bulk/trash_pages.ts";
 import { visitorOf } from "../views/file_views.ts";
 import { picksBytesMax } from "./picked.ts";
-import { runOrShowJob } from "./jobs.ts";
+import { askToConfirm, runOrShowJob } from "./jobs.ts";
 
 /** Reading so many takes about a second. A folder of the trash has this limit for itself. */
 const scannedMax = 50_000;
@@ -48,7 +49,8 @@ export function routeTrashPages(app: App, ui: Ui): void {
       throw new SkyringError("bad_request", "Cannot do this: no file is selected");
     }
     const scope = picks?.length === 1 ? picks[0] ?? prefix : prefix;
-    const operation = { kind: isRestore ? "restore" : "purge", prefix: scope, picks } as const;
+    const [kind, isConfirmed] = [isRestore ? "restore" : "purge", fields.has("confirm")] as const;
+    const operation = { kind, prefix: scope, picks, isConfirmed };
     const answer = async (done: Outcome): Promise<Response> => {
       assertNoFailure(done.stayed.filter(({ code }) => code !== "exists"));
       if (!isRestore && services.caller.role === "admin") await services.nodeActions.collect();
@@ -59,7 +61,8 @@ export function routeTrashPages(app: App, ui: Ui): void {
       const view = { ...await trashView(services, new URL(here, request.url).href), told };
       return await page(ui, request, (frame) => TrashPage({ view, frame: { ...frame, here } }));
     };
-    return await runOrShowJob(ui, operation, { folder: folderOf(prefix), answer });
+    return await runOrShowJob(ui, operation, { folder: folderOf(prefix), answer })
+      .catch((error) => askToConfirm(ui, { error, request, fields, back: trashHref({ prefix }) }));
   };
   openTo(app, "member").post("/ui/trash/:verb{restore|empty}", ({ req }) => {
     return change(req.raw, { isRestore: req.param("verb") === "restore", isSelection: false });
@@ -120,11 +123,28 @@ function routeRestoreForm(app: App, ui: Ui, verb: "restore" | "undelete"): void 
     const name = nameIn(fields, "name");
     const text = fields.get("replicas") ?? "";
     const replicas = queryInteger(text, { name: "copies", min: 1, max: replicasMax });
-    await pool.restore(name, { cid: parseCid(fields.get("cid") ?? "") }, {
+    const cid = parseCid(fields.get("cid") ?? "");
+    try {
+      if (!fields.has("confirm")) await checkVersion(ui.services, { name, cid });
+    } catch (error) {
+      return askToConfirm(ui, { error, request: req.raw, fields, back: fileHref(name) });
+    }
+    await pool.restore(name, { cid }, {
       replicas,
       signal: req.raw.signal,
       ...verb === "undelete" && { condition: { kind: "absent" } },
     });
     return seeOther(fileHref(name));
   });
+}
+
+/** @throws {SkyringError} conflict if a newer link or public access would show that version */
+async function checkVersion(
+  services: Services,
+  { name, cid }: { readonly name: string; readonly cid: string },
+): Promise<void> {
+  const versions = await undefinedIf("not_found", services.pool.versions(name));
+  const version = versions?.items.find((one) => one.cid === cid);
+  if (version === undefined) return;
+  assertNoObstacles(name, await new RestoreAccess(services).obstacles(name, version.replacedAt));
 }

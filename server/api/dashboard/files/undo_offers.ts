@@ -52,7 +52,8 @@ export function revertingOperation(fields: URLSearchParams, caller: Caller): Ope
     const [folder, [first = ""]] = [fields.get("folder") ?? "", picks];
     const common = picks.every((pick) => pick.startsWith(folder)) ? folder : "";
     const prefix = picks.length === 1 ? first : common;
-    return { kind: "restore", prefix, picks, since, by: authorOf(caller) ?? "" };
+    const isConfirmed = fields.has("confirm");
+    return { kind: "restore", prefix, picks, since, by: authorOf(caller) ?? "", isConfirmed };
   }
   if (targets.length !== picks.length) {
     throw new SkyringError("bad_request", "Cannot undo: the form is incomplete");

@@ -3,7 +3,11 @@
 import { formatSize } from "../../../../shared/base/units.ts";
 import { counted, listed, whole } from "../../../../shared/base/words.ts";
 import { acceptCommand, changeWords, undoCommand } from "../../../../shared/undo/hold.ts";
-import { authorWords, changedLaterWords } from "../../../../shared/words/restore_words.ts";
+import {
+  authorWords,
+  changedEarlierWords,
+  changedLaterWords,
+} from "../../../../shared/words/restore_words.ts";
 import type {
   HeldChange,
   PlanAuthor,
@@ -136,7 +140,7 @@ function planRows(plan: RestorePlan, trashNewer: boolean): string[][] {
     const sum = `${counted(files, "file")}, ${formatSize(bytes)}: ${fate ?? "to restore"}`;
     return [[label, sum], ...[...shown, ...more].map((name) => ["", `  ${name}`])];
   };
-  const { newNames, by, changedLater } = plan;
+  const { newNames, by, changedLater, changedEarlier } = plan;
   const authors = plan.authors ?? [];
   // The files of the main author are those that the rows above show.
   const ofAuthor = (author: PlanAuthor, place: number) => [
@@ -158,6 +162,7 @@ function planRows(plan: RestorePlan, trashNewer: boolean): string[][] {
     ...rows("unknown", plan.unknown, "to keep, since the history has a gap at that time"),
     ...authors.flatMap(ofAuthor),
     ...changedLater ? rows("check", changedLater, changedLaterWords(plan, changedLater.after)) : [],
+    ...changedEarlier ? rows("check", changedEarlier, changedEarlierWords(plan)) : [],
     ...by === undefined && authors.length > 1
       ? [["note", "to undo one author's changes and keep all others, add --by USER|KEY"]]
       : [],

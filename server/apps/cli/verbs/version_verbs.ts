@@ -13,12 +13,14 @@ import { CliFailure, type ExitCode, exitCodes, misuse } from "../base/cli_failur
 import type { Command, Verb } from "../base/command.ts";
 import { changeKept, keptOf, keptRows, listKeptBelow, restoreKept } from "./kept_versions.ts";
 import { startProgress } from "../base/progress.ts";
-import { agrees } from "../base/question.ts";
+import { agrees, someOf } from "../base/question.ts";
 import { readTime, timeOf } from "../base/read_time.ts";
 import { checkedName } from "../base/remote_file.ts";
 import { timeText } from "../base/terminal.ts";
 import { pastFolderOf } from "../base/past_folder.ts";
 import { restoreFolder } from "./undo_verbs.ts";
+
+const yesAdvice = "use --yes to accept the warnings";
 
 /** The verb `versions`. */
 export const versionsVerb: Verb = {
@@ -126,7 +128,11 @@ async function restore(command: Command): Promise<ExitCode | void> {
   });
   if (asked === undefined) return await restoreBelow(command, folderOf(operand));
   const { name, version } = asked;
-  const { cid, replicas } = version;
+  const { cid, replicas, replacedAt } = version;
+  const obstacles = flags.has("yes") ? [] : await client.files.trash.obstacles(name, replacedAt);
+  if (obstacles.length > 0 && !await acceptsWarnings(command, { what: name, obstacles })) {
+    throw new CliFailure(exitCodes.failed, `Nothing was restored; ${yesAdvice}`);
+  }
   const file = await client.files.link(name, cid, { replicas: Math.max(1, replicas) });
   const size = formatSize(version.size);
   terminal.report(`restored ${name} as of ${timeText(version.writtenAt)}, ${size}`, file);
@@ -141,11 +147,12 @@ function requireTime(operand: string): void {
 /** The verb `trash`. */
 export const trashVerb: Verb = {
   group: "Files",
-  usage: "trash [--restore | --empty [--force]] [FOLDER]",
+  usage: "trash [--restore [--yes] | --empty [--force]] [FOLDER]",
   help: "lists deleted files, restores them, or deletes them permanently",
   examples: ["trash", "trash --restore Pictures"],
   operands: [0, 1],
-  flags: { restore: "switch", empty: "switch", force: "switch" },
+  flags: { restore: "switch", empty: "switch", force: "switch", yes: "switch" },
+  flagHelp: { "--yes": "also restores files that a newer link or public access would show" },
   run: trash,
 };
 
@@ -184,14 +191,36 @@ async function hasDeleted({ files }: SkyringClient, folder: string): Promise<boo
 
 async function restoreBelow(command: Command, folder: string): Promise<ExitCode | void> {
   const { client, terminal } = command;
-  const done = await withCount(command, (options) => client.files.trash.restore(folder, options));
+  const restoreAll = (confirm: boolean) =>
+    withCount(command, (options) => client.files.trash.restore(folder, { ...options, confirm }));
+  let done = await restoreAll(command.args.flags.has("yes"));
+  const { obstacles, unconfirmed: { length } = [] } = done;
+  if (
+    obstacles && await acceptsWarnings(command, { what: formatCount(length, "file"), obstacles })
+  ) {
+    const rest = await restoreAll(true);
+    done = { ...rest, files: done.files + rest.files, bytes: done.bytes + rest.bytes };
+  }
   terminal.report(`restored ${formatCount(done.files, "file")}, ${formatSize(done.bytes)}`, done);
-  for (const name of done.taken) {
+  const unconfirmed = new Set(done.unconfirmed);
+  for (const name of done.taken.filter((name) => !unconfirmed.has(name))) {
     terminal.remark(
       `${name} stays in the trash: its name is in use, perhaps in another case or by a folder`,
     );
   }
+  if (unconfirmed.size > 0) {
+    terminal.remark(`kept in the trash: ${someOf([...unconfirmed])}; ${yesAdvice}`);
+  }
   return done.taken.length === 0 ? undefined : exitCodes.failed;
+}
+
+/** Shows how a restore changes who can read, and asks. Without a terminal, the answer is no. */
+async function acceptsWarnings(
+  command: Command,
+  { what, obstacles }: { readonly what: string; readonly obstacles: readonly string[] },
+): Promise<boolean> {
+  for (const obstacle of obstacles) command.terminal.warn(obstacle);
+  return await agrees(command, `Restore ${what}, despite the warnings?`) === true;
 }
 
 /** Shows how many files are done. */

@@ -104,8 +104,14 @@ Deno.test("the damage of two authors to one file is undone one after the other",
   await put("d/a", "first");
   const at = pass();
   for (const author of [anna, ben]) await put("d/a", `junk of ${author.by}`, author);
+  const toCheck = async (by: string) => {
+    const { changedLater, changedEarlier } = await undo.plan({ folder: "d/", at, by }, signal);
+    return { later: changedLater?.names, earlier: changedEarlier?.names };
+  };
+  assert.deepEqual(await toCheck("anna"), { later: ["d/a"], earlier: undefined });
+  assert.deepEqual(await toCheck("ben"), { later: undefined, earlier: ["d/a"] });
   await restore("d/", at, false, "ben");
-  assert.equal((await undo.plan({ folder: "d/", at, by: "anna" }, signal)).changedLater, undefined);
+  assert.deepEqual(await toCheck("anna"), { later: undefined, earlier: undefined });
   await restore("d/", at, false, "anna");
   assert.equal((await files("d/"))["d/a"]?.text, "first");
 });

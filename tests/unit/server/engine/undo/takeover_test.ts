@@ -5,6 +5,8 @@ import { jobEnded } from "../../../../../shared/admin/job.ts";
 import { SkyringError } from "../../../../../shared/base/errors.ts";
 import { type Caller, tokenHolder } from "../../../../../shared/people/rights.ts";
 import { takeOverAfterMs } from "../../../../../server/engine/bulk/bulk_jobs.ts";
+import { JobRecords } from "../../../../../server/engine/bulk/job_records.ts";
+import type { Pool } from "../../../../../server/engine/files/pool.ts";
 import { until } from "../../../../e2e/until.ts";
 import { fixtureNode } from "../../../../http/fixture_node.ts";
 import { times, undoPool } from "./undo_pool.ts";
@@ -68,6 +70,61 @@ Deno.test("an undo that is cancelled while its node is down never resumes", asyn
   assert.equal(await other.bulkJobs.sweep({ isOnDuty: true }), 0);
   assert.equal(await ended(restart(), id), undefined);
   assert.deepEqual(await texts(), ["junk", "junk", "junk", "junk"]);
+});
+
+/** An undo of `d/` on node A, which renames `d/new/` back to `d/old/` through a changed pool. */
+async function renamingBack(hooks: (given: ReturnType<typeof undoPool>) => Partial<Pool>) {
+  const given = undoPool();
+  const { ports, pool, own, put, pass, move, files } = given;
+  await times(4, (at) => put(`d/old/${at}`, "good"));
+  const at = pass();
+  await move("d/old/", "d/new/");
+  await times(4, (at) => put(`d/new/${at}`, "junk"));
+  const node = fixtureNode(ports, { pool: { ...pool, ...hooks(given) }, own, node: "A" });
+  const { id } = await node.undoFor(tokenHolder).start({ folder: "d/", at, trashesNewer: true });
+  const texts = async () =>
+    Object.entries(await files("d/")).map(([name, { text }]) => `${name.slice(2)}=${text}`);
+  return { ...given, node, id, texts };
+}
+
+for (const folder of ["new", "old"]) {
+  Deno.test(`an undo that renames a folder keeps later changes under its ${folder} name`, async () => {
+    const { node, id, texts } = await renamingBack(({ pool, put, move }) => {
+      let acted: Promise<unknown> | undefined;
+      const act = async () => {
+        await move(`d/${folder}/0`, `d/${folder}/mine`);
+        await put(`d/${folder}/1`, "edited");
+        await pool.remove(`d/${folder}/2`);
+      };
+      // These are the first and the last step of the rename.
+      return folder === "new"
+        ? { setHeaders: (...args) => (acted ??= act()).then(() => pool.setHeaders(...args)) }
+        : { followRenames: (name) => pool.followRenames(name).then(act) };
+    });
+    const job = await ended(node, id);
+    assert.deepEqual(await texts(), ["old/1=edited", "old/3=good", "old/mine=junk"]);
+    assert.match(job?.note ?? "", /3 of 4 files.*changed after the restore started/);
+  });
+}
+
+Deno.test("a cancelled undo says that its rename continues, and the rename finishes", async () => {
+  const gate = Promise.withResolvers<void>();
+  const { node, id, texts, ports, pool, own } = await renamingBack(({ pool }) => (
+    { rename: (...args) => gate.promise.then(() => pool.rename(...args)) }
+  ));
+  const note = /^job \w+ is renaming d\/new\/ back to d\/old\/, even if the restore is cancelled/;
+  const records = new JobRecords(own);
+  await until("the note", async () => note.test((await records.get(id))?.note ?? ""), {
+    everyMs: 20,
+  });
+  assert.match(node.jobs.get(id)?.note ?? "", note);
+  const other = fixtureNode(ports, { pool, own, node: "B" });
+  const cancelled = await other.bulkJobs.cancel(id);
+  assert.equal(cancelled?.state, "cancelled");
+  assert.match(cancelled.note, note);
+  gate.resolve();
+  for (const job of node.jobs.list()) await ended(node, job.id);
+  assert.deepEqual(await texts(), [0, 1, 2, 3].map((at) => `old/${at}=junk`));
 });
 
 Deno.test("an undo runs although the pool has no space for its record, and reports that", async () => {
