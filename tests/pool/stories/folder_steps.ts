@@ -59,6 +59,7 @@ const rename: Step = {
         "an owner renames a folder that they share": hasShare && topOf(from) === `${who.user}/`,
         "two folders are merged": isTaken && way !== "dav",
         "sync renames a folder": way === "sync",
+        "sync renames a shared folder": way === "sync" && isShared(model, from),
       },
       perform: (visitor) => sendRename(visitor, { ...pair, way, replace, confirm }),
       apply,

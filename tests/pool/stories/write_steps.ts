@@ -69,6 +69,36 @@ const write: Step = {
   },
 };
 
+/** Contents differ only in their first bytes, so two large ones have the same last block. */
+const editInPlace: Step = {
+  name: "edit a large file in place",
+  weight: 1,
+  plan(model, dice) {
+    const large = [...filesBelow(model)].filter(([, { size }]) => size === largeBytes);
+    const edited = dice.pick("file", large.map(([name]) => name));
+    const name = edited ?? pickTarget(model, dice);
+    const isAllowed = (who: Credential) => may(model, who, "write", name);
+    const actor = pickActor(model, dice, { ways: ["cli"], isAllowed });
+    if (actor === undefined) return;
+    const content = { ...newContent(model, dice), size: largeBytes };
+    const apply = (model: Model) => putFile(model, name, content);
+    const perform = async (visitor: Visitor) => {
+      const flags = ["--force", "--part-size=1MiB"];
+      const { ok, text } = await visitor.cli("upload", ...flags, visitor.file(content), name);
+      return { ok, isMissed: edited !== undefined && !text.includes("unchanged") };
+    };
+    return {
+      ...actor,
+      says: `${edited ? "edits" : "writes"} the large file ${name}, which becomes ${content.id}`,
+      names: [name],
+      outcome: allOf(isAllowed(actor.who), byQuota(model, apply, { isInParts: true })),
+      situations: { "only the changed block of a file is sent": edited !== undefined },
+      perform,
+      apply,
+    };
+  },
+};
+
 const writeMany: Step = {
   name: "write many",
   weight: 2,
@@ -184,7 +214,7 @@ const endUpload: Step = {
   },
 };
 
-export const writeSteps = [write, writeMany, beginUpload, endUpload];
+export const writeSteps = [write, editInPlace, writeMany, beginUpload, endUpload];
 
 interface Upload {
   readonly name: string;
