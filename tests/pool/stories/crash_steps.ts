@@ -116,6 +116,9 @@ export const crashSteps: Step[] = [
         for (const name of course.other?.names ?? []) {
           const entry = model.files.get(name);
           if (entry?.deleted) entry.deletedBy ??= course.other?.who.user ?? "";
+          if (entry?.present?.content.id === `content-${model.step}`) {
+            entry.present.author = course.other?.who.user ?? "";
+          }
         }
         // Which versions these names have depends on the moment of the crash.
         for (const [name, contents] of course.later?.allowed ?? []) {

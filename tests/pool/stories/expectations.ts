@@ -119,6 +119,8 @@ async function renameKeepsPast(step: Aftermath, lines: string[]): Promise<string
 function restoreNamesReaders(step: Aftermath): string | undefined {
   const { before, model, done } = step;
   if (done?.restores === undefined) return;
+  // A restricted key is warned of other access, but does not learn whose it is.
+  if (done.who.folder !== undefined && step.heard.includes("access of other people")) return;
   for (const [name, { id }] of filesBelow(model, done.restores.folder)) {
     // The last point is the one after the restore.
     const earlier = model.points.slice(0, -1)

@@ -215,7 +215,7 @@ async function sendCopy(
   return await visitor.folders("copy", pair.from, pair.to, { replace });
 }
 
-function renameFolder(model: Model, { from, to, way }: Pair & { readonly way: Way }): void {
+export function renameFolder(model: Model, { from, to, way }: Pair & { readonly way: Way }): void {
   // The drive replaces a folder. The other ways merge the two.
   if (way === "dav") deleteFiles(model, to);
   moveAttachments(model, { from, to });

@@ -40,7 +40,7 @@ export function addPoint(model: Model, who: Credential): void {
   for (const [name, entry] of model.files) {
     if (entry.deleted) entry.deletedBy ??= user ?? "";
     if (entry.present === undefined) continue;
-    if (entry.present.content.id === `content-${step}`) entry.present.author = user;
+    if (entry.present.content.id === `content-${step}`) entry.present.author ??= user;
     point.files.set(name, entry.present);
     const allowed = readers.filter((reader) => may(model, reader.who, "read", name));
     point.readers.set(name, allowed.map(({ id }) => id));

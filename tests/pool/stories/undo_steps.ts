@@ -2,17 +2,22 @@
 // Source: docs/undo.md
 
 import { until } from "../../e2e/until.ts";
+import { renameFolder } from "./folder_steps.ts";
 import {
   type Content,
+  copyOf,
   type Credential,
+  isAdmin,
   may,
   type Model,
+  type Pair,
   type Point,
   token,
   topOf,
 } from "./model.ts";
 import { bringPast, deleteFile, entryOf, filesBelow, moveFile, putFile } from "./model_files.ts";
-import { isRenamedSince, resultsOfRestore } from "./model_past.ts";
+import { hasAttachments } from "./model_folders.ts";
+import { type Allowed, isRenamedSince, resultsOfRestore } from "./model_past.ts";
 import { allOf, filePath, newContent, pickActor, pickFolder, reachesByS3 } from "./step.ts";
 import { type Actor, queryOf, type Step, transferByDav, untilJobEnds, Violation } from "./step.ts";
 import { Visitor } from "./visitor.ts";
@@ -60,6 +65,109 @@ const undo: Step = {
         return { ok: ok && !left };
       },
       apply: (model) => applyBoth(model, { ...damage, files }),
+    };
+  },
+};
+
+const undoOneAuthor: Step = {
+  name: "damage beside a colleague, and undo by author",
+  weight: 2,
+  plan(model, dice) {
+    const isFit = (folder: string) => filesBelow(model, folder).size > 1 && isCalm(model, folder);
+    const folder = pickFolder(model, dice, isFit);
+    const [first, second] = filesBelow(model, folder);
+    if (!first || !second || !isFit(folder) || model.stoppedNode !== undefined) return;
+    const isAllowed = (who: Credential) => may(model, who, "write", folder);
+    const isUser = (who: Credential) => who.user !== undefined && isAllowed(who);
+    const ways = ["api"] as const;
+    const attacker = pickActor(model, dice, { ways, isAllowed: isUser, isFit: isUser })?.who;
+    const actor = pickActor(model, dice, {
+      ways: ["api", "dashboard", "cli"],
+      isAllowed,
+      isFit: isAllowed,
+    });
+    if (attacker?.user === undefined || actor === undefined || model.wasRestored) return;
+    const isByKey = attacker.kind === "key" && dice.chance("by key", 0.5);
+    const [[damaged, good], [edited]] = [first, second];
+    const junk = newContent(model, dice);
+    const edit = { ...junk, id: `${junk.id}b` };
+    return {
+      ...actor,
+      says: `undoes what ${attacker.title} did in ${folder}, and keeps the admin's later edit`,
+      names: [folder],
+      outcome: "done",
+      situations: { "undo by a key": isByKey },
+      async perform(visitor) {
+        const { stage, url, lines } = visitor;
+        const at = await momentBetween();
+        const writes = [[attacker, damaged, junk], [attacker, edited, junk], [token, edited, edit]];
+        for (const [who, name, body] of writes as [Credential, string, Content][]) {
+          const put = await new Visitor(stage, { who, url, lines }).api("PUT", filePath(name), {
+            body,
+          });
+          if (!put.ok) throw new Violation("result", `${who.title} got ${put.status} ${put.text}`);
+        }
+        const by = isByKey ? stage.value(`${attacker.id}_ID`) : attacker.user;
+        return await restore(visitor, { folder, at, by, way: actor.way, trashNewer: true });
+      },
+      apply(model) {
+        for (const content of [junk, good]) putFile(model, damaged, content);
+        for (const content of [junk, edit]) putFile(model, edited, content);
+      },
+    };
+  },
+};
+
+const restoreRenamed: Step = {
+  name: "restore across the rename of a folder",
+  weight: 3,
+  plan(model, dice) {
+    const points = model.points.filter((point) => {
+      const [{ from = "", to = "" } = {}, ...later] = point.renames;
+      const hadFiles = (prefix: string) => point.files.keys().some((one) => one.startsWith(prefix));
+      return later.length === 0 && hadFiles(from) && !hadFiles(to) &&
+        filesBelow(model, to).size > 0;
+    });
+    const asked = dice.pick("point", points, { key: ({ step }) => `${step}` });
+    const [rename] = asked?.renames ?? [];
+    if (asked === undefined || rename === undefined || model.stoppedNode !== undefined) return;
+    const { from, to } = rename;
+    // The restore of the top-level folder renames it back, and that of the new name does not.
+    const isBack = topOf(from) === topOf(to) && filesBelow(model, from).size === 0 &&
+      dice.chance("rename back", 0.6);
+    const [folder, point] = isBack ? [topOf(to), asked] : [to, underNewNames(asked, rename)];
+    const renameBack = (model: Model) => {
+      if (isBack) renameFolder(model, { from: to, to: from, way: "api" });
+    };
+    const renamed = copyOf(model);
+    renameBack(renamed);
+    const isVersioned = model.buckets.get(topOf(to))?.versioning !== undefined;
+    if (isVersioned || !isCalm(model, folder) || hasRewrite(renamed, { folder, point })) return;
+    const isAllowed = (who: Credential) => may(model, who, "write", folder);
+    const actor = pickActor(model, dice, { ways: ["api", "dashboard", "cli"], isAllowed });
+    if (actor === undefined) return;
+    const trashNewer = dice.chance("trash newer", 0.5);
+    const allowed = resultsOfRestore(renamed, { folder, point, trashNewer });
+    // A member may not rename what belongs to others.
+    const mayRename = !isBack || isAdmin(model, actor.who) ||
+      ![from, to].some((one) => hasAttachments(model, one));
+    return {
+      ...actor,
+      says: `restores ${folder} as of $T${point.step}, before ${from} was renamed to ${to}`,
+      names: [folder],
+      variant: trashNewer ? "without newer files" : undefined,
+      outcome: allOf(isAllowed(actor.who), mayRename || "either"),
+      restores: { folder, point },
+      situations: { "undo in a renamed folder": !isBack, "undo renames a folder back": isBack },
+      perform(visitor) {
+        const at = Number(visitor.stage.timeOf(point.step));
+        return restore(visitor, { folder, at, way: actor.way, trashNewer });
+      },
+      apply(model) {
+        renameBack(model);
+        bringVersions(model, { point, allowed });
+      },
+      allows: () => allowed,
     };
   },
 };
@@ -112,22 +220,33 @@ const restorePoint: Step = {
         const at = Number(visitor.stage.timeOf(point.step));
         return restore(visitor, { folder, at, way: actor.way, trashNewer });
       },
-      apply(model) {
-        // A renamed file comes back with its earlier versions.
-        for (const [to, [content]] of allowed) {
-          if (content === undefined || !point.doubtful.has(to)) continue;
-          for (const [from, { placed }] of model.files) {
-            if (placed.has(content.id)) bringPast(model, { from, to });
-          }
-        }
-      },
+      apply: (model) => bringVersions(model, { point, allowed }),
       allows: () => allowed,
     };
   },
 };
 
 /** The steps of this family. */
-export const undoSteps = [undo, restorePoint];
+export const undoSteps = [undo, undoOneAuthor, restorePoint, restoreRenamed];
+
+/** A point as the renamed folder shows it. */
+function underNewNames(point: Point, { from, to }: Pair): Point {
+  const moved = (name: string) => name.startsWith(from) ? to + name.slice(from.length) : name;
+  const table = <Value>(old: Map<string, Value>) =>
+    new Map([...old].map(([name, value]) => [moved(name), value]));
+  const doubtful = new Set([...point.doubtful].map(moved));
+  return { ...point, files: table(point.files), readers: table(point.readers), doubtful };
+}
+
+/** A renamed file comes back with its earlier versions. */
+function bringVersions(model: Model, { point, allowed }: { point: Point; allowed: Allowed }): void {
+  for (const [to, [content]] of allowed) {
+    if (content === undefined || !point.doubtful.has(to)) continue;
+    for (const [from, { placed }] of model.files) {
+      if (placed.has(content.id)) bringPast(model, { from, to });
+    }
+  }
+}
 
 /** A quota may purge versions at once, and a bucket's rules may delete files meanwhile. */
 function isCalm(model: Model, folder: string): boolean {
@@ -178,14 +297,20 @@ async function harm(
 /** Reads the plan, and accepts its warnings. A gap in the history of a file is no failure here. */
 async function restore(
   visitor: Visitor,
-  { way, ...asked }: Pick<Actor, "way"> & { folder: string; at: number; trashNewer: boolean },
+  { way, ...asked }: Pick<Actor, "way"> & {
+    folder: string;
+    at: number;
+    trashNewer: boolean;
+    by?: string | undefined;
+  },
 ): Promise<{ readonly ok: boolean }> {
-  const { folder, at, trashNewer } = asked;
+  const { folder, at, trashNewer, by } = asked;
   if (way === "cli") {
     const time = `${folder}@${new Date(at).toISOString()}`;
     const { ok, text } = await visitor.cli(
       "restore",
       "--yes",
+      by !== undefined && `--by=${by}`,
       trashNewer && "--trash-newer",
       time,
     );
@@ -198,6 +323,7 @@ async function restore(
     : await visitor.form("/ui/undo", {
       folder,
       at,
+      by,
       confirm: 1,
       "trash-newer": trashNewer ? 1 : undefined,
     });
