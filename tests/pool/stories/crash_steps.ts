@@ -11,7 +11,7 @@ import type { Dice } from "./dice.ts";
 import { fileSteps } from "./file_steps.ts";
 import { folderSteps } from "./folder_steps.ts";
 import { type Content, copyOf, type Model, token, topOf } from "./model.ts";
-import { entryOf, filesBelow } from "./model_files.ts";
+import { entryOf, filesBelow, place } from "./model_files.ts";
 import type { Allowed } from "./model_past.ts";
 import { peopleSteps } from "./people_steps.ts";
 import { shareSteps } from "./share_steps.ts";
@@ -125,7 +125,7 @@ export const crashSteps: Step[] = [
           const entry = entryOf(model, name);
           Object.assign(entry, { present: undefined, deleted: undefined, expiring: [] });
           Object.assign(entry, { isEmptied: false, hasArrival: true });
-          for (const one of contents) if (one !== undefined) entry.placed.set(one.id, one);
+          for (const one of contents) if (one !== undefined) place(entry, one);
         }
       },
       allows: () => new Map([...act.allows?.() ?? [], ...course.later?.allowed ?? []]),

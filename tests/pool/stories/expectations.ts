@@ -4,8 +4,10 @@
 import type { Scene } from "./checks.ts";
 import type { Dice } from "./dice.ts";
 import { type Credential, isLive, may, type Model, parentOf, token } from "./model.ts";
-import { filesBelow } from "./model_files.ts";
+import { type Point, readableContents } from "./model.ts";
+import { contentsOf, filesBelow } from "./model_files.ts";
 import { type Reader, readersIn } from "./model_past.ts";
+import { readPastAs } from "./reads.ts";
 import { type Act, knownFolders, queryOf, Violation } from "./step.ts";
 import { Visitor } from "./visitor.ts";
 
@@ -33,7 +35,8 @@ const expectations: Readonly<Record<string, Expectation>> = {
   "a rename keeps the readers of each file": renameKeepsReaders,
   "a rename keeps the trash for its readers": renameKeepsTrash,
   "a renamed folder shows its past under the new name": renameKeepsPast,
-  "a restore names the people who gain access": restoreNamesReaders,
+  "a reused name exposes nothing of the renamed folder": reuseExposesNothing,
+  "a restore gives access only to people that its user has confirmed": restoreNamesReaders,
   "a restore names the people whose work it removes": restoreNamesAuthors,
   "users see only names that existed while they had access": findForeignName,
 };
@@ -101,26 +104,64 @@ async function renameKeepsTrash(step: Aftermath, lines: string[]): Promise<strin
   }
 }
 
+/** One reader lists an earlier time of a folder that has been renamed since, perhaps repeatedly. */
 async function renameKeepsPast(step: Aftermath, lines: string[]): Promise<string | undefined> {
-  const { before, model, done, admin: { stage, url } } = step;
-  const point = model.points.at(-2);
-  if (done?.renames === undefined || point === undefined) return;
-  const { from, to } = done.renames;
-  // After a merge, the new name has two pasts.
-  if (knownFolders(before).has(to)) return;
-  const query = queryOf({ prefix: to, at: stage.timeOf(point.step), limit: "1000" });
-  const { text } = await new Visitor(stage, { who: token, url, lines })
-    .api("GET", `/api/files${query}`);
-  const lost = [...filesBelow(before, from).keys()].map((name) => to + name.slice(from.length))
-    .find((name) => !namesIn(text).includes(name));
-  return lost && `the list of $T${point.step} lacks ${lost}`;
+  const { model, dice, done, admin: { stage, url } } = step;
+  const points = model.points.filter((point) => movedFilesOf(model, point).length > 0);
+  const earlier = dice.pick("renamed time", points, { key: ({ step }) => `${step}` });
+  const point = done?.renames ? points.at(-1) : earlier;
+  const moved = point ? movedFilesOf(model, point) : [];
+  const prefix = dice.pick("renamed folder", new Set(moved.map(parentOf)));
+  if (point === undefined || prefix === undefined) return;
+  const readers = model.credentials.filter((one) =>
+    listsAsUser(model, one) && may(model, one, "read", prefix)
+  );
+  const who = dice.pick("reader", readers, { key: ({ title }) => title }) ?? token;
+  const query = queryOf({ prefix, at: stage.timeOf(point.step), limit: "1000" });
+  const { text } = await new Visitor(stage, { who, url, lines }).api("GET", `/api/files${query}`);
+  const lost = moved.find((name) => name.startsWith(prefix) && !namesIn(text).includes(name));
+  return lost && `the list of $T${point.step} for ${who.title} lacks ${lost}`;
+}
+
+/** The present names of the files of a point whose folders have been renamed since. */
+function movedFilesOf(model: Model, { files, renames }: Point): string[] {
+  return [...renames.length > 0 ? files : []].flatMap(([first, { content }]) => {
+    let name = first;
+    for (const { from, to, isMerge } of renames) {
+      // After a merge, the new name has two pasts.
+      if (name.startsWith(to) || isMerge && name.startsWith(from)) return [];
+      if (name.startsWith(from)) name = to + name.slice(from.length);
+    }
+    const entry = model.files.get(name);
+    const isKept = entry && contentsOf(model, entry).some(({ id }) => id === content.id);
+    return name !== first && isKept ? [name] : [];
+  });
+}
+
+/** Somebody who can read the old name of a renamed folder, but not its files, looks for its past. */
+async function reuseExposesNothing(step: Aftermath): Promise<undefined> {
+  const { model, dice, admin: { stage, url } } = step;
+  const tries = model.credentials.filter((one) => listsAsUser(model, one)).flatMap((who) => {
+    const readable = readableContents(model, who);
+    return [...model.files].filter(([name]) => may(model, who, "read", name))
+      .flatMap(([name, { departed }]) =>
+        [...departed.keys()].filter((id) => !readable.has(id)).map((id) => ({ who, name, id }))
+      );
+  });
+  const key = ({ who, name, id }: typeof tries[number]) => `${who.title} ${name} ${id}`;
+  const { who, name = "", id } = dice.pick("reuser", tries, { key }) ?? {};
+  if (who === undefined) return;
+  const point = model.points.findLast(({ files }) => files.get(name)?.content.id === id);
+  const at = stage.timeOf(point?.step ?? model.step - 1);
+  await readPastAs(new Visitor(stage, { who, url }), { model, name, at });
 }
 
 function restoreNamesReaders(step: Aftermath): string | undefined {
   const { before, model, done } = step;
   if (done?.restores === undefined) return;
+  const { isConfirmed } = done.restores;
   // A restricted key is warned of other access, but does not learn whose it is.
-  if (done.who.folder !== undefined && step.heard.includes("access of other people")) return;
+  if (isConfirmed && done.who.folder && step.heard.includes("access of other people")) return;
   for (const [name, { id }] of filesBelow(model, done.restores.folder)) {
     // The last point is the one after the restore.
     const earlier = model.points.slice(0, -1)
@@ -131,7 +172,9 @@ function restoreNamesReaders(step: Aftermath): string | undefined {
     const gains = (reader: Reader) =>
       may(model, reader.who, "read", name) && !earlier.includes(reader.id) &&
       !places.some((place) => may(before, reader.who, "read", place));
-    const reader = readersIn(model).find((one) => gains(one) && !isNamed(step, one));
+    const reader = readersIn(model).find((one) =>
+      gains(one) && !(isConfirmed && isNamed(step, one))
+    );
     if (reader !== undefined) return `${reader.who.title} can now read ${id} as ${name}`;
   }
 }

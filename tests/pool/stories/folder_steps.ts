@@ -162,14 +162,14 @@ export function isAllOrNothing(model: Model, who: Credential, folders: readonly 
   );
 }
 
-function pickFilled(model: Model, dice: Dice): string | undefined {
+export function pickFilled(model: Model, dice: Dice): string | undefined {
   const names = [...knownFolders(model)].filter((folder) => filesBelow(model, folder).size > 0);
   const weight = (folder: string) =>
     (filesBelow(model, folder).size > 2 ? 3 : 1) * (parentOf(folder) === "" ? 1 : 2);
   return pickName(dice, { question: "source", names, weight });
 }
 
-function pickPair(model: Model, dice: Dice): Pair | undefined {
+export function pickPair(model: Model, dice: Dice): Pair | undefined {
   const from = pickFilled(model, dice);
   if (from === undefined) return;
   const names = [...knownFolders(model, { withSpare: true })]
@@ -182,7 +182,7 @@ function pickPair(model: Model, dice: Dice): Pair | undefined {
 }
 
 /** Whether no step can have left an empty folder of this name. */
-function isNew(model: Model, folder: string): boolean {
+export function isNew(model: Model, folder: string): boolean {
   return !knownFolders(model).has(folder) && !hasAttachments(model, folder);
 }
 
@@ -216,10 +216,11 @@ async function sendCopy(
 }
 
 export function renameFolder(model: Model, { from, to, way }: Pair & { readonly way: Way }): void {
+  const isMerge = knownFolders(model).has(to);
   // The drive replaces a folder. The other ways merge the two.
   if (way === "dav") deleteFiles(model, to);
   moveAttachments(model, { from, to });
-  for (const { renames } of model.points) renames.push({ from, to });
+  for (const { renames } of model.points) renames.push({ from, to, isMerge });
   for (const [name, { present }] of [...model.files]) {
     if (present || !name.startsWith(from)) continue;
     moveTrash(model, { from: name, to: to + name.slice(from.length) });
@@ -231,12 +232,18 @@ export function renameFolder(model: Model, { from, to, way }: Pair & { readonly 
     // A bucket goes as a whole, and leaves no second copy of a file behind.
     if (isOnly && from === topOf(from)) entry.kept = [];
   }
+  for (const [name, { placed, departed, kept }] of model.files) {
+    for (const id of name.startsWith(from) ? placed.keys() : []) {
+      // The versions that a bucket keeps stay under the old name.
+      departed.set(id, kept.some(({ content }) => content.id === id) ? name : parentOf(from));
+    }
+  }
   if (from === topOf(from)) endSettings(model, from);
   for (const upload of model.uploads) upload.isOld = true;
 }
 
 /** Whether all that is attached to a folder can go with it, without a question. */
-function byAttachments(model: Model, { from, to, who, way }: Pair & Actor): Outcome {
+export function byAttachments(model: Model, { from, to, who, way }: Pair & Actor): Outcome {
   const entries = [...model.files].filter(([name]) => name.startsWith(from)).map(([, one]) => one);
   const versions = entries.flatMap(({ present, kept }) => present ? [present, ...kept] : kept);
   const next = copyOf(model);

@@ -1,12 +1,13 @@
 // Steps with links: to a file as it is, to a folder as it changes, and for uploads.
 
 import { sendInParts } from "./api_parts.ts";
+import { crowdBytes } from "./crowd_visits.ts";
 import { type Credential, dayMs, endCredentials, endWithin, isAdmin, isLive } from "./model.ts";
-import { may, type Model } from "./model.ts";
+import { copyOf, may, type Model, parentOf, token } from "./model.ts";
 import { putFile } from "./model_files.ts";
 import { allOf, byQuota, filePath, newContent, pickActor, pickFile, pickFolder } from "./step.ts";
-import { type Act, type Actor, type Step, Violation } from "./step.ts";
-import type { Visitor } from "./visitor.ts";
+import { type Act, type Actor, pickTarget, type Step, Violation } from "./step.ts";
+import { Visitor } from "./visitor.ts";
 
 /** It outlasts one short jump of time, and no long one. */
 const days = 3;
@@ -14,6 +15,7 @@ const days = 3;
 interface LinkWish {
   readonly kind: "files" | "folder" | "upload";
   readonly name: string;
+  readonly crowd?: true | undefined;
 }
 
 /** A link is made by a POST, which a key that only reads cannot send. */
@@ -22,22 +24,24 @@ function mayLink(model: Model, who: Credential, { kind, name }: LinkWish): boole
     who.access === "write";
 }
 
-export function makeLink(model: Model, { kind, name, ...actor }: Actor & LinkWish): Act {
+export function makeLink(model: Model, { kind, name, crowd, ...actor }: Actor & LinkWish): Act {
   const { who, way } = actor;
   const content = model.files.get(name)?.present?.content;
   const access = kind === "upload" ? "write" : "read";
   const id = `LINK${model.step}`;
-  const title = `a link ${kind === "upload" ? "for uploads " : ""}to ${name}`;
+  const title = `a ${crowd ? "crowd " : ""}link ${
+    kind === "upload" ? "for uploads " : ""
+  }to ${name}`;
   const place = content ? { file: { name, content } } : { folder: name };
   const perform = async (visitor: Visitor) => {
     const bytesMax = kind === "upload" ? 1_000_000 : undefined;
     const flag = { files: undefined, folder: "--follow", upload: "--upload=1MB" }[kind];
-    const wish = { kind, names: [name], expires: Date.now() + days * dayMs, bytesMax };
+    const wish = { kind, names: [name], expires: Date.now() + days * dayMs, bytesMax, crowd };
     let answer = way === "cli"
-      ? await visitor.cli("share", `--for=${days}d`, flag, name)
+      ? await visitor.cli("share", `--for=${days}d`, flag, crowd && "--crowd", name)
       : way === "api"
       ? await visitor.json("POST", "/api/links", wish)
-      : await visitor.form("/ui/links", { kind, name, days, size: bytesMax });
+      : await visitor.form("/ui/links", { kind, name, days, size: bytesMax, crowd: crowd && "on" });
     const page = answer.ok && answer.headers.get("location");
     if (way === "dashboard" && page) answer = await visitor.api("GET", page);
     if (answer.ok) visitor.keep({ [id]: /\/s\/[\w.-]+\/[\w.-]*/ });
@@ -52,7 +56,7 @@ export function makeLink(model: Model, { kind, name, ...actor }: Actor & LinkWis
     perform,
     apply(model) {
       const endsAt = endWithin(who, model.now + days * dayMs);
-      const maker = { maker: who.id, user: who.user };
+      const maker = { maker: who.id, user: who.user, hasCrowd: crowd };
       model.credentials.push({ id, title, kind: "link", access, endsAt, ...maker, ...place });
     },
   };
@@ -78,12 +82,51 @@ const make: Step = {
   },
 };
 
+const shareWithCrowd: Step = {
+  name: "share a large file with a crowd",
+  weight: 1,
+  plan(model, dice) {
+    const file = pickTarget(model, dice);
+    const content = { ...newContent(model, dice), size: crowdBytes + 1_000 };
+    const store = (model: Model) => putFile(model, file, content);
+    const wish: LinkWish = dice.chance("follow", 0.5)
+      ? { kind: "folder", name: parentOf(file), crowd: true }
+      : { kind: "files", name: file, crowd: true };
+    const isAllowed = (who: Credential) => mayLink(model, who, wish);
+    const ways = ["api", "dashboard", "cli"] as const;
+    const actor = pickActor(model, dice, { ways, isAllowed, isFit: isAllowed });
+    if (actor === undefined || byQuota(model, store) !== "done") return;
+    const stored = copyOf(model);
+    store(stored);
+    const act = makeLink(stored, { ...actor, ...wish });
+    return {
+      ...act,
+      says: `${act.says}, after the admin has written the large ${content.id} to ${file}`,
+      names: [file],
+      async perform(visitor) {
+        const admin = new Visitor(visitor.stage, { ...visitor, who: token });
+        const { ok, text } = await admin.api("PUT", filePath(file), { body: content });
+        if (!ok) throw new Violation("result", `the admin cannot write ${file}: ${text}`);
+        return await act.perform(visitor);
+      },
+      apply(model) {
+        store(model);
+        Object.assign(model.files.get(file)?.present ?? {}, { author: "" });
+        act.apply(model);
+      },
+    };
+  },
+};
+
 const end: Step = {
   name: "end a link",
   weight: 1.5,
   plan(model, dice) {
     const links = model.credentials.filter((one) => one.kind === "link" && isLive(model, one));
-    const link = dice.pick("link", links, { key: ({ title }) => title });
+    const link = dice.pick("link", links, {
+      key: ({ title }) => title,
+      weight: ({ hasCrowd }) => hasCrowd ? 4 : 1,
+    });
     if (link === undefined) return;
     const isMaker = (who: Credential) => who.user !== undefined && who.user === link.user;
     const isOwner = (who: Credential) => link.folder?.startsWith(`${who.user}/`) === true;
@@ -93,6 +136,8 @@ const end: Step = {
     if (actor === undefined) return;
     const { who, way } = actor;
     const isSure = who.folder === undefined && who.access === "write";
+    // A link to fixed files may have no record, and is then in no list.
+    const mustList = isAllowed(who) && isSure && link.folder !== undefined;
     return {
       ...actor,
       says: `ends ${link.title}`,
@@ -102,11 +147,18 @@ const end: Step = {
         isAllowed(who) || link.file !== undefined && who.user !== undefined && "either",
         isSure || "either",
       ),
-      perform(visitor) {
+      situations: {
+        "a crowd link is revoked": link.hasCrowd === true,
+        "an owner revokes a colleague's link": isOwner(who) && !isMaker(who) && !!link.user,
+      },
+      async perform(visitor) {
         const path = visitor.stage.value(link.id);
+        const value = path.split(".")[1] ?? "";
+        if (mustList && !(await visitor.api("GET", "/api/links")).text.includes(value)) {
+          throw new Violation("result", `${who.title} does not see ${link.title} in the list`);
+        }
         if (way === "cli") return visitor.cli("links", "end", visitor.url + path);
         if (way === "dashboard") return visitor.form("/ui/links/end", { link: visitor.url + path });
-        const value = path.split(".")[1] ?? "";
         visitor.stage.remember("LINK_ID", { value, source: `echo $${link.id} | cut -d. -f2` });
         return visitor.api("DELETE", `/api/links/${value}`);
       },
@@ -150,4 +202,4 @@ const upload: Step = {
   },
 };
 
-export const linkSteps = [make, end, upload];
+export const linkSteps = [make, shareWithCrowd, end, upload];

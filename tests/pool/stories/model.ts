@@ -37,7 +37,7 @@ export interface Point {
   /** Files whose content has since left its name, so that the pool may no longer know it. */
   readonly doubtful: Set<string>;
   /** The folders that have been renamed since. Their past has followed them. */
-  readonly renames: Pair[];
+  readonly renames: (Pair & { readonly isMerge: boolean })[];
 }
 
 /** An upload in parts that is open. */
@@ -68,6 +68,11 @@ export interface Entry {
   hasMarker?: boolean;
   /** All contents that were ever stored, copied or moved here, by their ids. */
   readonly placed: Map<string, Content>;
+  /**
+   * The contents that belong to a folder which has been renamed since, each with the folder whose
+   * readers may still see it under this name.
+   */
+  readonly departed: Map<string, string>;
   /** Its last file was moved to this name. */
   movedTo?: string | undefined;
 }
@@ -92,6 +97,8 @@ export interface Credential {
   readonly maker?: string;
   /** Of a link to a file. */
   readonly file?: { readonly name: string; readonly content: Content } | undefined;
+  /** Of a link: its visitors download large files in a crowd. */
+  readonly hasCrowd?: boolean | undefined;
   endsAt: number;
 }
 
@@ -292,6 +299,8 @@ export function may(model: Model, who: Credential, access: Access, name: string)
 /** The ids of the contents that were put in a place which a credential may read now. */
 export function readableContents(model: Model, who: Credential): Set<string> {
   const ids = [...model.files].filter(([name]) => may(model, who, "read", name))
-    .flatMap(([, { placed }]) => [...placed.keys()]);
+    .flatMap(([name, { placed, departed }]) =>
+      [...placed.keys()].filter((id) => may(model, who, "read", departed.get(id) ?? name))
+    );
   return new Set(ids.filter((id) => id === (who.file?.content.id ?? id)));
 }

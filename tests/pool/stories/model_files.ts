@@ -17,7 +17,8 @@ export const keepMs = 29 * dayMs;
 const expiringMax = 18;
 
 export function entryOf({ files }: Model, name: string): Entry {
-  const entry = files.get(name) ?? { kept: [], expiring: [], placed: new Map() };
+  const entry = files.get(name) ??
+    { kept: [], expiring: [], placed: new Map(), departed: new Map() };
   files.set(name, entry);
   return entry;
 }
@@ -48,7 +49,13 @@ export function putFile(model: Model, name: string, content: Content): void {
   const lockedUntil = model.now + lockDays * dayMs;
   const { now: writtenAt, step } = model;
   entry.present = { content, hasId: versioning === "Enabled", writtenAt, lockedUntil, step };
-  entry.placed.set(content.id, content);
+  place(entry, content);
+}
+
+/** From now on, everyone who can read a name may see this content. */
+export function place({ placed, departed }: Entry, content: Content): void {
+  placed.set(content.id, content);
+  departed.delete(content.id);
 }
 
 export function deleteFile(model: Model, name: string): void {
@@ -58,13 +65,13 @@ export function deleteFile(model: Model, name: string): void {
   entry.deleted = content;
 }
 
-/** A file takes its earlier versions along, but not those that its bucket keeps. */
+/** A file takes its earlier versions along, but not its bucket's or those of an earlier folder. */
 export function moveFile(model: Model, { from, to }: Pair): void {
   const [source, target] = [entryOf(model, from), entryOf(model, to)];
   if (source.present === undefined) return;
   putFile(model, to, source.present.content);
   bringPast(model, { from, to });
-  target.expiring.push(...source.expiring);
+  target.expiring.push(...ownVersionsOf(source));
   retire(model, from);
   source.expiring = [];
   source.movedTo = to;
@@ -76,7 +83,7 @@ export function moveTrash(model: Model, { from, to }: Pair): void {
   const isVersioned = source.hasMarker || model.buckets.get(topOf(to))?.versioning !== undefined;
   // Of two deleted files with one name, the model does not work out which a restore brings back.
   const isSure = !isVersioned && target.placed.size === 0;
-  if (!isVersioned && source.movedTo === undefined) target.expiring.push(...source.expiring);
+  if (!isVersioned && source.movedTo === undefined) target.expiring.push(...ownVersionsOf(source));
   target.deleted = isSure ? source.deleted : undefined;
   target.deletedBy = isSure ? source.deletedBy : undefined;
   target.isEmptied = false;
@@ -87,9 +94,11 @@ export function moveTrash(model: Model, { from, to }: Pair): void {
 /** From now on, a name may show all that another one has had. */
 export function bringPast(model: Model, { from, to }: Pair): void {
   entryOf(model, to).hasArrival = true;
-  for (const [id, content] of entryOf(model, from).placed) {
-    entryOf(model, to).placed.set(id, content);
-  }
+  for (const content of entryOf(model, from).placed.values()) place(entryOf(model, to), content);
+}
+
+function ownVersionsOf({ expiring, departed }: Entry): Entry["expiring"] {
+  return expiring.filter(({ content }) => !departed.has(content.id));
 }
 
 /** Adds an earlier version to a name. */

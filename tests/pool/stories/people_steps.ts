@@ -2,6 +2,7 @@
 
 import { deleteFiles } from "./folder_steps.ts";
 import { type Access, allGrants, endCredentials, holderOf, type Model, setRight } from "./model.ts";
+import { may, token } from "./model.ts";
 import { endAttachments, endSharing, hasAttachments, isShared } from "./model_folders.ts";
 import { type Act, type Actor, allOf, type Outcome, pickAdmin, pickFolder } from "./step.ts";
 import type { Step } from "./step.ts";
@@ -154,6 +155,21 @@ export const peopleSteps: Step[] = [{
     const access = dice.oneOf("access", ["read", "write"]);
     const admin = pickAdmin(model, dice);
     return holder === undefined ? undefined : admin && grant({ ...admin, holder, folder, access });
+  },
+}, {
+  name: "give a right on the old name of a folder",
+  weight: 4,
+  plan(model, dice) {
+    const renames = model.points[0]?.renames ?? [];
+    const { from: folder = "", to = "" } = dice.pick("rename", renames, {
+      key: ({ from }) => from,
+    }) ?? {};
+    const outsiders = [...model.users.keys()].filter((user) =>
+      ![folder, to].some((name) => may(model, { ...token, user }, "read", name))
+    );
+    const [holder, admin] = [dice.pick("holder", outsiders), pickAdmin(model, dice)];
+    if (folder === "" || holder === undefined) return;
+    return admin && grant({ ...admin, holder, folder, access: "write" });
   },
 }, {
   name: "take a right",

@@ -16,6 +16,7 @@ import { addPoint } from "./model_past.ts";
 import { prologue } from "./office.ts";
 import { peopleSteps } from "./people_steps.ts";
 import { poolSteps } from "./pool_steps.ts";
+import { revertSteps } from "./revert_steps.ts";
 import { shareSteps } from "./share_steps.ts";
 import type { Act, Step } from "./step.ts";
 import { undoSteps } from "./undo_steps.ts";
@@ -28,6 +29,7 @@ export const allSteps: readonly Step[] = [
   ...stepsOnFiles,
   ...undoSteps,
   ...folderSteps,
+  ...revertSteps,
   ...peopleSteps,
   ...shareSteps,
   ...keySteps,

@@ -3,6 +3,8 @@
 import { until } from "../../e2e/until.ts";
 import type { Dice } from "./dice.ts";
 import { isInBucket, isLive, isPublic, may, type Model, readableContents } from "./model.ts";
+import { parentOf } from "./model.ts";
+import { readInCrowd } from "./crowd_visits.ts";
 import { cidOf, filePath, queryOf, Violation, waysOf } from "./step.ts";
 import { contentIn, earlierOf } from "./survey.ts";
 import { type Answer, textOf, type Visitor } from "./visitor.ts";
@@ -35,10 +37,13 @@ const routes: readonly Route[] = [
     name: "link",
     isDirect: true,
     read(visitor, name) {
-      const { kind, id, folder } = visitor.who;
+      const { kind, id, folder, hasCrowd } = visitor.who;
       if (kind !== "link" || !name.startsWith(folder ?? "")) return;
       const rest = folder === undefined ? "" : encodeURI(name.slice(folder.length));
-      return visitor.api("GET", visitor.stage.value(id) + rest, { headers });
+      const path = visitor.stage.value(id) + rest;
+      return hasCrowd
+        ? readInCrowd(visitor, { path, headers })
+        : visitor.api("GET", path, { headers });
     },
   },
   {
@@ -121,9 +126,36 @@ export async function readAs(
   }
 }
 
+/** Reads what a name and its folder had at a time, and in the trash. @throws as readAs() */
+export async function readPastAs(
+  visitor: Visitor,
+  { model, name, at }: { readonly model: Model; readonly name: string; readonly at: string },
+): Promise<void> {
+  const folder = parentOf(name);
+  const paths = [
+    filePath(name, { at }),
+    filePath(name, { view: "versions" }),
+    `/api/files${queryOf({ at, prefix: folder })}`,
+    `/api/trash${queryOf({ prefix: folder })}`,
+  ];
+  for (const path of paths) {
+    await judge(visitor, {
+      model,
+      name,
+      route: { name: path },
+      answer: await visitor.api("GET", path),
+    });
+  }
+}
+
 async function judge(
   { who, lines, admin }: Visitor,
-  { model, name, route, answer }: { model: Model; name: string; route: Route; answer: Answer },
+  { model, name, route, answer }: {
+    model: Model;
+    name: string;
+    route: Omit<Route, "read">;
+    answer: Answer;
+  },
 ): Promise<void> {
   const text = answer.ok ? answer.text : "";
   // An edit keeps the metadata of its file, which names the content that was stored first.

@@ -4,7 +4,7 @@
 import { until } from "../../e2e/until.ts";
 import type { Dice } from "./dice.ts";
 import { type Credential, isAdmin, isInBucket, isLive, type Model, topOf } from "./model.ts";
-import { type Content, copyOf, type Pair, type Point, type Way } from "./model.ts";
+import { type Content, copyOf, type Pair, type Way } from "./model.ts";
 import { filesBelow, usage } from "./model_files.ts";
 import { type Allowed, mayBeHeld } from "./model_past.ts";
 import type { Answer, Visitor } from "./visitor.ts";
@@ -34,7 +34,7 @@ export interface Act extends Actor {
   readonly refusals?: Readonly<Record<string, boolean>>;
   /** Set for the rename of a folder, and for a restore, so that expectations.ts can judge them. */
   readonly renames?: Pair | undefined;
-  readonly restores?: { readonly folder: string; readonly point: Point } | undefined;
+  readonly restores?: { readonly folder: string; readonly isConfirmed: boolean } | undefined;
   /** Does it in the real pool. `isMissed` says that it did not reach its situations after all. */
   perform(visitor: Visitor): Promise<{ readonly ok: boolean; readonly isMissed?: boolean }>;
   /** Does it in the model, whichever way it took. It is not called after a refusal. */
@@ -196,7 +196,8 @@ export function allOf(...needs: readonly (Outcome | boolean)[]): Outcome {
 
 /**
  * What quotas say to a change: it must fit, unless it adds no bytes. Parts free nothing before
- * their end, and neither does one of the two names of a rename that was never finished.
+ * their end. Neither does one of the two names of a rename that was never finished, nor an earlier
+ * version without an id, which a write replaces while versioning is suspended.
  */
 export function byQuota(
   model: Model,
@@ -209,7 +210,12 @@ export function byQuota(
   return allOf(...[...next.buckets].map(([top, { quota = Infinity }]) => {
     const [before, after] = [usage(model, top), usage(next, top)];
     const ids = [...filesBelow(model, top).values()].map(({ id }) => id);
-    const mayFreeLess = new Set(ids).size < ids.length || isInParts && before.most > quota;
+    const replacesKept = [...model.files].some(([name, { kept }]) =>
+      name.startsWith(top) &&
+      kept.some(({ step }) => !next.files.get(name)?.kept.some((one) => one.step === step))
+    );
+    const mayFreeLess = new Set(ids).size < ids.length || replacesKept ||
+      isInParts && before.most > quota;
     const addsNothing = after.most <= before.most && after.least <= before.least;
     const isTouched = [...filesBelow(next, top).keys()].some((name) =>
       next.files.get(name)?.present?.step === model.step

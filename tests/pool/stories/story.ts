@@ -18,7 +18,7 @@ import { advance, type Command, commandsOf, situationsOf, stepsOnFiles } from ".
 import { Stage } from "./stage.ts";
 import { type Act, invariants, Violation } from "./step.ts";
 import { type Survey, surveyFiles } from "./survey.ts";
-import { Visitor } from "./visitor.ts";
+import { Visitor, wordsOf } from "./visitor.ts";
 
 interface Turn {
   readonly stage: Stage;
@@ -167,10 +167,7 @@ async function perform(act: Act, turn: Turn) {
     }, { withinMs: 60_000 });
   }
   await stage.markTime(model.step - 1);
-  const { status, text = "" } = visitor.last ?? {};
-  const words = text.replace(/<(script|style|nav|head)\b.*?<\/\1>|<[^>]*>/gs, " ")
-    .replace(/\s+/g, " ");
-  const answer = `${status} ${words.slice(0, 600)}`;
+  const answer = visitor.last ? wordsOf(visitor.last) : "no answer";
   return { ok, isMissed, answer, heard: visitor.heard.join("\n") };
 }
 

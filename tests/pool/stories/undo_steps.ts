@@ -17,7 +17,7 @@ import {
 } from "./model.ts";
 import { bringPast, deleteFile, entryOf, filesBelow, moveFile, putFile } from "./model_files.ts";
 import { hasAttachments } from "./model_folders.ts";
-import { type Allowed, isRenamedSince, resultsOfRestore } from "./model_past.ts";
+import { type Allowed, isRenamedSince, readersIn, resultsOfRestore } from "./model_past.ts";
 import { allOf, filePath, newContent, pickActor, pickFolder, reachesByS3 } from "./step.ts";
 import { type Actor, queryOf, type Step, transferByDav, untilJobEnds, Violation } from "./step.ts";
 import { Visitor } from "./visitor.ts";
@@ -148,6 +148,7 @@ const restoreRenamed: Step = {
     if (actor === undefined) return;
     const trashNewer = dice.chance("trash newer", 0.5);
     const allowed = resultsOfRestore(renamed, { folder, point, trashNewer });
+    const isConfirmed = dice.chance("confirm", 0.7);
     // A member may not rename what belongs to others.
     const mayRename = !isBack || isAdmin(model, actor.who) ||
       ![from, to].some((one) => hasAttachments(model, one));
@@ -155,13 +156,13 @@ const restoreRenamed: Step = {
       ...actor,
       says: `restores ${folder} as of $T${point.step}, before ${from} was renamed to ${to}`,
       names: [folder],
-      variant: trashNewer ? "without newer files" : undefined,
-      outcome: allOf(isAllowed(actor.who), mayRename || "either"),
-      restores: { folder, point },
+      variant: variantOf({ trashNewer, isConfirmed }),
+      outcome: allOf(isAllowed(actor.who), mayRename && isConfirmed || "either"),
+      restores: { folder, isConfirmed },
       situations: { "undo in a renamed folder": !isBack, "undo renames a folder back": isBack },
       perform(visitor) {
         const at = Number(visitor.stage.timeOf(point.step));
-        return restore(visitor, { folder, at, way: actor.way, trashNewer });
+        return restore(visitor, { folder, at, way: actor.way, trashNewer, isConfirmed });
       },
       apply(model) {
         renameBack(model);
@@ -198,13 +199,18 @@ const restorePoint: Step = {
           .flatMap(({ files }) => files.get(name)?.content.id ?? []),
       ).size;
     const replaced = restoredIn(folder).filter((name) => model.files.get(name)?.present);
+    const isConfirmed = dice.chance("confirm", 0.7);
+    const opensToLink = restoredIn(folder).some((name) => hasLaterLink(model, { name, point }));
     return {
       ...actor,
       says: `restores ${folder} as of $T${point.step}`,
       names: [folder],
-      variant: trashNewer ? "without newer files" : undefined,
-      outcome: allOf(isAllowed(actor.who)),
-      restores: { folder, point },
+      variant: variantOf({ trashNewer, isConfirmed }),
+      outcome: allOf(isAllowed(actor.who), isConfirmed || !opensToLink && "either"),
+      restores: { folder, isConfirmed },
+      refusals: {
+        "a restore that widens access is not confirmed": isAllowed(actor.who) && opensToLink,
+      },
       situations: {
         "undo replaces a file": replaced.length > 0,
         "undo replaces a file that changed twice": replaced.some((one) => versionsSince(one) > 2),
@@ -218,7 +224,7 @@ const restorePoint: Step = {
       },
       perform(visitor) {
         const at = Number(visitor.stage.timeOf(point.step));
-        return restore(visitor, { folder, at, way: actor.way, trashNewer });
+        return restore(visitor, { folder, at, way: actor.way, trashNewer, isConfirmed });
       },
       apply: (model) => bringVersions(model, { point, allowed }),
       allows: () => allowed,
@@ -228,6 +234,21 @@ const restorePoint: Step = {
 
 /** The steps of this family. */
 export const undoSteps = [undo, undoOneAuthor, restorePoint, restoreRenamed];
+
+function variantOf(
+  { trashNewer, isConfirmed }: { trashNewer: boolean; isConfirmed: boolean },
+): string {
+  return [trashNewer && "without newer files", !isConfirmed && "not confirmed"].filter(Boolean)
+    .join(", ");
+}
+
+/** Whether a link that was created after a point shows this name. */
+function hasLaterLink(model: Model, { name, point }: { name: string; point: Point }): boolean {
+  return readersIn(model).some(({ id, who }) =>
+    who.kind === "link" && Number(id.slice("LINK".length)) > point.step &&
+    may(model, who, "read", name)
+  );
+}
 
 /** A point as the renamed folder shows it. */
 function underNewNames(point: Point, { from, to }: Pair): Point {
@@ -249,7 +270,7 @@ function bringVersions(model: Model, { point, allowed }: { point: Point; allowed
 }
 
 /** A quota may purge versions at once, and a bucket's rules may delete files meanwhile. */
-function isCalm(model: Model, folder: string): boolean {
+export function isCalm(model: Model, folder: string): boolean {
   const { quota, expireDays } = model.buckets.get(topOf(folder)) ?? {};
   return (quota ?? expireDays) === undefined;
 }
@@ -294,14 +315,16 @@ async function harm(
   if (refused) throw new Violation("result", `the program got ${refused.status} ${refused.text}`);
 }
 
-/** Reads the plan, and accepts its warnings. A gap in the history of a file is no failure here. */
+/** Reads the plan, and runs it. A gap in the history of a file is no failure here. */
 async function restore(
   visitor: Visitor,
-  { way, ...asked }: Pick<Actor, "way"> & {
+  { way, isConfirmed = true, ...asked }: Pick<Actor, "way"> & {
     folder: string;
     at: number;
     trashNewer: boolean;
     by?: string | undefined;
+    /** Whether the user accepts the plan's warnings. */
+    isConfirmed?: boolean;
   },
 ): Promise<{ readonly ok: boolean }> {
   const { folder, at, trashNewer, by } = asked;
@@ -309,7 +332,7 @@ async function restore(
     const time = `${folder}@${new Date(at).toISOString()}`;
     const { ok, text } = await visitor.cli(
       "restore",
-      "--yes",
+      isConfirmed ? "--yes" : "--force",
       by !== undefined && `--by=${by}`,
       trashNewer && "--trash-newer",
       time,
@@ -319,12 +342,12 @@ async function restore(
   const query = { folder, at: String(at), ...trashNewer && { "trash-newer": "1" } };
   await visitor.api("GET", `/api/undo${queryOf(query)}`);
   const begun = way === "api"
-    ? await visitor.json("POST", "/api/undo", { ...asked, confirm: true })
+    ? await visitor.json("POST", "/api/undo", { ...asked, confirm: isConfirmed })
     : await visitor.form("/ui/undo", {
       folder,
       at,
       by,
-      confirm: 1,
+      confirm: isConfirmed ? 1 : undefined,
       "trash-newer": trashNewer ? 1 : undefined,
     });
   const next = begun.headers.get("location") ?? "";

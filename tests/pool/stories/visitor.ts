@@ -31,6 +31,12 @@ export function textOf({ id, size }: Content): string {
   return id.padEnd(size);
 }
 
+/** The status and the first words of an answer, without markup. */
+export function wordsOf({ status, text }: Answer): string {
+  const words = text.replace(/<(script|style|nav|head)\b.*?<\/\1>|<[^>]*>/gs, " ");
+  return `${status} ${words.replace(/\s+/g, " ").slice(0, 600)}`;
+}
+
 export class Visitor {
   readonly stage: Stage;
   readonly who: Credential;

@@ -1,0 +1,157 @@
+// Steps in which somebody deletes or moves something in the dashboard, and then presses "Undo".
+// Source: docs/dashboard.md
+
+import {
+  byAttachments,
+  isAllOrNothing,
+  isNew,
+  pickFilled,
+  pickPair,
+  renameFolder,
+} from "./folder_steps.ts";
+import { type Credential, may, type Model, type Pair, parentOf, token, topOf } from "./model.ts";
+import { deleteFile, entryOf, filesBelow, moveFile, putFile } from "./model_files.ts";
+import { isShared } from "./model_folders.ts";
+import type { Dice } from "./dice.ts";
+import {
+  type Actor,
+  allOf,
+  filePath,
+  newContent,
+  pickActor,
+  pickFile,
+  pickTarget,
+} from "./step.ts";
+import { type Step, Violation } from "./step.ts";
+import { isCalm } from "./undo_steps.ts";
+import { type Answer, Visitor, wordsOf } from "./visitor.ts";
+
+const undoDeletion: Step = {
+  name: "delete, and press Undo",
+  weight: 2,
+  plan(model, dice) {
+    const pick = dice.chance("folder", 0.6) ? pickFilled(model, dice) : pickFile(model, dice)?.[0];
+    const actor = pick === undefined ? undefined : pickLogin(model, { dice, names: [pick] });
+    if (pick === undefined || actor === undefined) return;
+    const isPicked = (name: string) => pick.endsWith("/") ? name.startsWith(pick) : name === pick;
+    const files = [...filesBelow(model)].filter(([name]) => isPicked(name));
+    const rewritten = dice.chance("rewrite", 0.4) ? files[0]?.[0] : undefined;
+    const content = newContent(model, dice);
+    return {
+      ...actor,
+      says: `deletes ${pick}${
+        rewritten ? `, the admin writes ${rewritten},` : ""
+      } and presses Undo`,
+      names: [pick],
+      outcome: "done",
+      situations: {
+        "Undo keeps a newer file": rewritten !== undefined,
+        "Undo leaves earlier deletions in the trash": [...model.files].some(([name, { deleted }]) =>
+          deleted && isPicked(name)
+        ),
+      },
+      async perform(visitor) {
+        const page = await visitor.form("/ui/files/delete", { pick, folder: parentOf(pick) });
+        const admin = new Visitor(visitor.stage, { ...visitor, who: token });
+        if (rewritten) await admin.api("PUT", filePath(rewritten), { body: content });
+        return await pressUndo(visitor, {
+          page,
+          done: rewritten ? /restored/ : /files? w\w+ restored\.</,
+        });
+      },
+      apply(model) {
+        for (const [name, old] of files) {
+          deleteFile(model, name);
+          putFile(model, name, name === rewritten ? content : old);
+        }
+        if (rewritten) Object.assign(entryOf(model, rewritten).present ?? {}, { author: "" });
+      },
+    };
+  },
+};
+
+const undoFileMove: Step = {
+  name: "move a file, and press Undo",
+  weight: 1,
+  plan(model, dice) {
+    const [from] = pickFile(model, dice) ?? [];
+    const to = pickTarget(model, dice);
+    if (from === undefined || filesBelow(model).has(to)) return;
+    const actor = pickLogin(model, { dice, names: [from, to] });
+    return actor && {
+      ...actor,
+      says: `moves ${from} to ${to}, and presses Undo`,
+      names: [from, to],
+      outcome: "done",
+      perform: (visitor) => moveAndUndo(visitor, { from, to }),
+      apply(model) {
+        moveFile(model, { from, to });
+        moveFile(model, { from: to, to: from });
+      },
+    };
+  },
+};
+
+const undoFolderMove: Step = {
+  name: "move a folder, and press Undo",
+  weight: 2,
+  plan(model, dice) {
+    const pair = pickPair(model, dice);
+    if (pair === undefined || !isNew(model, pair.to)) return;
+    const { from, to } = pair;
+    const actor = pickLogin(model, { dice, names: [from, to] });
+    // A bucket's versions stay behind, so the way back may need a confirmation.
+    if (
+      actor === undefined || [from, to].some((one) => model.buckets.get(topOf(one))?.versioning)
+    ) return;
+    return {
+      ...actor,
+      says: `moves ${from} to ${to}, and presses Undo`,
+      names: [from, to],
+      outcome: allOf(
+        !model.users.has(from.slice(0, -1)),
+        byAttachments(model, { ...pair, ...actor }),
+      ),
+      situations: { "Undo moves a shared folder back": isShared(model, from) },
+      perform: (visitor) => moveAndUndo(visitor, pair),
+      apply(model) {
+        renameFolder(model, { from, to, way: "dashboard" });
+        renameFolder(model, { from: to, to: from, way: "dashboard" });
+      },
+    };
+  },
+};
+
+export const revertSteps = [undoDeletion, undoFileMove, undoFolderMove];
+
+/** A login that may change all of `names`, if no quota or expiry interferes with them. */
+function pickLogin(
+  model: Model,
+  { dice, names }: { dice: Dice; names: readonly string[] },
+): Actor | undefined {
+  if (!names.every((name) => isCalm(model, name))) return;
+  const isAllowed = (who: Credential) =>
+    names.every((name) => may(model, who, "write", name)) && isAllOrNothing(model, who, names);
+  return pickActor(model, dice, { ways: ["dashboard"], isAllowed, isFit: isAllowed });
+}
+
+async function moveAndUndo(visitor: Visitor, { from, to }: Pair): Promise<Answer> {
+  const [folder, into] = [parentOf(from), parentOf(to)];
+  const fields = { pick: from, folder, into, as: to.slice(into.length).replace(/\/$/, "") };
+  const page = await visitor.form("/ui/files/move", fields, /[1-9]\d* files? w\w+ moved\./);
+  return page.ok ? await pressUndo(visitor, { page, done: /files? w\w+ moved back\.</ }) : page;
+}
+
+/** @throws {Violation} if the page has no such button, or if the result does not match `done` */
+async function pressUndo(
+  visitor: Visitor,
+  { page, done }: { readonly page: Answer; readonly done: RegExp },
+): Promise<Answer> {
+  const [form] = /action="\/ui\/files\/revert">.*?<\/form>/s.exec(page.text) ?? [];
+  if (form === undefined) throw new Violation("result", `no Undo is offered: ${wordsOf(page)}`);
+  const inputs = [...form.matchAll(/name="(\w+)" value="([^"]*)"/g)];
+  const fields = Object.fromEntries(inputs.map(([, name, value]) => [name, value]));
+  const answer = await visitor.form("/ui/files/revert", fields, done);
+  if (!answer.ok) throw new Violation("result", `Undo has failed: ${wordsOf(answer)}`);
+  return answer;
+}
