@@ -93,6 +93,7 @@ export const crashSteps: Step[] = [
     return {
       ...act,
       says: `${act.says}; the node crashes after ${writes} write(s)` +
+        (plot.other ? `, ${plot.other.who.title} ${plot.other.says}` : "") +
         (plot.later ? `, the admin changes ${plot.later.name}` : "") + `, and ${endings[ending]}`,
       names: [...act.names, ...plot.other?.names ?? []],
       // The expectations would blame the restore for the later change.

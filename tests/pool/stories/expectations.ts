@@ -4,7 +4,7 @@
 import type { Scene } from "./checks.ts";
 import type { Dice } from "./dice.ts";
 import { type Credential, isLive, may, type Model, parentOf, token } from "./model.ts";
-import { type Point, readableContents } from "./model.ts";
+import { type Pair, type Point, readableContents } from "./model.ts";
 import { contentsOf, filesBelow } from "./model_files.ts";
 import { type Reader, readersIn } from "./model_past.ts";
 import { readPastAs } from "./reads.ts";
@@ -164,19 +164,43 @@ function restoreNamesReaders(step: Aftermath): string | undefined {
   if (isConfirmed && done.who.folder && step.heard.includes("access of other people")) return;
   for (const [name, { id }] of filesBelow(model, done.restores.folder)) {
     // The last point is the one after the restore.
-    const earlier = model.points.slice(0, -1)
-      .flatMap(({ files, readers }) =>
-        files.get(name)?.content.id === id && readers.get(name) || []
-      );
-    const places = [...filesBelow(before)].filter(([, one]) => one.id === id).map(([one]) => one);
+    const earlier = model.points.slice(0, -1).flatMap((point) =>
+      namesAt(point, { name, id }).flatMap((old) => point.readers.get(old) ?? [])
+    );
     const gains = (reader: Reader) =>
       may(model, reader.who, "read", name) && !earlier.includes(reader.id) &&
-      !places.some((place) => may(before, reader.who, "read", place));
+      !couldRead(before, { reader, name, id });
     const reader = readersIn(model).find((one) =>
       gains(one) && !(isConfirmed && isNamed(step, one))
     );
     if (reader !== undefined) return `${reader.who.title} can now read ${id} as ${name}`;
   }
+}
+
+/** Whether a reader could get the content that a restore is about to give to `name`. */
+function couldRead(
+  before: Model,
+  { reader, name, id }: { reader: Reader; name: string; id: string },
+): boolean {
+  const who = readersIn(before).find((one) => one.id === reader.id)?.who ?? reader.who;
+  // Users can read earlier versions and the trash, and links cannot.
+  const places = [...before.files].filter(([, entry]) =>
+    who.kind === "link"
+      ? entry.present?.content.id === id
+      : contentsOf(before, entry).some((one) => one.id === id)
+  ).map(([place]) => place);
+  // The pool may keep a version that the model no longer claims.
+  if (who.kind !== "link" && places.length === 0) places.push(name);
+  return places.some((place) => may(before, who, "read", place));
+}
+
+/** The files of a point that had this content and this name, then or after the renames since. */
+function namesAt({ files, renames }: Point, { name, id }: { name: string; id: string }): string[] {
+  const follow = (old: string, { from, to }: Pair) =>
+    old.startsWith(from) ? to + old.slice(from.length) : old;
+  return [...files].filter(([old, { content }]) =>
+    content.id === id && [old, renames.reduce(follow, old)].includes(name)
+  ).map(([old]) => old);
 }
 
 function restoreNamesAuthors(step: Aftermath): string | undefined {
@@ -213,8 +237,16 @@ async function findForeignName(
     `/api/undo${queryOf({ at, folder })}`,
   ]);
   const { ok, text } = await new Visitor(stage, { who, url, lines }).api("GET", path);
+  const known = seen.get(who.user ?? "") ?? new Set();
+  // The past of a folder shows the earlier names of files that its reader can still read.
+  const isEarlierName = (name: string) =>
+    path.includes("at=") && may(model, who, "read", name) && known.values().some((later) => {
+      const { hasArrival, placed } = model.files.get(later) ?? {};
+      return hasArrival && may(model, who, "read", later) &&
+        placed?.keys().some((id) => namesAt(point, { name, id }).length > 0);
+    });
   const foreign = (ok ? namesIn(text) : []).find((name) =>
-    model.files.has(name) && !seen.get(who.user ?? "")?.has(name)
+    model.files.has(name) && !known.has(name) && !isEarlierName(name)
   );
   return foreign && `${who.title} sees ${foreign} in ${path}`;
 }
