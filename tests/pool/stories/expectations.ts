@@ -76,7 +76,9 @@ function renameKeepsReaders(step: Aftermath): string | undefined {
   for (const reader of readersIn(before)) {
     const { id, who } = reader;
     const later = readersIn(model).find((one) => one.id === id)?.who;
-    const reads = (name: string) => may(before, { ...who, folder: undefined }, "read", name);
+    // A link in the folder moves with it, so only the permissions of its user count.
+    const folder = who.folder?.startsWith(from) ? undefined : who.folder;
+    const reads = (name: string) => may(before, { ...who, folder }, "read", name);
     if (reads(parentOf(from)) !== reads(parentOf(to)) || isNamed(step, reader)) continue;
     for (const name of filesBelow(before, from).keys()) {
       const target = to + name.slice(from.length);
