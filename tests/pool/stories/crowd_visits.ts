@@ -11,7 +11,11 @@ export const crowdBytes = 4 * 2 ** 20;
 const anyCid = "bafkreihdwdcefgh4dqkjv67uzcmw7ojee6xedzdetojuzjevtenxquvyku";
 const firstReport = {
   visitor: "a-visitor-of-a-story",
-  ...{ serial: 0, have: 0, received: 0, fromNode: 0, fromNeighbours: 0 },
+  serial: 0,
+  have: 0,
+  received: 0,
+  fromNode: 0,
+  fromNeighbours: 0,
   parent: null,
   children: [],
   isLeaving: true,

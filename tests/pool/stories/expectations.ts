@@ -140,7 +140,7 @@ function movedFilesOf(model: Model, { files, renames }: Point): string[] {
   });
 }
 
-/** Somebody who can read the old name of a renamed folder, but not its files, looks for its past. */
+/** Somebody who can read only the old name of a renamed folder looks for its past there. */
 async function reuseExposesNothing(step: Aftermath): Promise<undefined> {
   const { model, dice, admin: { stage, url } } = step;
   const tries = model.credentials.filter((one) => listsAsUser(model, one)).flatMap((who) => {
