@@ -16,6 +16,7 @@ import {
   watchLosses,
 } from "../../engine/replication/repair_service.ts";
 import { createBlockHasher } from "../../engine/blocks/block_hash.ts";
+import { HaveBatches } from "../../engine/blocks/have_batches.ts";
 import { LeafParts } from "../../engine/blocks/leaf_parts.ts";
 import type { PullPorts } from "../../engine/blocks/pull.ts";
 import { SlowNodes } from "../../engine/blocks/slow_nodes.ts";
@@ -76,6 +77,7 @@ export function makeBlocks(options: EngineParts, repair: () => RepairService) {
     extra: createExtraCopies({ ring, exchange: driver, tabs, clock: systemClock }),
     shares: createTransferShares(),
     slow: new SlowNodes(),
+    batches: new HaveBatches(),
     buffers,
     onWrongShard: (holder: NodeId, id: Cid) => {
       log.warn("shard_wrong", { holder, cid: wholeCidOf(id) });

@@ -13,6 +13,7 @@ import type { Clock } from "../../platform/work/clock.ts";
 import { untilAborted } from "../../platform/work/until_aborted.ts";
 import type { BlockHasher } from "./block_hash.ts";
 import type { BufferPool } from "./buffer_pool.ts";
+import type { HaveBatches, Held } from "./have_batches.ts";
 import { hasShards, type RingView } from "./place.ts";
 import type { SlowNodes } from "./slow_nodes.ts";
 
@@ -25,6 +26,8 @@ export interface HoldersPorts {
   readonly buffers?: BufferPool;
   /** What earlier pushes learned. Without it, each one begins without knowledge. */
   readonly slow?: SlowNodes;
+  /** Without it, each query is a message of its own. */
+  readonly batches?: HaveBatches;
   /** By default, blocks are hashed on this thread. */
   readonly hash?: BlockHasher;
 }
@@ -47,6 +50,11 @@ export interface HoldersQuery {
   readonly signal?: AbortSignal | undefined;
 }
 
+interface PeerQuery extends HoldersQuery {
+  readonly peer: NodeId;
+  readonly cids: readonly Cid[];
+}
+
 /** The fewest copies and the fewest zones of any block. */
 export interface CopyCount {
   readonly least: number;
@@ -55,6 +63,8 @@ export interface CopyCount {
 
 const haveTimeoutMs = 5_000;
 const busyPauseMs = 100;
+/** Longer queries gain little from sharing a message. */
+const batchedCidsMax = 16;
 /** How often a question that takes long looks whether the peer can still be used. */
 const lookMs = 250;
 
@@ -115,11 +125,22 @@ export async function sourcesOf(
   });
 }
 
-/** Asks one node, and repeats while it is busy. @returns undefined without an answer in time */
-export async function heldBy(
+/** Asks one node, and retries while it is busy. @returns undefined without an answer in time */
+export function heldBy(ports: HoldersPorts, query: PeerQuery): Promise<Held> {
+  const { peer, cids, lease, anyPoint, timeoutMs, signal } = query;
+  if (ports.batches === undefined || cids.length > batchedCidsMax) return askPeer(ports, query);
+  // One caller's signal must not cancel the query of the others.
+  const send = (all: readonly Cid[]): Promise<Held> =>
+    askPeer(ports, { ...query, cids: all, signal: undefined });
+  const key = `${peer} ${lease} ${anyPoint} ${timeoutMs}`;
+  const asked = ports.batches.ask(key, { cids, send });
+  return peer === ports.ring.self ? asked : untilAborted(asked, signal);
+}
+
+async function askPeer(
   { ring, store, exchange, clock }: HoldersPorts,
-  query: HoldersQuery & { readonly peer: NodeId; readonly cids: readonly Cid[] },
-): Promise<readonly boolean[] | undefined> {
+  query: PeerQuery,
+): Promise<Held> {
   const { peer, cids, lease, anyPoint, signal } = query;
   if (peer === ring.self) return await heldIn(store, cids, { lease, anyPoint });
   const deadline = clock.now() + (query.timeoutMs ?? haveTimeoutMs);

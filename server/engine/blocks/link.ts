@@ -93,6 +93,7 @@ async function linkAs(
   };
   try {
     let largest = 0;
+    const askedAt = ports.clock.now();
     for await (const batch of batchesOf(blocksOf({ root: cid, size }, loadInner))) {
       const cids = batch.map((block) => copies.idOf(block.cid));
       const holders = await holdersOf(ports, cids, { lease: true, signal });
@@ -103,7 +104,7 @@ async function linkAs(
       }
     }
     const blocks = pieces.leavesBelow(cid);
-    const counted = await orAborted(copies.settle(), signal);
+    const counted = await orAborted(copies.settle({ askedAt }), signal);
     // Other programs cut files into blocks of any size.
     const usual = largest > chunkBytesDefault ? chunkBytesLarge : chunkBytesDefault;
     const chunkBytes = blocks > 1 ? largest : usual;

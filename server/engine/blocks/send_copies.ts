@@ -1,7 +1,7 @@
 // Makes the copies of a file's blocks, for a push and for a new name. Each block goes to owners
 // first, then to stand-ins, until enough nodes confirmed it. At the end the node asks every claimed
 // holder again, which also renews the leases. Blocks with too few copies are then fetched and sent
-// again. A file of one block that was sent just now needs no such question.
+// again. Holders that were asked just now, or were just sent a file's only block, are not asked.
 //
 // With a code, a leaf goes out as shards instead: each node gets the one at its own point.
 //
@@ -166,10 +166,15 @@ export class SentCopies {
     }
   }
 
-  /** Counts again, makes missing copies, and returns the count. @throws as send() */
-  async settle(): Promise<CopyCount> {
+  /**
+   * Counts again, makes missing copies, and returns the count. `askedAt` is when the holders given
+   * to add() were first asked. @throws as send()
+   */
+  async settle({ askedAt = -Infinity } = {}): Promise<CopyCount> {
     for (let round = 0;; round++) {
-      await this.#recount();
+      const ageMs = this.#ports.clock.now() - askedAt;
+      const isFresh = round === 0 && ageMs >= 0 && ageMs < justSentMs;
+      if (!isFresh) await this.#recount();
       const [weak] = this.#weakRows();
       if (weak === undefined) return weakest(this.#ports, this.#ledger.all(), this.#ledger.needs());
       if (round === topUpRounds) {

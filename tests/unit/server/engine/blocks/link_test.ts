@@ -1,9 +1,11 @@
 // Another name for content that is there: what is short of copies gets them first.
 
 import assert from "node:assert/strict";
+import { setImmediate } from "node:timers";
 import { sha256 } from "../../../../../shared/base/hash.ts";
 import { cidOfDigest } from "../../../../../shared/blocks/cid.ts";
 import { encodeFileNode } from "../../../../../shared/blocks/unixfs.ts";
+import { HaveBatches } from "../../../../../server/engine/blocks/have_batches.ts";
 import { linkContent } from "../../../../../server/engine/blocks/link.ts";
 import { pushBytes } from "../../../../../server/engine/blocks/push.ts";
 import { createTestPool, inVirtualTime, pieces, testBytes } from "./test_pool.ts";
@@ -32,6 +34,36 @@ Deno.test("linkContent() makes up for copies that are gone or at a dead node", (
         assert.ok(living.length >= 3);
       }
     }
+  }));
+
+Deno.test("linkContent() asks each node once about many small files, with separate results", () =>
+  inVirtualTime(async (clock) => {
+    const pool = createTestPool({ nodes: 3, clock });
+    const cids = [];
+    for (let bytes = 100; bytes < 140; bytes++) {
+      cids.push((await pushBytes(pool.ports(0), pieces(testBytes(bytes)))).root);
+    }
+    await pool.node(2).store.remove(cids[7]);
+    const plain = pool.ports(0);
+    const asked = [];
+    const have = (peer, some, options) => {
+      asked.push(some.length);
+      return plain.exchange.have(peer, some, options);
+    };
+    const ports = { ...plain, exchange: { ...plain.exchange, have }, batches: new HaveBatches() };
+    const cancelled = new AbortController();
+    const links = Promise.allSettled(
+      cids.map((cid, at) =>
+        linkContent(ports, { cid, replicas: 3, signal: at === 0 ? cancelled.signal : undefined })
+      ),
+    );
+    setImmediate(() => cancelled.abort());
+    const [first, ...others] = await links;
+    assert.equal(first.status, "rejected");
+    assert.deepEqual(others.map(({ value }) => value?.least), others.map(() => 3));
+    assert.equal(pool.holdersOf(cids[7]).length, 3, "the missing copy was made");
+    assert.deepEqual(asked.filter((count) => count > 1), [40, 40]);
+    assert.ok(asked.length <= 4, `${asked.length} queries`);
   }));
 
 Deno.test("linkContent() refuses content of which a block is lost, or has too few copies", () =>
