@@ -245,7 +245,7 @@ Deno.test("the dashboard asks before it restores a file that a newer link would 
     };
     for (const [name, [path, fields]] of Object.entries(forms)) {
       const asked = await bob(`POST ${path}`, { body: new URLSearchParams(fields) });
-      assert.equal(asked.status, 409, path);
+      assert.equal(asked.status, 409, name);
       assert.notEqual(await textOf(bob, `bob/d/${name}`), "secret");
       const [form = ""] = new RegExp(`action="${path}".*?</form>`, "s").exec(asked.text) ?? [];
       assert.match(form, /shows the folder/);

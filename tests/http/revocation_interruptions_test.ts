@@ -342,11 +342,9 @@ const orders: Record<string, [request: string, body: object]> = {
 Deno.test("a crash after a change of nodes, policies or the token loses no audit entry", () =>
   withOffice(async (office) => {
     const { own } = office.accounts.options;
-    const { change } = own;
+    const change = own.change.bind(own);
     own.change = (kind, edit) =>
-      kind.folder.endsWith("/audit/")
-        ? Promise.reject(new Error("killed"))
-        : change.call(own, kind, edit) as never;
+      kind.folder.endsWith("/audit/") ? Promise.reject(new Error("killed")) : change(kind, edit);
     for (const [request, body] of Object.values(orders)) {
       assert.equal((await office.admin(request, { body })).status, 500, request);
     }
