@@ -9,7 +9,7 @@ import type { ExpiringVersion } from "./file_record.ts";
 import { mergeVersions } from "./file_versions.ts";
 import { type FolderMove, type Lineage, type MayRead, movedName } from "./lineage.ts";
 import { shortCid } from "./renames.ts";
-import { hasFile, type NameState, noFile } from "./timeline.ts";
+import { hasFile, isDeletion, type NameState, noFile } from "./timeline.ts";
 import { timelineOf } from "./timeline_changes.ts";
 
 /** A name, and the renames of folders. */
@@ -58,7 +58,7 @@ export function versionsToMove(
   return entry.expiring.filter((version) => {
     const end = endOf(entry, version);
     if (end === undefined) return wasFreed && placeOf(entry, version) === -1;
-    return end.other === undefined && end.from <= move.movedAt &&
+    return isDeletion(end) && end.from <= move.movedAt &&
       lineage.currentName(name, end.from, move.movedAt) === name;
   });
 }

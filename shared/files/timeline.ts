@@ -46,6 +46,14 @@ export const statesMax = 2 * fileVersionsMax + 8;
 
 const [copyFlag, routineFlag] = [1, 2];
 
+/**
+ * Whether a state has moved a file to the trash. A restore does that with the new name of a renamed
+ * file, and records the old name, but later edits of the file exist only in the trash.
+ */
+export function isDeletion({ content, other, isRoutine = false }: NameState): boolean {
+  return content === noFile && (other === undefined || isRoutine);
+}
+
 /** Whether a state names a content. */
 export function hasFile({ content }: NameState): boolean {
   return content !== noFile && content !== unknownFile;

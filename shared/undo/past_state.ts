@@ -7,7 +7,7 @@ import { labelsOfContent } from "../files/file_labels.ts";
 import type { ExpiringVersion, FileRecord } from "../files/file_record.ts";
 import type { OpenPage } from "../files/kept_list.ts";
 import { shortCid } from "../files/renames.ts";
-import { emptyCid, hasFile, type NameState, noFile } from "../files/timeline.ts";
+import { emptyCid, hasFile, isDeletion, type NameState, noFile } from "../files/timeline.ts";
 import { timelineOf } from "../files/timeline_changes.ts";
 import { isMadeBy } from "./authors.ts";
 
@@ -85,9 +85,9 @@ export function stateAt({ name, entry }: Named, look: Look): PastState {
       return { kind: "file", file, from, keptBy: one.name === name ? undefined : one };
     }
     const departures = statesAfter(one.entry, look.at).filter(isDeparture);
-    const trashes = timelineOf(one.entry).flatMap(({ keptAt, from }) =>
-      keptAt === undefined ? [] : [keptAt, ...look.laterNames(one.name, from)]
-    );
+    const trashes = timelineOf(one.entry)
+      .filter((end) => end.keptAt !== undefined || isDeparture(end) && isDeletion(end))
+      .flatMap(({ keptAt = [], from }) => [keptAt, look.laterNames(one.name, from)].flat());
     for (const other of [...departures.flatMap(({ other }) => other ?? []), ...trashes]) {
       const isNew = names.length < renamesMax && names.every((seen) => seen.name !== other);
       const next = isNew ? look.entryOf(other) : undefined;

@@ -86,6 +86,22 @@ Deno.test("the past and the trash follow a folder through several renames", () =
     assert.equal(await textOf(carl, "bob/final/a"), "good");
   }));
 
+Deno.test("what a restore took from a renamed file follows the folder's trash", () =>
+  withOffice(async ({ bob, carl }) => {
+    await put(bob, { "bob/draft/a": "good" });
+    await share(bob, "bob/draft/", "carl");
+    const at = await moment();
+    await move(bob, "bob/draft/a", "bob/draft/b");
+    await put(bob, { "bob/draft/b": "edited" });
+    const edited = await moment();
+    await restore(bob, { folder: "bob/draft/", at });
+    await move(bob, "bob/draft/", "bob/final/");
+    assert.deepEqual(await names(carl, "trash?prefix=bob/final/"), ["bob/final/b"]);
+    assert.equal(await textOf(bob, `bob/draft/b?at=${edited}`), "edited");
+    await restore(carl, { folder: "bob/final/", at: edited });
+    assert.equal(await textOf(carl, "bob/final/b"), "edited");
+  }));
+
 Deno.test("a new folder with the old name shows nothing of the renamed one, even in a hold", () =>
   withOffice(async (office) => {
     const { anna, bob, admin } = office;

@@ -62,6 +62,8 @@ export interface Entry {
   /** The user who deleted it; "" for an admin. */
   deletedBy?: string | undefined;
   isEmptied?: boolean;
+  /** It got a file again after an earlier one was deleted or moved away. */
+  wasReused?: boolean;
   /** A file was once renamed to this name. */
   hasArrival?: boolean;
   /** Its last file was deleted while its bucket had versioning, on or suspended. */

@@ -202,7 +202,10 @@ function fateInPurge(
     entryOf(model, name).deletedBy !== who.user;
   if (isOfOther && isColleague(model, who, name)) return "kept";
   if (isMember && isHeld(model, name)) return "held";
-  return isOfOther || mayBeHeld(model, topOf(name)) ? "either" : "purged";
+  // Whatever someone else deleted under this name earlier stays in the trash.
+  const mayLeaveOlder = isMember && topOf(name) !== `${who.user}/` &&
+    entryOf(model, name).wasReused === true;
+  return isOfOther || mayLeaveOlder || mayBeHeld(model, topOf(name)) ? "either" : "purged";
 }
 
 /** Whether a user acts in another user's home folder. */
