@@ -289,6 +289,18 @@ Deno.test("a right never opens the files or the trash of the folder that it is m
     assert.deepEqual([await attached(offers.from), await attached(offers.to)], [[], []]);
   }));
 
+Deno.test("a rename back asks only about deleted files that are not the folder's own", () =>
+  withOffice(async ({ admin, order }) => {
+    await order("POST /api/moves", offers);
+    const back = { from: offers.to, to: offers.from };
+    for (const [content, status] of [["foreign", 409], ["a.txt", 200]] as const) {
+      await order("DELETE /api/trash?prefix=team/offers/");
+      await order("PUT /api/files/team/offers/a.txt", content);
+      await order("DELETE /api/files/team/offers/a.txt");
+      assert.equal((await rename(admin, back)).status, status);
+    }
+  }));
+
 Deno.test("the dashboard asks before it merges two selected folders, and goes on when told", () =>
   withOffice(async ({ admin, anna, order }) => {
     await order("PUT /api/files/carl/offers/secret", "secret");
