@@ -32,7 +32,10 @@ export const savedRecordListAnswer = answer(
   "SavedRecordList",
   v.object({
     items: v.array(v.looseObject({ name: text })),
-    unreadable: v.pipe(v.array(text), v.description("Records whose content no node has")),
+    unreadable: v.pipe(
+      v.array(text),
+      v.description("Records whose content is missing from all nodes"),
+    ),
     next: v.nullable(text),
   }),
 );

@@ -23,7 +23,7 @@ const bucket = v.object({
   expireVersionDays: v.nullable(count),
   otherRules: v.pipe(count, v.description("Lifecycle rules that were set over S3")),
   trashDays: v.nullable(count),
-  hold: v.optional(v.pipe(v.literal(false), v.description("Mass changes do not place a hold"))),
+  hold: v.optional(v.pipe(v.literal(false), v.description("Mass changes do not trigger a hold"))),
   corsRules: count,
   website: v.nullable(website),
 });

@@ -79,9 +79,11 @@ export const trashDoneAnswer = answer(
     next: v.nullable(text),
     taken: v.pipe(texts, v.description("Names that are in use, and the `unconfirmed` ones")),
     unconfirmed: v.optional(v.pipe(texts, v.description("Files that need `confirm`"))),
-    obstacles: v.optional(v.pipe(texts, v.description("Why they need it"))),
+    obstacles: v.optional(v.pipe(texts, v.description("Why those files need confirmation"))),
     held: v.optional(v.pipe(count, v.description("Files that are kept because of a hold"))),
-    foreign: v.optional(v.pipe(count, v.description("Files kept since someone else deleted them"))),
+    foreign: v.optional(
+      v.pipe(count, v.description("Files kept because someone else deleted them")),
+    ),
   }),
 );
 

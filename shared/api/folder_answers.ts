@@ -9,7 +9,7 @@ import { operationFields } from "./file_answers.ts";
 const attachments = v.array(v.object({
   kind: v.picklist(attachmentKinds),
   folder: v.pipe(text, v.description("The folder that it is attached to; empty for the pool")),
-  id: v.pipe(text, v.description("The user, group, key, link, setting or form")),
+  id: v.pipe(text, v.description("The user, group, key, link, setting or storage policy")),
   user: v.pipe(v.optional(text), v.description("The user whose removal revokes it")),
   text,
   access: v.optional(v.picklist(accessLevels)),
@@ -30,7 +30,7 @@ export const folderAnswer = answer(
     attached: attachments,
     hasHidden: v.pipe(
       v.boolean(),
-      v.description("Whether more is attached to it or below it, which only admins see"),
+      v.description("Whether it or its subfolders have attachments that only admins can see"),
     ),
     unfinishedRename: v.pipe(
       v.optional(v.object({ from: text, to: text })),

@@ -11,7 +11,7 @@ export const problemAnswer = answer(
   "HealthProblem",
   v.object({
     code: text,
-    id: v.optional(v.pipe(text, v.description("Of mass_change: the id of that change"))),
+    id: v.optional(v.pipe(text, v.description("For mass_change: the ID of the change"))),
     severity: v.picklist(["critical", "warning", "info"]),
     nodes,
     files: texts,

@@ -212,9 +212,9 @@ export const callerAnswer = answer(
   "Caller",
   v.object({
     kind: v.optional(v.picklist(callerKinds)),
-    name: v.pipe(v.optional(text), v.description("The admin token has none")),
+    name: v.pipe(v.optional(text), v.description("The user's name; the admin token has none")),
     id: v.optional(text),
-    keyId: v.pipe(v.optional(text), v.description("The key of this request")),
+    keyId: v.pipe(v.optional(text), v.description("The key that authenticated this request")),
     expiresAt: v.optional(time),
     role,
     grants: v.array(v.object({
@@ -223,7 +223,10 @@ export const callerAnswer = answer(
       actions: v.optional(v.array(v.picklist(actions))),
       isPattern: v.optional(v.boolean()),
     })),
-    inherited: v.pipe(v.optional(texts), v.description("Folders of removed users that they own")),
+    inherited: v.pipe(
+      v.optional(texts),
+      v.description("Folders that they inherited from removed users"),
+    ),
     maySeed: v.boolean(),
     mayWrite: v.boolean(),
     isLimited: v.optional(v.boolean()),

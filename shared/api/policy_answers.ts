@@ -8,9 +8,12 @@ import { startedJobAnswer } from "./job_answers.ts";
 
 const form = {
   need: v.pipe(count, v.description("The k of a code k+m; 1 for whole copies")),
-  replicas: v.pipe(count, v.description("The copies, or m+1")),
+  replicas: v.pipe(count, v.description("The number of copies, or m+1 for a code k+m")),
 };
-const folder = v.pipe(text, v.description("It ends with a slash, or is empty for the pool"));
+const folder = v.pipe(
+  text,
+  v.description("The folder with a trailing slash; empty for the whole pool"),
+);
 
 /** The body that sets a policy. */
 export const policyBody = v.strictObject({
@@ -22,17 +25,17 @@ const writing = v.pipe(
   v.object({
     voters: v.pipe(count, v.description("How many nodes vote on each name: 1, 3 or 5")),
     nodesMayFail: count,
-    zonesMayFail: v.pipe(texts, v.description("One at a time")),
+    zonesMayFail: v.pipe(texts, v.description("Zones that may fail, one at a time")),
     zonesNeeded: v.pipe(texts, v.description("While one of these is offline, some writes fail")),
-    zonesMayFailTogether: v.pipe(texts, v.description("Any two of these")),
+    zonesMayFailTogether: v.pipe(texts, v.description("Any two of these zones may fail together")),
   }),
   v.description("The failures that all writes tolerate"),
 );
 
 const outlook = v.object({
   ...form,
-  cost: v.pipe(v.number(), v.description("Bytes on disks for each byte of a file")),
-  room: v.pipe(count, v.description("Bytes of files until the first node is full")),
+  cost: v.pipe(v.number(), v.description("Disk bytes used per byte of file data")),
+  room: v.pipe(count, v.description("Bytes of file data that fit before the first node is full")),
   limitedBy: v.nullable(text),
   nodesMayFail: count,
   zones: v.pipe(
@@ -57,7 +60,7 @@ const plan = v.object({
     }),
     v.description("The files and versions that are converted"),
   ),
-  warnings: v.pipe(texts, v.description("With any of these, the change needs force")),
+  warnings: v.pipe(texts, v.description("If there are any, the change requires `force`")),
   notes: v.pipe(texts, v.description("Other notes to read before the change")),
 });
 
@@ -97,7 +100,10 @@ export const votersAnswer = answer(
     count: v.pipe(count, v.description("As requested; `writing` has the actual number")),
     whyNotFive: v.nullable(text),
     writing,
-    pending: v.pipe(texts, v.description("Members that have not yet read the names they vote on")),
+    pending: v.pipe(
+      texts,
+      v.description("Nodes that have not yet synchronized the names they vote on"),
+    ),
     waitsFor: v.pipe(texts, v.description("Offline or full nodes that they are waiting for")),
     offline: v.pipe(texts, v.description("They count among the nodes that may fail")),
   }),

@@ -10,9 +10,9 @@ const fields = {
   label: v.pipe(text, v.description("The provider's name on the button")),
   allowGroups: texts,
   adminGroups: texts,
-  everybody: v.pipe(v.boolean(), v.description("Admits all who have an account at the provider")),
+  everybody: v.pipe(v.boolean(), v.description("Allows everyone with an account at the provider")),
   groupsClaim: text,
-  scope: v.pipe(text, v.description('"" chooses by what the provider offers')),
+  scope: v.pipe(text, v.description('"" selects scopes from those that the provider offers')),
   passwords: v.pipe(v.boolean(), v.description("Whether people can still log in with passwords")),
   keyDays: v.pipe(
     whole(0, 3_660),
@@ -29,7 +29,10 @@ export const ssoAnswer = answer(
   "Sso",
   v.object({
     setting: v.nullable(ssoSettingShape),
-    redirect: v.pipe(v.nullable(text), v.description("The address to give to the provider")),
+    redirect: v.pipe(
+      v.nullable(text),
+      v.description("The redirect URI to register with the provider"),
+    ),
   }),
 );
 export type SsoView = Shaped<typeof ssoAnswer>;

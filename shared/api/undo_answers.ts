@@ -8,7 +8,9 @@ export const atHeader = "skyring-at";
 
 const change = {
   id: v.optional(v.pipe(text, v.description("Identifies the change within its folder"))),
-  grade: v.optional(v.pipe(text, v.description("encrypted, or ordinary without such signs"))),
+  grade: v.optional(
+    v.pipe(text, v.description("`encrypted` if the files look encrypted, otherwise `ordinary`")),
+  ),
   until: time,
   undoneAt: v.nullable(time),
   since: time,
@@ -55,7 +57,7 @@ export const undoPlanAnswer = answer(
     ),
     changedEarlier: v.pipe(
       v.optional(group),
-      v.description("With `by`: files that go back to a version of someone else after `at`"),
+      v.description("With `by`: files that revert to a version that someone else wrote after `at`"),
     ),
     replaced: group,
     deleted: group,
@@ -88,7 +90,10 @@ export const restoreListAnswer = answer(
       folder: v.pipe(text, v.description("The restored part of the requested folder")),
       at: time,
       startedAt: time,
-      isYours: v.pipe(v.boolean(), v.description("It took back changes of the caller or `author`")),
+      isYours: v.pipe(
+        v.boolean(),
+        v.description("Whether it reverted changes by the caller or `author`"),
+      ),
     })),
     next: v.pipe(time, v.description("The `since` of the next request")),
     author: v.pipe(text, v.description("The caller's user or key; empty for the admin token")),
@@ -104,5 +109,5 @@ export const undoOrderShape = v.strictObject({
   at: time,
   by: onlyBy,
   trashNewer: v.optional(v.boolean()),
-  confirm: v.pipe(v.optional(v.boolean()), v.description("Accepts the obstacles of the plan")),
+  confirm: v.pipe(v.optional(v.boolean()), v.description("Proceeds despite the plan's warnings")),
 });

@@ -45,12 +45,15 @@ export function checkOldName(name: string): NameCheck {
   if (bytes > nameBytesMax) {
     return refuse(
       "too_long",
-      `Cannot use name: it has ${bytes} bytes, at most ${nameBytesMax} are allowed`,
+      `Cannot use name: it is ${bytes} bytes long; the limit is ${nameBytesMax}`,
     );
   }
   const control = controlCharacter(name);
   if (control !== undefined) {
-    return refuse("control_character", `Cannot use name: it has the control character ${control}`);
+    return refuse(
+      "control_character",
+      `Cannot use name: it contains the control character ${control}`,
+    );
   }
   const bad = name.replace(/(?<=[^/])\/$/, "").split("/").find((segment) =>
     ["", ".", ".."].includes(segment)

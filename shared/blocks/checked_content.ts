@@ -148,5 +148,5 @@ export class ByteSource {
 }
 
 function wrong(cid: Cid, why: string): SkyringError {
-  return new SkyringError("bad_block", `Cannot give ${cid}: ${why}`, { data: { cid } });
+  return new SkyringError("bad_block", `Cannot serve ${cid}: ${why}`, { data: { cid } });
 }

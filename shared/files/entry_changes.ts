@@ -187,7 +187,7 @@ export function requireVersion(
 
 /** The error for a name without a file. */
 export function notFound(name: string): SkyringError {
-  const text = `Cannot find file ${name}: no such name`;
+  const text = `Cannot find file ${name}: it does not exist`;
   return new SkyringError("not_found", text, { data: { name } });
 }
 

@@ -44,7 +44,7 @@ export function settingAttachments(settings: BucketSettings, bucket: string): At
     lock: lock && `object lock is on${retention}`,
     quota: quota !== undefined && `quota of ${formatSize(quota)}`,
     trash: trashDays !== undefined && `the trash keeps files for ${daysText(trashDays)}`,
-    hold: settings.isNeverHeld && "mass changes do not place a hold",
+    hold: settings.isNeverHeld && "mass changes do not trigger a hold",
     website: website && `website with ${website.index}`,
     cors: cors && formatCount(cors.length, "CORS rule"),
     tags: tags && formatCount(tags.length, "bucket tag"),

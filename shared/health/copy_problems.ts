@@ -33,9 +33,9 @@ function unavailable(pool: Survey): Problem[] {
     files,
     message: none > 0
       ? pool.hasShards
-        ? `Some files cannot be read: for ${counted(none, "block")} of them, the online nodes ` +
-          "have no copy and too few shards."
-        : `Some files cannot be read: no online node has ${counted(none, "block")} of them.`
+        ? "Some files cannot be read: the online nodes have no copy and " +
+          `too few shards of ${counted(none, "block")}.`
+        : `Some files cannot be read: no online node has a copy of ${counted(none, "block")}.`
       : `Some files may be unreadable: for ${percent(shareOf(uncovered))} of all blocks, every ` +
         "node that should hold them is offline.",
     action: nodes.length > 0
@@ -58,7 +58,7 @@ function missing(pool: Survey): Problem[] {
       message: wanted > 0
         ? `${fetch}, and the nodes are recounting.`
         : "The nodes are counting the copies.",
-      action: "Wait. In a large pool this takes some minutes.",
+      action: "Wait. In a large pool this takes a few minutes.",
     })];
   }
   const short = copies.short - unreadableBlocks(pool);

@@ -35,7 +35,7 @@ function noQuorum(pool: Survey): Problem {
   // From here, a dead machine and a broken network look the same. So the advice names no node.
   const otherwise = nodes.length > 0 && nodes.every(({ state }) => state === "left")
     ? ""
-    : " Only for a machine that will never return: `skyring forget --force NODE`.";
+    : " If a machine will never return, run `skyring forget --force NODE`.";
   const isRefused = nodes.some(({ refused }) => refused !== undefined);
   return problem("no_quorum", {
     nodes,
@@ -108,7 +108,7 @@ function away(pool: Survey, node: MemberFacts): Problem {
       message: `${name} is stopped.`,
       action:
         "Start it again on its machine, with the same command or service. If it stays offline " +
-        "for some days, the pool removes it.",
+        "for several days, the pool removes it.",
     });
   }
   const forget = mayForget(pool, node) ? [node] : [];
@@ -121,7 +121,7 @@ function away(pool: Survey, node: MemberFacts): Problem {
     forget,
     message: lastSeenAt > 0
       ? `${name} has not responded for ${sinceText(pool.now - lastSeenAt)}.`
-      : `${name} does not answer.`,
+      : `${name} is not responding.`,
     action: `Start ${name} again, or fix its network connection.${otherwise}`,
   });
 }

@@ -192,7 +192,7 @@ function space({ present, members, replicas }: Survey, room: Room): Problem[] {
     ? "More than 90 % of the pool's space is used."
     : "There is no room for more files with " +
       `${formWords({ need: room.need, replicas: room.copies })}: ${small.name} stores ` +
-      `${formatSize(small.used)} of ${formatSize(small.capacity)}, and limits the pool.`;
+      `${formatSize(small.used)} of ${formatSize(small.capacity)}, which limits the whole pool.`;
   return [problem("space_low", { nodes, message, action })];
 }
 
@@ -229,7 +229,7 @@ const doing: Partial<Record<MemberFacts["phase"]["phase"], string>> = {
   "joining": "is joining the pool",
   "fetching metadata": "is fetching the list of files",
   "read-only": "is not accepting writes yet",
-  "picking blocks": "is finding out which blocks to fetch",
+  "picking blocks": "is determining which blocks to fetch",
 };
 
 function underWay({ present, roster, lacksQuorum, away, undecided }: Survey): Problem[] {

@@ -28,8 +28,8 @@ export function subjectOfRecord(name: string, json: string | undefined): string 
     return `the storage policy of ${value["folder"] || "the pool"}`;
   }
   if (name.startsWith(ssoFolder)) return value["sso"] === null ? null : "the single sign-on";
-  if (name.startsWith(sharingFolder)) return "the setting for sharing by members";
-  if (name.startsWith(notifyFolder)) return "the address for notifications";
+  if (name.startsWith(sharingFolder)) return "the member sharing setting";
+  if (name.startsWith(notifyFolder)) return "the notification address";
   // A removed user or group keeps a record, so that nothing of it comes back.
   if (value["user"] === null || value["group"] === null) return null;
   const [folder, noun] = nouns.find(([one]) => name.startsWith(one)) ?? [];

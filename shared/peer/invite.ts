@@ -85,7 +85,7 @@ export function decodeInvite(text: string): InviteRead {
   }
   const bytes = fromBase32(trimmed.slice(prefix.length));
   if (!bytes || bytes.length <= checksumBytes) {
-    return refuse("mistyped", "it is incomplete or has wrong characters");
+    return refuse("mistyped", "it is incomplete or contains invalid characters");
   }
   const body = bytes.subarray(0, -checksumBytes);
   const expected = sha256(body).subarray(0, checksumBytes);

@@ -127,7 +127,7 @@ export class Link {
   close(reason: string): void {
     if (this.#closed) return;
     this.#finish(reason);
-    this.#stream.abort(new Error(`Cannot keep stream: ${reason}`));
+    this.#stream.abort(new Error(`Closing stream: ${reason}`));
   }
 
   /** Resets the stream after a fault of the peer, and calls `onFault` first. */

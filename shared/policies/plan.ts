@@ -184,14 +184,14 @@ function lessRoom(before: Outlook, after: Outlook): string[] {
 
 function lessSafety(before: Outlook, after: Outlook): string[] {
   const fewer = after.nodesMayFail === 0
-    ? "No node may fail"
-    : `Only ${counted(after.nodesMayFail, "node")} may fail`;
+    ? "No node failure would be tolerated"
+    : `Only ${counted(after.nodesMayFail, "node failure")} would be tolerated`;
   const zones = after.zones
     .filter(({ lost }, at) => lost > 0 && before.zones[at]?.lost === 0).map(({ zone }) => zone);
   const named = zones.length > 3 ? [...zones.slice(0, 3), "others"] : zones;
   const isFewer = after.nodesMayFail < before.nodesMayFail;
   return [
-    ...isFewer ? [`${fewer} instead of ${before.nodesMayFail}`] : [],
+    ...isFewer ? [`${fewer}, instead of ${before.nodesMayFail}`] : [],
     ...zones.length > 0 && after.nodesMayFail > 0
       ? [`Files would be lost if zone ${listed(named, "or")} fails, which they currently survive`]
       : [],

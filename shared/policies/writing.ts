@@ -153,12 +153,13 @@ export function votersAdvice(roster: Voting, nodesMayFail: number): string | und
   const helpsFive = nodesMayFail >= 2 && voterCount(roster) < 5 &&
     whyNotFive(roster.members) === undefined;
   if (helpsFive) {
-    return "While 2 nodes are offline, some files cannot be saved. With `skyring voters 5`, all can";
+    return "While 2 nodes are offline, some files cannot be saved. Run `skyring voters 5` to " +
+      "prevent that";
   }
   const freed = zonesFreedByVoters(roster);
   if (freed.length === 0) return undefined;
   return `While zone ${
     listed(freed, "or")
-  } is offline, some files cannot be saved. With \`skyring ` +
-    "voters 3`, all can";
+  } is offline, some files cannot be saved. Run \`skyring ` +
+    "voters 3` to prevent that";
 }

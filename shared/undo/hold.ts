@@ -245,7 +245,7 @@ export function verdictWords({ grade, undoneAt }: Pick<Hold, "grade" | "undoneAt
   if (undoneAt !== null) return " That was undone.";
   if (grade === undefined) return "";
   return grade === "encrypted"
-    ? " The files look encrypted, as by ransomware."
+    ? " The files look encrypted, possibly by ransomware."
     : " A sample of the files showed nothing unusual.";
 }
 

@@ -45,6 +45,6 @@ export function browserText(agent: string): string {
 export function keysPauseText({ sso }: Pick<UserRow, "sso">, now: number): string | undefined {
   const at = sso?.keysPauseAt ?? undefined;
   if (at === undefined) return undefined;
-  if (at <= now) return "Keys are paused until the next login.";
-  return `Without a login, keys pause on ${new Date(at).toISOString().slice(0, 10)}.`;
+  if (at <= now) return "Keys are suspended until the next login.";
+  return `Without a login, keys will be suspended on ${new Date(at).toISOString().slice(0, 10)}.`;
 }

@@ -22,7 +22,7 @@ export function planRows({ before, after }: Pick<PolicyPlan, "before" | "after">
   ) => [label, words(before), words(after)];
   return [
     row("stored as", formWords),
-    row("disk for 1 GB of files", ({ cost }) => `${Number(cost.toFixed(2))} GB`),
+    row("disk space per GB of files", ({ cost }) => `${Number(cost.toFixed(2))} GB`),
     row("pool capacity", ({ room }) => formatSize(room)),
     ...(before.limitedBy ?? after.limitedBy) === null
       ? []
@@ -100,9 +100,7 @@ export function zoneWords({ zones }: Outlook): string {
 export function storedWords({ stored }: Pick<PolicyPlan, "stored">): string {
   const { files, bytes, diskBefore, diskAfter, isComplete } = stored;
   if (files === 0) {
-    return isComplete
-      ? "No stored file has to be converted."
-      : "Not all stored files were counted.";
+    return isComplete ? "No stored files need conversion." : "Not all stored files were counted.";
   }
   return `To convert: ${isComplete ? "" : "at least "}${counted(files, "file")} with ${
     formatSize(bytes)

@@ -107,7 +107,7 @@ Deno.test({
           await withPage(browser, {}, async ({ page }) => {
             await page.goto(`${base}/ui/nodes`);
             await pool.node(0).end();
-            await seen(page, "the notice", "#cut:not([hidden])", /does not answer\./);
+            await seen(page, "the notice", "#cut:not([hidden])", /is not responding\./);
             assert.equal(await page.locator(".card").count(), 1, "the last picture stays");
             await shoot(page, "journey-cut-off");
           });

@@ -52,7 +52,7 @@ async function visitMeanwhile(page: Page): Promise<void> {
   });
   await page.evaluate(`(${dropFiles})(${JSON.stringify([{ name: "late.txt", text: "late" }])})`);
   await page.getByRole("link", { name: "Nodes", exact: true }).click();
-  await seen(page, "another page", "h1", /^All 3 nodes are seeding|^3 nodes answer/);
+  await seen(page, "another page", "h1", /^All 3 nodes are seeding|^3 nodes respond/);
   assert.equal(new URL(page.url()).pathname, "/ui/nodes");
   assert.deepEqual(await faults(page), [], "with an upload");
   await shoot(page, "journey-upload-elsewhere");

@@ -53,10 +53,10 @@ export async function leave(browser: Browser, base: string): Promise<void> {
     await seen(page, "the preview", ".plan", /2 nodes, 2 of 3 copies/);
     assert.deepEqual(await faults(page), []);
     await page.getByRole("button", { name: "Leave the pool" }).click();
-    await seen(page, "the job", ".jobs", /n1 leaves/);
-    await seen(page, "its end", ".jobs", /n1 leaves[^]*done/);
+    await seen(page, "the job", ".jobs", /[Rr]emove n1 from the pool/);
+    await seen(page, "its end", ".jobs", /[Rr]emove n1 from the pool[^]*done/);
     await page.goto(`${base}/ui/nodes`);
-    await seen(page, "the rest", "h1", /^All 2 nodes are seeding|^2 nodes answer/);
+    await seen(page, "the rest", "h1", /^All 2 nodes are seeding|^2 nodes respond/);
     assert.equal(await page.locator(".card").count(), 2);
     assert.deepEqual(errors, []);
   });
@@ -83,7 +83,7 @@ export async function stopAndForget(browser: Browser, base: string): Promise<voi
     await shoot(page, "journey-node-away");
     await page.goto(`${base}/ui/nodes`);
     await page.getByRole("link", { name: "n2", exact: true }).click();
-    await seen(page, "the page of n2", "h1", /^n2 (does not answer|is stopped)\.$/);
+    await seen(page, "the page of n2", "h1", /^n2 (is not responding|is stopped)\.$/);
     await seen(page, "how to start it", ".starts", /deno task node/);
     assert.deepEqual(await faults(page), [], "the page of a silent node");
     await page.getByRole("link", { name: "Forget… n2" }).click();
@@ -91,7 +91,7 @@ export async function stopAndForget(browser: Browser, base: string): Promise<voi
     assert.equal(await page.locator(".order .cmd").count(), 0, "the page has the button");
     await shoot(page, "journey-forget");
     await page.getByRole("button", { name: "Forget it" }).click();
-    await seen(page, "the rest", "h1", /^1 node answers/);
+    await seen(page, "the rest", "h1", /^1 node responds/);
     assert.equal(await page.locator(".card").count(), 1);
   });
 }

@@ -104,7 +104,7 @@ async function joins({ page }: Watched, base: string): Promise<void> {
   await seen(page, "h1", /This tab can seed/);
   assert.deepEqual(await tabsOf(base), [], "nothing happens unasked");
   await page.getByRole("button", { name: "Seed from this tab" }).click();
-  await seen(page, "h1", /keeps .* extra cop.*seeds (it|them) to \d+ node/);
+  await seen(page, "h1", /stores .* extra cop.*seeds (it|them) to \d+ node/);
   await seen(
     page,
     "#tab-lead",
@@ -151,7 +151,7 @@ async function looksUp({ page }: Watched, base: string): Promise<void> {
 async function reloads({ page }: Watched, base: string): Promise<void> {
   const peer = await peerOf(page);
   await page.reload();
-  await seen(page, "h1", /keeps .* extra cop.*seeds (it|them) to/);
+  await seen(page, "h1", /stores .* extra cop.*seeds (it|them) to/);
   await seen(page, "#tab-files", new RegExp(`${keptName}.*(?<!\\d)(\\d+) of \\1(?!\\d)`, "s"));
   assert.equal(await peerOf(page), peer);
   assert.deepEqual(new Set((await tabsOf(base)).map(({ id }) => id)), new Set([peer]));
@@ -161,7 +161,7 @@ async function shares({ page, context }: Watched, base: string): Promise<void> {
   const peer = await peerOf(page);
   const second = await context.newPage();
   await second.goto(`${base}/ui/tab`);
-  await seen(second, "#tab-notices", /Another tab of this browser is seeding/);
+  await seen(second, "#tab-notices", /Another tab in this browser is seeding/);
   assert.equal(await peerOf(second), peer);
   await seen(page, "#tab-browser", /shared by your 2 tabs/);
   // The first leaves: the other goes on, and the first, come back, waits.
@@ -171,7 +171,7 @@ async function shares({ page, context }: Watched, base: string): Promise<void> {
     return (await second.locator("#tab-notices").textContent()) === "";
   });
   await page.goto(`${base}/ui/tab`);
-  await seen(page, "#tab-notices", /Another tab of this browser is seeding/);
+  await seen(page, "#tab-notices", /Another tab in this browser is seeding/);
   await second.close();
   await until("the first to do the work again", async () => {
     return (await page.locator("#tab-notices").textContent()) === "";
@@ -285,12 +285,12 @@ async function privately(browser: Browser, base: string): Promise<void> {
   await withPage(browser, {}, async ({ page, context, errors }) => {
     await withoutDatabase(context);
     await page.goto(`${base}/ui/tab`);
-    await seen(page, "#tab-notices", /This browser does not store data/);
+    await seen(page, "#tab-notices", /This browser cannot store data/);
     await page.getByRole("button", { name: "Seed from this tab" }).click();
-    await seen(page, "h1", /keeps .* extra cop.*seeds (it|them) to/);
-    await seen(page, "#tab-lead", /permanently, because this browser does not store data/);
+    await seen(page, "h1", /stores .* extra cop.*seeds (it|them) to/);
+    await seen(page, "#tab-lead", /permanently, because this browser keeps them only in memory/);
     await page.reload();
-    await seen(page, "#tab-notices", /This browser does not store data/);
+    await seen(page, "#tab-notices", /This browser cannot store data/);
     await seen(page, "h1", /This tab can seed/);
     assert.deepEqual(errors, []);
   });
@@ -320,7 +320,7 @@ async function insecurely(browser: Browser): Promise<void> {
       await seen(page, "#seeding:not([hidden]).is-tab", /^Seeding$/);
       const second = await context.newPage();
       await second.goto(`${base}/ui/tab`);
-      await seen(second, "#tab-notices", /Another tab of this browser is seeding/);
+      await seen(second, "#tab-notices", /Another tab in this browser is seeding/);
       assert.deepEqual(errors, []);
     });
   });

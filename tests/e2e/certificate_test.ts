@@ -61,7 +61,7 @@ Deno.test({
       assert.ok(served.nearEnd(Date.now() + 73 * dayMs));
       assert.throws(
         () => new ServedCertificate({ ...pair, key: other.key }, unreadLog),
-        /not the key/,
+        /does not match the first/,
       );
       const cut = { ...pair, cert: pair.cert + other.cert.slice(0, -100) };
       assert.throws(() => new ServedCertificate(cut, unreadLog), /--tls-cert is not PEM/);

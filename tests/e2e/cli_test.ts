@@ -224,7 +224,7 @@ Deno.test("cli ends with the exit code of what went wrong, in words", async () =
   await withServer(async ({ folder, cli }) => {
     const missing = await cli("pull", "nothing");
     assert.deepEqual([missing.code, missing.out], [3, ""]);
-    assert.match(missing.err, /^skyring: Cannot find file nothing: no such name\n$/);
+    assert.match(missing.err, /^skyring: Cannot find file nothing: it does not exist\n$/);
     await Deno.writeFile(join(folder, "big"), randomBytes(5_000_000));
     const full = await cli("push", "big");
     assert.equal(full.code, 4, full.err);

@@ -194,7 +194,7 @@ async function lateFile(node: NodeChild): Promise<void> {
   await type(node, commandsFor("The only database is damaged")[0]);
   await assertFilled(node);
   await until("the warning", () => node.output().slice(said).includes("collector_waits"));
-  assert.match((await skyring(node, "collect")).text, /lost their names without being deleted/);
+  assert.match((await skyring(node, "collect")).text, /files whose metadata was lost/);
   for (const line of commandsFor("Garbage collection is paused", { saved: "found" })) {
     await type(node, line);
   }

@@ -81,7 +81,7 @@ Deno.test("node refuses a data folder that another one has, and gets it after ki
     const text = new TextDecoder().decode(second.stderr);
     assert.match(
       text,
-      new RegExp(`Cannot use data folder .*: node \\S+ \\(pid ${child.pid}\\) has it`),
+      new RegExp(`Cannot use data folder .*: node \\S+ \\(pid ${child.pid}\\) is using it`),
     );
     child.kill("SIGKILL");
     await child.status;

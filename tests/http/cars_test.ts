@@ -48,7 +48,7 @@ Deno.test("POST /api/cars lists a folder as often as it is named, up to a limit"
   assert.equal(some.text.trim().split("\n").length, 2 ** 8);
   const endless = await post(nested(40));
   assert.equal(endless.status, 413);
-  assert.match(endless.text, /its repeated folders make over \d+ entries/);
+  assert.match(endless.text, /its repeated folders expand to over \d+ entries/);
 });
 
 Deno.test("POST /api/cars refuses deep folders, long paths and missing folders by its status", async () => {

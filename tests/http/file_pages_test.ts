@@ -151,7 +151,7 @@ Deno.test("a new text file exists once it is saved, also if the login ends in be
     );
     assert.equal((await send("GET /api/files/a/b.md")).status, 404);
     assert.equal((await send("POST /ui/edit", edit)).status, 303);
-    assert.match((await create()).text, /there is a file of that name/);
+    assert.match((await create()).text, /a file with that name already exists/);
   }));
 
 Deno.test("the page of a link shows thumbnails, and only while the link works", () =>

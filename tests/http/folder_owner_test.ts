@@ -117,7 +117,7 @@ Deno.test("an owner revokes a link that also has other files, and does not get i
     const { id, url } = await link(bob, { names });
     const [listed] = (await anna("GET /api/links")).json.items;
     assert.deepEqual([listed.id, listed.url, listed.names], [id, "", ["anna/"]]);
-    assert.match((await anna("GET /ui/links")).text, /anna\/ and files of others/);
+    assert.match((await anna("GET /ui/links")).text, /anna\/ and other users.{1,6} files/);
     assert.equal((await anna(`GET /ui/links?id=${id}`)).status, 404);
     assert.deepEqual((await carl("GET /api/links")).json.items, []);
     assert.equal((await carl(`DELETE /api/links/${id}`)).status, 404);

@@ -104,7 +104,7 @@ Deno.test("a browser without script uploads by a form, which replaces nothing", 
       return `${answer.status} ${await answer.text()}`;
     };
     assert.match(await upload("anna/", "one"), /^200 .*1 file was uploaded/s);
-    assert.match(await upload("anna/", "two"), /^409 .*there is a file of that name/s);
+    assert.match(await upload("anna/", "two"), /^409 .*a file with that name already exists/s);
     assert.match(await upload("bob/", "two"), /^403/);
     assert.equal((await anna("GET /api/files/anna/Größe.txt")).text, "one");
   }));

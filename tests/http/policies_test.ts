@@ -47,7 +47,7 @@ Deno.test("routes and pages plan, refuse and set a policy, and files say their c
     assert.deepEqual([items, suggestion.after.need], [[], 4]);
     assert.match(await (await ask("/")).text(), /With the erasure code 4\+2, this pool would hold/);
     const plan = await (await ask("/ui/policies/plan?folder=in&form=2")).text();
-    assert.match(plan, /Only 1 node may fail instead of 2.*name="force"/);
+    assert.match(plan, /Only 1 node failure would be tolerated, instead of 2.*name="force"/);
     assert.match(plan, /in\/ has no files yet.*erasure feature/);
     const body = new URLSearchParams({ folder: "in", form: "4+2" });
     assert.equal((await ask("/ui/policies", { method: "POST", body })).status, 303);

@@ -508,7 +508,7 @@ Deno.test("a restore merges no folder into a newer one, and names the shares tha
     await put(bob, { "bob/final/k": "of final", "bob/draft/k": "of the new draft" });
     const { json } = await bob(`GET /api/undo?folder=bob/&at=${at}`);
     assert.deepEqual([json.folders, json.obstacles], [[], [
-      "would not follow the files back to bob/draft/: user carl may write (bob/final/)",
+      "would not move back with the files to bob/draft/: user carl may write (bob/final/)",
     ]]);
     await restore(bob, { folder: "bob", at, confirm: true });
     const all = await names(bob, "files?prefix=bob/");
@@ -524,7 +524,7 @@ Deno.test("a restore warns that the shares of swapped folders do not follow thei
     const at = await moment();
     for (const [from, to] of ["at", "ba", "tb"]) await move(bob, `bob/${from}/`, `bob/${to}/`);
     assert.deepEqual((await bob(`GET /api/undo?folder=bob/&at=${at}`)).json.obstacles, [
-      "would not follow the files back to bob/a/: user carl may write (bob/b/)",
+      "would not move back with the files to bob/a/: user carl may write (bob/b/)",
       "would apply to the restored files: user carl may write (bob/b/)",
     ]);
   }));

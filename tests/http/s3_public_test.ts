@@ -184,7 +184,7 @@ Deno.test("a policy opens what it names, and nothing beside it", () =>
       ["/media/cat.jpg", "/nothing/cat.jpg"].map((path) => raw(path)),
     );
     for (const { text } of refusals) {
-      assert.match(text, /<Code>AccessDenied<\/Code><Message>Cannot do this: no key/);
+      assert.match(text, /<Code>AccessDenied<\/Code><Message>Access denied: no key/);
     }
     // deno-fmt-ignore
     for (const wrong of [

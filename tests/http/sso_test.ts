@@ -156,7 +156,7 @@ Deno.test("passwords can be off, and the token and keys work while the provider 
         [401, 303],
       );
       assert.equal((await anna("GET /api/me")).status, 200);
-      assert.match((await run("user", "add", "emil")).said, /Passwords are off/);
+      assert.match((await run("user", "add", "emil")).said, /Password login is disabled/);
       await run("sso", "remove");
       assert.equal(await logIn({ name: "anna", password }), 303);
       assert.equal((await stranger("GET /login/sso")).status, 404);
@@ -196,7 +196,7 @@ Deno.test("a setting that cannot work is refused, and the test says what is wron
       [{ ...whole, issuer: `${issuer}/realm` }, /status 404/],
       [
         { ...whole, issuer: issuer.replace("127.0.0.1", "localhost"), secret: undefined },
-        /client's secret/,
+        /client secret/,
       ],
     ];
     for (const [body, words] of wrong) {
@@ -337,7 +337,7 @@ Deno.test("a refused scope takes nothing from a user whose groups depend on it",
     const { ask } = await logIn({ person: { ...dora, groups: ["it"] } });
     for (const everybody of [false, true]) {
       await order("PUT /api/sso", { everybody });
-      assert.match((await withoutScope({ sub: "1" })).text, /refused the scope groups/);
+      assert.match((await withoutScope({ sub: "1" })).text, /refused the .{1,6}groups.{1,6} scope/);
       assert.equal((await ask("GET /api/me")).json.role, "admin");
     }
     assert.equal((await withoutScope({ sub: "2" })).me.role, "member");
@@ -365,7 +365,7 @@ Deno.test("Entra's issuer common admits linked users only, who stay linked at th
       await own.change(ssoRecords, { id: ssoId, edit });
       await order("PUT /api/users/bob/sso", { subject: "1" });
       assert.equal((await from("ours", "1")).me.name, "bob");
-      assert.match((await from("theirs", "2")).text, /stands for every tenant/);
+      assert.match((await from("theirs", "2")).text, /accepts every tenant/);
       const setting = { client: "pool", secret: "hush-1", url: endpoint, allowGroups: ["office"] };
       await order("PUT /api/sso", { ...setting, issuer: `${entra}/ours/v2.0` });
       assert.equal((await from("ours", "1")).me.name, "bob");

@@ -105,7 +105,7 @@ Deno.test("a share does not follow files that are moved into another folder", ()
     Deno.mkdirSync(join(here, "mine"));
     mv(["offers/a.txt", "mine/a.txt"], ["offers/sub", "mine/sub"]);
     Deno.removeSync(join(here, "offers"));
-    assert.match((await sync()).complaints, /team\/offers\/ is gone locally.*office may write/);
+    assert.match((await sync()).complaints, /team\/offers\/ was deleted locally.*office may write/);
     assert.equal(await statusFor(anna, "team/mine/a.txt"), 403);
   }));
 
@@ -119,7 +119,7 @@ Deno.test("a rename that needs a confirmation waits for it, and the rest is sync
     change(here, "elsewhere", "new");
     const expected = [...await names(), "team/elsewhere"].sort();
     const sync = ["sync", "--once", "--force", here, "team"];
-    assert.match(await failureOf(bench, ...sync), /renamed from team\/offers\/.*refuses.*admin/);
+    assert.match(await failureOf(bench, ...sync), /renamed from team\/offers\/.*refused.*admin/);
     await withCommandLine(scene, async (admin) => {
       const told = await failureOf(admin, ...sync);
       assert.match(told, /confirmation: .*office.*mv --yes "team\/offers\/" "team\/2026\/"/);
@@ -138,7 +138,10 @@ Deno.test("a folder is not merged into a shared one that this computer has never
     await order("PUT /api/files/team/2026/public", "public");
     await order("PATCH /api/groups/guests", { add: ["carl"], grants });
     mv(["private", "2026"]);
-    assert.match(await failureOf(bench, "sync", "--once", "here", "team"), /would apply: .*guests/);
+    assert.match(
+      await failureOf(bench, "sync", "--once", "here", "team"),
+      /would apply to the moved files: .*guests/,
+    );
     assert.equal(await statusFor(carl, "team/2026/secret"), 404);
   }));
 

@@ -76,7 +76,7 @@ Deno.test("after an undo, sync holds back local changes and offers to replace th
     const expected = { ...good, "by bob": "new" };
     assert.deepEqual(filesOf(bobs), expected);
     for (const flags of [[], ["--force"]]) {
-      assert.match(await failureOf(annas, ...sync, ...flags), /took back your .*--after-undo/);
+      assert.match(await failureOf(annas, ...sync, ...flags), /reverted your .*--after-undo/);
       assert.equal((await bobs.run(...sync)).said, "");
     }
     assert.equal(filesOf(annas)["docs/0"], "good 0");
@@ -97,7 +97,7 @@ Deno.test("after an undo, sync holds back local changes without its state, until
     change(annas.folder, "here/.skyring-sync", "encrypted");
     annas.answers.push("n", "n");
     for (const flags of [[], ["--reset"]]) {
-      assert.match(await failureOf(annas, ...sync, ...flags), /took back your changes/);
+      assert.match(await failureOf(annas, ...sync, ...flags), /reverted your changes/);
     }
     await bobs.run(...sync);
     assert.deepEqual(filesOf(bobs), good);

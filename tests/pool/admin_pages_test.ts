@@ -41,7 +41,7 @@ async function settings(pool: LocalPool): Promise<void> {
 async function maintenance(pool: LocalPool): Promise<void> {
   const admin = at(pool.node(0));
   const { text } = await admin("GET /ui/maintenance");
-  assert.match(text, new RegExp(`Reach n1.*${pool.node(1).url} answers`));
+  assert.match(text, new RegExp(`Reach n1.*${pool.node(1).url} responds`));
   assert.equal((await post(admin, "/ui/maintenance/collect")).headers.get("location"), "/ui/jobs");
   const { items } = (await admin("GET /api/jobs")).json;
   assert.deepEqual(items.map(({ kind }: { kind: string }) => kind), ["collect"]);

@@ -25,8 +25,8 @@ const textOf = (bytes: number) => randomBytes(bytes / 2).toString("hex");
 
 /** What can happen to the larger of two objects, by the words that tell it. */
 const harms: Record<string, (large: string, other: string) => void> = {
-  "was changed": flipByte,
-  "(was changed|is in no pack)": (one, other) => {
+  "was modified": flipByte,
+  "(was modified|is not in any pack)": (one, other) => {
     const bytes = Deno.readFileSync(one);
     Deno.copyFileSync(other, one);
     Deno.writeFileSync(other, bytes);

@@ -72,7 +72,7 @@ Deno.test({
       const { text } = await verb(first, "policy", "3+2", "--dry-run");
       assert.match(text, /reads tolerate +any 2 +any 2/);
       assert.match(text, /node failures that writes tolerate +any 1 +any 1/);
-      assert.match(text, /With `skyring voters 5`, all can/);
+      assert.match(text, /Run `skyring voters 5` to prevent that/);
       assert.equal((await first.json("/api/voters")).count, 3);
     });
 

@@ -184,7 +184,7 @@ Deno.test({
         await until("SeaweedFS", create);
         const storedBytes = () => bytesAt(endpoint, key);
         const url = `${endpoint}/${Bucket}`;
-        const whenFull = /InternalError.*SeaweedFS answers this when/;
+        const whenFull = /InternalError.*SeaweedFS returns this when/;
         const bucket = { url, key, restricted: readOnly, storedBytes, setFull, whenFull };
         await assertConforms(bucket, place);
       } finally {

@@ -40,7 +40,7 @@ export async function copyAtNode(
   const request = { ...call, json: { from, to, replace } };
   const started = await connection.askJson("POST", "/api/copy", request).catch((error) => {
     if (!hasCode(error, "not_found") || error.data["name"] !== undefined) throw error;
-    throw new SkyringError("conflict", `Cannot copy ${from}: this node needs an upgrade`);
+    throw new SkyringError("conflict", `Cannot copy ${from}: the node must be upgraded first`);
   });
   let { job } = readShape(startShape, started.value);
   if (job === null) return { files: 1 };

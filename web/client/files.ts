@@ -498,6 +498,6 @@ function contentOf(
 function noPast(): SkyringError {
   return new SkyringError(
     "conflict",
-    "Cannot read files at an earlier time: this node needs an upgrade",
+    "Cannot read files at an earlier time: the node must be upgraded first",
   );
 }

@@ -19,7 +19,7 @@ export class Refusal extends Error {
   readonly status: number;
 
   constructor(status: number) {
-    super(`Cannot use the link: the node answered with status ${status}`);
+    super(`Cannot use the link: the node responded with status ${status}`);
     this.status = status;
   }
 }
@@ -138,6 +138,6 @@ export class LinkApi {
     const isOutage = status >= 500 || status === 408 ||
       (!isFromNode && [403, 404].includes(status));
     if (!isOutage) throw new Refusal(status);
-    throw new Error(`Cannot reach the pool: it answered with status ${status}`);
+    throw new Error(`Cannot reach the pool: it responded with status ${status}`);
   }
 }

@@ -23,7 +23,7 @@ async function save(box: HTMLElement, secret: string): Promise<void> {
   const name = box.dataset["decrypt"] ?? "";
   const state = box.querySelector("[role=status]");
   const say = (text: string) => state && (state.textContent = text);
-  say("Opens the file with this key…");
+  say("Decrypting the file…");
   // The key takes a second, and the page must show the line above first.
   await waitFor(50);
   try {

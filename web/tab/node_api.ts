@@ -92,7 +92,7 @@ export function createNodeApi(origin: string, token?: () => string): NodeApi {
       const { ticket, group, nodes } = readShape(ticketShape, value);
       const decoded = decodeTicket(ticket);
       if (decoded !== undefined) return { ticket: decoded, group, nodes };
-      throw new SkyringError("bad_message", "Cannot read the answer: it has no valid ticket");
+      throw new SkyringError("bad_message", "Cannot read the response: it has no valid ticket");
     },
     rare: async ({ limit, seed }, signal) =>
       (await read(rareShape, `/api/tab/rare?limit=${limit}&seed=${seed}`, { signal })).items,

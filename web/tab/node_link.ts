@@ -105,7 +105,7 @@ export class NodeLink {
     try {
       await connection.close({ signal: AbortSignal.timeout(closeMs) });
     } catch {
-      connection.abort(new Error(`Cannot keep connection: ${reason}`));
+      connection.abort(new Error(`Closing connection: ${reason}`));
     }
   }
 

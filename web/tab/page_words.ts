@@ -41,18 +41,18 @@ export function titleText(state: TabState): string {
     return `Paused: ${copies} ${agreeing(state.blocks, "is")} in this browser.`;
   }
   if (state.mode === "off") {
-    return state.blocks === 0 ? "This tab can seed." : `This tab keeps ${copies} and can seed.`;
+    return state.blocks === 0 ? "This tab can seed." : `This tab stores ${copies} and can seed.`;
   }
   const extra = counted(state.blocks, "extra copy");
   if (state.nodes.length === 0) {
     return state.blocks === 0
       ? "This tab is looking for a node."
-      : `This tab keeps ${extra}; no node is connected.`;
+      : `This tab stores ${extra}; no node is connected.`;
   }
   const to = counted(state.nodes.length, "node");
   if (state.blocks === 0) return `This tab is connected to ${to} and has no blocks yet.`;
   const them = agreeing(state.blocks, "it");
-  return `This tab keeps ${extra}, ${formatSize(state.bytes)}, and seeds ${them} to ${to}.`;
+  return `This tab stores ${extra}, ${formatSize(state.bytes)}, and seeds ${them} to ${to}.`;
 }
 
 /** The words below the title. */
@@ -72,8 +72,8 @@ export function leadText(state: TabState): string {
     return "The node has not offered any blocks yet. The tab keeps asking.";
   }
   if (state.storage.kept === "memory") {
-    return `Closing this tab removes ${copies} permanently, because this browser does not store ` +
-      "data. Every block also has its copies on nodes.";
+    return `Closing this tab removes ${copies} permanently, because this browser keeps them only ` +
+      "in memory. Every block also has its copies on nodes.";
   }
   return `When you close this tab, ${counted(state.blocks, "extra copy", "stays")} in this ` +
     `browser, but the pool cannot use ${agreeing(state.blocks, "it")} until you open the ` +
@@ -92,14 +92,14 @@ export function noticesMarkup(state: TabState, mine: boolean): string {
   }
   if (state.storage.kept === "memory") {
     notices.push(notice(
-      "This browser does not store data.",
+      "This browser cannot store data permanently.",
       "This page cannot use IndexedDB, perhaps because the window is private. The blocks are in " +
         "memory, and are gone when you close the tab.",
     ));
   }
   if (!mine) {
     notices.push(notice(
-      "Another tab of this browser is seeding.",
+      "Another tab in this browser is seeding.",
       "They share one identity and one store. This tab takes over when you close that one.",
     ));
   }
@@ -219,7 +219,7 @@ export function lookupMarkup({ lookup }: TabState): string {
   const found = owners === null
     ? "asking…"
     : owners.length === 0
-    ? "not found: too few nodes answered"
+    ? "not found: too few nodes responded"
     : listed(owners);
   const way = hops.map(({ node, ms }) =>
     `<li>${escapeMarkup(node)} <small>${

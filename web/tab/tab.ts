@@ -318,7 +318,7 @@ export class Tab {
     if (this.#files.get(name) !== undefined) return;
     const entry = this.#files.add(name, "asking");
     if (entry === undefined) {
-      throw new Error(`Cannot keep file: the limit of ${filesMax} files is reached`);
+      throw new Error(`Cannot seed file: the limit of ${filesMax} files is reached`);
     }
     this.#work(keepFile, entry);
     this.#options.onChange();

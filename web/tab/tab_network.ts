@@ -92,7 +92,7 @@ export async function startTabNetwork(options: TabNetworkOptions): Promise<TabNe
       }
     },
     async stop() {
-      await Promise.all([...links.values()].map((link) => link.close("the tab stops")));
+      await Promise.all([...links.values()].map((link) => link.close("the tab is stopping")));
       links.clear();
       await node.stop();
     },

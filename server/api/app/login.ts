@@ -46,7 +46,7 @@ export interface LoginDesk {
 export function routeLogin(app: App, desk: LoginDesk): void {
   app.get("/", async ({ req }, next) => await answerLogin(req.raw, { desk }) ?? await next());
   route(app, "GET /login", {
-    summary: "The form that asks for the token",
+    summary: "The login form",
     answers: "text/html",
     access: "public",
     handle: ({ req }) => loginPage(200, req.raw, desk),

@@ -64,7 +64,7 @@ export function routeSsoLogin(app: App, services: Services): void {
       expiryOfSession(sessionIdIn(session)) - sessionMs > services.now() - begunSeconds * 1_000
     );
     if (caller.name === undefined || caller.keyId !== undefined || sessions.length === 0) {
-      const text = "Cannot link your account: log out, log in again, and do it within 15 minutes";
+      const text = "Cannot link your account: log out, log in again, and retry within 15 minutes";
       throw new SkyringError("forbidden", text);
     }
     if ((await findUser(services, caller.name)).sso !== undefined) {
@@ -124,7 +124,7 @@ async function finish(
     const checks = checksOf(begun, sso);
     const person = await personOf(providerOf(sso, services), { query, checks });
     if (person.isOfAnyTenant && !linkedUser(await services.accounts.current(), person)) {
-      const text = "Cannot log in for the first time: this pool's issuer stands for every " +
+      const text = "Cannot log in for the first time: this pool's issuer URL accepts every " +
         "tenant. An admin must run sso set with the tenant ID in its URL";
       throw new SkyringError("forbidden", text);
     }
@@ -184,7 +184,8 @@ async function requireNoLoss(
   const user = linkedUser(await accounts.current(), person)?.stored;
   const isDemoted = user?.role === "admin" && verdict.role === "member";
   if (verdict.isAdmitted && !isDemoted && !user?.sso?.groups.length) return;
-  const text = "Cannot log in: the provider refused the scope groups, and sent no groups without " +
+  const text =
+    "Cannot log in: the provider refused the 'groups' scope, and sent no groups without " +
     "it. An admin must assign that scope to the client, or choose others with --scope";
   throw new SkyringError("forbidden", text);
 }

@@ -79,7 +79,7 @@ function routeFileForms(app: App, ui: Ui): void {
       // A folder takes its attachments along, and has a form of its own (picked.ts).
       if (from.endsWith("/")) throw new SkyringError("bad_name", `Cannot ${verb} a folder here`);
       if (to === from) {
-        throw new SkyringError("bad_name", "Cannot use name: the file already has it");
+        throw new SkyringError("bad_name", "Cannot use that name: it is the file's current name");
       }
       const condition = { kind: "matches", cids: [cid] } as const;
       await transferFile(pool, { kind, from, to, replaces: false, condition, signal });

@@ -51,7 +51,10 @@ export async function getFile({ raw, path }: DavRequest, ports: DavPorts): Promi
 export async function putFile(request: DavRequest, ports: DavPorts): Promise<Response> {
   const { raw, path } = request;
   if (raw.headers.has("content-range")) {
-    throw new SkyringError("bad_request", "Cannot store a part of a file: Content-Range was given");
+    throw new SkyringError(
+      "bad_request",
+      "Cannot store part of a file: Content-Range is not supported",
+    );
   }
   const before = await findResource(path, ports, { isQuick: true });
   if (before?.kind === "folder" || path.hasSlash) {
@@ -90,7 +93,10 @@ function announcedLength(headers: Headers): number | undefined {
   const [length, text] = [contentLength(headers), headers.get("x-expected-entity-length")];
   if (text === null) return length;
   if (!/^\d{1,15}$/.test(text)) {
-    throw new SkyringError("bad_request", "Cannot read X-Expected-Entity-Length: expected bytes");
+    throw new SkyringError(
+      "bad_request",
+      "Cannot read X-Expected-Entity-Length: expected a number of bytes",
+    );
   }
   if (length === undefined || length === Number(text)) return Number(text);
   const code = length < Number(text) ? "short_body" : "bad_request";

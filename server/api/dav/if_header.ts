@@ -56,7 +56,10 @@ export function parseIf(header: string | null): readonly ConditionList[] {
     throw malformed();
   }
   if (lists.length <= conditionListsMax) return lists;
-  throw new SkyringError("bad_request", `Cannot read If: it has over ${conditionListsMax} lists`);
+  throw new SkyringError(
+    "bad_request",
+    `Cannot read the If header: it has over ${conditionListsMax} lists`,
+  );
 }
 
 /** The lock tokens that a client shows with the header. @throws never */
@@ -82,5 +85,5 @@ export async function anyHolds(
 }
 
 function malformed(): SkyringError {
-  return new SkyringError("bad_request", "Cannot read If: expected lists of conditions");
+  return new SkyringError("bad_request", "Cannot read the If header: expected lists of conditions");
 }

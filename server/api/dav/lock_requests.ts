@@ -167,7 +167,10 @@ async function renew(request: DavRequest, until: number, ports: DavPorts): Promi
 }
 
 function noLock(): SkyringError {
-  return new SkyringError("precondition_failed", "Cannot renew: no lock here has that token");
+  return new SkyringError(
+    "precondition_failed",
+    "Cannot refresh the lock: the token matches no lock here",
+  );
 }
 
 function answerOf(
@@ -187,7 +190,7 @@ export async function unlockResource(request: DavRequest, ports: DavPorts): Prom
   const lock = (await locksOver(request.path.name, ports)).find((each) => each.token === token);
   if (lock === undefined) {
     const condition = "<D:lock-token-matches-request-uri/>";
-    throw new DavError(409, "Cannot unlock: no lock here has that token", condition);
+    throw new DavError(409, "Cannot unlock: the token matches no lock here", condition);
   }
   await edit(lock.record, (locks) => without(locks, lock), ports);
   return new Response(null, { status: 204 });

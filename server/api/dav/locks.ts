@@ -109,7 +109,9 @@ export async function requireAccess(
   const lists = parseIf(raw.headers.get("if"));
   const stateOf = async (resource: string | undefined): Promise<ResourceState> => {
     const url = URL.parse(resource ?? "", raw.url);
-    if (url === null) throw new SkyringError("bad_request", "Cannot read If: expected addresses");
+    if (url === null) {
+      throw new SkyringError("bad_request", "Cannot read the If header: expected URLs");
+    }
     const { name } = resource === undefined ? path : pathOf(url.href);
     const [locks, file] = await Promise.all([
       locksOver(name, ports),
@@ -149,7 +151,7 @@ function opensAll(tokens: readonly string[], locks: readonly Lock[]): boolean {
 export function lockedBy(locks: readonly Lock[]): DavError {
   const hrefs = locks.map(({ record }) => text("D:href", hrefOfRecord(record)));
   const condition = element("D:lock-token-submitted", ...new Set(hrefs));
-  return new DavError(423, "Cannot do this: it is locked by another program", condition);
+  return new DavError(423, "The file or folder is locked by another program", condition);
 }
 
 function hrefOfRecord(record: string): string {

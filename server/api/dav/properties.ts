@@ -100,8 +100,7 @@ export function withProperties(
   if (new TextEncoder().encode(stored).length <= propertiesBytesMax) {
     return { ...others, [propertiesHeader]: stored };
   }
-  const detail =
-    `Cannot keep these properties: together they have over ${propertiesBytesMax} bytes`;
+  const detail = `Cannot store these properties: together they exceed ${propertiesBytesMax} bytes`;
   throw new SkyringError("full", detail, { data: { limit: propertiesBytesMax } });
 }
 

@@ -69,7 +69,7 @@ async function wantedIn(request: DavRequest): Promise<Wanted> {
     ? first.children
     : parts.filter(({ name }) => name === "include").flatMap(({ children }) => children);
   if (named.length > namedMax) {
-    throw new SkyringError("too_large", `Cannot list: over ${namedMax} properties were named`);
+    throw new SkyringError("too_large", `Cannot list: over ${namedMax} properties were requested`);
   }
   return first.name === "prop" ? { kind: "some", names: named } : { kind: "all", also: named };
 }

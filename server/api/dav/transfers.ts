@@ -41,7 +41,10 @@ async function transfer(
   const { headers } = request.raw;
   const depth = headers.get("depth")?.toLowerCase() ?? "infinity";
   if (depth !== "infinity" && (depth !== "0" || kind === "move")) {
-    throw new SkyringError("bad_request", `Cannot ${kind} to this depth: expected infinity`);
+    throw new SkyringError(
+      "bad_request",
+      `Cannot ${kind} with this Depth header: expected infinity`,
+    );
   }
   const path = destinationOf(request.raw);
   const [source, before] = await Promise.all([
@@ -77,7 +80,7 @@ async function transfer(
   if (locked.length > 0) return { status, failures: locked };
   const condition = writeCondition(headers, dateOf);
   if (doomed && !isFolder && !conditionHolds(condition, source.info)) {
-    const text = `Cannot ${kind} ${source.name}: it has another version now`;
+    const text = `Cannot ${kind} ${source.name}: it has changed in the meantime`;
     throw new SkyringError("precondition_failed", text);
   }
   const clears = doomed && (doomed.kind === "folder" ? `${doomed.name}/` : doomed.name);
@@ -119,7 +122,7 @@ function destinationOf({ headers, url }: Request): DavPath {
   const target = readTarget(headers.get("destination") ?? "", headers.get("host") ?? host);
   if (!target.ok) throw new SkyringError(target.code, `${target.detail} (Destination)`);
   if (/^\/dav(\/|$)/.test(target.url.pathname)) return pathOf(target.url.href);
-  throw new DavError(502, "Cannot copy or move to there: it is outside of /dav/");
+  throw new DavError(502, "Cannot copy or move: the destination is outside /dav/");
 }
 
 function isWithin(folder: string, name: string): boolean {

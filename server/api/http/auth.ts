@@ -192,7 +192,9 @@ export function originOf({ headers, url }: Pick<AccessQuestion, "headers" | "url
 
 function checkHost(question: AccessQuestion, config: HttpConfig): void {
   const host = question.headers.get("host") ?? question.url.host;
-  if (!isHost(host)) throw new SkyringError("bad_request", "Cannot read Host: not one host name");
+  if (!isHost(host)) {
+    throw new SkyringError("bad_request", "Cannot read Host: expected a single host name");
+  }
   if (!config.loopback) return;
   // Host and the URL may differ, and later code may use either, so both are checked.
   checkName(hostName(host), config);

@@ -107,7 +107,7 @@ function leafOf({ cert, key }: TlsPair): X509Certificate {
   });
   const [secret = ""] = blocksOf(key, /PRIVATE KEY$/);
   if (parse("--tls-key", () => leaf.checkPrivateKey(createPrivateKey(secret)))) return leaf;
-  throw refusal("--tls-key is not the key of the first certificate in --tls-cert");
+  throw refusal("--tls-key does not match the first certificate in --tls-cert");
 }
 
 /**

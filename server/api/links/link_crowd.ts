@@ -37,7 +37,7 @@ export function readCrowdScript(): string | undefined {
 /** Answers either request. @throws {SkyringError} bad_request, precondition_failed, busy */
 export async function answerCrowd(visit: LinkVisit, file: SharedFile): Promise<Response> {
   const { request, services, link, client: network } = visit;
-  if (!hasCrowd(visit, file)) throw noCrowd("this link does not enable one for it");
+  if (!hasCrowd(visit, file)) throw noCrowd("it is not shared by a crowd link");
   const headers = { "cache-control": "private, no-store" };
   const leaves = () => services.crowds.leafLists.get(file.cid, () => listLeaves(visit, file));
   if (request.method !== "POST") {

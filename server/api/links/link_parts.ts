@@ -25,7 +25,7 @@ export function routeLinkParts(
   },
 ): void {
   route(app, "POST /s/parts/:grant", {
-    summary: "Begins an upload in parts through an upload link; it needs the size",
+    summary: "Starts a multipart upload through an upload link; the size is required",
     access: "public",
     body: partsWish,
     gives: partUploadAnswer,

@@ -82,7 +82,7 @@ export function routeLinks(app: App, services: Services): void {
     },
   });
   route(app, "DELETE /api/links/:id", {
-    summary: "Revokes a link. The part of its address after /s/ also serves as its id",
+    summary: "Revokes a link. The part of its URL after /s/ also works as its ID",
     access: "member",
     statuses: [204],
     handle: async ({ req }) => {

@@ -77,7 +77,7 @@ export function routeLinkVisits(app: App, services: Services): void {
     handle: async ({ req, env }) => inOtherForm(await answer(req.raw, env)),
   });
   route(app, "POST /s/*", {
-    summary: "The forms of a link's page, and with view=crowd the reports of its script",
+    summary: "Receives the forms on a link's page or, with view=crowd, transfer reports",
     path,
     query: { view: text },
     takes: "application/x-www-form-urlencoded",

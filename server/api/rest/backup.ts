@@ -35,7 +35,7 @@ const blocksAtOnce = 32;
 export function routeBackup(app: App, services: Services): void {
   routeRecords(app, services);
   route(app, "POST /api/backup/blocks", {
-    summary: "Small blocks, each after its length in 4 bytes; a large or lost one has the length 0",
+    summary: "Small blocks, each with a 4-byte length prefix, which is 0 if it is large or lost",
     body: blocksBody,
     answers: "application/octet-stream",
     handle: async ({ req: { raw } }) => {
@@ -56,7 +56,7 @@ export function routeBackup(app: App, services: Services): void {
   });
   // They follow from the group's secret, which an admin gets with any invite.
   route(app, "POST /api/backup/keys", {
-    summary: "The keys with which another pool can restore the sealed records of this one",
+    summary: "The keys that another pool needs to restore this pool's encrypted records",
     gives: poolKeysAnswer,
     handle: async () => {
       const { accessKeys, shareKey, hasSecret } = services;

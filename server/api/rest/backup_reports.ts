@@ -31,7 +31,7 @@ export function routeBackupReports(app: App, { own, now }: Services): void {
     },
   });
   route(app, "DELETE /api/backups/:id", {
-    summary: "Forgets a backup, so that health no longer warns of it",
+    summary: "Forgets a backup, so that it no longer causes health warnings",
     statuses: [204],
     handle: async ({ req }) => {
       await removeBackupReport(own, req.param("id"));

@@ -61,7 +61,7 @@ export function routeBlocks(app: App, services: Services): void {
           isQuick: context.req.query("quick") === "1",
         });
         if (held.length > 0) return new Response(null, { headers });
-        throw new SkyringError("not_found", `Cannot find block ${cid}: no member has it`);
+        throw new SkyringError("not_found", `Cannot find block ${cid}: no node has it`);
       }
       const bytes = await services.pool.block(cid, request.signal);
       const digest = knownDigest(cid);

@@ -49,7 +49,7 @@ export function routeBuckets(app: App, services: Services): void {
       jsonResponse(await bucketView(services, req.param("bucket").normalize("NFC"))),
   });
   route(app, "PUT /api/buckets/:bucket", {
-    summary: "Creates a bucket if it is missing, and changes the settings that are given",
+    summary: "Creates a bucket if it is missing, and changes the given settings",
     query: { formerAccess: formerAccessField },
     body: bucketChangeShape,
     gives: bucketAnswer,
@@ -71,7 +71,10 @@ export function routeBuckets(app: App, services: Services): void {
       if (await deleteEmptyBucket(services, { bucket: name, release })) {
         return new Response(null, { status: 204 });
       }
-      throw new SkyringError("conflict", `Cannot delete bucket ${name}: it has files or versions`);
+      throw new SkyringError(
+        "conflict",
+        `Cannot delete bucket ${name}: it still contains files or versions`,
+      );
     },
   });
 }

@@ -78,7 +78,9 @@ async function measureAll(
     depth = Math.max(depth, below.depth);
     characters = Math.max(characters, name.length + 1 + below.characters);
     const entriesMax = carEntriesFree + carRepeatsMax * measuring.links;
-    if (entries > entriesMax) throw tooLarge("its repeated folders make", entriesMax, "entries");
+    if (entries > entriesMax) {
+      throw tooLarge("its repeated folders expand to", entriesMax, "entries");
+    }
     if (characters > carPathCharactersMax) {
       throw tooLarge("a path has", carPathCharactersMax, "characters");
     }

@@ -15,7 +15,7 @@ import { healthAnswer } from "../../../shared/api/health_answers.ts";
 /** Adds the routes. */
 export function routeHealth(app: App, services: Services): void {
   route(app, "GET /health", {
-    summary: "Whether the process answers",
+    summary: "Whether the process is responding",
     gives: okAnswer,
     access: "public",
     handle: () => jsonResponse({ ok: true }),
@@ -45,12 +45,12 @@ export function routeHealth(app: App, services: Services): void {
     return jsonResponse(health.report());
   };
   route(app, "PUT /api/health/accepted", {
-    summary: "Accepts the pool as it is: with few copies, in one zone, without removed nodes",
+    summary: "Dismisses warnings about too few copies, a single zone or removed nodes",
     gives: healthAnswer,
     handle: accepting(true),
   });
   route(app, "DELETE /api/health/accepted", {
-    summary: "Withdraws that acceptance",
+    summary: "Shows dismissed warnings again",
     gives: healthAnswer,
     handle: accepting(false),
   });

@@ -17,7 +17,7 @@ import type { Services } from "../app/services.ts";
 /** Adds the route. */
 export function routeImports(app: App, { pool }: Services): void {
   route(app, "PUT /api/imports", {
-    summary: "Stores a version of another S3 store, which the header Skyring-Imported describes",
+    summary: "Imports a version from another S3 store, described by the Skyring-Imported header",
     takes: bytesType,
     statuses: [204],
     handle: async ({ req: { raw } }) => {

@@ -31,7 +31,7 @@ const itemsMax = 2_000;
 /** Adds the routes. */
 export function routeIpfs(app: App, services: Services): void {
   route(app, "GET /ipns/*", {
-    summary: "Refused: no IPNS",
+    summary: "Always refused: IPNS is not supported",
     statuses: [501],
     handle: () => {
       const error = new SkyringError(
@@ -63,7 +63,7 @@ export function routeIpfs(app: App, services: Services): void {
       refuseServiceWorker(request.headers);
       const format = formatOf(request);
       if (format === "refused") {
-        const text = "Cannot answer in that format: expected raw, car, or none for a file";
+        const text = "Cannot serve that format: expected raw, car, or none for a file";
         return problemResponse(new SkyringError("bad_request", text), 406);
       }
       const path = new URL(request.url).pathname;
@@ -160,7 +160,7 @@ function refuseUncached(
   const control = request.headers.get("cache-control") ?? "";
   if (!/(^|,)\s*only-if-cached\s*(,|$)/i.test(control)) return;
   if (options.services.holds(options.root)) return;
-  throw new SkyringError("precondition_failed", "Cannot answer from this node alone");
+  throw new SkyringError("precondition_failed", "Cannot serve this content from this node alone");
 }
 
 interface SendOptions {

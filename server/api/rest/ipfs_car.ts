@@ -32,7 +32,7 @@ export function carRequestOf({ url, headers }: Request): CarRequest {
     /^(dfs|unk)$/.test(asked("order") ?? "dfs");
   if (!isKnown) {
     const text =
-      "Cannot make that CAR: expected version 1, order dfs, dups y or n, and dag-scope " +
+      "Cannot create that CAR: expected version 1, order dfs, dups y or n, and dag-scope " +
       "block, entity or all";
     throw new SkyringError("bad_request", text);
   }

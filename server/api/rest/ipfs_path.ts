@@ -33,7 +33,7 @@ export async function resolvePath(
   options: { readonly segments: readonly string[]; readonly block: LoadBlock },
 ): Promise<ResolvedPath> {
   if (options.segments.length > ipfsPathSegmentsMax) {
-    throw new SkyringError("bad_request", "Cannot walk path: it has too many segments");
+    throw new SkyringError("bad_request", "Cannot resolve path: it has too many segments");
   }
   const roots = [root];
   const trail: Cid[] = [];

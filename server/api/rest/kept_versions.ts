@@ -24,7 +24,7 @@ const oneVersion = { name: text, id: text };
 export function routeKeptVersions(app: App, services: Services): void {
   const { pool } = services;
   route(app, "GET /api/versions", {
-    summary: "The versions that buckets keep of one file, or of all files with a prefix",
+    summary: "The kept versions of one file, or of all files with a prefix",
     access: "member",
     query: { name: text, prefix: text, ...pageQuery },
     gives: keptVersionListAnswer,

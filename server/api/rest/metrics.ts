@@ -45,8 +45,8 @@ export function routeMetrics(app: App, services: Services): void {
 
 function statusFamilies(status: StatusSnapshot): readonly MetricFamily[] {
   return [
-    gauge("skyring_capacity_bytes", "Block bytes offered to the pool", status.capacity),
-    gauge("skyring_used_bytes", "Block bytes held", status.used),
+    gauge("skyring_capacity_bytes", "Capacity for blocks, in bytes", status.capacity),
+    gauge("skyring_used_bytes", "Size of the stored blocks, in bytes", status.used),
     gauge("skyring_metadata_bytes", "Bytes of records, inner blocks and log", status.metadata),
     {
       name: "skyring_blocks",
@@ -69,7 +69,11 @@ function statusFamilies(status: StatusSnapshot): readonly MetricFamily[] {
     gauge("skyring_roster_epoch", "Epoch of the roster", status.roster.epoch),
     gauge("skyring_roster_members", "Nodes in the roster", status.roster.members),
     gauge("skyring_writable", "1 while writes have a quorum", status.writable ? 1 : 0),
-    gauge("skyring_start_time_seconds", "Unix time of the start", status.startedAt / 1_000),
+    gauge(
+      "skyring_start_time_seconds",
+      "Unix time at which this node started",
+      status.startedAt / 1_000,
+    ),
     {
       name: "skyring_worker_running",
       help: "1 while a background loop runs or waits, 0 while it is paused or failed",
@@ -88,7 +92,7 @@ function nodesFamily(services: Services): MetricFamily {
     labels: { state },
     value: nodes.filter((node) => node.state === state).length,
   }));
-  return { name: "skyring_nodes", help: "Nodes of the netmap by state", type: "gauge", samples };
+  return { name: "skyring_nodes", help: "Known nodes by state", type: "gauge", samples };
 }
 
 function infoFamily({ nodes }: Services): MetricFamily {
@@ -96,7 +100,7 @@ function infoFamily({ nodes }: Services): MetricFamily {
     labels: { node: name, id: idEnding(id), version, refused: String(refused !== undefined) },
     value: 1,
   }));
-  const help = "1 for each member, with its version, and whether it is refused for it";
+  const help = "1 for each member, with its version, and whether that version is incompatible";
   return { name: "skyring_node_info", help, type: "gauge", samples };
 }
 
@@ -134,7 +138,7 @@ function crowdFamilies({ crowds }: Services): readonly MetricFamily[] {
     },
     {
       name: "skyring_crowd_bytes_total",
-      help: "Bytes that visitors of crowd links report to have received, by source",
+      help: "Bytes that visitors of crowd links report receiving, by source",
       type: "counter",
       samples: [
         { labels: { source: "neighbour" }, value: savedBytes },

@@ -39,14 +39,14 @@ export function routeNodeActions(app: App, { nodeActions: actions }: Services): 
     handle: async ({ req }) => answerOf(await actions.leave(nodeOf(req.url), optionsOf(req.url))),
   });
   route(app, "POST /api/nodes/:id/stop", {
-    summary: "Stops the node, which stays a member",
+    summary: "Stops the node without removing it from the pool",
     query: orderQuery,
     gives: orderedAnswer,
     statuses: [200, 202],
     handle: async ({ req }) => answerOf(await actions.stop(nodeOf(req.url), optionsOf(req.url))),
   });
   route(app, "POST /api/nodes/:id/forget", {
-    summary: "Removes an offline node from the members",
+    summary: "Removes an offline node from the pool",
     query: orderQuery,
     gives: forgottenAnswer,
     handle: async ({ req }) =>
@@ -145,7 +145,7 @@ export function routeJobs(app: App, services: Services): void {
     handle: async () => startedJob(await actions.checkAll()),
   });
   route(app, "POST /api/heal", {
-    summary: "Makes missing copies on all nodes and reports; reads no stored block",
+    summary: "Recreates missing copies on all nodes, without verifying stored blocks",
     answers: "application/x-ndjson",
     handle: ({ req }) => {
       const stop = services.health.report().problems.find(({ code }) => code === "no_quorum");

@@ -11,7 +11,7 @@ import type { Services } from "../app/services.ts";
 /** Adds the route. */
 export function routeOpenapi(app: App, services: Services): void {
   route(app, "GET /api/openapi.json", {
-    summary: "This description",
+    summary: "This OpenAPI description",
     access: "member",
     gives: descriptionAnswer,
     handle: () => jsonResponse(describe(app.operations, services.config.version)),

@@ -17,7 +17,7 @@ const recordBytesMax = 8 * MiB;
 export function routeOwnRecords(app: App, services: Services): void {
   const ports = keyPortsOf(services);
   route(app, "GET /api/records", {
-    summary: "The pool's own records, for a backup; those with secrets are sealed",
+    summary: "The pool's internal records, for a backup; those with secrets are encrypted",
     query: pageQuery,
     gives: savedRecordListAnswer,
     handle: async ({ req }) => {

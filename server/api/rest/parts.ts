@@ -39,7 +39,7 @@ export function routeParts(app: App, services: Services): void {
   const { pool, caller: { kind, id, keyId } } = services;
   const uploads = new PartUploads({ ...services, owner: [kind, id, keyId].join(" ") });
   route(app, "POST /api/parts", {
-    summary: "Begins an upload in parts, or finds it again by its key",
+    summary: "Starts a multipart upload, or returns the existing one with the same key",
     access: "member",
     query: formQuery,
     body: partsWish,

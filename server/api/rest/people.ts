@@ -215,7 +215,7 @@ function routeSharing(app: App, services: Services): void {
     },
   });
   route(app, "GET /api/sharing", {
-    summary: "Whether members may share, and with whom the caller can",
+    summary: "Whether members may share, and whom the caller can share with",
     access: "member",
     gives: sharingAnswer,
     handle: async () => jsonResponse(await viewSharing(services)),

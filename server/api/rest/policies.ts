@@ -18,7 +18,7 @@ import type { Services } from "../app/services.ts";
 /** Adds the routes. */
 export function routePolicies(app: App, { policies }: Services): void {
   route(app, "GET /api/policies", {
-    summary: "Storage policies: which folders have copies, and which an erasure code",
+    summary: "Storage policies: which folders use copies and which use an erasure code",
     gives: policyListAnswer,
     handle: async () => {
       const { items, usual, suggestion = null } = await policies.list();

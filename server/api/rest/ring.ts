@@ -17,7 +17,7 @@ import type { RingSnapshot, Services } from "../app/services.ts";
 export function routeRing(app: App, services: Services): void {
   const { ring, lookup } = services;
   route(app, "GET /api/ring/lookup", {
-    summary: "Where a key belongs, and the route to it",
+    summary: "The nodes that own a key, and the lookup route",
     query: { key: text },
     gives: lookupAnswer,
     handle: async (context) => {
@@ -39,7 +39,7 @@ export function routeRing(app: App, services: Services): void {
     },
   });
   route(app, "GET /api/ring.dot", {
-    summary: "The ring by the member list as Graphviz; with walk=1, as the nodes know it",
+    summary: "The ring in Graphviz format, from the roster or, with walk=1, from the nodes",
     query: { walk: isOn },
     answers: "text/vnd.graphviz",
     handle: async (context) => {

@@ -36,7 +36,7 @@ export function routeSets(app: App, { sets }: Services): void {
     },
   });
   route(app, "GET /api/sets/:id", {
-    summary: "A set's root, or its missing members",
+    summary: "A set's Merkle root, or its missing members",
     gives: setAnswer,
     handle: async ({ req: { url } }) => {
       const state = await sets.stat(setIdIn(url));

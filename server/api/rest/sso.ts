@@ -22,12 +22,12 @@ export async function linkBySubject(
 export function routeSso(app: App, services: Services): void {
   const done = () => new Response(null, { status: 204 });
   route(app, "GET /api/sso", {
-    summary: "The setting for single sign-on",
+    summary: "The single sign-on configuration",
     gives: ssoAnswer,
     handle: async () => jsonResponse(await ssoView(services)),
   });
   route(app, "PUT /api/sso", {
-    summary: "Sets single sign-on, or changes the fields that are given",
+    summary: "Configures single sign-on, or changes the given fields",
     body: ssoChangeShape,
     gives: ssoAnswer,
     handle: async ({ req }) =>
@@ -39,7 +39,7 @@ export function routeSso(app: App, services: Services): void {
     handle: () => removeSso(services).then(done),
   });
   route(app, "PUT /api/users/:name/sso", {
-    summary: "Links a user to a person at the provider",
+    summary: "Links a user to an account at the provider",
     body: ssoLinkShape,
     statuses: [204],
     handle: async ({ req }) => {
@@ -52,7 +52,7 @@ export function routeSso(app: App, services: Services): void {
     },
   });
   route(app, "DELETE /api/users/:name/sso", {
-    summary: "Removes that link, and logs out the user's sessions",
+    summary: "Unlinks a user from the provider, and logs out their sessions",
     statuses: [204],
     handle: ({ req }) => linkBySubject(services, req.param("name")).then(done),
   });

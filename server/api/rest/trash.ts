@@ -41,7 +41,7 @@ export function routeTrash(app: App, services: Services): void {
     handle: ({ req }) => restorePage(services, req.raw),
   });
   route(app, "GET /api/trash/obstacles", {
-    summary: "The links and public access that would newly show a content deleted or replaced then",
+    summary: "Links and public access that would expose content deleted or replaced at that time",
     access: "member",
     query: { name: text, at: time },
     gives: restoreObstaclesAnswer,

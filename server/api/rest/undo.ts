@@ -22,7 +22,7 @@ import { jsonResponse } from "../http/responses.ts";
 export function routeUndo(app: App, services: Services): void {
   const undo = services.undoFor(services.caller);
   route(app, "GET /api/holds", {
-    summary: "Top folders whose earlier versions are held after a mass change",
+    summary: "Top-level folders whose earlier versions are held after a mass change",
     access: "member",
     gives: holdListAnswer,
     handle() {
@@ -35,7 +35,7 @@ export function routeUndo(app: App, services: Services): void {
     },
   });
   route(app, "DELETE /api/holds", {
-    summary: "Accepts a top folder's mass changes, or only one; with always, later ones too",
+    summary: "Accepts one or all mass changes in a top-level folder; with always, future ones too",
     access: "member",
     query: { folder: text, change: text, always: isOn },
     statuses: [204],
@@ -58,7 +58,7 @@ export function routeUndo(app: App, services: Services): void {
     },
   });
   route(app, "POST /api/undo", {
-    summary: "Starts the job that restores a folder as it was at a time",
+    summary: "Starts the job that restores a folder to an earlier time",
     access: "member",
     body: undoOrderShape,
     gives: jobAnswer,
@@ -75,7 +75,7 @@ export function routeUndo(app: App, services: Services): void {
     },
   });
   route(app, "GET /api/restores", {
-    summary: "Recent restores of a folder, and whether they took back the caller's changes",
+    summary: "Recent restores of a folder, and whether they reverted the caller's changes",
     access: "member",
     query: { folder: text, since: time, author: text },
     gives: restoreListAnswer,
@@ -86,7 +86,7 @@ export function routeUndo(app: App, services: Services): void {
     },
   });
   route(app, "GET /api/undo/:id", {
-    summary: "The job of a restore",
+    summary: "The status of a restore job",
     access: "member",
     gives: jobAnswer,
     handle: async ({ req }) => jsonResponse(await undo.job(req.param("id"))),

@@ -73,7 +73,7 @@ export function aclAskedBy(request: S3Request): BucketSettings["acl"] {
   const acl = headerOf(request, "x-amz-acl") || "private";
   if (acl === "public-read" || acl === "public-read-write") return acl;
   if (privateAcls.includes(acl)) return undefined;
-  throw aclRefusal(request, { advice: `Cannot set the access list ${acl}` });
+  throw aclRefusal(request, { advice: `Cannot set the ACL ${acl}` });
 }
 
 /** A value of ObjectOwnership. @throws {S3Error} InvalidArgument */
@@ -120,7 +120,7 @@ async function createBucket(request: S3Request, ports: S3Ports): Promise<Respons
     const edit: SettingsEdit = (settings) => ({ acl, ownership, ...(locks && locks(settings)) });
     await makeBucket(ports, { bucket, edit: acl || ownership || locks ? edit : undefined });
   } else if (isLocked && request.settings.lock === undefined) {
-    throw new S3Error("BucketAlreadyOwnedByYou", "This bucket exists, and has no object lock");
+    throw new S3Error("BucketAlreadyOwnedByYou", "This bucket already exists without object lock");
   }
   return emptyAnswer(200, { location: `/${bucket}` });
 }

@@ -73,7 +73,7 @@ function ruleXml(rule: CorsRule): string {
 export function preflight(request: WireRequest, settings: BucketSettings): Response {
   if (!headerOf(request, "origin") || !headerOf(request, "access-control-request-method")) {
     const needed = "Origin and Access-Control-Request-Method";
-    throw new S3Error("InvalidRequest", `Cannot answer OPTIONS without ${needed}`);
+    throw new S3Error("InvalidRequest", `An OPTIONS request requires ${needed}`);
   }
   if (ruleFor(request, settings) !== undefined) return emptyAnswer(200);
   throw new S3Error("AccessForbidden", "No CORS rule of this bucket allows that request");

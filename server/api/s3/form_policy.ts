@@ -85,7 +85,7 @@ export function checkFields(fields: FormFields, now: number): SizeRange {
   );
   if (!read.success) {
     const at = v.getDotPath(read.issues[0]) ?? "its JSON";
-    throw new S3Error("InvalidPolicyDocument", `Cannot read the policy of the form: see ${at}`);
+    throw new S3Error("InvalidPolicyDocument", `Cannot read the form's policy: check ${at}`);
   }
   if (now > read.output.expiration) throw refused("it has expired");
   const range = { least: 0, most: Infinity };
@@ -118,5 +118,5 @@ export function checkFields(fields: FormFields, now: number): SizeRange {
 }
 
 function refused(reason: string): S3Error {
-  return new S3Error("AccessDenied", `Cannot accept the form by its policy: ${reason}`);
+  return new S3Error("AccessDenied", `Cannot accept the form under its policy: ${reason}`);
 }

@@ -78,7 +78,7 @@ async function fieldsIn(
   const fields = new Map<string, string>();
   let bytes = 0;
   const count = (more: number) => {
-    if ((bytes += more) > fieldBytesMax) throw invalid("its fields have over 64 KiB");
+    if ((bytes += more) > fieldBytesMax) throw invalid("its fields exceed 64 KiB");
   };
   for (;;) {
     const { done, value: part } = await parts.next();
@@ -86,7 +86,7 @@ async function fieldsIn(
     const name = part.name.toLowerCase();
     if (name === "file") {
       const key = fields.get("key")?.replaceAll("${filename}", () => part.filename ?? "");
-      if (!key) throw invalid("it has no key before the file");
+      if (!key) throw invalid("the key field must come before the file");
       if ((fields.get("bucket") ?? bucket) !== bucket) {
         throw new S3Error("AccessDenied", "Cannot accept the form: it is for another bucket");
       }

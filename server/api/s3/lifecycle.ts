@@ -143,7 +143,7 @@ function dateIn(parent: Element | undefined): number | undefined {
   const date = parent && textOf(parent, "Date");
   if (date === undefined) return undefined;
   const at = /^\d{4}-\d\d-\d\d(T.*(Z|[+-]\d\d:\d\d))?$/.test(date) ? Date.parse(date) : NaN;
-  if (at % dayMs !== 0) throw invalid("a Date must be a midnight UTC, as in 2030-01-01T00:00:00Z");
+  if (at % dayMs !== 0) throw invalid("a Date must be at midnight UTC, as in 2030-01-01T00:00:00Z");
   return at;
 }
 

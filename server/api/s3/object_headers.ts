@@ -61,10 +61,14 @@ export function keptHeaders({ headers }: WireRequest): Record<string, string> {
     throw new S3Error("InvalidArgument", text);
   }
   if (bytes <= metadataBytesMax) return found;
-  throw new S3Error("MetadataTooLarge", `Cannot keep metadata over ${metadataBytesMax} bytes`, {
-    Size: String(bytes),
-    MaxSizeAllowed: String(metadataBytesMax),
-  });
+  throw new S3Error(
+    "MetadataTooLarge",
+    `Cannot store metadata larger than ${metadataBytesMax} bytes`,
+    {
+      Size: String(bytes),
+      MaxSizeAllowed: String(metadataBytesMax),
+    },
+  );
 }
 
 /** `aws-chunked` says how the body came, not how the object is encoded. */

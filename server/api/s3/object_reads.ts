@@ -83,7 +83,7 @@ function rangeOf(request: S3Request, info: FileInfo): Section {
 
 function partOf(request: S3Request, info: FileInfo): Section {
   if (headerOf(request, "range") !== undefined) {
-    throw new S3Error("InvalidRequest", "Cannot send a range of a part: ask for one of the two");
+    throw new S3Error("InvalidRequest", "Cannot use Range together with partNumber");
   }
   const parts = partsOf(info);
   const sum = sumOf(info);

@@ -107,7 +107,10 @@ export function sumAskedBy(request: WireRequest): ObjectSum | undefined {
   const isPossible = type === "COMPOSITE" ||
     (type === "FULL_OBJECT" && isCrc(algorithm));
   if (isSumName(algorithm) && isPossible) return { algorithm, type, value: "" };
-  throw new S3Error("InvalidRequest", `Cannot make a ${type} checksum of parts with ${algorithm}`);
+  throw new S3Error(
+    "InvalidRequest",
+    `Cannot compute a ${type} checksum of parts with ${algorithm}`,
+  );
 }
 
 /** The parts of an upload that ends. */

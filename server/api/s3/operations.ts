@@ -76,7 +76,9 @@ export function operationOf(request: Asked): Operation {
     !(isRead && isParameter(name, { on, value: query.get(name) ?? "" }))
   );
   if (unknown !== undefined) throw missing(`${method} ?${unknown}`);
-  if (found === undefined) throw new S3Error("MethodNotAllowed", `Cannot answer ${method} here`);
+  if (found === undefined) {
+    throw new S3Error("MethodNotAllowed", `The method ${method} is not allowed here`);
+  }
   const other = headers.find((name) =>
     !has(commonHeaders, name) && !has(found.when, name) && !has(found.headers, name) &&
     (!isRead || name.startsWith("x-amz-server-side-encryption"))

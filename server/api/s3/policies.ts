@@ -169,7 +169,7 @@ async function aclIn(request: S3Request, ports: S3Ports): Promise<BucketSettings
   if (document === "") return aclAskedBy(request);
   const root = parseXml(document);
   if (root?.name !== "AccessControlPolicy") {
-    throw new S3Error("MalformedXML", "Cannot read the access list: expected AccessControlPolicy");
+    throw new S3Error("MalformedXML", "Cannot read the ACL: expected AccessControlPolicy");
   }
   const owners = ["skyring", ...childrenNamed(root, "Owner").map((one) => textOf(one, "ID") ?? "")];
   const open = new Set<string | undefined>();

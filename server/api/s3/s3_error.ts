@@ -80,13 +80,13 @@ export class S3Error extends Error {
 
 /** The refusal of something that S3 has and this server has not. */
 export function missing(what: string): S3Error {
-  return new S3Error("NotImplemented", `Cannot do this: ${what} is not supported`);
+  return new S3Error("NotImplemented", `Cannot process the request: ${what} is not supported`);
 }
 
 /** The refusal of a request without the right for it. It tells nothing of the bucket. */
 export function denied(right?: "admin"): S3Error {
   const reason = right === undefined ? "no key or policy allows it" : "it needs an admin key";
-  return new S3Error("AccessDenied", `Cannot do this: ${reason}`);
+  return new S3Error("AccessDenied", `Access denied: ${reason}`);
 }
 
 /** The error for a bucket that does not exist. */

@@ -119,7 +119,7 @@ export function readClaim(request: WireRequest): Claim {
 function readPresigned(request: WireRequest, query: ReadonlyMap<string, string>): Claim {
   const expires = query.get("X-Amz-Expires") ?? "";
   if (query.get("X-Amz-Algorithm") !== algorithm || !/^\d{1,6}$/.test(expires)) {
-    throw new S3Error("AccessDenied", "Cannot read the presigned URL: it is not complete");
+    throw new S3Error("AccessDenied", "Cannot read the presigned URL: it is incomplete");
   }
   return {
     ...credentialOf(query.get("X-Amz-Credential") ?? ""),

@@ -62,7 +62,10 @@ export function checkOldSignature(
   const pairs = queryOf(request.target);
   // Values are signed without escapes. One that swallows the id would read another version.
   if (pairs.some(([, value]) => value.includes("&versionId="))) {
-    throw new S3Error("AccessDenied", "Cannot use this URL: a value has the id of a version in it");
+    throw new S3Error(
+      "AccessDenied",
+      "Cannot use this URL: a parameter value contains a version ID",
+    );
   }
   const valueOf = (name: string) =>
     headerOf(request, name) ??

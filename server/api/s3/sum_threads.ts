@@ -63,7 +63,7 @@ export class SumThreads {
 
   /** Ends the threads. Bodies that are under way fail. */
   stop(): void {
-    for (const thread of this.#threads) this.#end(thread, "the node stops");
+    for (const thread of this.#threads) this.#end(thread, "the node is stopping");
   }
 
   #sumsAt(thread: Thread, kinds: readonly SumName[]): BodySums {
@@ -114,7 +114,7 @@ export class SumThreads {
   }
 
   #end(thread: Thread, why: string): void {
-    thread.failure = new Error(`Cannot sum a body: its thread has ended (${why})`);
+    thread.failure = new Error(`Cannot compute the checksum: its thread has stopped (${why})`);
     for (const waiting of thread.waiting.splice(0)) waiting.reject(thread.failure);
     clearTimeout(thread.idle);
     this.#threads.delete(thread);

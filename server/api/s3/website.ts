@@ -12,7 +12,7 @@ export async function answerSite(request: UncheckedRequest, ports: S3Ports): Pro
   const { method, key, target, settings: { website } } = request;
   if (website === undefined) throw denied();
   if (method !== "GET" && method !== "HEAD") {
-    throw new S3Error("MethodNotAllowed", `Cannot answer ${method}: this is a website`);
+    throw new S3Error("MethodNotAllowed", `The method ${method} is not allowed on a website`);
   }
   const page = (asked: Partial<UncheckedRequest>) => pageOf({ ...request, ...asked }, ports);
   const isFolder = key === "" || key.endsWith("/");

@@ -22,7 +22,10 @@ export const websiteOperations: readonly Operation[] = settingOperations({
     const [index = ""] = childrenNamed(root, "IndexDocument").map((one) => textOf(one, "Suffix"));
     const [error] = childrenNamed(root, "ErrorDocument").map((one) => textOf(one, "Key"));
     if (index === "" || index.includes("/")) {
-      throw new S3Error("InvalidArgument", "Cannot set the website: its index needs a plain name");
+      throw new S3Error(
+        "InvalidArgument",
+        "Cannot configure the website: the index document must be a plain file name",
+      );
     }
     return { index: checkedKey(index), error: error ? checkedKey(error) : undefined };
   },

@@ -323,5 +323,5 @@ async function requireFree(folder: string, what: string): Promise<void> {
   if (!await isHeld(folder)) return;
   const holder = await holderOf(folder);
   const who = holder ? `node ${holder.name} (pid ${holder.pid})` : "another process";
-  throw new SkyringError("locked", `Cannot ${what}: ${who} has ${folder}`);
+  throw new SkyringError("locked", `Cannot ${what}: ${who} is using ${folder}`);
 }

@@ -109,7 +109,7 @@ async function carryOut(
 function started(running: () => ClusterOrders | undefined): ClusterOrders {
   const cluster = running();
   if (cluster !== undefined) return cluster;
-  throw new SkyringError("not_ready", "Cannot answer: the cluster is starting");
+  throw new SkyringError("not_ready", "Cannot serve the request: the cluster is starting");
 }
 
 async function answer(

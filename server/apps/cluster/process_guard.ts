@@ -41,7 +41,7 @@ export function startProcessGuard(say: (line: string) => void): ProcessGuard {
       stderr: "null",
     }).spawn();
   } catch (error) {
-    say(`no shell guards paused nodes: ${messageOf(error)}`);
+    say(`cannot start the watchdog for paused nodes: ${messageOf(error)}`);
     return { watch: () => undefined, stop: () => Promise.resolve() };
   }
   const writer = child.stdin.getWriter();
@@ -52,7 +52,7 @@ export function startProcessGuard(say: (line: string) => void): ProcessGuard {
     if (gone) return;
     last = last.then(() => writer.write(encoder.encode(`${pids.join(" ")}\n`))).catch((error) => {
       // Another program ended the shell. The nodes run on without it.
-      if (!gone) say(`the shell that guards paused nodes has ended: ${messageOf(error)}`);
+      if (!gone) say(`the watchdog for paused nodes has exited: ${messageOf(error)}`);
       gone = true;
     });
   };

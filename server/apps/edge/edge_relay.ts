@@ -33,9 +33,13 @@ export async function askNode(nodes: NodeSet, question: NodeQuestion): Promise<R
   for (;;) {
     const node = nodes.choose({ spread: false, except: tried });
     if (node === undefined) {
-      throw new SkyringError("not_ready", "Cannot answer: no node of the pool can be reached", {
-        retriable: true,
-      });
+      throw new SkyringError(
+        "not_ready",
+        "Cannot serve the request: no node of the pool can be reached",
+        {
+          retriable: true,
+        },
+      );
     }
     tried.add(node);
     try {
@@ -59,7 +63,7 @@ export async function askNode(nodes: NodeSet, question: NodeQuestion): Promise<R
       if (isSafe) continue;
       throw new SkyringError(
         "outcome_unknown",
-        `Cannot tell whether ${method} ${path} was done: ${messageOf(error)}`,
+        `Cannot tell whether ${method} ${path} succeeded: ${messageOf(error)}`,
         { cause: error },
       );
     }
@@ -76,7 +80,7 @@ export function joinSockets(
     throw new SkyringError("not_ready", "Cannot open WebSocket: no node can be reached");
   }
   if (sockets >= socketsMax) {
-    throw new SkyringError("busy", `Cannot open WebSocket: ${socketsMax} are open`);
+    throw new SkyringError("busy", `Cannot open WebSocket: the limit of ${socketsMax} is reached`);
   }
   const { socket: client, response } = upgrade();
   const upstream = new WebSocket(`${node.base.replace(/^http/, "ws")}/`);

@@ -70,7 +70,7 @@ export class AnswerBody implements AsyncIterableIterator<Uint8Array> {
   }
 
   /** Gives up the bytes that have not come, and with them the connection. */
-  drop(why = "nobody needs the rest"): void {
+  drop(why = "the rest is no longer needed"): void {
     if (!this.hasEnded) this.#source.cut();
     this.end(why);
   }

@@ -121,7 +121,7 @@ export class AnswerParser {
     const isClear = coding === null
       ? length === null || /^\d{1,15}$/.test(length)
       : length === null && coding.toLowerCase() === "chunked";
-    if (!isClear) throw broken("its length is not clear");
+    if (!isClear) throw broken("its length is ambiguous");
     const isEmpty = this.#isHead || status === 204 || status === 304;
     this.#left = isEmpty || coding !== null ? 0 : Number(length ?? Infinity);
     this.#place = !isEmpty && coding !== null ? "size" : this.#left === 0 ? "done" : "body";
@@ -139,5 +139,5 @@ function trimmed(value: string): string {
 }
 
 function broken(why: string): Error {
-  return new Error(`its answer is not HTTP: ${why}`);
+  return new Error(`its response is not HTTP: ${why}`);
 }

@@ -152,7 +152,7 @@ async function askInTurn(passage: Carried): Promise<Response> {
   if (refusal !== undefined) return refusal.response;
   throw new SkyringError(
     "not_ready",
-    "Cannot answer: this gateway cannot reach any node of the pool",
+    "Cannot serve the request: this gateway cannot reach any node of the pool",
     {
       retriable: true,
     },
@@ -170,7 +170,7 @@ async function refuseOther(passage: Passage, answer: UpstreamAnswer): Promise<vo
     if (!isTaken) answer.body.drop();
   }
   if (isTaken) return;
-  throw new UpstreamFailure("unanswered", new Error("it sent other content"));
+  throw new UpstreamFailure("unanswered", new Error("it sent different content"));
 }
 
 function noteFailure({ log, nodes }: Passage, { node, error }: Silence): void {
@@ -215,7 +215,7 @@ function brokenOff({ method, path }: Passage, { node, error }: Silence): Skyring
     )
     : new SkyringError(
       "outcome_unknown",
-      `Cannot tell whether ${what} was done: the connection to node ${node.base} was lost ` +
+      `Cannot tell whether ${what} succeeded: the connection to node ${node.base} was lost ` +
         "before it responded",
       { data, cause: error },
     );

@@ -234,7 +234,7 @@ function readConfig(args: readonly string[]): Config {
   const config = readProcessConfig(args);
   for (const key of foreignFlags) {
     if (config[key] === undefined) continue;
-    const text = `Cannot run as gateway: ${key} is a setting of a node`;
+    const text = `Cannot run as gateway: ${key} applies only to nodes`;
     throw new SkyringError("bad_setting", text, { data: { setting: key } });
   }
   return config;

@@ -356,7 +356,7 @@ export class NodeSet {
     if (isProven) [entry.trusted, entry.proof] = [false, "own"];
     else if (hasProof) entry.proof = ["own", "lost"].includes(entry.proof) ? "lost" : "other";
     if (isProven || (isNode && !hasProof && entry.trusted)) return true;
-    const why = hasProof ? "it has a different token" : "it gave no proof of the token";
+    const why = hasProof ? "it has a different token" : "it did not prove that it has the token";
     if (!entry.isDoubted) this.#log("gateway_node_not_believed", entry, new Error(why));
     entry.isDoubted = true;
     return false;
@@ -373,7 +373,7 @@ export class NodeSet {
       const headers = { authorization: `Bearer ${this.#token}` };
       const response = await this.#fetch(`${node.base}/api/nodes?limit=1000`, headers);
       const answer = await response.json();
-      if (!response.ok) throw new Error(`it answers with status ${response.status}`);
+      if (!response.ok) throw new Error(`it responded with status ${response.status}`);
       const { items } = v.parse(netmapSchema, answer);
       const near = isLoopback(new URL(node.base).hostname);
       const learned = new Map<string, string>();

@@ -76,7 +76,7 @@ async function askAny(
     // The same node each time, because it counts the wrong passwords.
     const node = nodes.choose({ spread: false, except: tried });
     if (node === undefined) {
-      const text = "Cannot check permissions: no node of the pool responds";
+      const text = "Cannot check permissions: no node is responding";
       throw new SkyringError("not_ready", text, { retriable: true, cause });
     }
     tried.add(node);

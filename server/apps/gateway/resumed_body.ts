@@ -131,7 +131,7 @@ export async function* resumedBytes(
   let at = pin.start;
   for (let tries = 0; tries <= gatewayResumesMax; tries++) {
     const before = at;
-    let failure: unknown = "it sent no more";
+    let failure: unknown = "it stopped sending";
     if (source !== undefined) {
       try {
         const sent = restIn(source, at);

@@ -288,7 +288,7 @@ function follow(
     else lookSoon();
   };
   look();
-  const unlisten = onAbort([left], () => body.drop("its client has left"));
+  const unlisten = onAbort([left], () => body.drop("its client disconnected"));
   body.onEnd(() => {
     clearTimeout(timer);
     unwatch();

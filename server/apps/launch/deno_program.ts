@@ -36,7 +36,7 @@ export function requireNewDeno(): void {
   const [major = 0, minor = 0] = version?.split(".").map(Number) ?? [];
   if (major > majorMin || (major === majorMin && minor >= minorMin)) return;
   const state = version === undefined
-    ? "none is on the PATH: get it from https://deno.com"
+    ? "Deno is not on the PATH: get it from https://deno.com"
     : `this is Deno ${version}: run "deno upgrade"`;
   const needed = `Deno ${majorMin}.${minorMin} or later`;
   throw new SkyringError("bad_setting", `Skyring needs ${needed}, and ${state}`);

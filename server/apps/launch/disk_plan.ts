@@ -47,7 +47,7 @@ function firstPorts(config: Config): { readonly flag: string; readonly port: num
     const next = ports[at + 1];
     if (next === undefined || next.port >= port + count) continue;
     const text = `Cannot use --${next.flag} ${next.port}: with ${count} data folders, ` +
-      `--${flag} takes the ports ${port} to ${port + count - 1}`;
+      `--${flag} uses the ports ${port} to ${port + count - 1}`;
     throw new SkyringError("bad_setting", text);
   }
   return ports;

@@ -54,7 +54,10 @@ export async function runNodes(args: readonly string[]): Promise<number> {
   for (const disk of disks) {
     if (stopping.signal.aborted) break;
     if (ends.length > 0 && !sibling && isNew(disk) && config.join.length === 0) {
-      say(`${disk} was not started: no node of another disk is running for it to join`, config);
+      say(
+        `${disk} was not started: none of the other disks has a running node for it to join`,
+        config,
+      );
       continue;
     }
     const start = () => startDisk(disk, { ...launch, sibling, isNew: isNew(disk) });

@@ -92,7 +92,7 @@ function host(flag: string, help: string): Setting<string> {
     read: readHost,
     doubt: (text) =>
       /:\d+\/?$/.test(text)
-        ? `write the address alone, and the port in --${flag.replace("host", "port")}`
+        ? `give only the address, and set the port with --${flag.replace("host", "port")}`
         : undefined,
     fallback: "127.0.0.1",
   });
@@ -277,10 +277,14 @@ export const settingTable = {
     readItem: readJoined,
   }),
   data: file("data", "data folder; repeat per disk (default data/<name> or data/node-1 ...)"),
-  capacity: size("capacity", "space for live blocks; the folder can exceed it (default 10GiB)", {
-    min: 2 ** 20,
-    fallback: 10 * GiB,
-  }),
+  capacity: size(
+    "capacity",
+    "capacity for blocks in use; the folder can grow larger (default 10GiB)",
+    {
+      min: 2 ** 20,
+      fallback: 10 * GiB,
+    },
+  ),
   replicas: setting<number>("replicas", "N", {
     allowed: `1 to ${replicasMax}`,
     help: `copies of each block (default ${replicasDefault})`,
@@ -381,7 +385,7 @@ export const settingTable = {
   ),
   newPool: toggle(
     "new-pool",
-    "if this folder's pool is gone, start a new one with the file names still readable",
+    "if this folder's pool is gone, start a new one from the metadata that is still readable",
   ),
   stayDown: toggle(
     "stay-down",

@@ -100,9 +100,9 @@ function pathDoubt(path: string): string | undefined {
   if (controlCharacter(path) !== undefined) {
     return "the path has a control character; in JSON, write each \\ as \\\\";
   }
-  if (/^~[^/\\]/.test(path)) return "only ~/ stands for a home folder; write the whole path";
+  if (/^~[^/\\]/.test(path)) return "only ~/ is expanded; use the full path";
   if (/^(?:\$[{A-Za-z_]|%\w+%)|\$\{\w+\}/.test(path)) {
-    return "variables are not expanded here; write the whole path, or ~/ for your home folder";
+    return "variables are not expanded here; use the full path, or ~/ for your home folder";
   }
   return undefined;
 }

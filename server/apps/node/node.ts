@@ -148,7 +148,7 @@ function watchSetBack(log: NodeOptions["log"], startAgain: () => void): () => vo
   return every(viewEveryMs, () => {
     const byMs = setBackMs();
     if (byMs === undefined) return;
-    log.warn("clock_set_back", { byMs, next: "the node starts again" });
+    log.warn("clock_set_back", { byMs, next: "the node is restarting" });
     startAgain();
   });
 }

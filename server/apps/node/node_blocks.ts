@@ -61,7 +61,7 @@ export function makeBlocks(options: EngineParts, repair: () => RepairService) {
   });
   const watched = atOwnPoint(watching, ownPoint);
   if (blocks.missingAtStart > 0) {
-    const help = "segment files are gone or too short; repair fetches these blocks again";
+    const help = "segment files are missing or truncated; their blocks will be fetched again";
     log.error("blocks_missing", { blocks: blocks.missingAtStart, help });
   }
   const { exchange, ring } = makeDoubting(options, { driver, repair });

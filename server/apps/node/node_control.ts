@@ -274,7 +274,7 @@ function limitVersions(
 ): void {
   const { config, engines, workers, nodes } = options;
   const { holds } = engines.files;
-  const idle = { more: false, progress: "another member does this" };
+  const idle = { more: false, progress: "another node is responsible" };
   const step = async (signal: AbortSignal) => isOnDuty(options) ? await holds.look(signal) : idle;
   workers.start({ name: "holds", everyMs: holdsMs, step });
   startVersionLimit({

@@ -47,7 +47,7 @@ import { type HealthFile, openHealthFile } from "../../engine/health/health_file
 
 const startingAnswer = (resource: string) =>
   errorAnswer(asS3Error(starting), { resource, requestId: "" });
-const starting = new SkyringError("not_ready", "Cannot answer yet: the node is starting");
+const starting = new SkyringError("not_ready", "Cannot serve the request: the node is starting");
 
 export interface NodeNetworkOptions {
   readonly config: Config;
@@ -125,7 +125,7 @@ export async function makeNetwork(options: NodeNetworkOptions): Promise<NodeNetw
     othersVote: () => othersVote(netmap),
     onNoRoom: () => {
       if (!options.disk.blocks.use().full) {
-        log.warn("disk_full", { what: "votes wait for free space" });
+        log.warn("disk_full", { what: "voting is paused until there is free space" });
       }
       options.disk.blocks.noteDiskFull().catch(fail);
     },

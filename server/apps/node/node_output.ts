@@ -90,7 +90,7 @@ function nodeBanner(node: NodeFace, { seat, config }: Place): string {
 function tokenWords({ token, tokenMade, awaitsToken, lock }: Seat): string | undefined {
   const kept = `kept in ${join(lock.folder, "token")}`;
   if (tokenMade && token !== undefined) return `${token}  (shown once; ${kept})`;
-  return awaitsToken ? `that of the pool; ${kept}` : undefined;
+  return awaitsToken ? `same as the pool's; ${kept}` : undefined;
 }
 
 function joinCommand(node: NodeFace): string {

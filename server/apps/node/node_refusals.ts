@@ -46,7 +46,7 @@ export function faultOf(
     return { code: "starting", reason: "this node is checking its database after a crash" };
   }
   if (catalog.overflows) {
-    return { code: "node_read_only", reason: "this node has no space left for the list of files" };
+    return { code: "node_read_only", reason: "this node has no space left for metadata" };
   }
   const [ofDisk, ofClock] = [restored.fault(), clock.fault()];
   if (ofDisk !== undefined) return { code: "node_read_only", reason: ofDisk };
@@ -64,7 +64,7 @@ export async function giveUp(
   await disownDatabase(folder);
   const wasAlone = consensus.roster()?.council.every((id) => id === self) === true;
   const text =
-    "Cannot continue: other members have seen a later start of this node, so data folder " +
+    "Cannot continue: other nodes have seen a more recent run of this node, so data folder " +
     `${folder} was restored from a backup; it restarts as a new node` +
     (wasAlone
       ? `. The others are read-only until you run this on one of them: forget ${self} --force`

@@ -32,7 +32,7 @@ export function makeRing(
 
 /** What the ring adds to /metrics. @throws never */
 export function ringFamily(ring: ChordNode): MetricFamily {
-  const help = "Messages that this node has sent to keep and search the Chord ring";
+  const help = "Messages that this node has sent for Chord ring maintenance and lookups";
   const samples = [{ value: ring.sent }];
   return { name: "skyring_ring_messages_total", help, type: "counter", samples };
 }

@@ -6,9 +6,9 @@ import { Durations } from "../../platform/work/durations.ts";
 
 const families = {
   push: "Time to store a file, excluding failed uploads",
-  pull: "Time to send a file or a part of it, at the speed of its reader",
+  pull: "Time to send a file or range, including waits for the client",
   first_byte: "Time from a request for a file to its first byte",
-  decision: "Time to decide or read one name or key through its voters",
+  decision: "Time for a quorum read or write of one name or key",
 } as const;
 
 /** Durations by kind. */

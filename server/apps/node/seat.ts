@@ -209,7 +209,7 @@ export function openPort(hostname: string, port: number): number | undefined {
     if (error instanceof Deno.errors.AddrInUse) return undefined;
     throw new SkyringError(
       "bad_setting",
-      `Cannot listen on ${hostname}:${port}: the system refuses it`,
+      `Cannot listen on ${hostname}:${port}: the operating system refused`,
       {
         cause: error,
         data: { host: hostname, port },

@@ -26,8 +26,8 @@ const modules: readonly string[] = ["worker.js", "cipher.js"];
 
 await Promise.all([
   makeTabScripts().catch((error) => {
-    console.error(`Cannot make the tab's scripts: ${messageOf(error)}`);
-    console.error("The node runs without the page that seeds from a browser.");
+    console.error(`Cannot build the browser scripts: ${messageOf(error)}`);
+    console.error("The node will run, but browser tabs cannot seed.");
   }),
   // Without it a node only starts more slowly, so logs are spared the message.
   makeNodeScript().catch((error) => {

@@ -14,7 +14,7 @@ import { removeIfThere } from "../../platform/disk/durable_file.ts";
 async function install(): Promise<void> {
   const { flags, operands } = readArguments(Deno.args, { root: "value", help: "switch" });
   if (flags.has("help") || operands.length > 0) {
-    console.log("Usage: deno task install [--root FOLDER]\n  FOLDER/bin gets the command");
+    console.log("Usage: deno task install [--root FOLDER]\n  Installs the command in FOLDER/bin");
     return Deno.exit(operands.length > 0 ? 2 : 0);
   }
   const given = flags.get("root") || Deno.env.get("DENO_INSTALL_ROOT") || join(homedir(), ".deno");

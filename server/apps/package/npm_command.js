@@ -8,7 +8,7 @@ import { pathToFileURL } from "node:url";
 import { build, commandPath, root } from "./npm_build.js";
 
 if (!existsSync(commandPath)) {
-  console.error("skyring: building the command, once, because npm did not");
+  console.error("skyring: building the command for first use, because npm skipped that step");
   try {
     build();
   } catch (error) {

@@ -56,7 +56,7 @@ await Deno.writeTextFile(
     {
       name: "skyring",
       version,
-      description: "A pool of storage from a handful of machines",
+      description: "A peer-to-peer storage pool",
       license: "MIT",
       type: "module",
       bin: { skyring: "skyring.js" },

@@ -39,7 +39,7 @@ export class Lesson {
   /** Whose turn it is in `next`, and the finger that each node looks up next. */
   #turn = 0n;
   readonly #nextFinger = new Map<bigint, number>();
-  #log: string[] = ["Four nodes form a ring. Let others join, or let one fail."];
+  #log: string[] = ["Four nodes form a ring. Add more nodes, or make one fail."];
   #lookup: LessonView["lookup"] = null;
 
   act(order: LessonOrder): void {
@@ -115,16 +115,19 @@ export class Lesson {
     const { before } = lookUp(this.#ring, position, first);
     const member = before === null ? undefined : this.#ring.members.get(before.position);
     if (member !== undefined && join(this.#ring, position, member)) {
-      this.#say(`${position} joins: it copies the list of ${member.self.position}, before it.`);
+      this.#say(
+        `${position} joins: it copies the successor list of its predecessor ` +
+          `${member.self.position}.`,
+      );
     } else {
       this.#say(
-        `${position} cannot join yet: the lookup of its place failed. Let nodes stabilise.`,
+        `${position} cannot join yet: the lookup of its position failed. Let the ring stabilize.`,
       );
     }
   }
 
   #fail({ self: { position } }: Member): void {
-    if (this.#ring.members.size === 1) return this.#say("The last node stays.");
+    if (this.#ring.members.size === 1) return this.#say("The last node cannot be removed.");
     this.#ring.members.delete(position);
     this.#ring.fingers.delete(position);
     this.#say(`${position} fails. The others notice when they ask it.`);
@@ -140,7 +143,8 @@ export class Lesson {
       this.#say(`${position} asks ${asked.position}: no answer. Its list is now ${list}.`);
     } else if (after.candidate !== null) {
       this.#say(
-        `${position} asks ${asked.position}, and hears of ${after.candidate.position} between them.`,
+        `${position} asks ${asked.position}, and learns of ${after.candidate.position} between ` +
+          "them.",
       );
     } else this.#say(`${position} asks ${asked.position}. Its list is now ${list}.`);
   }
@@ -200,7 +204,7 @@ export class Lesson {
       }
     }
     const state = isIdeal(this.#ring)
-      ? "Every pointer is right."
+      ? "All pointers are correct."
       : "Some pointers are still wrong.";
     this.#say(`Every node has asked its successor, and looked up its fingers. ${state}`);
   }

@@ -154,7 +154,7 @@ async function install(order: Order): Promise<void> {
   const [file, log] = [files[0]?.path ?? "", manager.logOf(name)];
   const start = { service, manager, account, at: Date.now(), log: manager.followLog(name) };
   await manager.start(name).catch((cause) => {
-    throw new Error(`Cannot start ${name}, though ${file} is written: ${messageOf(cause)}`, {
+    throw new Error(`Cannot start ${name}, although ${file} was written: ${messageOf(cause)}`, {
       cause,
     });
   });
@@ -295,6 +295,6 @@ async function remove(order: Order): Promise<ExitCode> {
     );
   }
   if (faults.length === 0) return exitCodes.done;
-  terminal.warn(`it may still run: ${faults[0]}`);
+  terminal.warn(`it may still be running: ${faults[0]}`);
   return exitCodes.failed;
 }

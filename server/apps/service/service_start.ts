@@ -74,7 +74,7 @@ async function faultOfLogin({ service, account }: Start): Promise<string | undef
     command: service.probe ?? [],
     environment: { ...service.environment, ...service.secrets },
   });
-  return errors === undefined ? undefined : lastErrorIn(errors) ?? "its pool does not answer";
+  return errors === undefined ? undefined : lastErrorIn(errors) ?? "its pool is not responding";
 }
 
 function jsonIn(text: string): unknown {

@@ -21,7 +21,8 @@ import { poolTokenFile, writeSecret } from "../../platform/disk/secret_file.ts";
 import type { Log } from "../../platform/work/log.ts";
 
 const endedMax = 100;
-const endedHelp = "the pool has a new token, and this one is refused: remove it from the settings";
+const endedHelp =
+  "the pool has a new token, so the configured one is rejected: remove it from the settings";
 
 const stateShape = v.object({
   lineage: v.string(),
@@ -135,7 +136,7 @@ export class AdminTokens {
     return this.#change(async () => {
       if (this.#options.isApart) {
         const text = "Cannot change the pool's token here: a node with --control self keeps its " +
-          "own. Ask another node, or start this one with a new --token";
+          "own. Use another node, or start this one with a new --token";
         throw new SkyringError("forbidden", text);
       }
       const state = this.#state;

@@ -121,7 +121,7 @@ async function collectOn(
   if (isForced) await ports.control.ask(node, { kind: "release" }, options);
   const reply = await ports.control.ask(node, { kind: "collect", tellsKept: true }, options);
   if (reply.kind === "collected") return reply;
-  throw new SkyringError("bad_message", `Cannot read answer: unexpected ${reply.kind}`);
+  throw new SkyringError("bad_message", `Cannot read the response: unexpected ${reply.kind}`);
 }
 
 /** A busy member is suspect for a moment now and then. */

@@ -83,9 +83,13 @@ export class Control {
     const bytes = await this.#options.channel.request(to, encodeControlRequest(request), options);
     const decoded = decodeControlReply(bytes);
     if (!decoded.ok) {
-      throw new SkyringError("bad_message", `Cannot read answer of ${to}: ${decoded.reason}`, {
-        data: { node: to },
-      });
+      throw new SkyringError(
+        "bad_message",
+        `Cannot read the response from ${to}: ${decoded.reason}`,
+        {
+          data: { node: to },
+        },
+      );
     }
     const reply = decoded.body;
     if (reply.kind === "refused") {

@@ -137,7 +137,9 @@ export class Jobs {
       readonly params?: JobParams;
     },
   ): Promise<JobSnapshot> {
-    if (this.#stopping) throw new SkyringError("stopped", `Cannot start ${kind}: node is stopping`);
+    if (this.#stopping) {
+      throw new SkyringError("stopped", `Cannot start ${kind}: the node is stopping`);
+    }
     const ownLimit = this.#ownLimits.get(kind);
     const limit = ownLimit ?? jobsRunningMax;
     const running =

@@ -88,7 +88,7 @@ async function askFor(ports: KnownJobPorts, id: string): Promise<JobSnapshot> {
     nodes().some((one) => one.id === peer && !isGone(one.state))
   );
   if (silent.length > 0) {
-    const text = `Cannot find that job: no answer from ${listed(silent.map(nameOf))}`;
+    const text = `Cannot find that job: no response from ${listed(silent.map(nameOf))}`;
     throw new SkyringError("unavailable", text, { retriable: true });
   }
   throw new SkyringError("not_found", "Cannot find that job");

@@ -203,7 +203,7 @@ async function awaitSettled(
     if (mayExit) return;
     const note = unsettled === 0
       ? "waiting until most voting nodes know that it has left"
-      : `${unsettled} slots of records are being taken over by others`;
+      : `${unsettled} metadata slots are being handed over to other nodes`;
     report({ note });
     await clock.sleep(pollMs, signal);
     signal.throwIfAborted();

@@ -69,7 +69,10 @@ export function createLocalActions(options: LocalActionsOptions): LocalActions {
         const plan = await planLeave(leave, { signal, withinMs: referencesWaitMs });
         if (dryRun) return { kind: "plan", plan };
         assertOrder(plan, order);
-        const job = await jobs.start("leave", { what: `${name} leaves`, params: { force } });
+        const job = await jobs.start("leave", {
+          what: `remove ${name} from the pool`,
+          params: { force },
+        });
         return { kind: "job", job };
       }
       case "stop": {
@@ -88,7 +91,7 @@ export function createLocalActions(options: LocalActionsOptions): LocalActions {
         if (dryRun) return { kind: "plan", plan };
         assertOrder(plan, order);
         const params = { bytes, force };
-        const what = `${name} offers ${formatSize(bytes)}`;
+        const what = `resize ${name} to ${formatSize(bytes)}`;
         const job = await jobs.start("capacity", { what, params });
         return { kind: "job", job };
       }

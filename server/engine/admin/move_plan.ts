@@ -124,7 +124,7 @@ const remedy = "Add a node first, or choose a smaller code or copies with skyrin
 
 function lostText({ lost, codeNeed: need, codeShards: shards, remaining }: MovePlan): string {
   if (need === undefined || shards === undefined) return `${blocks(lost)} would have no copy left`;
-  const files = `files in the code ${need}+${shards - need} would be unreadable`;
+  const files = `files with erasure code ${need}+${shards - need} would be unreadable`;
   return remaining < need
     ? `${files}: they need ${need} nodes, and ${remaining} would be left. ${remedy}`
     : `${files}: too few other nodes with their shards are online. Start the offline nodes first`;
@@ -134,7 +134,7 @@ function belowText({ below, codeNeed: need, codeShards: shards, remaining }: Mov
   if (need === undefined || shards === undefined) {
     return `${blocks(below)} would have too few copies`;
   }
-  const files = `files in the code ${need}+${shards - need}`;
+  const files = `files with erasure code ${need}+${shards - need}`;
   return remaining < shards
     ? `${files} need ${shards} nodes, and ${remaining} would be left. ${remedy}`
     : `${blocks(below)} would have too few copies or shards, among them ${files}`;

@@ -208,13 +208,13 @@ function resolve(
   if (only === undefined || (named.length === 0 && other !== undefined)) {
     throw new SkyringError(
       "not_found",
-      `Cannot find node ${node}: no single member has that id or name`,
+      `Cannot find node ${node}: no unique node has that ID or name`,
     );
   }
   if (named.length > 1) {
     const ids = named.map(({ id }) => id);
     const text = `Cannot choose node ${node}: ${named.length} have that name; ` +
-      `give the end of an id: ${ids.map(idEnding).join(", ")}`;
+      `use one of these ID suffixes: ${ids.map(idEnding).join(", ")}`;
     throw new SkyringError("conflict", text, { data: { ids } });
   }
   return asNodeId(only.id);
@@ -308,7 +308,7 @@ function assertNothingLost(name: string, losses: Losses): void {
     const which = complete ? formatCount(filesUnknown, "file") : "all files";
     const text =
       `Cannot forget ${name}: it is unknown whether ${which} would stay complete while ` +
-      `${listed(silent)} ${silent.length === 1 ? "does" : "do"} not answer`;
+      `${listed(silent)} ${silent.length === 1 ? "does" : "do"} not respond`;
     throw new SkyringError("conflict", text, { data: { filesUnknown, silent } });
   }
   if (blocksLost === 0) return;

@@ -160,7 +160,9 @@ async function untilTrimmed(
   { signal, report }: JobRun,
 ): Promise<void> {
   for (let used = store.use().blockBytes; used > bytes; used = store.use().blockBytes) {
-    report({ note: `${formatSize(used - bytes)} of surplus copies must still be dropped here` });
+    report({
+      note: `${formatSize(used - bytes)} of surplus copies must still be removed from this node`,
+    });
     await clock.sleep(trimPollMs, signal);
     signal.throwIfAborted();
   }

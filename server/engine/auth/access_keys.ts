@@ -272,5 +272,8 @@ async function endKey({ own, rootKey }: KeyPorts, id: string): Promise<void> {
 }
 
 function inSettings(verb: string, id: string): SkyringError {
-  return new SkyringError("conflict", `Cannot ${verb} ${id}: it is the --access-key of this node`);
+  return new SkyringError(
+    "conflict",
+    `Cannot ${verb} ${id}: it is set by this node's --access-key`,
+  );
 }

@@ -352,7 +352,7 @@ export class SentCopies {
       const data = { needed, have, full };
       return new SkyringError("full", `${text}, ${full} nodes are full`, { data });
     }
-    const message = `${text}, because too few nodes answered in time; try again`;
+    const message = `${text}, because too few nodes responded in time; try again`;
     return new SkyringError("too_few_copies", message, { data: { needed, have }, retriable: true });
   }
 

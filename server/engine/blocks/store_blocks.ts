@@ -44,9 +44,13 @@ export async function storeBlocks(
       if (next.done) return;
       const { cid, bytes } = next.value;
       if (Buffer.compare(hashBlock(bytes), digestOf(cid)) !== 0) {
-        throw new SkyringError("bad_block", `Cannot store ${cid}: its bytes do not match`, {
-          data: { cid },
-        });
+        throw new SkyringError(
+          "bad_block",
+          `Cannot store ${cid}: its content does not match its CID`,
+          {
+            data: { cid },
+          },
+        );
       }
       await copies.send(copies.add(cid), bytes);
     }

@@ -133,7 +133,7 @@ function viewOf(name: string, settings: BucketSettings): BucketView {
 }
 
 function absent(bucket: string): SkyringError {
-  return new SkyringError("not_found", `Cannot find bucket ${bucket}: no such name`, {
+  return new SkyringError("not_found", `Cannot find bucket ${bucket}: it does not exist`, {
     data: { bucket },
   });
 }

@@ -71,7 +71,7 @@ function createExpiry(options: BucketWorkOptions): (signal: AbortSignal) => Prom
       }
     }
     if (failures.length > 0) throw failures[0];
-    return { more: false, progress: `${formatCount(ended, "file")} expired since the start` };
+    return { more: false, progress: `${formatCount(ended, "file")} expired since startup` };
   };
 }
 
@@ -92,6 +92,9 @@ function createSealing(options: BucketWorkOptions): () => Promise<StepReport> {
       if (!isRefusal(error)) throw error; // The next step tries again.
     }
     old = await keysOfOldSecrets(own, poolKeys());
-    return { more: false, progress: `${formatCount(old.length, "key")} sealed with an old secret` };
+    return {
+      more: false,
+      progress: `${formatCount(old.length, "key")} encrypted with an old secret`,
+    };
   };
 }

@@ -47,7 +47,7 @@ export async function withKeptRanges<Part extends ShortPart>(
   const { name, base: { cid, ranges }, offset, contentLength = 0, signal } = part;
   const file = await openBase(pool, name);
   if (file?.info.cid !== cid) {
-    const text = `Cannot keep ranges of ${cid}: it is not a current version that you may read`;
+    const text = `Cannot reuse ranges of ${cid}: it is not a current version that you may read`;
     throw new SkyringError("precondition_failed", text, { data: { base: cid } });
   }
   let [end, gaps] = [part.start, 0];
@@ -91,5 +91,5 @@ async function openBase(pool: Pool, name: string): Promise<OpenFile | undefined>
 }
 
 function badRanges(why: string): SkyringError {
-  return new SkyringError("bad_request", `Cannot keep those ranges: ${why}`);
+  return new SkyringError("bad_request", `Cannot reuse those ranges: ${why}`);
 }

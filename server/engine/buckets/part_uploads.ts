@@ -122,7 +122,7 @@ export class PartUploads {
     const id = this.idOf({ ...wish, key: wish.key ?? randomUUID() });
     const where = this.#whereOf(id);
     if (!checkOldName(partName({ place: placeOfUpload(where) }, 0)).ok) {
-      const text = `Cannot store ${name} in parts: the name of its top folder is too long`;
+      const text = `Cannot store ${name} in parts: the name of its top-level folder is too long`;
       throw new SkyringError("bad_name", text, { data: { sendWhole: true } });
     }
     const known = await this.#find(id);

@@ -157,7 +157,7 @@ function overQuota(
 ): SkyringError {
   const parts = partBytes > 0 ? `, while unfinished uploads take ${formatSize(partBytes)}` : "";
   const text =
-    `Cannot store ${formatSize(bytes)} in ${folder}/: only ${formatSize(room)} are left of ` +
+    `Cannot store ${formatSize(bytes)} in ${folder}/: only ${formatSize(room)} is left of ` +
     `its quota of ${formatSize(quota)}${parts}`;
   return new SkyringError("full", text, { data: { bucket: folder, quota } });
 }

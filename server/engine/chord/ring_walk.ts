@@ -56,12 +56,12 @@ async function walkOnce(
     });
     if (next === undefined || next.peer === null) return broken("it has no successor");
     if (next.position === start.self.position) break;
-    if (seen.has(next.position)) return broken("its successor was already passed");
+    if (seen.has(next.position)) return broken("its successor was already visited");
     if (steps.length > rosterMembersMax) return broken("the ring has too many nodes");
     const begin = performance.now();
     const answer = await ask(next);
     ms = performance.now() - begin;
-    if (answer === null) return broken("its successor does not answer");
+    if (answer === null) return broken("its successor is not responding");
     at = answer;
   }
   return { steps, broken: null };

@@ -104,7 +104,7 @@ export class ClockWatch {
     }))).filter((one) => one !== undefined).sort((one, other) => one - other);
     if (ahead.length === 0) {
       if (asked.length === 0) this.#base = this.#drift();
-      return { more: false, progress: "no other member answers" };
+      return { more: false, progress: "no other node is responding" };
     }
     const off = ahead.filter((ms) => Math.abs(ms) > offMsMin);
     const median = ahead[Math.floor(ahead.length / 2)] ?? 0;

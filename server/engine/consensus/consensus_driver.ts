@@ -344,7 +344,7 @@ class Driver implements ConsensusDriver {
     if (!this.#takes(message) || this.#isHeld()) return;
     const made = ownChange(from, message);
     if (made !== undefined && !stampIsPlausible(made.stamp, this.#options.wallNow())) {
-      this.#options.onBadMessage?.(from, `clock off: its stamp ${made.stamp[0]} is far ahead`);
+      this.#options.onBadMessage?.(from, `clock off: its timestamp ${made.stamp[0]} is far ahead`);
       return;
     }
     this.#input({ kind: "message", from, message });

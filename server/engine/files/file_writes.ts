@@ -227,7 +227,7 @@ async function earlierVersion(
   const known = [...historyOf(entry).filter((item) => item.kind === "file"), ...earlier]
     .find((version) => version.cid === cid);
   if (known === undefined) {
-    const text = `Cannot restore ${name}: it no longer has the version ${cid}`;
+    const text = `Cannot restore ${name}: its version ${cid} is no longer kept`;
     throw new SkyringError("not_found", text, { data: { name, cid } });
   }
   const trace = earlier.find((version) => version === known);

@@ -70,7 +70,7 @@ export function clashGuard(
 
 /** Why a name cannot be used beside another one. */
 export function clashWords(other: string): string {
-  return `a disk may be unable to store it beside ${other}`;
+  return `on some file systems its name would conflict with ${other}`;
 }
 
 function clash(name: string, other: string): boolean {

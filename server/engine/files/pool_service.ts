@@ -205,7 +205,7 @@ async function readVersion(
   ).catch((error) => {
     // Only a majority can say that a version does not exist.
     if (!stale || !hasCode(error, "not_found") || "marker" in error.data) throw error;
-    const text = `Cannot find version ${versionId} of ${name} now: too few nodes answered`;
+    const text = `Cannot find version ${versionId} of ${name} now: too few nodes responded`;
     throw new SkyringError("no_quorum", text, { retriable: true });
   });
   return { file: version, value: last, stale };

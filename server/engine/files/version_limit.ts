@@ -64,7 +64,7 @@ export function startVersionLimit(options: VersionLimitOptions): void {
   let bytesMax = Infinity;
   const progress = () =>
     bytesMax === Infinity
-      ? "no need to count earlier versions so far"
+      ? "earlier versions do not need to be counted yet"
       : `at most ${formatSize(bytesMax)} of earlier versions and deleted files`;
   const released = new ReleasedBytes();
   options.catalog.onChange((changes) => {

@@ -298,7 +298,7 @@ export function needsConfirmation(
 ): SkyringError {
   const names = folders.map(({ from }) => from).join(", ");
   const text = `Cannot rename ${names} without confirmation: ${someObstacles(obstacles)}. ` +
-    "Confirm it in the dashboard, or with `mv --yes` of release 0.5.0 or later";
+    "Confirm it in the dashboard, or with `mv --yes` (release 0.5.0 or later)";
   return new SkyringError("conflict", text, { data: { obstacles } });
 }
 

@@ -49,7 +49,7 @@ export function warningAbout(
   item: Attachment,
   { caller, effect }: { readonly caller: Caller; readonly effect: string },
 ): string {
-  return `${effect}: ${isKnownTo(caller, item) ? attachmentLine(item) : "access of other people"}`;
+  return `${effect}: ${isKnownTo(caller, item) ? attachmentLine(item) : "other users' access"}`;
 }
 
 /** @throws {SkyringError} conflict, with `data.obstacles`, if there are any */

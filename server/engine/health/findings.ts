@@ -65,7 +65,7 @@ export function findingsOf({ problems, room, summary }: Health, members: number)
   );
   const good = {
     ...mayFail ? {} : { writing: "the pool accepts writes" },
-    members: `${members} of ${members} answer`,
+    members: `${members} of ${members} are responding`,
     ...problems.length > 0 ? {} : { copies: summary },
     space: `room for ${formatSize(room.free)} more with ${counted(room.copies, "copy")}`,
   };
@@ -103,13 +103,18 @@ async function reach(member: Member, members: readonly Member[]): Promise<Findin
     await answer.body?.cancel();
   } catch {
     const todo = "open its port in the firewall, or give it an address with --advertise";
-    return { what, state: "warning", found: `${http} does not answer from here`, todo };
+    return { what, state: "warning", found: `${http} is not reachable from here`, todo };
   }
   if (tcp === undefined || await isOpen(tcp)) {
-    return { what, state: "good", found: `${http} answers` };
+    return { what, state: "good", found: `${http} responds` };
   }
-  const found = `${http} answers, but port ${tcp.port} is closed from here`;
-  return { what, state: "warning", found, todo: "open it: nodes are faster over their --p2p-port" };
+  const found = `${http} responds, but port ${tcp.port} is not reachable from here`;
+  return {
+    what,
+    state: "warning",
+    found,
+    todo: "open that port in the firewall: transfers are faster over --p2p-port",
+  };
 }
 
 /** The port for peers, if possible at the host where this machine reaches the member by HTTP. */

@@ -74,7 +74,10 @@ async function post(
     throw new SkyringError("unreachable", `Cannot post to ${url.host}: ${text}`);
   }
   if (status < 200 || status > 299) {
-    throw new SkyringError("unreachable", `Cannot post to ${url.host}: it answered ${status}`);
+    throw new SkyringError(
+      "unreachable",
+      `Cannot post to ${url.host}: it responded with status ${status}`,
+    );
   }
 }
 

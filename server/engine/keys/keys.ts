@@ -285,7 +285,7 @@ function notFound(key: string): SkyringError {
 
 function conditionFailed(key: string, value: Value | undefined): SkyringError {
   const version = value && versionText(value.version);
-  const state = version === undefined ? "it does not exist" : `it has version ${version} now`;
+  const state = version === undefined ? "it does not exist" : `its version is now ${version}`;
   const data = { key, version: version ?? "" };
   return new SkyringError("precondition_failed", `Cannot change key ${key}: ${state}`, { data });
 }

@@ -158,7 +158,10 @@ export class Crowds {
     const count = (this.#reportCounts.get(id) ?? 0) + 1;
     this.#reportCounts.set(id, count);
     if (count > reportRate.countMax) {
-      throw new SkyringError("busy", "Cannot accept the report: this visitor sends too many");
+      throw new SkyringError(
+        "busy",
+        "Cannot accept the report: this visitor has sent too many reports",
+      );
     }
   }
 

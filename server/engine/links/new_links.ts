@@ -122,8 +122,8 @@ async function fixedFiles(
   const all = await currentFiles(maker.pool, picked).catch((error) => {
     if (!hasCode(error, "too_large")) throw error;
     const text =
-      `Cannot share more than ${formatCount(sharedFilesMax, "file")} in one link: a link that ` +
-      "follows a folder has no such limit";
+      `Cannot share more than ${formatCount(sharedFilesMax, "file")} in one link: a live view ` +
+      "of a folder (--follow) has no such limit";
     throw new SkyringError("too_large", text, { data: error.data });
   });
   const files = all.filter((file) => !file.name.endsWith("/"));

@@ -59,7 +59,7 @@ export async function emptyIfDeparted(folder: string): Promise<boolean> {
       await syncFolder(folder);
     }
   } catch (cause) {
-    throw new SkyringError("disk_failed", `Cannot empty ${folder}: the disk refused`, {
+    throw new SkyringError("disk_failed", `Cannot empty ${folder}: the disk reported an error`, {
       cause,
       data: { folder },
     });

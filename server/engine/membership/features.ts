@@ -55,7 +55,7 @@ export class Features {
       const isStarting = refusal?.code === "not_ready" || this.#awaitsProfile();
       if (refusal !== undefined && (isLate || !isStarting)) throw refusal;
       if (isLate) {
-        const text = `Cannot enable ${name} now: too few nodes answered in time`;
+        const text = `Cannot enable ${name} now: too few nodes responded in time`;
         throw new SkyringError("outcome_unknown", text, { retriable: true });
       }
       await clock.sleep(lookMs, signal);

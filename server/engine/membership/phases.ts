@@ -41,7 +41,7 @@ export function phaseOf(facts: PhaseFacts): { readonly phase: Phase; readonly be
   }
   const { answering, size } = facts.council;
   if (answering * 2 <= size) {
-    return { phase: "read-only", because: `${answering} of ${size} voting nodes answer` };
+    return { phase: "read-only", because: `${answering} of ${size} voting nodes are responding` };
   }
   if (facts.paused) {
     return { phase: "read-only", because: "it was paused, and is catching up with the others" };
@@ -76,7 +76,7 @@ export function createPhaseHolder(now: number): PhaseHolder {
 
 function phaseOutside(facts: PhaseFacts): { readonly phase: Phase; readonly because: string } {
   if (facts.founds) {
-    const because = "it is looking for a pool, and creates one if there is none";
+    const because = "it is looking for a pool, and will create one if there is none";
     return { phase: "looking for peers", because };
   }
   if (facts.peers === 0) {
@@ -88,7 +88,7 @@ function phaseOutside(facts: PhaseFacts): { readonly phase: Phase; readonly beca
 
 function phaseOfBlocks(facts: PhaseFacts): { readonly phase: Phase; readonly because: string } {
   if (facts.full) {
-    return { phase: "full", because: "its capacity is used up: other nodes take new copies" };
+    return { phase: "full", because: "it is full, so new copies go to other nodes" };
   }
   if (!facts.wantedKnown) {
     return { phase: "picking blocks", because: "it is computing which blocks it should store" };

@@ -69,7 +69,8 @@ export function createVoters(ports: VoterPorts): Voters & { follow(): void } {
       const deadlineAt = clock.now() + operationDeadlineMs;
       while (present().voters?.count !== count) {
         if (clock.now() >= deadlineAt) {
-          const text = "Cannot tell whether the voters change: too few nodes answered in time";
+          const text =
+            "Cannot tell whether the voters were changed: too few nodes responded in time";
           throw new SkyringError("outcome_unknown", text, { retriable: true });
         }
         // Each roster needs its own request: another change of the voters makes earlier ones void.

@@ -319,7 +319,7 @@ function strangeAnswer(
 ): SkyringError {
   return new SkyringError(
     "bad_message",
-    `Cannot compare catalogs: ${peer} gave an answer of another kind`,
+    `Cannot compare catalogs: ${peer} sent an unexpected response`,
     {
       data: { peer, ...data },
       retriable: true,
@@ -332,7 +332,7 @@ function notNow(why: string): SkyringError {
 }
 
 function notReady(peer: NodeId, lineage: Lineage | null): SkyringError {
-  const state = lineage === null ? "has no roster yet" : "has another lineage";
+  const state = lineage === null ? "has no roster yet" : "has a different pool history";
   return new SkyringError("not_ready", `Cannot compare catalogs: ${peer} ${state}`, {
     data: { peer, lineage: lineage ?? "none" },
     retriable: true,
@@ -340,7 +340,7 @@ function notReady(peer: NodeId, lineage: Lineage | null): SkyringError {
 }
 
 function tooOld(peer: NodeId, comparedAt: number): SkyringError {
-  return new SkyringError("not_ready", `Cannot compare catalogs: ${peer} has only an old catalog`, {
+  return new SkyringError("not_ready", `Cannot compare catalogs: ${peer} has an outdated catalog`, {
     data: { peer, comparedAt },
     retriable: true,
   });

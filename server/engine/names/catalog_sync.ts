@@ -281,7 +281,10 @@ export class CatalogSync {
     // A machine may sleep for weeks during a step. What it has then is as old as the step's start.
     const beganAt = now();
     if (!await this.renewOld(signal)) {
-      return { more: false, progress: "waits: its catalog is old, and most members do not answer" };
+      return {
+        more: false,
+        progress: "waiting: its catalog is outdated, and most nodes are not responding",
+      };
     }
     if (now() - this.#startedAt >= tombstoneRestMs) await catalog.dropOldTombstones();
     await catalog.audit();
@@ -298,11 +301,11 @@ export class CatalogSync {
       // Members that are cut off from the council may all lack the same deletions.
       if (this.#options.inTouch()) await this.#noteCompared(beganAt, comparedNoteMs);
       const name = this.#options.nameOf(peer);
-      return { more: false, progress: `compared with ${name}, ${counted(took, "entry")} taken` };
+      return { more: false, progress: `compared with ${name}, ${counted(took, "entry")} received` };
     }
     return {
       more: false,
-      progress: `waits: none of ${counted(order.length, "peer")} can compare yet`,
+      progress: `waiting: none of ${counted(order.length, "peer")} can compare yet`,
     };
   }
 

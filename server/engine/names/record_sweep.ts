@@ -103,7 +103,7 @@ export function startRecordSweep(options: RecordSweepOptions): RecordSweep {
     ended: undefined,
     before: catalog.rebuilding ? undefined : { cleared: 0, lacked: options.saved?.rows?.slice() },
   };
-  const progress = () => `${counted(state.passes, "pass")} over the registers of this node`;
+  const progress = () => `${counted(state.passes, "pass")} over this node's records`;
   let quiet: { readonly beganAt: number; readonly endedAt: number } | undefined;
   let settledSince: number | undefined;
   const endQuiet = async (pass: Pass) => {

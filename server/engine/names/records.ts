@@ -325,7 +325,7 @@ function decidedCopy(copied: Value | undefined, outcome: Outcome): Value | undef
 }
 
 const reasons = {
-  no_quorum: "too few of its voters answered",
+  no_quorum: "too few of its voters responded",
   outcome_unknown:
     "its voters stopped responding or it was changed concurrently, so the write may have " +
     "succeeded",
@@ -347,7 +347,7 @@ function refusal(
   why = reasons[code],
   data: Readonly<Record<string, unknown>> = {},
 ): SkyringError {
-  return new SkyringError(code, `Cannot decide ${key.kind} ${key.name}: ${why}`, {
+  return new SkyringError(code, `Cannot complete the request for ${key.kind} ${key.name}: ${why}`, {
     data: { kind: key.kind, name: key.name, ...data },
     retriable: true,
   });

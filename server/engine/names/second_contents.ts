@@ -79,7 +79,7 @@ export function startSecondContents(options: SecondContentsOptions): SecondConte
   const report = (more: boolean): StepReport => {
     return { more, progress: `${counted(copied, "value")} of keys copied` };
   };
-  const waiting = { more: false, progress: "waiting for the member that decides" };
+  const waiting = { more: false, progress: "waiting for the responsible node" };
   const step = async (): Promise<StepReport> => {
     const present = consensus.roster();
     const is = roleOf(options);

@@ -217,7 +217,7 @@ function valueIn<Value extends Fields>(
 function headersOf(value: Fields): Record<string, string> {
   const json = JSON.stringify(value);
   if (utf8Of(json).length <= valueBytesMax) return json === "{}" ? {} : { [valueHeader]: json };
-  throw new SkyringError("too_large", `Cannot store record: it has over ${valueBytesMax} bytes`, {
+  throw new SkyringError("too_large", `Cannot store record: it exceeds ${valueBytesMax} bytes`, {
     data: { limit: valueBytesMax },
   });
 }

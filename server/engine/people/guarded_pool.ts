@@ -67,7 +67,7 @@ function notAllowed(caller: Caller, need: Action | "write", name: string): Skyri
   const right = isPartial
     ? `this key may only ${allowed.join(", ")} there`
     : allowed.length > 0
-    ? "you may only read there"
+    ? "you have read-only access there"
     : "you have no access there";
   const verb = need === "write" || (isChange(need) && !isPartial) ? "change" : need;
   return new SkyringError("forbidden", `Cannot ${verb} ${name}: ${right}`, { data: { name } });
@@ -284,7 +284,9 @@ function writesOf(caller: Caller) {
 function guardedVersions(kept: KeptVersions, caller: Caller): Omit<KeptVersions, "list"> {
   const check = (action: Action, name: string, order: VersionOrder): void => {
     assertMay(caller, action, name);
-    if (order.bypassesGovernance && !managesBuckets(caller)) throw forAdmins("bypass a retention");
+    if (order.bypassesGovernance && !managesBuckets(caller)) {
+      throw forAdmins("bypass a retention period");
+    }
   };
   return {
     async remove(name, order) {

@@ -28,7 +28,9 @@ export async function inviteUser(
 ): Promise<{ readonly path: string; readonly expires: number }> {
   assertAdmin(ports.caller);
   if ((await ports.accounts.directory()).sso?.passwords === false) {
-    const text = `Cannot invite ${name}: passwords are disabled. Link them to the provider`;
+    const text =
+      `Cannot invite ${name}: passwords are disabled. Link them to the single sign-on provider ` +
+      "instead";
     throw new SkyringError("conflict", text);
   }
   const code = `${name}~${randomId()}`;

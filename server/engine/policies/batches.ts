@@ -51,7 +51,9 @@ export class Batches {
     const room = roomFor(to) - this.#running;
     if (size > room) {
       const text =
-        `Cannot store ${formatSize(size)} as ${formWords(to)} alongside its current form: ` +
+        `Cannot store ${formatSize(size)} as ${
+          formWords(to)
+        } while the existing data is still stored: ` +
         (whyFull?.(to) ?? `there is room for ${formatSize(Math.max(0, room))}`);
       throw new SkyringError("full", text);
     }

@@ -126,7 +126,7 @@ class ConversionRun {
     let left: Left | undefined;
     try {
       const conversion = await this.#claim();
-      if (conversion === null) return void this.#run.report({ note: "The files are converted" });
+      if (conversion === null) return void this.#run.report({ note: "The conversion is complete" });
       if (conversion.job !== this.#run.id) {
         return `${nameOf(conversion.node)} continues the conversion`;
       }
@@ -140,7 +140,7 @@ class ConversionRun {
         await store.finish(this.#folder, (policy) => this.#isMine(policy));
         const [files] = this.#done;
         const note = files === 0
-          ? "No file had to be converted"
+          ? "No files needed conversion"
           : `Converted ${counted(files, "file")}`;
         return void this.#run.report({ note: note + later });
       }
@@ -267,17 +267,21 @@ class ConversionRun {
    */
   async #freeOldForms(): Promise<string> {
     if (this.#done[0] === 0 && this.#run.params["isTakenOver"] !== true) return "";
-    this.#run.report({ state: "running", note: `${this.#progress()}. Removing the old form` });
+    this.#run.report({
+      state: "running",
+      note: `${this.#progress()}. Removing the unconverted data`,
+    });
     try {
       const kept = await this.#ports.batches.collect(this.#run.signal);
       return this.#hasThinned
-        ? `${kept}; the nodes drop the spare copies in the next minutes`
+        ? `${kept}; the nodes remove the surplus copies within minutes`
         : kept;
     } catch (error) {
       this.#run.signal.throwIfAborted();
       if (!isRefusal(error)) throw error;
-      const size = this.#done[2] === 0 ? "" : ` of ${formatSize(this.#done[2])} of files`;
-      return `; the old form${size} stays for --keep, or until \`skyring collect\`. ` +
+      const size = this.#done[2] === 0 ? "" : ` (${formatSize(this.#done[2])} of files)`;
+      return `; the unconverted data${size} is kept for the --keep period, or until you run ` +
+        "`skyring collect`. " +
         error.message;
     }
   }

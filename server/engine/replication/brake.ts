@@ -135,7 +135,7 @@ export async function openBrake(options: BrakeOptions): Promise<Brake> {
         return false;
       }
       const reason = `${unreferenced.blocks} of its ${formatCount(held.blocks, "block")} ` +
-        `(${formatSize(unreferenced.bytes)}) lost their names without being deleted`;
+        `(${formatSize(unreferenced.bytes)}) may belong to files whose metadata was lost`;
       const help = `skyring rescue ${options.folder} --to DIR copies them out, ` +
         "and skyring collect --force deletes them";
       if (!isLogged) log.warn("collector_waits", { reason, help });

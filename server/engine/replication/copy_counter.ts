@@ -107,14 +107,16 @@ export class CopyCounter {
     const members = roster()?.members ?? [];
     if (members.length === 0 || !known()) return waiting("all files are scanned");
     // A silent member soon answers, or is declared dead. Until then nobody knows what it holds.
-    if (members.some(({ id }) => stateOf(id) === "suspect")) return waiting("a member answers");
+    if (members.some(({ id }) => stateOf(id) === "suspect")) {
+      return waiting("another node responds");
+    }
     if (!this.#isDue()) return { more: false, progress: this.#progress() };
     const [basis, seen, startedAt] = [this.#basis(), this.#facts(), clock.now()];
     this.#finding = [];
     const count = await (this.#isCalm() ? this.#countCalm(basis) : this.#countAll(basis, signal));
     this.#owedMs = this.#owed() + clock.now() - startedAt;
     this.#countedAt = clock.now();
-    if (count === undefined || this.#basis() !== basis) return waiting("every member answers");
+    if (count === undefined || this.#basis() !== basis) return waiting("every node responds");
     const isSame = seen === this.#seen && JSON.stringify(count) === JSON.stringify(this.#count);
     if (!isSame) this.#changedAt = this.#countedAt;
     this.#restMs = Math.min(

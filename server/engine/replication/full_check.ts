@@ -187,6 +187,6 @@ function assertWhole(
   if (unread.length === 0) return;
   throw new SkyringError(
     "unavailable",
-    `Cannot read the blocks of ${unread.join(", ")}: no answer; ${found}`,
+    `Cannot read the blocks of ${unread.join(", ")}: no response; ${found}`,
   );
 }

@@ -54,7 +54,7 @@ export function startProviding(options: ProvideOptions): void {
     await options.providers.provide(cid, deadline);
   };
   const step = async (signal: AbortSignal): Promise<StepReport> => {
-    if (!options.needed()) return { more: false, progress: "every node answers for itself" };
+    if (!options.needed()) return { more: false, progress: "no announcements are needed" };
     for (const cid of [...fresh].slice(0, pageFiles)) {
       await provide(cid, signal);
       fresh.delete(cid);

@@ -141,7 +141,7 @@ export class Scrub {
     const { store, clock, activity } = this.#options;
     if (this.#surveyPage()) {
       await clock.sleep(surveying.pauseMs, signal);
-      return { more: !signal.aborted, progress: "looking for blocks that are due" };
+      return { more: !signal.aborted, progress: "looking for blocks to verify" };
     }
     if (this.#after === undefined) {
       const rests = Math.abs(clock.now() - this.#roundBeganAt) < roundsApartMs;

@@ -49,7 +49,7 @@ async function ageOf(
   signal: AbortSignal | undefined,
 ): Promise<number> {
   const reply = await talk.ask(peer, { kind: "pushes" }, signal);
-  if (reply?.kind !== "pushing") throw unsettled(`${nameOf(peer)} does not answer`, { peer });
+  if (reply?.kind !== "pushing") throw unsettled(`${nameOf(peer)} is not responding`, { peer });
   if (reply.quietMs === null) {
     throw unsettled(`${nameOf(peer)} has not checked all its metadata yet`, { peer });
   }
@@ -58,7 +58,7 @@ async function ageOf(
   } catch (cause) {
     signal?.throwIfAborted();
     const why = messageOf(cause).replaceAll(peer, () => nameOf(peer));
-    throw unsettled(`${nameOf(peer)} does not compare its catalog: ${why}`, { peer, cause });
+    throw unsettled(`${nameOf(peer)} cannot compare its catalog: ${why}`, { peer, cause });
   }
   return Math.max(reply.oldestMs, reply.quietMs);
 }

@@ -172,7 +172,7 @@ export class FoundBlocks implements Disposable {
     const { size } = new Set(rows.map((row) => pointOfShard(this.#bytesOf(row))));
     return size < need
       ? `has only ${size} of the ${need} shards that it needs`
-      : "has wrong shards";
+      : "has corrupt shards";
   }
 
   /** The same for a block that must be there. @throws {SkyringError} unavailable */

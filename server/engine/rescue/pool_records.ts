@@ -178,7 +178,9 @@ async function restore(ports: PoolRecordsPorts, order: Order): Promise<Restored>
   const { record, record: { key }, dryRun, replaces = false } = order;
   const value = offeredAt(record.value, ports.clock.now());
   const fault = faultOf(record);
-  if (fault !== undefined) throw new SkyringError("bad_request", `Cannot restore it: ${fault}`);
+  if (fault !== undefined) {
+    throw new SkyringError("bad_request", `Cannot restore the record: ${fault}`);
+  }
   if (!dryRun && !replaces) return { outcome: await offer(ports, order) };
   const { last } = await ports.records.read(key);
   const isLater = offeredOver(value, last) !== undefined;
@@ -262,7 +264,7 @@ async function announce(
   if (outcome.kind !== "ok" || outcome.value === undefined) {
     throw new SkyringError(
       "no_quorum",
-      "Cannot restore it: most of the nodes that store it are offline",
+      "Cannot restore the record: most of the nodes that store it are offline",
     );
   }
   await ports.records.decided(key, outcome.value);
@@ -276,17 +278,17 @@ async function linkAll(
   for (const content of allContentsOf(record)) {
     const { cid, size, replicas, need = 1 } = content;
     if (need > needMaxOf(ports)) {
-      throw new SkyringError("conflict", `Cannot restore it: ${tooFewNodesFor(content)}`);
+      throw new SkyringError("conflict", `Cannot restore the record: ${tooFewNodesFor(content)}`);
     }
     if (need > 1) await ports.useFeature(erasureFeature, signal);
     const found = await linkContent(ports, { cid, replicas, need, signal });
     if (found.size !== size) {
-      throw new SkyringError("bad_request", `Cannot restore it: ${cid} has the wrong size`);
+      throw new SkyringError("bad_request", `Cannot restore the record: ${cid} has the wrong size`);
     }
     if (found.need !== need) {
       throw new SkyringError(
         "conflict",
-        "Cannot restore it: too few nodes can store its shards now",
+        "Cannot restore the record: too few nodes can store its shards now",
       );
     }
   }

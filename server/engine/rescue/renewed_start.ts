@@ -86,9 +86,10 @@ export async function requireWayOn(folder: string, told: Told): Promise<void> {
   if (members === 1 || Object.keys(addresses).length > 0) return;
   throw new SkyringError(
     "bad_setting",
-    `Cannot renew the node in ${folder}: nothing readable says where the rest of its pool ` +
-      "is.\n  If other nodes of the pool are running, add: --join ADDRESS\n  If it was the only " +
-      "node, or all nodes have lost their databases, add: --new-pool\n  To copy the files out " +
+    `Cannot renew the node in ${folder}: the addresses of the other nodes could not be ` +
+      "recovered.\n  If other nodes of the pool are running, add: --join ADDRESS\n  If it was " +
+      "the only node, or all nodes have lost their databases, add: --new-pool\n" +
+      "  To copy the files out " +
       `first: skyring rescue ${folder} --to DIR`,
     { data: { folder } },
   );

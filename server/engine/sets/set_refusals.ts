@@ -46,7 +46,9 @@ export function assertSameLeaf(
 
 /** No set has this id. */
 export function unknownSet(id: string): SkyringError {
-  return new SkyringError("set_unknown", `Cannot find set ${id}: no such id`, { data: { id } });
+  return new SkyringError("set_unknown", `Cannot find set ${id}: it does not exist`, {
+    data: { id },
+  });
 }
 
 function isWithin(

@@ -42,8 +42,8 @@ let last: { key: string; at: number; config: Promise<oidc.Configuration> } | und
 export async function checkProvider(provider: Provider): Promise<void> {
   const { issuer } = provider;
   if (!isForAnyTenant(issuer) && !isForAnyTenant(issuer, await discover(provider))) return;
-  const text = `Cannot use the provider at ${issuer}: anyone's tenant could log in and grant ` +
-    "roles. Use your tenant ID in that URL";
+  const text = `Cannot use the provider at ${issuer}: users of any tenant could log in ` +
+    "and grant themselves roles. Use your tenant ID in that URL";
   throw new SkyringError("bad_setting", text);
 }
 
@@ -169,7 +169,7 @@ const wrongTokens: readonly (readonly [RegExp, string])[] = [
 
 const refusals: Readonly<Record<string, string>> = {
   invalid_grant: "this login has already been used, or has expired",
-  invalid_client: "it does not accept the client's id and secret",
+  invalid_client: "it does not accept the client ID and secret",
   invalid_scope: "it does not allow a requested scope; an admin can choose others with --scope",
   access_denied: "the login was refused or cancelled there",
 };

@@ -57,7 +57,7 @@ export async function changeSso(ports: PeoplePorts, change: SsoChange): Promise<
     ...kept && { issuer: kept.issuer },
   });
   const secret = change.secret ?? (kept && providerOf(kept, ports).secret) ?? "";
-  if (secret === "") throw badSetting("it needs the client's secret");
+  if (secret === "") throw badSetting("the client secret is required");
   if (kept === undefined) await checkProvider({ ...setting, secret });
   const sso = {
     ...v.parse(ssoSettingShape, setting),
@@ -83,7 +83,7 @@ export async function changeSso(ports: PeoplePorts, change: SsoChange): Promise<
           if ([present, next].some((one) => isDeepStrictEqual(one, found))) return { sso: next };
           throw new SkyringError(
             "conflict",
-            "Cannot set single sign-on: it was changed concurrently",
+            "Cannot configure single sign-on: it was changed concurrently",
           );
         },
       }),
@@ -121,8 +121,7 @@ export function providerOf(sso: StoredSso, { accessKeys }: PeoplePorts): Provide
   const { issuer, client, url, scope, sealed } = sso;
   const secret = openSecret({ id: ssoId, sealed }, accessKeys());
   if (secret !== undefined) return { issuer, client, url, scope, secret };
-  const text =
-    "Cannot read the client's secret: it was stored under an earlier secret of the pool. An " +
+  const text = "Cannot read the client secret: it was encrypted with an earlier pool secret. An " +
     "admin must enter it again";
   throw new SkyringError("conflict", text);
 }
@@ -148,7 +147,7 @@ function checked(wish: Partial<SsoSetting> & Pick<SsoSetting, keyof typeof defau
       "it needs the address of this pool without a path, such as https://files.example",
     );
   }
-  if (client === "") throw badSetting("it needs the client's id");
+  if (client === "") throw badSetting("the client ID is required");
   const groups = [...rest.allowGroups, ...rest.adminGroups];
   if (groups.some((group) => group.trim() === "")) throw badSetting("a group has no name");
   if (!rest.everybody && groups.length === 0) {
@@ -167,5 +166,5 @@ function checked(wish: Partial<SsoSetting> & Pick<SsoSetting, keyof typeof defau
 }
 
 function badSetting(why: string): SkyringError {
-  return new SkyringError("bad_setting", `Cannot set single sign-on: ${why}`);
+  return new SkyringError("bad_setting", `Cannot configure single sign-on: ${why}`);
 }

@@ -42,7 +42,8 @@ export async function admit(
   const { name: known, stored: { sso: { maker } = {} } = {} } = linkedUser(directory, person) ?? {};
   if (known !== undefined && maker !== undefined && !await ports.accounts.callerOf(maker)) {
     const text =
-      `Cannot log in as ${known}: the admin who linked you was removed. Ask for a new link`;
+      `Cannot log in as ${known}: the admin who linked you was removed. Ask an admin to link ` +
+      "your account again";
     throw new SkyringError("forbidden", text);
   }
   if (!verdict.isAdmitted) {

@@ -102,7 +102,7 @@ export class TabBlocks implements TabCopies {
 
   /** A tab sent wrong bytes. */
   lied(id: NodeId): void {
-    if (this.#tabs.has(id)) this.#ports.drop(id, "it sent wrong bytes");
+    if (this.#tabs.has(id)) this.#ports.drop(id, "it sent corrupt data");
   }
 
   /** A tab broke the protocol in a way that may be an accident. */
@@ -234,7 +234,7 @@ export class TabBlocks implements TabCopies {
       case "bad_block":
         return this.lied(tab.id);
       case "dont_have":
-        if (promised) this.#noteOffence(tab, "it names blocks that it does not send");
+        if (promised) this.#noteOffence(tab, "it advertises blocks but does not send them");
         return;
       case "timeout":
       case "unreachable":

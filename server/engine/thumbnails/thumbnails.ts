@@ -93,7 +93,9 @@ export class Thumbnails {
     try {
       // If the decoder ends the process, the next start does not try this picture again at once.
       if (!this.#isStopped) await this.#cache.set(cid, none);
-      if (this.#isStopped) throw new SkyringError("stopped", "Cannot make a thumbnail: stopping");
+      if (this.#isStopped) {
+        throw new SkyringError("stopped", "Cannot make a thumbnail: the node is stopping");
+      }
       const thumbnail = await within(this.#ask(bytes), decodeMsMax);
       if (thumbnail === undefined) this.#endThread();
       else if (thumbnail.length > 0) await this.#cache.set(cid, thumbnail);

@@ -78,7 +78,7 @@ export async function readFileStart(ports: PullPorts, file: StoredFile): Promise
     return joined(await Array.fromAsync(dag.read(range, signal), (piece) => piece.slice()));
   } catch (error) {
     if (!signal.aborted) throw error;
-    throw new SkyringError("timeout", `Cannot read ${file.cid}: no node answered in time`);
+    throw new SkyringError("timeout", `Cannot read ${file.cid}: no node responded in time`);
   }
 }
 

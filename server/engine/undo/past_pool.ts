@@ -53,7 +53,7 @@ export async function openPast(
   // A quorum cannot tell a renamed file's new name, so the catalog must be up to date.
   const [{ last, stale }] = await Promise.all([readRecord(ports, name), ports.freshCatalog()]);
   const files: PastFile[] = [];
-  let why = "there was none";
+  let why = "it did not exist then";
   for (const isLiteral of [false, true]) {
     const past = await PastFolder.open(ports, { ...viewpointOf(looking, name), isLiteral });
     const named = past.named(name, decodeEntry(last));

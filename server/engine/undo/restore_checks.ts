@@ -196,7 +196,9 @@ export class RestoreChecks {
   async #checkSkipped({ from, to }: Pair): Promise<void> {
     for (const item of attachedWithin(await this.#access.around(from), from.normalize("NFC"))) {
       // A link to fixed files finds them by their content.
-      if (item.kind !== "file-link") this.#warn(`would not follow the files back to ${to}`, item);
+      if (item.kind !== "file-link") {
+        this.#warn(`would not move back with the files to ${to}`, item);
+      }
     }
   }
 

@@ -255,7 +255,7 @@ async function planFor(
 /** An empty variable in a script must not undo everybody's work. @throws {SkyringError} */
 function checkedAuthor(by: string | undefined): string | undefined {
   if (by === undefined || by !== "" && by.length <= authorLengthMax) return by;
-  throw new SkyringError("bad_setting", "Cannot use by: expected a user name or the id of a key");
+  throw new SkyringError("bad_setting", "Cannot use by: expected a user name or a key ID");
 }
 
 /** The listable parts of a prefix. A foreign one is refused, as in a list of the present. */

@@ -118,8 +118,8 @@ function migrate(opened: DatabaseSync, { migrations, features }: Opening): void 
     const feature = featureOfMark(name);
     if (feature === undefined ? version <= ours : features.includes(feature)) continue;
     const why = feature === undefined
-      ? `tables "${name}" have version ${version}, this program knows ${ours}`
-      : `its pool uses the feature ${feature}, which this program does not know`;
+      ? `tables "${name}" have version ${version}, this release supports ${ours}`
+      : `its pool uses the feature ${feature}, which this release does not support`;
     const message = `${why}. Upgrade Skyring on this machine; the data folder is unchanged`;
     throw new Refusal({ kind: "newer", message });
   }

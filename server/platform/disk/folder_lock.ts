@@ -99,7 +99,7 @@ export async function lockFolder(folder: string): Promise<FolderLock> {
   if (lock) return lock;
   const holder = await readInfo(folder);
   const who = holder ? `node ${holder.name} (pid ${holder.pid})` : "another process";
-  throw new SkyringError("locked", `Cannot use data folder ${folder}: ${who} has it`, {
+  throw new SkyringError("locked", `Cannot use data folder ${folder}: ${who} is using it`, {
     data: { folder, pid: holder?.pid ?? 0 },
   });
 }

@@ -22,7 +22,7 @@ export function readTextFile(path: string, onGuess?: () => void): string | undef
   try {
     const bytes = readStart(path, textBytesMax);
     if (bytes.length <= textBytesMax) return decodeText(bytes, onGuess);
-    throw new Error(`it has more than ${textBytesMax / 2 ** 20} MiB`);
+    throw new Error(`it is larger than ${textBytesMax / 2 ** 20} MiB`);
   } catch (cause) {
     const { code } = cause as { code?: unknown };
     if (code === "ENOENT" || code === "ENOTDIR") return undefined;

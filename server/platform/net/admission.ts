@@ -161,7 +161,7 @@ export class Admission {
     this.#refusals.set("penalty", (this.#refusals.get("penalty") ?? 0) + 1);
     this.#options.onEvent({ kind: "refused", id: peer, reason: `dropped: ${reason}` });
     for (const connection of connections) {
-      connection.abort(new Error(`Cannot keep tab: ${reason}`));
+      connection.abort(new Error(`Disconnecting tab: ${reason}`));
     }
   }
 
@@ -175,7 +175,7 @@ export class Admission {
     for (const [connection, { standing, speaks }] of this.#entries) {
       if (standing.kind !== "admitted" || clashOf(this.#speech(), speaks) === undefined) continue;
       connection.abort(
-        new Error(`Cannot keep connection: ${otherVersion(this.#speech(), speaks)}`),
+        new Error(`Closing connection: ${otherVersion(this.#speech(), speaks)}`),
       );
     }
   }
@@ -194,7 +194,7 @@ export class Admission {
     const role = this.#roleOf(connection);
     if (role === "member" || connection.status !== "open") return;
     if (role === "tab") return this.punish(peerOf(connection), "it opens too many streams");
-    connection.abort(new Error("Cannot keep connection: too many streams"));
+    connection.abort(new Error("Closing connection: too many streams"));
   }
 
   stop(): void {
@@ -303,7 +303,7 @@ export class Admission {
       const boots = { boot: standing.bootId, beside: boot };
       const proof = role === "member" ? await proofs.twinOf(older, boots) : undefined;
       if (proof !== undefined) return { reason: "copied_identity", proof };
-      older.abort(new Error("Cannot keep connection: the peer has started again"));
+      older.abort(new Error("Closing connection: the peer has restarted"));
     }
     if (role !== "member" || start === undefined) return undefined;
     if (!await hasSigned(connection, start)) return { reason: "bad_message" };

@@ -269,7 +269,7 @@ function attachAnswerer(stream: ByteStream, options: {
 function timeout(name: string, peer: NodeId): SkyringError {
   return new SkyringError(
     "timeout",
-    `Cannot wait longer for ${peer} on ${name}: the deadline has passed`,
+    `Timed out waiting for ${peer} on ${name}`,
     {
       data: { peer, channel: name },
       retriable: true,

@@ -37,7 +37,7 @@ export function createHandshakePlaces(isMember: (ip: string) => boolean): Handsh
     if (isMember(ip)) places.setBusy(key, true);
     if (victim !== undefined) {
       open.get(victim)?.abort(
-        new Error("Cannot continue handshake: another connection needs its place"),
+        new Error("Cannot continue handshake: too many handshakes are in progress"),
       );
     }
   };

@@ -334,7 +334,7 @@ export class Host implements Network {
   #onSelf({ address, bootId }: SelfSighting): void {
     if (bootId === this.#options.bootId) return;
     if (bootId !== undefined) return this.#announce({ kind: "copied_identity", address });
-    const reason = `a process at ${address} has this node's identity and does not name its start`;
+    const reason = `a process at ${address} has this node's identity and did not identify its run`;
     this.#announce({ kind: "refused", id: this.self, reason });
   }
 

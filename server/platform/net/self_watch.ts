@@ -65,7 +65,7 @@ async function exchangeBoots(
     await connection.close({ signal });
     return toString(said.subarray(), "hex");
   } catch (error) {
-    connection.log("it did not name its start: %s", messageOf(error));
+    connection.log("it did not identify its run: %s", messageOf(error));
     return undefined;
   }
 }

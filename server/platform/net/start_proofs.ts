@@ -98,7 +98,7 @@ export async function createStartProofs(options: StartProofOptions): Promise<Sta
           await key?.verify(twinStatement(boots), signature);
         return signed ? { boot: boots.boot, signature } : undefined;
       } catch (error) {
-        connection.log("its process does not answer: %s", messageOf(error));
+        connection.log("its process is not responding: %s", messageOf(error));
         return undefined;
       }
     },

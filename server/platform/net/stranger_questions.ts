@@ -26,7 +26,7 @@ export function createQuestionDoor(now: () => number): AcceptQuestion {
     stream.addEventListener("message", ({ data }) => {
       bytes += data.byteLength;
       if (bytes <= strangerQuestionBytesMax) return;
-      stream.abort(new Error("Cannot read question: it is too long"));
+      stream.abort(new Error("Cannot read request: it is too long"));
     });
     return true;
   };

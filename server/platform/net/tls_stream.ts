@@ -51,7 +51,7 @@ export class TlsStream extends TypedEventEmitter<MessageStreamEvents> implements
     super();
     this.#connections = connections;
     this.#idle = setInterval(() => {
-      if (!this.#moved) this.abort(new Error("Cannot keep stream: it was idle"));
+      if (!this.#moved) this.abort(new Error("Closing stream: it was idle"));
       this.#moved = false;
     }, connections.idleMs);
     void this.#read();
@@ -107,7 +107,7 @@ export class TlsStream extends TypedEventEmitter<MessageStreamEvents> implements
         let bytes = 0;
         do {
           const got = await this.#connections.incoming.read(buffer.subarray(bytes));
-          if (got === null) throw new Error("Cannot keep stream: the peer closed it");
+          if (got === null) throw new Error("Closing stream: the peer closed it");
           bytes += got;
           if (this.#isTurnOver(got)) await turn();
         } while (bytes < Math.min(this.#expected, buffer.length));

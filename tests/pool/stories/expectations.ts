@@ -163,7 +163,7 @@ function restoreNamesReaders(step: Aftermath): string | undefined {
   if (done?.restores === undefined) return;
   const { isConfirmed } = done.restores;
   // A restricted key is warned of other access, but does not learn whose it is.
-  if (isConfirmed && done.who.folder && step.heard.includes("access of other people")) return;
+  if (isConfirmed && done.who.folder && step.heard.includes("other users' access")) return;
   for (const [name, { id }] of filesBelow(model, done.restores.folder)) {
     // The last point is the one after the restore.
     const earlier = model.points.slice(0, -1).flatMap((point) =>

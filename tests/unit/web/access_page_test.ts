@@ -15,7 +15,7 @@ Deno.test("the page of access keys makes, lists and revokes them", async () => {
       },
     });
   const page = async () => await (await ask("/ui/access")).text();
-  assert.match(await page(), /No access key\./);
+  assert.match(await page(), /No access keys\./);
   const made = await post("/ui/access", { bucket: " photos ", rights: "read", days: "30" });
   const html = await made.text();
   assert.equal(made.status, 200, html);
@@ -32,5 +32,5 @@ Deno.test("the page of access keys makes, lists and revokes them", async () => {
   ]);
   assert.equal((await post("/ui/access", { bucket: "photos/*.jpg" })).status, 422);
   assert.equal((await post("/ui/access/revoke", { id })).headers.get("location"), "/ui/access");
-  assert.match(await page(), /No access key\./);
+  assert.match(await page(), /No access keys\./);
 });

@@ -317,7 +317,7 @@ Deno.test("a page or form that is refused says why, with the right status", asyn
   const part = await ask("/ui/part/file?name=nothing");
   assert.match(await part.text(), /nothing no longer exists/);
   const share = await ask("/ui/part/share?name=nothing");
-  assert.deepEqual([share.status, /Renamed or deleted/.test(await share.text())], [200, true]);
+  assert.deepEqual([share.status, /been renamed or deleted/.test(await share.text())], [200, true]);
   assert.equal((await ask("/ui/file?name=nothing&from=-1")).status, 422);
 });
 

@@ -93,10 +93,10 @@ Deno.test("the page of a node has what the node itself tells, and works for a si
   const page = async (name: string) => await (await ask(`/ui/nodes/${name}`)).text();
   const alive = await page("node-1");
   assert.match(alive, /node-1 is still missing 2 of 3 blocks\..*Next blocks to fetch.*a\.txt/s);
-  assert.match(alive, /connected with node-2.*running: 1 wanted/s);
+  assert.match(alive, /connected to node-2.*running: 1 wanted/s);
   assert.match(alive, /Resize….*Stop…/s);
   const dead = await page("node-2");
-  assert.match(dead, /node-2 does not answer\..*Forget…/s);
+  assert.match(dead, /node-2 is not responding\..*Forget…/s);
   assert.doesNotMatch(dead, /Next blocks to fetch/);
   assert.match(dead, /Start it again.*deno task node.*systemctl.*docker restart/s);
   assert.doesNotMatch(alive, /Start it again/);
@@ -164,7 +164,7 @@ Deno.test("a folder has at least the copies of the pool's weakest block", async 
 
 Deno.test("the legend of the ring has only the signs that are on it", async () => {
   const html = await (await createFixture().ask("/")).text();
-  const legend = /Reading the ring.*?<\/section>/s.exec(html)?.[0] ?? "";
+  const legend = /How to read the ring.*?<\/section>/s.exec(html)?.[0] ?? "";
   assert.match(legend, /seeding/);
   assert.doesNotMatch(legend, /leaving|paused|browser tab/);
 });

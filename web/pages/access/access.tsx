@@ -18,13 +18,13 @@ export interface AccessView {
 /** The whole page. */
 export function AccessPage({ view, frame }: PageProps<AccessView>) {
   const { items, next, stale, made } = view;
-  const count = items.length === 0 ? "No access key" : counted(items.length, "access key");
+  const count = items.length === 0 ? "No access keys" : counted(items.length, "access key");
   return (
     <Page view={frame} title="S3" page="access">
       <Head
         title={`${count}${next === null ? "" : " on this page"}.`}
         says={stale
-          ? "Some nodes did not answer, so keys may be missing."
+          ? "Some nodes did not respond, so keys may be missing."
           : "Access keys let restic, rclone, aws and other S3 clients use the pool. Each " +
             "top-level folder is a bucket."}
       />

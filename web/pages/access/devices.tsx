@@ -68,7 +68,7 @@ function Drive({ url, name }: Pick<DevicesView, "url" | "name">) {
         <li>
           Open your system's connection dialog.<ul class="lines">
             <li>
-              <b>Windows:</b> in the Explorer, right-click This PC, then Map network drive.
+              <b>Windows:</b> in File Explorer, right-click This PC, then Map network drive.
               {url.startsWith("http:") && " Windows needs HTTPS for that; ask your admin."}
             </li>
             <li>
@@ -99,8 +99,8 @@ function Phone({ url, name, isLocal }: DevicesView) {
           <ol class="steps">
             <li>
               Open <code>{url}</code>{" "}
-              in its browser{!isLocal && ", or scan this code"}, and log in as you did here. That
-              needs no key.
+              in its browser{!isLocal && ", or scan this code"}, and log in as you did here. No key
+              is needed.
             </li>
             <li>
               Choose Add to Home Screen in the browser's menu. You can then add photos and videos

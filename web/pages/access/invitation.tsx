@@ -28,7 +28,7 @@ export function InvitationPage({ style, name, displayName, refusal }: {
   return (
     <LoneBox title="Invitation" heading={`Welcome, ${name}. Choose a password.`} style={style}>
       <Outcome told={null} refusal={refusal} />
-      <p class="soft">From then on, you log in with the name {name} and this password.</p>
+      <p class="soft">You will log in with the name {name} and this password.</p>
       <form method="post">
         <DisplayNameField label="Your name, as others see it (optional)" value={displayName} />
         <NewPassword name={name} />

@@ -25,7 +25,7 @@ const failures = {
 export type LinkFailure = keyof typeof failures;
 
 const refusals = {
-  wrong: "This password is wrong.",
+  wrong: "The password is incorrect.",
   busy: "Too many attempts. Try again in a minute.",
 } as const;
 

@@ -64,7 +64,7 @@ export function LinksPage({ view, frame }: PageProps<LinksView & FormOutcome>) {
       <Head
         title={`${count}${next === null ? "" : " on this page"}.`}
         says={view.stale
-          ? "Some nodes did not answer, so links may be missing."
+          ? "Some nodes did not respond, so links may be missing."
           : "Links let people without an account download or upload files."}
       />
       <Outcome {...view} />
@@ -125,7 +125,7 @@ function LinkTable(
           <tr>
             <td class="name clip">
               {link.url === ""
-                ? `${titleOf(link)} and files of others`
+                ? `${titleOf(link)} and other users' files`
                 : <a href={`/ui/links?id=${link.id}`} title={titleOf(link)}>{titleOf(link)}</a>}
             </td>
             <td>{givesOf(link)}</td>

@@ -43,7 +43,7 @@ export function SsoSection({ part }: { readonly part: SsoPart }) {
         </form>
       )}
       <details open={typed !== null}>
-        <summary>{setting ? "Change the setting" : "Set it up"}</summary>
+        <summary>{setting ? "Change settings" : "Set it up"}</summary>
         <div class="share block-s">
           <p>At the provider, create a confidential client with this redirect address:</p>
           <CopyField label="Redirect address" value={redirect ?? origin + ssoCallbackPath} />

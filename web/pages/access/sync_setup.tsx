@@ -44,7 +44,7 @@ export function SyncSteps({ url, name, packagePath, userAgent }: SyncView) {
   const own = systems.find(({ agents }) => agents.test(userAgent));
   const origin = url.slice(0, -1);
   return (
-    <Section id="sync" title="Keep a folder in sync" small="Its files also work offline.">
+    <Section id="sync" title="Keep a folder in sync" small="Its files are also available offline.">
       <fieldset class="system-tabs">
         <legend class="sr">Operating system</legend>
         {systems.map((system) => (
@@ -65,12 +65,12 @@ export function SyncSteps({ url, name, packagePath, userAgent }: SyncView) {
             />
           </li>
           <li>
-            Log in, and paste the key of this device when asked:
+            Log in, and paste this device's key when asked:
             <Command text={`${program} login ${origin}`} />
           </li>
           <li>
-            Keep your files in the folder Skyring of your home folder. Sync then starts whenever you
-            log in to the computer:
+            Keep your files in the Skyring folder inside your home folder. Sync then starts whenever
+            you log in to the computer:
             <Command text={`${makeFolder} ${program} service install sync ${folder} ${name}`} />
           </li>
         </ol>

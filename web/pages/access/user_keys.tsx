@@ -32,7 +32,7 @@ export function NewUserKeyBox(
       </p>
       <CopyField label="Address of the drive" value={`${endpoint}/dav/`} />
       <p>
-        <b>S3 programs</b> also need the key's id. {!isBucketName(name) &&
+        <b>S3 programs</b> also need the key ID. {!isBucketName(name) &&
           `They cannot access ${name}/, because bucket names need at least 3 characters. `}
         Set the key first, then run a program:
       </p>

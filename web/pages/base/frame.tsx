@@ -250,8 +250,8 @@ function CutNotice({ name }: { readonly name: string }) {
       <div class="notice">
         <Glyph sign="looking" tone="off" />
         <p>
-          <b>{name} does not answer.</b> This page is <span data-cut-age>a few seconds</span>{"  "}
-          old. Retrying every 2 s.
+          <b>{name} is not responding.</b> This page is <span data-cut-age>a few seconds</span>
+          {"  "}old. Retrying every 2 s.
         </p>
         <button class="btn" type="button" data-try>Try now</button>
       </div>

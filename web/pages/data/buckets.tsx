@@ -33,7 +33,7 @@ export function BucketsPage(
   return (
     <Page view={frame} title="Buckets" page="buckets">
       <Head
-        title={`${buckets.length === 0 ? "No bucket" : counted(buckets.length, "bucket")}.`}
+        title={`${buckets.length === 0 ? "No buckets" : counted(buckets.length, "bucket")}.`}
         says="Each top-level folder is a bucket. Its settings apply to S3, WebDAV, the command line and the dashboard."
       />
       <Outcome {...outcome} />
@@ -194,7 +194,7 @@ function ObjectLock({ view: { name, lock } }: { readonly view: BucketView }) {
           <input type="checkbox" name="sure" value="1" required />
           <span>
             {lock === null
-              ? "I understand that object lock and versioning cannot be disabled again"
+              ? "I understand that object lock and versioning cannot be disabled later"
               : "I understand that versions that are already locked keep their retention date"}
           </span>
         </label>

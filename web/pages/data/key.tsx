@@ -38,7 +38,7 @@ export function KeyPage({ view, frame }: PageProps<KeyView>) {
 
 function ValueForm({ view: { row, version, text } }: { readonly view: KeyView }) {
   if (text === null) {
-    return <p>The value is too long to change here, or it is not plain text.</p>;
+    return <p>The value is too long to edit here, or it is not plain text.</p>;
   }
   return (
     <form method="post" action="/ui/key/save">

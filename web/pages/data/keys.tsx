@@ -16,7 +16,7 @@ export function KeysPage({ view, frame }: PageProps<KeysView>) {
       <Head
         title={`${items.length === 0 ? "No key" : counted(items.length, "key")}${some}.`}
         says={view.stale
-          ? "Some nodes did not answer, so keys may be missing."
+          ? "Some nodes did not respond, so keys may be missing."
           : "The key-value store keeps small values for programs. Changes are visible on " +
             "every node immediately."}
       />

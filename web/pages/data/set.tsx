@@ -69,8 +69,8 @@ export function SetPart({ view }: { readonly view: SetView }) {
     <>
       <Head
         above={above}
-        title={`${id} waits for ${whole(lacking)} of ${counted(count, "member")}.`}
-        says="The root is fixed when the last one arrives. Then each member has its proof."
+        title={`${id} is waiting for ${whole(lacking)} of ${counted(count, "member")}.`}
+        says="The Merkle root and the proofs are computed when the last one arrives."
       />
       <Picture
         svg={places({
@@ -184,9 +184,9 @@ function Proof({ view, member }: { readonly view: SetView; readonly member: Memb
           Download {formatSize(member.size)} and check
         </button>
         <p class="caption block-s">
-          Each pair of hashes gives the one above it. The member and {asked}{" "}
-          are enough to compute the root, however many members there are. If it is the root that you
-          know, nobody has changed the member.
+          Each pair of hashes is combined into the one above it. The member and {asked}{" "}
+          are enough to compute the root, however many members there are. If it matches the root
+          that you trust, the member is unchanged.
         </p>
         <ul class="legend block-s">
           <li>
@@ -195,7 +195,7 @@ function Proof({ view, member }: { readonly view: SetView; readonly member: Memb
           </li>
           <li>
             <Picture svg={proofKey("given")} />
-            a hash of the proof
+            a hash from the proof
           </li>
         </ul>
       </div>

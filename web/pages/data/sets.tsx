@@ -30,7 +30,7 @@ export function SetsPart({ view }: { readonly view: SetsView }) {
         title={`${counted(items.length, "file set")}${some}.`}
         says={filling === 0
           ? "All are complete, so each member has its proof."
-          : `${whole(filling)} ${agreeing(filling, "waits")} for more members.`}
+          : `${whole(filling)} ${agreeing(filling, "is")} waiting for more members.`}
       />
       <Table
         label="File sets"
@@ -101,7 +101,7 @@ function NoSets({ prefix }: { readonly prefix: string }) {
   }
   return (
     <div class="empty">
-      <h1>No file set yet.</h1>
+      <h1>No file sets yet.</h1>
       <p>
         A set has a fixed number of members. Once all are uploaded, each one is served with a proof
         that nobody has changed, added or swapped a member.

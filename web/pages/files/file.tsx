@@ -328,7 +328,7 @@ function existWords({ need, replicas: { least, zones } }: FileView["file"]): str
 
 /** The levels of a balanced DAG over `leaves`, such as `1 root, 10 inner blocks, 1,573 leaves`. */
 export function treeWords(leaves: number, links: number): string {
-  if (leaves <= 1) return "one block, which is the root";
+  if (leaves <= 1) return "a single block, which is also the root";
   const levels = dagLevels({ leaves, links }).slice(1, -1);
   const inner = levels.reduce((sum, count) => sum + count, 0);
   const between = inner === 0

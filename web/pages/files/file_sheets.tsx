@@ -23,7 +23,7 @@ export function FileSheets(
         id="rename"
         action="/ui/file/rename"
         title={`Rename ${file.name}?`}
-        says="Only the name changes; no data moves. The new name must be free."
+        says="Only the name changes; no data moves. The new name must not be in use."
         given={given}
         deed="Rename"
       >

@@ -195,7 +195,7 @@ function Picked({ view }: { readonly view: FilesView }) {
       <button type="submit" class="btn" formaction="/ui/files/copy">Copy…</button>
       <span class="field-line">
         <button type="submit" class="btn" formaction="/ui/files/share">Share for</button>
-        <LinkDays label="How long the link works" />
+        <LinkDays label="Link lifetime" />
       </span>
       <button type="submit" class="btn" formaction="/ui/files/archive">Download as ZIP</button>
       {mayChange && (

@@ -53,8 +53,12 @@ export function FileJobPart({ view: { folder, job, undo } }: { readonly view: Fi
       <h1>{titles[state]}: {what}.</h1>
       {isRunning && <Progress job={job} />}
       <p role="status">{capital(error?.detail ?? note)}.</p>
-      {isRunning && <p class="caption">You can close this page. The job continues without it.</p>}
-      {state === "cancelled" && <p class="caption">What it had already done was not reverted.</p>}
+      {isRunning && (
+        <p class="caption">You can close this page. The job continues in the background.</p>
+      )}
+      {state === "cancelled" && (
+        <p class="caption">The changes that it had already made were not reverted.</p>
+      )}
       <form class="acts" method="post" action="/ui/job/cancel">
         <input type="hidden" name="id" value={id} />
         <input type="hidden" name="folder" value={folder} />

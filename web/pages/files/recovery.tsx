@@ -106,7 +106,7 @@ function StopCause({ view: { cause: { keys, isRevoked, more }, hold }, step }: S
         : (
           <p>
             A program that is still running will change the files again. {keys.length === 0
-              ? "Disconnect its computer, and have its key, login or token revoked."
+              ? "Disconnect the affected computer, and have its key, login or token revoked."
               : `It used ${listed(used, "and")}.`}
           </p>
         )}

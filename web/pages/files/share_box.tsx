@@ -92,7 +92,8 @@ export function LinkCrowd({ isChecked = false }: { readonly isChecked?: boolean 
       <span>
         Let visitors pass files to each other.{" "}
         <span class="soft">
-          For a group in one network: a file of 4 MiB or more crosses their connection about once.
+          For a group on one network: a file of 4 MiB or more is downloaded from the pool only about
+          once.
         </span>
       </span>
     </label>
@@ -140,7 +141,8 @@ export function ShareGone() {
   return (
     <p class="line is-wanted">
       <Glyph sign="looking" />
-      Renamed or deleted meanwhile. The link works until the file is deleted permanently
+      The file has since been renamed or deleted. The link works until the file is deleted
+      permanently
     </p>
   );
 }

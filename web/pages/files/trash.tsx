@@ -62,7 +62,7 @@ export function TrashPage({ view, frame }: PageProps<TrashView>) {
         ? (
           <div class="empty">
             <h1>{prefix === "" ? "The trash is empty." : "This folder has no deleted files."}</h1>
-            <p>Deleted files stay here for some weeks.</p>
+            <p>Deleted files stay here until they expire.</p>
             <a class="btn" href={filesHref({ prefix: prefix || home || "" })}>Back to the files</a>
           </div>
         )
@@ -96,7 +96,7 @@ export function ConfirmRestorePage({ view, frame }: PageProps<Confirmation>) {
   return (
     <Page view={frame} title="Restore" page="files">
       <form method="post" action={view.action} class="order stack">
-        <h1>Restore, and let more people read?</h1>
+        <h1>Restore and give more people access?</h1>
         {view.fields.map(([name, value]) => <input type="hidden" name={name} value={value} />)}
         <input type="hidden" name="confirm" value="1" />
         <Notice sign="leaving" tone="wanted">

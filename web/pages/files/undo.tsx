@@ -61,7 +61,7 @@ function Authors({ plan }: { readonly plan: UndoPlan }) {
       <AuthorGroups plan={plan} />
       <div class="acts">
         {choices.map((one) => <a class="btn" href={href(one)}>Undo only {one}</a>)}
-        {by !== undefined && <a class="btn" href={undoHref(folder, at)}>Undo everyone</a>}
+        {by !== undefined && <a class="btn" href={undoHref(folder, at)}>Undo all changes</a>}
       </div>
     </Section>
   );
@@ -93,7 +93,7 @@ export function PlanGroups({ plan }: { readonly plan: UndoPlan }) {
   const back = replaced.files + deleted.files + renamed.files;
   return (
     <>
-      {back === 0 && <p>No file has to be restored.</p>}
+      {back === 0 && <p>No files need to be restored.</p>}
       <Group files={replaced} says="overwritten since then; will be restored" />
       <Group files={deleted} says="deleted since then; will be restored" />
       <Group files={renamed} says="renamed since then; will be restored under the old name" />

@@ -94,12 +94,13 @@ const toldSigns: Readonly<Record<ClusterOrder, Sign>> = {
 };
 
 const toldWords: Readonly<Record<ClusterOrder, readonly [string, string]>> = {
-  add: ["was added", "It joins within seconds."],
-  start: ["was started", "It answers within seconds."],
-  resume: ["was resumed", "It answers within seconds."],
+  add: ["was added", "It will join within seconds."],
+  start: ["was started", "It will respond within seconds."],
+  resume: ["was resumed", "It will respond within seconds."],
   pause: [
     "was paused",
-    "The others notice within seconds. If it is offline for too long, they remove it from the pool.",
+    "The other nodes will notice within seconds. If it is offline for too long, they remove it " +
+    "from the pool.",
   ],
   stop: ["was stopped", "It stays a member, and starts again only when you start it."],
   kill: [
@@ -231,7 +232,7 @@ const words: Readonly<Record<ClusterOrder, (name: string) => Words>> = {
   stop: (name) => ({
     title: `Stop ${name}?`,
     says: `${name} stops immediately, and the cluster does not restart it. It remains a member. ` +
-      "The other nodes recreate its copies after some days (--away), or when you forget it.",
+      "The other nodes recreate its copies after several days (--away), or when you forget it.",
     deed: "Stop it",
     risky: true,
   }),

@@ -38,7 +38,7 @@ export function JobsPart({ view }: { readonly view: JobsView }) {
   return (
     <>
       <Head
-        title={open === 0 ? "No job is running." : `${counted(open, "job")} running.`}
+        title={open === 0 ? "No jobs are running." : `${counted(open, "job")} running.`}
         says={jobs.length === 0
           ? "Long operations on folders and nodes run as jobs, and are shown here."
           : jobs.length === open

@@ -97,7 +97,7 @@ function Collect() {
         <label class="check">
           <input type="checkbox" name="force" value="1" />
           <span>
-            Also delete the blocks of files whose names were lost through database damage. Those
+            Also delete the blocks of files whose metadata was lost through database damage. Those
             files can then no longer be rescued.
           </span>
         </label>

@@ -129,7 +129,7 @@ function Inside({ look, view }: { readonly look: NodeLook; readonly view: PoolVi
       <Section
         id="work"
         title="Background work"
-        small={`connected with ${all.length === 0 ? "no other node" : listed(all)}`}
+        small={`connected to ${all.length === 0 ? "no other node" : listed(all)}`}
       >
         <dl class="kv">
           {workers.map(({ name, state, progress, lastError }) => (
@@ -169,7 +169,7 @@ function nodeSentence({ node, view }: NodeView): string {
   }
   if (node.state === "left") return `${name} is stopped.`;
   if (!answers(node, view)) {
-    return view.settled ? `${name} does not answer.` : `${name} has not been seen yet.`;
+    return view.settled ? `${name} is not responding.` : `${name} has not been seen yet.`;
   }
   if (phase === "leaving") return `${name} is handing over its copies.`;
   const doing = doingWords[phase];
@@ -178,7 +178,7 @@ function nodeSentence({ node, view }: NodeView): string {
     return `${name} is still missing ${whole(wanted)} of ${counted(held + wanted, "block")}.`;
   }
   if (held === 0) return `${name} is ready, and stores no blocks yet.`;
-  return `${name} has ${held === 1 ? "its only block" : `all its ${whole(held)} blocks`}.`;
+  return `${name} has ${held === 1 ? "its only block" : `all ${whole(held)} of its blocks`}.`;
 }
 
 function Disk({ node }: { readonly node: NodeSnapshot }) {

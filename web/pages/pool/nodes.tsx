@@ -95,9 +95,9 @@ function nodesSentence(view: PoolView): string {
     if (phase.phase !== "seeding") busy.set(phase.phase, (busy.get(phase.phase) ?? 0) + 1);
   }
   const told = answering.length === nodes.length
-    ? counted(nodes.length, "node", "answers")
+    ? counted(nodes.length, "node", "responds")
     : `${answering.length} of ${counted(nodes.length, "node")} ${
-      agreeing(answering.length, "answers")
+      agreeing(answering.length, "responds")
     }`;
   const doing = [...busy].map(([phase, count]) => `${count} ${phase}`);
   if (seeding > 0) doing.unshift(`${seeding} seeding`);
@@ -121,7 +121,7 @@ function silentSentence(view: PoolView): string {
     return lastSeenAt > 0 ? `${name} for ${sinceText(now - lastSeenAt)}` : name;
   });
   const more = silent.length > 4 ? ` and ${counted(silent.length - 4, "more node")}` : "";
-  return `No answer from ${listed(said)}${more}.`;
+  return `No response from ${listed(said)}${more}.`;
 }
 
 function NodeRows({ view }: { readonly view: PoolView }) {

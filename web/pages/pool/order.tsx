@@ -176,7 +176,7 @@ const words: Readonly<Record<OrderKind, (name: string) => OrderWords>> = {
   stop: (name) => ({
     title: `Stop ${name}?`,
     says: `${name} stops immediately and remains a member. The other nodes recreate its copies ` +
-      "after some days (--away), or when you forget it. You can restart it only on its own " +
+      "after several days (--away), or when you forget it. You can restart it only on its own " +
       "machine.",
     deed: "Stop it",
   }),
@@ -354,7 +354,7 @@ function Losses({ lost }: { readonly lost: NonNullable<OrderView["mayBeLost"]> }
       {lost.filesUnknown > 0 && (
         <Notice sign="dead" tone="risk">
           <p>
-            <b>{counted(lost.filesUnknown, "file")} cannot be checked</b> without an answer from
+            <b>{counted(lost.filesUnknown, "file")} cannot be checked</b> without a response from
             {" "}
             {listed(lost.silent)}.
           </p>
@@ -411,7 +411,7 @@ function Deed({ view, words }: { readonly view: OrderView; readonly words: Order
       {isPossible && (risky && kind !== "stop" || view.cutsOthers) && (
         <label class="check">
           <input type="checkbox" name="force" value="1" />
-          <span>Continue anyway: I know the risk</span>
+          <span>Continue anyway: I understand the risk</span>
         </label>
       )}
       <div class="sheet-foot">

@@ -392,11 +392,11 @@ function ReadingTheRing(
     sign === "tab" ? hasTabs : shape.arcs.some((arc) => arc.sign === sign)
   );
   return (
-    <Section id="reading" title="Reading the ring" look="">
+    <Section id="reading" title="How to read the ring" look="">
       <p class="caption">
         Each arc is a node. Its length is the node's share of the ring, and its filled part shows
-        how full the node is, so the coloured area is the stored data. Each fine tick stands for a
-        512th of the blocks. It is longer when one of them has too few copies.
+        how full the node is, so the coloured area is the stored data. Each small tick represents
+        1/512 of the blocks. It is longer when one of them has too few copies.
       </p>
       <div class="legends">
         {ticks.length > 0 && <Legend items={ticks.map(([, key, words]) => [{ key }, words])} />}

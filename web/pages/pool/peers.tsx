@@ -30,11 +30,11 @@ export function PeersPart({ view }: { readonly view: PeersView }) {
   if (peers.length === 0) {
     return (
       <div class="empty">
-        <h1>No connection.</h1>
+        <h1>No connections.</h1>
         <p>
           {pool.nodes.length > 1
             ? "This node is trying to reach the others."
-            : "This node is alone. Others appear here as soon as they connect."}
+            : "No peers are connected. They appear here as soon as they connect."}
         </p>
       </div>
     );

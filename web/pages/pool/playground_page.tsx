@@ -66,7 +66,7 @@ export function PlaygroundPage(
         <section>
           <div class="acts">
             <Act view={view} kind="next" label="Next event" isMain />
-            <Act view={view} kind="round" label="A whole round" />
+            <Act view={view} kind="round" label="Run a full round" />
           </div>
           <NodeRows view={view} />
           <Selected view={view} node={node} />
@@ -111,7 +111,7 @@ function Selected(
     return (
       <>
         <h2>Change the ring</h2>
-        <p>Select a node, or a free place for a new one.</p>
+        <p>Select a node, or a free position for a new one.</p>
       </>
     );
   }

@@ -56,7 +56,7 @@ export interface RingPageView {
     readonly ms: number;
     readonly answered: boolean;
   }[];
-  /** The selected node and the nodes in its finger table; null if it does not answer. */
+  /** The selected node and the nodes in its finger table; null if it is not responding. */
   readonly selected: { readonly node: string; readonly fingers: readonly string[] | null } | null;
 }
 
@@ -248,9 +248,9 @@ function Fingers({ view: { selected, pool } }: { readonly view: RingPageView }) 
     <section class="fact" id="fingers" aria-live="polite">
       <h2>Fingers</h2>
       {selected === null
-        ? <p>Select a node to see its shortcuts over the ring.</p>
+        ? <p>Select a node to see its shortcuts across the ring.</p>
         : selected.fingers === null
-        ? <p>{nameOf(selected.node)} does not answer.</p>
+        ? <p>{nameOf(selected.node)} is not responding.</p>
         : (
           <p>
             {nameOf(selected.node)} knows {selected.fingers.length === 0
@@ -290,7 +290,7 @@ function Council({ pool }: { readonly pool: PoolView }) {
         ))}
       </ul>
       <p>
-        {answering} {agreeing(answering, "answers")}, so the pool{" "}
+        {answering} {agreeing(answering, "responds")}, so the pool{" "}
         {answering >= majority ? "accepts changes." : "is read-only."}
       </p>
     </section>

@@ -62,7 +62,7 @@ function Notifications({ pool, own, node }: SettingsView["notify"] & { readonly 
       {own !== undefined && (
         <p class="block-end">
           <b>{node} was started with an address of its own, and posts to {own}.</b>{" "}
-          The address below is for the nodes that have none.
+          The address below applies to nodes without their own.
         </p>
       )}
       <form method="post" action="/ui/settings/notify" class="tools">

@@ -44,7 +44,7 @@ export function SizeForm({ node, size, bytes, steps }: SizeFormProps) {
         </label>
         <span class="soft">now {present}, of which {formatSize(node.used)} are used</span>
         <noscript>
-          <button type="submit" class="btn">Show what moves</button>
+          <button type="submit" class="btn">Preview the change</button>
         </noscript>
       </div>
       {steps.length > 1 && (

@@ -20,8 +20,8 @@ export function StartHelp({ node }: { readonly node: NodeSnapshot }) {
     <Section id="start" title="Start it again">
       <p class="block-end">
         Start {node.name}{" "}
-        on its machine{isNamed ? `, ${host}` : ""}. It joins with the data that it has, and fetches
-        what it has missed.
+        on its machine{isNamed ? `, ${host}` : ""}. It rejoins with its existing data and fetches
+        what it missed.
       </p>
       <div class="starts">
         {ways.map(([when, command]) => (

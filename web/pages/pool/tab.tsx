@@ -138,7 +138,7 @@ function ForgetSheet() {
     <dialog class="sheet" id="tab-forget" aria-labelledby="tab-forget-title">
       <div class="sheet-head">
         <h2 class="sheet-title" id="tab-forget-title">
-          Delete everything that this browser keeps?
+          Delete all data stored in this browser?
         </h2>
         <p id="tab-forget-words">This deletes its blocks, its identity and its settings.</p>
       </div>
@@ -159,8 +159,8 @@ function Add() {
         <span>
           <b>Upload through this tab</b>
           <br />
-          Drop a file here. The tab seeds it at once, and the nodes copy it. Then it no longer needs
-          the tab.
+          Drop a file here. The tab seeds it at once, and the nodes copy it. After that, you can
+          close the tab.
         </span>
         <button class="btn" type="button" id="tab-choose">Choose a file</button>
       </div>

@@ -44,7 +44,7 @@ export function WorkersPart({ view }: { readonly view: WorkersView }) {
       <Head
         title={`${counted(view.workers.length, "background loop")}, ${state}.`}
         says={`These loops run in the background on ${view.node}. ` +
-          "A pause ends when you resume the loop or restart the node."}
+          "A paused loop stays paused until you resume it or restart the node."}
       />
       <Table
         label="Workers"

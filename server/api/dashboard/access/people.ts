@@ -37,7 +37,7 @@ const done = {
   saved: "The change was saved and applies to all nodes.",
   revoked: "The key was revoked.",
   ended: "The session was signed out.",
-  removed: "The user was removed. Their login, keys and links do not work any more.",
+  removed: "The user was removed. Their login, keys and links no longer work.",
   unset: "Single sign-on was turned off. Users without a password need an invitation.",
   deleted: "The group was deleted.",
 };

@@ -24,7 +24,7 @@ export function routeBucketPages(app: App, ui: Ui): void {
   const page = formPage(app, {
     ui,
     path,
-    done: { saved: "The settings are saved." },
+    done: { saved: "The settings were saved." },
     async render({ request, fields, frame, outcome, error }) {
       const name = fields.get("name")?.normalize("NFC");
       if (name !== undefined && new URL(request.url).pathname !== `${path}/create`) {

@@ -52,14 +52,14 @@ export function routeEdit(app: App, ui: Ui): void {
     const name = newNameIn(fields, "name");
     assertMay(ui.services.caller, "create", name);
     if (await openIfThere(name, pool) === undefined) return seeOther(`${editHref(name)}&new=1`);
-    throw new SkyringError("exists", `Cannot create ${name}: there is a file of that name`);
+    throw new SkyringError("exists", `Cannot create ${name}: a file with that name already exists`);
   });
   openTo(app, "member").post("/ui/edit", async ({ req: { raw: request } }) => {
     const fields = await readForm(request, editFormBytesMax);
     const name = nameIn(fields, "name");
     const [cid, text] = [fields.get("cid"), fields.get("text")];
     if (cid === null || text === null) {
-      throw new SkyringError("bad_request", "Cannot save: the form lacks its text or its version");
+      throw new SkyringError("bad_request", "Cannot save: the form is incomplete; reload the page");
     }
     const edit = { name, cid: cid === "" ? cid : parseCid(cid), text: typedOf(text) } as const;
     try {

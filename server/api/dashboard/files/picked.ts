@@ -61,7 +61,7 @@ export function routePicked(app: App, ui: Ui): void {
     const picks = await picksOf(fields, ui.services.pool);
     const folder = fields.get("folder") ?? "";
     if (picks.some((pick) => pick === "" || pick === "/") || picks.length === 0) {
-      throw new SkyringError("bad_request", "Cannot do this: no file is selected");
+      throw new SkyringError("bad_request", "No file is selected");
     }
     const order = { fields, picks, folder, request: req.raw };
     const { pool } = ui.services;
@@ -94,7 +94,7 @@ async function upload(ui: Ui, request: Request): Promise<Response> {
     if (
       await undefinedIf("precondition_failed", ui.services.pool.push(bytes, options)) === undefined
     ) {
-      const text = `Cannot upload ${name}: there is a file of that name. ` +
+      const text = `Cannot upload ${name}: a file with that name already exists. ` +
         `${counted(files, "file", "was")} uploaded before it`;
       throw new SkyringError("conflict", text);
     }

@@ -59,7 +59,7 @@ export function routeSharingPages(app: App, ui: Ui): void {
       shared: "The folder is now shared. It appears under “Shared with me” for the recipient.",
       ended: "The access was revoked.",
       purged: "The earlier versions and deleted files were purged.",
-      purging: "The purge continues in the background. Wait for its end before you share.",
+      purging: "The purge continues in the background. Wait for it to finish before you share.",
     },
     async render({ frame, outcome, fields, request }) {
       const view = await sharingView(services, checkedFolder(fields.get("name")), request.signal);

@@ -46,7 +46,7 @@ export function routeTrashPages(app: App, ui: Ui): void {
     // An empty selection must never stand for the whole trash.
     const picks = isSelection || fields.has("pick") ? fields.getAll("pick") : undefined;
     if (picks?.length === 0) {
-      throw new SkyringError("bad_request", "Cannot do this: no file is selected");
+      throw new SkyringError("bad_request", "No file is selected");
     }
     const scope = picks?.length === 1 ? picks[0] ?? prefix : prefix;
     const [kind, isConfirmed] = [isRestore ? "restore" : "purge", fields.has("confirm")] as const;

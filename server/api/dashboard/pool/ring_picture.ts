@@ -10,7 +10,7 @@ import type { Ui } from "../base/page_routes.ts";
 /** Adds the route. */
 export function routeRingPicture(app: App, { views }: Ui): void {
   route(app, "GET /api/ring.svg", {
-    summary: "The ring as a picture",
+    summary: "A diagram of the ring",
     answers: "image/svg+xml",
     handle: () => {
       const pool = views.pool();

@@ -15,8 +15,8 @@ import type { Ui } from "../base/page_routes.ts";
 
 const path = "/ui/settings";
 const done = {
-  saved: "The address is saved. Send a test message to see that it works.",
-  removed: "The address is removed.",
+  saved: "The address was saved. Send a test message to check that it works.",
+  removed: "The address was removed.",
   tested: "The test message was delivered.",
 };
 

@@ -76,7 +76,7 @@ function valueOf<Value>(
   const text = flags.get(flag);
   const value = text === undefined ? undefined : read(text);
   if (text === undefined || value !== undefined) return value;
-  throw misuse(`Cannot use --${flag} ${text}: write it like ${like}`);
+  throw misuse(`Cannot use --${flag} ${text}: expected a value such as ${like}`);
 }
 
 function atLeast(value: number | undefined, least: number): number | undefined {

@@ -113,7 +113,7 @@ export function failureAt({ name, inBucket, encrypted }: Target, error: unknown)
   }
   const isOfTarget = hasCode(error, "full") && error.data["status"] === undefined;
   if (!isOfTarget && !isDiskFull(error) && !isDiskFull(cause)) return failureOf(error);
-  const room = inBucket ? "Increase its quota" : "Make room";
+  const room = inBucket ? "Increase its quota" : "Free some space";
   const advice = encrypted ? `${room}, or drop old runs with --prune` : room;
   const text =
     `Cannot back up to ${name}: it is full${isOfTarget ? ` (${error.message})` : ""}. Earlier ` +
@@ -215,7 +215,7 @@ async function extendLocks({ store, name }: PackBackup, run: PackRun): Promise<v
   ].filter(Boolean).join(", and ");
   if (lacks === "") return;
   const text = `Cannot protect ${name}: its bucket has versioning, and the access key lacks ` +
-    `${lacks}. The manual's Backup page has a policy`;
+    `${lacks}. See the manual's Backup page for a suitable policy`;
   throw new CliFailure(exitCodes.notAllowed, text);
 }
 

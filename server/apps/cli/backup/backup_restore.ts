@@ -148,7 +148,7 @@ function tell(run: Run, at: number): ExitCode {
 
 async function restoreOwn(run: Run, saved: ChosenRun): Promise<void> {
   for (const line of await saved.own()) {
-    let name = "the pool's own records";
+    let name = "the pool's internal records";
     try {
       const json = { ...JSON.parse(line), keys: saved.keys };
       name = String(json.name);

@@ -50,8 +50,7 @@ export const targetFlags = {
 export const targetFlagHelp = {
   "--key-file FILE": "the key of an encrypted backup",
   "--id ID": "the access key of the S3 store",
-  "--secret-file FILE":
-    "that key's secret, or the provider's file of credentials (default: prompt)",
+  "--secret-file FILE": "that key's secret, or the provider's credentials file (default: prompt)",
   "--region NAME": "the region of the store (default us-east-1)",
   "--limit-rate RATE": "bandwidth limit to and from the target, such as 2MB/s",
 } as const;

@@ -54,9 +54,10 @@ export const backupVerb: Verb = {
     "--check": "verifies the whole backup before the run and recopies corrupt blocks",
     "--sample SHARE": "verifies only a random sample, such as 5%",
     "--list": "lists the runs",
-    "--prune": "only prunes, using --keep",
-    "--force": "backs up over the runs of another pool; with --prune, prunes despite damage, a " +
-      "shrunken pool or a key that cannot list versions",
+    "--prune": "prunes according to --keep, without a new run",
+    "--force":
+      "backs up even if the target has another pool's runs; with --prune, prunes despite " +
+      "damage, a shrunken pool or a key that cannot list versions",
     "--forget": "stops pool warnings about this backup",
     "--restore": "restores the pool or one FOLDER; keeps later changes in the pool",
     "--replace": "also restores changed and deleted files, as new versions",

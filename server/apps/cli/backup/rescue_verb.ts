@@ -326,7 +326,7 @@ class Tally {
       },
     );
     if (this.#whole.unnamed > 0) {
-      terminal.remark(`files in ${unnamedFolder} have lost their names, or were deleted`);
+      terminal.remark(`files in ${unnamedFolder} have no known name, or had been deleted`);
     }
     if (badCopies > 0) terminal.warn(`passed over ${formatCount(badCopies, "damaged block")}`);
     if (missing === 0) return exitCodes.done;

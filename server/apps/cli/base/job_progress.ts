@@ -39,7 +39,7 @@ export function warnOfStayed(
     readonly failed?: number | undefined;
   },
 ): ExitCode | undefined {
-  for (const { name, detail } of stayed) terminal.warn(`${name} stays: ${detail}`);
+  for (const { name, detail } of stayed) terminal.warn(`skipped ${name}: ${detail}`);
   if (failed > stayed.length) terminal.warn(`and ${whole(failed - stayed.length)} more`);
   return failed === 0 ? undefined : exitCodes.failed;
 }

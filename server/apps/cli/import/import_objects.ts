@@ -215,7 +215,10 @@ async function* checkedBytes(
     progress.add(piece.length);
   }
   if (bytes !== size || (hasMd5 && summed.md5() !== etag) || summed.sum()?.value !== whole?.value) {
-    throw new SkyringError("digest_mismatch", "its bytes do not match its size, ETag or checksum");
+    throw new SkyringError(
+      "digest_mismatch",
+      "its content does not match its size, ETag or checksum",
+    );
   }
   if (last !== undefined) yield last;
 }

@@ -71,7 +71,7 @@ function sourceOf(
 }
 
 function allBuckets(source: S3Store): Promise<string[]> {
-  return needing("s3:ListAllMyBuckets: name one bucket in the URL", bucketsOf(source));
+  return needing("s3:ListAllMyBuckets: specify one bucket in the URL", bucketsOf(source));
 }
 
 async function importBucket(run: BucketImport): Promise<void> {

@@ -46,7 +46,7 @@ export async function prepareBucket(run: BucketImport): Promise<BucketFacts> {
   }
   const lock = status === "Enabled" ? await lockOf(run) : undefined;
   if (!isNewBucketName(bucket) && await inPool(run, "location") === undefined) {
-    throw new SkyringError("bad_name", `the name of a new bucket has ${newBucketRule}`);
+    throw new SkyringError("bad_name", `the name of a new bucket must have ${newBucketRule}`);
   }
   if (!isDry) await target.text({ method: "PUT", bucket });
   // Versioning and lock come before the objects, which would replace each other or lose locks.

@@ -155,6 +155,6 @@ function refusalOf(read: () => unknown): string | undefined {
     read();
     return undefined;
   } catch (error) {
-    return messageOf(error).replace(/^Cannot (do this|use th[\w ]+): /, "");
+    return messageOf(error).replace(/^Cannot (process the request|use th[\w ]+): /, "");
   }
 }

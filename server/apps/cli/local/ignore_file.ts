@@ -34,14 +34,14 @@ const legacyEncodings = [
 /** Habits from shells and other programs, which gitignore takes literally. */
 const mistakes: readonly (readonly [RegExp, string])[] = [
   [/^\.\//, "write / instead of ./"],
-  [/^(?:~\/|[A-Za-z]:[\\/])|(?:^|\/)\.\.?(?:\/|$)/, "write a path below this folder"],
+  [/^(?:~\/|[A-Za-z]:[\\/])|(?:^|\/)\.\.?(?:\/|$)/, "use a path relative to this folder"],
   [/\/\//, "it has two slashes in a row"],
   [/^(?:\\[^]|[^\\])*?\\(?:[\p{L}\p{N}._]|$)|^[^\\]*\w\\\*/u, "write / between folders"],
-  [/(?<!\\)\[[^\]]*$/, "a [ is not closed; write \\[ for the character"],
-  [/^\s|\t$/, "spaces at its start, and tabs, count as part of the name"],
+  [/(?<!\\)\[[^\]]*$/, "a [ is not closed; write \\[ for a literal bracket"],
+  [/^\s|\t$/, "leading spaces and tabs count as part of the name"],
   [/^(["']).*\1 *$/, "quotes count as part of the name"],
   [/\s#\s/, "a comment needs a line of its own"],
-  [/(?<!\\)\{.*,.*\}/, "write a line for each choice in { }"],
+  [/(?<!\\)\{.*,.*\}/, "{ } is not supported; write one line per alternative"],
   [/\uFFFD/, "some of its characters were lost when it was saved"],
 ];
 
@@ -73,7 +73,7 @@ export function patternLineOf(line: string | Uint8Array, place: string): Pattern
   }
   if (typeof line !== "string") {
     const readings = legacyEncodings.map((encoding) => legacy(line, encoding).normalize("NFC"));
-    const doubt = "it is not UTF-8, so its characters are guessed; save the file as UTF-8";
+    const doubt = "it is not UTF-8, so its encoding was guessed; save the file as UTF-8";
     return { place, patterns: [...new Set(readings)], doubt };
   }
   const [, advice] = mistakes.find(([mistake]) => mistake.test(line.replace(/^!/, ""))) ?? [];

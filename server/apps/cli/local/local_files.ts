@@ -60,7 +60,7 @@ export async function makeLink(
   if (!leadsInside(target, { folder: dirname(path), root })) {
     throw new OutwardLink(
       exitCodes.failed,
-      `Cannot make link ${path}: its target ${target} is not in the downloaded folder`,
+      `Cannot create symbolic link ${path}: its target ${target} is not in the downloaded folder`,
     );
   }
   // Made beside its place, so that a disk without links loses no file over it.

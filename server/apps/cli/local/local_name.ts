@@ -33,7 +33,7 @@ export function localPath(
     throw new CliFailure(exitCodes.failed, message);
   };
   for (const segment of segments) {
-    if (["", ".", ".."].includes(segment)) refuse("it is not a path below a folder");
+    if (["", ".", ".."].includes(segment)) refuse("it is not a safe relative path");
     const turning = turningCharacter(segment);
     if (turning !== undefined) refuse(`${turning} changes the direction of text`);
     if (isOwnName(segment)) refuse(`names with ${ownPrefix} are reserved for Skyring`);

@@ -95,7 +95,7 @@ export class BucketStore implements ObjectStore {
     } catch (error) {
       if (statusOf(error) === 404) throw goneError(object.name);
       if (statusOf(error) !== 416 && !hasCode(error, "too_large")) throw this.#failure(error);
-      throw new SkyringError("unavailable", `${object.name} was changed`);
+      throw new SkyringError("unavailable", `${object.name} was modified`);
     }
   }
 

@@ -98,7 +98,7 @@ export class PackBackup implements Backup, PackPorts {
     if (mark === undefined && this.#runs.size === 0) return false;
     const text = mark ? Buffer.from((await this.store.read(mark)).bytes).toString() : "";
     if (Number(/^format (\d+)$/m.exec(text)?.[1]) > format) {
-      const message = `Cannot use ${this.name}: a later release wrote it; upgrade Skyring`;
+      const message = `Cannot use ${this.name}: it was written by a newer release; upgrade Skyring`;
       throw new SkyringError("conflict", message);
     }
     if (text.includes(this.#checkLine())) return true;
@@ -248,7 +248,7 @@ export class PackBackup implements Backup, PackPorts {
         if (read.status === "fulfilled") {
           yield gunzipSync(read.value).toString().split("\n").slice(0, -1);
         } else if (isDamage(read.reason)) {
-          onDamage("a part of the list of names", read.reason.message);
+          onDamage("part of the file list", read.reason.message);
         } else throw read.reason;
       }
     }

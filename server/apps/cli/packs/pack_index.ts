@@ -93,7 +93,7 @@ export class PackIndex implements Disposable {
         for (const entry of blocks) this.add(pack, entry, entry[1] + entry[2] > size);
         const [, offset = 0, length = 0] = blocks.at(-1) ?? [];
         if (offset + length === size) return;
-        this.faults.push(`packs/${pack.id} ${pack.data ? "was changed" : "is missing"}`);
+        this.faults.push(`packs/${pack.id} ${pack.data ? "was modified" : "is missing"}`);
       } catch (error) {
         if (!isDamage(error)) throw error;
         this.faults.push(error.message);

@@ -56,8 +56,8 @@ export class PackReader implements BlockSource {
     }
     const pack = copies[0]?.pack;
     const text = pack === undefined
-      ? `block ${cid} is in no pack: an index is missing or was changed`
-      : `packs/${pack.id} ${pack.data === undefined ? "is missing" : "was changed"}`;
+      ? `block ${cid} is not in any pack: an index is missing or was modified`
+      : `packs/${pack.id} ${pack.data === undefined ? "is missing" : "was modified"}`;
     throw new SkyringError("unavailable", text, { data: { cid } });
   }
 

@@ -72,7 +72,7 @@ const advice: Readonly<Partial<Record<RefusalCause, string>>> = {
 };
 
 const seaweedAdvice =
-  "SeaweedFS answers this when a bucket is over its quota or has no free volume; see its log";
+  "SeaweedFS returns this when a bucket is over its quota or has no free volume; see its log";
 
 /** A `conflict` whose data has the store's `code`, the `answered` status, and the `cause`. */
 export function refusalError(refusal: Refusal): SkyringError {

@@ -52,7 +52,7 @@ export function storeLoginOf(
     .map((flag) => flags.get(flag)?.trim());
   const isAsked = file === undefined && given !== undefined && Deno.stdin.isTerminal();
   const text = isAsked
-    ? askHidden(`Secret of ${given}: `)
+    ? askHidden(`Secret key for ${given}: `)
     : file && readTextFile(resolve(userFolder, file));
   const key = credentialsIn(text ?? "");
   const id = key.id ?? given;

@@ -203,14 +203,19 @@ async function reasonToWait(
   const advice = (why: string, flag?: string) =>
     `it was renamed from ${from}, and neither name is synced, because ${why}. Rename it back` +
     (flag ? `, or run: skyring mv ${flag} ${JSON.stringify(from)} ${JSON.stringify(to)}` : "");
-  if (obstacles) return advice(`the pool needs a confirmation: ${obstacles}`, "--yes");
+  if (obstacles) return advice(`the rename needs confirmation: ${obstacles}`, "--yes");
   if (hasCode(error, "not_found")) return "";
-  if (!hasCode(error, "exists")) return advice(`the pool refuses the rename: ${messageOf(error)}`);
+  if (!hasCode(error, "exists")) return advice(`the pool refused the rename: ${messageOf(error)}`);
   const opened = isReplaced ? "" : await attachedTo(command, to);
-  if (opened) return advice(`the new name is taken, and this would apply: ${opened}`, "--force");
+  if (opened) {
+    return advice(
+      `the new name is taken, and these would apply to the moved files: ${opened}`,
+      "--force",
+    );
+  }
   const attached = await attachedTo(command, from);
   return attached &&
-    advice(`the new name is taken, and this would not follow: ${attached}`, "--force");
+    advice(`the new name is taken, and these would be left behind: ${attached}`, "--force");
 }
 
 function obstaclesIn(error: unknown): string {
@@ -232,8 +237,8 @@ async function reportLeftAttachments(work: Work, isFree: (name: string) => boole
     const attached = await attachedTo(command, `${folder}/${name}`);
     if (attached === "") continue;
     remarks.add(
-      `${folder}/${name} is gone locally, but this stays attached to its name: ${attached}. ` +
-        "`skyring rm -r --detach` removes it",
+      `${folder}/${name} was deleted locally, but its access and settings remain: ${attached}. ` +
+        "`skyring rm -r --detach` removes them",
     );
   }
 }

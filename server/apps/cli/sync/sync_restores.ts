@@ -105,7 +105,7 @@ export class RestoreGuard {
       }
       return this.#settle();
     }
-    const what = `A restore of ${restore.folder} on ${utcText(restore.startedAt)} took back your ` +
+    const what = `A restore of ${restore.folder} on ${utcText(restore.startedAt)} reverted your ` +
       `changes. ${formatCount(changes.length, "local change")} may be damaged too: ` +
       someOf(changes.map(({ name }) => name));
     const choice = await this.#choose(what);

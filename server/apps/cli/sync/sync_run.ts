@@ -146,7 +146,9 @@ async function runWith(
     ? { state: stateAfterReset(text, place) }
     : await stateAfterRename(command, { text, ...place });
   if (anew !== undefined) {
-    command.terminal.warn(`${root} is merged with ${folder}/, and nothing is deleted: ${anew}`);
+    command.terminal.warn(
+      `${root} will be merged with ${folder}/, and nothing will be deleted: ${anew}`,
+    );
   }
   state.isUnproven = read?.isUnproven === true;
   const problems: FailedFile[] = [];

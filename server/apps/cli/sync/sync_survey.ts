@@ -189,7 +189,10 @@ function holdDataFolders({ here, held }: Pick<OpenSides, "here" | "held">): void
   for (const name of here.keys()) {
     if (!isFolder(name) || topOf(name, held) !== undefined) continue;
     if (!here.has(`${name}skyring.db`) || !here.has(`${name}identity`)) continue;
-    held.set(bare(name), { why: "it is the data folder of a node; ignore it", isFault: true });
+    held.set(bare(name), {
+      why: "it is a node's data folder; add an ignore pattern for it",
+      isFault: true,
+    });
   }
 }
 
@@ -215,8 +218,8 @@ function holdAbsentDisks(
     if (!known.has(`${name}/`)) continue;
     if (leadsInside(Deno.readLinkSync(path), { folder: dirname(path), root })) continue;
     const why =
-      "this folder has become a symbolic link, and links are not followed; ignore it, or " +
-      "delete the folder in the pool";
+      "this folder has become a symbolic link, and links are not followed; add an ignore " +
+      "pattern for it, or delete the folder in the pool";
     held.set(name, { why, isFault: true });
   }
 }

@@ -52,9 +52,9 @@ export const syncVerb: Verb = {
   },
   flagHelp: {
     "--once": "exits once both sides are in sync",
-    "--force": "deletes most of a folder without confirmation",
+    "--force": "skips the confirmation when most of a folder was deleted",
     "--reset": "discards the sync state and merges both sides; deletes nothing",
-    "--after-undo replace|upload": "what to do with local changes that an undo holds back",
+    "--after-undo replace|upload": "how to handle local changes that are blocked after a restore",
     ...partSizeHelp,
     ...excludeHelp,
   },

@@ -94,7 +94,7 @@ export async function pushFile(
     mode: source.local?.mode,
     ...formOfFlags(flags),
     onlyIf: flags.has("no-overwrite") ? "absent" as const : onlyIf,
-    onWait: ({ message }: Error) => progress.wait(printable(`${name} waits: ${message}`)),
+    onWait: ({ message }: Error) => progress.wait(printable(`${name} is waiting: ${message}`)),
   };
   // Encrypted content is new each time, and blocks of another size have other hashes.
   const isOwn = encrypt !== undefined || flags.has("chunk-size");

@@ -119,7 +119,7 @@ async function push(command: Command): Promise<void> {
   } finally {
     progress.end();
     if (skipped.length > 0) {
-      terminal.remark(`skipped special files and Skyring's own: ${someOf(skipped)}`);
+      terminal.remark(`skipped special files and Skyring's internal files: ${someOf(skipped)}`);
     }
   }
   if (grown.size > 0) {

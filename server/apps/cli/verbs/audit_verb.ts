@@ -18,7 +18,7 @@ export const auditVerb: Verb = {
   examples: ["audit", "audit --all --json"],
   operands: [0, 0],
   flags: { all: "switch" },
-  flagHelp: { "--all": `all entries, not only the newest ${shownMax}` },
+  flagHelp: { "--all": `shows all entries, not only the newest ${shownMax}` },
   run: audit,
 };
 

@@ -92,8 +92,7 @@ export const importVerb: Verb = {
   },
   flagHelp: {
     "--id ID": "source access key with full read permission",
-    "--secret-file FILE":
-      "the key's secret, or the provider's file of credentials (default: prompt)",
+    "--secret-file FILE": "the key's secret, or the provider's credentials file (default: prompt)",
     "--region NAME": "source region (default: the one that the source reports)",
     "--dry-run": "lists what cannot be imported from the source, and copies nothing",
     "--latest": "imports only the current version of objects in versioned buckets",
@@ -107,7 +106,9 @@ async function importCar(command: Command): Promise<void> {
   const { args, client, terminal, signal } = command;
   const [source = "", name = basename(source).replace(/\.car$/, "")] = args.operands;
   if (args.flags.has("dry-run") || (args.flags.has("id") && !source.endsWith(".car"))) {
-    throw misuse(`Cannot use ${source} as an S3 store: its URL begins with http:// or https://`);
+    throw misuse(
+      `Cannot use ${source} as an S3 store: the URL must begin with http:// or https://`,
+    );
   }
   const body = bodyOf(await fileAt(resolve(command.userFolder, source)));
   const stored = await client.request("POST", "/api/cars", { body, signal, isRepeatable: true });

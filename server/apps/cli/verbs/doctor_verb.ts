@@ -68,7 +68,7 @@ async function aboutNode(command: Command): Promise<Examined> {
     return { findings: [{ what: "node", state: "bad", found: messageOf(error), todo }] };
   }
   const clock = judgeClock(health.headers.get("date"), { from: askedAt, to: Date.now() });
-  const found = `${client.url} answers`;
+  const found = `${client.url} responds`;
   const isPassing = (code: string) => ["starting", "handover", "counting"].includes(code);
   const report = await awaitHealth(command, { isPassing, withinMs: startMsMax });
   const items = readShape(v.array(member), await client.items("/api/nodes"));

@@ -102,7 +102,7 @@ function unreadRows({ lastCheckAt }: Report): string[][] {
 function lostRows(report: Report): string[][] {
   const { blocksLost, nodesDead, filesLost, files = [], complete = true } = report;
   const atLeast = complete ? "" : "at least ";
-  const title = nodesDead > 0 ? "blocks on no running node" : "blocks lost permanently";
+  const title = nodesDead > 0 ? "blocks with no online copy" : "blocks lost permanently";
   const blocks = [title, `${atLeast}${blocksLost}`];
   if (blocksLost === 0 || filesLost === undefined) return [blocks];
   const more = filesLost - files.length;

@@ -65,7 +65,7 @@ export const collectVerb: Verb = {
   help: "deletes unused blocks now",
   examples: ["collect"],
   flags: { force: "switch" },
-  flagHelp: { "--force": "also deletes the blocks of files whose names were lost" },
+  flagHelp: { "--force": "also deletes the blocks of files whose metadata was lost" },
   run: collect,
 };
 

@@ -91,7 +91,7 @@ async function share(command: Command): Promise<void> {
   const what = names.length === 1 && !name.endsWith("/") ? { name } : { names };
   const crowd = flags.has("crowd") || undefined;
   if (crowd && flags.has("upload")) throw misuse("Cannot use --crowd together with --upload");
-  const password = newPassword(command, "Password of the link");
+  const password = newPassword(command, "Password for the link");
   // Only the first route tells the CID, which scripts read with --json.
   const [path, wish] = live === undefined && password === undefined && !crowd
     ? ["/api/shares", what]

@@ -108,7 +108,7 @@ async function nodes(command: Command): Promise<void> {
     "share",
     "ping",
     "address",
-    "id ends",
+    "id suffix",
     "version",
   ]];
   const members = items.map((item) => readShape(nodeSchema, item));

@@ -49,7 +49,7 @@ function policy(command: Command): Promise<void> {
   const { operands, flags } = command.args;
   const [first, second] = operands;
   // An empty variable in a script must not convert the whole pool.
-  if (first === "") throw misuse("Cannot use an empty folder: write / for the whole pool");
+  if (first === "") throw misuse("Cannot use an empty folder name: write / for the whole pool");
   if (flags.has("unset")) {
     if (second !== undefined) throw misuse(`Cannot use ${second} together with --unset`);
     return change(command, { folder: first ?? "", form: undefined });
@@ -142,7 +142,7 @@ async function follow(
     await Promise.allSettled(works);
   });
   if (typeof end === "string") return await follow(command, { folder, id: end });
-  if (end === null) return command.terminal.report("the files are converted", { state: "done" });
+  if (end === null) return command.terminal.report("the conversion is complete", { state: "done" });
   command.terminal.give(end.answer);
   endOf(command, end.job);
 }

@@ -64,7 +64,7 @@ async function get(
 ): Promise<void> {
   const index = /^\d{1,15}$/.test(text) ? Number(text) : NaN;
   if (Number.isNaN(index)) {
-    throw misuse(`Cannot use ${text}: an index is a whole number`);
+    throw misuse(`Cannot use ${text}: the index must be a whole number`);
   }
   const { size, root, missing } = await client.sets.info(id, { signal });
   if (root === null) {

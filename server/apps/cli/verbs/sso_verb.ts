@@ -146,7 +146,7 @@ async function warnOfUnlinked(
   if (names.length === 0) return;
   const result = passwords
     ? "Logging in through the provider would create a second user for them"
-    : "Passwords are off, so they cannot log in to these users";
+    : "Password login is disabled, so these users cannot log in";
   terminal.warn(`not linked to the provider: ${names.join(", ")}. ${result}; see \`sso link\``);
 }
 

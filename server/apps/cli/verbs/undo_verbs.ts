@@ -92,7 +92,7 @@ export async function restoreFolder(command: Command, asked: PastFolder): Promis
   if (changes + plan.newer.files + plan.unknown.files === 0) await requireFolder(command, folder);
   if (!terminal.json) terminal.table(planRows(plan, trashNewer), plan);
   if (flags.has("dry-run") || changes === 0) {
-    if (changes + plan.unknown.files === 0) terminal.remark("no file has to be restored");
+    if (changes + plan.unknown.files === 0) terminal.remark("no files need to be restored");
     terminal.give({ plan });
     return flags.has("dry-run") ? undefined : requireNoHoles(plan);
   }

@@ -73,7 +73,7 @@ export const userVerb: Verb = {
     "--name TEXT": "add, set: display name, such as 'Anna Meier'",
     "--role admin|member": "set: changes the role",
     "--quota SIZE|none": "add, set: size limit of the user's home folder",
-    "--seed yes|no": "set: allows seeding from a tab, which can read all files",
+    "--seed yes|no": "set: allows seeding from a tab, which gives access to all files",
     "--password": "add, set: prompts for the password",
     "--password-file FILE": "add, set: reads it from a file",
     "--take-folder": "add: assigns the folder of that name even if it contains files",
@@ -100,7 +100,7 @@ async function list({ client, terminal }: Command): Promise<void> {
 
 async function add(command: Command, [name = ""]: readonly string[]): Promise<void> {
   const { client, terminal, args: { flags } } = command;
-  const password = newPassword(command, `Password of ${name}`);
+  const password = newPassword(command, `Password for ${name}`);
   const role = flags.has("admin") ? "admin" : "member";
   const json = {
     name,
@@ -119,7 +119,10 @@ async function add(command: Command, [name = ""]: readonly string[]): Promise<vo
   if (password !== undefined) return terminal.report(created, user);
   const invited = await undefinedIf("conflict", client.json("POST", `${pathOf(name)}/invitation`));
   if (invited === undefined) {
-    return terminal.report(`${created}. Passwords are off: link them with \`sso link\``, user);
+    return terminal.report(
+      `${created}. Password login is disabled: link them with \`sso link\``,
+      user,
+    );
   }
   const link = linkIn(invited, client);
   terminal.report(`${created}. Send them this link to choose a password:`, { ...user, link });
@@ -147,7 +150,7 @@ async function set(command: Command, [name = ""]: readonly string[]): Promise<vo
     throw misuse("Expected --role admin or member");
   }
   if (![undefined, "yes", "no"].includes(seed)) throw misuse("Expected --seed yes or no");
-  const password = newPassword(command, `Password of ${name}`);
+  const password = newPassword(command, `Password for ${name}`);
   const [displayName, maySeed] = [flags.get("name"), seed && seed === "yes"];
   const json = { role, password, displayName, maySeed, ...quotaOf(command) };
   if (Object.values(json).every((value) => value === undefined)) {
@@ -188,7 +191,7 @@ async function fateOfFolder(
     flags.has("keep-folder") || flags.has("heir"),
     flags.has("trash-folder"),
   ];
-  if (keeps && trashes) throw misuse("Cannot keep the folder and move it to the trash");
+  if (keeps && trashes) throw misuse("Cannot use --keep-folder together with --trash-folder");
   if (keeps || trashes) return keeps ? "keep" : "trash";
   const { used } = readShape(userShape, await client.json("GET", pathOf(name)));
   const question = `${name}/ contains ${formatSize(used)}. Keep it, or move it to the trash? `;

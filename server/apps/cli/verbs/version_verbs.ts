@@ -152,7 +152,7 @@ export const trashVerb: Verb = {
   examples: ["trash", "trash --restore Pictures"],
   operands: [0, 1],
   flags: { restore: "switch", empty: "switch", force: "switch", yes: "switch" },
-  flagHelp: { "--yes": "also restores files that a newer link or public access would show" },
+  flagHelp: { "--yes": "also restores files that a newer link or public access would expose" },
   run: trash,
 };
 
@@ -205,7 +205,8 @@ async function restoreBelow(command: Command, folder: string): Promise<ExitCode 
   const unconfirmed = new Set(done.unconfirmed);
   for (const name of done.taken.filter((name) => !unconfirmed.has(name))) {
     terminal.remark(
-      `${name} stays in the trash: its name is in use, perhaps in another case or by a folder`,
+      `${name} stays in the trash: its name is in use, possibly with different capitalization ` +
+        "or by a folder",
     );
   }
   if (unconfirmed.size > 0) {

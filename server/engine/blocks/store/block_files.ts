@@ -195,7 +195,7 @@ async function put(parts: Parts, block: NewBlock): Promise<PutOutcome> {
   throwIfOver(parts);
   const size = block.bytes.length;
   if (parts.puts >= putsWaitingMax || parts.putBytes + size > putsWaitingBytesMax) {
-    throw new SkyringError("busy", "Cannot store block: too many puts are waiting", {
+    throw new SkyringError("busy", "Cannot store block: too many writes are queued", {
       data: { puts: parts.puts, bytes: parts.putBytes, bytesMax: putsWaitingBytesMax },
       retriable: true,
     });

@@ -30,9 +30,13 @@ export async function getVerified(store: BlockStore, cid: Cid): Promise<Uint8Arr
     return bytes;
   }
   await store.quarantine(cid);
-  throw new SkyringError("corrupt", `Cannot read block ${cid}: its bytes do not match`, {
-    data: { cid },
-  });
+  throw new SkyringError(
+    "corrupt",
+    `Cannot read block ${cid}: its content does not match its CID`,
+    {
+      data: { cid },
+    },
+  );
 }
 
 /**

@@ -239,7 +239,7 @@ export class ReferenceSweep implements WantedView {
       this.#answer(waiting, false);
       // Tables that were given up are no failure of the loop, if new ones open.
       if (signal.aborted || references.rows.isOpen || ++this.#faults > 2) throw error;
-      return { more: true, progress: "making a new table" };
+      return { more: true, progress: "rebuilding the reference table" };
     }
   }
 

@@ -39,7 +39,7 @@ Deno.test("checkName() counts bytes, not characters", () => {
   assert.equal(faultOf("x".repeat(1_025)), "too_long");
   assert.equal(faultOf("é".repeat(513)), "too_long");
   const check = checkName("x".repeat(1_025));
-  assert.match(check.ok ? "" : check.message, /1025 bytes, at most 1024/);
+  assert.match(check.ok ? "" : check.message, /1025 bytes long; the limit is 1024/);
 });
 
 Deno.test("encodeName() gives a path that decodes to the same segments", () => {

@@ -139,7 +139,7 @@ const table: readonly (readonly [PoolFacts, string, string])[] = [
   [
     poolOf(three, { count: { blocks: [7, 0, 0, 93], short: 7 } }),
     "blocks_unavailable",
-    "Some files cannot be read: no online node has 7 blocks of them.",
+    "Some files cannot be read: no online node has a copy of 7 blocks.",
   ],
   [
     poolOf(three, {

@@ -55,8 +55,12 @@ Deno.test("planOf() warns of less room and less safety, and of nothing else", ()
     /^The pool's capacity decreases: .* node-5 fills up first$/,
   );
   assert.match(warningsOf(equal, "4+2 to 3").join(), /^The pool's capacity decreases: [^,]*$/);
-  assert.deepEqual(warningsOf(equal, "3 to 2+1"), ["Only 1 node may fail instead of 2"]);
-  assert.deepEqual(warningsOf(equal, "3 to 1"), ["No node may fail instead of 2"]);
+  assert.deepEqual(warningsOf(equal, "3 to 2+1"), [
+    "Only 1 node failure would be tolerated, instead of 2",
+  ]);
+  assert.deepEqual(warningsOf(equal, "3 to 1"), [
+    "No node failure would be tolerated, instead of 2",
+  ]);
   assert.match(warningsOf(threeZones, "3 to 4+2").join(), /^Files would be lost if zone z0 fails/);
   assert.match(warningsOf(equal, "3 to 4+2", { ...none, weakened: 2 }).join(), /^2 files would/);
   assert.match(warningsOf(equal, "3 to 3", { ...none, diskAfter: 2_000 }).join(), /need 2.*more/);

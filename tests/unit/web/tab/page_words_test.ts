@@ -52,7 +52,7 @@ const state: TabState = {
 Deno.test("titleText() and leadText() say how many copies go when the tab is closed", () => {
   assert.equal(
     titleText(state),
-    "This tab keeps 4,096 extra copies, 1.07 GB, and seeds them to 1 node.",
+    "This tab stores 4,096 extra copies, 1.07 GB, and seeds them to 1 node.",
   );
   assert.match(
     leadText(state),
@@ -94,7 +94,7 @@ Deno.test("noticesMarkup() shows at most two, the worst first", () => {
   };
   const markup = noticesMarkup(worst, false);
   assert.equal(markup.match(/class="notice/g)?.length, 2);
-  assert.match(markup, /storage is full.*does not store data/s);
+  assert.match(markup, /storage is full.*cannot store data/s);
 });
 
 Deno.test("quotaStep() finds the slider's place for every step and for what lies between", () => {

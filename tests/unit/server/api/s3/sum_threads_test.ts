@@ -26,7 +26,7 @@ Deno.test("SumThreads sums many bodies at once, and fails those that run when it
   const running = threads.begin(kinds, undefined);
   await running.update(bytes);
   threads.stop();
-  await assert.rejects(async () => await running.end(), /the node stops/);
+  await assert.rejects(async () => await running.end(), /the node is stopping/);
 });
 
 Deno.test("checkedBody() checks the signed hash of a large body on another thread", async () => {

@@ -213,7 +213,7 @@ Deno.test("a small upload is sent again to another node, a large one fails in cl
     assert.deepEqual([response.status, problem.code], [503, "outcome_unknown"]);
     assert.match(
       problem.detail,
-      /Cannot tell whether PUT \/api\/files\/f was done: the connection to node http/,
+      /Cannot tell whether PUT \/api\/files\/f succeeded: the connection to node http/,
     );
   });
 });

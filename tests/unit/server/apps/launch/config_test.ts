@@ -254,9 +254,9 @@ Deno.test("resolveConfig() refuses what has two meanings, with the reason", () =
     [["--public="], /Cannot use public ""/],
     [["--public", "false"], /--public=false/],
     [["--data", "--public"], /--data: its value is missing/],
-    [["--host=0.0.0.0:8080"], /port in --port/],
+    [["--host=0.0.0.0:8080"], /port with --port/],
     [["--data=$HOME/pool"], /variables are not expanded/],
-    [["--data=~anna/pool"], /write the whole path/],
+    [["--data=~anna/pool"], /use the full path/],
     [["--data=C:\temp"], /control character/],
   ];
   for (const [args, reason] of cases) assert.match(refusal(() => resolve(args)), reason);

@@ -44,7 +44,7 @@ Deno.test("argumentsOfDisk() gives each disk its folder, name, ports and address
   assert.deepEqual(configOf([], '{"data": ["/a", "/b,c"]}').disks, config.disks);
   assert.throws(() => configOf(["--data=/a", "--data=/a/"]), /given twice/);
   const crowded = { args, config: { ...config, blockPort: 9001 } };
-  assert.throws(() => argumentsOfDisk(0, crowded), /--p2p-port takes the ports 9000 to 9001/);
+  assert.throws(() => argumentsOfDisk(0, crowded), /--p2p-port uses the ports 9000 to 9001/);
   const renewing = { args, config: { ...config, renew: true } };
   assert.throws(() => argumentsOfDisk(0, renewing), /only the --data that needs it/);
 });

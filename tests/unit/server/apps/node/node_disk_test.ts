@@ -70,7 +70,7 @@ Deno.test("openNodeDisk() says which file is damaged, and how to go on", () =>
     for (const options of [{}, { renew: true, hasOthers: false }]) {
       await assert.rejects(open(folder, options), (error: SkyringError) => {
         const damaged = new RegExp(`${folder}/skyring\\.db: it is damaged.* with --renew`, "s");
-        const nowhere = /where the rest of its pool is.*--join ADDRESS.*--new-pool/s;
+        const nowhere = /could not be recovered.*--join ADDRESS.*--new-pool/s;
         assert.match(error.message, options.renew ? nowhere : damaged);
         return true;
       });

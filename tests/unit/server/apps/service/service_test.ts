@@ -117,7 +117,7 @@ Deno.test("planService() schedules a backup whose keys it can read", async () =>
   assert.deepEqual([secrets, folders], [{ SKYRING_TOKEN: token }, []]);
   assert.match(name, /^skyring-backup-pool-[0-9a-f]{6}$/);
   for (const flag of ["--new-key", "--restore"]) assert.throws(() => planned(flag), /by hand/);
-  assert.throws(() => planned("--keep=7x"), /write it like 7d,4w,12mo/);
+  assert.throws(() => planned("--keep=7x"), /expected a value such as 7d,4w,12mo/);
 });
 
 Deno.test("planService() keeps the trusted certificates and the proxy of the shell", () => {

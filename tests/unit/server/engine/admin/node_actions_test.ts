@@ -57,7 +57,9 @@ Deno.test("stop() refuses a name of two nodes, and says the ends of their ids", 
   const given = { dryRun: false, force: false };
   await rejects(async () => await stop("node-1", given), (error) => {
     ok(hasCode(error, "conflict"));
-    ok(error.message.endsWith("2 have that name; give the end of an id: aaFirst1, aaOther2"));
+    ok(
+      error.message.endsWith("2 have that name; use one of these ID suffixes: aaFirst1, aaOther2"),
+    );
     deepStrictEqual(error.data["ids"], ids.slice(0, 2));
     return true;
   });
@@ -103,7 +105,7 @@ Deno.test("forget() counts losses with the nodes that other operators forgot mea
   [roster, silent] = [before, ["desk"]];
   await rejects(
     async () => await forget("node-1", { dryRun: false, force: false }),
-    /it is unknown whether all files would stay complete while desk does not answer/,
+    /it is unknown whether all files would stay complete while desk does not respond/,
   );
   isOnlyCopy = true;
   await rejects(

@@ -38,20 +38,20 @@ Deno.test("phaseOf() gives each phase from its facts", () => {
     [
       { isMember: false, founds: true, members: 0 },
       "looking for peers",
-      "it is looking for a pool, and creates one if there is none",
+      "it is looking for a pool, and will create one if there is none",
     ],
     [{ peers: 0 }, "looking for peers", "none of 4 other members is connected"],
     [{ isMember: false, peers: 1 }, "joining", "it asked 1 member to add it to the pool"],
     [{ catalog: { complete: false, records: 7 } }, "fetching metadata", "7 records so far"],
     [{ wantedKnown: false }, "picking blocks", "it is computing which blocks it should store"],
     [{ wanted: 3 }, "fetching blocks", "3 blocks wanted"],
-    [{ full: true }, "full", "its capacity is used up: other nodes take new copies"],
+    [{ full: true }, "full", "it is full, so new copies go to other nodes"],
     [
       { leaving: true },
       "leaving",
       "it is leaving, and is handing over its blocks and records",
     ],
-    [{ council: { answering: 2, size: 5 } }, "read-only", "2 of 5 voting nodes answer"],
+    [{ council: { answering: 2, size: 5 } }, "read-only", "2 of 5 voting nodes are responding"],
     [{ paused: true }, "read-only", "it was paused, and is catching up with the others"],
   ];
   for (const [facts, phase, because] of cases) {

@@ -333,7 +333,7 @@ Deno.test("startRecordSweep() ends its passes while rows come faster than it rea
       await sweep.database.write(rowStatements([...sweep.rows].slice(first)));
     };
     await sweep.pass();
-    assert.equal(sweep.progress, "1 pass over the registers of this node");
+    assert.equal(sweep.progress, "1 pass over this node's records");
   }));
 
 Deno.test("startRecordSweep() needs no second whole pass after many writes during the first", () =>

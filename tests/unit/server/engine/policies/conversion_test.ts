@@ -176,7 +176,7 @@ Deno.test("a job waits for missing nodes, and is taken over when its own is gone
     const waits = (await run()).filter(({ state }) => state === "waiting");
     assert.match(waits[0]?.note ?? "", /^0 of 1 file converted.* needs 6 nodes, and 5 are online$/);
     assert.equal(await formsOf(test, "a"), "4+2");
-    assert.equal((await run("0")).at(-1)?.note, "The files are converted");
+    assert.equal((await run("0")).at(-1)?.note, "The conversion is complete");
   }));
 
 Deno.test("a cancelled job stays so, and a job fails with the name of an unreadable file", () =>
@@ -315,7 +315,7 @@ Deno.test("every policy can have a job, and those beyond sixteen wait for their 
     assert.deepEqual(notes.splice(0), ["Waiting for other conversions"]);
     mayGo.resolve(undefined);
     await Promise.all(runs);
-    assert.deepEqual(notes, Array(17).fill("The files are converted"));
+    assert.deepEqual(notes, Array(17).fill("The conversion is complete"));
   }));
 
 Deno.test("a plan tells of an empty folder and of the first policy, and unsets one without force", () =>
@@ -326,7 +326,8 @@ Deno.test("a plan tells of an empty folder and of the first policy, and unsets o
     assert.match(first ?? "", /permanently enables the erasure feature/);
     hooks.hasErasure = true;
     assert.deepEqual((await order("in", "2+2")).plan.notes, [
-      "While 2 nodes are offline, some files cannot be saved. With `skyring voters 5`, all can",
+      "While 2 nodes are offline, some files cannot be saved. " +
+      "Run `skyring voters 5` to prevent that",
     ]);
     const { plan } = await order("nosuch", undefined, { force: false });
     assert.deepEqual([plan.warnings, plan.notes], [[], []]);

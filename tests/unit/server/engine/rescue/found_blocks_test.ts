@@ -58,7 +58,7 @@ Deno.test("FoundBlocks decodes any k shards, and tries other sets past wrong one
     const rotten = right(1).with(20, 255 - (right(1)[20] ?? 0));
     assert.equal(await read([rotten, wrong(2), wrong(3), ...[3, 4, 5, 6].map(right)]), 3);
     await assert.rejects(read([7, 7, 8, 9].map(right)), /only 3 of the 4 shards/);
-    await assert.rejects(read([wrong(2), ...[7, 8, 9].map(right)]), /has wrong shards/);
+    await assert.rejects(read([wrong(2), ...[7, 8, 9].map(right)]), /has corrupt shards/);
   }));
 
 Deno.test("readRecordFile() loses only damaged lines, and says so", () =>

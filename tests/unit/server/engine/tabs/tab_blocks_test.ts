@@ -122,7 +122,7 @@ Deno.test("a tab that claims and gives nothing offends once a rest, and is dropp
   }
   assert.deepEqual(dropped, []);
   await relay(a);
-  assert.deepEqual(dropped, ["liar it names blocks that it does not send"]);
+  assert.deepEqual(dropped, ["liar it advertises blocks but does not send them"]);
 });
 
 Deno.test("offences are forgiven with time", async () => {
@@ -149,7 +149,7 @@ Deno.test("a tab that gave lately and is slow now is left alone, never dropped f
 Deno.test("a tab that sent wrong bytes is dropped at once, and the block comes from another", async () => {
   const { relay, dropped } = world({ liar: failing("bad_block"), honest: good([a]) });
   assert.ok(await relay(a));
-  assert.deepEqual(dropped, ["liar it sent wrong bytes"]);
+  assert.deepEqual(dropped, ["liar it sent corrupt data"]);
 });
 
 Deno.test("relay() asks few of the tabs that claim a block and do not give it", async () => {

@@ -44,7 +44,7 @@ Deno.test("lockFolder() makes the folder private and refuses a second holder, by
     assert.equal(((await Deno.stat(folder)).mode ?? 0) & 0o777, 0o700);
     await assert.rejects(lockFolder(folder), (error) => {
       assert.ok(hasCode(error, "locked"));
-      assert.match(error.message, /node node-1 \(pid \d+\) has it$/);
+      assert.match(error.message, /node node-1 \(pid \d+\) is using it$/);
       return true;
     });
     assert.equal(await tryLockFolder(folder), undefined);

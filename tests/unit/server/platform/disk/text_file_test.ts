@@ -47,5 +47,5 @@ Deno.test("readTextFile() reads Western text, and lines that another shell has a
 Deno.test("readTextFile() tells a missing file from one that it cannot use", () => {
   assert.equal(readTextFile(`${import.meta.dirname}/none`), undefined);
   assert.throws(() => readTextFile(`${import.meta.dirname}`), /it is a folder/);
-  assert.throws(() => read("a".repeat(5 * 2 ** 20)), /more than 4 MiB/);
+  assert.throws(() => read("a".repeat(5 * 2 ** 20)), /larger than 4 MiB/);
 });

@@ -86,7 +86,7 @@ Deno.test("chooseNode() prefers what was asked for, then a gateway, then a node,
   );
   assert.deepEqual(await choose("7000", {}, login), asked);
   const starting = await hold("7002", null);
-  await assert.rejects(choose("7002"), /the one in 7002 is still starting/);
+  await assert.rejects(choose("7002"), /the node in 7002 is still starting/);
   await starting.release();
   await node.release();
 });

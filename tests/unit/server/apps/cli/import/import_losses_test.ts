@@ -127,7 +127,7 @@ Deno.test("import goes on after a closed bucket, a damaged version and an expire
     answers["box?lifecycle"] = el("L", el("Rule", text("Status", "Enabled"), older));
     answers["attic?list-type"] = 403;
     ids.push("rotten", "v3");
-    assert.match(await failureOf(bench, ...line), /attic.*s3:ListBucket[^]*rotten.*do not match/);
+    assert.match(await failureOf(bench, ...line), /attic.*s3:ListBucket[^]*rotten.*does not match/);
     assert.equal((await pool.stat("box/db")).versionId, "v3");
     delete answers["attic?list-type"];
     await bench.run("versions", "box/db", "--id", "v1", "--delete");
@@ -142,7 +142,7 @@ Deno.test("import keeps checksums and redirects, and refuses bytes with another 
     headers["x-amz-checksum-sha256"] = sum;
     headers["x-amz-website-redirect-location"] = "/new";
     ids.push("v2");
-    assert.match(await failureOf(bench, ...line), /version v2.*do not match/);
+    assert.match(await failureOf(bench, ...line), /version v2.*does not match/);
     const kept = (await pool.stat("box/db")).headers;
     assert.equal(kept?.["skyring-sum"], `sha256 FULL_OBJECT ${sum}`);
     assert.equal(kept["x-amz-website-redirect-location"], "/new");

@@ -61,7 +61,7 @@ Deno.test("import takes versions, markers, locks and settings, and goes on when 
       assert.deepEqual(copied, settings);
       await put("box/a", Buffer.from("late"));
       await put("box/rotten", Buffer.from("other bytes"), { etag: "0".repeat(32) });
-      assert.match(await failureOf(next.bench, ...line), /box\/rotten.*do not match/);
+      assert.match(await failureOf(next.bench, ...line), /box\/rotten.*does not match/);
       assert.deepEqual(await versionsOf(next), (await versionsOf(old)).toSpliced(4, 1));
       assert.equal((await run("access", "--list")).said, "", "its key is revoked");
 
@@ -119,6 +119,6 @@ Deno.test("import keeps the order of versions across pages, and copies none twic
 Deno.test("import says what is wrong with the address of a store that has no http://", () =>
   withStore(async ({ bench }) => {
     for (const flag of ["--id=admin", "--dry-run"]) {
-      assert.match(await failureOf(bench, "import", flag, "127.0.0.1:9"), /begins with http:/);
+      assert.match(await failureOf(bench, "import", flag, "127.0.0.1:9"), /must begin with http:/);
     }
   }));

@@ -107,7 +107,7 @@ Deno.test("sync comes to rest with FIFOs, links in loops and hard links", async 
     assert.deepEqual(textsOf(one), { a: "2", c: "1", out: "-> /etc", ...links });
     const rest = await bench.run("sync", "--once", "two", "shared");
     assert.equal(rest.said, "");
-    assert.match(rest.complaints, /^Cannot make link .*out: its target \/etc/);
+    assert.match(rest.complaints, /^Cannot create symbolic link .*out: its target \/etc/);
     await bench.store("shared/pipe", "text");
     assert.match(await failureOf(bench, "sync", "--once", "one", "shared"), /pipe: a local FIFO/);
     assert.ok(Deno.lstatSync(join(one, "pipe")).isFifo);
@@ -268,7 +268,10 @@ Deno.test("sync neither sends nor replaces the files of a node", async () => {
     const files = { "node/identity": "key", "node/skyring.db": "names", "note": "1" };
     for (const [name, text] of Object.entries(files)) change(bench.folder, `home/${name}`, text);
     await bench.store("home/node/identity", "the key of another node");
-    assert.match(await failureOf(bench, "sync", "--once", "home"), /home\/node: it is the data/);
+    assert.match(
+      await failureOf(bench, "sync", "--once", "home"),
+      /home\/node: it is a node's data/,
+    );
     assert.deepEqual(textsOf(join(bench.folder, "home")), files);
     assert.deepEqual(storedNames(bench), ["home/node/identity", "home/note"]);
   });

@@ -31,7 +31,7 @@ Deno.test("push -r passes unfinished pulls by, and says so", async () => {
     }
     const { complaints } = await run("push", "-r", "dir");
     assert.deepEqual([...pool.files().keys()], ["dir/film.mp4"]);
-    assert.match(complaints, /^skipped .*Skyring's own: dir\/\.skyring-part-/);
+    assert.match(complaints, /^skipped .*Skyring's internal files: dir\/\.skyring-part-/);
   });
 });
 

@@ -94,7 +94,11 @@ Deno.test("pull makes no link that leads out of the pulled folder", async () => 
     await withVerbs(async ({ folder, pool, run }) => {
       const body = ReadableStream.from([new TextEncoder().encode(target)]);
       await pool.push(body, { name: "dir/in/link", mode: 0o120777 });
-      await assert.rejects(run("pull", "-r", "dir"), /Cannot make link .*: its target/, target);
+      await assert.rejects(
+        run("pull", "-r", "dir"),
+        /Cannot create symbolic link .*: its target/,
+        target,
+      );
       await assert.rejects(Deno.lstat(join(folder, "dir/in/link")), Deno.errors.NotFound);
     });
   }
