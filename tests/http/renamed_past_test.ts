@@ -319,7 +319,7 @@ Deno.test("a restore checks the quota first, and creates no clashing names unask
     const { cid } = (await bob("GET /api/files/bob/d/Report?view=versions")).json.items[0];
     assert.match(
       (await bob(`PUT /api/files/bob/d/Report?from=${cid}`)).text,
-      /beside bob.d.report/,
+      /conflict with bob.d.report/,
     );
 
     await order("PATCH /api/users/bob", { quota: 5 });
