@@ -28,7 +28,7 @@ export function visibleVersions(
 ): readonly ExpiringVersion[] {
   if (lineage.pathOf(name, 0).length === 0) return entry.expiring;
   return entry.expiring.filter((version) => {
-    const end = endOf(entry, version);
+    const end = endOf(entry, version, { name, lineage });
     if (end === undefined) return true;
     // A trace is for the readers of the place that the folder has left, not for its current ones.
     const current = lineage.currentName(name, end.from);
@@ -41,7 +41,7 @@ export function moveAfter(
   entry: FileEntry,
   { name, lineage, trace }: Place & { readonly trace: ExpiringVersion },
 ): FolderMove | undefined {
-  const end = endOf(entry, trace);
+  const end = endOf(entry, trace, { name, lineage });
   const isAway = end !== undefined && lineage.currentName(name, end.from) !== name;
   return isAway ? lineage.pathOf(name, end.from)[0] : undefined;
 }
@@ -56,7 +56,7 @@ export function versionsToMove(
   const wasFreed = entry.current === undefined ||
     timeline.some(({ content, from }) => content === noFile && from <= move.movedAt);
   return entry.expiring.filter((version) => {
-    const end = endOf(entry, version);
+    const end = endOf(entry, version, { name, lineage });
     if (end === undefined) return wasFreed && placeOf(entry, version) === -1;
     return isDeletion(end) && end.from <= move.movedAt &&
       lineage.currentName(name, end.from, move.movedAt) === name;
@@ -101,9 +101,20 @@ export function withoutMovedVersions(
 }
 
 /** The deletion or rename that ended the file which had this version, if one has. */
-function endOf(entry: FileEntry, version: ExpiringVersion): NameState | undefined {
-  const later = timelineOf(entry).slice(0, Math.max(0, placeOf(entry, version)));
-  return later.findLast(({ content }) => content === noFile);
+function endOf(
+  entry: FileEntry,
+  version: ExpiringVersion,
+  { name, lineage }: Place,
+): NameState | undefined {
+  let end: NameState | undefined;
+  for (const state of timelineOf(entry).slice(0, Math.max(0, placeOf(entry, version))).reverse()) {
+    if (state.content === noFile) end ??= state;
+    // A file that is moved back out of its renamed folder brings its versions along.
+    else if (end !== undefined && !state.isCopy && state.other !== undefined) {
+      if (state.other === lineage.currentName(name, end.from, state.from)) end = undefined;
+    }
+  }
+  return end;
 }
 
 /** The state that had a version, or the rename that brought it; -1 if it came with a trash. */

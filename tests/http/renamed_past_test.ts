@@ -66,6 +66,17 @@ async function renamedTwice({ bob }: Office): Promise<number> {
   return at;
 }
 
+Deno.test("a file that returns to the old name of its folder keeps its versions", () =>
+  withOffice(async ({ bob }) => {
+    await put(bob, { "bob/draft/a": "first", "bob/draft/b": "b" });
+    await put(bob, { "bob/draft/a": "second" });
+    await move(bob, "bob/draft/", "bob/final/");
+    await move(bob, "bob/final/a", "bob/draft/a");
+    await move(bob, "bob/draft/a", "bob/a");
+    const { json } = await bob("GET /api/files/bob/a?view=versions");
+    assert.deepEqual(json.items.map(({ size }) => size), ["first".length]);
+  }));
+
 Deno.test("the past and the trash follow a folder through several renames", () =>
   withOffice(async (office) => {
     const { bob, carl } = office;
