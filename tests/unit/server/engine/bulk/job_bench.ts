@@ -16,7 +16,12 @@ import { createPoolPorts } from "../files/real_pool.ts";
 /** A pool whose folder top/a/ has these files. Each contains its own name. */
 export async function poolWith(names: readonly string[]) {
   let time = Date.UTC(2026, 0, 1);
-  const ports = { ...createPoolPorts(() => ++time), keepVersionsMs: 30 * 86_400_000 };
+  /** How far the stamps of new records are ahead of the clock, as they are after a restart. */
+  const stamps = { leadMs: 0 };
+  const ports = {
+    ...createPoolPorts(() => ++time, undefined, () => ++time + stamps.leadMs),
+    keepVersionsMs: 30 * 86_400_000,
+  };
   const pool = createPool(ports);
   const put = (name: string, text = name) =>
     pool.push(new Blob(name.endsWith("/") ? [] : [text]).stream(), {
@@ -29,6 +34,7 @@ export async function poolWith(names: readonly string[]) {
     (await other.own.files.entries({ prefix: jobFolder, limit: 9 })).items.length;
   return {
     ports,
+    stamps,
     pool,
     put,
     other,

@@ -203,6 +203,17 @@ Deno.test("a purge includes a file whose time of deletion is ahead of the later 
   assert.deepEqual((await pool.deleted({ limit: 9 })).items, []);
 });
 
+Deno.test("undoing a deletion leaves an earlier one whose time is ahead of the clock", async () => {
+  const { ports, pool, other, all, put, stamps } = await poolWith(["2"]);
+  stamps.leadMs = 20_000;
+  await put("a/1");
+  await pool.remove("top/a/1");
+  const since = ports.now();
+  await pool.remove("top/a/2");
+  await other.operations.run(tokenHolder, { kind: "restore", prefix: "top/", since });
+  assert.deepEqual((await all()).filter((line) => !line.includes("/=")), ["a/2=2"]);
+});
+
 Deno.test("a move lists at most six times as many names as its folder has", async () => {
   const { ports, pool } = await poolWith(Array.from({ length: 200 }, (_, at) => `${at}`));
   let listed = 0;

@@ -44,7 +44,11 @@ export function withPoolPorts(now: () => number, use: (ports: Ports) => Promise<
  * The ports of an empty pool. All is in memory, so nothing has to be stopped. Real stamps never go
  * back, so a test that dates a record gives `forcedStamp`.
  */
-export function createPoolPorts(now: () => number, forcedStamp?: () => number | undefined): Ports {
+export function createPoolPorts(
+  now: () => number,
+  forcedStamp?: () => number | undefined,
+  stampClock = now,
+): Ports {
   const catalog = new Catalog({ database: memoryDatabase(), tombstoneAgeMs: 30 * 86_400_000, now });
   const own = () => new OwnRecords(createPool({ ...ports, isOwn: true }));
   const buckets = createBucketRules({
@@ -68,7 +72,7 @@ export function createPoolPorts(now: () => number, forcedStamp?: () => number | 
     policies: knownPolicies({ catalog, useFeature: () => Promise.resolve() }),
     ...createTestPool({ nodes: 1, clock: systemClock }).ports(0),
     catalog,
-    records: recordsOf(catalog, now, forcedStamp),
+    records: recordsOf(catalog, stampClock, forcedStamp),
     nodeName: "a",
     replicas: 1,
     keepVersionsMs: 1_000_000,
