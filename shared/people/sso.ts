@@ -1,6 +1,7 @@
 // What follows from the claims of an OpenID Connect provider: whether a person is admitted, their
 // role and groups, and which name they get.
 
+import { unquoted } from "../base/pasted.ts";
 import { isAccountName, slugOf } from "./account_forms.ts";
 import type { Role } from "./rights.ts";
 
@@ -88,9 +89,13 @@ function plainGroup(name: string): string {
   return name.replace(/^\//, "");
 }
 
-/** What an admin may mean by a name. A Mac may write an accent as a character of its own. */
+/**
+ * What an admin may mean by a name. It may be pasted with spaces or quotes, and a Mac may write an
+ * accent as a separate character. The provider's names are never changed in this way.
+ */
 function spellingsOf(typed: string): string[] {
-  return [typed, typed.normalize("NFC")].map(plainGroup);
+  return [typed, unquoted(typed) || typed].flatMap((one) => [one, one.normalize("NFC")])
+    .map(plainGroup);
 }
 
 /** The names to try for a new user, the best first. A name is also a folder, so it may be taken. */

@@ -94,7 +94,7 @@ Deno.test("each wrong answer of a provider gets a clear page, and no login", () 
       [{ fault: "denied" }, /refused or cancelled/],
       [{ fault: "slow" }, /not respond within 6 s/],
       [{ person: { sub: "1", groups: ["guests"] } }, /any group that this pool allows/],
-      [{ person: { sub: "1" } }, /any group that this pool allows/],
+      [{ person: { sub: "1" } }, /sent no groups for your account/],
     ];
     for (const [turn, words] of wrong) assertRefused(await logIn({ person: dora, ...turn }), words);
     const [mine, theirs] = [await leave({ person: dora }), await leave({ person: dora })];
@@ -175,6 +175,32 @@ Deno.test("sso set names the users who are not linked, and a list that is taken 
       }
       assert.equal(await warnings("--admin-group=cn=it,dc=example"), "");
       assert.match(await warnings("--allow-group=office,it"), /^office,it counts as one group/);
+    }, (request) => app.fetch(request))
+  ));
+
+Deno.test("sso set accepts pasted values, and names an extra word and the provider's issuer", () =>
+  withSso(({ app, issuer, endpoint, admin, logIn }) =>
+    withVerbs(async ({ run }) => {
+      const groups = ["--admin-group=IT Admins ", '--allow-group="Sales Team"'];
+      await run("sso", "set", ` ${issuer}`, ...groups, "--groups-claim=groups\u200b ");
+      const roleIn = async (group) =>
+        (await logIn({ person: { ...dora, groups: [group] } })).me.role;
+      assert.equal(await roleIn("/IT Admins"), "admin");
+      assert.equal(await roleIn("/Sales Team"), "member");
+      assert.equal(await roleIn("/Sales Team "), undefined, "the provider's names stay exact");
+      await assert.rejects(run("sso", "set", issuer, "--allow-group", "Sales", "Team"), /"Team"/);
+      await assert.rejects(run("sso", "set", issuer, '--admin-group=""'), /group has no name/);
+      const place = { hostname: "127.0.0.1", port: 0, onListen() {} };
+      await using other = Deno.serve(place, () => Response.json({ issuer: realm }));
+      const realm = `http://127.0.0.1:${other.addr.port}/realm`;
+      const body = {
+        issuer: `${realm}/`,
+        client: "a",
+        secret: "b",
+        url: endpoint,
+        everybody: true,
+      };
+      assert.match((await admin("PUT /api/sso", { body })).json.detail, /it is http:\S+realm$/);
     }, (request) => app.fetch(request))
   ));
 

@@ -18,7 +18,12 @@ export interface TestedBucket {
   readonly url: string;
   readonly key: StoreKey;
   /** A key with fewer permissions, and the outcome of a run with `--keep` that uses it. */
-  readonly restricted: StoreKey & { readonly code: number; readonly says: RegExp };
+  readonly restricted: StoreKey & {
+    readonly code: number;
+    readonly says: RegExp;
+    /** It may do everything but delete, so only the prune fails. */
+    readonly onlyAdds?: true;
+  };
   /** The bytes of all objects and versions. */
   storedBytes(): Promise<number>;
   /** Makes the bucket refuse all new bytes, or accept them again. */
@@ -71,10 +76,10 @@ export async function assertConforms(
   await run(`backup ${target}`);
   assert.deepEqual(await problemsOf(ours), []);
 
-  const { code, says, ...key } = bucket.restricted;
+  const { code, says, onlyAdds, ...key } = bucket.restricted;
   assert.match(await run(`backup --keep 1 ${targetAt(bucket.url, { key, folder })}`, code), says);
   assert.deepEqual(await problemsOf(ours), code === 0 ? [] : ["backup_failed"]);
-  if (code === 1) {
+  if (onlyAdds) {
     await run(`backup --prune --keep 1 ${target}`);
     assert.deepEqual(await problemsOf(ours), [], "a prune clears the warning about a failed one");
   }

@@ -71,7 +71,13 @@ async function bucketIn({ run, send, url }: Operator): Promise<TestedBucket> {
   return {
     url: `${url}/anna`,
     key: await keyOf(""),
-    restricted: { id, secret, code: 1, says: /lacks the permission s3:DeleteObject.*may delete/ },
+    restricted: {
+      id,
+      secret,
+      code: 5,
+      says: /permission s3:DeleteObject.*may delete/,
+      onlyAdds: true,
+    },
     async storedBytes() {
       const { items } = await send("GET /api/files?prefix=anna/");
       return items.reduce((sum: number, { size }: { size: number }) => sum + size, 0);
@@ -94,7 +100,14 @@ async function tryRefusals({ ours, folder }: { ours: Operator; folder: string })
   const text = JSON.stringify({ ...credentials, SessionToken: state.token });
   Deno.writeTextFileSync(join(folder, "session.json"), text);
   await run(`backup --key-file key --secret-file session.json ${url}/pool`);
-  Object.assign(state, { token: null, refusal: "RequestTimeTooSkewed" });
+  state.token = null;
+  Deno.writeTextFileSync(join(folder, "quoted"), `"${mock.key.secret}"\n`);
+  const pasted = ["--key-file=key ", `--id=“${mock.key.id}\u200b”`, "--secret-file= quoted"];
+  const place = { url: ours.url, token: testToken, folder };
+  const listed = await runVerb(["backup", "--list", ...pasted, ` "${url}/pool"`], place);
+  assert.equal(listed.code, 0, listed.text);
+  assert.match(await run(`backup ${target.replace("--id ", "--id “")}`, 2), /Cannot use --id/);
+  state.refusal = "RequestTimeTooSkewed";
   assert.match(await run(`backup ${target}`, 1), /clock differs from the store's/);
   Object.assign(state, { refusal: undefined, isArchived: true });
   assert.match(await run(`backup ${target}`), /backed up.*archive storage class/s);
@@ -106,7 +119,7 @@ async function tryRefusals({ ours, folder }: { ours: Operator; folder: string })
   const restricted = targetAt(url, { key: mock.restricted, folder });
   await run(`backup --keep 1 ${restricted}`, 5);
   state.isFull = true;
-  assert.match(await run(`backup --prune --keep 1 ${restricted}`, 1), /would free no space/);
+  assert.match(await run(`backup --prune --keep 1 ${restricted}`, 5), /would free no space/);
   state.isFull = false;
   const forced = await run(`backup --prune --force --keep 1 ${restricted}`);
   assert.match(forced, /until a lifecycle rule.*pruned 2 runs, freed 0/s);
@@ -117,7 +130,12 @@ async function tryRefusals({ ours, folder }: { ours: Operator; folder: string })
 
 async function tryOtherPool({ ours, other }: Record<"ours" | "other", Operator>): Promise<void> {
   for (const name of ["a", "b", "c"]) await other.send(`PUT /api/files/old/${name}`, name);
+  const prune = "backup --prune --keep 1 --key-file key pruned";
+  for (const _ of [1, 2, 3]) await other.run("backup --key-file key pruned");
+  assert.match(await ours.run(prune, 1), /3 files of another pool.*--force/, "an empty pool");
   await ours.send("PUT /api/files/hello", "a test of the new pool");
+  assert.match(await ours.run(prune, 1), /3 files of another pool.*--force/);
+  assert.match(await ours.run(`${prune.replace("1", "2")} --force`), /pruned 1 run/);
   for (const target of ["--key-file key reinstalled", "reinstalled-plain"]) {
     await other.run(`backup ${target}`);
     assert.match(await ours.run(`backup ${target}`, 1), /3 files of another pool.*--restore/);
@@ -132,6 +150,7 @@ async function tryOtherPool({ ours, other }: Record<"ours" | "other", Operator>)
   assert.ok(Date.parse(at ?? "") <= Date.now());
   await ours.run("backup --restore reinstalled-plain");
   await ours.run("backup reinstalled-plain");
+  assert.match(await ours.run(prune), /pruned 1 run/, "a restored pool needs no --force");
   for (const line of ["rm -r old", "rm hello", "backup --forget reinstalled"]) await ours.run(line);
   await ours.send("DELETE /api/trash");
 }

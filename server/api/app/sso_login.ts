@@ -135,7 +135,7 @@ async function finish(
       sso,
       begun,
     });
-  }, (error) => services.log.warn("sso_refused", { reason: error.message }));
+  }, (error) => services.log.warn("sso_refused", { ...error.data, reason: error.message }));
   answer.headers.append("set-cookie", endOfBegun(begun, sso));
   return answer;
 }
@@ -153,7 +153,7 @@ async function logIn(
     if (caller?.name !== name) {
       throw new SkyringError("unauthorized", `Cannot link ${name}: that session has expired`);
     }
-    if (!verdict.isAdmitted) throw notAdmitted();
+    if (!verdict.isAdmitted) throw notAdmitted(person, verdict);
     await linkUser({ ...services, caller }, { name, person });
   }
   const user = await admit(services, { person, verdict });

@@ -14,7 +14,7 @@ import { type ExitCode, exitCodes, failureOf } from "./base/cli_failure.ts";
 import { homeFolder, pathPlaces, userFolder } from "../launch/program.ts";
 import { orAborted } from "../../platform/work/until_aborted.ts";
 import { readLogin } from "./base/login_file.ts";
-import { answeringFirst, chooseNode } from "./base/node_choice.ts";
+import { answeringFirst, chooseNode, waitForNode } from "./base/node_choice.ts";
 import { asOnWindows } from "./local/windows_words.ts";
 import { verbs } from "./verb_table.ts";
 import { readPassphrase } from "./base/secrets.ts";
@@ -48,17 +48,18 @@ async function run(signal: AbortSignal): Promise<ExitCode> {
   // With `--`, a name that has a backslash can still be reached.
   const isLiteral = Deno.build.os !== "windows" || Deno.args.includes("--");
   const args = isLiteral ? typed : asOnWindows(typed, { verb, userFolder: userFolder() });
-  const { urls, tokens, advice, client } = await connect(args, { verb, signal });
+  const terminal = createTerminal({ json: args.flags.has("json"), quiet: args.flags.has("quiet") });
+  const choose = () => connect(args, { verb, signal });
+  const { urls, tokens, advice, client } = verb.waitsForNode?.(args)
+    ? await waitForNode(choose, { warn: terminal.warn, signal })
+    : await choose();
   try {
     const code = await verb.run({
       args,
       client,
-      reconnect: async () => (await connect(args, { verb, signal })).client,
+      reconnect: async () => (await choose()).client,
       addresses: { urls, tokens },
-      terminal: createTerminal({
-        json: args.flags.has("json"),
-        quiet: args.flags.has("quiet"),
-      }),
+      terminal,
       userFolder: userFolder(),
       signal,
       now: () => performance.now(),

@@ -3,10 +3,11 @@
 
 import { join } from "node:path";
 import { SkyringError } from "../../../shared/base/errors.ts";
+import { unquoted } from "../../../shared/base/pasted.ts";
 import { holdsDatabase } from "../../platform/disk/renewal.ts";
 import { takeFlags } from "../launch/config.ts";
 import type { Flags } from "../launch/flags.ts";
-import { readWhole, unquoted } from "../launch/typed_values.ts";
+import { readWhole } from "../launch/typed_values.ts";
 import { openPort } from "../node/seat.ts";
 
 export const clusterNodesMax = 50;

@@ -10,19 +10,13 @@ import { type NodeSetting, settingCharactersMax } from "../../../shared/admin/co
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { groupDefault } from "../../../shared/base/limits.ts";
 import { escaped, withoutSecrets } from "../../../shared/base/visible.ts";
+import { trimmed, unquoted } from "../../../shared/base/pasted.ts";
 import { decodeInvite, isInvite } from "../../../shared/peer/invite.ts";
 import { type Flags, hint, readArguments } from "./flags.ts";
 import { helpRows } from "./help_layout.ts";
 import { environmentName, type Setting, type SettingKey, settingTable } from "./setting_table.ts";
 import { settingsIn } from "./settings_file.ts";
-import {
-  type PathPlaces,
-  readBoolean,
-  readPath,
-  trimmed,
-  unquoted,
-  variableValue,
-} from "./typed_values.ts";
+import { type PathPlaces, readBoolean, readPath, variableValue } from "./typed_values.ts";
 
 /** The value of each setting, as its `read` function returns it. */
 type Values = {

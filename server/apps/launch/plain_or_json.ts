@@ -5,7 +5,7 @@ import process from "node:process";
 import { messageOf } from "../../../shared/base/errors.ts";
 import { withPriority } from "../../platform/work/journal.ts";
 import { createLog } from "../../platform/work/log.ts";
-import { unquoted } from "./typed_values.ts";
+import { unquoted } from "../../../shared/base/pasted.ts";
 
 /** Whether arguments or environment ask for JSON. Wrong settings are no reason to throw. */
 export function wantsJson(args: readonly string[]): boolean {

@@ -4,21 +4,10 @@
 import { isIP } from "node:net";
 import { isAbsolute, join, resolve } from "node:path";
 import { controlCharacter } from "../../../shared/base/visible.ts";
+import { unquoted } from "../../../shared/base/pasted.ts";
 
 const portsMax = 65_535;
 const hostPattern = /^[A-Za-z0-9](?:[A-Za-z0-9.-]{0,251}[A-Za-z0-9])?$/;
-/** Characters without a width, which come along when a text is copied from a page or a chat. */
-const unseen = /[\u00ad\u200b\u2060\ufeff]/g;
-
-/** A value without the spaces and line ends around it. */
-export function trimmed(text: string): string {
-  return text.replace(unseen, "").trim();
-}
-
-/** The same without quotes around it, which `docker --env-file` and cmd.exe leave in place. */
-export function unquoted(text: string): string {
-  return trimmed(text).replace(/^(?:"(.*)"|'(.*)'|“(.*)”)$/s, "$1$2$3").trim();
-}
 
 /** The value of an environment variable. An empty one is not set. */
 export function variableValue(text: string | undefined): string | undefined {

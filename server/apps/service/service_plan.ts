@@ -5,6 +5,7 @@
 import { basename, join, resolve } from "node:path";
 import { sha256Text, toHex } from "../../../shared/base/hash.ts";
 import { controlCharacter } from "../../../shared/base/visible.ts";
+import { trimmed } from "../../../shared/base/pasted.ts";
 import { blocksFolder } from "../../platform/disk/disk_space.ts";
 import { readBackupWish } from "../cli/backup/backup_flags.ts";
 import { targetOf } from "../cli/backup/backup_target.ts";
@@ -12,10 +13,11 @@ import { backupVerb } from "../cli/backup/backup_verb.ts";
 import { commonFlags, parseCliArguments } from "../cli/base/cli_arguments.ts";
 import { misuse } from "../cli/base/cli_failure.ts";
 import { BackupKey } from "../cli/packs/backup_key.ts";
+import { keyPathOf } from "../cli/s3/store_login.ts";
 import { syncVerb } from "../cli/sync/sync_verb.ts";
 import { type ConfigSources, minioNames, resolveConfig, takeFlags } from "../launch/config.ts";
 import { environmentName, type Setting, settingTable } from "../launch/setting_table.ts";
-import { readPath, trimmed, variableValue } from "../launch/typed_values.ts";
+import { readPath, variableValue } from "../launch/typed_values.ts";
 import type { Service } from "./service_manager.ts";
 
 /** What a service depends on, beside its words. */
@@ -166,7 +168,7 @@ function planBackup(words: readonly string[], sources: PlanSources): Part {
   const { name, inBucket, encrypted } = targetOf({ args, userFolder, signal: AbortSignal.abort() });
   if (encrypted !== undefined) BackupKey.read(encrypted.keyPath);
   const keyFiles = ["key-file", "secret-file"].filter((flag) => flags.has(flag)).map((flag) => {
-    const path = resolve(userFolder, flags.get(flag) ?? "");
+    const path = keyPathOf(flags.get(flag) ?? "", userFolder);
     flags.set(flag, path);
     return path;
   });

@@ -3,6 +3,7 @@
 
 import { Buffer } from "node:buffer";
 import * as oidc from "openid-client";
+import * as v from "valibot";
 import { messageOf, SkyringError } from "../../../shared/base/errors.ts";
 import { type Claims, ssoCallbackPath } from "../../../shared/people/sso.ts";
 import type { SsoSetting } from "../../../shared/api/sso_answers.ts";
@@ -174,6 +175,12 @@ const refusals: Readonly<Record<string, string>> = {
   access_denied: "the login was refused or cancelled there",
 };
 
+/** The cause that the library gives when discovery finds another issuer. */
+const otherIssuerShape = v.object({
+  attribute: v.literal("issuer"),
+  body: v.object({ issuer: v.string() }),
+});
+
 function reasonOf(error: unknown): string {
   const causes = causesOf(error);
   if (causes.some(({ name }) => name === "TimeoutError")) {
@@ -193,5 +200,8 @@ function reasonOf(error: unknown): string {
   if (isSilence(error)) return `it cannot be reached (${message})`;
   const answer = causes.at(-1)?.cause;
   if (answer instanceof Response) return `${answer.url} responded with status ${answer.status}`;
+  if (v.is(otherIssuerShape, answer)) {
+    return `its issuer differs from the configured one: it is ${answer.body.issuer.slice(0, 200)}`;
+  }
   return wrongTokens.find(([mark]) => mark.test(message))?.[1] ?? message;
 }

@@ -11,6 +11,7 @@ import { withAudit } from "../people/pending_commands.ts";
 import { assertAdmin, type PeoplePorts } from "../people/user_changes.ts";
 import { ssoCallbackPath } from "../../../shared/people/sso.ts";
 import { SkyringError } from "../../../shared/base/errors.ts";
+import { unquoted } from "../../../shared/base/pasted.ts";
 import { isLoopback } from "../../platform/net/loopback.ts";
 import { checkProvider, isForAnyTenant, type Provider } from "./provider.ts";
 import { keepPauses, moveLinks } from "./sso_users.ts";
@@ -24,6 +25,7 @@ const defaults = {
   passwords: true,
   keyDays: 30,
 } satisfies Partial<SsoSetting>;
+const pastedFields = ["issuer", "client", "url", "groupsClaim", "scope"] as const;
 
 /** The setting without its secret. @throws {SkyringError} forbidden */
 export async function ssoView({ accounts, caller }: PeoplePorts): Promise<SsoView> {
@@ -40,8 +42,10 @@ function viewOf(stored: StoredSso | undefined): SsoView {
  * Sets or changes it. A new provider must answer first, but an admin can switch passwords back on
  * while the present one is down. @throws {SkyringError} bad_setting, unavailable, conflict
  */
-export async function changeSso(ports: PeoplePorts, change: SsoChange): Promise<SsoView> {
+export async function changeSso(ports: PeoplePorts, typed: SsoChange): Promise<SsoView> {
   const { accounts, own } = ports;
+  const change = { ...typed };
+  for (const field of pastedFields) change[field] &&= unquoted(change[field]);
   assertAdmin(ports.caller);
   const present = (await own.get(ssoRecords, ssoId))?.value.sso ?? undefined;
   // With or without a last slash, the address of a host is the same issuer.
@@ -149,7 +153,7 @@ function checked(wish: Partial<SsoSetting> & Pick<SsoSetting, keyof typeof defau
   }
   if (client === "") throw badSetting("the client ID is required");
   const groups = [...rest.allowGroups, ...rest.adminGroups];
-  if (groups.some((group) => group.trim() === "")) throw badSetting("a group has no name");
+  if (groups.some((group) => unquoted(group) === "")) throw badSetting("a group has no name");
   if (!rest.everybody && groups.length === 0) {
     throw badSetting("nobody could log in. Specify an allowed group, or allow everybody");
   }

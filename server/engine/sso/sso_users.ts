@@ -48,7 +48,7 @@ export async function admit(
   }
   if (!verdict.isAdmitted) {
     if (known !== undefined) await shutOut(ports, { name: known, verdict });
-    throw notAdmitted();
+    throw notAdmitted(person, verdict);
   }
   const name = known ?? await newUser(ports, person);
   const groups = [...poolGroupsOf(verdict, directory.groups).values()].map(({ id }) => id);
@@ -57,7 +57,7 @@ export async function admit(
   const stored = await editUser(ports.own, {
     name,
     edit(user) {
-      if (!isLinked(before = user, person)) throw notAdmitted();
+      if (!isLinked(before = user, person)) throw notAdmitted(person, verdict);
       const own = ownGroups(user);
       const given = groups.filter((id) => !own.includes(id));
       return {
@@ -84,11 +84,15 @@ function ownGroups({ groups, sso }: StoredUser): string[] {
   return groups.filter((id) => !sso?.groups.includes(id));
 }
 
-/** The error for a person who is in no allowed group. */
-export function notAdmitted(): SkyringError {
-  const text =
-    "Cannot log in: your account at the provider is not in any group that this pool allows";
-  return new SkyringError("forbidden", text);
+/** The error for a person who is in no allowed group. Its data is for the node's log. */
+export function notAdmitted(person: Person, { groups, hasClaim }: Verdict): SkyringError {
+  const why = hasClaim
+    ? "your account at the provider is not in any group that this pool allows"
+    : "the provider sent no groups for your account. If you belong to an allowed group, ask an " +
+      "admin to check the groups claim";
+  const [user = ""] = namesFor({ ...person.userInfo, ...person.idToken });
+  const data = { user, subject: person.subject, groups: groups.join(", ").slice(0, 1_000) };
+  return new SkyringError("forbidden", `Cannot log in: ${why}`, { data });
 }
 
 /** The provider no longer admits them. So their logins end, and their keys pause. */

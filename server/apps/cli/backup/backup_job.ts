@@ -5,6 +5,7 @@ import { dirname } from "node:path";
 import * as v from "valibot";
 import { clockToleranceMs, runsUpTo, timeOfNewRun } from "../../../../shared/backup/run_times.ts";
 import { hasCode, messageOf, SkyringError } from "../../../../shared/base/errors.ts";
+import type { Cid } from "../../../../shared/base/ids.ts";
 import { formatCount, formatSize } from "../../../../shared/base/units.ts";
 import { sinceText } from "../../../../shared/base/words.ts";
 import { readShape } from "../../../../web/client/answer_shape.ts";
@@ -24,7 +25,7 @@ import type { BackupWish } from "./backup_flags.ts";
 import { writePlainBackup } from "./backup_folder.ts";
 import { pruneBackup } from "./backup_prune.ts";
 import { Reporter } from "./backup_reporter.ts";
-import { runBackup, type RunResult } from "./backup_run.ts";
+import { compareWithPool, runBackup, type RunResult } from "./backup_run.ts";
 import { lockBackup, readBackup, type Target } from "./backup_target.ts";
 import { futureRunsText } from "./chosen_run.ts";
 
@@ -156,7 +157,8 @@ async function requireTarget({ target, reporter, everyMs }: Job): Promise<void> 
     new CliFailure(exitCodes.notFound, `Cannot back up to ${name}: ${why}`);
   const folder = everyMs === undefined ? dirname(name) : name;
   if (!inBucket && !await statIfThere(folder)) {
-    throw refusal(`there is no folder ${folder}.${question}`);
+    const advice = everyMs === undefined ? "" : " To start a new backup, run once without --every";
+    throw refusal(`there is no folder ${folder}.${question}${advice}`);
   }
   if (!await reporter.hasSucceeded()) return;
   using backup = await readBackup(target);
@@ -206,35 +208,66 @@ async function toEncrypted(job: Job, encrypted: Required<Target>["encrypted"]): 
 async function extendLocks({ store, name }: PackBackup, run: PackRun): Promise<void> {
   await run.extendLocks().catch((error) => {
     const text = `Cannot extend the object lock of older packs: ${messageOf(error)}`;
-    throw new CliFailure(exitCodes.failed, text);
+    const code = hasCode(error, "forbidden") ? exitCodes.notAllowed : exitCodes.failed;
+    throw new CliFailure(code, text);
   });
   const { versions, objectLock } = await store.blindSpots();
   const lacks = [
-    objectLock && "s3:GetBucketObjectLockConfiguration, so object locks are never extended",
+    objectLock && "s3:GetBucketObjectLockConfiguration, so any object locks are not extended",
     versions && "s3:ListBucketVersions, so delete markers can hide the backup",
   ].filter(Boolean).join(", and ");
   if (lacks === "") return;
   const text = `Cannot protect ${name}: its bucket has versioning, and the access key lacks ` +
-    `${lacks}. See the manual's Backup page for a suitable policy`;
+    `${lacks}. See "Backup to cloud storage" in the manual for a suitable policy`;
   throw new CliFailure(exitCodes.notAllowed, text);
 }
 
 /** The time of a new run, and the last run's totals if that run is of another pool. */
 async function placeAmong(
-  { reporter, latestTime: now, lineage, terminal, args }: Job,
+  job: Job,
   earlier: BackupWriter["earlier"],
 ): Promise<{ readonly at: number; readonly foreign: RunTotals | undefined }> {
+  const { latestTime: now, terminal } = job;
   const at = timeOfNewRun(earlier.runs, { startedAt: Date.now(), now });
   const dated = runsUpTo(earlier.runs, now);
   if (dated.length < earlier.runs.length) terminal.warn(futureRunsText(earlier.runs, dated));
-  const [last] = dated;
-  if (last === undefined || args.flags.has("force")) return { at, foreign: undefined };
+  return { at, foreign: await foreignRun(job, earlier) };
+}
+
+/** The last run's totals if another pool made that run, unless `--force` accepts it. */
+async function foreignRun(
+  { reporter, latestTime, lineage, args }: Pick<
+    Job,
+    "reporter" | "latestTime" | "lineage" | "args"
+  >,
+  earlier: BackupWriter["earlier"],
+): Promise<RunTotals | undefined> {
+  const [last] = runsUpTo(earlier.runs, latestTime);
+  if (last === undefined || args.flags.has("force")) return undefined;
   // A pool that has backed up here before is not new, even if its lineage has changed.
-  if (await reporter.hasSucceeded()) return { at, foreign: undefined };
+  if (await reporter.hasSucceeded()) return undefined;
   const totals = await earlier.totalsOf(last).catch((error) => {
     if (!isDamage(error)) throw error;
   });
-  return { at, foreign: totals && totals.pool !== lineage ? totals : undefined };
+  return totals && totals.pool !== lineage ? totals : undefined;
+}
+
+/** Refuses a prune by a pool whose run would be refused as another pool's. @throws {CliFailure} */
+export async function requireOwnRuns(
+  command: Command,
+  { backup, reporter, now }: { backup: PackBackup; reporter: Reporter; now: number },
+): Promise<void> {
+  const { args, client } = command;
+  const { lineage } = readShape(lineageShape, await client.json("GET", "/api/status")).roster;
+  const foreign = await foreignRun({ args, reporter, lineage, latestTime: now }, backup);
+  if (foreign === undefined) return;
+  await backup.loadIndex();
+  const has = (cid: Cid) => backup.index.packOf(cid) !== undefined;
+  const { doubt } = await compareWithPool(command, { foreign, has });
+  if (doubt === undefined) return;
+  const text = `Cannot prune ${backup.name}: its last run ${doubt}. To get them back, use ` +
+    "--restore. To prune the other pool's runs anyway, add --force";
+  throw new CliFailure(exitCodes.failed, text);
 }
 
 async function hadFiles(backup: PackBackup): Promise<boolean> {

@@ -143,23 +143,33 @@ async function* savedPages(run: Run): AsyncGenerator<readonly SavedRecord[]> {
 async function requireRestored(command: Command, order: RunOrder): Promise<void> {
   const { foreign, writer, name } = order;
   if (foreign === undefined) return;
-  let [records, files] = [0, 0];
-  for await (const answer of answersOf(command, "/api/backup/records")) {
-    for (const record of readShape(savedRecordsAnswer, answer).items.map(recordOfJson)) {
-      records++;
-      if (record.key.kind !== "file" || record.value.deleted) continue;
-      // A run that does not name its pool may be of this one, so then only the number counts.
-      const isKnown = allContentsOf(record).some(({ cid }) => writer.has(cid));
-      if (isKnown || foreign.pool === undefined) files++;
-    }
-  }
+  const has = (cid: Cid) => writer.has(cid);
+  const { doubt, isEmpty } = await compareWithPool(command, { foreign, has });
   // An empty pool is refused later, whoever made the last run.
-  if (records === 0 || 2 * files >= foreign.files) return;
-  const text = `Cannot back up: the last run in ${name} has ` +
-    `${formatCount(foreign.files, "file")} of another pool, and this pool lacks most of them. ` +
+  if (isEmpty || doubt === undefined) return;
+  const text = `Cannot back up: the last run in ${name} ${doubt}. ` +
     "To get them back, run this command with --restore. To back up this pool, use a new " +
     "target, or add --force; a later --keep then prunes the other pool's runs";
   throw new CliFailure(exitCodes.failed, text);
+}
+
+/** Compares another pool's run with this pool. `doubt` is set if this pool lacks most of it. */
+export async function compareWithPool(
+  command: Command,
+  { foreign, has }: { readonly foreign: RunTotals; readonly has: (cid: Cid) => boolean },
+): Promise<{ readonly isEmpty: boolean; readonly doubt: string | undefined }> {
+  let [isEmpty, files] = [true, 0];
+  for await (const answer of answersOf(command, "/api/backup/records")) {
+    for (const record of readShape(savedRecordsAnswer, answer).items.map(recordOfJson)) {
+      isEmpty = false;
+      if (record.key.kind !== "file" || record.value.deleted) continue;
+      // A run that does not name its pool may be of this one, so then only the number counts.
+      if (allContentsOf(record).some(({ cid }) => has(cid)) || foreign.pool === undefined) files++;
+    }
+  }
+  const count = formatCount(foreign.files, "file");
+  const doubt = `has ${count} of another pool, and this pool lacks most of them`;
+  return { isEmpty, doubt: 2 * files < foreign.files ? doubt : undefined };
 }
 
 /** The node makes the next page while the caller works on this one. */

@@ -3,12 +3,13 @@
 
 import { resolve } from "node:path";
 import { messageOf } from "../../../../shared/base/errors.ts";
+import { unquoted } from "../../../../shared/base/pasted.ts";
 import type { Backup } from "../../../engine/rescue/backup_port.ts";
 import { namesIn, statIfThere } from "../../../platform/disk/durable_file.ts";
 import { misuse } from "../base/cli_failure.ts";
 import type { Command } from "../base/command.ts";
 import { S3Store } from "../s3/s3_store.ts";
-import { isStoreUrl, storeLoginOf, storeUrlOf } from "../s3/store_login.ts";
+import { isStoreUrl, keyPathOf, storeLoginOf, storeUrlOf } from "../s3/store_login.ts";
 import { BackupKey } from "../packs/backup_key.ts";
 import { BucketStore } from "../packs/bucket_store.ts";
 import { folderStore } from "../packs/folder_store.ts";
@@ -61,7 +62,7 @@ export function placeOf(operand: string, userFolder: string): Place {
   const url = storeUrlOf(operand);
   const [bucket, ...below] = url?.pathname.split("/").filter(Boolean) ?? [];
   // Other programs mean a bucket by the first name in s3://NAME/PREFIX.
-  const lacksHost = /^s3:\/\/[^.:/]*(\/|$)/i.test(operand);
+  const lacksHost = /^s3:\/\/[^.:/]*(\/|$)/i.test(unquoted(operand));
   if (url === undefined || bucket === undefined || lacksHost || url.search + url.hash !== "") {
     throw misuse("Cannot use this URL: write https://HOST/BUCKET, or https://HOST/BUCKET/PREFIX");
   }
@@ -102,7 +103,7 @@ export function targetOf(command: Pick<Command, "args" | "userFolder" | "signal"
     bucket === undefined
       ? folderStore(name, pace)
       : new BucketStore(new S3Store(loginOf(bucket), signal), { ...bucket, name, pace });
-  return { ...place, pace, encrypted: { keyPath: resolve(userFolder, keyFile), store } };
+  return { ...place, pace, encrypted: { keyPath: keyPathOf(keyFile, userFolder), store } };
 }
 
 /** Whether a folder has an encrypted backup. */

@@ -3,7 +3,7 @@
 import type { ExitCode } from "../base/cli_failure.ts";
 import type { Command, Verb } from "../base/command.ts";
 import { type BackupWish, readBackupWish } from "./backup_flags.ts";
-import { backUp, failureAt, readSkewMs } from "./backup_job.ts";
+import { backUp, failureAt, readSkewMs, requireOwnRuns } from "./backup_job.ts";
 import { listRuns } from "./backup_list.ts";
 import { pruneBackup } from "./backup_prune.ts";
 import { forgetBackup, Reporter } from "./backup_reporter.ts";
@@ -64,6 +64,7 @@ export const backupVerb: Verb = {
     "--at TIME":
       "restores the last run up to this time, such as 2026-12-24, 2026-12-24T18:00 or 2h",
   },
+  waitsForNode: (args) => readBackupWish(args).everyMs !== undefined,
   run: async (command) => {
     const { everyMs, ...wish } = readBackupWish(command.args);
     if (wish.action === "forget") return await forgetBackup(command);
@@ -84,8 +85,10 @@ async function useRuns(
   const now = Date.now() + (action === "list" ? 0 : Math.max(0, await readSkewMs(command)));
   if (keep !== undefined && target.encrypted !== undefined) {
     await using locked = await lockBackup(command, { ...target.encrypted, isForPrune: true, now });
+    const reporter = new Reporter(command, { place: target, everyMs: undefined });
+    await requireOwnRuns(command, { backup: locked.backup, reporter, now });
     command.terminal.give({ pruned: await pruneBackup(command, { ...locked, keep, now }) });
-    return await new Reporter(command, { place: target, everyMs: undefined }).pruned();
+    return await reporter.pruned();
   }
   using backup = await readBackup(target, now);
   if (action === "list") return await listRuns(command, backup);

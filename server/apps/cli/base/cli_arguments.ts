@@ -78,7 +78,13 @@ export function parseCliArguments(
   }
   const [least, most] = of.operands ?? [0, 0];
   if (!flags.has("help") && (operands.length < least || operands.length > most)) {
-    throw misuse(`Cannot run ${verb}: usage is ${of.usage}`);
+    throw misuse(`Cannot run ${verb}: usage is ${of.usage}${extraWordHint(operands[most])}`);
   }
   return { verb, operands, flags };
+}
+
+/** The end of a usage error that names the first operand too many; empty without one. */
+export function extraWordHint(word: string | undefined): string {
+  if (word === undefined) return "";
+  return `. Unexpected argument "${withoutSecrets(word)}"; quote a value that contains spaces`;
 }

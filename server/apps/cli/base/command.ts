@@ -52,6 +52,8 @@ export interface Verb extends VerbUsage {
   readonly group: typeof verbGroups[number];
   /** It does not use `client`, so a damaged login or a wrong SKYRING_NODE does not stop it. */
   readonly choosesNodes?: true;
+  /** Whether it waits if `--node` names a folder whose node is not running yet. */
+  readonly waitsForNode?: (args: CliArguments) => boolean;
   /** @returns the exit code, if it is not that of success @throws {CliFailure} */
   readonly run: (command: Command) => Promise<ExitCode | void>;
 }

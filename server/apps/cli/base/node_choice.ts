@@ -2,7 +2,9 @@
 // the gateway or first node running on this machine, else 127.0.0.1:8080. --node may also be the
 // data folder of such a node. A token from that folder or the login goes only to its node.
 
+import { hasCode, SkyringError } from "../../../../shared/base/errors.ts";
 import { withoutSecrets } from "../../../../shared/base/visible.ts";
+import { trimmed } from "../../../../shared/base/pasted.ts";
 import { waitFor } from "../../../../shared/peer/wait.ts";
 import {
   type FolderHolder,
@@ -18,16 +20,16 @@ import {
   type PathPlaces,
   readOrigin,
   readPath,
-  trimmed,
   variableValue,
 } from "../../launch/typed_values.ts";
-import { CliFailure, exitCodes, misuse } from "./cli_failure.ts";
+import { misuse } from "./cli_failure.ts";
 import type { Login } from "./login_file.ts";
 
 const fallback = "http://127.0.0.1:8080";
 /** How long an address is tried alone before the next one joins in. Source: RFC 8305, section 5 */
 const headStartMs = 250;
 const probeMsMax = 5_000;
+const folderPollMs = 1_000;
 
 /** The addresses for requests, and their tokens. */
 export interface NodeChoice extends Login {
@@ -44,7 +46,7 @@ const loginAdvice =
   "none of the saved addresses responds; change them with `deno task cli login URL`, or " +
   "delete them with `deno task cli logout`";
 
-/** Chooses nodes. @throws {CliFailure} for a wrong address, or a folder in which no node runs */
+/** Chooses nodes. @throws {SkyringError} bad_setting; unreachable if a folder has no node */
 export async function chooseNode(options: {
   readonly node: string | undefined;
   readonly token: string | undefined;
@@ -75,6 +77,23 @@ export async function chooseNode(options: {
   }
   const advice = login !== undefined ? loginAdvice : running.length === 0 ? startAdvice : undefined;
   return { urls, tokens, ...(asked === undefined && advice !== undefined ? { advice } : {}) };
+}
+
+/** Repeats a choice until its folder has a node, and warns once. @throws the signal's reason */
+export async function waitForNode<Choice>(
+  choose: () => Promise<Choice>,
+  { warn, signal }: { readonly warn: (line: string) => void; readonly signal: AbortSignal },
+): Promise<Choice> {
+  for (let isFirst = true;; isFirst = false) {
+    try {
+      return await choose();
+    } catch (error) {
+      if (!hasCode(error, "unreachable")) throw error;
+      if (isFirst) warn(`${error.message}. Waiting for it`);
+    }
+    await waitFor(folderPollMs, signal);
+    signal.throwIfAborted();
+  }
 }
 
 /** The origins in a list of addresses. @throws {SkyringError} bad_setting */
@@ -139,7 +158,7 @@ async function holderAt(asked: string, places: PathPlaces): Promise<FolderHolder
   if ("path" in read && holder?.http) return { ...holder, folder: read.path };
   if (holder === undefined && !/^(?:[./~\\]|[a-z]:\\)/i.test(asked)) return undefined;
   const state = holder ? `the node in ${asked} is still starting` : `none is running in ${asked}`;
-  throw new CliFailure(exitCodes.failed, `Cannot reach node: ${state}`);
+  throw new SkyringError("unreachable", `Cannot reach node: ${state}`);
 }
 
 /** Whether two URLs mean the same place; all loopback names mean this machine. */

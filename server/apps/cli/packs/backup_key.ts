@@ -32,7 +32,8 @@ export class BackupKey {
   static read(path: string): BackupKey {
     const text = readTextFile(path);
     if (text === undefined) {
-      throw misuse(`Cannot read the key ${path}: no such file. Use --new-key to create one`);
+      const advice = "Check the path. Use --new-key only to start a new backup";
+      throw misuse(`Cannot read the key ${path}: no such file. ${advice}`);
     }
     const digits = digitsIn(text);
     if (digits !== undefined) return new BackupKey(Buffer.from(digits, "hex"));

@@ -1,8 +1,10 @@
 // How the command line names an S3 store, and the key for it: a URL, `--id`, `--secret-file` and
 // `--region`.
 
-import { resolve } from "node:path";
+import { unquoted } from "../../../../shared/base/pasted.ts";
 import { readTextFile } from "../../../platform/disk/text_file.ts";
+import { pathPlaces } from "../../launch/program.ts";
+import { readPath } from "../../launch/typed_values.ts";
 import { misuse } from "../base/cli_failure.ts";
 import type { Command } from "../base/command.ts";
 import { askHidden } from "../base/secrets.ts";
@@ -28,7 +30,7 @@ const fieldNames = {
 
 /** Whether an operand names an S3 store. */
 export function isStoreUrl(operand: string): boolean {
-  return /^(s3|https?):\/\//i.test(operand);
+  return /^(s3|https?):\/\//i.test(unquoted(operand));
 }
 
 /**
@@ -36,11 +38,18 @@ export function isStoreUrl(operand: string): boolean {
  * in it.
  */
 export function storeUrlOf(operand: string): URL | undefined {
-  const url = URL.parse(operand.replace(/^s3:/i, "https:"));
+  const url = URL.parse(unquoted(operand).replace(/^s3:/i, "https:"));
   if (url === null || url.username !== "" || url.password !== "") return undefined;
   const [, bucket, hostname] = bucketInHost.exec(url.hostname) ?? [];
   if (hostname === undefined) return url;
   return Object.assign(url, { hostname, pathname: `/${bucket}${url.pathname}` });
+}
+
+/** The absolute path of `--key-file` or `--secret-file`. @throws {SkyringError} bad_setting */
+export function keyPathOf(text: string, userFolder: string): string {
+  const read = readPath(text, { ...pathPlaces(), userFolder });
+  if ("path" in read) return read.path;
+  throw misuse(`Cannot use the file "${text}": ${read.doubt}`);
 }
 
 /** The key for a store. A terminal is asked for its secret. @throws {SkyringError} bad_setting */
@@ -49,15 +58,19 @@ export function storeLoginOf(
   { origin }: URL,
 ): S3Login {
   const [given, file, region] = ["id", "secret-file", "region"]
-    .map((flag) => flags.get(flag)?.trim());
+    .map((flag) => flags.get(flag)).map((text) => text && unquoted(text));
   const isAsked = file === undefined && given !== undefined && Deno.stdin.isTerminal();
   const text = isAsked
     ? askHidden(`Secret key for ${given}: `)
-    : file && readTextFile(resolve(userFolder, file));
+    : file && readTextFile(keyPathOf(flags.get("secret-file") ?? file, userFolder));
   const key = credentialsIn(text ?? "");
   const id = key.id ?? given;
   if (id === undefined || (file === undefined && !isAsked)) {
     throw misuse(`Cannot read ${origin}: give a key for it with --id and --secret-file`);
+  }
+  if (/[^ -~]/.test(id)) {
+    const source = key.id === undefined ? "--id" : `the key ID in ${file}`;
+    throw misuse(`Cannot use ${source}: it contains characters other than printable ASCII`);
   }
   if (!key.secret) throw misuse(`Cannot read the secret of ${id}: it is missing or empty`);
   // Temporary credentials get a new ID each time.
@@ -80,12 +93,12 @@ export function credentialsIn(
   const fields = [...head.length > 1 ? columns : [], ...lines.map((match) => match.slice(1))];
   const valuesOf = (pattern: RegExp) =>
     fields.filter(([name = ""]) => pattern.test(name.toLowerCase().replace(/^export |[\W_]/g, "")))
-      .map(([, value = ""]) => value.trim().replace(/^["']|"$/g, "").replaceAll("\\/", "/"));
+      .map(([, value = ""]) => unquoted(value).replace(/^["']|"$/g, "").replaceAll("\\/", "/"));
   const [secret, other] = valuesOf(fieldNames.secret);
   const [id] = valuesOf(fieldNames.id);
   // A bare secret may itself look like one field.
   const isBare = id === undefined && !/secret.?(access)?.?key/i.test(text);
-  if (secret === undefined || isBare) return { secret: text.trim() };
+  if (secret === undefined || isBare) return { secret: unquoted(text) };
   if (other !== undefined) throw misuse("Cannot use --secret-file: it contains several keys");
   return { id, secret, token: valuesOf(fieldNames.token)[0] };
 }

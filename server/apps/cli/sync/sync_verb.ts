@@ -58,6 +58,7 @@ export const syncVerb: Verb = {
     ...partSizeHelp,
     ...excludeHelp,
   },
+  waitsForNode: ({ flags }) => !flags.has("once"),
   run: sync,
 };
 

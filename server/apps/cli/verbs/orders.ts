@@ -2,6 +2,7 @@
 
 import { accountNameFor } from "../../../../shared/people/account_forms.ts";
 import { accessLevels } from "../../../../shared/people/rights.ts";
+import { extraWordHint } from "../base/cli_arguments.ts";
 import { misuse } from "../base/cli_failure.ts";
 import type { Command, Verb } from "../base/command.ts";
 
@@ -28,7 +29,9 @@ export function runOrder(
   }
   const least = order.takes.split(" ").filter((one) => /^[^[]/.test(one)).length;
   if (operands.length < least || (operands.length > least && !order.takes.includes("..."))) {
-    throw misuse(`Expected: ${verb} ${word} ${order.takes}`.trim());
+    throw misuse(
+      `Expected: ${verb} ${word} ${order.takes}`.trim() + extraWordHint(operands[least]),
+    );
   }
   const foreign = Object.values(orders).flatMap(({ flags = [] }) => flags)
     .find((flag) => command.args.flags.has(flag) && !order.flags?.includes(flag));

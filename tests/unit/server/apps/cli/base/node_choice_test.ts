@@ -1,7 +1,11 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import type { Login } from "../../../../../../server/apps/cli/base/login_file.ts";
-import { answeringFirst, chooseNode } from "../../../../../../server/apps/cli/base/node_choice.ts";
+import {
+  answeringFirst,
+  chooseNode,
+  waitForNode,
+} from "../../../../../../server/apps/cli/base/node_choice.ts";
 import { lockFolder } from "../../../../../../server/platform/disk/folder_lock.ts";
 import { writeSecret } from "../../../../../../server/platform/disk/secret_file.ts";
 import { tempFolder } from "../../../../../temp_folder.ts";
@@ -87,6 +91,15 @@ Deno.test("chooseNode() prefers what was asked for, then a gateway, then a node,
   assert.deepEqual(await choose("7000", {}, login), asked);
   const starting = await hold("7002", null);
   await assert.rejects(choose("7002"), /the node in 7002 is still starting/);
+  const warnings: string[] = [];
+  const waiting = {
+    warn: (line: string) => warnings.push(line),
+    signal: AbortSignal.timeout(60_000),
+  };
+  const found = await waitForNode(() => choose(warnings[0] ? "there:1" : "./none"), waiting);
+  assert.deepEqual(found.urls, ["http://there:1"]);
+  assert.match(warnings.join(), /^Cannot reach node: none is running in .*Waiting for it$/);
+  await assert.rejects(waitForNode(() => choose("ftp://x"), waiting), /expected http/);
   await starting.release();
   await node.release();
 });
