@@ -23,6 +23,8 @@ export const syncReportShape = v.object({
   isContinuous: v.boolean(),
   /** The number of files that the pass could not sync. */
   failed: v.pipe(v.number(), v.integer(), v.minValue(0)),
+  /** True if changes wait for a confirmation: a mass deletion, or local changes after a restore. */
+  isWaiting: v.optional(v.boolean()),
 });
 
 export type SyncReport = v.InferOutput<typeof syncReportShape>;

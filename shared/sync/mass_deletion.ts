@@ -1,23 +1,124 @@
 // A folder that has lost most of its files may be a mistake. Such deletions wait for somebody's
 // consent, with the files that replace them. All other steps of the round go on.
+//
+// A running `sync` sees a slow deletion in many small rounds, so it also counts over time windows.
 
-import { foldersAround, isFolder, type Step } from "./sides.ts";
+import { type CommonFile, foldersAround, isFolder, type Step } from "./sides.ts";
 
 /** More deletions than this, and than half of all files, need consent. */
 const deletionsMax = 20;
+/** A running `sync` adds up the deletions of this period, as the pool does for a mass change. */
+const windowMs = 3_600_000;
+/** Windows start at most this often, unless the folder has grown. That bounds their number. */
+const windowEveryMs = 60_000;
 
-/**
- * The deletions of files that need consent; none in an ordinary round. `all` counts the common
- * files. `wereRefused`: they were refused before, and files that came since do not outweigh them.
- */
+/** The files that a folder had before a deletion, and how many of them it has lost since. */
+export interface DeletionWindow {
+  /** In ms since the epoch. */
+  readonly openedAt: number;
+  /** The pool's time of the newest file. Later files, such as temporary ones, do not count. */
+  readonly newestAt: number;
+  readonly files: number;
+  readonly deleted: number;
+}
+
+/** What the decision needs to know about earlier rounds. */
+export interface DeletionHistory {
+  readonly common: ReadonlyMap<string, CommonFile>;
+  readonly windows: readonly DeletionWindow[];
+  /** The last deletions were refused, and neither new files nor time can outweigh that. */
+  readonly wereRefused: boolean;
+}
+
+/** A step that removes a file's content from the folder, and the pool's time of that file. */
+export interface Loss {
+  readonly step: Step;
+  readonly storedAt: number;
+}
+
+/** Deletions that need consent. */
+export interface MassDeletion {
+  readonly gone: readonly Step[];
+  /** The number of files, including the `earlier` ones that were deleted without a question. */
+  readonly all: number;
+  readonly earlier: number;
+}
+
+/** The deletions that need consent; undefined in an ordinary round. */
 export function massDeletion(
   steps: readonly Step[],
-  { all, wereRefused }: { readonly all: number; readonly wereRefused: boolean },
-): Step[] {
-  const gone = steps.filter(({ deed, name }) =>
-    (deed === "delete here" || deed === "delete there") && !isFolder(name)
-  );
-  return isMass(gone.length, wereRefused ? 0 : all) ? gone : [];
+  { now, ...history }: DeletionHistory & { readonly now: number },
+): MassDeletion | undefined {
+  const { common, windows, wereRefused } = history;
+  const deletions = steps.filter(isFileDeletion);
+  const losses = lossesIn(steps, common);
+  const window = windows.find((one) => {
+    const count = countIn(one, losses);
+    return (wereRefused || isOpen(one, now)) && count > 0 && isMass(one.deleted + count, one.files);
+  });
+  if (window !== undefined) {
+    const gone = [...new Set([...deletions, ...losses.map(({ step }) => step)])];
+    return { gone, all: window.files, earlier: window.deleted };
+  }
+  const all = filesIn(common).length;
+  const isRefused = isMass(deletions.length, wereRefused ? 0 : all);
+  return isRefused ? { gone: deletions, all, earlier: 0 } : undefined;
+}
+
+/**
+ * The deletions, and the renames that also rewrite a file. A slow move can arrive as a new file in
+ * one round and a deletion in the next, so a file that remains in another folder is not lost.
+ */
+export function lossesIn(steps: readonly Step[], common: DeletionHistory["common"]): Loss[] {
+  const ending = steps.filter((step) => isFileDeletion(step) || step.deed === "move edited");
+  if (ending.length === 0) return [];
+  const keyOf = (name: string) =>
+    `${common.get(name)?.cid} ${name.slice(name.lastIndexOf("/") + 1)}`;
+  const ended = new Set(ending.map(oldNameOf));
+  const remaining = new Set(common.keys().filter((name) => !ended.has(name)).map(keyOf));
+  return ending.filter((step) => !remaining.has(keyOf(oldNameOf(step))))
+    .map((step) => ({ step, storedAt: common.get(oldNameOf(step))?.modifiedAt ?? 0 }));
+}
+
+/** The windows in which the next deletions count. Call it before they change `common`. */
+export function openWindows({ common, windows }: DeletionHistory, now: number): DeletionWindow[] {
+  const [open, files] = [windows.filter((one) => isOpen(one, now)), filesIn(common)];
+  const last = open.at(-1);
+  if (last && now - last.openedAt < windowEveryMs && files.length <= last.files + deletionsMax) {
+    return open;
+  }
+  const newestAt = files.reduce((most, { modifiedAt = 0 }) => Math.max(most, modifiedAt), 0);
+  return [...open, { openedAt: now, newestAt, files: files.length, deleted: 0 }];
+}
+
+/** The windows with those losses that have been carried out, according to `common`. */
+export function withLosses(
+  { common, windows }: DeletionHistory,
+  losses: readonly Loss[],
+): DeletionWindow[] {
+  const done = losses.filter(({ step }) => !common.has(oldNameOf(step)));
+  return windows.map((one) => ({ ...one, deleted: one.deleted + countIn(one, done) }));
+}
+
+/** The name that a deletion or a move removes. */
+export function oldNameOf({ name, from = name }: Step): string {
+  return from;
+}
+
+function isFileDeletion({ deed, name }: Step): boolean {
+  return (deed === "delete here" || deed === "delete there") && !isFolder(name);
+}
+
+function filesIn(common: DeletionHistory["common"]): CommonFile[] {
+  return [...common].flatMap(([name, file]) => isFolder(name) || file.wasIgnored ? [] : [file]);
+}
+
+function isOpen({ openedAt }: DeletionWindow, now: number): boolean {
+  return Math.abs(now - openedAt) < windowMs;
+}
+
+function countIn({ newestAt }: DeletionWindow, losses: readonly Loss[]): number {
+  return losses.filter(({ storedAt }) => storedAt <= newestAt).length;
 }
 
 /** Whether the loss of `count` out of `all` files needs consent. */
@@ -45,9 +146,9 @@ export function replacementsOf(
 
 /** The steps without these deletions, and without those of the folders around them. */
 export function withoutDeletions(steps: readonly Step[], gone: readonly Step[]): Step[] {
-  const names = gone.map(({ name }) => name);
+  const [names, held] = [gone.map(oldNameOf), new Set(gone)];
   const spared = new Set(names).union(foldersAround(names));
-  return steps.filter(({ deed, name }) =>
+  return steps.filter((step) => !held.has(step)).filter(({ deed, name }) =>
     !spared.has(name) || (deed !== "delete here" && deed !== "delete there")
   );
 }

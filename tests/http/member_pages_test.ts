@@ -142,6 +142,8 @@ Deno.test("Connect a device offers the program of this node, and lists who syncs
     assert.equal((await anna("POST /api/syncs", { body })).status, 204);
     assert.match(await wordsOn(anna, "/ui/devices"), /desk anna .* ago, except for 2 files/);
     assert.doesNotMatch(await wordsOn(bob, "/ui/devices"), /desk/);
+    await anna("POST /api/syncs", { body: { ...body, isWaiting: true } });
+    assert.match(await wordsOn(anna, "/ui/devices"), /desk has stopped syncing some changes/);
     for await (const { id } of ports.own.all(activityRecords)) {
       await ports.own.change(activityRecords, {
         id,

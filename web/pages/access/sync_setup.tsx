@@ -83,9 +83,22 @@ export function SyncSteps({ url, name, packagePath, userAgent }: SyncView) {
 export function Computers({ syncs, now }: SyncView) {
   if (syncs.length === 0) return null;
   const stopped = syncs.filter((sync) => hasSyncStopped(sync, now));
-  const names = [...new Set(stopped.map(({ computer }) => computer))];
+  const namesOf = (some: typeof syncs) => [...new Set(some.map(({ computer }) => computer))];
+  const [names, waiting] = [namesOf(stopped), namesOf(syncs.filter((sync) => sync.isWaiting))];
   return (
     <Section id="computers" title="Your computers" look="stack computers">
+      {waiting.length > 0 && (
+        <Notice sign="suspect" tone="wanted">
+          <p>
+            <b>{listed(waiting)} {agreeing(waiting.length, "has")} stopped syncing some changes.</b>
+            {" "}
+            Most of a folder was deleted, or a restore reverted your changes. Run{" "}
+            <code>skyring sync --once</code>{" "}
+            with that folder to see the files and decide. If you did not delete them, check for
+            ransomware.
+          </p>
+        </Notice>
+      )}
       {names.length > 0 && (
         <Notice sign="suspect" tone="wanted">
           <p>
@@ -105,8 +118,13 @@ export function Computers({ syncs, now }: SyncView) {
           <tr>
             <td class="said">{sync.computer}</td>
             <td class="said">{sync.folder || "encrypted name"}</td>
-            <td class={stopped.includes(sync) || sync.failed > 0 ? "is-wanted tone" : undefined}>
+            <td
+              class={stopped.includes(sync) || sync.isWaiting || sync.failed > 0
+                ? "is-wanted tone"
+                : undefined}
+            >
               {stopped.includes(sync) && "stopped; "}
+              {sync.isWaiting && "needs confirmation; "}
               <span class="only-s">last sync</span>
               <Ago at={sync.at} now={now} />
               {sync.failed > 0 && `, except for ${counted(sync.failed, "file")}`}

@@ -1,6 +1,7 @@
 // Shows the progress of a transfer. A terminal gets a moving bar with rate and time left, other
 // outputs a line every few seconds. The rate is smoothed, so that the time left does not jump.
-// Bytes from an earlier pull count as done, but not for the rate.
+// Bytes from an earlier pull count as done, but not for the rate. Unchanged blocks do not count
+// for the rate either, but they do for the time left, since the rest is probably unchanged too.
 
 import { formatRate, formatSize, formatTimeLeft } from "../../../../shared/base/units.ts";
 import type { Terminal } from "./terminal.ts";
@@ -16,6 +17,8 @@ export interface Progress {
   add(bytes: number): void;
   /** Bytes that were here before. */
   skip(bytes: number): void;
+  /** Bytes that were just compared, and need no transfer. */
+  keep(bytes: number): void;
   /** What is done now, such as `3 of 120 files`. */
   label(text: string): void;
   /** Why nothing moves. It replaces the label until the next bytes or the next label. */
@@ -37,7 +40,7 @@ export interface ProgressOptions {
 export function startProgress(options: ProgressOptions): Progress {
   const { terminal, total, now } = options;
   const hidden = terminal.quiet || (terminal.json && !terminal.errorIsTerminal);
-  const meter = createMeter(now);
+  const [meter, pace] = [createMeter(now), createMeter(now)];
   let { label } = options;
   let waiting: string | undefined;
   let ended = false;
@@ -46,18 +49,25 @@ export function startProgress(options: ProgressOptions): Progress {
     const every = terminal.errorIsTerminal ? redrawMs : plainLineMs;
     if (hidden || ended || (!force && now() - shownAt < every)) return;
     shownAt = now();
-    const line = progressLine({ label: waiting ?? label, total, ...meter.read() }, terminal);
+    const reading = { ...meter.read(), donePerSecond: pace.read().bytesPerSecond };
+    const line = progressLine({ label: waiting ?? label, total, ...reading }, terminal);
     terminal.complain(terminal.errorIsTerminal ? `\r\x1b[K${line}` : `${line}\n`);
   };
   show(terminal.errorIsTerminal);
   return {
     add: (bytes) => {
       meter.add(bytes);
+      pace.add(bytes);
       waiting = undefined;
       show(false);
     },
     skip: (bytes) => {
       meter.skip(bytes);
+      show(false);
+    },
+    keep: (bytes) => {
+      meter.skip(bytes);
+      pace.add(bytes);
       show(false);
     },
     label: (text) => {
@@ -85,6 +95,8 @@ export function unchangedWords(
 interface Reading {
   readonly done: number;
   readonly bytesPerSecond: number;
+  /** Includes unchanged bytes. */
+  readonly donePerSecond?: number;
 }
 
 function createMeter(now: () => number) {
@@ -126,7 +138,7 @@ export function progressLine(
   state: Reading & { readonly label: string; readonly total: number | undefined },
   terminal: { readonly errorIsTerminal: boolean; readonly columns: number },
 ): string {
-  const { done, total, bytesPerSecond, label } = state;
+  const { done, total, bytesPerSecond, donePerSecond = bytesPerSecond, label } = state;
   const rate = formatRate(bytesPerSecond);
   const width = Math.max(10, terminal.columns - 1);
   if (total === undefined) {
@@ -139,7 +151,7 @@ export function progressLine(
     `${percent(done, total)} %`,
     `${formatSize(done)} of ${formatSize(total)}`,
     rate,
-    formatTimeLeft(total - done, bytesPerSecond),
+    formatTimeLeft(total - done, donePerSecond),
   ];
   const shown = [parts, without(parts, 1), without(parts, 1, 2), without(parts, 1, 2, 4)]
     .map((some) => some.join("  "));

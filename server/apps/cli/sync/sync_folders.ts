@@ -29,12 +29,14 @@ import { listIgnored } from "../local/pattern_changes.ts";
 import { ifKnown } from "../verbs/folder_reports.ts";
 import { moveSince } from "./sync_renames.ts";
 import type { SyncState } from "./sync_state.ts";
+import type { SyncTally } from "./sync_summary.ts";
 import type { Listing, SyncedFolder } from "./sync_survey.ts";
 
 /** What the rounds of one run share. */
 export interface RenameOptions extends SyncedFolder {
   readonly state: SyncState;
   readonly save: () => void;
+  readonly tally: SyncTally;
   readonly declined: Set<string>;
   /** Why the pool did not rename a folder, by its old name. "" lets its files move one by one. */
   readonly refused: Map<string, string>;
@@ -243,7 +245,8 @@ async function reportLeftAttachments(work: Work, isFree: (name: string) => boole
   }
 }
 
-function noteRename({ state, save }: Work, rename: FolderRename): void {
+function noteRename({ state, save, tally }: Work, rename: FolderRename): void {
+  tally.addChange();
   const mounts = new Map(state.mounts);
   renameKeys(state.common, rename);
   renameKeys(state.folders, rename);

@@ -19,8 +19,9 @@ export class SyncReporter implements Disposable {
   readonly #session: SyncSession;
   #timer: ReturnType<typeof setInterval> | undefined;
   /** Of the last pass; undefined while it runs, or if it did not finish. */
-  #failed: number | undefined;
-  #failedReported: number | undefined;
+  #outcome: Pick<SyncReport, "failed" | "isWaiting"> | undefined;
+  /** The outcome in the last report, as JSON. */
+  #reported: string | undefined;
 
   constructor(command: Command, session: SyncSession) {
     this.#command = command;
@@ -29,18 +30,19 @@ export class SyncReporter implements Disposable {
 
   /** Suspends the reports until the pass ends, so that one that hangs does not look healthy. */
   beginPass(): void {
-    this.#failed = undefined;
+    this.#outcome = undefined;
   }
 
   /** Notes the result of a pass, or undefined if it failed as a whole. @throws never */
   async note(result: RunResult | undefined): Promise<void> {
-    this.#failed = result?.refusal === undefined ? result?.failed.length : undefined;
+    this.#outcome = result &&
+      { failed: result.failed.length, isWaiting: result.refusal !== undefined };
     this.#timer ??= setInterval(() => {
       // If a pass is running, the report stays due until its end.
-      this.#failedReported = undefined;
+      this.#reported = undefined;
       void this.#send();
     }, syncReportEveryMs);
-    if (this.#failed !== this.#failedReported) await this.#send();
+    if (JSON.stringify(this.#outcome) !== this.#reported) await this.#send();
   }
 
   [Symbol.dispose](): void {
@@ -49,15 +51,15 @@ export class SyncReporter implements Disposable {
 
   async #send(): Promise<void> {
     const [{ client, args: { flags } }, { root, folder }] = [this.#command, this.#session];
-    if (this.#failed === undefined) return;
+    if (this.#outcome === undefined) return;
     const json: SyncReport = {
       id: toHex(sha256Text(`${hostname()}:${root}`)).slice(0, 16),
       computer: hostname().slice(0, syncNameLengthMax),
       folder: flags.has("hide-names") ? "" : folder.slice(0, syncNameLengthMax),
       isContinuous: !flags.has("once"),
-      failed: this.#failed,
+      ...this.#outcome,
     };
-    this.#failedReported = this.#failed;
+    this.#reported = JSON.stringify(this.#outcome);
     await client.json("POST", "/api/syncs", { json, patienceMs: 0, quietMs: answerMsMax })
       .catch(() => undefined);
   }

@@ -4,11 +4,6 @@
 import { basename } from "node:path";
 import { SkyringError } from "../../../../shared/base/errors.ts";
 import { formatCount } from "../../../../shared/base/units.ts";
-import {
-  massDeletion,
-  replacementsOf,
-  withoutDeletions,
-} from "../../../../shared/sync/mass_deletion.ts";
 import { bare, foldersAbove, isFolder, type Step } from "../../../../shared/sync/sides.ts";
 import { planRound } from "../../../../shared/sync/sync_plan.ts";
 import { CliFailure, exitCodes } from "../base/cli_failure.ts";
@@ -20,9 +15,9 @@ import { OutwardLink } from "../local/local_files.ts";
 import { isPartName, lastSegment } from "../local/local_name.ts";
 import { listIgnored } from "../local/pattern_changes.ts";
 import { startProgress } from "../base/progress.ts";
-import { confirms, someOf } from "../base/question.ts";
 import { readState, writeState } from "./state_file.ts";
 import { statusOf } from "./sync_proofs.ts";
+import { countingLosses, withConsent } from "./sync_deletions.ts";
 import { renameFolders } from "./sync_folders.ts";
 import { RootRenamed, stateAfterRename } from "./sync_renames.ts";
 import { RestoreGuard } from "./sync_restores.ts";
@@ -37,6 +32,7 @@ import {
 } from "./sync_root.ts";
 import { followedFolder, stateAfterReset, stateText, type SyncState } from "./sync_state.ts";
 import { carryOut, isMeanwhile, noteSettled, type Round, turnOf } from "./sync_steps.ts";
+import type { SyncTally } from "./sync_summary.ts";
 import { checkContents, listSides, type Survey, type SyncedFolder } from "./sync_survey.ts";
 import { holdUnsent, patternChanges } from "./sync_unsent.ts";
 import { ReaderGone } from "../base/terminal.ts";
@@ -53,6 +49,8 @@ export interface SyncSession extends SyncedFolder {
   /** Steps that failed, by their name. */
   readonly failures: Map<string, Failure>;
   readonly habits: Map<string, DiskHabits>;
+  /** What was done since the last summary. */
+  readonly tally: SyncTally;
   /** Whether the next run forgets the state. */
   resets: boolean;
   /** A state that the disk did not take. */
@@ -212,7 +210,7 @@ async function runRound(
   for (const name of plan.settled) noteSettled(name, { survey, common });
   const guarded = await run.restores.guard(plan.steps, survey);
   if (guarded === undefined) return undefined;
-  const { allowed, refusal = guarded.refusal } = await withConsent(run, guarded.allowed);
+  const { allowed, losses, refusal = guarded.refusal } = await withConsent(run, guarded.allowed);
   const failed: FailedFile[] = plan.faults.map(({ name, why }) => ({
     name: `${folder}/${name}`,
     error: new Error(why),
@@ -231,7 +229,8 @@ async function runRound(
   if (open.length > 0) {
     // New patterns count before anything is sent that they would leave out.
     const patterns = open.filter((step) => bringsPatterns(step, survey));
-    return void await carryOutAll(run, { survey, steps: patterns.length > 0 ? patterns : open });
+    const work = () => carryOutAll(run, { survey, steps: patterns.length > 0 ? patterns : open });
+    return void await countingLosses({ state: run.state, losses }, work);
   }
   const planned = new Set(plan.steps.map(({ name }) => name));
   for (const name of failures.keys()) if (!planned.has(name)) failures.delete(name);
@@ -259,46 +258,6 @@ function factsOf({ deed, name }: Step, { here, there }: Survey): string {
   return JSON.stringify([deed, there.get(name)?.cid, local?.mode, local?.size, local?.mtime]);
 }
 
-/** An emptied folder may be a mistake, so somebody must agree before the other side follows. */
-async function withConsent(
-  { command, session, state, restores }: Run,
-  steps: readonly Step[],
-): Promise<{ readonly allowed: readonly Step[]; readonly refusal: CliFailure | undefined }> {
-  const all = [...state.common].filter(([name, { wasIgnored }]) => !isFolder(name) && !wasIgnored)
-    .length;
-  const doubted = steps.filter((step) => !restores.explains(step));
-  const gone = massDeletion(doubted, { all, wereRefused: state.wereRefused });
-  const here = gone.filter(({ deed }) => deed === "delete there").length;
-  const side = here === gone.length ? "this folder" : here === 0 ? "the pool" : "one side";
-  const names = someOf(gone.map(({ name }) => `${session.folder}/${name}`));
-  const waiting = new Set(replacementsOf(steps, { gone, common: state.common }));
-  const warning = deletionWarning({ isFromPool: here < gone.length, similar: waiting.size });
-  const what = `${gone.length} of ${all} files are missing from ${side}: ${names}`;
-  const question = `${what}${warning}. Delete them on the other side, too?`;
-  const isAllowed = gone.length === 0 || command.args.flags.has("force") ||
-    await confirms(command, question, session.declined);
-  state.wereRefused = !isAllowed;
-  if (isAllowed) return { allowed: steps, refusal: undefined };
-  const message = `${what}; --force deletes them on the other side, too, and --reset restores them`;
-  return {
-    allowed: withoutDeletions(steps, gone).filter((step) => !waiting.has(step)),
-    refusal: new CliFailure(exitCodes.failed, message + warning),
-  };
-}
-
-/** What to do if an attack has caused a mass deletion. Neither flag is the answer then. */
-function deletionWarning(
-  { isFromPool, similar }: { readonly isFromPool: boolean; readonly similar: number },
-): string {
-  if (isFromPool) {
-    return ". If nobody meant to delete them, `skyring holds` shows how to undo that in the pool";
-  }
-  if (similar === 0) return "";
-  return `. Not uploaded, since ransomware may have written them: ` +
-    `${formatCount(similar, "new file")} with similar names. If so, the pool still has the ` +
-    "originals: revoke this computer's key, clean it, and sync into a new, empty folder";
-}
-
 async function carryOutAll(
   { command, session, state: { common, mounts }, attempts, seen }: Run,
   { survey, steps }: { readonly survey: Survey; readonly steps: readonly Step[] },
@@ -316,8 +275,8 @@ async function carryOutAll(
     terminal,
     now,
   });
-  const { root, folder, failures } = session;
-  const shared = { command, survey, common, progress, root, folder, seen };
+  const { root, folder, failures, tally } = session;
+  const shared = { command, survey, common, progress, root, folder, seen, tally };
   const changes = patternChanges(steps, survey);
   const away = [...mounts.keys()].filter((name) => survey.held.has(bare(name)));
   let isListed = false;
@@ -331,6 +290,7 @@ async function carryOutAll(
       }
       const line = await carryOut(round, step);
       failures.delete(step.name);
+      if (line !== undefined) tally.addChange();
       if (line !== undefined && !terminal.quiet) terminal.say(line);
     } catch (cause) {
       if (isMeanwhile(cause)) return;

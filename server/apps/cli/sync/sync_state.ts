@@ -6,6 +6,7 @@ import * as v from "valibot";
 import { lineageBeginning } from "../../../../shared/base/ids.ts";
 import { chunkBytesDefault } from "../../../../shared/base/limits.ts";
 import type { Mounts } from "../../../../shared/sync/inner_disks.ts";
+import type { DeletionWindow } from "../../../../shared/sync/mass_deletion.ts";
 import type { CommonFile, FileIdentity } from "../../../../shared/sync/sides.ts";
 import { reasonOf } from "../local/local_entry.ts";
 
@@ -38,6 +39,8 @@ export interface SyncState {
   mounts: Mounts;
   /** Whether a mass deletion waits for consent. */
   wereRefused: boolean;
+  /** The recent deletions that nobody has confirmed. */
+  windows: readonly DeletionWindow[];
   /** An older release wrote it, and did not note the folder of the pool. */
   isUnbound: boolean;
   /** It was copied here with the folder, and that copy may lack files. */
@@ -72,6 +75,12 @@ const fileShape = v.object({
   hash: v.optional(v.string()),
   wasIgnored: v.optional(v.boolean()),
 });
+const windowShape = v.object({
+  openedAt: v.number(),
+  newestAt: v.number(),
+  files: v.number(),
+  deleted: v.number(),
+});
 const stateShape = v.object({
   pool: v.string(),
   folder: v.optional(v.string()),
@@ -83,6 +92,7 @@ const stateShape = v.object({
     v.object({ next: number, author: v.optional(v.string()), settled: v.array(v.string()) }),
   ),
   wereRefused: v.optional(v.boolean(), false),
+  windows: v.optional(v.array(windowShape), []),
   bootId: v.optional(v.string()),
   // Not v.record(), which drops files named `constructor` or `prototype`.
   files: v.custom<object>((files) => typeof files === "object" && files !== null),
@@ -91,7 +101,7 @@ const stateShape = v.object({
 /** The state of a folder that was never synced. */
 function emptyState(): SyncState {
   const flags = { wereRefused: false, isUnbound: false, isCopy: false, isUnproven: false };
-  return { common: new Map(), folders: new Map(), mounts: new Map(), ...flags };
+  return { common: new Map(), folders: new Map(), mounts: new Map(), windows: [], ...flags };
 }
 
 /** Reads the text of a state. `anew` says why it does not count, if people should know that. */
@@ -125,8 +135,8 @@ export function parseState(
     for (const [name, inode, born] of read.folders) empty.folders.set(name, { inode, born });
     const isCopy = read.root !== undefined && !isSameFolder(read.root, identityOf(root));
     const isUnbound = read.folder === undefined;
-    const { wereRefused, bootId, restores } = read;
-    return { state: { ...empty, wereRefused, isUnbound, isCopy, bootId, restores } };
+    const { wereRefused, windows, bootId, restores } = read;
+    return { state: { ...empty, wereRefused, windows, isUnbound, isCopy, bootId, restores } };
   } catch (error) {
     return { state: emptyState(), anew: `its ${stateName} is damaged (${reasonOf(error)})` };
   }
@@ -152,7 +162,7 @@ export function followedFolder(text: string | undefined, given: string): string 
 
 /** The text of a state. */
 export function stateText(
-  { common, folders, restores, mounts, wereRefused, isUnbound, bootId }: SyncState,
+  { common, folders, restores, mounts, wereRefused, windows, isUnbound, bootId }: SyncState,
   { root, binding }: { readonly root: string; readonly binding: Binding },
 ): string {
   const files = [...common].map(([name, { isRecent, hash, ...file }]) => [name, {
@@ -168,6 +178,7 @@ export function stateText(
     folders: [...folders].map(([name, { inode = 0, born = 0 }]) => [name, inode, born]),
     restores,
     wereRefused,
+    windows,
     bootId,
     files: Object.fromEntries(files),
   });

@@ -34,6 +34,7 @@ import { pushFile, pushLatest } from "../transfer/push_file.ts";
 import { requireContent } from "../transfer/same_content.ts";
 import { isSameRoot, type SeenRoot } from "./sync_root.ts";
 import type { SyncState } from "./sync_state.ts";
+import type { SyncTally } from "./sync_summary.ts";
 import type { Survey, SyncedFolder } from "./sync_survey.ts";
 import { timeText } from "../base/terminal.ts";
 
@@ -44,6 +45,7 @@ export interface Round extends SyncedFolder {
   readonly seen: SeenRoot;
   readonly common: SyncState["common"];
   readonly progress: Progress;
+  readonly tally: SyncTally;
   readonly claims: Claims;
   /** The local path for a name without a slash at its end. */
   readonly pathOf: (name: string) => string;
@@ -196,23 +198,27 @@ async function push(round: Round, name: string): Promise<string> {
   const source = { name: await composedName(round, name), local };
   const task = { source, name: source.name, size: local.size, deed: "send" } as const;
   const onlyIf = old === undefined ? "absent" as const : { cid: old.cid };
-  const file = await send(command, { task, encrypt: undefined, progress, onlyIf }).catch(
+  let keptBytes = 0;
+  const onKept = (bytes: number) => void (keptBytes = bytes);
+  const counting = { progress, onKept, onUnsent: () => onKept(local.size) };
+  const file = await send(command, { task, encrypt: undefined, onlyIf, ...counting }).catch(
     (error) => {
       throw infoAt(found.path) === undefined ? changedMeanwhile(found.path) : error;
     },
   );
   note(round, { name, local: found, file, hash: file.cid });
-  return `uploaded ${name}`;
+  return `uploaded ${name}${round.tally.addTransfer("uploaded", { bytes: file.size, keptBytes })}`;
 }
 
+/** @returns what the line of this step says about the transfer */
 async function fetchInto(
   round: Round,
   { name, onPlace }: { name: string; onPlace: (path: string) => Promise<void> | void },
-): Promise<void> {
+): Promise<string> {
   const { command, survey, progress, claims, root } = round;
   const [file, path] = [sideOf(survey.there, name), newPlaceOf(round, name)];
   if (isFolder(name) && infoAt(path)?.isDirectory === false) throw changedMeanwhile(path);
-  await pullFile(command, {
+  const { size: bytes, resumed, unchanged = 0 } = await pullFile(command, {
     file,
     name: file.name,
     size: file.size,
@@ -229,13 +235,13 @@ async function fetchInto(
     },
   });
   noteNow(round, { name, file });
+  return round.tally.addTransfer("downloaded", { bytes, keptBytes: resumed + unchanged });
 }
 
 async function pull(round: Round, name: string): Promise<string> {
   const onPlace = (path: string) =>
     round.survey.here.has(name) ? requireCommon(round, name) : requireAsFound(path, undefined);
-  await fetchInto(round, { name, onPlace });
-  return `downloaded ${name}`;
+  return `downloaded ${name}${await fetchInto(round, { name, onPlace })}`;
 }
 
 /** Requires that a local file has the common content, whatever its stamp says. */

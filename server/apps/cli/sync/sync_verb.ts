@@ -19,6 +19,7 @@ import { choiceAfterUndo } from "./sync_restores.ts";
 import { SyncReporter } from "./sync_reporter.ts";
 import { requireItsDisk } from "./sync_root.ts";
 import { type RunResult, runSync, type SyncSession } from "./sync_run.ts";
+import { SyncTally } from "./sync_summary.ts";
 import { watchSides } from "./sync_watch.ts";
 import { ReaderGone } from "../base/terminal.ts";
 
@@ -75,6 +76,7 @@ async function sync(command: Command): Promise<ExitCode | void> {
     failures: new Map(),
     habits: new Map(),
     declined: new Set<string>(),
+    tally: new SyncTally(),
     resets: flags.has("reset"),
   };
   const session = { root, folder, givenFolder: folder, ...memory, isRestless: () => false };
@@ -83,6 +85,7 @@ async function sync(command: Command): Promise<ExitCode | void> {
   using reporter = new SyncReporter(command, session);
   const result = await runSync(command, session);
   await reporter.note(result);
+  terminal.give(session.tally.take(session.folder, result));
   const { failed, remarks, refusal, count } = result;
   for (const line of remarks) terminal.remark(line);
   if (refusal === undefined) return requireNoneFailed(command, { verb: "sync", failed, count });
@@ -126,6 +129,10 @@ async function keepInStep(command: Command, given: SyncSession): Promise<ExitCod
       try {
         reporter.beginPass();
         last = await runSync(command, session);
+        const isNews = linesOf(last).some((line) => !told.has(line));
+        if (isNews || !session.tally.isEmpty) {
+          terminal.give(session.tally.take(session.folder, last));
+        }
         tell(linesOf(last));
         watch.follow(last);
         await reporter.note(last);

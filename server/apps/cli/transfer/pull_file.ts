@@ -148,7 +148,7 @@ async function fillPart(
   progress.skip(content.start);
   for await (const chunk of bodyOf(content, file)) {
     await part.write(chunk);
-    if (kept > counted) progress.skip(chunk.length);
+    if (kept > counted) progress.keep(chunk.length);
     else progress.add(chunk.length);
     counted = kept;
   }

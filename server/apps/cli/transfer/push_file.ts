@@ -125,7 +125,8 @@ export async function pushFile(
       // An encrypted file is longer than the local one.
       const done = Math.min(at.done, source.local?.size ?? Infinity);
       // Bytes that go again are no progress, and must not hide why the upload waits.
-      if (done <= most || (at.kept ?? 0) !== kept) progress.skip(done - sent);
+      if (done <= most) progress.skip(done - sent);
+      else if ((at.kept ?? 0) !== kept) progress.keep(done - sent);
       else progress.add(done - sent);
       [sent, most, kept] = [done, Math.max(most, done), at.kept ?? 0];
     },

@@ -22,6 +22,8 @@ export interface VerbBench {
   readonly answers: string[];
   /** All warnings so far, also those of verbs that failed or still run. */
   readonly warnings: string[];
+  /** The results that were printed only as JSON. */
+  readonly given: unknown[];
   /** Stores a text under a name without the command line. */
   store(name: string, text: string): Promise<void>;
   /** Runs a verb. @returns its output and its warnings; @throws {CliFailure} as it does */
@@ -52,6 +54,7 @@ export async function withVerbs(
   const client = new SkyringClient(`http://127.0.0.1:${port}`, { token: testToken, signal });
   const answers: string[] = [];
   const warnings: string[] = [];
+  const given: unknown[] = [];
   try {
     await use({
       folder,
@@ -59,6 +62,7 @@ export async function withVerbs(
       pool,
       answers,
       warnings,
+      given,
       interrupt: () => ending.abort(),
       store: async (name, text) => {
         const body = ReadableStream.from([new TextEncoder().encode(text)]);
@@ -76,7 +80,7 @@ export async function withVerbs(
           outputIsTerminal: false,
           columns: 80,
           say: (line: string) => void lines.push(line),
-          give: () => undefined,
+          give: (value: unknown) => void given.push(value),
           report: (line: string) => void lines.push(line),
           table: (rows: ReadonlyArray<readonly string[]>) => void lines.push(...tableLines(rows)),
           writeBytes: () => Promise.resolve(),

@@ -117,3 +117,14 @@ Deno.test("printable() lets no name drive the terminal", () => {
   assert.equal(printable("a\x1b[2Jb\r\nc\u009b1md é"), "a?[2Jb??c?1md é");
   assert.equal(printable("photo_\u202egpj.exe"), "photo_?gpj.exe");
 });
+
+Deno.test("startProgress() counts unchanged blocks for the time left, but not for the rate", () => {
+  let now = 0;
+  const { terminal, written } = fakeTerminal();
+  const progress = startProgress({ label: "f", total: 100_000_000, terminal, now: () => now });
+  for (let step = 0; step < 5; step++) {
+    now += 1_000;
+    progress.keep(10_000_000);
+  }
+  assert.match(written.at(-1) ?? "", /50.0 MB of 100 MB +0 B\/s +5 s left$/);
+});

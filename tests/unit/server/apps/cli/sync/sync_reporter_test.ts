@@ -26,6 +26,8 @@ Deno.test("SyncReporter repeats its report while idle, but not during a pass", a
     assert.equal(reports, 2);
     await reporter.note(result);
     assert.equal(reports, 3, "the overdue report follows the pass");
+    await reporter.note({ ...result, refusal: new Error("mass deletion") } as RunResult);
+    assert.equal(reports, 4, "changes that are held back are reported at once");
   } finally {
     mock.timers.reset();
   }

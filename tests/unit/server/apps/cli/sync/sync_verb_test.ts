@@ -176,3 +176,55 @@ Deno.test("sync goes on watching, and sends a file once it is no longer written"
     await ended;
   });
 });
+
+Deno.test("a running sync stops a gradual deletion, reports it, and counts anew after a yes", async () => {
+  const waiting: boolean[] = [];
+  await withVerbs(async ({ folder, pool, run, interrupt, warnings, answers }) => {
+    const root = join(folder, "one");
+    const remove = (from: number, to: number) => {
+      for (let at = from; at < to; at++) change(root, `${at}`, undefined);
+    };
+    for (let at = 0; at < 40; at++) change(root, `${at}`, `${at}`);
+    await run("sync", "--once", "one");
+    const ended = run("sync", "one");
+    remove(0, 15);
+    await until("the first deletions", () => pool.files().size === 25);
+    remove(15, 25);
+    await until("the report", () => waiting.at(-1) === true);
+    assert.match(warnings.join(), /10 of 40 files are missing from this folder, in addition to 15/);
+    assert.equal(pool.files().size, 25);
+    answers.push("y");
+    remove(25, 26);
+    await until("the confirmed deletions", () => pool.files().size === 14);
+    remove(26, 36);
+    await until("later deletions", () => pool.files().size === 4);
+    interrupt();
+    await ended;
+  }, async (request) => {
+    if (!request.url.endsWith("/api/syncs")) return undefined;
+    waiting.push((await request.json()).isWaiting);
+    return new Response(null, { status: 204 });
+  });
+});
+
+Deno.test("sync says how much of a large file it transferred, also as JSON", async () => {
+  await withVerbs(async ({ folder, run, given }) => {
+    const bytes = Uint8Array.from({ length: 17 << 20 }, (_, at) => at >> 20);
+    const sync = async (side: string) => (await run("sync", "--once", side, "shared")).said;
+    Deno.mkdirSync(join(folder, "one"));
+    Deno.writeFileSync(join(folder, "one/big"), bytes);
+    assert.equal(await sync("one"), "uploaded big (17.8 MB)");
+    await sync("two");
+    Deno.writeFileSync(join(folder, "one/big"), bytes.fill(99, 5 << 20, (5 << 20) + 1));
+    assert.equal(await sync("one"), "uploaded big (only 1.05 MB transferred; 16.8 MB unchanged)");
+    assert.deepEqual(given.at(-1), {
+      folder: "shared",
+      changes: 1,
+      uploaded: { files: 1, bytes: 17 << 20, transferredBytes: 1 << 20 },
+      downloaded: { files: 0, bytes: 0, transferredBytes: 0 },
+      failed: [],
+      waiting: null,
+    });
+    assert.match(await sync("two"), /^downloaded big \(only 1.05 MB transferred/);
+  });
+});

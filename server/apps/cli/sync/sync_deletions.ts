@@ -1,0 +1,105 @@
+// Asks before `sync` repeats a mass deletion on the other side, and counts the other deletions.
+
+import { formatCount } from "../../../../shared/base/units.ts";
+import {
+  type Loss,
+  lossesIn,
+  type MassDeletion,
+  massDeletion,
+  oldNameOf,
+  openWindows,
+  replacementsOf,
+  withLosses,
+  withoutDeletions,
+} from "../../../../shared/sync/mass_deletion.ts";
+import type { Step } from "../../../../shared/sync/sides.ts";
+import { CliFailure, exitCodes } from "../base/cli_failure.ts";
+import type { Command } from "../base/command.ts";
+import { confirms, someOf } from "../base/question.ts";
+import type { RestoreGuard } from "./sync_restores.ts";
+import type { SyncState } from "./sync_state.ts";
+
+interface Guarded {
+  readonly command: Command;
+  readonly session: { readonly folder: string; readonly declined: Set<string> };
+  readonly state: SyncState;
+  readonly restores: RestoreGuard;
+}
+
+interface Consent {
+  readonly allowed: readonly Step[];
+  /** The allowed deletions that nobody has confirmed. */
+  readonly losses: readonly Loss[];
+  readonly refusal?: CliFailure;
+}
+
+/** An emptied folder may be a mistake, so somebody must agree before the other side follows. */
+export async function withConsent(
+  { command, session, state, restores }: Guarded,
+  steps: readonly Step[],
+): Promise<Consent> {
+  const { flags } = command.args;
+  const doubted = steps.filter((step) => !restores.explains(step));
+  const mass = massDeletion(doubted, { ...state, now: Date.now() });
+  if (mass === undefined) {
+    if (state.wereRefused) [state.wereRefused, state.windows] = [false, []];
+    // Each run of a script is judged by itself, since it cannot answer for earlier ones.
+    const isCounted = !flags.has("once") && !flags.has("force");
+    return { allowed: steps, losses: isCounted ? lossesIn(doubted, state.common) : [] };
+  }
+  const { gone } = mass;
+  const waiting = new Set(replacementsOf(steps, { gone, common: state.common }));
+  const isFromPool = gone.some(({ deed }) => deed === "delete here");
+  const renamed = gone.filter(({ deed }) => deed === "move edited");
+  const warning = deletionWarning({ isFromPool, similar: waiting.size + renamed.length });
+  const what = deletionWords(mass, session.folder);
+  const question = `${what}${warning}. Delete them on the other side, too?`;
+  state.wereRefused = !flags.has("force") && !await confirms(command, question, session.declined);
+  if (!state.wereRefused) {
+    state.windows = [];
+    return { allowed: steps, losses: [] };
+  }
+  const message = `${what}; --force deletes them on the other side, too, and --reset restores them`;
+  return {
+    allowed: withoutDeletions(steps, gone).filter((step) => !waiting.has(step)),
+    losses: [],
+    refusal: new CliFailure(exitCodes.failed, message + warning),
+  };
+}
+
+/** Runs the steps of a round, and records which of these losses they have caused. */
+export async function countingLosses(
+  { state, losses }: { readonly state: SyncState; readonly losses: readonly Loss[] },
+  work: () => Promise<void>,
+): Promise<void> {
+  if (losses.length === 0) return await work();
+  state.windows = openWindows(state, Date.now());
+  try {
+    await work();
+  } finally {
+    state.windows = withLosses(state, losses);
+  }
+}
+
+function deletionWords({ gone, all, earlier }: MassDeletion, folder: string): string {
+  const fromPool = gone.filter(({ deed }) => deed === "delete here").length;
+  const side = fromPool === 0 ? "this folder" : fromPool === gone.length ? "the pool" : "one side";
+  const names = someOf(gone.map((step) => `${folder}/${oldNameOf(step)}`));
+  const before = earlier === 0
+    ? ""
+    : `, in addition to ${earlier} that were deleted shortly before and are in the pool's trash`;
+  return `${gone.length} of ${all} files are missing from ${side}${before}: ${names}`;
+}
+
+/** What to do if an attack has caused a mass deletion. Neither flag is the answer then. */
+function deletionWarning(
+  { isFromPool, similar }: { readonly isFromPool: boolean; readonly similar: number },
+): string {
+  if (isFromPool) {
+    return ". If nobody meant to delete them, `skyring holds` shows how to undo that in the pool";
+  }
+  if (similar === 0) return "";
+  return `. Not uploaded, since ransomware may have written them: ` +
+    `${formatCount(similar, "new file")} with similar names. If so, the pool still has the ` +
+    "originals: revoke this computer's key, clean it, and sync into a new, empty folder";
+}
