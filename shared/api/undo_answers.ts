@@ -21,6 +21,10 @@ const change = {
   renamed: count,
   deleted: count,
   by: v.nullable(v.pipe(text, v.description("The user or key that made the change"))),
+  keyIds: v.pipe(
+    v.optional(texts),
+    v.description("The user's keys that made it; only for admins and that user"),
+  ),
 };
 
 /** The held top folders. Each repeats the fields of its most urgent change, which comes first. */
@@ -71,6 +75,10 @@ export const undoPlanAnswer = answer(
     folders: v.pipe(
       v.optional(v.array(v.object({ from: text, to: text }))),
       v.description("Renamed folders that get their old names, with their attachments"),
+    ),
+    keptFolders: v.pipe(
+      v.optional(v.array(v.object({ from: text, to: text, reason: text }))),
+      v.description("Renamed folders that keep their names; their files go back one by one"),
     ),
     obstacles: v.pipe(v.optional(texts), v.description("What needs `confirm`")),
     refusal: v.pipe(v.optional(text), v.description("Why the restore cannot run")),

@@ -73,6 +73,11 @@ export interface FileRecord extends FileContent, FileLabels, VersionLock {
   readonly choice?: FormChoice | undefined;
   /** True at both names of a rename, so that a quota counts their content once (quota.ts). */
   readonly isRenamed?: boolean | undefined;
+  /**
+   * Who stored the content, if `by` has only renamed it; "" for a token. It is only displayed, so
+   * nodes of 0.5.0 may drop it. Read it with contentAuthorOf().
+   */
+  readonly author?: string | undefined;
   /** Name of the node that took the write. */
   readonly writer: string;
   /** SHA-256 of the whole content as hex, if the push knew it (RFC 9530 Repr-Digest). */
@@ -104,6 +109,7 @@ interface WireFile {
   readonly l?: unknown;
   readonly g?: boolean;
   readonly u?: string;
+  readonly f?: unknown;
   readonly x?: unknown;
   readonly y?: unknown;
 }
@@ -122,6 +128,11 @@ const versionSchema = v.tuple([
 /** The register key of a file name. The name was checked by shared/base/name.ts. */
 export function fileKey(name: string): RecordKey {
   return { kind: "file", name };
+}
+
+/** Who stored a file's content, whoever has renamed it since. */
+export function contentAuthorOf(file: Pick<FileRecord, "by" | "author">): string | undefined {
+  return (file.author ?? file.by) || undefined;
 }
 
 /** The fields of one version as they are stored. */
@@ -144,6 +155,7 @@ export function wireOfFile(file: FileRecord): WireFile {
     ...(file.retention && { l: [file.retention.mode, file.retention.until] }),
     ...(file.legalHold === undefined ? {} : { g: file.legalHold }),
     ...(file.by === undefined ? {} : { u: file.by }),
+    ...(file.author === undefined ? {} : { f: file.author }),
     ...(file.choice && { x: [file.choice.despite, file.choice.need] }),
     ...(file.isRenamed && { y: true }),
   };
@@ -152,7 +164,7 @@ export function wireOfFile(file: FileRecord): WireFile {
 /** The version in stored fields; undefined when they are none. */
 export function fileOfWire(read: unknown): FileRecord | undefined {
   if (!isFile(read)) return undefined;
-  const { c, s, b, k, r, n, w, d, t, m, e, h, a, i, l, g, u, x, y } = read;
+  const { c, s, b, k, r, n, w, d, t, m, e, h, a, i, l, g, u, f, x, y } = read;
   const lock = l === undefined ? undefined : v.parse(retention, l);
   return {
     cid: c,
@@ -171,6 +183,7 @@ export function fileOfWire(read: unknown): FileRecord | undefined {
     ...(lock && { retention: { mode: lock[0], until: lock[1] } }),
     ...(g === undefined ? {} : { legalHold: g }),
     ...(isText(u, 64) && { by: u }),
+    ...(typeof f === "string" && { author: f }),
     ...(x !== undefined && v.is(choice, x) && { choice: { despite: x[0], need: x[1] } }),
     ...(y === true && { isRenamed: true }),
   };

@@ -6,7 +6,7 @@ import type { Cid } from "../base/ids.ts";
 import { fileVersionsMax } from "../base/limits.ts";
 import type { FileEntry } from "./file_entry.ts";
 import { labelsOfContent } from "./file_labels.ts";
-import type { ExpiringVersion } from "./file_record.ts";
+import { contentAuthorOf, type ExpiringVersion, type FileRecord } from "./file_record.ts";
 import type { Version } from "./kept_list.ts";
 
 /** When a change is made, in ms since the epoch. */
@@ -33,7 +33,7 @@ export function expiringAfter(
   };
   const replaced = current === undefined
     ? []
-    : [{ ...current, ...labelsOfContent(current), ...times, ...(deletedBy && { deletedBy }) }];
+    : [{ ...withoutName(current), ...times, ...(deletedBy && { deletedBy }) }];
   return mergeVersions([...replaced, ...expiring], now)
     .filter(({ cid, replacedAt }) => cid !== next && replacedAt > since);
 }
@@ -41,7 +41,13 @@ export function expiringAfter(
 /** A version that has left the history, as the trash lists it; a marker leaves nothing. */
 export function asExpiring(version: Version | undefined, now: number): readonly ExpiringVersion[] {
   if (version?.kind !== "file") return [];
-  return [{ ...version, ...labelsOfContent(version), replacedAt: now }];
+  return [{ ...withoutName(version), writtenAt: version.writtenAt, replacedAt: now }];
+}
+
+/** A file without what belongs only to its name. The timeline tells who renamed it. */
+function withoutName(file: FileRecord): FileRecord {
+  const renamed = file.author !== undefined && { by: contentAuthorOf(file) };
+  return { ...file, ...labelsOfContent(file), ...renamed };
 }
 
 /** The earlier versions whose end frees space: those that no object version keeps as well. */

@@ -32,8 +32,8 @@ function adviceOn(hold: Hold): string {
     return `If the files are correct, release the hold with \`${accept}\`.`;
   }
   return isAlarm(hold)
-    ? `Revoke the key that was used, and undo the change with \`${undo}\`. If it was intended, ` +
-      `accept it with \`${accept}\`.`
+    ? "Revoke the key that was used (`skyring holds` prints the command), and undo the change " +
+      `with \`${undo}\`. If it was intended, accept it with \`${accept}\`.`
     : `If the change was a mistake, undo it with \`${undo}\`. To release the hold early, run ` +
       `\`${accept}\`.`;
 }

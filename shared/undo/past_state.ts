@@ -4,7 +4,7 @@
 
 import { type FileEntry, historyOf } from "../files/file_entry.ts";
 import { labelsOfContent } from "../files/file_labels.ts";
-import type { ExpiringVersion, FileRecord } from "../files/file_record.ts";
+import { contentAuthorOf, type ExpiringVersion, type FileRecord } from "../files/file_record.ts";
 import type { OpenPage } from "../files/kept_list.ts";
 import { shortCid } from "../files/renames.ts";
 import { emptyCid, hasFile, isDeletion, type NameState, noFile } from "../files/timeline.ts";
@@ -81,7 +81,8 @@ export function stateAt({ name, entry }: Named, look: Look): PastState {
     if (kept !== undefined) {
       const { cid, size, blocks, chunkBytes, replicas, need } = kept;
       const content = { cid, size, blocks, chunkBytes, replicas, need, ...labelsOfContent(kept) };
-      const file = { ...content, mtime, mode, by: state.by, writer: "" };
+      const by = state.other === undefined || state.isCopy ? state.by : contentAuthorOf(kept);
+      const file = { ...content, mtime, mode, by, writer: "" };
       return { kind: "file", file, from, keptBy: one.name === name ? undefined : one };
     }
     const departures = statesAfter(one.entry, look.at).filter(isDeparture);

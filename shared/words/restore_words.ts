@@ -25,3 +25,10 @@ export function changedEarlierWords({ by }: Pick<UndoPlan, "by">): string {
   return `changed by someone else before ${by}; their version is restored. If it is damaged too, ` +
     "undo their changes next, even if you have done so before";
 }
+
+/** Why a renamed folder does not get its old name back, and what happens instead. */
+export function keptFolderWords(
+  { from, to, reason }: { readonly from: string; readonly to: string; readonly reason: string },
+): string {
+  return `${from} cannot be renamed back, because ${reason}; its files are restored into ${to}`;
+}

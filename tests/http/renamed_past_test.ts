@@ -225,7 +225,7 @@ Deno.test("a restore that would show files to others needs a confirmation", () =
         "link of bob shows the folder (bob/beta/)",
         "user carl may write (bob/open/)",
         "link of bob shows the folder (bob/open/)",
-      ].map((line) => `would apply to the restored files: ${line}`),
+      ].map((line) => `the restored files would be exposed: ${line}`),
     );
     assert.equal(await statusFor(bob, "bob/beta/margin"), 404);
     assert.match(
@@ -255,7 +255,7 @@ Deno.test("the API keeps files in the trash that a newer link would show, until 
     await linkedAfterDeletion(office);
     const { files, taken, unconfirmed, obstacles } = (await bob("POST /api/trash")).json;
     assert.deepEqual([files, taken.sort(), unconfirmed.sort()], [1, ["bob/d/a", "bob/d/b"], taken]);
-    assert.match(obstacles.join("\n"), /^would apply .* of bob shows the folder \(bob\/d\/\)$/);
+    assert.match(obstacles.join("\n"), /^the restored .* of bob shows the folder \(bob\/d\/\)$/);
     assert.equal((await anna("GET /api/trash/obstacles?name=bob/d/a&at=0")).status, 403);
     assert.equal((await bob("POST /api/trash?confirm=1")).json.files, 2);
   }));
@@ -308,7 +308,7 @@ Deno.test("a file that returns into a renamed folder does not get that folder's 
     await share(bob, "bob/final/", "carl");
     for (const folder of ["bob/", "bob/final/"]) {
       assert.deepEqual((await bob(`GET /api/undo?folder=${folder}&at=${at}`)).json.obstacles, [
-        "would apply to the restored files: user carl may write (bob/final/)",
+        "the restored files would be exposed: user carl may write (bob/final/)",
       ]);
     }
   }));
@@ -472,7 +472,7 @@ Deno.test("a restore warns of public access that began after its time", () =>
     const warnings = async (at: number) =>
       (await order(`GET /api/undo?folder=site/&at=${at}`)).obstacles;
     assert.deepEqual(await warnings(before), [
-      "would apply to the restored files: anyone can read (site/)",
+      "the restored files would be exposed: anyone can read (site/)",
     ]);
     assert.deepEqual(await warnings(after), []);
   }));
@@ -519,8 +519,10 @@ Deno.test("a restore merges no folder into a newer one, and names the shares tha
     await put(bob, { "bob/final/k": "of final", "bob/draft/k": "of the new draft" });
     const { json } = await bob(`GET /api/undo?folder=bob/&at=${at}`);
     assert.deepEqual([json.folders, json.obstacles], [[], [
-      "would not move back with the files to bob/draft/: user carl may write (bob/final/)",
+      "this would not move back with the files to bob/draft/: user carl may write (bob/final/)",
     ]]);
+    const kept = { from: "bob/final/", to: "bob/draft/", reason: "its old name is in use" };
+    assert.deepEqual(json.keptFolders, [kept]);
     await restore(bob, { folder: "bob", at, confirm: true });
     const all = await names(bob, "files?prefix=bob/");
     assert.deepEqual(all, ["bob/draft/a", "bob/draft/k", "bob/final/k"]);
@@ -535,8 +537,8 @@ Deno.test("a restore warns that the shares of swapped folders do not follow thei
     const at = await moment();
     for (const [from, to] of ["at", "ba", "tb"]) await move(bob, `bob/${from}/`, `bob/${to}/`);
     assert.deepEqual((await bob(`GET /api/undo?folder=bob/&at=${at}`)).json.obstacles, [
-      "would not move back with the files to bob/a/: user carl may write (bob/b/)",
-      "would apply to the restored files: user carl may write (bob/b/)",
+      "this would not move back with the files to bob/a/: user carl may write (bob/b/)",
+      "the restored files would be exposed: user carl may write (bob/b/)",
     ]);
   }));
 

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { until } from "../e2e/until.ts";
-import { type Office, withOffice } from "./office.ts";
+import { type Office, withCommandLine, withOffice } from "./office.ts";
 import { type Ask, asking } from "./team.ts";
 
 /** A time after all earlier changes, and before all later ones. */
@@ -108,7 +108,8 @@ Deno.test("one page revokes the attacker's key, restores their changes and relea
   }));
 
 Deno.test("the recovery page offers each key that took part in an attack", () =>
-  withOffice(async ({ admin, bob, order }) => {
+  withOffice(async (office) => {
+    const { admin, bob, order } = office;
     for (let at = 0; at < 100; at++) await order(`PUT /api/files/team/${at}.txt`, `text ${at}`);
     const second = await order("POST /api/users/bob/keys", { label: "desktop" });
     for (let at = 0; at < 100; at++) {
@@ -118,8 +119,13 @@ Deno.test("the recovery page offers each key that took part in an attack", () =>
       await bob(`PUT /api/files/team/${at}.txt`, { body: `\0\x01 ciphertext ${at}`, headers });
     }
     await look(admin, "team");
-    const { json, text } = await admin("GET /api/holds");
-    assert.ok(!text.includes(second.id));
+    const { json } = await admin("GET /api/holds");
+    assert.deepEqual(new Set(json.items[0].keyIds), new Set([bob.key.id, second.id]));
+    const reader = await office.add("dora", { grants: [{ folder: "team", access: "read" }] });
+    assert.deepEqual((await reader("GET /api/holds")).json.items[0].keyIds, []);
+    await withCommandLine({ ...office, person: bob }, async ({ run }) => {
+      assert.match((await run("holds")).said, RegExp(`to revoke +skyring key revoke ${second.id}`));
+    });
     const place = { folder: "team/", change: json.items[0].id };
     const page = async () => (await admin(`GET /ui/undo?folder=team/&change=${place.change}`)).text;
     assert.match(await page(), /Revoke desktop/);

@@ -61,6 +61,7 @@ export const fileEntries = {
   "in a code": entry({ current: coded }),
   "locked": entry({ current: locked }),
   "renamed": entry({ current: { ...plain, isRenamed: true } }),
+  "renamed by someone else": entry({ current: { ...plain, by: "ben", author: "anna" } }),
   "with a timeline": entry({
     current: plain,
     timeline: [

@@ -137,16 +137,13 @@ function encrypt(root: string, names: readonly string[]): void {
 }
 
 /** Follows the manual. The infected computer continues after it has lost its key. */
-async function recover(pool: LocalPool, office: Office, rest: readonly string[]): Promise<void> {
+async function recover(office: Office, rest: readonly string[]): Promise<void> {
   const { cli, run, sync, disk, newKey } = office;
   const listed = await cli("admin", "holds");
   const [, restore = "", accept = ""] =
     /ALARM.*?to undo +skyring ([^\n]*)\nto accept +skyring ([^\n]*)/s.exec(listed) ?? [];
-  const { id } = JSON.parse(await cli("admin", "holds", "--json")).items
-    .find(({ folder }: { folder: string }) => folder === "office/");
-  const body = new URLSearchParams({ folder: "office/", change: id });
-  const revoked = await pool.node(2).fetch("/ui/undo/revoke", { method: "POST", body });
-  assert.match(await revoked.text(), /no longer works/);
+  const [, revoke = ""] = /ALARM.*?to revoke +skyring ([^\n]*)/s.exec(listed) ?? [];
+  await cli("admin", ...revoke.split(" "));
   encrypt(disk("anna"), rest);
   await cli("admin", ...restore.split(" "), "--force");
   await cli("admin", ...accept.split(" "));
@@ -204,7 +201,7 @@ Deno.test({
     await sync("ben");
     writeTree(disk("carl"), { "offer.txt": edits["offer.txt"] });
     await cli("carl", "upload", "carl/office/offer.txt", "office/offer.txt");
-    await recover(pool, office, names.slice(240, 290));
+    await recover(office, names.slice(240, 290));
 
     await cli("admin", "download", "-r", "office/", "pool/office");
     for (const place of ["pool", "ben", "anna"]) {

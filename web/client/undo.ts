@@ -43,6 +43,8 @@ export interface HeldChange {
   readonly deleted: number;
   /** The user or key that made the change. */
   readonly by: string | null;
+  /** The keys of that user which made it. Only admins and the user see them. */
+  readonly keyIds?: readonly string[] | undefined;
   /** When its hold expires. */
   readonly until: number;
   readonly undoneAt: number | null;
@@ -91,6 +93,10 @@ export interface RestorePlan {
   readonly mayLackNames: boolean;
   /** Renamed folders that get their old names back, with their attachments. */
   readonly folders?: readonly { readonly from: string; readonly to: string }[] | undefined;
+  /** Renamed folders that keep their names. Their files go back one by one. */
+  readonly keptFolders?:
+    | readonly { readonly from: string; readonly to: string; readonly reason: string }[]
+    | undefined;
   /** What needs `confirm`: access that would change, and names that would clash. */
   readonly obstacles?: readonly string[] | undefined;
   /** Why the restore cannot run, such as a quota. */

@@ -11,6 +11,7 @@ import {
 } from "../../../shared/api/undo_answers.ts";
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { mtimeMax } from "../../../shared/files/file_attributes.ts";
+import { keyIdsOf } from "../../../shared/undo/hold.ts";
 import type { Pool } from "../../engine/files/pool.ts";
 import { type App, route } from "../app/routes.ts";
 import type { Services } from "../app/services.ts";
@@ -26,7 +27,11 @@ export function routeUndo(app: App, services: Services): void {
     access: "member",
     gives: holdListAnswer,
     handle() {
-      const holds = undo.holds().map(({ keyId: _, otherKeyIds: _others, ...hold }) => hold);
+      const { role, name } = services.caller;
+      const holds = undo.holds().map((held) => {
+        const { keyId: _, otherKeyIds: _others, ...hold } = held;
+        return { ...hold, keyIds: role === "admin" || hold.by === name ? keyIdsOf(held) : [] };
+      });
       const items = [...Map.groupBy(holds, ({ folder }) => folder).values()].flatMap((all) => {
         const changes = all.map(({ folder: _, ...change }) => change);
         return all.slice(0, 1).map((first) => ({ ...first, changes }));

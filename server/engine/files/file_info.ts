@@ -7,7 +7,7 @@ import { notFound } from "../../../shared/files/entry_changes.ts";
 import { decodeCurrent, type FileEntry } from "../../../shared/files/file_entry.ts";
 import { isImplied } from "../../../shared/files/file_labels.ts";
 import { knownAttributes } from "../../../shared/files/file_attributes.ts";
-import type { FileRecord } from "../../../shared/files/file_record.ts";
+import { contentAuthorOf, type FileRecord } from "../../../shared/files/file_record.ts";
 import { type Formed, nodesOfForm } from "../../../shared/policies/form.ts";
 import { slotOfCid } from "../../../shared/ring/slot.ts";
 import { type CopyCount, type HoldersPorts, weakest } from "../blocks/holders.ts";
@@ -107,7 +107,7 @@ export function knownOf(
     legalHold,
   } = file;
   const blocks = codecOf(cid) === "raw" ? 1 : file.blocks;
-  const modifiedAt = value?.stamp[0] ?? 0;
+  const [modifiedAt, by] = [value?.stamp[0] ?? 0, contentAuthorOf(file)];
   return {
     name,
     cid,
@@ -118,7 +118,7 @@ export function knownOf(
     modifiedAt,
     ...(file.need === undefined ? {} : { need: file.need }),
     ...(writtenAt === undefined ? {} : { writtenAt }),
-    ...(file.by === undefined ? {} : { by: file.by }),
+    ...(by === undefined ? {} : { by }),
     ...(versionId === undefined ? {} : { versionId }),
     ...(retention === undefined ? {} : { retention }),
     ...(legalHold === undefined ? {} : { legalHold }),

@@ -19,6 +19,7 @@ import {
 import { decodeEntry, type FileEntry, historyOf } from "../../../shared/files/file_entry.ts";
 import { isImplied, labelsOfContent } from "../../../shared/files/file_labels.ts";
 import {
+  contentAuthorOf,
   type ExpiringVersion,
   fileKey,
   type FileRecord,
@@ -88,6 +89,8 @@ interface Source extends Pick<Stored, "brought" | "restoresLabels" | "origin"> {
   readonly fields?: Pick<FileRecord, "etag" | "headers" | "mtime" | "mode" | "isRenamed">;
   /** How the content is stored. It keeps that, so no byte moves. */
   readonly like?: Formed | undefined;
+  /** Who stored the content of a renamed file. */
+  readonly author?: string;
   /** The entry of its old name. */
   readonly entry?: FileEntry;
   readonly isCounted?: boolean;
@@ -258,8 +261,9 @@ async function renamed(
   if (file === undefined) throw notFound(from.name);
   if (file.cid !== from.cid) throw conditionFailed(from.name, value);
   const fields = { ...labelsOfContent(file), mtime: file.mtime ?? changedAt, mode: file.mode };
-  if (from.name === name) return { cid: file.cid, fields, entry, brought };
-  const source = { cid: file.cid, fields, entry, brought, origin: { other: from.name } };
+  const same = { cid: file.cid, fields, entry, brought, author: contentAuthorOf(file) ?? "" };
+  if (from.name === name) return same;
+  const source = { ...same, origin: { other: from.name } };
   const isRepeated = isClaimed === true &&
     !noteClaim(ports, file.cid, { from: from.name, to: name });
   const isWithin = topFolderOf(from.name) === topFolderOf(name);
@@ -281,7 +285,7 @@ function noteClaim({ claims, catalog }: WritePorts, cid: Cid, claim: Claim): boo
 }
 
 function link(ports: WritePorts, source: Source, options: NameOptions): Promise<PushResult> {
-  const { cid, fields, like, entry, brought, isCounted, origin } = source;
+  const { cid, fields, like, entry, brought, isCounted, origin, author } = source;
   const bytes = entry?.current?.cid === cid ? entry.current.size : 0;
   // Jobs choose their names from a list, and an early refusal would spare them no upload.
   const checksLate = options.condition?.kind === "judged";
@@ -299,6 +303,7 @@ function link(ports: WritePorts, source: Source, options: NameOptions): Promise<
       writer: ports.nodeName,
       ...fields && { etag: fields.etag, headers: fields.headers, ...knownAttributes(fields) },
       ...fields?.isRenamed && { isRenamed: true },
+      ...author !== undefined && author !== (options.by ?? "") && { author },
       ...options.labels?.(),
       ...knownAttributes(options),
     };

@@ -4,6 +4,7 @@ import { SkyringError } from "../../../shared/base/errors.ts";
 import { noVersion, removeVersion, setLock } from "../../../shared/files/entry_changes.ts";
 import { historyOf } from "../../../shared/files/file_entry.ts";
 import { findVersion, idOf } from "../../../shared/files/file_history.ts";
+import { contentAuthorOf } from "../../../shared/files/file_record.ts";
 import type { Version } from "../../../shared/files/kept_list.ts";
 import { mayRemoveVersion } from "../../../shared/files/purge_rights.ts";
 import { changeOf } from "../names/request_mark.ts";
@@ -74,7 +75,7 @@ export function versionInfoOf(
   name: string,
   { version, isLatest }: { readonly version: Version; readonly isLatest: boolean },
 ): VersionInfo {
-  const { writtenAt, by } = version;
+  const [{ writtenAt }, by] = [version, contentAuthorOf(version)];
   const file = version.kind === "file"
     ? knownOf(name, { file: version, value: { stamp: [writtenAt, 0] } })
     : undefined;

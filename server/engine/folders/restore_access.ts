@@ -14,7 +14,7 @@ import { attachmentsOf, type FolderPorts } from "./attachments.ts";
 import { someObstacles } from "./folder_renames.ts";
 
 /** The warning about an attachment that would open restored files. */
-export const appliesWords = "would apply to the restored files";
+export const appliesWords = "the restored files would be exposed";
 
 /** The attachments around restored names, read once for each top folder. */
 export class RestoreAccess {

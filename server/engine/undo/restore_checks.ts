@@ -20,10 +20,14 @@ import { checkRename } from "../folders/folder_renames.ts";
 import { appliesWords, RestoreAccess, warningAbout } from "../folders/restore_access.ts";
 import type { PastFolder, PastPorts } from "./past_folder.ts";
 
+type KeptFolder = Pair & { readonly reason: string };
+
 /** What the checks have found. */
 export interface Findings {
   /** The folders that get their old names, in that order. */
   readonly folders: Pair[];
+  /** The renamed folders whose files go back one by one. */
+  readonly keptFolders: KeptFolder[];
   /** What needs a confirmation, as one sentence each. */
   readonly obstacles: string[];
   /** Why the restore cannot run. */
@@ -39,6 +43,8 @@ interface Checked {
 
 /** A plan names so many clashes, and counts the others. */
 const clashesNamedMax = 20;
+/** A plan names so many folders that keep their new names. */
+const keptNamedMax = 20;
 /** Names come in order, so only the prefixes of the last few are needed again. */
 const prefixesMax = 1_000;
 
@@ -57,6 +63,7 @@ export class RestoreChecks {
   #bytes = 0;
   #freedBytes = 0;
   readonly #renames: Pair[] = [];
+  readonly #keptFolders: KeptFolder[] = [];
   #refusal: SkyringError | undefined;
 
   constructor(ports: PastPorts, checked: Checked) {
@@ -68,11 +75,12 @@ export class RestoreChecks {
   /** Checks the renames of folders. Call it first, since their attachments go along. */
   async begin(): Promise<void> {
     const { renames, skipped } = await this.#checked.past.renamesToUndo();
-    for (const pair of skipped) await this.#checkSkipped(pair);
+    const reason = "folders have swapped names, or too many were renamed";
+    for (const pair of skipped) await this.#checkSkipped({ ...pair, reason });
     for (const pair of renames) {
       try {
         if (await this.#checkRename(pair)) this.#renames.push(pair);
-        else await this.#checkSkipped(pair);
+        else await this.#checkSkipped({ ...pair, reason: "its old name is in use" });
       } catch (error) {
         if (!hasCode(error, "forbidden", "conflict")) throw error;
         this.#refusal ??= error;
@@ -105,6 +113,7 @@ export class RestoreChecks {
     const obstacles = [...this.#obstacles, ...more > 0 ? [`${more} more names would clash`] : []];
     return {
       folders: this.#renames,
+      keptFolders: this.#keptFolders,
       obstacles,
       refusal: this.#refusal ?? await this.#checkQuota(),
     };
@@ -155,7 +164,8 @@ export class RestoreChecks {
 
   async #checkAccess({ name, entry }: Named, file: PastFile): Promise<void> {
     const { past } = this.#checked;
-    const note = (item: Attachment) => this.#warn(appliesWords, item);
+    const note = (item: Attachment) =>
+      this.#warn(isExpiry(item) ? "the restored files would expire" : appliesWords, item);
     const [present] = timelineOf(entry);
     const departure = entry.current === undefined ? present?.other : undefined;
     const place = file.keptBy?.name ?? departure ?? past.currentName(name);
@@ -174,7 +184,7 @@ export class RestoreChecks {
     const readers = new Set(before.filter(isOfPeople).flatMap(({ users = [] }) => users))
       .add(this.#checked.folders.caller.name ?? "");
     const gained = (await this.#attachedTo(to, this.#renames)).filter((item) =>
-      (opensFolder(item) || item.kind === "setting" && item.id === "expiry") &&
+      (opensFolder(item) || isExpiry(item)) &&
       !before.some(({ kind, id }) => kind === item.kind && id === item.id) &&
       !(isOfPeople(item) && item.users?.every((user) => readers.has(user)))
     );
@@ -193,11 +203,13 @@ export class RestoreChecks {
   }
 
   /** Attachments follow only a folder that is renamed as a whole. */
-  async #checkSkipped({ from, to }: Pair): Promise<void> {
+  async #checkSkipped(folder: KeptFolder): Promise<void> {
+    const { from, to } = folder;
+    if (this.#keptFolders.length < keptNamedMax) this.#keptFolders.push(folder);
     for (const item of attachedWithin(await this.#access.around(from), from.normalize("NFC"))) {
       // A link to fixed files finds them by their content.
       if (item.kind !== "file-link") {
-        this.#warn(`would not move back with the files to ${to}`, item);
+        this.#warn(`this would not move back with the files to ${to}`, item);
       }
     }
   }
@@ -213,7 +225,9 @@ export class RestoreChecks {
     const merge = { hasBegun: false, sharesTarget: false, replaces: false };
     const { obstacles = [] } = await checkRename(folders, { ...pair, ...merge }) ?? {};
     for (const obstacle of obstacles) {
-      this.#obstacles.add(obstacle.replace("to the moved files", "to the restored files"));
+      this.#obstacles.add(
+        obstacle.replace("would apply to the moved", "this would apply to the restored"),
+      );
     }
     return true;
   }
@@ -230,4 +244,8 @@ export class RestoreChecks {
     }
     return undefined;
   }
+}
+
+function isExpiry({ kind, id }: Attachment): boolean {
+  return kind === "setting" && id === "expiry";
 }

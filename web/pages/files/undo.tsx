@@ -8,6 +8,7 @@ import {
   authorWords,
   changedEarlierWords,
   changedLaterWords,
+  keptFolderWords,
 } from "../../../shared/words/restore_words.ts";
 import { Head, Live, Page, pageOfName, type PageProps } from "../base/frame.tsx";
 import { Notice, Section } from "../base/picture.tsx";
@@ -102,6 +103,7 @@ export function PlanGroups({ plan }: { readonly plan: UndoPlan }) {
       {plan.folders?.map(({ from, to }) => (
         <p>{from} will be renamed back to {to}, with its permissions, links and trash.</p>
       ))}
+      {plan.keptFolders?.map((folder) => <p>{keptFolderWords(folder)}.</p>)}
       <Warnings plan={plan} />
       {plan.mayLackNames && (
         <Notice sign="looking" tone="wanted">

@@ -20,6 +20,16 @@ interface DependentKey {
   readonly madeWith: string | undefined;
 }
 
+/** The user who has a key; undefined if nobody has it, or the caller is not an admin. */
+export async function keyOwner({ client }: Command, id: string): Promise<string | undefined> {
+  const all = await undefinedIf("forbidden", client.items("/api/users"));
+  for (const { name } of readShape(users, all ?? [])) {
+    const keys = await client.items(`/api/users/${encodeURIComponent(name)}/keys`);
+    if (readShape(madeKeys, keys).some((key) => key.id === id)) return name;
+  }
+  return undefined;
+}
+
 /** The keys that depend on a maker. A member learns only of their own. */
 async function dependentKeys({ client }: Command, user: string): Promise<DependentKey[]> {
   const all = await undefinedIf("forbidden", client.items("/api/users"));

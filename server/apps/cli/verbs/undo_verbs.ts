@@ -7,6 +7,7 @@ import {
   authorWords,
   changedEarlierWords,
   changedLaterWords,
+  keptFolderWords,
 } from "../../../../shared/words/restore_words.ts";
 import type {
   HeldChange,
@@ -68,13 +69,17 @@ async function holds(
 }
 
 function changeRows(hold: HeldChange & { readonly folder: string }): string[][] {
-  const { folder, id, grade, by, undoneAt } = hold;
+  const { folder, id, grade, by, undoneAt, keyIds = [] } = hold;
+  const revocations = by?.startsWith("key ")
+    ? [`skyring access --revoke ${by.slice("key ".length)}`]
+    : keyIds.map((key) => `skyring key revoke ${key}`);
   const verdict = grade === "encrypted" ? "ALARM: the files look encrypted" : "nothing unusual";
   return [
     ["change", `${changeWords(hold, folder)}, ${formatSize(hold.bytes)}`],
-    ["since", `${timeText(hold.since)}${by === null ? "" : ` by ${by}`}`],
+    ["since", `${timeText(hold.since)}${by === null ? "" : ` by ${authorWords({ by, keyIds })}`}`],
     ...grade === undefined ? [] : [["sample", verdict]],
     ["held until", timeText(hold.until)],
+    ...undoneAt === null ? revocations.map((command) => ["to revoke", command]) : [],
     undoneAt === null ? ["to undo", undoCommand(hold)] : ["undone", timeText(undoneAt)],
     [undoneAt === null ? "to accept" : "to release", acceptCommand({ folder, id })],
   ];
@@ -141,6 +146,7 @@ function planRows(plan: RestorePlan, trashNewer: boolean): string[][] {
     return [[label, sum], ...[...shown, ...more].map((name) => ["", `  ${name}`])];
   };
   const { newNames, by, changedLater, changedEarlier } = plan;
+  const leaving = `the new name of ${counted(newNames, "renamed file")} goes to the trash`;
   const authors = plan.authors ?? [];
   // The files of the main author are those that the rows above show.
   const ofAuthor = (author: PlanAuthor, place: number) => [
@@ -154,10 +160,11 @@ function planRows(plan: RestorePlan, trashNewer: boolean): string[][] {
     ...rows("replaced", plan.replaced),
     ...rows("deleted", plan.deleted),
     ...rows("renamed", plan.renamed),
+    ...newNames > 0 ? [["note", `${leaving} once the old name is restored`]] : [],
     ...(plan.folders ?? []).map((
       { from, to },
     ) => ["moved", `${from}: to be renamed back to ${to}`]),
-    ...newNames > 0 ? [["new names", `${whole(newNames)} of renamed files: to the trash`]] : [],
+    ...(plan.keptFolders ?? []).map((folder) => ["note", keptFolderWords(folder)]),
     ...rows("newer", plan.newer, trashNewer ? "to the trash" : "to keep, without --trash-newer"),
     ...rows("unknown", plan.unknown, "to keep, since the history has a gap at that time"),
     ...authors.flatMap(ofAuthor),

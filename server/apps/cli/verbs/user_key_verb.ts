@@ -11,9 +11,9 @@ import { durationAdvice, parseDuration } from "../../../../shared/base/units.ts"
 import { readShape } from "../../../../web/client/answer_shape.ts";
 import { linesToPaste, placeToShow } from "../../../../shared/words/access_lines.ts";
 import { keyRightsText, limitsOfChoice } from "../../../../shared/words/key_words.ts";
-import { namingEndedKeys, remarkOnExpiry } from "./key_reports.ts";
+import { keyOwner, namingEndedKeys, remarkOnExpiry } from "./key_reports.ts";
 import { grantsOfUserKey } from "../../../../shared/people/key_grants.ts";
-import { misuse } from "../base/cli_failure.ts";
+import { CliFailure, exitCodes, misuse } from "../base/cli_failure.ts";
 import type { Command, Verb } from "../base/command.ts";
 import { type Orders, runOrder } from "./orders.ts";
 import { timeText } from "../base/terminal.ts";
@@ -47,7 +47,7 @@ export const userKeyVerb: Verb = {
     expires: "value",
   },
   flagHelp: {
-    "--user NAME": "key owner, for admins (default: you)",
+    "--user NAME": "list, create: key owner, for admins (default: you)",
     "--read": "create: makes it read-only",
     "--append-only": "create: the key cannot overwrite or delete files",
     "--allow ACTIONS:PREFIX": "create: additional grant, as in `access`; repeatable",
@@ -57,9 +57,15 @@ export const userKeyVerb: Verb = {
   run: (command) => runOrder(command, { verb: "key", orders }),
 };
 
-async function ownerOf({ client, args }: Command): Promise<{ name: string; path: string }> {
-  const name = args.flags.get("user") ??
+/** @param id the key that is meant, if it exists already */
+async function ownerOf(command: Command, id?: string): Promise<{ name: string; path: string }> {
+  const { client, args } = command;
+  const name = args.flags.get("user") ?? (id ? await keyOwner(command, id) : undefined) ??
     readShape(fieldsOf(callerAnswer, ["name"]), await client.json("GET", "/api/me")).name;
+  if (name === undefined && id !== undefined) {
+    const text = `Cannot find key ${id}: no user has it; for an access key, use access --revoke`;
+    throw new CliFailure(exitCodes.notFound, text);
+  }
   if (name === undefined) {
     throw misuse("The admin token does not belong to a user: specify the key owner with --user");
   }
@@ -109,7 +115,7 @@ async function create(command: Command, [label]: readonly string[]): Promise<voi
 }
 
 async function revoke(command: Command, [id = ""]: readonly string[]): Promise<void> {
-  const { name: user, path } = await ownerOf(command);
+  const { name: user, path } = await ownerOf(command, id);
   const end = () => command.client.request("DELETE", `${path}/${encodeURIComponent(id)}`);
   await namingEndedKeys(command, { user, key: id, end });
   command.terminal.report(`revoked ${id} and the links that were created with it`, { revoked: id });

@@ -145,3 +145,25 @@ Deno.test("an access key without a sync state takes any key's restores as its ow
   assert.equal(await isYours(key, "key NEW"), false);
   assert.equal(await isYours({ ...key, name: "ben" }), false);
 });
+
+Deno.test("a renamed file shows its author, while the rename counts for whoever made it", async () => {
+  const { pool, put, pass, undo, signal, restore, files } = undoPool();
+  const move = (from: string, to: string, author: object) =>
+    transferFile(pool, { ...author, kind: "move", from, to, replaces: true });
+  await put("d/a", "hers", anna);
+  await put("d/token", "nobody's");
+  const at = pass();
+  await move("d/a", "d/b", ben);
+  await move("d/b", "d/c", ben);
+  await move("d/token", "d/token 2", ben);
+  assert.equal((await pool.stat("d/c")).by, "anna");
+  assert.equal((await pool.stat("d/token 2")).by, undefined);
+  assert.equal((await undo.plan({ folder: "d/", at, by: "anna" }, signal)).isAuthorFound, false);
+  const renamedAt = pass();
+  await put("d/c", "his", ben);
+  assert.equal((await pool.stat("d/c")).by, "ben");
+  assert.deepEqual((await pool.versions("d/c")).items.map(({ by }) => by), ["anna"]);
+  assert.equal((await undo.at(renamedAt).open("d/c")).info.by, "anna");
+  await restore("d/", at, true, "ben");
+  assert.deepEqual(Object.keys(await files("d/")), ["d/a", "d/token"]);
+});

@@ -34,7 +34,8 @@ Deno.test("the verbs take a user from the invitation to the removal", () =>
     assert.match(await say("user"), /anna +member +0 B +invited +office\nben +admin/);
     const [, id] = /^id +(SKY\w+)/m.exec(await say("key create nas --user anna --read")) ?? [];
     assert.match(await say("key --user anna"), /nas +read only +never +never/);
-    await say(`key revoke ${id} --user anna`);
+    await say(`key revoke ${id}`);
+    assert.equal(await say("key --user anna"), "no keys");
     for (
       const [line, refusal] of [
         ["user remove anna", /--keep-folder or --trash-folder/],
@@ -43,6 +44,7 @@ Deno.test("the verbs take a user from the invitation to the removal", () =>
         ["user show anna --admin", /Cannot use --admin with user show/],
         ["user grant anna all x", /expected read, write or none/],
         ["group grant ofice write x", /Cannot find group ofice/],
+        [`key revoke ${id}`, /Cannot find key SKY\w+: no user has it/],
         ["key", /specify the key owner with --user/],
       ] as const
     ) await assert.rejects(say(line), refusal);
