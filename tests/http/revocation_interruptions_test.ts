@@ -5,6 +5,7 @@ import assert from "node:assert/strict";
 import * as sdk from "@aws-sdk/client-s3";
 import { finishInterruptedCommands } from "../../server/engine/folders/interrupted_commands.ts";
 import { commandFolder } from "../../shared/names/own_names.ts";
+import { withProvider } from "./fake_provider.ts";
 import type { FixturePool } from "./fixture_pool.ts";
 import { type Office, rename, statusFor, withOffice } from "./office.ts";
 import type { Ask } from "./team.ts";
@@ -228,6 +229,42 @@ for (const [action, prepare] of Object.entries(abandoned)) {
       assert.equal(await sweep(office), 0);
     }));
 }
+
+for (const way of ["the API", "DeleteObject", "DeleteObjects"]) {
+  Deno.test(`an interrupted deletion of a version by ${way} is in the audit log`, () =>
+    forEachWrite(async (office, interrupt) => {
+      const { anna, order, clientOf } = office;
+      await order("PATCH /api/buckets/anna", { versioning: "Enabled" });
+      for (const body of ["old", "new"]) await anna("PUT /api/files/anna/v", { body });
+      const versions = async () => (await anna("GET /api/versions?name=anna/v")).json.items;
+      const [, { id }] = await versions();
+      const [s3, Bucket, object] = [clientOf(anna.key), "anna", { Key: "v", VersionId: id }];
+      const remove = (): Promise<unknown> =>
+        way === "the API"
+          ? anna(`DELETE /api/versions?name=anna/v&id=${id}`)
+          : way === "DeleteObject"
+          ? s3.send(new sdk.DeleteObjectCommand({ Bucket, ...object }))
+          : s3.send(new sdk.DeleteObjectsCommand({ Bucket, Delete: { Objects: [object] } }));
+      const hasCrashed = await interrupt(() => remove().catch(() => undefined));
+      await sweep(office);
+      const isDeleted = (await versions()).length === 1;
+      assert.ok(isDeleted || hasCrashed);
+      if (isDeleted) assert.equal((await audited(office, "version.delete")).length, 1);
+    }));
+}
+
+Deno.test("an interrupted role change by the login provider is in the audit log", () =>
+  forEachWrite((office, interrupt) =>
+    withProvider(office, async ({ logIn }) => {
+      const person = { sub: "1", preferred_username: "dora", groups: ["office"] };
+      await logIn({ person });
+      const hasCrashed = await interrupt(() => logIn({ person, token: { groups: ["it"] } }));
+      await sweep(office);
+      const isAdmin = (await office.order("GET /api/users/dora")).role === "admin";
+      assert.ok(isAdmin || hasCrashed);
+      if (isAdmin) assert.match((await audited(office, "user.change")).join(), /role admin/);
+    })
+  ));
 
 Deno.test("the pool keeps a share that was granted again after an interruption", async () => {
   const grants = [{ folder: trip, access: "read" }];

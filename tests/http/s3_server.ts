@@ -11,7 +11,7 @@ import { createPool } from "../../server/engine/files/pool_service.ts";
 import { OwnRecords } from "../../server/engine/own/own_records.ts";
 import { createFixturePool } from "./fixture_pool.ts";
 import { createFixture, type Fixture, testAccounts } from "./app_fixture.ts";
-import { audit, type Deed } from "../../server/engine/people/audit.ts";
+import { type AuditedChange, withAudit } from "../../server/engine/people/pending_commands.ts";
 import { releaseBucket } from "../../server/engine/folders/reused_names.ts";
 import type { Caller } from "../../shared/people/rights.ts";
 import { logInto } from "./test_logs.ts";
@@ -78,7 +78,11 @@ export async function withS3Server(use: (server: S3Server) => Promise<void>): Pr
     hosts,
     rootKey,
     poolKeys,
-    audit: (caller: Caller, deed: Deed) => audit({ ...services, caller }, deed),
+    withAudit: <Result>(
+      caller: Caller,
+      deed: AuditedChange<Result>,
+      change: () => Promise<Result>,
+    ) => withAudit({ ...services, caller }, deed, change),
     releaseBucket: (bucket: string, caller: Caller) =>
       releaseBucket({ ...services, caller }, bucket),
     hasMajority: () => true,

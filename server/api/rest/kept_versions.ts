@@ -11,7 +11,7 @@ import { SkyringError } from "../../../shared/base/errors.ts";
 import { allowed, checkOldName } from "../../../shared/base/name.ts";
 import { nullVersion } from "../../../shared/files/file_history.ts";
 import type { Pool, VersionInfo, VersionQuery } from "../../engine/files/pool.ts";
-import { audit } from "../../engine/people/audit.ts";
+import { withAudit } from "../../engine/people/pending_commands.ts";
 import { callerOf, encodeCursor, pageOf, readJson } from "../http/requests.ts";
 import { jsonResponse } from "../http/responses.ts";
 import { staleHeader } from "./file_pull.ts";
@@ -58,9 +58,12 @@ export function routeKeptVersions(app: App, services: Services): void {
     statuses: [204],
     handle: async ({ req }) => {
       const order = orderOf(req.raw);
-      const { file } = await pool.kept.remove(order.name, order);
       const deed = { action: "version.delete", subject: order.name, detail: order.versionId };
-      if (file !== undefined) await audit(services, deed);
+      await withAudit(
+        services,
+        { ...deed, isLogged: ({ file }) => file !== undefined },
+        () => pool.kept.remove(order.name, order),
+      );
       return new Response(null, { status: 204 });
     },
   });

@@ -77,9 +77,13 @@ async function deleteObject(request: S3Request, ports: S3Ports): Promise<Respons
     headerOf(request, name)
   );
   const deletion = { ...versionPlaceOf(request), tags, size, time };
-  const deleted = await remove(request, { ports, deletion, caller: callerOf(request) });
+  let deleted = undefined as Deleted | undefined;
+  const asked = deletion.versionId === undefined ? [] : [deletion.key];
+  await withVersionAudit(request, { ports, asked }, async () => {
+    deleted = await remove(request, { ports, deletion, caller: callerOf(request) });
+    return deleted?.isVersion ? asked : [];
+  });
   if (deleted === undefined && tags !== undefined) throw noKey(request);
-  await logVersions(request, ports, deleted?.isVersion ? [deletion.key] : []);
   const { versionId = deletion.versionId, isMarker = false } = deleted ?? {};
   return emptyAnswer(204, {
     ...(versionId && versionHeader({ versionId })),
@@ -100,44 +104,51 @@ async function deleteObjects(request: S3Request, ports: S3Ports): Promise<Respon
   const keyOf = ({ children }: Element) => children.find(({ name }) => name === "Key")?.text ?? "";
   // Changes of one key would only compete with each other.
   const byKey = Map.groupBy(objects.entries(), ([, object]) => keyOf(object));
-  await forEachConcurrent([...byKey], deletedAtOnce, async ([key, ofKey]) => {
-    for (const [index, object] of ofKey) {
-      const [id, tags, size, time] = ["VersionId", "ETag", "Size", "LastModifiedTime"]
-        .map((name) => textOf(object, name) || undefined);
-      const head = text("Key", key) + text("VersionId", id);
-      try {
-        if (key === "") throw new S3Error("MalformedXML", "Cannot delete: an object has no key");
-        const deletion = {
-          key: checkedKey(key),
-          versionId: checkedVersionId(id),
-          tags,
-          size,
-          time,
-        };
-        const { versionId, isMarker, isVersion } =
-          await remove(request, { ports, deletion, caller: { signal: request.signal } }) ?? {};
-        if (isVersion) removed.push(key);
-        const marker = text("DeleteMarker", true) + text("DeleteMarkerVersionId", versionId);
-        answers[index] = isQuiet ? "" : element("Deleted", head, isMarker ? marker : "");
-      } catch (error) {
-        const { code, message } = asS3Error(error);
-        answers[index] = element("Error", head, text("Code", code), text("Message", message));
+  const removeAll = () =>
+    forEachConcurrent([...byKey], deletedAtOnce, async ([key, ofKey]) => {
+      for (const [index, object] of ofKey) {
+        const [id, tags, size, time] = ["VersionId", "ETag", "Size", "LastModifiedTime"]
+          .map((name) => textOf(object, name) || undefined);
+        const head = text("Key", key) + text("VersionId", id);
+        try {
+          if (key === "") throw new S3Error("MalformedXML", "Cannot delete: an object has no key");
+          const deletion = {
+            key: checkedKey(key),
+            versionId: checkedVersionId(id),
+            tags,
+            size,
+            time,
+          };
+          const { versionId, isMarker, isVersion } =
+            await remove(request, { ports, deletion, caller: { signal: request.signal } }) ?? {};
+          if (isVersion) removed.push(key);
+          const marker = text("DeleteMarker", true) + text("DeleteMarkerVersionId", versionId);
+          answers[index] = isQuiet ? "" : element("Deleted", head, isMarker ? marker : "");
+        } catch (error) {
+          const { code, message } = asS3Error(error);
+          answers[index] = element("Error", head, text("Code", code), text("Message", message));
+        }
       }
-    }
-  });
-  await logVersions(request, ports, removed);
+    });
+  const asked = objects.filter((object) => textOf(object, "VersionId")).map(keyOf);
+  await withVersionAudit(request, { ports, asked }, () => removeAll().then(() => removed));
   return xmlAnswer("DeleteResult", answers.join(""));
 }
 
-/** Access keys are left out, since backup programs delete versions all day. */
-async function logVersions(
+/**
+ * Runs a deletion and logs it. `asked` has the key of each requested version, and `change` returns
+ * those that it removed. Access keys are not logged, since backup programs delete versions all day.
+ */
+async function withVersionAudit(
   { caller, bucket }: S3Request,
-  { audit }: S3Ports,
-  keys: readonly string[],
+  { ports: { withAudit }, asked }: { readonly ports: S3Ports; readonly asked: readonly string[] },
+  change: () => Promise<readonly string[]>,
 ): Promise<void> {
-  if (keys.length === 0 || caller.kind !== "user") return;
-  const detail = `${counted(keys.length, "version")}, the first of ${keys[0]}`;
-  await audit?.(caller, { action: "version.delete", subject: `${bucket}/`, detail });
+  if (asked.length === 0 || caller.kind !== "user" || !withAudit) return void await change();
+  const detailOf = (keys: readonly string[]): string =>
+    `${counted(keys.length, "version")}, the first of ${keys[0]}`;
+  const deed = { action: "version.delete", subject: `${bucket}/`, detail: detailOf(asked) };
+  await withAudit(caller, { ...deed, detailOf, isLogged: (keys) => keys.length > 0 }, change);
 }
 
 /** @returns undefined if there was nothing to delete */

@@ -4,7 +4,7 @@ import { Buffer } from "node:buffer";
 import type { BucketSettings } from "../../../shared/buckets/bucket_settings.ts";
 import { isOwnName } from "../../../shared/names/own_names.ts";
 import type { Caller } from "../../../shared/people/rights.ts";
-import type { Deed } from "../../engine/people/audit.ts";
+import type { AuditedChange } from "../../engine/people/pending_commands.ts";
 import type { OwnRecords } from "../../engine/own/own_records.ts";
 import type { Pool } from "../../engine/files/pool.ts";
 import type { RawRequest } from "../http/raw_request.ts";
@@ -65,7 +65,12 @@ export interface S3Ports {
   readonly noteUse: (keyId: string) => void;
   /** Ends the rights and links on the name of a bucket that was deleted. */
   readonly releaseBucket?: (bucket: string, caller: Caller) => Promise<void>;
-  readonly audit?: (caller: Caller, deed: Deed) => Promise<void>;
+  /** Makes a change and writes its audit entry. */
+  readonly withAudit?: <Result>(
+    caller: Caller,
+    deed: AuditedChange<Result>,
+    change: () => Promise<Result>,
+  ) => Promise<Result>;
 }
 
 const keyBytesMax = 1_024;

@@ -36,7 +36,7 @@ import type { NodeView } from "./node_view.ts";
 import { isHttpHost } from "../../platform/net/http_address.ts";
 import { isLoopback } from "../../platform/net/loopback.ts";
 import type { NodeHealth } from "./node_health.ts";
-import { audit } from "../../engine/people/audit.ts";
+import { withAudit } from "../../engine/people/pending_commands.ts";
 import { releaseBucket } from "../../engine/folders/reused_names.ts";
 import { createUndo } from "../../engine/undo/undo.ts";
 import { type Caller, tokenHolder } from "../../../shared/people/rights.ts";
@@ -234,7 +234,7 @@ export function makeS3Face(
     accounts: engines.accounts,
     poolKeys: accessKeys,
     now: Date.now,
-    audit: (caller, deed) => audit({ accounts: engines.accounts, caller }, deed),
+    withAudit: (caller, ...change) => withAudit({ accounts: engines.accounts, caller }, ...change),
     releaseBucket: (bucket, caller) =>
       releaseBucket(
         { ...engines, caller, accessKeys, rootKey: config.rootKey, now: Date.now },

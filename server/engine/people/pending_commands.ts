@@ -112,7 +112,10 @@ export async function discardIfRejected<Result>(
   }
 }
 
-interface AuditedChange<Result> extends Deed {
+/** The audit entry of a change. */
+export interface AuditedChange<Result> extends Deed {
+  /** Whether the result needs an entry. By default, every result does. */
+  readonly isLogged?: (result: Result) => boolean;
   /** The detail of the entry, if only the result tells it. */
   readonly detailOf?: (result: Result) => string;
   /** Further codes with which this change is rejected before its first write. */
@@ -122,19 +125,22 @@ interface AuditedChange<Result> extends Deed {
 /** Makes a change and writes its audit entry. A crash in between leaves a record of the attempt. */
 export async function withAudit<Result>(
   ports: AuditPorts,
-  { detailOf, refusals = [], ...deed }: AuditedChange<Result>,
+  { detailOf, isLogged = () => true, refusals = [], ...deed }: AuditedChange<Result>,
   change: () => Promise<Result>,
 ): Promise<Result> {
   if (!await undefinedIf("not_ready", hasAuditLog(ports.accounts))) {
     const result = await change();
     // The change may have created the first group.
-    await audit(ports, { ...deed, ...detailOf && { detail: detailOf(result) } });
+    if (isLogged(result)) {
+      await audit(ports, { ...deed, ...detailOf && { detail: detailOf(result) } });
+    }
     return result;
   }
   const key = [deed.action, deed.subject, deed.detail ?? ""];
   const pending = await beginCommand(ports, { key, deed });
   const result = await discardIfRejected(ports, { pending, refusals, step: change() });
-  await finishCommand(ports, pending, detailOf?.(result));
+  if (isLogged(result)) await finishCommand(ports, pending, detailOf?.(result));
+  else await discardCommand(ports, key);
   return result;
 }
 

@@ -7,7 +7,7 @@ import { type StoredUser, userRecords } from "../people/account_records.ts";
 import { audit } from "../people/audit.ts";
 import { withAudit } from "../people/pending_commands.ts";
 import type { Directory, KnownUser } from "../people/directory.ts";
-import { editUser, type PeoplePorts } from "../people/user_changes.ts";
+import { editUser, type PeoplePorts, requireUser } from "../people/user_changes.ts";
 import { roleChange } from "../people/users.ts";
 import { keysPauseAt, namesFor, poolGroupsOf, type Verdict } from "../../../shared/people/sso.ts";
 import { hasCode, SkyringError } from "../../../shared/base/errors.ts";
@@ -53,30 +53,47 @@ export async function admit(
   const name = known ?? await newUser(ports, person);
   const groups = [...poolGroupsOf(verdict, directory.groups).values()].map(({ id }) => id);
   const [{ issuer, subject }, now] = [person, ports.now()];
-  let before: StoredUser | undefined;
-  const stored = await editUser(ports.own, {
-    name,
-    edit(user) {
-      if (!isLinked(before = user, person)) throw notAdmitted(person, verdict);
-      const own = ownGroups(user);
-      const given = groups.filter((id) => !own.includes(id));
-      return {
-        ...user,
-        ...roleChange(user, { role: verdict.role, now }),
-        groups: [...own, ...given],
-        keysPaused: undefined,
-        sso: { issuer, subject, seenAt: now, groups: given },
-      };
-    },
-  });
-  if (stored.role !== before?.role || String(stored.groups) !== String(before.groups)) {
-    const names = [...directory.groups].filter(([, { id }]) => stored.groups.includes(id));
-    const detail = `by the provider: role ${stored.role}, groups ${
-      names.map(([one]) => one).join(" ") || "none"
-    }`;
-    await audit(ports, { action: "user.change", subject: name, detail });
+  const edit = (user: StoredUser): StoredUser => {
+    if (!isLinked(user, person)) throw notAdmitted(person, verdict);
+    const own = ownGroups(user);
+    const given = groups.filter((id) => !own.includes(id));
+    return {
+      ...user,
+      ...roleChange(user, { role: verdict.role, now }),
+      groups: [...own, ...given],
+      keysPaused: undefined,
+      sso: { issuer, subject, seenAt: now, groups: given },
+    };
+  };
+  return { name, stored: await applyLogin(ports, { name, edit, directory }) };
+}
+
+/** Edits a user at their login, with an audit entry if that changes their role or groups. */
+async function applyLogin(
+  ports: PeoplePorts,
+  { name, edit, directory }: {
+    readonly name: string;
+    readonly edit: (user: StoredUser) => StoredUser;
+    readonly directory: Directory;
+  },
+): Promise<StoredUser> {
+  let before = await requireUser(ports.own, name);
+  const isChanged = ({ role, groups }: StoredUser): boolean =>
+    role !== before.role || String(groups) !== String(before.groups);
+  const detailOf = ({ role, groups }: StoredUser): string => {
+    const names = [...directory.groups].filter(([, { id }]) => groups.includes(id));
+    return `by the provider: role ${role}, groups ${names.map(([one]) => one).join(" ") || "none"}`;
+  };
+  const change = () => editUser(ports.own, { name, edit: (user) => edit(before = user) });
+  const [expected, deed] = [edit(before), { action: "user.change", subject: name }];
+  if (isChanged(expected)) {
+    const entry = { ...deed, detail: detailOf(expected), detailOf, isLogged: isChanged };
+    return await withAudit(ports, entry, change);
   }
-  return { name, stored };
+  const stored = await change();
+  // An admin has edited the user since the read above, and the provider overrides that.
+  if (isChanged(stored)) await audit(ports, { ...deed, detail: detailOf(stored) });
+  return stored;
 }
 
 /** The groups to which an admin has added a user. The provider does not take these away. */
