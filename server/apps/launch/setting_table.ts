@@ -216,7 +216,7 @@ const secretSetting = setting<readonly string[] | undefined>("secret", "TEXT", {
 
 const tokenSetting = setting<string | undefined>("token", "TEXT", {
   allowed: `${secretCharactersMin} to 256 characters without commas or spaces`,
-  help: `admin token, ${secretCharactersMin} characters or more (default: generated)`,
+  help: "admin token (default: generated)",
   read: (text) => text.length >= secretCharactersMin && isPrintable(text) ? text : undefined,
   isSecret: true,
   fallback: undefined,
@@ -225,7 +225,7 @@ const tokenSetting = setting<string | undefined>("token", "TEXT", {
 const readTokenSetting: Setting<string | undefined> = {
   ...tokenSetting,
   flag: "read-token",
-  help: `additional read-only token, ${secretCharactersMin} characters or more`,
+  help: "additional read-only token",
 };
 
 const notifySetting = setting<string | undefined>("notify", "URL", {

@@ -213,7 +213,11 @@ export const inviteVerb: Verb = {
   help: "prints an invitation for a new node",
   examples: ["invite"],
   flags: { folder: "value" },
-  flagHelp: { "--folder": "creates it from a running node's data folder (needed for object lock)" },
+  flagHelp: {
+    "--folder DIR":
+      "reads the pool secret from the data folder of a running node on this machine; " +
+      "required if a bucket uses object lock",
+  },
   run: invite,
 };
 
