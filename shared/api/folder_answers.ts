@@ -33,7 +33,11 @@ export const folderAnswer = answer(
       v.description("Whether it or its subfolders have attachments that only admins can see"),
     ),
     unfinishedRename: v.pipe(
-      v.optional(v.object({ from: text, to: text })),
+      v.optional(v.object({
+        from: text,
+        to: text,
+        hasJob: v.pipe(v.optional(v.boolean()), v.description("Whether a job will finish it")),
+      })),
       v.description("Its two names during a rename. POST /api/moves resumes an interrupted one"),
     ),
   }),

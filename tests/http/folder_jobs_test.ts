@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { followUnfinishedRenames } from "../../server/engine/folders/unfinished_renames.ts";
 import { until } from "../e2e/until.ts";
-import { type Office, rename, statusFor, withOffice } from "./office.ts";
+import { type Office, rename, statusFor, withCommandLine, withOffice } from "./office.ts";
 import type { Ask } from "./team.ts";
 
 Deno.test("a repeated rename does not bring back files that were deleted or moved meanwhile", () =>
@@ -69,6 +69,48 @@ Deno.test("a member follows and cancels their own job, which nobody else can see
     assert.match((await bob(`GET /ui/job?id=${id}`)).text, /Cancelled: delete team/);
     assert.deepEqual(await names(), ["team/offers/a.txt", "team/offers/sub/b.txt"]);
   }));
+
+Deno.test("`stat` and `jobs` describe a rename that is running, and one that was cancelled", () =>
+  withOffice((office) =>
+    withCommandLine({ ...office, person: office.bob }, async ({ run }) => {
+      const release = holdDeletions(office);
+      const moving = assert.rejects(
+        run("mv", "team/offers", "team/2026"),
+        /cancelled: the rename is unfinished.*2 of 2 files.*same mv command/,
+      );
+      const row = /(\w{16}) .*running +50% .*new names: 2 of 2 files; old names removed: 0/;
+      const listed = async () => row.exec((await run("jobs")).said)?.[1];
+      await until("the second step", async () => await listed() !== undefined, { withinMs: 8000 });
+      assert.match((await run("stat", "team/2026")).said, /job will finish it.*\n.*links .*offers/);
+      const cancelled = await run("jobs", "--cancel", await listed() ?? "");
+      assert.match(cancelled.said, /cancelled .*rename is unfinished/);
+      await moving;
+      release();
+      assert.match((await run("stat", "team/2026")).said, /run the same mv command again/);
+    })
+  ));
+
+Deno.test("`rm -r` names a kept file once, and does not suggest deleting it with --detach", () =>
+  withOffice((office) =>
+    withCommandLine(office, async ({ run }) => {
+      const { order, ports: { pool } } = office;
+      const { remove } = pool;
+      let added: Promise<unknown> | undefined;
+      pool.remove = async (...args) => {
+        await (added ??= order("PUT /api/files/team/offers/0.txt", "new"));
+        return await remove(...args);
+      };
+      assert.match(
+        (await run("rm", "-r", "team/offers")).complaints,
+        /^Cannot delete team\/offers\/0.txt: it was written after the operation started$/,
+      );
+      await run("trash", "--restore", "team/offers");
+      await assert.rejects(run("trash", "--restore", "team/offers"), /trash has nothing under/);
+      await office.anna("DELETE /api/files/team/offers/a.txt");
+      await withCommandLine({ ...office, person: office.bob }, ({ run }) =>
+        assert.rejects(run("trash", "--empty", "team"), /1 file \(team\/offers\/a.txt\): only/));
+    })
+  ));
 
 Deno.test("an unfinished rename is reported, and another rename of the folder asks first", () =>
   withOffice(async ({ bob, ports }) => {

@@ -40,7 +40,12 @@ export interface FolderInfo {
   /** Whether more is attached, which only admins see. */
   readonly hasHidden: boolean;
   /** Its two names during a rename. `files.move()` resumes an interrupted one. */
-  readonly unfinishedRename?: { readonly from: string; readonly to: string } | undefined;
+  readonly unfinishedRename?: {
+    readonly from: string;
+    readonly to: string;
+    /** Whether a job will finish it, so that there is no need to resume it. */
+    readonly hasJob?: boolean | undefined;
+  } | undefined;
 }
 
 /** How a folder is deleted. */

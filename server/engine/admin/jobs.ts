@@ -169,11 +169,12 @@ export class Jobs {
   /** Lists a job as cancelled whose own node cannot report that. */
   async addCancelled(
     kind: string,
-    { note = "cancelled", ...title }: Pick<JobSnapshot, "id" | "what"> & {
+    { note = "cancelled", blocks, ...title }: Pick<JobSnapshot, "id" | "what"> & {
       readonly note?: string | undefined;
+      readonly blocks?: JobSnapshot["blocks"] | undefined;
     },
   ): Promise<JobSnapshot> {
-    const snapshot = { ...this.#firstSnapshot(kind, title), note };
+    const snapshot = { ...this.#firstSnapshot(kind, title), note, ...blocks && { blocks } };
     const job = jobOf(snapshot, { params: {}, mark: "" });
     await this.#end(job, { state: "cancelled", error: null });
     this.#jobs.set(title.id, job);

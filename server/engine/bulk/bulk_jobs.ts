@@ -15,7 +15,7 @@ import type { Caller } from "../../../shared/people/rights.ts";
 import { within } from "../../platform/work/until_aborted.ts";
 import { type JobRun, type Jobs, newJobId } from "../admin/jobs.ts";
 import type { OwnRecords } from "../own/own_records.ts";
-import { BulkRun, JobLeft, type RunPorts } from "./bulk_run.ts";
+import { BulkRun, cancelledError, JobLeft, type RunPorts } from "./bulk_run.ts";
 import { type BulkParams, type JobRecord, JobRecords } from "./job_records.ts";
 
 /** What bulk jobs need of their node. */
@@ -150,7 +150,8 @@ export class BulkJobs {
     if (record === undefined || record.ended !== undefined) return undefined;
     if (this.#isOrphan(id, record)) await records.remove(id, record);
     else {
-      const ended = { at: now(), error: { code: "conflict", detail: "The job was cancelled" } };
+      const { code, message: detail } = cancelledError(record.note);
+      const ended = { at: now(), error: { code, detail } };
       // A full pool may refuse the longer record. The job's node then removes it.
       const isEnded = await records.end(id, ended).catch((error) => {
         if (!hasCode(error, "full", "metadata_full")) throw error;
@@ -162,7 +163,8 @@ export class BulkJobs {
       const job = await cancelAtNode().catch(() => undefined);
       if (job !== undefined && jobEnded(job)) return job;
     }
-    return await jobs.addCancelled(record.kind, { id, what: record.what, note: record.note });
+    const { kind, what, note, progress: blocks } = record;
+    return await jobs.addCancelled(kind, { id, what, note, blocks });
   }
 
   /**
@@ -282,6 +284,8 @@ export class BulkJobs {
     running.run.attach(job);
     const { error } = await running.ended;
     if (error instanceof JobLeft) return "left";
+    const note = error !== undefined && job.isCancelled() && running.run.cancellationNote();
+    if (note) job.report({ note });
     if (error !== undefined) throw error;
   }
 
@@ -293,6 +297,8 @@ export class BulkJobs {
     } catch (thrown) {
       error = run.signal.aborted ? run.signal.reason : thrown;
       if (error instanceof JobLeft || run.isInterrupted) return { error };
+      // Some changes may have completed since the signal was aborted.
+      if (run.signal.aborted) error = cancelledError(run.cancellationNote());
     }
     return { error, isKept: run.isRecorded && await this.#end(run, error) };
   }

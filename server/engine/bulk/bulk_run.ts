@@ -30,6 +30,11 @@ export function isTemporary(error: unknown): error is SkyringError {
   return isRefusal(error) && error.retriable && error.code !== "unavailable";
 }
 
+/** The error for a client whose job was cancelled. `note` says what the job has left behind. */
+export function cancelledError(note: string | undefined): SkyringError {
+  return new SkyringError("conflict", `The job was cancelled${note ? `: ${note}` : ""}`);
+}
+
 /** A running job, as the code of its kind sees it. */
 export class BulkRun {
   readonly id: string;
@@ -46,6 +51,8 @@ export class BulkRun {
   mustFinish = false;
   /** Why the run has been waiting for the pool, and for how long. */
   stall: { readonly error: SkyringError; readonly ms: number } | undefined;
+  /** Describes what a cancellation would leave behind now. By default it is the last note. */
+  cancellationNote = (): string | undefined => this.#report.note;
 
   readonly #ports: RunPorts;
   readonly #abort = new AbortController();
@@ -84,10 +91,11 @@ export class BulkRun {
   }
 
   interrupt(): void {
-    const text = this.#job?.isCancelled()
-      ? "The job was cancelled"
-      : "The node is stopping. The job will resume";
-    this.#abort.abort(new SkyringError(this.#job?.isCancelled() ? "conflict" : "stopped", text));
+    this.#abort.abort(
+      this.#job?.isCancelled()
+        ? cancelledError(this.cancellationNote())
+        : new SkyringError("stopped", "The node is stopping. The job will resume"),
+    );
   }
 
   report(report: JobReport): void {
@@ -102,7 +110,7 @@ export class BulkRun {
     if (!this.isRecorded) return await this.#job?.setMark(mark, { final: false });
     if (!this.isDetached && !commits) return;
     const { records, node } = this.#ports;
-    const change = { mark, progress: this.#report.blocks, note: this.#report.note };
+    const change = { mark, progress: this.#report.blocks, note: this.cancellationNote() };
     try {
       const saved = await this.#repeat(() => records.update(this.id, { node, change }));
       if (saved === undefined) throw new JobLeft();

@@ -4,10 +4,20 @@
 import { hasCode, SkyringError } from "../../../shared/base/errors.ts";
 import type { FileEntry } from "../../../shared/files/file_entry.ts";
 import { isImplied } from "../../../shared/files/file_labels.ts";
-import { beginFolder, hasFolderFailed } from "../../../shared/files/tally.ts";
+import { addFailure, beginFolder, hasFolderFailed } from "../../../shared/files/tally.ts";
 import type { KnownFile } from "../files/pool.ts";
+import { filePages } from "../files/pool_reads.ts";
 import { listPass, type Pass } from "./runner.ts";
-import { changeEach, guarded, isCounted, isFolder, isLater, listPage, type Work } from "./work.ts";
+import {
+  changeEach,
+  currentOf,
+  guarded,
+  isCounted,
+  isFolder,
+  isLater,
+  listPage,
+  type Work,
+} from "./work.ts";
 
 /** What to delete. */
 export interface Deletion {
@@ -30,7 +40,9 @@ export function deletePasses(work: Work, { names, seenUntil }: Deletion): Pass[]
       const { files, next } = await listPage(work, { folder, after });
       const below = files.filter(({ name }) => name !== folder);
       await changeEach(work, below, (file) => remove(work, { ...file, seenUntil }));
-      if (next !== null || hasFolderFailed(work.tally)) return next;
+      if (next !== null || work.tally.isStopped) return next;
+      await reportLateFiles(work, { name: folder, verb: "delete" });
+      if (hasFolderFailed(work.tally)) return null;
       // Only now, because a bucket gets its marker when a file is deleted.
       const mark = await work.pool.peek(folder);
       await changeEach(work, mark ? [mark] : [], () => remove(work, { name: folder }));
@@ -39,6 +51,26 @@ export function deletePasses(work: Work, { names, seenUntil }: Deletion): Pass[]
   });
   const { pageSize } = work;
   return [...listPass(files, { pageSize, handle }), ...names.filter(isFolder).map(folderPass)];
+}
+
+/** Reports the files that somebody has written under a name after a pass had emptied it. */
+export async function reportLateFiles(
+  { pool, tally }: Work,
+  { name: emptied, verb }: { readonly name: string; readonly verb: string },
+): Promise<void> {
+  const pages = isFolder(emptied)
+    ? filePages(pool, { prefix: emptied, fresh: true })
+    : [[await currentOf(pool, emptied) ?? []].flat()];
+  const reported = new Set(tally.failures.map(({ name }) => name));
+  // The tally only counts the failures for which it has no space, and these files are still there.
+  let unnamed = hasFolderFailed(tally) ? tally.failed - tally.failures.length : 0;
+  for await (const page of pages) {
+    for (const { name } of page.filter(isCounted)) {
+      if (reported.has(name) || unnamed-- > 0) continue;
+      const detail = `Cannot ${verb} ${name}: it was written after the operation started`;
+      addFailure(tally, { name, code: "precondition_failed", detail });
+    }
+  }
 }
 
 async function remove(

@@ -24,7 +24,7 @@ const recordShape = v.object({
   key: v.optional(v.string()),
   mark: v.optional(v.string()),
   progress: v.optional(v.object({ done: v.number(), total: v.number() })),
-  /** What the job last reported, for a cancellation that its node does not see. */
+  /** What the job has left behind, for a cancellation that its node does not see. */
   note: v.optional(v.string()),
   /** A client will ask for the result, so the record outlives the job for a while. */
   isPolled: v.optional(v.boolean()),

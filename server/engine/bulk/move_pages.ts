@@ -49,7 +49,11 @@ export function withTargets(files: readonly FileInfo[], pair: Pair): Transferred
 /** Gives files their new names. @returns those that no longer need their old ones */
 export async function linkPage(
   work: Work,
-  { items, move }: { readonly items: readonly Transferred[]; readonly move: Move },
+  { items, move, onLinked }: {
+    readonly items: readonly Transferred[];
+    readonly move: Move;
+    readonly onLinked?: (file: FileInfo) => void;
+  },
 ): Promise<Transferred[]> {
   const { items: targets } = await work.pool.find(items.map(({ to }) => to));
   const found = new Map(targets.map((target) => [target.name, target]));
@@ -68,6 +72,7 @@ export async function linkPage(
       await linkFile(work, { ...item, move, there: await currentOf(work.pool, item.to) });
     }
     linked.push(item);
+    onLinked?.(item.file);
   });
   return linked;
 }

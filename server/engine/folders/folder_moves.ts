@@ -15,10 +15,12 @@
 // request finishes the move from any point.
 
 import { isRefusal, SkyringError, undefinedIf } from "../../../shared/base/errors.ts";
+import { counted, whole } from "../../../shared/base/words.ts";
 import type { MoveTimes } from "../../../shared/files/later_changes.ts";
 import { addFailure, beginFolder, hasFolderFailed, newTally } from "../../../shared/files/tally.ts";
 import { may } from "../../../shared/people/rights.ts";
 import { isTemporary } from "../bulk/bulk_run.ts";
+import { reportLateFiles } from "../bulk/delete_passes.ts";
 import { assertNotOwn, removeOldName } from "../bulk/file_transfer.ts";
 import {
   dropImplied,
@@ -48,6 +50,7 @@ import {
   listPage,
   type Pair,
 } from "../bulk/work.ts";
+import type { FileInfo } from "../files/pool.ts";
 import { assertMay } from "../people/guarded_pool.ts";
 import {
   checkRename,
@@ -63,7 +66,6 @@ import {
   filePasses,
   planTransfer,
   replacesFiles,
-  reportLateFiles,
   type TransferPlan,
   type TransferRequest,
 } from "./transfers.ts";
@@ -103,6 +105,20 @@ interface Moving {
 export const moveKind: OperationKind<MoveRequest, MovePlan> = {
   verb: "moved",
   doneOf: ({ linked, files }) => Math.floor((Math.max(linked, files) + files) / 2),
+
+  progressNote({ linked, files }, total) {
+    if (linked <= files) return undefined;
+    return `new names: ${whole(linked)} of ${counted(total, "file")}; old names removed: ` +
+      whole(files);
+  },
+
+  cancellationNote({ linked, files }, { folders, total }) {
+    if (folders.length === 0) return undefined;
+    const renamed = Math.min(total, Math.max(linked, files));
+    return `the rename is unfinished, with at least ${whole(renamed)} of ` +
+      `${counted(total, "file")} under the new name. Every file has its old name, its new name ` +
+      "or both. To finish, run the same mv command again";
+  },
 
   async plan(check, request) {
     for (const { from } of request.pairs) assertNotOwn(from);
@@ -291,8 +307,8 @@ async function linkNames(
 ): Promise<string | null> {
   const { files, next } = await listPage(work, { folder: folder.from, after });
   const tally = newTally(work.tally.begunAt);
-  const linked = await linkPage({ ...work, tally }, { items: withTargets(files, folder), move });
-  work.tally.linked += linked.filter(({ file }) => isCounted(file)).length;
+  const onLinked = (file: FileInfo): void => void (work.tally.linked += Number(isCounted(file)));
+  await linkPage({ ...work, tally }, { items: withTargets(files, folder), move, onLinked });
   if (folder.rename?.hasAttachments || tally.isStopped) {
     for (const failure of tally.failures) addFailure(work.tally, failure);
     work.tally.failed += tally.failed - tally.failures.length;

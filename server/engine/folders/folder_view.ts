@@ -14,6 +14,7 @@ import { bucketRecords } from "../../../shared/buckets/bucket_settings.ts";
 import { may, sees } from "../../../shared/people/rights.ts";
 import { forEachConcurrent } from "../../platform/work/semaphore.ts";
 import { within } from "../../platform/work/until_aborted.ts";
+import { JobRecords } from "../bulk/job_records.ts";
 import { linkLists, linkNamesMax } from "../links/link_records.ts";
 import { readLinkList } from "../links/open_link.ts";
 import { assertMay } from "../people/guarded_pool.ts";
@@ -137,7 +138,11 @@ async function findUnfinishedRename(
   const names = await undefinedIf("no_quorum", otherNamesOf(ports, folder));
   const other = names?.find((name) => may(ports.caller, "read", name.folder));
   if (other === undefined) return undefined;
-  return other.isNew ? { from: folder, to: other.folder } : { from: other.folder, to: folder };
+  const [from, to] = other.isNew ? [folder, other.folder] : [other.folder, folder];
+  const job = other.job === undefined
+    ? undefined
+    : await undefinedIf("no_quorum", new JobRecords(ports.own).get(other.job));
+  return { from, to, ...job !== undefined && job.ended === undefined && { hasJob: true } };
 }
 
 /**

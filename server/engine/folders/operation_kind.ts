@@ -54,6 +54,10 @@ export interface OperationKind<Request, Planned extends Plan> {
   passes(work: FolderWork, plan: Planned): Pass[];
   /** The progress in files, if that is not the number of finished ones. */
   doneOf?(tally: Tally): number;
+  /** The progress in words, while the number of finished files does not describe it. */
+  progressNote?(tally: Tally, total: number): string | undefined;
+  /** What a cancellation leaves behind and how to finish, if a count does not explain that. */
+  cancellationNote?(tally: Tally, plan: Planned): string | undefined;
   remarks?(
     ports: FolderPorts,
     result: { readonly plan: Planned; readonly failed: number },

@@ -6,9 +6,10 @@ import { hasCode, SkyringError } from "../../../shared/base/errors.ts";
 import { sha256Text, toHex } from "../../../shared/base/hash.ts";
 import { counted, whole } from "../../../shared/base/words.ts";
 import { type Failure, newTally, type Tally } from "../../../shared/files/tally.ts";
+import { waitFor } from "../../../shared/peer/wait.ts";
 import type { Caller } from "../../../shared/people/rights.ts";
 import type { BulkJobs, BulkRequest, BulkState } from "../bulk/bulk_jobs.ts";
-import type { BulkRun } from "../bulk/bulk_run.ts";
+import { type BulkRun, isTemporary } from "../bulk/bulk_run.ts";
 import { type Checkpoint, type Pass, runPasses } from "../bulk/runner.ts";
 import type { NamePorts, Unlocks } from "../bulk/work.ts";
 import type { Pool } from "../files/pool.ts";
@@ -69,6 +70,10 @@ const kinds = {
 const pageSizeDefault = 512;
 /** A job's title and its error have room for so much. */
 const [titleLengthMax, failuresShownMax] = [240, 3];
+/** How long a request retries a temporary error, counted from the first failure. */
+const [retryMsMax, retryPauseMs] = [3_000, 500];
+const reportEveryMs = 200;
+const notStarted = "The operation has not started; try again in a moment";
 
 /** The operations of one node. All methods throw SkyringError. */
 export class Operations {
@@ -128,7 +133,7 @@ export class Operations {
 
   async #findEarlier(caller: Caller, key: string): Promise<BulkState | undefined> {
     const { jobs } = this.#ports;
-    const id = await jobs.find(key, caller);
+    const id = await retryBriefly(() => jobs.find(key, caller), notStarted);
     if (id === undefined) return undefined;
     try {
       return await jobs.wait(id, { caller, waitMs: 0 });
@@ -142,7 +147,10 @@ export class Operations {
   async #check(caller: Caller, operation: Operation): Promise<BulkRequest> {
     const { portsOf, names } = this.#ports;
     const { kind, lockTokens } = operation;
-    const plan = await kinds[kind].plan({ ports: portsOf(caller), names }, operation);
+    const plan = await retryBriefly(
+      () => kinds[kind].plan({ ports: portsOf(caller), names }, operation),
+      notStarted,
+    );
     const params = { kind, plan: JSON.stringify({ ...plan, lockTokens }) };
     return { what: plan.what.slice(0, titleLengthMax), caller, params };
   }
@@ -159,8 +167,27 @@ export class Operations {
     const job = { id, ...progress?.shown ?? { done: 0, total: plan.total } };
     const outcome = { files, bytes, failed, held, foreign, stayed: failures, isDone: isEnded, job };
     const kind = kinds[params["kind"] as Operation["kind"]];
-    if (!isEnded || kind?.remarks === undefined) return outcome;
-    return { ...outcome, ...await kind.remarks(this.#ports.portsOf(caller), { plan, failed }) };
+    if (!isEnded) return outcome;
+    const remarks = await retryBriefly(
+      async () => await kind?.remarks?.(this.#ports.portsOf(caller), { plan, failed }),
+      "The job itself has ended; only its summary is missing",
+    );
+    return { ...outcome, ...remarks };
+  }
+}
+
+/** Retries a read outside a job, where a client is waiting. The last error also gets `advice`. */
+async function retryBriefly<Result>(read: () => Promise<Result>, advice: string): Promise<Result> {
+  for (let endsAt: number | undefined;; await waitFor(retryPauseMs)) {
+    try {
+      return await read();
+    } catch (error) {
+      if (!isTemporary(error) || error.code === "stopped") throw error;
+      endsAt ??= performance.now() + retryMsMax;
+      if (performance.now() < endsAt) continue;
+      const { code, message, data } = error;
+      throw new SkyringError(code, `${message}. ${advice}`, { data, retriable: true });
+    }
   }
 }
 
@@ -179,6 +206,8 @@ async function runKind(
   const saved = run.mark === "" ? undefined : JSON.parse(run.mark) as Progress;
   const tally = saved?.tally ?? newTally(plan.begunAt);
   let ports = node.portsOf(run.initialCaller);
+  const report = reporterOf(run, { kind, plan, tally });
+  let reportedAt = 0;
   const work: FolderWork = {
     get ports() {
       return ports;
@@ -194,19 +223,20 @@ async function runKind(
     pageSize: node.pageSize ?? pageSizeDefault,
     isResumed: run.isResumed,
     unlocks: plan.lockTokens && node.unlocksWith(plan.lockTokens),
-    retry: (attempt) => run.retry(attempt),
+    async retry(attempt) {
+      const result = await run.retry(attempt);
+      // A page can take many seconds on a busy pool.
+      if (performance.now() - reportedAt > reportEveryMs) {
+        reportedAt = performance.now();
+        report();
+      }
+      return result;
+    },
   };
   const passes = kind.passes(work, plan).map((pass): Pass => ({
     ...pass,
     page: (after) => run.retry(() => pass.page(after)),
   }));
-  const report = (): Summary["shown"] => {
-    const done = kind.doneOf?.(tally) ?? tally.files;
-    const blocks = { done, total: Math.max(done, plan.total) };
-    const note = `${kind.verb} ${whole(tally.files)} of ${counted(blocks.total, "file")}`;
-    run.report({ note, blocks });
-    return blocks;
-  };
   report();
   await runPasses(passes, {
     from: saved ?? { pass: 0 },
@@ -217,11 +247,38 @@ async function runKind(
     },
     save(checkpoint, options) {
       const isComplete = checkpoint.pass === passes.length || tally.isStopped;
-      const progress: Progress & Summary = { ...checkpoint, tally, shown: report(), isComplete };
+      const progress: Progress & Summary = {
+        ...checkpoint,
+        tally,
+        shown: report({ isComplete }),
+        isComplete,
+      };
       return run.save(JSON.stringify(progress), options);
     },
+  }).catch((error) => {
+    report();
+    throw error;
   });
   if (tally.failed > 0) throw incomplete(tally, kind);
+}
+
+/** Returns a function that publishes the tally, and sets the run's note for a cancellation. */
+function reporterOf(
+  run: BulkRun,
+  { kind, plan, tally }: { readonly kind: AnyKind; readonly plan: Plan; readonly tally: Tally },
+): (state?: Pick<Summary, "isComplete">) => Summary["shown"] {
+  const count = (): string =>
+    `${whole(tally.files)} of ${counted(Math.max(tally.files, plan.total), "file")}`;
+  // Changes that are in flight at a cancellation may take effect without being counted.
+  run.cancellationNote = () =>
+    kind.cancellationNote?.(tally, plan) ?? `${kind.verb} at least ${count()}`;
+  return ({ isComplete } = { isComplete: false }) => {
+    const done = kind.doneOf?.(tally) ?? tally.files;
+    const blocks = { done, total: Math.max(done, plan.total) };
+    const note = isComplete ? undefined : kind.progressNote?.(tally, blocks.total);
+    run.report({ note: note ?? `${kind.verb} ${count()}`, blocks });
+    return blocks;
+  };
 }
 
 function incomplete({ failed, failures, isStopped }: Tally, { verb }: AnyKind): SkyringError {

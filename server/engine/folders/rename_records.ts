@@ -182,6 +182,8 @@ export interface OtherName {
   readonly isNew: boolean;
   /** Whether all files have their new names, so that the old name is losing its permissions. */
   readonly hasAllFiles: boolean;
+  /** The id of the job that ran the rename last. */
+  readonly job?: string | undefined;
 }
 
 /**
@@ -194,7 +196,7 @@ export async function otherNamesOf(
 ): Promise<OtherName[]> {
   const names: OtherName[] = [];
   for await (const { value } of own.all(renameRecords, { fresh: true })) {
-    const { from, to, targetHeld, movedAt } = value;
+    const { from, to, targetHeld, movedAt, job } = value;
     const isNew = folder.startsWith(from);
     if (targetHeld === "files" || !isNew && !folder.startsWith(to)) continue;
     // The folder marks are exact, but a member may not be allowed to read both.
@@ -203,7 +205,7 @@ export async function otherNamesOf(
       : movedAt === undefined;
     if (!isUnfinished) continue;
     const other = renamed(folder, isNew ? { from, to } : { from: to, to: from });
-    names.push({ folder: other, isNew, hasAllFiles: movedAt !== undefined });
+    names.push({ folder: other, isNew, hasAllFiles: movedAt !== undefined, job });
   }
   return names;
 }

@@ -2,25 +2,14 @@
 // and the pass over single files.
 
 import { isRefusal, SkyringError } from "../../../shared/base/errors.ts";
-import { addFailure } from "../../../shared/files/tally.ts";
 import { parentOf } from "../../../shared/folders/attachment.ts";
 import { may } from "../../../shared/people/rights.ts";
-import { deletePasses } from "../bulk/delete_passes.ts";
+import { deletePasses, reportLateFiles } from "../bulk/delete_passes.ts";
 import { checkedTarget, nameTaken } from "../bulk/file_transfer.ts";
 import type { Transferred } from "../bulk/move_pages.ts";
 import { listPass, type Pass, step } from "../bulk/runner.ts";
 import { checkTransfer, type OnTaken } from "../bulk/transfer_check.ts";
-import {
-  changeEach,
-  currentOf,
-  hasFolder,
-  isCounted,
-  isFolder,
-  listPage,
-  type Pair,
-  survey,
-  type Work,
-} from "../bulk/work.ts";
+import { changeEach, hasFolder, isFolder, type Pair, survey, type Work } from "../bulk/work.ts";
 import type { Pool } from "../files/pool.ts";
 import { requireCurrent } from "../files/pool_reads.ts";
 import { type CheckPorts, type Plan, shownNames } from "./operation_kind.ts";
@@ -95,20 +84,6 @@ export function clearPasses(work: Work, { clears }: TransferPlan): Pass[] {
     tally.begunAt = (await survey(names, [clears], () => false)).begunAt;
   };
   return [...deletePasses(work, { names: [clears] }), step(finish, { commits: true })];
-}
-
-/** Reports the files that somebody has written under a name after a pass had emptied it. */
-export async function reportLateFiles(
-  work: Work,
-  { name: emptied, verb }: { readonly name: string; readonly verb: string },
-): Promise<void> {
-  const files = isFolder(emptied)
-    ? (await listPage(work, { folder: emptied, after: undefined })).files
-    : [await currentOf(work.pool, emptied) ?? []].flat();
-  for (const { name } of files.filter(isCounted)) {
-    const detail = `Cannot ${verb} ${name}: it was written after the operation started`;
-    addFailure(work.tally, { name, code: "precondition_failed", detail });
-  }
 }
 
 /** The pass over the files that were selected one by one. */

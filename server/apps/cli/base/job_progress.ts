@@ -1,7 +1,7 @@
 // Shows the progress of a job that changes a folder. Such a job belongs to the pool, so the user
 // must learn that it continues when the command ends early.
 
-import { hasCode } from "../../../../shared/base/errors.ts";
+import { hasCode, SkyringError } from "../../../../shared/base/errors.ts";
 import { counted, whole } from "../../../../shared/base/words.ts";
 import type { JobProgress, Stayed } from "../../../../web/client/operations.ts";
 import { type ExitCode, exitCodes } from "./cli_failure.ts";
@@ -14,6 +14,7 @@ export async function withJobProgress<Result>(
   work: (
     show: (progress: Partial<JobProgress> & { readonly done: number }) => void,
   ) => Promise<Result>,
+  { startsJob = true }: { readonly startsJob?: boolean } = {},
 ): Promise<Result> {
   const progress = startProgress({ label: "0 files", total: undefined, terminal, now });
   let job: string | undefined;
@@ -27,6 +28,12 @@ export async function withJobProgress<Result>(
     if (job !== undefined && !hasEnded) {
       terminal.warn(`job ${job} continues in the pool; skyring jobs shows its progress`);
     }
+    // The node may have started a job before it could send its first response.
+    const isUnanswered = !(error instanceof SkyringError) ||
+      hasCode(error, "unreachable", "timeout");
+    if (job === undefined && startsJob && isUnanswered) {
+      terminal.warn("if the job has started, it continues in the pool; check with skyring jobs");
+    }
     throw error;
   }
 }
@@ -39,7 +46,9 @@ export function warnOfStayed(
     readonly failed?: number | undefined;
   },
 ): ExitCode | undefined {
-  for (const { name, detail } of stayed) terminal.warn(`skipped ${name}: ${detail}`);
+  for (const { name, detail } of stayed) {
+    terminal.warn(detail.includes(` ${name}:`) ? detail : `skipped ${name}: ${detail}`);
+  }
   if (failed > stayed.length) terminal.warn(`and ${whole(failed - stayed.length)} more`);
   return failed === 0 ? undefined : exitCodes.failed;
 }

@@ -43,8 +43,8 @@ const startAdvice =
   "no node is running under data/; start one with `deno task node`, five with `deno task " +
   "cluster`, or connect to one with `deno task cli login URL` or --node URL";
 const loginAdvice =
-  "none of the saved addresses responds; change them with `deno task cli login URL`, or " +
-  "delete them with `deno task cli logout`";
+  "none of the saved addresses responds. Check that the nodes are running; if they have moved, " +
+  "use `deno task cli login URL` or `deno task cli logout`";
 
 /** Chooses nodes. @throws {SkyringError} bad_setting; unreachable if a folder has no node */
 export async function chooseNode(options: {

@@ -37,7 +37,10 @@ export function folderRows(folder: FolderInfo): string[][] {
   const groups = {
     renaming: rename === undefined ? [] : [
       `${rename.from} to ${rename.to} is not finished`,
-      "if it was interrupted, run the same mv command again",
+      rename.hasJob
+        ? "a background job will finish it; see skyring jobs"
+        : "to finish it, run the same mv command again",
+      ...name === rename.to ? [`keys and links may still be listed under ${rename.from}`] : [],
     ],
     attached: [...here, ...hasHidden ? [hiddenText] : within.length === 0 ? ["nothing"] : []],
     below: within.filter((item) => item.folder !== name).map(attachmentLine),

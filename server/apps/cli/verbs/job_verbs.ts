@@ -1,6 +1,7 @@
 // `jobs`, `collect`, `lookup`: long work with its result, and short questions.
 
 import * as v from "valibot";
+import { isFileJob } from "../../../../shared/admin/pool_job.ts";
 import { formatDuration, formatSize } from "../../../../shared/base/units.ts";
 import { printable } from "../../../../shared/base/visible.ts";
 import { waitFor } from "../../../../shared/peer/wait.ts";
@@ -14,6 +15,7 @@ import { startProgress } from "../base/progress.ts";
 
 const jobSchema = fieldsOf(jobAnswer, [
   "id",
+  "kind",
   "what",
   "name",
   "state",
@@ -175,9 +177,16 @@ async function nodeNames({ client }: Command): Promise<Map<string, string>> {
 }
 
 function rowsOf(list: readonly Job[]): string[][] {
-  const rows = list.map(({ id, name, state, blocks, bytes, what, note }) => {
-    const size = `${formatSize(bytes.done)}/${formatSize(bytes.total)}`;
-    return [id, name, state, `${blocks.done}/${blocks.total}`, size, `${what}: ${note}`];
+  const rows = list.map((job) => {
+    const { id, name, state, what, note } = job;
+    return [id, name, state, progressText(job), `${what}: ${note}`];
   });
-  return [["id", "node", "state", "blocks", "bytes", "what"], ...rows];
+  return [["id", "node", "state", "progress", "what"], ...rows];
+}
+
+/** A job on files gets a percentage, because its note has the counts and it may take two steps. */
+function progressText(job: Job): string {
+  const { blocks: { done, total }, bytes } = job;
+  if (isFileJob(job)) return total === 0 ? "-" : `${Math.floor(100 * done / total)}%`;
+  return `${done}/${total} blocks, ${formatSize(bytes.done)}/${formatSize(bytes.total)}`;
 }

@@ -68,7 +68,14 @@ async function rm(command: Command): Promise<ExitCode | void> {
     }
   }
   const codes = removals.map((removal) => warnOfStayed(command, removal));
-  return await tellAttached(command, folders) ?? codes.find((code) => code !== undefined);
+  // A folder that still has files needs its attachments, and --detach would delete those files.
+  const emptied = [...listed.keys()].filter((_, index) =>
+    removals[index]?.stayed.every(({ code }) => code === "not_found")
+  );
+  for (const folder of detaches ? listed.keys() : []) {
+    if (!emptied.includes(folder)) terminal.warn(`${folder} was not detached: it still has files`);
+  }
+  return await tellAttached(command, emptied) ?? codes.find((code) => code !== undefined);
 }
 
 async function filesToRemove(command: Command, folder: string): Promise<KnownFile[]> {
@@ -145,7 +152,7 @@ function removeEach(command: Command, names: readonly string[]): Promise<Removal
       show({ done: removed.push(name), total: names.length });
     });
     return { removed, stayed: [], ended: [] };
-  });
+  }, { startsJob: false });
 }
 
 /** With --detach, anything that stays is a failure. */

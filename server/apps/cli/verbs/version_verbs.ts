@@ -124,7 +124,9 @@ async function restore(command: Command): Promise<ExitCode | void> {
   const asked = isFolder ? undefined : await versionAsked(client, operand).catch(async (error) => {
     if (error instanceof SkyringError && await hasDeleted(client, folderOf(operand))) return;
     if (error instanceof SkyringError) requireTime(operand);
-    throw error;
+    if (!hasCode(error, "not_found") || operand.includes("@")) throw error;
+    const message = `Cannot restore ${operand}: the trash has nothing under that name`;
+    throw new CliFailure(exitCodes.notFound, message, { cause: error });
   });
   if (asked === undefined) return await restoreBelow(command, folderOf(operand));
   const { name, version } = asked;
@@ -152,7 +154,10 @@ export const trashVerb: Verb = {
   examples: ["trash", "trash --restore Pictures"],
   operands: [0, 1],
   flags: { restore: "switch", empty: "switch", force: "switch", yes: "switch" },
-  flagHelp: { "--yes": "also restores files that a newer link or public access would expose" },
+  flagHelp: {
+    "--yes": "with --restore: restores files even if that exposes them through a link or public " +
+      "access that was added after their deletion",
+  },
   run: trash,
 };
 
@@ -237,18 +242,22 @@ async function withCount<T>(
 /** Asks before files go for good. @throws {CliFailure} when there are none, or the answer is no */
 async function emptyBelow(command: Command, folder: string): Promise<void> {
   const { args: { flags }, client, terminal } = command;
-  let [listed, count, bytes, held] = [0, 0, 0, 0];
-  for await (const { size, isHeld, isForeign } of client.files.trash.list(folder)) {
+  let [listed, count, bytes] = [0, 0, 0];
+  const [heldNames, foreignNames] = [new Array<string>(), new Array<string>()];
+  for await (const { name, size, isHeld, isForeign } of client.files.trash.list(folder)) {
     listed++;
-    if (isForeign) continue;
+    if (isForeign) {
+      foreignNames.push(name);
+      continue;
+    }
     count++;
     bytes += size;
-    if (isHeld) held++;
+    if (isHeld) heldNames.push(name);
   }
   if (listed === 0 && folder !== "") {
     throw new CliFailure(exitCodes.notFound, `Cannot find deleted files below ${folder}`);
   }
-  if (held > 0) terminal.remark(purgeHoldWords(held));
+  if (heldNames.length > 0) terminal.remark(purgeHoldWords(heldNames.length));
   const question = `Delete ${formatCount(count, "file")}, ${formatSize(bytes)}, permanently?`;
   const isAsked = count > 0 && !flags.has("force");
   if (isAsked && await agrees(command, question) === false) {
@@ -259,14 +268,15 @@ async function emptyBelow(command: Command, folder: string): Promise<void> {
   await undefinedIf("forbidden", client.json("POST", "/api/collect"));
   const what = `${formatCount(done.files, "file")}, ${formatSize(done.bytes)}`;
   terminal.report(`deleted ${what} permanently`, done);
-  const kept = (files: number, why: string) =>
-    `Cannot delete ${formatCount(files, "file")}: ${why}`;
-  const foreign = done.foreign === undefined ? [] : [kept(done.foreign, foreignWords)];
-  // Without a folder, a member means their own trash, and that is empty now.
-  if (folder === "" && done.foreign) {
-    terminal.remark(`kept ${formatCount(done.foreign, "file")}: ${foreignWords}`);
+  const describe = (files: number, names: readonly string[]): string =>
+    formatCount(files, "file") + (names.length === 0 ? "" : ` (${someOf(names)})`);
+  const faults = done.held ? [`Cannot delete ${describe(done.held, heldNames)}: ${heldWords}`] : [];
+  if (done.foreign) {
+    const kept = `${describe(done.foreign, foreignNames)}: ${foreignWords}`;
+    // Without a folder, a member means their own trash, and that is empty now.
+    if (folder === "") terminal.remark(`kept ${kept}`);
+    else faults.push(`Cannot delete ${kept}`);
   }
-  const faults = [...done.held ? [kept(done.held, heldWords)] : [], ...folder ? foreign : []];
   if (faults.length > 0) throw new CliFailure(exitCodes.failed, faults.join(". "));
 }
 

@@ -81,6 +81,64 @@ Deno.test("a deletion keeps a file that is uploaded again with the same content"
   assert.deepEqual(await bench.all(), ["a/9=x"]);
 });
 
+Deno.test("a deletion reports each file once that is added or edited meanwhile", async () => {
+  const bench = await poolWith(six);
+  const act = () => Promise.all([bench.put("a/0", "new"), bench.put("a/6", "edited")]);
+  const deletion = { kind: "delete", names: ["top/a/"] } as const;
+  assert.deepEqual(await runWith(bench, deletion, { before: "a/3", act }), ["top/a/6", "top/a/0"]);
+  assert.deepEqual(await bench.all(), ["a/0=new", "a/6=edited"]);
+});
+
+Deno.test("the checks before a job retry a temporary error, and then advise a retry", async () => {
+  const { ports, pool, all } = await poolWith(["1"]);
+  let staleLists = Infinity;
+  const entries: Pool["entries"] = async (query) => ({
+    ...await pool.entries(query),
+    ...staleLists-- > 0 && { stale: true },
+  });
+  const { operations } = fixtureNode(ports, { pool: { ...pool, entries } });
+  const refusal = { code: "no_quorum", retriable: true, message: /not started; try again/ };
+  await assert.rejects(operations.run(tokenHolder, move), refusal);
+  staleLists = 1;
+  await operations.run(tokenHolder, move);
+  assert.deepEqual(await all(), ["b/1=1"]);
+});
+
+for (
+  const [kind, note] of [
+    ["copy", /copied at least 4 of 6 files/],
+    ["move", /unfinished, with at least 4 of 6 files under the new name.*same mv command again/],
+  ] as const
+) {
+  Deno.test(`a ${kind} that is cancelled within a page reports what it has done`, async () => {
+    const { ports: all, has } = await poolWith(six);
+    const gate = Promise.withResolvers<void>();
+    const change: typeof all.records.change = async (key, ...rest) => {
+      if (/^top\/b\/[56]$/.test(key.name)) {
+        await gate.promise;
+        throw new SkyringError("stopped", "aborted");
+      }
+      return await all.records.change(key, ...rest);
+    };
+    const ports = { ...all, records: { ...all.records, change } };
+    const { operations, bulkJobs, jobs } = fixtureNode(ports, {
+      pool: createPool(ports),
+      pageSize: 99,
+    });
+    const { id } = await operations.start(tokenHolder, { ...move, kind });
+    await until("four files", () => has("b/4"), { everyMs: 1 });
+    const followed = assert.rejects(operations.follow(tokenHolder, { id }), note);
+    const job = await bulkJobs.cancel(id, () => {
+      const cancelled = jobs.cancel(id);
+      gate.resolve();
+      return cancelled;
+    });
+    assert.match(job?.note ?? "", note);
+    assert.deepEqual(job?.blocks, { done: kind === "copy" ? 4 : 2, total: 6 });
+    await followed;
+  });
+}
+
 Deno.test("a move is made again after its files went back, or after a cancellation", async () => {
   const { ports, pool, rename, all } = await poolWith(["1"]);
   let gate = Promise.withResolvers<void>();
