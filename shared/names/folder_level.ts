@@ -87,6 +87,56 @@ export class LevelCount {
   }
 }
 
+/** A name whose file was stored, replaced or deleted. */
+export interface LevelChange {
+  readonly name: string;
+  readonly before: NamedFile | undefined;
+  readonly after: NamedFile | undefined;
+}
+
+/**
+ * A level after some changes below its prefix. A folder keeps the date of a file that has left it.
+ * `hasNames` tells whether a folder still exists, since its count omits markers and may be partial.
+ */
+export function applyChanges(level: FolderLevel, { prefix, changes, hasNames }: {
+  readonly prefix: string;
+  readonly changes: readonly LevelChange[];
+  readonly hasNames: (folder: string) => boolean;
+}): FolderLevel {
+  const files = new Map(level.files.map((file) => [file.name, file]));
+  const folders = new Map(level.folders.map((row) => [row.prefix, row]));
+  const recent = new RecentChanges(level.recent);
+  const changedFolders = new Set<string>();
+  for (const { name, before, after } of changes) {
+    if (name === prefix) continue; // the marker of this folder
+    const isFile = !name.endsWith("/");
+    if (isFile && before?.storedAt) recent.remove({ name, at: before.storedAt, by: before.by });
+    if (isFile && after?.storedAt) recent.add({ name, at: after.storedAt, by: after.by });
+    const folder = name.slice(0, name.indexOf("/", prefix.length) + 1);
+    if (folder === "") {
+      if (after === undefined) files.delete(name);
+      else files.set(name, after);
+      continue;
+    }
+    const row = folders.get(folder) ?? { prefix: folder, files: 0, bytes: 0, changedAt: 0 };
+    const added = isFile ? Number(after !== undefined) - Number(before !== undefined) : 0;
+    folders.set(folder, {
+      ...row,
+      files: Math.max(0, row.files + added),
+      bytes: Math.max(0, row.bytes + (after?.size ?? 0) - (before?.size ?? 0)),
+      ...after && after.changedAt >= row.changedAt && { changedAt: after.changedAt, by: after.by },
+    });
+    changedFolders.add(folder);
+  }
+  for (const folder of changedFolders) if (!hasNames(folder)) folders.delete(folder);
+  return {
+    folders: [...folders.values()].sort((one, other) => one.prefix < other.prefix ? -1 : 1),
+    files: [...files.values()].sort((one, other) => one.name < other.name ? -1 : 1),
+    isWhole: level.isWhole,
+    recent: recent.result(),
+  };
+}
+
 /** Adds all of a level to the row of a folder. */
 export function sumOfLevel({ folders, files }: FolderLevel, start: FolderRow): FolderRow {
   const own = files.map(({ size, changedAt, by }) => ({ files: 1, bytes: size, changedAt, by }));

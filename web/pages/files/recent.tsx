@@ -71,8 +71,10 @@ function Line({ change, view }: { readonly change: Change; readonly view: Recent
       ))}
       {files > latest.length && (
         <>
-          {" and "}
-          <a href={isDeletion ? trash : list}>{counted(files - latest.length, "more file")}</a>
+          {latest.length > 0 && " and "}
+          <a href={isDeletion ? trash : list}>
+            {counted(files - latest.length, latest.length > 0 ? "more file" : "file")}
+          </a>
         </>
       )}
       {folder !== "" && (
