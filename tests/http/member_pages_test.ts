@@ -125,14 +125,17 @@ Deno.test("Connect a device offers the program of this node, and lists who syncs
   withOffice(async ({ anna, bob, stranger, endpoint, ports }) => {
     const [path = ""] = /\/api\/package\/\S+?tgz/.exec((await anna("GET /ui/devices")).text) ?? [];
     assert.equal((await stranger(`GET ${path.replace("package/", "package/0")}`)).status, 404);
-    const tar = new Deno.Command("tar", { args: ["-tzf", "-"], stdin: "piped", stdout: "piped" })
+    const tar = new Deno.Command("tar", { args: ["-tvzf", "-"], stdin: "piped", stdout: "piped" })
       .spawn();
     const [{ stdout, success }] = await Promise.all([
       tar.output(),
       (await fetch(endpoint + path)).body?.pipeTo(tar.stdin),
     ]);
-    const paths = new TextDecoder().decode(stdout).trim().split("\n");
-    assert.ok(success && paths.includes("package/server/apps/package/npm_command.js"));
+    const listing = new TextDecoder().decode(stdout);
+    const paths = listing.match(/ package\/.*/g) ?? [];
+    assert.ok(success);
+    assert.match(listing, /^-rwxr-xr-x .* package\/server\/apps\/package\/npm_command\.js$/m);
+    assert.match(listing, /^-rw-r--r-- .* package\/LICENSE$/m);
     assert.deepEqual(
       [...new Set(paths.map((one) => one.split("/")[1]))].sort(),
       ["LICENSE", "deno.json", "deno.lock", "package.json", "server", "shared", "web"],

@@ -41,7 +41,10 @@ async function* tarBlocks(): AsyncGenerator<Uint8Array<ArrayBuffer>> {
     const content = await readFile(join(programFolder, path));
     const blocks = 1 + Math.ceil(content.length / tarBlockBytes);
     const entry = new Uint8Array(blocks * tarBlockBytes);
-    entry.set(tarHeader(`package/${path}`, content.length));
+    // npm does not make a command executable if an interrupted install has left its link behind.
+    // The mode on disk is no guide, because Windows has none.
+    const mode = content.toString("latin1", 0, 2) === "#!" ? 0o755 : 0o644;
+    entry.set(tarHeader(`package/${path}`, { size: content.length, mode }));
     entry.set(content, tarBlockBytes);
     yield entry;
   }
@@ -58,7 +61,7 @@ async function* pathsBelow(folder: string): AsyncGenerator<string> {
 }
 
 /** The header of a regular file. Source: POSIX.1-2017, pax, "ustar Interchange Format" */
-function tarHeader(path: string, size: number): Uint8Array {
+function tarHeader(path: string, { size, mode }: Record<"size" | "mode", number>): Uint8Array {
   const header = new Uint8Array(tarBlockBytes);
   const write = (offset: number, text: string) =>
     header.set(new TextEncoder().encode(text), offset);
@@ -66,7 +69,7 @@ function tarHeader(path: string, size: number): Uint8Array {
   const slash = path.lastIndexOf("/");
   write(0, path.slice(slash + 1));
   write(345, path.slice(0, slash));
-  write(100, octal(0o644, 7));
+  write(100, octal(mode, 7));
   for (const owner of [108, 116]) write(owner, octal(0, 7));
   write(124, octal(size, 11));
   write(136, octal(Math.floor(Date.now() / 1_000), 11));
