@@ -141,6 +141,11 @@ async function install(order: Order): Promise<void> {
   }
   if (flags.has("print")) return print(order, service);
   requireRights(order);
+  await manager.assertAvailable?.().catch((cause) => {
+    const text = `Cannot install ${name}: no service manager is available (${messageOf(cause)}). ` +
+      `Nothing was changed. To run it in the foreground: ${foregroundCommand(order, service)}`;
+    throw new Error(text, { cause });
+  });
   const isNew = !installedIn(manager).includes(name);
   const holder = kind === "node" && isNew ? await holderOf(folder) : undefined;
   if (holder !== undefined) {
@@ -172,6 +177,16 @@ async function install(order: Order): Promise<void> {
     ["  log", log],
   ], { name, user: service.user, folder, file, variables, log });
   if (manager.caveat !== undefined) terminal.warn(`${manager.caveat}. The program is ${program}`);
+}
+
+/** The command that does the service's work in a terminal, without its secrets. */
+function foregroundCommand({ words }: Order, { kind, secrets }: Service): string {
+  const shown = (words[0] === kind ? words.slice(1) : words).map((word) => {
+    const secret = Object.values(secrets).find((text) => text !== "" && word.endsWith(text));
+    const text = secret === undefined ? word : `${word.slice(0, -secret.length)}SECRET`;
+    return /^[\w/.,:=@+-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`;
+  });
+  return ["skyring", kind, ...shown].join(" ");
 }
 
 function serviceOf({ flags, words, account, home }: Order): Service {

@@ -75,6 +75,8 @@ export interface ServiceManager {
   filesOf(service: Service): readonly ServiceFile[];
   /** The files that it may have beside its definition. */
   otherPaths(name: string): readonly string[];
+  /** Fails if this machine does not run the service manager. It changes nothing. */
+  assertAvailable?(): Promise<void>;
   /** Starts it now, in place of an earlier one of that name, and at each boot or login. */
   start(name: string): Promise<void>;
   /** Stops it, now and for later. Its files are still there. */

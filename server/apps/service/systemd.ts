@@ -37,6 +37,8 @@ export function systemd({ isSystem, configFolder, run }: {
       isPrivate: false,
     }, { path: secretsPath(service.name), text: secretsOf(service), isPrivate: true }],
     otherPaths: (name) => [secretsPath(name)],
+    // Containers and WSL often have systemctl, but no systemd that answers it.
+    assertAvailable: async () => void await systemctl("show", "--property=Version"),
     start: async (name) => {
       await systemctl("daemon-reload");
       await systemctl("enable", `${name}.service`);

@@ -72,6 +72,8 @@ export function SyncSteps({ url, name, packagePath, userAgent }: SyncView) {
             Keep your files in the Skyring folder inside your home folder. Sync then starts whenever
             you log in to the computer:
             <Command text={`${makeFolder} ${program} service install sync ${folder} ${name}`} />
+            If the computer has no service manager, omit <code>service install</code>{" "}
+            to sync while the terminal is open.
           </li>
         </ol>
       ))}

@@ -17,8 +17,9 @@ import { accountOf, isRefusedBySelinux } from "../../../../../server/apps/servic
 import { encodeInvite } from "../../../../../shared/peer/invite.ts";
 import { freePort } from "../../../../e2e/free_port.ts";
 import { needing } from "../../../../gate/needs.ts";
-import { tempFolder } from "../../../../temp_folder.ts";
+import { inFolder, tempFolder } from "../../../../temp_folder.ts";
 
+const commandUrl = import.meta.resolve("../../../../../server/apps/service/service_command.ts");
 const token = 'hush-"$HOME"-\\&-100%-hush';
 const data = '/mnt/my disk/100% "Küche" & $x';
 
@@ -325,3 +326,19 @@ Deno.test({
     assert.match(linked, /ExecStartPre=\+findmnt .*--mountpoint \/mnt\/large/);
   },
 });
+
+Deno.test("install without systemd writes nothing, and suggests the foreground command", () =>
+  inFolder(async (folder) => {
+    const script = `import { runService } from ${JSON.stringify(commandUrl)};
+      await runService(Deno.args).catch((error) => console.log(error.message));`;
+    const words = ["install", "--user", "sync", folder, "my files", "--token", "hush"];
+    const { stdout } = await new Deno.Command(Deno.execPath(), {
+      args: ["eval", "--no-check", script, "--", ...words],
+      env: { PATH: folder, XDG_CONFIG_HOME: folder, SKYRING_HOME: join(folder, "home") },
+      stderr: "inherit",
+    }).output();
+    const message = new TextDecoder().decode(stdout).trim();
+    assert.match(message, /no service manager is available \(systemctl is not installed\)/);
+    assert.ok(message.endsWith(`skyring sync ${folder} 'my files' --token SECRET`), message);
+    assert.deepEqual([...Deno.readDirSync(folder)], []);
+  }));
