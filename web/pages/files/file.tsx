@@ -78,8 +78,14 @@ export function FilePage({ view, frame }: PageProps<FileView>) {
           )}
         </div>
       </div>
-      <KeptVersions kept={view.kept} now={view.now} />
-      <Versions name={file.name} versions={view.versions} now={view.now} people={view.people} />
+      <KeptVersions mayRestore={view.mayWrite} kept={view.kept} now={view.now} />
+      <Versions
+        mayRestore={view.mayWrite}
+        name={file.name}
+        versions={view.versions}
+        now={view.now}
+        people={view.people}
+      />
       {!isMember && file.blocks > 1 && <DagPart view={view} />}
       {!isMember && <BlockList view={view} />}
       <FileSheets file={file} nodes={view.nodes.size} isMember={isMember} />

@@ -18,6 +18,7 @@ interface KeptView {
   /** The cursor of the next page. */
   readonly next: string | null;
   readonly now: number;
+  readonly mayRestore: (name: string) => boolean;
 }
 
 /** The address of the page for a prefix. */
@@ -44,7 +45,12 @@ export function KeptVersionsPage({ view, frame }: PageProps<KeptView>) {
       {[...Map.groupBy(items, ({ name }) => name)].map(([name, kept]) => (
         <section class="block-s">
           <h2 class="rule name">{name}</h2>
-          <Versions kept={kept} now={now} label={`Versions of ${name}`} />
+          <Versions
+            kept={kept}
+            now={now}
+            mayRestore={view.mayRestore(name)}
+            label={`Versions of ${name}`}
+          />
         </section>
       ))}
       {next !== null && (
@@ -58,7 +64,8 @@ export function KeptVersionsPage({ view, frame }: PageProps<KeptView>) {
 
 /** The section of the file's page; nothing when its bucket has never kept a version of it. */
 export function KeptVersions(
-  { kept, now }: {
+  { kept, now, mayRestore }: {
+    readonly mayRestore: boolean;
     readonly kept: readonly KeptRow[];
     readonly now: number;
   },
@@ -69,13 +76,14 @@ export function KeptVersions(
       <h2 class="rule" id="kept-h">
         {kept.length < keptRowsMax ? "Versions" : "The newest versions"} that its bucket keeps
       </h2>
-      <Versions kept={kept} now={now} label="Kept versions" />
+      <Versions kept={kept} now={now} mayRestore={mayRestore} label="Kept versions" />
     </section>
   );
 }
 
 function Versions(
-  { kept, now, label }: {
+  { kept, now, label, mayRestore }: {
+    readonly mayRestore: boolean;
     readonly kept: readonly KeptRow[];
     readonly now: number;
     readonly label: string;
@@ -87,12 +95,16 @@ function Versions(
       look="table-act"
       columns={["Stored", ["ID", "hide-s"], ["Size", "num"], ["Action", "sr"]]}
     >
-      {kept.map((version) => <Row version={version} now={now} />)}
+      {kept.map((version) => <Row version={version} now={now} mayRestore={mayRestore} />)}
     </Table>
   );
 }
 
-function Row({ version, now }: { readonly version: KeptRow; readonly now: number }) {
+function Row({ version, now, mayRestore }: {
+  readonly version: KeptRow;
+  readonly now: number;
+  readonly mayRestore: boolean;
+}) {
   const { name, id, cid, size, isLatest, retention, legalHold } = version;
   const time = exactTime(version.writtenAt);
   const href = `${bytesHref(name)}?${new URLSearchParams({ "version-id": id })}`;
@@ -114,15 +126,17 @@ function Row({ version, now }: { readonly version: KeptRow; readonly now: number
       </td>
       <td class="num">{cid === null ? "deleted" : formatSize(size)}</td>
       <td class="num">
-        {isLatest ? "latest" : cid !== null && (
-          <form method="post" action="/ui/file/restore-kept">
-            <input type="hidden" name="name" value={name} />
-            <input type="hidden" name="id" value={id} />
-            <button type="submit" class="btn" aria-label={`Restore the kept version of ${time}`}>
-              Restore
-            </button>
-          </form>
-        )}
+        {isLatest
+          ? "latest"
+          : cid !== null && mayRestore && (
+            <form method="post" action="/ui/file/restore-kept">
+              <input type="hidden" name="name" value={name} />
+              <input type="hidden" name="id" value={id} />
+              <button type="submit" class="btn" aria-label={`Restore the kept version of ${time}`}>
+                Restore
+              </button>
+            </form>
+          )}
       </td>
     </tr>
   );

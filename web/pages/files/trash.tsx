@@ -28,6 +28,11 @@ export interface TrashView extends Pick<FilesView, "now" | "query" | "from" | "h
   /** Of the files that were read: those that the visitor may not purge, and other held ones. */
   readonly foreign: TrashView["total"];
   readonly held: number;
+  /** Whether the visitor may restore a file, or some files of a folder. */
+  readonly mayRestore: (name: string) => boolean;
+  readonly mayRestoreAll: boolean;
+  /** False if the visitor can only read all of these files. */
+  readonly mayChange: boolean;
   /** What the last form did. */
   readonly told: string | null;
 }
@@ -67,7 +72,7 @@ export function TrashPage({ view, frame }: PageProps<TrashView>) {
           </div>
         )
         : <Contents view={view} />}
-      {query === "" && (
+      {query === "" && view.mayChange && (
         <Sheet
           id="empty"
           action="/ui/trash/empty"
@@ -122,21 +127,22 @@ function purgeNotes({ held, foreign: { files } }: TrashView): string {
 }
 
 function Contents({ view }: { readonly view: TrashView }) {
-  const { prefix, query: q, total, rows, rowCount, from, scanned } = view;
+  const { prefix, query: q, total, rows, rowCount, from, scanned, mayChange } = view;
+  const state = view.mayRestoreAll ? "can be restored" : "in the trash";
   return (
     <>
       <Head
         title={q === ""
-          ? `${counted(total.files, "deleted file")} can be restored, ${formatSize(total.bytes)}.`
+          ? `${counted(total.files, "deleted file")} ${state}, ${formatSize(total.bytes)}.`
           : `${counted(rowCount, "result")} for “${q}” in the trash.`}
         says={scanned === null
           ? undefined
           : `Only ${whole(scanned)} of the deleted files are listed. Open a folder to see more.`}
       >
-        {q === "" && (
+        {q === "" && mayChange && (
           <form class="acts" method="post" action="/ui/trash/restore">
             <input type="hidden" name="prefix" value={prefix} />
-            <button type="submit" class="btn">Restore all</button>
+            {view.mayRestoreAll && <button type="submit" class="btn">Restore all</button>}
             <a class="btn btn-risk" href="#empty" data-sheet="empty">Empty…</a>
           </form>
         )}
@@ -157,7 +163,7 @@ function Contents({ view }: { readonly view: TrashView }) {
           <button type="submit" class="btn">Search</button>
         </form>
       </search>
-      <Selection view={view} />
+      {mayChange && <Selection view={view} />}
       {rows.length > 0 && (
         <Table
           label="Deleted files"
@@ -223,7 +229,7 @@ function Row({ row, view }: { readonly row: TrashRow<DeletedRow>; readonly view:
   return (
     <tr>
       <td class="pick">
-        <Box name={name} />
+        {view.mayChange && <Box name={name} />}
       </td>
       <td class="name clip" title={name}>
         <Icon name={name} />
@@ -248,13 +254,21 @@ function Row({ row, view }: { readonly row: TrashRow<DeletedRow>; readonly view:
         {file && sinceText(file.keptUntil - now)}
       </td>
       <td class="num">
-        <form method="post" action="/ui/trash-selection/restore">
-          <input type="hidden" name="prefix" value={view.prefix} />
-          <input type="hidden" name="q" value={view.query} />
-          <button type="submit" class="btn" name="pick" value={name} aria-label={`Restore ${name}`}>
-            Restore
-          </button>
-        </form>
+        {view.mayRestore(name) && (
+          <form method="post" action="/ui/trash-selection/restore">
+            <input type="hidden" name="prefix" value={view.prefix} />
+            <input type="hidden" name="q" value={view.query} />
+            <button
+              type="submit"
+              class="btn"
+              name="pick"
+              value={name}
+              aria-label={`Restore ${name}`}
+            >
+              Restore
+            </button>
+          </form>
+        )}
       </td>
     </tr>
   );

@@ -9,7 +9,8 @@ import { authorText, counted, exactTime, type People, sinceText } from "../base/
 
 /** The section of the file's page; nothing when the file has no earlier version. */
 export function Versions(
-  { name, versions, now, people }: {
+  { name, versions, now, people, mayRestore }: {
+    readonly mayRestore: boolean;
     readonly people: People;
     readonly name: string;
     readonly versions: readonly VersionRow[];
@@ -45,18 +46,20 @@ export function Versions(
             <td class="num">{formatSize(version.size)}</td>
             <td class="num hide-s">{sinceText(version.keptUntil - now)}</td>
             <td class="num">
-              <form method="post" action="/ui/file/restore">
-                <input type="hidden" name="name" value={name} />
-                <input type="hidden" name="cid" value={version.cid} />
-                <input type="hidden" name="replicas" value={String(version.replicas)} />
-                <button
-                  type="submit"
-                  class="btn"
-                  aria-label={`Restore the version of ${exactTime(version.writtenAt)}`}
-                >
-                  Restore
-                </button>
-              </form>
+              {mayRestore && (
+                <form method="post" action="/ui/file/restore">
+                  <input type="hidden" name="name" value={name} />
+                  <input type="hidden" name="cid" value={version.cid} />
+                  <input type="hidden" name="replicas" value={String(version.replicas)} />
+                  <button
+                    type="submit"
+                    class="btn"
+                    aria-label={`Restore the version of ${exactTime(version.writtenAt)}`}
+                  >
+                    Restore
+                  </button>
+                </form>
+              )}
             </td>
           </tr>
         ))}

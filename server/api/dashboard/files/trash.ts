@@ -7,6 +7,7 @@ import { pageRows } from "../../../../web/pages/files/files_view.ts";
 import { replicasMax } from "../../../../shared/base/limits.ts";
 import { heldWords } from "../../../../shared/undo/hold.ts";
 import { foreignWords } from "../../../../shared/files/purge_rights.ts";
+import { allowedBelow, may } from "../../../../shared/people/rights.ts";
 import { formatSize } from "../../../../shared/base/units.ts";
 import { counted, fileHref, folderOf } from "../../../../web/pages/base/words.ts";
 import { trashHref, TrashPage, type TrashView } from "../../../../web/pages/files/trash.tsx";
@@ -85,7 +86,14 @@ async function trashView(services: Services, url: string): Promise<TrashView> {
   const from = asked < rows.length ? asked : 0;
   const states = files.map(services.undoFor(services.caller).withPurgeState);
   const foreign = states.filter(({ isForeign }) => isForeign);
+  const { caller } = services;
+  const mayRestore = (name: string) =>
+    may(caller, "create", name) ||
+    name.endsWith("/") && allowedBelow(caller, { action: "create", prefix: name }).length > 0;
   return {
+    mayRestore,
+    mayRestoreAll: files.every(({ name }) => mayRestore(name)),
+    mayChange: files.some(({ name }) => mayRestore(name) || may(caller, "delete", name)),
     held: states.filter(({ isHeld, isForeign }) => isHeld && !isForeign).length,
     foreign: { files: foreign.length, bytes: foreign.reduce((sum, { size }) => sum + size, 0) },
     now: services.now(),

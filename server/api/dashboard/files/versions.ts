@@ -1,6 +1,7 @@
 // The versions that a bucket keeps, on the dashboard. It is the way to those of deleted files,
 // which have no page of their own.
 
+import { may } from "../../../../shared/people/rights.ts";
 import { KeptVersionsPage } from "../../../../web/pages/files/kept_versions.tsx";
 import { fileHref } from "../../../../web/pages/base/words.ts";
 import { pageOf } from "../../http/requests.ts";
@@ -17,7 +18,8 @@ export function routeVersionPages(app: App, ui: Ui): void {
     page(ui, req.raw, async (frame) => {
       const prefix = (req.query("prefix") ?? "").normalize("NFC");
       const { items, next } = await keptPage(pool, { prefix, ...pageOf(req.url) });
-      return KeptVersionsPage({ view: { prefix, items, next, now: now() }, frame });
+      const mayRestore = (name: string) => may(ui.services.caller, "write", name);
+      return KeptVersionsPage({ view: { prefix, items, next, now: now(), mayRestore }, frame });
     }));
   openTo(app, "member").post("/ui/file/restore-kept", async ({ req }) => {
     const fields = await readForm(req.raw);
