@@ -14,11 +14,7 @@ export function sharesOfRows(
   rows: readonly string[],
   attached: readonly Attachment[],
 ): Map<string, RowShares> {
-  // A user's own folder and own keys give nobody else access.
-  const shares = attached.filter((item) =>
-    item.kind === "file-link" ||
-    opensFolder(item) && item.kind !== "own-folder" && item.kind !== "user-key"
-  );
+  const shares = attached.filter(isShare);
   const found = new Map<string, RowShares>();
   for (const row of rows) {
     const own = shares.filter(({ picks, folder }) => picks?.includes(row) ?? folder === row);
@@ -29,4 +25,10 @@ export function sharesOfRows(
     if (own.length > 0 || hasInner) found.set(row, { own, hasInner });
   }
   return found;
+}
+
+/** Whether an attachment lets others in. A user's own folder and own keys do not. */
+export function isShare(item: Attachment): boolean {
+  return item.kind === "file-link" ||
+    opensFolder(item) && item.kind !== "own-folder" && item.kind !== "user-key";
 }

@@ -34,7 +34,11 @@ Deno.test("the picker offers only folders that the user may write, and creates o
       );
     assert.equal(await step(""), "All files / My files in");
     for (const open of ["", "carl/", "team/"]) {
-      assert.equal(await step(`open=${open}`), "All files My files team/offers", open);
+      assert.equal(
+        await step(`open=${open}`),
+        "All files My files team/offers Shared: the group office",
+        open,
+      );
     }
     assert.equal(await step("open=team/offers/"), "All files / offers sub");
     assert.match(await step("open=anna/in/&create=1", "&newFolder=new"), /in \/ new No folders/);
@@ -195,4 +199,68 @@ Deno.test("only the page of an encrypted file offers to decrypt it", () =>
       offers.push((await anna(`GET /ui/file?name=anna/${name}`)).text.includes("Decrypt it"));
     }
     assert.deepEqual(offers, [canSeed(), false]);
+  }));
+
+Deno.test("the picker marks shared folders, and says who can read the open one", () =>
+  withOffice(async ({ anna }) => {
+    for (const name of ["a", "own/x", "clients/acme/x"]) {
+      await anna(`PUT /api/files/anna/${name}`, { body: name });
+    }
+    await send(anna, "sharing", "name=anna/clients/&holder=user:carl&access=read");
+    const step = async (open: string) =>
+      wordsIn(await send(anna, `files/move?open=${open}`, "pick=anna/a"), /<div id="picker".*/s);
+    assert.match(await step("anna/"), /clients Shared: carl own Create/);
+    assert.match(await step("anna/clients/acme/"), /This folder is shared with carl\./);
+    assert.match(await step("team/offers/"), /This folder is shared\. Everyone/);
+    assert.doesNotMatch(await step("anna/own/"), /is shared/);
+  }));
+
+Deno.test("Undo of a move into a shared folder purges the files there, or says that they stay", () =>
+  withOffice(async ({ anna, bob, carl }) => {
+    for (const body of ["draft", "final"]) await anna("PUT /api/files/anna/report", { body });
+    for (const name of ["d/x", "clients/x"]) {
+      await anna(`PUT /api/files/anna/${name}`, { body: name });
+    }
+    await send(anna, "sharing", "name=anna/clients/&holder=user:carl&access=read");
+    const trash = async (ask: Ask, prefix: string) =>
+      (await ask(`GET /api/trash?prefix=${prefix}`)).json.items.map(({ name }: { name: string }) =>
+        name
+      );
+    const move = async (into: string) =>
+      undoOn(await send(anna, "files/move", `pick=anna/report&pick=anna/d/&into=${into}`));
+    for (const [reader, into] of [[carl, "anna/clients/"], [bob, "team/offers/"]] as const) {
+      const undo = await move(into);
+      const { cid } = (await anna(`GET /api/files?prefix=${into}report`)).json.items[0];
+      const read = () => reader(`GET /api/files/${into}report?version=${cid}`);
+      assert.equal((await read()).text, "final");
+      assert.match(await send(anna, "files/revert", undo), /2 files were moved back\.</);
+      assert.deepEqual(await trash(reader, into), [], into);
+      assert.equal((await read()).status, 404);
+    }
+    assert.equal((await anna("GET /api/files/anna/report")).text, "final");
+    assert.match((await anna("GET /ui/file?name=anna/report")).text, /1 earlier version/);
+
+    await bob("PUT /api/files/team/offers/report", { body: "deleted before" });
+    await bob("DELETE /api/files/team/offers/report");
+    const undo = await move("team/offers/");
+    await bob("PUT /api/files/team/offers/d/added", { body: "added since" });
+    const told = await send(anna, "files/revert", undo);
+    assert.match(told, /2 files are still in the trash of team\/offers/);
+    const left = (await trash(bob, "team/")).sort();
+    assert.deepEqual(left, ["team/offers/d/added", "team/offers/report"]);
+  }));
+
+Deno.test("a user who can only read is offered no restore", () =>
+  withOffice(async ({ anna, carl }) => {
+    for (const name of ["gone", "kept"]) {
+      for (const body of "12") await anna(`PUT /api/files/anna/d/${name}`, { body });
+    }
+    await anna("DELETE /api/files/anna/d/gone");
+    await send(anna, "sharing", "name=anna/d/&holder=user:carl&access=read");
+    for (const path of ["trash", "trash?prefix=anna/d/", "file?name=anna/d/kept"]) {
+      assert.match((await anna(`GET /ui/${path}`)).text, />Restore</, path);
+      const { text } = await carl(`GET /ui/${path}`);
+      assert.match(text, /1 deleted file|1 earlier version/, path);
+      assert.doesNotMatch(text, />Restore|Empty…/, path);
+    }
   }));

@@ -31,7 +31,11 @@ export function audienceOf(
 }
 
 /** With whom a row of the list is shared; nothing if it is private. */
-export function ShareMark({ name, view }: { readonly name: string; readonly view: FilesView }) {
+export function ShareMark({ name, view, isLink = true }: {
+  readonly name: string;
+  readonly view: Pick<FilesView, "shares" | "people" | "user">;
+  readonly isLink?: boolean;
+}) {
   const shares = view.shares.get(name);
   if (shares === undefined) return null;
   const audience = audienceOf(shares.own, view);
@@ -41,10 +45,11 @@ export function ShareMark({ name, view }: { readonly name: string; readonly view
     ? "you"
     : "some items inside";
   const href = name.endsWith("/") ? sharingHref(name) : "/ui/links";
+  const Tag = isLink ? "a" : "span";
   return (
-    <a class="share-mark" href={href} title={`Shared: ${words}`}>
+    <Tag class="share-mark" href={isLink ? href : undefined} title={`Shared: ${words}`}>
       <span class="icon icon-shared"></span>
       <span class="sr">Shared:</span> <span class="mark-words">{words}</span>
-    </a>
+    </Tag>
   );
 }

@@ -2,12 +2,15 @@
 // selection may be too long for an address. With script, htmx replaces only the picker.
 
 import type { Child } from "hono/jsx";
+import type { RowShares } from "../../../shared/folders/row_shares.ts";
 import { Lines } from "./attachments.tsx";
 import { filesHref, folderTitle } from "./file_list.tsx";
+import type { FilesView } from "./files_view.ts";
+import { audienceOf, ShareMark } from "./share_mark.tsx";
 import { Icon } from "./photo_grid.tsx";
 import { Page, pageOfName, type PageProps } from "../base/frame.tsx";
 import { Notice, Refusal } from "../base/picture.tsx";
-import { baseOf, capital, counted } from "../base/words.ts";
+import { baseOf, capital, counted, listed } from "../base/words.ts";
 
 /** A selection. A pick that ends with a slash is a folder. */
 interface Selection {
@@ -16,7 +19,7 @@ interface Selection {
   readonly folder: string;
 }
 
-export interface PickerView extends Selection {
+export interface PickerView extends Selection, Pick<FilesView, "shares" | "people" | "user"> {
   readonly kind: "move" | "copy";
   /** The open folder, with its slash, or "". */
   readonly open: string;
@@ -24,6 +27,10 @@ export interface PickerView extends Selection {
   readonly above: readonly string[];
   /** The writable folders in it. */
   readonly below: readonly string[];
+  /** What lets people into the open folder, as far as the visitor may know it. */
+  readonly access: RowShares["own"];
+  /** Whether it is outside a member's own folder, so that `access` may be incomplete. */
+  readonly isForeign: boolean;
   /** Whether the selection can go into the open folder. */
   readonly isTarget: boolean;
   /** Whether the visitor can create a folder in it. */
@@ -92,12 +99,14 @@ function Picker({ view, home }: { readonly view: PickerView; readonly home: stri
               <>
                 <Icon name={folder} />
                 {folder === home ? "My files" : folder.slice(open.length, -1)}
+                <ShareMark name={folder} view={view} isLink={false} />
               </>,
             )}
           </li>
         ))}
         {below.length === 0 && <li class="quiet">No folders here.</li>}
       </ul>
+      <Audience view={view} />
       {view.mayCreate && (
         <div class="url">
           <input
@@ -123,6 +132,19 @@ function Picker({ view, home }: { readonly view: PickerView; readonly home: stri
         <a class="btn" href={filesHref({ prefix: view.folder })}>Cancel</a>
       </div>
     </div>
+  );
+}
+
+function Audience({ view }: { readonly view: PickerView }) {
+  const audience = audienceOf(view.access, view);
+  if (!view.isTarget || audience.length === 0 && !view.isForeign) return null;
+  return (
+    <p role="status">
+      <span class="icon icon-shared"></span>
+      {view.isForeign
+        ? "This folder is shared. Everyone with access to it can read what you put here."
+        : `This folder is shared with ${listed(audience)}.`}
+    </p>
   );
 }
 

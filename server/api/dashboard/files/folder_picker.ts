@@ -3,21 +3,25 @@
 import { isRefusal } from "../../../../shared/base/errors.ts";
 import { allowed, checkName } from "../../../../shared/base/name.ts";
 import { parentOf } from "../../../../shared/folders/attachment.ts";
+import { isShare, sharesOfRows } from "../../../../shared/folders/row_shares.ts";
 import { sortLevel } from "../../../../shared/names/folder_level.ts";
 import { allowedBelow, homeOf, may } from "../../../../shared/people/rights.ts";
 import { folderOf } from "../../../../web/pages/base/words.ts";
 import type { PickerView } from "../../../../web/pages/files/transfer.tsx";
 import { keepFolder } from "../../../engine/files/folder_marks.ts";
+import { attachmentsOfRows } from "../../../engine/folders/folder_view.ts";
 import type { Services } from "../../app/services.ts";
+import { visitorOf } from "../views/file_views.ts";
 
 /** The picker's next view. The query of `request` names the step. */
 export async function pickerView(
-  { caller, pool }: Services,
+  services: Services,
   { kind, picks, folder, fields, request }: Pick<PickerView, "kind" | "picks" | "folder"> & {
     readonly fields: URLSearchParams;
     readonly request: Request;
   },
 ): Promise<PickerView> {
+  const { caller, pool } = services;
   const query = new URL(request.url).searchParams;
   const isWritable = (name: string) => may(caller, "create", name);
   const asked = folderOf(query.get("open") ?? folder).normalize("NFC");
@@ -43,7 +47,16 @@ export async function pickerView(
   for (let inner = open; inner !== ""; inner = parentOf(inner)) above.unshift(parentOf(inner));
   const picked = new Set(picks);
   const isThere = kind === "move" && picks.every((pick) => folderOf(pick.slice(0, -1)) === open);
+  const attached = await attachmentsOfRows(services, { folder: open, folders, files: [] });
   return {
+    ...await visitorOf(services),
+    user: caller.name,
+    shares: sharesOfRows(folders, attached),
+    access: attached.filter((item) =>
+      item.kind !== "file-link" && open.startsWith(item.folder) &&
+      (isShare(item) || item.kind === "own-folder")
+    ),
+    isForeign: home !== undefined && open !== "" && !open.startsWith(home),
     kind,
     picks,
     folder,

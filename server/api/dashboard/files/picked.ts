@@ -7,7 +7,7 @@ import { FilesPage } from "../../../../web/pages/files/files.tsx";
 import type { ShareLink } from "../../../../web/pages/base/file_view.ts";
 import { filesHref } from "../../../../web/pages/files/file_list.tsx";
 import { ConfirmMovePage, TransferPage } from "../../../../web/pages/files/transfer.tsx";
-import { baseOf, counted } from "../../../../web/pages/base/words.ts";
+import { baseOf, counted, folderOf } from "../../../../web/pages/base/words.ts";
 import type { AttachedView } from "../../../../web/pages/files/files_view.ts";
 import { parentOf } from "../../../../shared/folders/attachment.ts";
 import type { Outcome } from "../../../engine/folders/operations.ts";
@@ -205,12 +205,22 @@ function revert(ui: Ui, order: Order): Promise<Response> {
     const done = change.files + change.failed === 0 && !isEmptyFolder
       ? `Nothing was ${verb}.`
       : `${wasWords(change)} ${verb}.${restWords(change, verb)}`;
-    return await listAfter(ui, order, { folder, told: done + missingWords(missing) });
+    return await listAfter(ui, order, {
+      folder,
+      told: done + missingWords(missing) + leftoverWords(change, picks),
+    });
   };
   return runOrShowJob(ui, operation, { folder, answer }).catch((error) => {
     if (operation.kind === "move") throw error;
     return askToConfirm(ui, { ...order, error, back: filesHref({ prefix: folder }) });
   });
+}
+
+function leftoverWords({ inTrash = 0 }: Outcome, [first = ""]: readonly string[]): string {
+  if (inTrash === 0) return "";
+  const folder = folderOf(first.slice(0, -1)).slice(0, -1);
+  return ` ${counted(inTrash, "file", "is")} still in the trash of ${folder || "the pool"}` +
+    ", and everyone with access to that folder can read its trash.";
 }
 
 function missingWords(files: number): string {

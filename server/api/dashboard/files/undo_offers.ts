@@ -61,5 +61,5 @@ export function revertingOperation(fields: URLSearchParams, caller: Caller): Ope
   const pairs = picks.map((from, index) => ({ from, to: targets[index] ?? "" }));
   // A new folder may have the old name by now, and may be shared with other people.
   const onTaken = picks.some((pick) => pick.endsWith("/")) ? "refuse" : "keep";
-  return { kind: "move", pairs, onTaken };
+  return { kind: "move", pairs, onTaken, isUndo: true };
 }
