@@ -178,3 +178,13 @@ Deno.test("the plan names the authors, and the form undoes the changes of one", 
     assert.equal((await bob("GET /api/files/team/offers/a.txt")).text, "a.txt");
     assert.equal((await bob("GET /api/files/team/offers/sub/b.txt")).text, "edit");
   }));
+
+Deno.test("Undo of a move does not purge a held file, even for an admin", () =>
+  withOffice(async (office) => {
+    const { admin, order } = office;
+    await wipe(office);
+    await look(admin, "team");
+    await order("PUT /api/files/team/report", "moved here by mistake");
+    const { text } = await form(admin, "/ui/files/revert", { pick: "team/report", to: "carl/a" });
+    assert.match(text, /1 file was moved back\. 1 file is still in the trash of team,/);
+  }));
