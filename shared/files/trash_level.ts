@@ -29,18 +29,24 @@ export interface TrashRow<File> {
  */
 export function trashRows<File extends Deleted>(
   files: readonly File[],
-  { folder, words }: { readonly folder: string; readonly words: readonly string[] },
+  { folder, words, home = "" }: {
+    readonly folder: string;
+    readonly words: readonly string[];
+    /** The visitor's own folder. Its contents are listed, or it would seem to be deleted itself. */
+    readonly home?: string | undefined;
+  },
 ): TrashRow<File>[] {
   const folded = words.map(foldName);
   const isFound = ({ name }: File) =>
     folded.length === 0 ||
     !name.endsWith("/") && folded.every((word) => foldName(name).includes(word));
   const rowNameOf = ({ name }: File) => {
-    const slash = words.length > 0 ? -1 : name.indexOf("/", folder.length);
+    const start = Math.max(folder.length, name.startsWith(home) ? home.length : 0);
+    const slash = words.length > 0 ? -1 : name.indexOf("/", start);
     return slash < 0 ? name : name.slice(0, slash + 1);
   };
   const groups = Map.groupBy(
-    files.filter((file) => file.name !== folder && isFound(file)),
+    files.filter((file) => file.name !== folder && file.name !== home && isFound(file)),
     rowNameOf,
   );
   return [...groups].map(([name, all]): TrashRow<File> => {

@@ -67,10 +67,13 @@ export class LevelCount {
     }
     const folder = file.name.slice(0, slash + 1);
     const sum = this.#folders.get(folder) ?? { files: 0, bytes: 0, changedAt: 0 };
-    if (!file.name.endsWith("/")) sum.files += 1; // else it marks a folder
+    const files = name.endsWith("/") ? 0 : 1; // else it marks a folder
+    if (isLastChange({ files, changedAt: file.changedAt }, sum)) {
+      sum.changedAt = file.changedAt;
+      if ((by ?? sum.by) !== undefined) sum.by = by;
+    }
+    sum.files += files;
     sum.bytes += file.size;
-    if (file.changedAt >= sum.changedAt && (by ?? sum.by) !== undefined) sum.by = by;
-    sum.changedAt = Math.max(sum.changedAt, file.changedAt);
     this.#folders.set(folder, sum);
   }
 
@@ -124,7 +127,8 @@ export function applyChanges(level: FolderLevel, { prefix, changes, hasNames }: 
       ...row,
       files: Math.max(0, row.files + added),
       bytes: Math.max(0, row.bytes + (after?.size ?? 0) - (before?.size ?? 0)),
-      ...after && after.changedAt >= row.changedAt && { changedAt: after.changedAt, by: after.by },
+      ...after && isLastChange({ files: Number(isFile), changedAt: after.changedAt }, row) &&
+        { changedAt: after.changedAt, by: after.by },
     });
     changedFolders.add(folder);
   }
@@ -144,9 +148,14 @@ export function sumOfLevel({ folders, files }: FolderLevel, start: FolderRow): F
     prefix: sum.prefix,
     files: sum.files + part.files,
     bytes: sum.bytes + part.bytes,
-    changedAt: Math.max(sum.changedAt, part.changedAt),
-    by: part.changedAt >= sum.changedAt ? part.by : sum.by,
+    changedAt: (isLastChange(part, sum) ? part : sum).changedAt,
+    by: (isLastChange(part, sum) ? part : sum).by,
   }), start);
+}
+
+/** Sharing a folder writes its marker, so markers date only a folder that has no files. */
+function isLastChange(part: Pick<FolderRow, "files" | "changedAt">, sum: typeof part): boolean {
+  return (part.files > 0) === (sum.files > 0) ? part.changedAt >= sum.changedAt : part.files > 0;
 }
 
 // "10.jpg" comes after "9.jpg", and capitals do not matter.

@@ -253,8 +253,16 @@ async function moveByMenu(page: Page): Promise<void> {
   assert.deepEqual(await faults(page), [], "moving");
   await page.getByRole("button", { name: "Move here" }).click();
   await seen(page, "the file elsewhere", "main", /deep\n.*nine\.txt/s);
-  await page.getByRole("button", { name: "Undo" }).click();
+  await page.locator(".form-result:focus").waitFor();
+  await page.keyboard.press("Tab");
+  await page.keyboard.press("Enter");
   await seen(page, "the file back", "main", /1 file was moved back.*nine\.txt/s);
+  await page.locator(".form-result:focus").waitFor();
+  assert.deepEqual(await faults(page), [], "the result");
+  await page.keyboard.press("ArrowDown");
+  assert.equal(await page.locator(":focus").innerText(), "nine.txt");
+  const reloaded = await page.reload();
+  assert.equal(reloaded?.request().method(), "GET", "a reload does not repeat the undo");
 }
 
 /** A folder of pictures shows them, small and then large. */

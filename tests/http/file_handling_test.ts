@@ -127,6 +127,31 @@ Deno.test("Undo restores an empty folder, but is not offered once its shares are
     assert.equal(undoOn(detached), "");
   }));
 
+Deno.test("a rename to a name that is taken offers the typed name again", () =>
+  withOffice(async ({ anna }) => {
+    for (const name of ["a", "b", "c/x", "d/x"]) {
+      await anna(`PUT /api/files/anna/${name}`, { body: "" });
+    }
+    for (const [from, as] of [["a", "b"], ["c/", "d"]]) {
+      const form = `folder=anna/&pick=anna/${from}&into=anna/&as=${as}&rename=1&stay=1`;
+      const offer = new RegExp(
+        `was not renamed.*value="anna/${from}".*name="as" value="${as}"`,
+        "s",
+      );
+      assert.match(await send(anna, "files/move", form), offer);
+    }
+  }));
+
+Deno.test("the trash does not list a member's own folder as deleted", () =>
+  withOffice(async ({ anna }) => {
+    for (const name of ["a", "in/x", "in/y"]) {
+      await anna(`PUT /api/files/anna/${name}`, { body: "" });
+    }
+    await send(anna, "files/delete", "pick=anna/a&pick=anna/in/");
+    const rows = (await anna("GET /ui/trash")).text.matchAll(/aria-label="Restore (.*?)"/g);
+    assert.deepEqual([...rows].map(([, name]) => name).sort(), ["anna/a", "anna/in/"]);
+  }));
+
 Deno.test("rows say with whom they are shared", () =>
   withOffice(async ({ anna, admin, link, order }) => {
     for (const name of ["deep/in/x", "own/x", "trip/x", "linked.txt", "own.txt"]) {

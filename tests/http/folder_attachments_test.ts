@@ -36,7 +36,7 @@ Deno.test("a member learns who reaches their files, and nothing of other folders
 
     const page = async (ask: Ask) => (await ask("GET /ui/files?prefix=team/offers/")).text;
     assert.match(await page(admin), /Access and settings[^]*Group office may write[^]*User bob/);
-    assert.match(await page(bob), /Open to the group office; folders in it are shared/);
+    assert.match(await page(bob), /Open to the group office; some items are shared separately/);
     assert.match(await page(anna), /Open to bob and the group office/);
     assert.doesNotMatch(await page(anna), /chiefs|staff/);
   }));

@@ -192,7 +192,7 @@ Deno.test("a folder tells of links to its files, and nobody passes for another",
   withOffice(async ({ anna, bob, link }) => {
     await anna("PUT /api/files/anna/trip/a.txt", { body: "a" });
     await link(anna, { kind: "files", names: ["anna/trip/"] });
-    assert.match(await wordsOn(anna, "/ui/files?prefix=anna/trip/"), /files in it have links/);
+    assert.match(await wordsOn(anna, "/ui/files?prefix=anna/trip/"), /some items are shared/);
     for (const ask of [anna, bob]) await ask("PATCH /api/me", { body: { displayName: "Anna M" } });
     await bob("DELETE /api/files/team/offers/a.txt");
     assert.match(await wordsOn(anna, "/ui/recent"), /Anna M \(bob\) deleted/);

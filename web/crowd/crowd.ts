@@ -147,6 +147,8 @@ class CrowdPage {
     part("start").hidden = state === "saved" || state === "ended";
     part("start").textContent = canResume ? "Continue download" : "Download";
     part("direct").hidden = state === "saved" || state === "ended";
+    // A page that has the whole file is not told if the link is revoked.
+    part("expiry").hidden = state === "saved" || state === "ended";
     part("save").hidden = state !== "saved";
     part("stop").hidden = !isActive && !canResume;
     part("stop").textContent = `${canResume ? "Delete" : "Stop and delete"} the temporary copy`;

@@ -58,8 +58,19 @@
       ...document.querySelectorAll("tr:has(input[form=picked]) .name a, .tile > a:first-child"),
     ]);
     const now = links.findIndex((link) => rowOf(link) === rowOf(document.activeElement));
-    const next = now < 0 ? (step > 0 ? 0 : links.length - 1) : now + step;
+    const next = now < 0 ? placeOfResult() ?? (step > 0 ? 0 : links.length - 1) : now + step;
     links[Math.max(0, Math.min(links.length - 1, next))]?.focus();
+  }
+
+  /** The index of the row that was just changed, or of its successor if it is gone. */
+  function placeOfResult() {
+    const name = document.querySelector("[data-row]")?.getAttribute("data-row");
+    if (!name) return undefined;
+    const { compare } = new Intl.Collator("en", { numeric: true });
+    // Folders come first.
+    return boxes().filter(({ value }) =>
+      value.endsWith("/") === name.endsWith("/") ? compare(value, name) < 0 : value.endsWith("/")
+    ).length;
   }
 
   /** Gives an order for the selected rows, or for the one with the focus. @param {string} order */

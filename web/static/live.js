@@ -163,6 +163,12 @@
     document.head.append(script);
   }, true);
 
+  document.addEventListener("toggle", ({ target }) => {
+    if (target instanceof Element && target.matches(".confirm[open]")) {
+      target.scrollIntoView({ block: "nearest" });
+    }
+  }, true);
+
   /** @param {HTMLElement} button */
   async function copyText(button) {
     const text = button.dataset["copy"] ?? "";
@@ -235,13 +241,9 @@
 
   /** Shows the elements that need a script. */
   function enliven() {
-    for (
-      const hidden of all(
-        "button[data-copy][hidden], [data-pick][hidden], [data-heal][hidden], [data-script][hidden]",
-      )
-    ) {
-      hidden.hidden = false;
-    }
+    for (const each of all("button[data-copy], [data-heal], [data-script]")) each.hidden = false;
+    // These are shown from the start, or the list below them would jump.
+    for (const button of all("[data-pick]")) button.removeAttribute("disabled");
   }
 
   // htmx processes the page from a timer, and a busy browser handles keys and clicks before timers.

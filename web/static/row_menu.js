@@ -3,6 +3,9 @@
 
 (() => {
   let requests = 0;
+  /** Moves the last popover to its row. A phone's keyboard resizes too, so it must stay open. */
+  let place = () => {};
+  addEventListener("resize", () => place());
 
   /** @param {string} address @param {Element} row @param {"row-menu" | "row-rename"} id */
   async function open(address, row, id) {
@@ -21,26 +24,33 @@
     else showMenu(menu, row);
   }
 
-  /** @param {HTMLElement} form @param {(own: DOMRect) => { x: number, y: number }} placeOf */
+  /**
+   * @param {HTMLElement} form
+   * @param {(own: DOMRect) => { x: number, y: number, height?: number }} placeOf
+   */
   function show(form, placeOf) {
     document.querySelector(".row-popover")?.remove();
     form.popover = "auto";
     form.classList.add("row-popover");
     document.getElementById("main")?.append(form);
     form.showPopover();
-    const { x, y } = placeOf(form.getBoundingClientRect());
-    form.style.setProperty("--x", `${x + scrollX}px`);
-    form.style.setProperty("--y", `${y + scrollY}px`);
+    place = () => {
+      const { x, y, height = 0 } = placeOf(form.getBoundingClientRect());
+      form.style.setProperty("--x", `${x + scrollX}px`);
+      form.style.setProperty("--y", `${y + scrollY}px`);
+      form.style.minHeight = `${height}px`;
+    };
+    place();
   }
 
   /** @param {HTMLElement | null} menu @param {Element} row */
   function showMenu(menu, row) {
     if (menu === null) return;
-    const { right, top, bottom } = row.getBoundingClientRect();
-    show(menu, ({ width, height }) => ({
-      x: right - width,
-      y: bottom + height > innerHeight && top > height ? top - height : bottom,
-    }));
+    show(menu, ({ width, height }) => {
+      const { right, top, bottom } = row.getBoundingClientRect();
+      const isAbove = bottom + height > innerHeight && top > height;
+      return { x: right - width, y: isAbove ? top - height : bottom };
+    });
     const items = /** @type {HTMLElement[]} */ ([...menu.querySelectorAll("a, button")]);
     items[0]?.focus();
     menu.addEventListener("keydown", (event) => {
@@ -61,11 +71,15 @@
     if (!form || !(field instanceof HTMLInputElement) || !(link instanceof HTMLElement)) return;
     // Escape returns the focus to the element that had it.
     link.focus();
-    const { left, top, height } = link.getBoundingClientRect();
-    show(form, (own) => ({
-      x: Math.max(0, Math.min(left - 12, innerWidth - own.width - 8)),
-      y: top + (height - own.height) / 2,
-    }));
+    show(form, ({ width }) => {
+      const { top, bottom, height } = row.getBoundingClientRect();
+      const left = Math.min(link.getBoundingClientRect().left - 12, innerWidth - width - 8);
+      // It covers a row of the table, but only the caption of a tile.
+      return {
+        x: Math.max(0, left),
+        ...row.matches("tr") ? { y: top, height } : { y: bottom - 32 },
+      };
+    });
     const dot = link.matches(".folder") ? -1 : field.value.lastIndexOf(".");
     field.focus();
     field.setSelectionRange(0, dot > 0 ? dot : field.value.length);

@@ -9,6 +9,7 @@
   const here = () => location.pathname + location.search;
   /** The address whose content is shown. Places inside a page have the same one. */
   let shown = here();
+  useResultAddress();
   /** The answer to an earlier click may come after that to the last one. */
   let visits = 0;
   /** @param {URL} url */
@@ -61,6 +62,7 @@
     if (theme === null) root.removeAttribute("data-theme");
     else root.setAttribute("data-theme", theme);
     runScripts(next.head);
+    useResultAddress();
     const place = document.getElementById(url.hash.slice(1)) ??
       document.querySelector("main [autofocus]:not(dialog *)") ?? document.getElementById("main");
     if (place instanceof HTMLDialogElement) return place.showModal();
@@ -69,6 +71,13 @@
     place.focus({ preventScroll: true });
     if (url.hash === "") scrollTo(0, isBack ? history.state?.top ?? 0 : 0);
     else place.scrollIntoView();
+  }
+
+  /** Gives the result of a form the address of its list, so that a reload repeats nothing. */
+  function useResultAddress() {
+    const address = document.querySelector("[data-address]")?.getAttribute("data-address");
+    if (address) history.replaceState(null, "", address);
+    shown = here();
   }
 
   /** Runs the scripts that only this page has. @param {HTMLHeadElement} head */

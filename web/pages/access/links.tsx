@@ -77,6 +77,7 @@ export function LinksPage({ view, frame }: PageProps<LinksView & FormOutcome>) {
               <CrowdCountsPart counts={view.crowd} />
             </Live>
           )}
+          <RevokeForm link={shown} />
         </section>
       )}
       {isAsked && <NewLink view={view} />}
@@ -122,7 +123,7 @@ function LinkTable(
         ]]}
       >
         {items.toSorted((one, other) => other.createdAt - one.createdAt).map((link) => (
-          <tr>
+          <tr aria-current={link.id === view.shown?.id ? "true" : undefined}>
             <td class="name clip">
               {link.url === ""
                 ? `${titleOf(link)} and other users' files`
@@ -140,15 +141,21 @@ function LinkTable(
               <Until at={link.expiresAt} now={now} />
             </td>
             <td class="num">
-              <form method="post" action="/ui/links/end">
-                <input type="hidden" name="link" value={link.id} />
-                <RevokeLink title={titleOf(link)} />
-              </form>
+              <RevokeForm link={link} />
             </td>
           </tr>
         ))}
       </Table>
     </div>
+  );
+}
+
+function RevokeForm({ link }: { readonly link: LinkRow }) {
+  return (
+    <form method="post" action="/ui/links/end">
+      <input type="hidden" name="link" value={link.id} />
+      <RevokeLink title={titleOf(link)} />
+    </form>
   );
 }
 

@@ -59,7 +59,7 @@ export function SyncSteps({ url, name, packagePath, userAgent }: SyncView) {
           <li>
             Install <a href="https://nodejs.org" rel="noreferrer">Node.js</a> 20 or later. Then open
             {" "}
-            {terminal} and install Skyring:
+            {terminal} and install Skyring, which needs access to the npm registry:
             <Command
               text={`npm install --global --allow-remote=all${prefix} ${origin}${packagePath}`}
             />

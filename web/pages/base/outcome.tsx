@@ -1,5 +1,6 @@
 // What became of the form that was just sent.
 
+import type { Child } from "hono/jsx";
 import { Notice, Refusal } from "./picture.tsx";
 
 /** Both are null on a page that no form led to. */
@@ -19,6 +20,23 @@ export function Outcome({ told, refusal }: FormOutcome) {
           <p>{told}</p>
         </Notice>
       )}
+    </div>
+  );
+}
+
+/**
+ * The result of a form that is answered without a redirect. It takes the focus, so that "Undo" is
+ * one Tab away. visit.js puts `address` into the address bar, so that a reload repeats nothing.
+ */
+export function FormResult({ address, row, children }: {
+  readonly address: string;
+  /** The name of the row at which the arrow keys continue (list.js). */
+  readonly row?: string | undefined;
+  readonly children?: Child;
+}) {
+  return (
+    <div class="form-result" tabindex={-1} autofocus data-address={address} data-row={row}>
+      {children}
     </div>
   );
 }

@@ -24,19 +24,19 @@ export function Reach(
 ) {
   const all = attached.filter((item) => opensFolder(item) && folder.startsWith(item.folder));
   const others = audienceOf(all, { people, user });
-  const alone = user === undefined ? "Only admins can open it" : "Only you and admins can open it";
-  const isPartlyOpen = attached.some((item) =>
-    opensFolder(item) && !all.includes(item) && item.kind !== "user-key"
-  );
+  const isPartlyOpen =
+    attached.some((item) => opensFolder(item) && !all.includes(item) && item.kind !== "user-key") ||
+    attachedWithin(attached, folder).some(({ kind }) => kind === "file-link");
+  const alone = isPartlyOpen
+    ? "Private, but some items are shared"
+    : `Only ${user === undefined ? "" : "you and "}admins can open it`;
   return (
-    <a class="reach" href={sharingHref(folder)}>
+    <a class="reach" href={`${sharingHref(folder)}#reach`}>
       {isReadOnly && "You have read-only access. "}
       {others.length === 0
         ? alone
         : `${isReadOnly ? "Also accessible" : "Open"} to ${listed(others)}`}
-      {isPartlyOpen && "; folders in it are shared"}
-      {attachedWithin(attached, folder).some(({ kind }) => kind === "file-link") &&
-        "; files in it have links"}
+      {isPartlyOpen && others.length > 0 && "; some items are shared separately"}
     </a>
   );
 }

@@ -5,6 +5,15 @@ import type { Child } from "hono/jsx";
 import { formatSize } from "../../../shared/base/units.ts";
 import { counted } from "../base/words.ts";
 
+/** Opens the file dialog. live.js enables it once the scripts have loaded. */
+export function UploadButton({ children }: { readonly children?: Child }) {
+  return (
+    <button class="btn btn-main needs-script" type="button" data-pick="files" disabled>
+      {children}
+    </button>
+  );
+}
+
 /** The place. `children` are further orders beside its buttons. */
 export function Drop({ folder, nodes, room, writable, children }: {
   /** The folder into which files go, with its slash, or "". */
@@ -22,8 +31,10 @@ export function Drop({ folder, nodes, room, writable, children }: {
   return (
     <section class="drop" aria-label="Add files" data-drop={folder}>
       <span class="acts">
-        <button class="btn btn-main" type="button" data-pick="files" hidden>Upload files</button>
-        <button class="btn hide-s" type="button" data-pick="folder" hidden>Upload folder</button>
+        <UploadButton>Upload files</UploadButton>
+        <button class="btn hide-s needs-script" type="button" data-pick="folder" disabled>
+          Upload folder
+        </button>
         {children}
       </span>
       <span class={writable ? "hide-s" : undefined}>

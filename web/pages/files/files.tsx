@@ -21,7 +21,9 @@ import { Drop } from "./drop.tsx";
 import { FileJobNotice, UndoButton } from "./job.tsx";
 import { Head, Live, Page, pageOfName, type PageProps } from "../base/frame.tsx";
 import { EarlierTimes, HoldNotice } from "./times.tsx";
-import { Notice } from "../base/picture.tsx";
+import { FormResult } from "../base/outcome.tsx";
+import { Notice, Refusal } from "../base/picture.tsx";
+import { RenameForm } from "./row_menu.tsx";
 import type { ShareLink } from "../base/file_view.ts";
 import { type AttachedView, type FilesView } from "./files_view.ts";
 import { LinkDays, ShareAddress } from "./share_box.tsx";
@@ -29,19 +31,23 @@ import { Sheet } from "../base/sheet.tsx";
 import { capital, counted, folderOf } from "../base/words.ts";
 import { replicasDefault } from "../../../shared/base/limits.ts";
 
+/** The result of the action that led to the list. */
+export interface ActionResult {
+  readonly told?: string;
+  /** The form that reverses it. */
+  readonly undo?: string | undefined;
+  /** The file or folder that it has changed. */
+  readonly row?: string | undefined;
+  /** A rename that was refused, with the name that the user typed. */
+  readonly rename?: { readonly name: string; readonly as: string };
+  /** What is still attached to the folders that it has deleted. */
+  readonly left?: AttachedView;
+  /** A new link to the files that were selected. */
+  readonly share?: ShareLink & { readonly title: string };
+}
+
 /** The whole page. */
-export function FilesPage(
-  { view, frame, told = null, undo, share = null, left = null }: PageProps<FilesView> & {
-    /** What an order has just done. */
-    readonly told?: string | null;
-    /** The form that reverses it. */
-    readonly undo?: string | undefined;
-    /** What is still attached to the folders that it has deleted. */
-    readonly left?: AttachedView | null;
-    /** A new link to the files that were selected. */
-    readonly share?: ShareLink & { readonly title: string } | null;
-  },
-) {
+export function FilesPage({ view, frame, ...result }: PageProps<FilesView> & ActionResult) {
   const { prefix, query, home, attached } = view;
   const folder = folderOf(prefix);
   return (
@@ -61,19 +67,7 @@ export function FilesPage(
         )}
         <Search prefix={prefix} query={query} />
       </div>
-      {told !== null && (
-        <Notice sign="seeding">
-          <p role="status">{told}</p>
-          {undo !== undefined && <UndoButton undo={undo} />}
-        </Notice>
-      )}
-      {left !== null && <StillAttached {...left} />}
-      {share !== null && (
-        <section class="share is-held" aria-label="Share">
-          <h2>{share.title}</h2>
-          <ShareAddress share={share} />
-        </section>
-      )}
+      <Result {...result} folder={folder} />
       <Picked view={view} />
       <Live part={partOf(view)} seconds={view.query === "" ? 10 : 30}>
         <FilesPart view={view} />
@@ -82,8 +76,45 @@ export function FilesPage(
       {attached !== null && (
         <AttachedSection folder={prefix} view={attached} isFolded={home !== undefined} />
       )}
+      {prefix === home && view.level?.rows !== 0 && (
+        <p class="block-s caption">
+          <a href="/ui/devices">Connect a device</a> to sync these files or open them as a drive.
+        </p>
+      )}
       {view.may.write && <NewSheets folder={folder} />}
     </Page>
+  );
+}
+
+function Result(
+  { told, undo, row, rename, left, share, folder }: ActionResult & { readonly folder: string },
+) {
+  if (told === undefined && share === undefined) return null;
+  const address = filesHref({ prefix: folder });
+  if (rename !== undefined) {
+    return (
+      <div class="form-result" data-address={address}>
+        <Refusal text={told ?? null} />
+        <RenameForm {...rename} folder={folder} />
+      </div>
+    );
+  }
+  return (
+    <FormResult address={address} row={row}>
+      {told !== undefined && (
+        <Notice sign="seeding">
+          <p role="status">{told}</p>
+          {undo !== undefined && <UndoButton undo={undo} />}
+        </Notice>
+      )}
+      {left !== undefined && <StillAttached {...left} />}
+      {share !== undefined && (
+        <section class="share is-held" aria-label="Share">
+          <h2>{share.title}</h2>
+          <ShareAddress share={share} />
+        </section>
+      )}
+    </FormResult>
   );
 }
 

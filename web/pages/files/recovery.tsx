@@ -127,7 +127,7 @@ function Preview({ view: { plan, hold: { folder, since } }, step }: StepProps) {
   return (
     <Section id="plan" title={step === "" ? "If it was a mistake" : `${step}Preview`}>
       {plan && <PlanGroups plan={plan} />}
-      {plan && <AuthorGroups plan={plan} />}
+      {plan && <AuthorGroups plan={plan} isKeptOnly />}
       <div class="acts">
         <a class="btn" href={pastHref(folder, since - 1)}>Browse the files before the change</a>
         <a class="btn" href={undoHref(folder, since - 1)}>Other ways to restore…</a>

@@ -18,14 +18,11 @@ interface RowMenuView {
 export function RowMenuPage({ view, frame }: PageProps<RowMenuView>) {
   const { name, folder, mayChange } = view;
   const isFolder = name.endsWith("/");
-  const given = (fields: Record<string, string>) =>
-    Object.entries({ pick: name, folder, ...fields })
-      .map(([field, value]) => <input type="hidden" name={field} value={value} />);
   return (
     <Page view={frame} title={baseOf(name)} page={pageOfName(name, frame)} look="stack transfer">
       <h1>{baseOf(name)}</h1>
       <form id="row-menu" class="row-menu" method="post" action="/ui/files/move">
-        {given({})}
+        {hiddenFields({ pick: name, folder })}
         <p class="clip">{baseOf(name)}</p>
         {isFolder
           ? <button type="submit" formaction="/ui/files/archive">Download as ZIP</button>
@@ -41,23 +38,38 @@ export function RowMenuPage({ view, frame }: PageProps<RowMenuView>) {
           <button type="submit" class="is-risk tone" formaction="/ui/files/delete">Delete</button>
         )}
       </form>
-      {mayChange && (
-        <form id="row-rename" class="url" method="post" action="/ui/files/move">
-          {given({ into: folderOf(name.slice(0, -1)), stay: "1", rename: "1" })}
-          <input
-            class="input"
-            name="as"
-            value={baseOf(name)}
-            aria-label="New name"
-            required
-            autocomplete="off"
-          />
-          <button type="submit" class="btn btn-main">Rename</button>
-        </form>
-      )}
+      {mayChange && <RenameForm id="row-rename" name={name} folder={folder} />}
       <p>
         <a class="btn" href={filesHref({ prefix: folder })}>Back to the list</a>
       </p>
     </Page>
   );
+}
+
+/** The form that renames a row. `as` is the name of an attempt that was refused. */
+export function RenameForm({ id, name, folder, as }: Omit<RowMenuView, "mayChange"> & {
+  readonly id?: string;
+  readonly as?: string;
+}) {
+  const into = folderOf(name.slice(0, -1));
+  return (
+    <form id={id} class="url" method="post" action="/ui/files/move">
+      {hiddenFields({ pick: name, folder, into, stay: "1", rename: "1" })}
+      <input
+        class="input"
+        name="as"
+        value={as ?? baseOf(name)}
+        aria-label="New name"
+        required
+        autocomplete="off"
+        autofocus={as !== undefined}
+      />
+      <button type="submit" class="btn btn-main">Rename</button>
+    </form>
+  );
+}
+
+function hiddenFields(fields: Readonly<Record<string, string>>) {
+  return Object.entries(fields)
+    .map(([name, value]) => <input type="hidden" name={name} value={value} />);
 }

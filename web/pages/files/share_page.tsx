@@ -55,7 +55,14 @@ export function SharePage(
         <Head
           above={<Way above={view.above} />}
           title={name}
-          says={`${formatSize(size)}. The link works until ${exactTime(expiresAt)}.`}
+          says={
+            <>
+              {formatSize(size)}.{" "}
+              <span id={crowdScript && "crowd-expiry"}>
+                The link works until {exactTime(expiresAt)}.
+              </span>
+            </>
+          }
         >
           <div class="acts">
             {crowdScript && <CrowdButtons />}

@@ -166,7 +166,7 @@ export function HoldNotice(
   const isUrgent = hold.undoneAt === null && isAlarm(hold);
   const details = <a class="btn" href={recoveryHref(hold)}>Review…</a>;
   return (
-    <Notice sign={isUrgent ? "dead" : "seeding"} tone={isUrgent ? "risk" : "held"}>
+    <Notice sign={isUrgent ? "dead" : "seeding"} tone={isUrgent ? "risk" : "off"}>
       <p data-hold={hold.folder}>
         {isUrgent ? <b>{holdWords(hold)}.</b> : `${holdWords(hold)}.`}
         {verdictWords(hold)}
@@ -191,7 +191,8 @@ export function AcceptForm(
     readonly beside?: Child;
   },
 ) {
-  const deed = hold.isOwn ? "That was me" : "Accept the change";
+  const accept = hold.isOwn ? "That was me" : "Accept the change";
+  const deed = isAlarm(hold) ? "Release the hold without restoring" : accept;
   return (
     <form class="acts" method="post" action="/ui/undo/accept">
       <ChangeFields hold={hold} />

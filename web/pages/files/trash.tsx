@@ -5,6 +5,7 @@ import type { TrashRow } from "../../../shared/files/trash_level.ts";
 import { foreignWords } from "../../../shared/files/purge_rights.ts";
 import { purgeHoldWords } from "../../../shared/undo/hold.ts";
 import { Head, Page, type PageProps } from "../base/frame.tsx";
+import { FormResult } from "../base/outcome.tsx";
 import { Notice, When } from "../base/picture.tsx";
 import type { DeletedRow } from "../base/pool_view.ts";
 import { Confirm, Sheet } from "../base/sheet.tsx";
@@ -59,9 +60,11 @@ export function TrashPage({ view, frame }: PageProps<TrashView>) {
         ))}
       </p>
       {view.told !== null && (
-        <Notice sign="seeding">
-          <p role="status">{view.told}</p>
-        </Notice>
+        <FormResult address={frame.here}>
+          <Notice sign="seeding">
+            <p role="status">{view.told}</p>
+          </Notice>
+        </FormResult>
       )}
       {isEmpty
         ? (

@@ -68,15 +68,22 @@ function Authors({ plan }: { readonly plan: UndoPlan }) {
   );
 }
 
-/** Whose changes a plan undoes, and whose it keeps. */
-export function AuthorGroups({ plan }: { readonly plan: UndoPlan }) {
+/** Whose changes a plan undoes, and whose it keeps. PlanGroups also lists the undone ones. */
+export function AuthorGroups(
+  { plan, isKeptOnly = false }: { readonly plan: UndoPlan; readonly isKeptOnly?: boolean },
+) {
   const { by, authors = [], changedLater, changedEarlier } = plan;
   return (
     <>
       {plan.isAuthorFound === false && <p>{by} has changed nothing here since that time.</p>}
       {authors.map((author) => (
         <>
-          <Group files={author.undone} says={`changed by ${authorWords(author)}; will be undone`} />
+          {!isKeptOnly && (
+            <Group
+              files={author.undone}
+              says={`changed by ${authorWords(author)}; will be undone`}
+            />
+          )}
           <Group files={author.kept} says={`changed by ${authorWords(author)}; will be kept`} />
         </>
       ))}

@@ -93,14 +93,14 @@ export function headlineOf(view: PoolView): Headline {
   };
 }
 
-function welcome({ nodes, status, health }: PoolView): Headline {
-  const ready = nodes.length === 1 ? `${status.name} is` : `${counted(nodes.length, "node")} are`;
+function welcome({ nodes, health }: PoolView): Headline {
+  const ready = nodes.length === 1 ? "This node is" : `${counted(nodes.length, "node")} are`;
   return {
     tone: "held",
     sign: "seeding",
     word: "Ready",
     sentence: `Welcome to Skyring. ${ready} ready for your files.`,
-    because: "Drop a file on this page to store it, and add other machines when you like.",
+    because: "Store your first file now, and add other machines when you like.",
     problem: undefined,
     others: health.problems,
   };

@@ -13,7 +13,7 @@ import type { Flow } from "../../charts/ring_layers.ts";
 import { spark } from "../../charts/spark.ts";
 import { formatRate, formatSize } from "../../../shared/base/units.ts";
 import { IncidentList } from "./incident_list.tsx";
-import { Drop } from "../files/drop.tsx";
+import { Drop, UploadButton } from "../files/drop.tsx";
 import { Frame, type FrameView, Live } from "../base/frame.tsx";
 import { freshMs, type Headline, tabsOf, takesChanges, wantedOf } from "./health.ts";
 import { centreOf, LastHour, PastRing } from "./last_hour.tsx";
@@ -80,27 +80,7 @@ export function OverviewPart(
     <>
       <section class="sky">
         <div class="sky-in">
-          <div
-            class="health"
-            role="status"
-            aria-live="polite"
-            data-problem={headline.problem?.code}
-          >
-            <p class={`sign is-${headline.tone}`}>
-              <Glyph sign={headline.sign} tone={headline.tone} />
-              {headline.word}
-            </p>
-            <h1>
-              {headline.sentence.split(/(\w+-\d+)/).map((part, index) =>
-                // Names such as node-3 stay on one line.
-                index % 2 === 0 ? part : <span class="nowrap">{part}</span>
-              )}
-            </h1>
-            <p>
-              <Advice text={headline.because} hasButtons />
-            </p>
-            {headline.problem && <Remedies problem={headline.problem} cluster={view.cluster} />}
-          </div>
+          <Health view={view} headline={headline} />
           <div class="sky-ring">
             {past !== null
               ? <PastRing ring={past.ring} ago={past.ago} />
@@ -134,6 +114,37 @@ export function OverviewPart(
         </div>
       </div>
     </>
+  );
+}
+
+function Health({ view, headline }: Pick<Overview, "view" | "headline">) {
+  return (
+    <div
+      class="health"
+      role="status"
+      aria-live="polite"
+      data-problem={headline.problem?.code}
+    >
+      <p class={`sign is-${headline.tone}`}>
+        <Glyph sign={headline.sign} tone={headline.tone} />
+        {headline.word}
+      </p>
+      <h1>
+        {headline.sentence.split(/(\w+-\d+)/).map((part, index) =>
+          // Names such as node-3 stay on one line.
+          index % 2 === 0 ? part : <span class="nowrap">{part}</span>
+        )}
+      </h1>
+      <p>
+        <Advice text={headline.because} hasButtons />
+      </p>
+      {headline.problem && <Remedies problem={headline.problem} cluster={view.cluster} />}
+      {!headline.problem && view.files === 0 && (
+        <div class="acts">
+          <UploadButton>Upload a file</UploadButton>
+        </div>
+      )}
+    </div>
   );
 }
 

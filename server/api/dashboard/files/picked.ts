@@ -3,12 +3,10 @@
 
 import { hasCode, SkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
 import { allowed, checkName } from "../../../../shared/base/name.ts";
-import { FilesPage } from "../../../../web/pages/files/files.tsx";
-import type { ShareLink } from "../../../../web/pages/base/file_view.ts";
+import { type ActionResult, FilesPage } from "../../../../web/pages/files/files.tsx";
 import { filesHref } from "../../../../web/pages/files/file_list.tsx";
 import { ConfirmMovePage, TransferPage } from "../../../../web/pages/files/transfer.tsx";
 import { baseOf, counted, folderOf } from "../../../../web/pages/base/words.ts";
-import type { AttachedView } from "../../../../web/pages/files/files_view.ts";
 import { parentOf } from "../../../../shared/folders/attachment.ts";
 import type { Outcome } from "../../../engine/folders/operations.ts";
 import { checkedFolder } from "../../rest/folders.ts";
@@ -21,7 +19,7 @@ import { linkByForm } from "../access/links.ts";
 import { formParts } from "../../http/form_parts.ts";
 import { readForm } from "../../app/form_fields.ts";
 import { seeOther, uiResponse } from "../../app/page_answer.ts";
-import { page, type Ui } from "../base/page_routes.ts";
+import { frameFor, page, type Ui } from "../base/page_routes.ts";
 import { hasFolder } from "../../../engine/bulk/work.ts";
 import { copyName } from "../../../../web/pages/files/file_sheets.tsx";
 import { pickerView } from "./folder_picker.ts";
@@ -134,6 +132,7 @@ function remove(ui: Ui, order: Order, { offersUndo = true } = {}): Promise<Respo
     const what = isOne ? `${baseOf(names[0] ?? "")} was` : wasWords(change);
     return listAfter(ui, order, {
       folder,
+      row: names[0],
       left: { attached, hasHidden },
       told: `${what} deleted.${restWords(change, "deleted")}`,
       ...(files > 0 || failed === 0) && { undo: undoOf(files) },
@@ -166,22 +165,33 @@ async function transfer(ui: Ui, order: Order, kind: "move" | "copy"): Promise<Re
     ? await undoOfMove(ui, { folder, pairs })
     : undefined;
   const verb = kind === "copy" ? "copied" : fields.has("rename") ? "renamed" : "moved";
+  const name = picks[0] ?? "";
+  const askAgain = (why: string, status: number) => {
+    const told = `${baseOf(name)} was not renamed. ${why}.`;
+    return listAfter(ui, order, { folder, told, rename: { name, as: as ?? "" }, status });
+  };
   const answer = (change: Outcome): Promise<Response> => {
+    const [failure] = change.stayed;
+    if (verb === "renamed" && change.files === 0 && failure) return askAgain(failure.detail, 200);
+    const row = (pairs[0]?.to ?? "") + (name.endsWith("/") ? "/" : "");
     const told = `${wasWords(change)} ${verb}.${restWords(change, verb)}` +
       sentence("Also moved", change.carried) + sentence("Removed", change.ended);
-    return listAfter(ui, order, { folder: shown, told, ...change.failed === 0 && { undo } });
+    return listAfter(ui, order, { folder: shown, told, row, ...change.failed === 0 && { undo } });
   };
   if (pairs.every(({ from, to }) => from.replace(/\/$/, "") === to)) {
     return await listAfter(ui, order, { folder: shown });
   }
   try {
     // Somebody who renames a folder does not expect it to be merged with another one.
-    const onTaken = fields.has("rename") && picks[0]?.endsWith("/") ? "refuse" : "keep";
+    const onTaken = fields.has("rename") && name.endsWith("/") ? "refuse" : "keep";
     const operation = { kind, pairs, onTaken, isConfirmed } as const;
     return await runOrShowJob(ui, operation, { folder: shown, answer, undoOf: () => undo });
   } catch (error) {
     const obstacles = hasCode(error, "conflict") ? error.data["obstacles"] : undefined;
-    if (!Array.isArray(obstacles)) throw error;
+    if (!Array.isArray(obstacles)) {
+      if (verb !== "renamed" || !hasCode(error, "exists", "conflict")) throw error;
+      return await askAgain(error.message, 409);
+    }
     const view = { picks, folder, into: target, as, obstacles };
     const frame = { ...ui.views.frame(request), here: "/ui/files" };
     return uiResponse(String(ConfirmMovePage({ view, frame })), { request, status: 409 });
@@ -207,6 +217,7 @@ function revert(ui: Ui, order: Order): Promise<Response> {
       : `${wasWords(change)} ${verb}.${restWords(change, verb)}`;
     return await listAfter(ui, order, {
       folder,
+      row: fields.get("to") ?? picks[0],
       told: done + missingWords(missing) + leftoverWords(change, picks),
     });
   };
@@ -249,19 +260,16 @@ function restWords({ stayed: [first], failed }: Outcome, verb: string): string {
 async function listAfter(
   ui: Ui,
   { request }: Pick<Order, "request">,
-  { folder, ...said }: {
+  { folder, status = 200, ...result }: ActionResult & {
     readonly folder: string;
-    readonly told?: string;
-    readonly undo?: string | undefined;
-    readonly left?: AttachedView;
-    readonly share?: ShareLink & { readonly title: string };
+    readonly status?: number;
   },
 ): Promise<Response> {
   const here = folder === "" ? "/ui/files" : `/ui/files?${new URLSearchParams({ prefix: folder })}`;
   const shown = new Request(new URL(here, request.url), { headers: request.headers });
-  return await page(ui, request, async (frame) => (
-    FilesPage({ view: await ui.files.list(shown), frame: { ...frame, here }, ...said })
-  ));
+  const frame = { ...await frameFor(ui, request), here };
+  const html = FilesPage({ view: await ui.files.list(shown), frame, ...result });
+  return uiResponse(String(await html), { request, status });
 }
 
 async function share(ui: Ui, order: Order): Promise<Response> {

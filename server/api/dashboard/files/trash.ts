@@ -81,7 +81,8 @@ async function trashView(services: Services, url: string): Promise<TrashView> {
   const prefix = (query.get("prefix") ?? "").normalize("NFC");
   const words = wordsOf(url, "q");
   const { files, isWhole } = await readTrash(services.pool, { prefix, limit: scannedMax });
-  const rows = trashRows(files, { folder: folderOf(prefix), words });
+  const visitor = await visitorOf(services);
+  const rows = trashRows(files, { folder: folderOf(prefix), words, home: visitor.home });
   const asked = queryInteger(query.get("from") ?? "0", { name: "from", min: 0, max: 2 ** 31 });
   const from = asked < rows.length ? asked : 0;
   const states = files.map(services.undoFor(services.caller).withPurgeState);
@@ -105,7 +106,7 @@ async function trashView(services: Services, url: string): Promise<TrashView> {
     scanned: isWhole ? null : files.length,
     total: await services.pool.trashSize(prefix),
     told: null,
-    ...await visitorOf(services),
+    ...visitor,
   };
 }
 

@@ -13,6 +13,11 @@ Deno.test("LevelCount adds up what is below each folder", () => {
   assert.deepEqual(level.files.map(({ name }) => name), ["a/3"]);
 });
 
+Deno.test("LevelCount dates a folder by its mark only if it has no files", () => {
+  const { folders } = levelOf("", { "a/1": 1, "a/": 0, "a/b/": 0, "c/": 0 });
+  assert.deepEqual(folders.map(({ changedAt }) => changedAt), [0, 3]);
+});
+
 Deno.test("sortLevel() counts like people, or puts the largest or the latest first", () => {
   const level = levelOf("", { "10.jpg": 3, "9.jpg": 9, "B.jpg": 1, "a.jpg": 5 });
   const namesBy = (order: Parameters<typeof sortLevel>[1]) =>
