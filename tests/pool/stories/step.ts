@@ -210,11 +210,11 @@ export function byQuota(
   return allOf(...[...next.buckets].map(([top, { quota = Infinity }]) => {
     const [before, after] = [usage(model, top), usage(next, top)];
     const ids = [...filesBelow(model, top).values()].map(({ id }) => id);
-    const replacesKept = [...model.files].some(([name, { kept }]) =>
-      name.startsWith(top) &&
-      kept.some(({ step }) => !next.files.get(name)?.kept.some((one) => one.step === step))
-    );
-    const mayFreeLess = new Set(ids).size < ids.length || replacesKept ||
+    const keptBytesReplaced = [...model.files].filter(([name]) => name.startsWith(top))
+      .flatMap(([name, { kept }]) =>
+        kept.filter(({ step }) => !next.files.get(name)?.kept.some((one) => one.step === step))
+      ).reduce((sum, { content }) => sum + content.size, 0);
+    const mayFreeLess = new Set(ids).size < ids.length || keptBytesReplaced > 0 ||
       isInParts && before.most > quota;
     const addsNothing = after.most <= before.most && after.least <= before.least;
     const isTouched = [...filesBelow(next, top).keys()].some((name) =>
@@ -222,7 +222,7 @@ export function byQuota(
     ) || after.most > before.most;
     // Held versions count as well.
     const mayBeFull = quota < Infinity && isTouched && mayBeHeld(model, top);
-    if (after.most <= quota || addsNothing && !mayFreeLess) {
+    if (after.most + keptBytesReplaced <= quota || addsNothing && !mayFreeLess) {
       return !mayBeFull || "either";
     }
     return after.least > Math.max(quota, before.most) ? "refused" : "either";
