@@ -21,15 +21,18 @@ export interface ChangeTime {
  * `next` itself and expired versions are left out.
  */
 export function expiringAfter(
-  { current, expiring, changedAt }: FileEntry,
+  { current, expiring, changedAt, timeline }: FileEntry,
   { next, now, since, deletedBy }: ChangeTime & {
     readonly next?: Cid | undefined;
     readonly deletedBy?: string | undefined;
   },
 ): readonly ExpiringVersion[] {
+  // Times never go back within a name. The stamp `changedAt` is only an upper limit for the last
+  // one, because stamps are some seconds ahead of the clock after a node has restarted.
+  const lastAt = Math.max(timeline?.[0]?.from ?? changedAt, expiring[0]?.replacedAt ?? 0);
   const times = {
     writtenAt: current?.writtenAt ?? changedAt,
-    replacedAt: Math.max(now, changedAt),
+    replacedAt: Math.max(now, Math.min(lastAt, changedAt)),
   };
   const replaced = current === undefined
     ? []

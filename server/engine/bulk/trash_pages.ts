@@ -23,8 +23,8 @@ export interface TrashPageChange extends TrashSelection {
   /** Whether held files are kept even if the purger is an admin. */
   readonly obeysHolds?: boolean | undefined;
   readonly after?: TrashCursor | undefined;
-  /** Whether a file was deleted outside the period that the job covers. It stays in the trash. */
-  readonly isSkipped?: (name: string) => boolean;
+  /** Whether a file was deleted after the job began. It then stays in the trash. */
+  readonly isLater?: (name: string) => boolean;
   /** Whether a file must stay in the trash, because restoring it needs a confirmation. */
   readonly isWithheld?: ((file: DeletedFile) => Promise<boolean>) | undefined;
   /** Gets the names that other files have now. Without it, they count as failures. */
@@ -52,7 +52,7 @@ export async function changeTrashPage(
   work: Pick<Work, "pool" | "tally" | "signal" | "pageSize" | "retry">,
   change: TrashPageChange,
 ): Promise<TrashCursor | null> {
-  const { kind, prefix, purger, obeysHolds, after, onTaken, isSkipped, isWithheld } = change;
+  const { kind, prefix, purger, obeysHolds, after, onTaken, isLater, isWithheld } = change;
   const { pool, tally, signal, pageSize: limit } = work;
   const { items, next } = await pool.deleted({ prefix, limit, after, fresh: true });
   const restore = async ({ name, cid }: DeletedFile): Promise<boolean> => {
@@ -68,7 +68,7 @@ export async function changeTrashPage(
       return false;
     }
   };
-  const due = items.filter(trashFilter(change)).filter(({ name }) => !isSkipped?.(name));
+  const due = items.filter(trashFilter(change)).filter(({ name }) => !isLater?.(name));
   if (kind === "purge") {
     assert(purger !== undefined, "a purge has a caller");
     const { caller } = purger;

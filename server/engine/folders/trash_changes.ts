@@ -1,6 +1,5 @@
 // Restores or purges the trash below a prefix, or a selection of it.
 
-import { changedAtOf } from "../../../shared/files/later_changes.ts";
 import { trashFilter, type TrashSelection } from "../../../shared/files/trash_level.ts";
 import {
   changeTrashPage,
@@ -74,23 +73,12 @@ function trashKind(verb: string): TrashKind {
             // The share dialog asks for this purge, and does not mention holds.
             obeysHolds: plan.includesVersions,
             after: parseTrashCursor(after),
-            isSkipped: (name) => !isInPeriod(work, { name, since: plan.since }),
+            // Unlike the times of deletions, stamps keep their order after a node has restarted.
+            isLater: (name) => entryOf(work.names, name).changedAt > work.tally.begunAt,
           }),
         ),
     }, ...plan.includesVersions ? [purgeVersions(work, plan.prefix)] : []],
   };
-}
-
-/**
- * Whether a file was deleted between `since` and the start of the job. After a node has restarted,
- * the time in the trash can be a few seconds ahead of the clock, so it decides neither limit.
- */
-function isInPeriod(
-  { names, tally }: FolderWork,
-  { name, since = 0 }: { readonly name: string; readonly since: number | undefined },
-): boolean {
-  const entry = entryOf(names, name);
-  return entry.changedAt <= tally.begunAt && changedAtOf(entry, names.now()) >= since;
 }
 
 async function findObstacles(ports: FolderPorts, request: TrashRequest): Promise<string[]> {
