@@ -139,7 +139,8 @@ async function moveAndUndo(visitor: Visitor, { from, to }: Pair): Promise<Answer
   const [folder, into] = [parentOf(from), parentOf(to)];
   const fields = { pick: from, folder, into, as: to.slice(into.length).replace(/\/$/, "") };
   const page = await visitor.form("/ui/files/move", fields, /[1-9]\d* files? w\w+ moved\./);
-  return page.ok ? await pressUndo(visitor, { page, done: /files? w\w+ moved back\.</ }) : page;
+  const done = /files? w\w+ moved back\.( \d+ files? \w+ still in the trash of [^<]*)?</;
+  return page.ok ? await pressUndo(visitor, { page, done }) : page;
 }
 
 /** @throws {Violation} if the page has no such button, or if the result does not match `done` */
