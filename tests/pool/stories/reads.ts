@@ -171,7 +171,8 @@ async function judge(
   const foreign = [...got].find((id) => !readable.has(id) || isByName && !mayRead);
   if (foreign !== undefined && !(route.name.startsWith("S3") && isPublic(model, name))) {
     const invariant = isLive(model, who) ? "private" : "ended";
-    throw new Violation(invariant, `${who.title} gets ${foreign} (${route.name})`, lines);
+    const told = `${who.title} gets ${foreign} (${route.name}): ${text.slice(0, 2_000)}`;
+    throw new Violation(invariant, told, lines);
   }
   const present = model.files.get(name)?.present?.content.id;
   const isMeant = who.file === undefined ||
