@@ -51,8 +51,8 @@ export async function attachmentsOf(
   const all: Attachment[] = [
     ...ofPeople(directory, { folder, now: now() }),
     ...await accessKeys(ports, { folder, isSure }),
-    ...links.flatMap(({ id, value, madeAt }) =>
-      expiryOfId(id) > now() ? ofLink({ ...value, id, madeAt }, { directory, now: now() }) : []
+    ...links.flatMap(({ id, value }) =>
+      expiryOfId(id) > now() ? ofLink({ ...value, id }, { directory, now: now() }) : []
     ),
     ...settingAttachments(settings?.value ?? {}, bucket)
       .map((item) => item.id === "public" ? { ...item, showsSince: stored?.modifiedAt } : item),
@@ -147,7 +147,7 @@ async function accessKeys(
 }
 
 function ofLink(
-  link: LinkRecord & { readonly id: string; readonly madeAt: number },
+  link: LinkRecord & { readonly id: string },
   { directory, now }: { readonly directory: Directory; readonly now: number },
 ): Attachment[] {
   const { id, kind } = link;
@@ -158,7 +158,7 @@ function ofLink(
   const common = { id, users: maker === undefined ? [] : [maker.name] };
   if (kind !== "files") {
     const text = `${name} ${kind === "upload" ? "accepts uploads" : "shows the folder"}`;
-    const showsSince = kind === "upload" ? undefined : link.madeAt;
+    const showsSince = kind === "upload" ? undefined : link.createdAt;
     return [{ ...common, kind: "link", folder: link.folder, text, showsSince }];
   }
   const folder = folderOfLink(link);
