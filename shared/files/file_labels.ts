@@ -11,6 +11,8 @@ export const moveHeader = "skyring-move";
 export const movedHeader = "skyring-moved-to";
 /** In the same tombstone: the earlier versions that went along (renames.ts). */
 export const movedVersionsHeader = "skyring-moved-versions";
+/** On a deleted version that stays as a trace: when its folder was renamed (moved_trash.ts). */
+export const traceHeader = "skyring-trace";
 /** On the empty file that a drive creates before it sends the content. */
 const placeholderHeader = "skyring-placeholder";
 /** On a folder marker that the pool wrote by itself, and that no user asked for. */
@@ -23,6 +25,7 @@ const ofTheName: readonly string[] = [
   moveHeader,
   movedHeader,
   movedVersionsHeader,
+  traceHeader,
   placeholderHeader,
   impliedHeader,
 ];

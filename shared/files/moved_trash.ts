@@ -5,6 +5,7 @@
 //                   who lose access. A later folder of that name must not show them.
 
 import { type FileEntry, pinDates } from "./file_entry.ts";
+import { labelsOfContent, traceHeader } from "./file_labels.ts";
 import type { ExpiringVersion } from "./file_record.ts";
 import { mergeVersions } from "./file_versions.ts";
 import { type FolderMove, type Lineage, type MayRead, movedName } from "./lineage.ts";
@@ -72,19 +73,21 @@ export function withMovedVersions(
     readonly now: number;
   },
 ): FileEntry {
-  const expiring = mergeVersions([...versions, ...target.expiring], now)
+  const moved = versions.map((version) => ({ ...version, ...labelsOfContent(version) }));
+  const expiring = mergeVersions([...moved, ...target.expiring], now)
     .filter(({ cid }) => cid !== target.current?.cid);
-  const isLast = source.gone !== undefined && versions.includes(expiring[0] as ExpiringVersion);
+  const isLast = source.gone !== undefined && moved.some((one) => one === expiring[0]);
   return pinDates({ ...target, expiring, gone: isLast ? source.gone : target.gone });
 }
 
-/** The entry of the old name without them. Its timeline says where their contents are now. */
+/** The entry of the old name afterwards. Its timeline says where their contents are now. */
 export function withoutMovedVersions(
   entry: FileEntry,
-  { name, move, versions }: {
+  { name, move, versions, leavesTrace }: {
     readonly name: string;
     readonly move: FolderMove;
     readonly versions: readonly ExpiringVersion[];
+    readonly leavesTrace: boolean;
   },
 ): FileEntry {
   const states = timelineOf(entry);
@@ -94,9 +97,15 @@ export function withoutMovedVersions(
   const timeline = states.map((state) =>
     state === end && state.other === undefined ? { ...state, keptAt: movedName(name, move) } : state
   );
-  const expiring = entry.expiring.filter((one) =>
-    !versions.some(({ cid, replacedAt }) => cid === one.cid && replacedAt === one.replacedAt)
-  );
+  const expiring = entry.expiring.flatMap((one) => {
+    const hasLeft = versions.some(({ cid, replacedAt }) =>
+      cid === one.cid && replacedAt === one.replacedAt
+    );
+    if (!hasLeft) return [one];
+    // The timeline does not date a version that came with the trash of an earlier rename.
+    const headers = { ...one.headers, [traceHeader]: String(move.movedAt) };
+    return leavesTrace ? [placeOf(entry, one) === -1 ? { ...one, headers } : one] : [];
+  });
   return { ...entry, expiring, timeline };
 }
 
@@ -106,6 +115,8 @@ function endOf(
   version: ExpiringVersion,
   { name, lineage }: Place,
 ): NameState | undefined {
+  const leftAt = version.headers?.[traceHeader];
+  if (leftAt !== undefined) return { from: Number(leftAt), content: noFile };
   let end: NameState | undefined;
   for (const state of timelineOf(entry).slice(0, Math.max(0, placeOf(entry, version))).reverse()) {
     if (state.content === noFile) end ??= state;

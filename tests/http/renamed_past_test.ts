@@ -95,6 +95,22 @@ Deno.test("a new folder with the old name shows nothing of the renamed one, even
     assert.deepEqual(await names(anna, "files?prefix=bob/draft/"), []);
   }));
 
+Deno.test("a name that a folder had between two renames shows nothing of its trash", () =>
+  withOffice(async ({ anna, bob, admin }) => {
+    await put(bob, { "bob/draft/a": "a", "bob/draft/gone": "gone" });
+    await bob("DELETE /api/files/bob/draft/gone");
+    await move(bob, "bob/draft/", "bob/review/");
+    await move(admin, "bob/review/", "archive/");
+    await put(bob, { "bob/review/new": "new" });
+    await share(bob, "bob/review/", "anna");
+    assert.deepEqual(await names(anna, "trash?prefix=bob/review/"), []);
+    assert.ok((await names(bob, "trash?prefix=bob/review/")).includes("bob/review/gone"));
+    const { items } = (await admin("GET /api/trash?prefix=archive/")).json;
+    assert.deepEqual(items.map(({ name, headers }) => [name, headers]), [
+      ["archive/gone", undefined],
+    ]);
+  }));
+
 Deno.test("the trash of a rename by release 0.5.0 moves when somebody looks at it", () =>
   withOffice(async (office) => {
     const { bob, carl } = office;

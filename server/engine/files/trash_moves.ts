@@ -104,7 +104,7 @@ export class TrashMoves {
     // Otherwise a member could take a folder home, and purge what others had deleted in it.
     const leavesTrace = await losesReaders?.(move.from.replace(/[^/]*\/$/, ""), to) === true ||
       await gainsOwner?.(name, to) === true;
-    const moved = { name, move, versions: leavesTrace ? [] : versions };
+    const moved = { name, move, versions, leavesTrace };
     const edit = (entry: FileEntry) => withoutMovedVersions(entry, moved);
     await histories.change(name, { edit, keepsTime: true });
   }

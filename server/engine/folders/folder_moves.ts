@@ -337,11 +337,14 @@ async function end({ work, folder, rename }: Moving): Promise<void> {
   const { pool, tally, signal, unlocks } = work;
   if (!hasFolderFailed(tally)) await reportLateFiles(work, { name: folder.from, verb: "move" });
   const { source } = await readMarks(pool, folder);
-  if (source === undefined || hasFolderFailed(tally)) await unmark(pool, folder.from);
-  else {
+  if (source === undefined || hasFolderFailed(tally)) {
+    await rename?.recordEnd();
+    await unmark(pool, folder.from);
+  } else {
     // Somebody may have shared the old name while its files were being deleted.
     await rename?.releaseAccess();
     await rename?.releaseSettings();
+    await rename?.recordEnd();
     // The old marker goes last, because it tells that the move is unfinished.
     await removeOldName(pool, { file: source, movedTo: undefined, signal, unlocks });
   }

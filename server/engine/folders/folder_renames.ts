@@ -196,7 +196,12 @@ export class FolderRename {
   async releaseSettings(): Promise<void> {
     const { ports } = this.#work;
     await releaseSettings(ports, { folder: this.#pair.from, items: await this.#settings() });
-    await noteRename(ports.own, { ...await this.#record(), movedAt: ports.now() });
+  }
+
+  /** Records the end, so that what the move has left in the trash counts as the old folder's. */
+  async recordEnd(): Promise<void> {
+    const { own, now } = this.#work.ports;
+    await noteRename(own, { ...await this.#record(), movedAt: now() });
   }
 
   async #settings(): Promise<Attachment[]> {
