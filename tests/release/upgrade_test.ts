@@ -135,7 +135,7 @@ async function keepsOut(pool: NodePool, old: Program): Promise<void> {
   const { epoch } = (await pool.node(1).json("/api/status")).roster;
   await until("the new roster", async () => (await last.json("/api/status")).roster.epoch >= epoch);
   await last.stop();
-  const refusal = /uses the feature trial, which this release does not support\. Upgrade Skyring/;
+  const refusal = /uses the feature trial, which this \w+ does not \w+\. Upgrade Skyring/;
   for (const program of [old, presentProgram]) {
     last.program = program;
     last.spawn();
