@@ -127,6 +127,8 @@ export const crashSteps: Step[] = [
           Object.assign(entry, { present: undefined, deleted: undefined, expiring: [] });
           Object.assign(entry, { isEmptied: false, hasArrival: true });
           for (const one of contents) if (one !== undefined) place(entry, one);
+          // A file that stays under its old name keeps its versions there.
+          if (contents.some(Boolean)) entry.departed.clear();
         }
       },
       allows: () => new Map([...act.allows?.() ?? [], ...course.later?.allowed ?? []]),

@@ -9,7 +9,7 @@ import {
   readableContents,
   topOf,
 } from "./model.ts";
-import { bringPast, deleteFile, moveFile, putFile } from "./model_files.ts";
+import { bringPast, deleteFile, filesBelow, moveFile, putFile } from "./model_files.ts";
 import { allOf, allWays, byQuota, cidOf, filePath, pickActor, pickFile } from "./step.ts";
 import { pickTarget, reachesByS3, type Step, transferByDav } from "./step.ts";
 import { bySync, orSync } from "./sync_way.ts";
@@ -80,10 +80,15 @@ const move: Step = {
     const { who, way } = actor;
     const replace = way !== "dashboard" && dice.chance("replace", 0.8);
     const apply = (model: Model) => moveFile(model, { from, to });
+    // A client that has not finished one rename of a content gets no free space for the next.
+    const hasTwin = [...filesBelow(model)].some(([name, { id }]) =>
+      name !== from && id === content.id
+    );
+    const mayCount = hasTwin && model.buckets.get(topOf(to))?.quota !== undefined;
     const outcome = allOf(
       isAllowed(who),
       replace || !model.files.get(to)?.present,
-      topOf(from) === topOf(to) || byQuota(model, apply),
+      topOf(from) === topOf(to) ? !mayCount || "either" : byQuota(model, apply),
     );
     // Clients of earlier releases give the new name, and then delete the old one.
     const isSplit = way === "api" && outcome === "done" && dice.chance("split", 0.4);

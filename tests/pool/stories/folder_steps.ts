@@ -97,7 +97,7 @@ const copy: Step = {
       ...actor,
       says: `copies ${from} to ${to}`,
       names: [from, to],
-      outcome: allOf(isAllowed(who), isFree, byQuota(model, apply)),
+      outcome: allOf(isAllowed(who), isFree, byQuota(model, apply, { isInParts: true })),
       situations: { "a copy job merges two folders": way !== "dav" && isTaken },
       perform: (visitor) => sendCopy(visitor, { ...pair, way, replace }),
       apply,
