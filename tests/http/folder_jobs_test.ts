@@ -31,6 +31,31 @@ Deno.test("a repeated rename does not bring back files that were deleted or move
     assert.deepEqual((await pool.entries({ prefix: offers.from, limit: 9 })).items, []);
   }));
 
+Deno.test("a shared folder is renamed even if somebody takes one new name meanwhile", () =>
+  withOffice(async ({ anna, bob, admin, names, ports: { pool } }) => {
+    const offers = { from: "team/offers/", to: "team/2026/" };
+    const right = { folder: offers.from, user: "anna", access: "read" };
+    assert.ok((await admin("PUT /api/rights", { body: right })).status < 300);
+    const { rename: link } = pool;
+    pool.rename = async (file, options) => {
+      if (options.name === "team/2026/a.txt") {
+        const at = Date.now() + 1;
+        await until("the clock to move", () => Date.now() > at, { everyMs: 1 });
+        await admin("PUT /api/files/team/2026/a.txt", { body: "later" });
+      }
+      return await link(file, options);
+    };
+    const { stayed } = (await rename(bob, offers)).json;
+    assert.deepEqual(stayed.map(({ name }) => name), ["team/offers/a.txt"]);
+    assert.deepEqual(await names(), [
+      "team/2026/a.txt",
+      "team/2026/sub/b.txt",
+      "team/offers/a.txt",
+    ]);
+    assert.equal((await anna("GET /api/files/team/2026/a.txt")).text, "later");
+    assert.equal(await statusFor(anna, "team/offers/a.txt"), 403);
+  }));
+
 /** Holds back every deletion until the returned function is called. */
 function holdDeletions({ ports: { pool } }: Office): () => void {
   const [{ remove }, gate] = [pool, Promise.withResolvers<void>()];

@@ -174,6 +174,7 @@ async function hasHeld(pool: Pool, name: string, { cid }: KnownFile): Promise<bo
   return (await pool.versions(name)).items.some((version) => version.cid === cid);
 }
 
-function newNameOf(name: string, { from, to }: Pair): string {
+/** The name that a file gets when its folder moves. */
+export function newNameOf(name: string, { from, to }: Pair): string {
   return (to + name.slice(from.length)).normalize("NFC");
 }

@@ -16,7 +16,7 @@
 
 import { isRefusal, SkyringError, undefinedIf } from "../../../shared/base/errors.ts";
 import { counted, whole } from "../../../shared/base/words.ts";
-import type { MoveTimes } from "../../../shared/files/later_changes.ts";
+import { isChangedAfter, type MoveTimes } from "../../../shared/files/later_changes.ts";
 import { addFailure, beginFolder, hasFolderFailed, newTally } from "../../../shared/files/tally.ts";
 import { may } from "../../../shared/people/rights.ts";
 import { isTemporary } from "../bulk/bulk_run.ts";
@@ -35,6 +35,7 @@ import {
   followRemovals,
   linkPage,
   type Move,
+  newNameOf,
   type Transferred,
   withTargets,
 } from "../bulk/move_pages.ts";
@@ -307,7 +308,10 @@ async function activeMove({ work, plan, folder, rename }: Moving): Promise<Move 
   return undefined;
 }
 
-/** Without attachments, a file that cannot move stops nothing, and the later pass reports it. */
+/**
+ * A file that cannot move stops the rename only if the folder has attachments, and never because
+ * somebody took its new name after the start. Otherwise the later pass reports it.
+ */
 async function linkNames(
   { work, folder }: Moving,
   { after, move }: { readonly after: string | undefined; readonly move: Move },
@@ -317,7 +321,13 @@ async function linkNames(
   const onLinked = (file: FileInfo): void => void (work.tally.linked += Number(isCounted(file)));
   await linkPage({ ...work, tally }, { items: withTargets(files, folder), move, onLinked });
   if (folder.rename?.hasAttachments || tally.isStopped) {
-    for (const failure of tally.failures) addFailure(work.tally, failure);
+    const since = { at: move.begunAt, now: work.names.now() };
+    for (const failure of tally.failures) {
+      const target = entryOf(work.names, newNameOf(failure.name, folder));
+      if (failure.code !== "exists" || !isChangedAfter(target, since)) {
+        addFailure(work.tally, failure);
+      }
+    }
     work.tally.failed += tally.failed - tally.failures.length;
   }
   return next;
