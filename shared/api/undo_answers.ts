@@ -71,7 +71,10 @@ export const undoPlanAnswer = answer(
       v.description("Current names of renamed files; they are moved to the trash"),
     ),
     newer: group,
-    unknown: v.pipe(group, v.description("Their history has a gap; they are left unchanged")),
+    unknown: v.pipe(
+      group,
+      v.description("Files whose version at that time is unknown. They are left unchanged"),
+    ),
     folders: v.pipe(
       v.optional(v.array(v.object({ from: text, to: text }))),
       v.description("Renamed folders that get their old names, with their attachments"),

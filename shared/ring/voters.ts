@@ -26,8 +26,8 @@ export function whyNotFive(members: readonly Zoned[]): string | undefined {
   const large = zones.filter(([, nodes]) => nodes.length > 1);
   // Only with three zones of which two have one node would five voters be worse than three.
   if (zones.length !== 3 || large.length > 1) return undefined;
-  return `zone ${large[0]?.[0]} would have three of the five votes, so nothing could be saved ` +
-    "while it is offline. Five voters need three nodes outside of it";
+  return `zone ${large[0]?.[0]} would have three of the five votes, so writes would fail ` +
+    "while it is offline. Five voters need three nodes outside that zone";
 }
 
 /**

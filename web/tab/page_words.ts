@@ -263,7 +263,7 @@ export function browserMarkup(state: TabState): string {
     : `${persisted === true ? "kept" : "kept unless the disk fills"}${room}`;
   const late = state.lateMs > 0
     ? `yes: it ran ${(state.lateMs / 1_000).toFixed(1)} s late`
-    : "no, it runs in a worker";
+    : "no (seeding runs in a Web Worker)";
   const shared = state.tabs > 1 ? `, shared by your ${state.tabs} tabs` : "";
   const { peer } = state;
   const through = state.nodes.length === 0

@@ -203,8 +203,8 @@ const secretCharactersMin = 16;
 
 /** One secret, or `new,old` during a change; newest first. The old one may be shorter. */
 const secretSetting = setting<readonly string[] | undefined>("secret", "TEXT", {
-  allowed: `${secretCharactersMin} to 256 characters without commas or spaces, or new,old`,
-  help: "pool secret required of peers on other machines; new,old to rotate it",
+  allowed: `${secretCharactersMin} to 256 characters without commas or spaces, for each secret`,
+  help: "pool secret that peers on other machines must have; to rotate it, pass NEW,OLD",
   read: (text) => {
     const parts = text.split(",").map((part) => part.trim());
     const isStrong = (parts[0] ?? "").length >= secretCharactersMin;

@@ -49,7 +49,7 @@ export function yieldToOtherPool(
   if (!isOther || roster !== undefined || !founds || disk.returns) return;
   consensus.start(beginningOf({ disk, seat }, "never"));
   const help = `The pool ${config.group} on this network has a different secret, so this node is ` +
-    "waiting. On a node of that pool, run: skyring invite. Then start this node with --join " +
-    "and the token that it prints, or with another --group";
+    "waiting. To join that pool, run `skyring invite` on one of its nodes, and restart this node " +
+    "with --join INVITATION. To create a separate pool, use another --group";
   log.error("other_secret", { help });
 }

@@ -109,7 +109,9 @@ function withCapacity(ports: ResizePorts, bytes: number): readonly Member[] {
   if (!Number.isSafeInteger(bytes) || bytes < capacityMin) {
     throw new SkyringError(
       "bad_setting",
-      `Cannot use capacity ${bytes} B: expected whole bytes, at least ${formatSize(capacityMin)}`,
+      `Cannot use capacity ${bytes} B: it must be an integer of at least ${
+        formatSize(capacityMin)
+      }`,
       { data: { min: capacityMin } },
     );
   }

@@ -60,7 +60,7 @@ export class ClockWatch {
     if (this.#base === undefined) {
       // The first comparison often precedes the connections, and writes wait for the next one.
       this.#wake();
-      return "its clock is being compared with the other nodes' clocks";
+      return "this node's clock is still being compared with the other nodes' clocks";
     }
     const jump = this.#drift() - this.#base;
     if (Math.abs(jump) < offMsMin) return undefined;

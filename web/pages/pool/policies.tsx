@@ -127,12 +127,12 @@ export function PoliciesPart({ view }: { readonly view: PoliciesView }) {
         title={`Files are stored as ${formWords(pools ?? usual)}${
           others ? ", except in some folders" : ""
         }.`}
-        says="A storage policy sets whether files are stored as copies or with an erasure code. It applies to all uploads, and existing files are converted."
+        says="A storage policy sets whether files are stored as copies or with an erasure code. It applies to new uploads, and existing files are converted."
       />
       {items.length > 0 && (
         <Table
           label="Policies"
-          columns={["For", "Stored as", "Stored files", ["Orders", "num sr"]]}
+          columns={["For", "Stored as", "Stored files", ["Actions", "num sr"]]}
         >
           {items.map((policy) => <Row policy={policy} />)}
         </Table>

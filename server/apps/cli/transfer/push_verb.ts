@@ -124,7 +124,8 @@ async function push(command: Command): Promise<void> {
   }
   if (grown.size > 0) {
     terminal.warn(
-      `grew during the upload, and stored without the appended data: ${someOf([...grown])}`,
+      "these files grew during the upload, and were stored without the appended data: " +
+        someOf([...grown]),
     );
   }
   if (!terminal.quiet) {

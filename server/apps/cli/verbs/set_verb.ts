@@ -15,7 +15,8 @@ export const setVerb: Verb = {
   group: "Data for programs",
   usage: "set ls | put ID FILE... | get ID INDEX [FILE] | rm ID",
   help: "stores and reads file sets with Merkle membership proofs",
-  details: "With --root, `get` verifies a file against a known Merkle root.",
+  details: "ID is the name of a set, and INDEX is a file's position in it, starting at 0. " +
+    "With --root ROOT, `get` verifies the file against a known Merkle root.",
   examples: ["set put trip a.jpg b.jpg", "set get trip 1 back.jpg"],
   operands: [1, operandsMax],
   isPattern: ([action], index) => action === "put" && index > 1,
