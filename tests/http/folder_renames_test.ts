@@ -3,6 +3,7 @@
 import * as sdk from "@aws-sdk/client-s3";
 import assert from "node:assert/strict";
 import { type Office, rename, setPolicy, statusFor, withOffice } from "./office.ts";
+import { moment } from "./past_steps.ts";
 import { codeOf } from "./s3_server.ts";
 import type { Ask } from "./team.ts";
 
@@ -289,16 +290,13 @@ Deno.test("a right never opens the files or the trash of the folder that it is m
     assert.deepEqual([await attached(offers.from), await attached(offers.to)], [[], []]);
   }));
 
-Deno.test("a rename back asks only about deleted files that are not the folder's own", () =>
+Deno.test("a rename back asks about a later folder's trash, even if it has the same files", () =>
   withOffice(async ({ admin, order }) => {
     await order("POST /api/moves", offers);
-    const back = { from: offers.to, to: offers.from };
-    for (const [content, status] of [["foreign", 409], ["a.txt", 200]] as const) {
-      await order("DELETE /api/trash?prefix=team/offers/");
-      await order("PUT /api/files/team/offers/a.txt", content);
-      await order("DELETE /api/files/team/offers/a.txt");
-      assert.equal((await rename(admin, back)).status, status);
-    }
+    await moment();
+    await order("PUT /api/files/team/offers/a.txt", "a.txt");
+    await order("DELETE /api/files/team/offers/a.txt");
+    assert.equal((await rename(admin, { from: offers.to, to: offers.from })).status, 409);
   }));
 
 Deno.test("the dashboard asks before it merges two selected folders, and goes on when told", () =>

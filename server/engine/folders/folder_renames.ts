@@ -290,10 +290,7 @@ async function hasForeignDeleted({ own }: FolderPorts, { from, to }: Pair): Prom
   const deletedAt = await own.facts.lastDeletedAt(to);
   if (deletedAt === undefined && !await own.facts.hasVersions(to, { isSure: false })) return false;
   const away = await lastRename(own, to);
-  if (away?.to !== from) return true;
-  // After a restart, the times of the rename's own deletions are some seconds ahead of the clock.
-  return (deletedAt ?? 0) > (away.movedAt ?? 0) &&
-    !await own.facts.isLastDeletedIn(to, { other: from });
+  return away?.to !== from || (deletedAt ?? 0) > (away.movedAt ?? 0);
 }
 
 /** The error that asks for a confirmation. */

@@ -87,13 +87,6 @@ export class FolderFacts {
     return last?.deletedAt;
   }
 
-  /** Whether the newest file in a folder's trash is a current file of `other`, by the same path. */
-  async isLastDeletedIn(folder: string, { other }: { readonly other: string }): Promise<boolean> {
-    const { items: [last] } = await this.#pool.deleted({ prefix: folder, limit: 1 });
-    if (last === undefined) return false;
-    return (await this.#pool.peek(other + last.name.slice(folder.length)))?.cid === last.cid;
-  }
-
   /**
    * Whether any name below the folder has a version or a delete marker.
    * @throws {SkyringError} no_quorum with `isSure`, if a node that may know more does not answer
