@@ -13,7 +13,13 @@ interface Outcome {
 
 /** The changes since the last summary. */
 export class SyncTally {
+  readonly #showsSizes: boolean;
   #sums = noSums();
+
+  /** Scripts take the rest of a line for a file's name, so only a person is shown sizes. */
+  constructor({ showsSizes }: { readonly showsSizes: boolean }) {
+    this.#showsSizes = showsSizes;
+  }
 
   get isEmpty(): boolean {
     return this.#sums.changes === 0;
@@ -33,7 +39,7 @@ export class SyncTally {
     sum.files++;
     sum.bytes += bytes;
     sum.transferredBytes += bytes - keptBytes;
-    if (bytes < MiB) return "";
+    if (bytes < MiB || !this.#showsSizes) return "";
     return ` (${keptBytes > 0 ? unchangedWords({ keptBytes, bytes }) : formatSize(bytes)})`;
   }
 

@@ -5,6 +5,7 @@ import { dirname, join } from "node:path";
 import { hasCode, messageOf, SkyringError } from "../../../../shared/base/errors.ts";
 import { checkMark, checkName, checkOldName } from "../../../../shared/base/name.ts";
 import { kindOf, modeOf } from "../../../../shared/files/file_attributes.ts";
+import { waitFor } from "../../../../shared/peer/wait.ts";
 import { missingDisks, type Mounts } from "../../../../shared/sync/inner_disks.ts";
 import { bare, foldersAround, type Hold, isFolder, topOf } from "../../../../shared/sync/sides.ts";
 import { type CheckedSides, contentChecks } from "../../../../shared/sync/sync_plan.ts";
@@ -61,6 +62,8 @@ type Holds = Map<string, Hold>;
 
 const comparedAtOnce = 4;
 
+const listRetryPausesMs = [250, 1_000];
+
 /** Lists both sides. @throws {SkyringError} no_quorum, when the pool cannot list all names */
 export async function listSides(command: Command, options: SurveyOptions): Promise<Listing> {
   const { root, state } = options;
@@ -69,7 +72,8 @@ export async function listSides(command: Command, options: SurveyOptions): Promi
   const { entries, left, mounts, unsent } = readTree(root, rules);
   const held: Holds = new Map(left.map((each) => [each.inner, holdOf(each)]));
   const here = localSide(entries, { ...options, held });
-  const there = await poolSide(command, { ...options, rules, held }).catch(async (error) => {
+  const list = () => poolSide(command, { ...options, rules, held });
+  const there = await retryIfIncomplete(list, command.signal).catch(async (error) => {
     // A member's right has moved with the folder.
     if (hasCode(error, "forbidden")) {
       await requireNotRenamed(command, { ...options, there: new Set() });
@@ -139,6 +143,23 @@ function localSide(
     else if (!isFolder(inner) && isRestless(entry)) held.set(inner, {});
   }
   return here;
+}
+
+/** One busy node is enough for an incomplete list, and `--once` has no later pass. */
+async function retryIfIncomplete<List>(
+  list: () => Promise<List>,
+  signal: AbortSignal,
+): Promise<List> {
+  for (const pauseMs of listRetryPausesMs) {
+    try {
+      return await list();
+    } catch (error) {
+      if (!hasCode(error, "no_quorum")) throw error;
+      await waitFor(pauseMs, signal);
+      signal.throwIfAborted();
+    }
+  }
+  return await list();
 }
 
 async function poolSide(

@@ -76,7 +76,7 @@ async function sync(command: Command): Promise<ExitCode | void> {
     failures: new Map(),
     habits: new Map(),
     declined: new Set<string>(),
-    tally: new SyncTally(),
+    tally: new SyncTally({ showsSizes: terminal.outputIsTerminal }),
     resets: flags.has("reset"),
   };
   const session = { root, folder, givenFolder: folder, ...memory, isRestless: () => false };

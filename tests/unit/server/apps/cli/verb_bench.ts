@@ -24,6 +24,7 @@ export interface VerbBench {
   readonly warnings: string[];
   /** The results that were printed only as JSON. */
   readonly given: unknown[];
+  readonly output: { isTerminal: boolean };
   /** Stores a text under a name without the command line. */
   store(name: string, text: string): Promise<void>;
   /** Runs a verb. @returns its output and its warnings; @throws {CliFailure} as it does */
@@ -55,6 +56,7 @@ export async function withVerbs(
   const answers: string[] = [];
   const warnings: string[] = [];
   const given: unknown[] = [];
+  const output = { isTerminal: false };
   try {
     await use({
       folder,
@@ -63,6 +65,7 @@ export async function withVerbs(
       answers,
       warnings,
       given,
+      output,
       interrupt: () => ending.abort(),
       store: async (name, text) => {
         const body = ReadableStream.from([new TextEncoder().encode(text)]);
@@ -77,7 +80,7 @@ export async function withVerbs(
           json: false,
           quiet: false,
           errorIsTerminal: false,
-          outputIsTerminal: false,
+          outputIsTerminal: output.isTerminal,
           columns: 80,
           say: (line: string) => void lines.push(line),
           give: (value: unknown) => void given.push(value),

@@ -207,13 +207,29 @@ Deno.test("a running sync stops a gradual deletion, reports it, and counts anew 
   });
 });
 
+Deno.test("sync lists the pool again if a node did not answer in time", async () => {
+  let lists = 0;
+  await withVerbs(async ({ folder, run, store }) => {
+    await store("shared/a", "a");
+    await run("sync", "--once", "one", "shared");
+    assert.equal(Deno.readTextFileSync(join(folder, "one/a")), "a");
+    assert.ok(lists > 1);
+  }, (request) => {
+    const { pathname, searchParams } = new URL(request.url);
+    const isList = pathname === "/api/files" && searchParams.get("prefix") === "shared/";
+    if (!isList || lists++ > 0) return undefined;
+    return Response.json({ items: [], next: null }, { headers: { "skyring-stale": "1" } });
+  });
+});
+
 Deno.test("sync says how much of a large file it transferred, also as JSON", async () => {
-  await withVerbs(async ({ folder, run, given }) => {
+  await withVerbs(async ({ folder, run, given, output }) => {
     const bytes = Uint8Array.from({ length: 17 << 20 }, (_, at) => at >> 20);
     const sync = async (side: string) => (await run("sync", "--once", side, "shared")).said;
     Deno.mkdirSync(join(folder, "one"));
     Deno.writeFileSync(join(folder, "one/big"), bytes);
-    assert.equal(await sync("one"), "uploaded big (17.8 MB)");
+    assert.equal(await sync("one"), "uploaded big", "a script reads only the name");
+    output.isTerminal = true;
     await sync("two");
     Deno.writeFileSync(join(folder, "one/big"), bytes.fill(99, 5 << 20, (5 << 20) + 1));
     assert.equal(await sync("one"), "uploaded big (only 1.05 MB transferred; 16.8 MB unchanged)");
