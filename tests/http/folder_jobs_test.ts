@@ -103,7 +103,7 @@ Deno.test("`stat` and `jobs` describe a rename that is running, and one that was
         run("mv", "team/offers", "team/2026"),
         /cancelled: the rename is unfinished.*2 of 2 files.*same mv command/,
       );
-      const row = /(\w{16}) .*running +50% .*new names: 2 of 2 files; old names removed: 0/;
+      const row = /(\w{16}) .*running +- +- .*new names: 2 of 2 files; old names removed: 0/;
       const listed = async () => row.exec((await run("jobs")).said)?.[1];
       await until("the second step", async () => await listed() !== undefined, { withinMs: 8000 });
       assert.match((await run("stat", "team/2026")).said, /job will finish it.*\n.*links .*offers/);

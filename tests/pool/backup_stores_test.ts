@@ -74,7 +74,7 @@ async function bucketIn({ run, send, url }: Operator): Promise<TestedBucket> {
     restricted: {
       id,
       secret,
-      code: 5,
+      code: 1,
       says: /permission s3:DeleteObject.*may delete/,
       onlyAdds: true,
     },

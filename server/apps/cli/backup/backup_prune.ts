@@ -68,7 +68,7 @@ export async function pruneBackup(
     if (refusalCauseOf(error) !== "denied") throw error;
     const first = args.flags.has("prune") ? "Run" : "Leave out --keep, and run";
     const text = `${error.message}. ${first} --prune with an access key that may delete`;
-    throw refusal(text, exitCodes.notAllowed);
+    throw refusal(text);
   });
   const isHidden = (await backup.store.blindSpots()).versions;
   if (isHidden) {

@@ -178,15 +178,12 @@ async function nodeNames({ client }: Command): Promise<Map<string, string>> {
 
 function rowsOf(list: readonly Job[]): string[][] {
   const rows = list.map((job) => {
-    const { id, name, state, what, note } = job;
-    return [id, name, state, progressText(job), `${what}: ${note}`];
+    const { id, name, state, blocks, bytes, what, note } = job;
+    // A job on files moves no blocks, and its note has the counts.
+    const progress = isFileJob(job)
+      ? ["-", "-"]
+      : [`${blocks.done}/${blocks.total}`, `${formatSize(bytes.done)}/${formatSize(bytes.total)}`];
+    return [id, name, state, ...progress, `${what}: ${note}`];
   });
-  return [["id", "node", "state", "progress", "what"], ...rows];
-}
-
-/** A job on files gets a percentage, because its note has the counts and it may take two steps. */
-function progressText(job: Job): string {
-  const { blocks: { done, total }, bytes } = job;
-  if (isFileJob(job)) return total === 0 ? "-" : `${Math.floor(100 * done / total)}%`;
-  return `${done}/${total} blocks, ${formatSize(bytes.done)}/${formatSize(bytes.total)}`;
+  return [["id", "node", "state", "blocks", "bytes", "what"], ...rows];
 }
