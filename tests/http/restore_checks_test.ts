@@ -59,6 +59,21 @@ Deno.test("the API keeps files in the trash that a newer link would show, until 
     assert.equal((await bob("POST /api/trash?confirm=1")).json.files, 2);
   }));
 
+Deno.test("a link that a rename brings to another folder's trash counts as newer", () =>
+  withOffice(async ({ bob, link }) => {
+    await put(bob, { "bob/draft/a": "a", "bob/draft/b": "b", "bob/final/prices": "secret" });
+    await link(bob, { kind: "folder", names: ["bob/draft/"] });
+    await moment();
+    await bob("DELETE /api/files/bob/draft/b");
+    await move(bob, "bob/draft/", "bob/review/");
+    assert.equal((await bob("POST /api/trash?prefix=bob/review/")).json.files, 1);
+    await bob("DELETE /api/files/bob/final/prices");
+    await moment();
+    await move(bob, "bob/review/", "bob/final/");
+    const { unconfirmed } = (await bob("POST /api/trash?prefix=bob/final/")).json;
+    assert.deepEqual(unconfirmed, ["bob/final/prices"]);
+  }));
+
 Deno.test("the dashboard asks before it restores a file that a newer link would show", () =>
   withOffice(async (office) => {
     const { bob } = office;
@@ -157,6 +172,7 @@ Deno.test("a restore warns of public access that began after its time", () =>
     await order("PATCH /api/buckets/site", { public: "download" });
     const after = await moment();
     await put(admin, { "site/x": "edited" });
+    await order("PATCH /api/buckets/site", { trashDays: 25 });
     const warnings = async (at: number) =>
       (await order(`GET /api/undo?folder=site/&at=${at}`)).obstacles;
     assert.deepEqual(await warnings(before), [

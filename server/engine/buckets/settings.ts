@@ -26,12 +26,20 @@ export async function changeSettings(
   { bucket, edit }: { readonly bucket: string; readonly edit: SettingsEdit },
 ): Promise<void> {
   const first = { createdAt: now() };
+  const lastAt = (await own.files.peek(bucketRecords.folder + bucket))?.modifiedAt;
   await own.change(bucketRecords, {
     id: bucket,
     edit(settings = first) {
       const changed = edit(settings);
       checkOpening(changed, { bucket, settings });
-      return { ...settings, ...changed };
+      const next = { ...settings, ...changed };
+      if (next.policy === undefined && next.acl === undefined) return next;
+      const isSame = accessOf(next) === accessOf(settings);
+      return { ...next, accessChangedAt: isSame ? settings.accessChangedAt ?? lastAt : now() };
     },
   });
+}
+
+function accessOf({ policy, acl, blocked }: BucketSettings): string {
+  return JSON.stringify([policy, acl, blocked]);
 }

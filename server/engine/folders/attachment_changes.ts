@@ -202,15 +202,21 @@ async function changeUserKey(ports: FolderPorts, item: Attachment, move: Move): 
   if (!isKept) await ports.own.remove(keyUseRecords, item.id);
 }
 
-async function changeLink(ports: FolderPorts, { id }: Attachment, move: Move): Promise<void> {
-  const endedAt = ports.now();
+async function changeLink(
+  ports: FolderPorts,
+  { id, folder }: Attachment,
+  move: Move,
+): Promise<void> {
+  const now = ports.now();
   if (move === undefined) await ports.links.useFeature(linksFeature, new AbortController().signal);
+  const hasTrash = move && await ports.own.facts.lastDeletedAt(move(folder)) !== undefined;
+  const moved = hasTrash ? { movedAt: now } : {};
   await ports.own.changeIfThere(linkRecords, {
     id,
     edit: (link) =>
       move === undefined
-        ? { ...link, endedAt }
-        : { ...link, folder: move(link.folder), names: link.names.map(move) },
+        ? { ...link, endedAt: now }
+        : { ...link, ...moved, folder: move(link.folder), names: link.names.map(move) },
   });
 }
 

@@ -45,8 +45,9 @@ export async function attachmentsOf(
   const directory = await accounts.directory();
   const bucket = topOf(folder);
   const settings = bucket === "" ? undefined : await own.peek(bucketRecords, bucket);
-  // The record does not say when a bucket became public, but it was not after its last change.
-  const stored = settings && await own.files.peek(bucketRecords.folder + bucket);
+  // A record of 0.5.0 does not say when the bucket became public, but it was by its last change.
+  const publicAt = settings?.value.accessChangedAt ??
+    (settings && await own.files.peek(bucketRecords.folder + bucket))?.modifiedAt;
   const policies = await Array.fromAsync(own.all(policyRecords));
   const all: Attachment[] = [
     ...ofPeople(directory, { folder, now: now() }),
@@ -55,7 +56,7 @@ export async function attachmentsOf(
       expiryOfId(id) > now() ? ofLink({ ...value, id }, { directory, now: now() }) : []
     ),
     ...settingAttachments(settings?.value ?? {}, bucket)
-      .map((item) => item.id === "public" ? { ...item, showsSince: stored?.modifiedAt } : item),
+      .map((item) => item.id === "public" ? { ...item, showsSince: publicAt } : item),
     ...policies.filter(({ value }) => !value.isUnset).map(({ value }): Attachment => ({
       kind: "storage-policy",
       folder: value.folder,
@@ -158,7 +159,7 @@ function ofLink(
   const common = { id, users: maker === undefined ? [] : [maker.name] };
   if (kind !== "files") {
     const text = `${name} ${kind === "upload" ? "accepts uploads" : "shows the folder"}`;
-    const showsSince = kind === "upload" ? undefined : link.createdAt;
+    const showsSince = kind === "upload" ? undefined : link.movedAt ?? link.createdAt;
     return [{ ...common, kind: "link", folder: link.folder, text, showsSince }];
   }
   const folder = folderOfLink(link);

@@ -39,6 +39,8 @@ const shape = v.object({
     isCounted: v.optional(v.boolean()),
   }))),
   createdAt: v.number(),
+  /** When a rename took it to a name with a trash, whose files it has never shown. */
+  movedAt: v.optional(v.number()),
   /** None for the admin token. */
   maker: v.optional(v.object({ id: v.string(), name: v.string() })),
   /** The key with which it was made. An older node would drop it from `maker`. */
