@@ -33,6 +33,9 @@ export function moveAttachments(model: Model, { from, to }: Pair): void {
   const attached = credentialsOn(model, from);
   endCredentials(model, (one) => attached.includes(one) && !canMove(one, to));
   for (const one of credentialsOn(model, from)) one.folder &&= renamed(one.folder);
+  for (const { file } of model.credentials) {
+    if (file?.name.startsWith(from)) file.name = renamed(file.name);
+  }
   for (const holder of [...model.users.values(), ...model.groups.values()]) {
     const shares = sharesOf(holder);
     for (const [old, access] of [...holder.grants].filter(([one]) => one.startsWith(from))) {
