@@ -57,7 +57,7 @@ Deno.test("POST /api/cars refuses deep folders, long paths and missing folders b
   assert.equal((await post(nested(5, { names: ["a".repeat(1_000)] }))).status, 413);
   const partial = await post(nested(3).slice(0, 2));
   assert.equal(partial.status, 400);
-  assert.match(partial.text, /is neither in it nor in the pool/);
+  assert.match(partial.text, /is in neither the CAR nor the pool/);
 });
 
 Deno.test("shards that repeat each other are refused by the import and by /ipfs", async () => {

@@ -93,7 +93,7 @@ Deno.test("a copy stops before its next page when its user loses access", () =>
 Deno.test("the client refuses to copy a folder with hidden names", () =>
   withOffice(async ({ endpoint }) => {
     const { folders } = new SkyringClient(endpoint, { token: testToken, nameSecret: "a secret" });
-    await assert.rejects(folders.copy("secret/", "other/"), /hidden names/);
+    await assert.rejects(folders.copy("secret/", "other/"), /file names are encrypted/);
   }));
 
 Deno.test("cp copies a folder, and merges only with --force", async () => {

@@ -79,7 +79,7 @@ export async function* downloadedBytes(
     base = connection.baseOf(response);
     sources.add(base);
     if (response !== first && response.status !== 206) {
-      throw unreachable(base, new Error("it did not send the rest"));
+      throw unreachable(base, new Error("the node did not send the rest of the file"));
     }
     const before = done;
     const failure = yield* bytesOf(response, {

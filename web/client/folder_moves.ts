@@ -79,7 +79,10 @@ export async function moveEach(
   { from, to, replace = false, confirm: _confirm, onProgress, ...call }: FolderMove,
 ): Promise<Moved> {
   if (to.startsWith(from) || from.startsWith(to)) {
-    throw new SkyringError("bad_request", `Cannot put ${from} at ${to}: one contains the other`);
+    throw new SkyringError(
+      "bad_request",
+      `Cannot put ${from} at ${to}: one folder contains the other`,
+    );
   }
   const listed = { ...call, copies: false };
   if (!replace && !(await files.list(to, listed).next()).done) {

@@ -90,7 +90,7 @@ export class Folders {
    */
   async copy(from: string, to: string, options: CopyOptions = {}): Promise<Copied> {
     if (this.#hidesNames) {
-      throw new SkyringError("bad_setting", "Cannot copy a folder with hidden names");
+      throw new SkyringError("bad_setting", "Cannot copy a folder whose file names are encrypted");
     }
     const folder = (name: string): string => `${name.replace(/\/+$/, "")}/`;
     return await copyAtNode(this.#connection, { ...options, from: folder(from), to: folder(to) });

@@ -330,7 +330,10 @@ export class PartUploads {
       });
       const stored = readShape(partShape, value);
       if (stored.size !== end) {
-        throw new SkyringError("bad_message", "Cannot upload: the node stored a different length");
+        throw new SkyringError(
+          "bad_message",
+          "Cannot upload: the node stored a different number of bytes than were sent",
+        );
       }
       // The time that the node spent on the base says nothing about the connection.
       if (keptBytes > slice.size) lease.fail();

@@ -214,7 +214,8 @@ function wrongMember(
   id: string,
   { index, base }: { readonly index: number; readonly base: string },
 ): SkyringError {
-  const message = `Cannot trust ${base}: it sent the wrong member ${index} of set ${id}`;
+  const message =
+    `Cannot trust ${base}: it sent the wrong content for member ${index} of set ${id}`;
   return new SkyringError("bad_proof", message, { data: { base, index } });
 }
 

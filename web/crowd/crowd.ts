@@ -25,7 +25,7 @@ const stateTexts = {
   direct: "The browser is downloading the file directly. See its list of downloads.",
   stopped: "Stopped. The temporary copy in this browser was deleted.",
   ended: "The link has expired or was revoked, so the download has stopped.",
-  interrupted: "The download was interrupted. Check your connection, then continue it.",
+  interrupted: "The download was interrupted. Check your connection, then continue the download.",
 } as const;
 const sourceTexts: Readonly<Record<CrowdProgress["source"], string>> = {
   node: "Downloading from the server",

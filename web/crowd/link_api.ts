@@ -111,7 +111,7 @@ export class LinkApi {
       const response = await watched(this.#ask("raw=1", { headers, signal: request.signal }));
       if (response.headers.get("etag")?.includes(this.#cid) === false) {
         if (!response.headers.has("skyring-stale")) throw new Refusal(412);
-        throw new Error("Cannot read the file: the node has an outdated copy of it");
+        throw new Error("Cannot read the file: the node has an outdated version of it");
       }
       // A proxy may ignore the range, and send the file from its start.
       if (response.status !== 206 && start > 0) throw new Refusal(501);

@@ -59,11 +59,11 @@ export function titleText(state: TabState): string {
 export function leadText(state: TabState): string {
   const copies = counted(state.blocks, "extra copy");
   if (state.mode === "off") {
-    return "It downloads blocks from the pool, stores them in this browser and uploads them to " +
+    return "A seeding tab downloads blocks from the pool, stores them here and uploads them to " +
       "nodes that need them, as long as the dashboard is open.";
   }
   if (state.mode === "paused") {
-    return "It uploads and downloads nothing. When you start it again, the pool can use these copies.";
+    return "This tab transfers nothing. The pool can use these copies when you resume seeding.";
   }
   if (state.nodes.length === 0 && state.trouble !== null) {
     return `Not connected: ${state.trouble}. The tab keeps trying.`;
@@ -100,7 +100,7 @@ export function noticesMarkup(state: TabState, mine: boolean): string {
   if (!mine) {
     notices.push(notice(
       "Another tab in this browser is seeding.",
-      "They share one identity and one store. This tab takes over when you close that one.",
+      "Only one tab can seed at a time. This tab takes over when you close the other one.",
     ));
   }
   if (state.insecure) {

@@ -225,7 +225,10 @@ function checkOrigin(question: AccessQuestion): void {
   const { headers } = question;
   const site = headers.get("sec-fetch-site");
   if (site !== null && site !== "same-origin" && site !== "none") {
-    throw new SkyringError("forbidden", `Cannot make changes: the request is ${site}`);
+    throw new SkyringError(
+      "forbidden",
+      `Cannot make changes: the request comes from a different origin (${site})`,
+    );
   }
   const origin = headers.get("origin");
   if (origin === null) return;

@@ -99,7 +99,10 @@ export function callerOf({ headers, signal }: Request): ChangeCaller {
 export function parseCid(text: string): Cid {
   const parsed = readCid(text);
   if (parsed === undefined || parsed.multihash.code !== sha256Code || !codecs.has(parsed.code)) {
-    throw new SkyringError("bad_cid", "Cannot use CID: expected sha2-256 of raw or dag-pb");
+    throw new SkyringError(
+      "bad_cid",
+      "Cannot use CID: expected a sha2-256 hash, and the codec raw or dag-pb",
+    );
   }
   return asCid(parsed.toV1().toString());
 }

@@ -23,7 +23,9 @@ export function targetReader({ encrypted }: { readonly encrypted: boolean }): Ta
   /** The last Host that was right, and what the URL parser makes of it. */
   let known: { readonly host: string; readonly url: URL } | undefined;
   return (raw, host) => {
-    if (host === undefined || !isHost(host)) return refused("Cannot read Host: not one host name");
+    if (host === undefined || !isHost(host)) {
+      return refused("Cannot read Host: expected a single host name");
+    }
     if (known?.host !== host) {
       const url = URL.parse(`${encrypted ? "https" : "http"}://${host}`);
       if (url === null) return refused("Cannot read Host: not a host name");

@@ -61,7 +61,7 @@ export async function answerCrowd(visit: LinkVisit, file: SharedFile): Promise<R
 
 /** The error for a crowd request at an address that has no crowd. */
 export function noCrowd(reason: string): SkyringError {
-  return new SkyringError("bad_request", `Cannot download this in a crowd: ${reason}`);
+  return new SkyringError("bad_request", `Cannot use a crowd download for this item: ${reason}`);
 }
 
 function hasCrowd({ link }: LinkVisit, { size }: SharedFile): boolean {

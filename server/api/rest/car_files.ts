@@ -112,7 +112,7 @@ function orMissing(block: LoadBlock): LoadBlock {
   return (cid) =>
     block(cid).catch((cause) => {
       if (!hasCode(cause, "unavailable", "not_found")) throw cause;
-      const text = `Cannot list CAR: block ${cid} is neither in it nor in the pool`;
+      const text = `Cannot list CAR: block ${cid} is in neither the CAR nor the pool`;
       throw new SkyringError("bad_request", text, { cause, data: { cid } });
     });
 }

@@ -51,7 +51,10 @@ export async function pushFile(request: Request, pool: Pool): Promise<JsonRespon
   const length = contentLength(request.headers);
   if (from !== null) {
     if (request.body !== null) {
-      throw new SkyringError("bad_request", "Cannot use a request body together with from");
+      throw new SkyringError(
+        "bad_request",
+        "Cannot use a request body together with the 'from' parameter",
+      );
     }
     return pushAnswer(await nameContent(pool, { cid: parseCid(from), query, options }));
   }

@@ -135,7 +135,7 @@ export function routeFiles(app: App, services: Services): void {
       const name = nameFromPath(context.req.url, filePathSkip);
       const { replicas, need } = await readJson(context.req.raw, patchBody);
       if ((replicas ?? need) === undefined) {
-        throw new SkyringError("bad_request", "Cannot change file: expected replicas or need");
+        throw new SkyringError("bad_request", "Cannot change file: expected 'replicas' or 'need'");
       }
       const info = await pool.setReplicas(name, replicas, { ...callerOf(context.req.raw), need });
       return jsonResponse(info, { headers: { etag: etagOf(info.cid) } });

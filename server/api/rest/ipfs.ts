@@ -160,7 +160,10 @@ function refuseUncached(
   const control = request.headers.get("cache-control") ?? "";
   if (!/(^|,)\s*only-if-cached\s*(,|$)/i.test(control)) return;
   if (options.services.holds(options.root)) return;
-  throw new SkyringError("precondition_failed", "Cannot serve this content from this node alone");
+  throw new SkyringError(
+    "precondition_failed",
+    "Cannot serve with only-if-cached: this node does not store the content",
+  );
 }
 
 interface SendOptions {

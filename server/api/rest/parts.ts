@@ -124,7 +124,8 @@ function keptIn(request: Request): PartSlice["base"] {
     cid === null || texts.length > keptRangesMax ||
     !texts.every((one) => /^\d{1,15}-\d{1,15}$/.test(one))
   ) {
-    const text = `Cannot use keep: expected base, and 1 to ${keptRangesMax} ranges such as 0-1023`;
+    const text =
+      `Cannot use 'keep': expected 'base', and 1 to ${keptRangesMax} ranges such as 0-1023`;
     throw new SkyringError("bad_request", text);
   }
   const ranges = texts.map((one) => one.split("-").map(Number));

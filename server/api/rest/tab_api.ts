@@ -121,7 +121,9 @@ function peerId(text: string): string {
     const id = peerIdFromString(text);
     if (id.type === "Ed25519") return id.toString();
   } catch (cause) {
-    throw new SkyringError("bad_setting", "Cannot create ticket: peer is not a peer id", { cause });
+    throw new SkyringError("bad_setting", "Cannot create ticket: 'peer' is not a valid peer ID", {
+      cause,
+    });
   }
-  throw new SkyringError("bad_setting", "Cannot create ticket: peer is not an Ed25519 peer id");
+  throw new SkyringError("bad_setting", "Cannot create ticket: 'peer' is not an Ed25519 peer ID");
 }

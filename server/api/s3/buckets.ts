@@ -134,7 +134,7 @@ async function checkConfiguration(request: S3Request, ports: S3Ports): Promise<v
   }
   throw new S3Error(
     "MalformedXML",
-    "Cannot create a bucket with this body. If it is an object, name its bucket in the path " +
+    "Cannot create a bucket with this body. To upload an object, put its bucket in the path " +
       "(path style), or start the nodes with --s3-domain",
   );
 }

@@ -80,7 +80,10 @@ function defaultIn(rule: Element): DefaultRetention {
   if ((days === undefined) === (years === undefined)) throw malformed("expected Days or Years");
   const [mode, count] = [modeIn(usual), Number(days ?? years)];
   if (!Number.isSafeInteger(count) || count < 1) {
-    throw new S3Error("InvalidRetentionPeriod", "Cannot use this period: expected 1 or more");
+    throw new S3Error(
+      "InvalidRetentionPeriod",
+      "Cannot use this retention period: Days or Years must be 1 or more",
+    );
   }
   return days === undefined ? { mode, years: count } : { mode, days: count };
 }

@@ -90,7 +90,10 @@ function partOf(request: S3Request, info: FileInfo): Section {
   const whole = { start: 0, size: info.size, sum: sum?.type === "COMPOSITE" ? "" : sum?.value };
   const part = (parts ?? [whole])[Number(request.query.get("partNumber")) - 1];
   if (part === undefined) {
-    throw new S3Error("InvalidPart", `Cannot find that part: the last is ${parts?.length ?? 1}`);
+    throw new S3Error(
+      "InvalidPart",
+      `Cannot find that part: the last part is ${parts?.length ?? 1}`,
+    );
   }
   const headers = {
     ...(parts && { "x-amz-mp-parts-count": String(parts.length) }),

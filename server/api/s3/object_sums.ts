@@ -174,7 +174,7 @@ async function checkedSum(
   if (fitting === undefined) {
     throw new S3Error(
       "BadDigest",
-      `Cannot complete the upload: its parts have a different ${algorithm}`,
+      `Cannot complete the upload: the ${algorithm} checksum does not match its parts`,
     );
   }
   const sum = possible.find((one) => one.type === asked?.type) ?? fitting;

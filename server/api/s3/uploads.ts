@@ -205,13 +205,16 @@ async function completeUpload(request: S3Request, ports: S3Ports): Promise<Respo
   for (const [index, part] of parts.entries()) {
     for (const [algorithm, value] of named[index]?.sums ?? []) {
       if (await sumOfPart(part, algorithm) === value) continue;
-      const text = `Cannot complete the upload: a part has a different ${algorithm}`;
+      const text = `Cannot complete the upload: the ${algorithm} checksum of a part does not match`;
       throw new S3Error("InvalidPart", text, { PartNumber: String(named[index]?.number) });
     }
   }
   const size = parts.reduce((bytes, part) => bytes + part.size, 0);
   if (Number(headerOf(request, "x-amz-mp-object-size") ?? size) !== size) {
-    throw new S3Error("InvalidRequest", `Cannot complete the upload: its parts have ${size} bytes`);
+    throw new S3Error(
+      "InvalidRequest",
+      `Cannot complete the upload: its parts total ${size} bytes, not the declared size`,
+    );
   }
   const asked = Object.entries(upload.headers);
   const plain = asked.filter(([name]) => !lockHeaderNames.includes(name));

@@ -66,7 +66,11 @@ export function AccountPage({ view, frame }: PageProps<AccountView>) {
 
 function Password({ name }: { readonly name: string }) {
   return (
-    <Section id="password" title="Password" small="Changing it logs out your other browsers.">
+    <Section
+      id="password"
+      title="Password"
+      small="Changing your password logs out your other browsers."
+    >
       <form method="post" action="/ui/account/password" class="form form-s">
         <label class="field">
           <span>Current password</span>

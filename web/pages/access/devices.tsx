@@ -69,7 +69,8 @@ function Drive({ url, name }: Pick<DevicesView, "url" | "name">) {
           Open your system's connection dialog.<ul class="lines">
             <li>
               <b>Windows:</b> in File Explorer, right-click This PC, then Map network drive.
-              {url.startsWith("http:") && " Windows needs HTTPS for that; ask your admin."}
+              {url.startsWith("http:") &&
+                " Windows needs HTTPS for network drives; ask your admin."}
             </li>
             <li>
               <b>macOS:</b> in the Finder, choose Go, then Connect to Server.

@@ -4,7 +4,7 @@ import { raw } from "hono/html";
 import { LoneBox } from "../base/lone_page.tsx";
 import { Refusal } from "../base/picture.tsx";
 
-const askAgain = "Ask the person who sent it for a new one.";
+const askAgain = "Ask the sender for a new link.";
 const failures = {
   damaged: [
     "This link is not valid.",
@@ -13,7 +13,10 @@ const failures = {
   expired: ["This link has expired.", askAgain],
   ended: ["This link was revoked.", askAgain],
   deleted: ["The shared content was deleted.", askAgain],
-  missing: ["This is not in the shared folder.", "It may have been renamed or deleted. Go back."],
+  missing: [
+    "This item is not in the shared folder.",
+    "It may have been renamed or deleted. Go back.",
+  ],
   large: [
     "There are too many files for one download.",
     "Go back, and download the folders one by one.",

@@ -140,5 +140,8 @@ const refusals: Readonly<Record<LoginRefusal, readonly [string, string]>> = {
     "The pool is read-only right now, so a copy of your session cookie would still work. " +
     "Changing the password or token invalidates it.",
   ],
-  address: ["This address is no longer valid.", "Each one works once, for one hour."],
+  address: [
+    "This address is no longer valid.",
+    "A login address works once, and expires after one hour.",
+  ],
 };

@@ -109,7 +109,7 @@ function NewUser({ view: { typed, takenFolder, hasFormerAccess } }: { readonly v
     <Section
       id="new-user"
       title="New user"
-      small="You get an invitation link that lets them choose a password."
+      small="You get an invitation link that lets the new user choose a password."
     >
       <form method="post" action="/ui/people" class="tools">
         <NameField label="Name" name="name" typed={typed} />

@@ -83,7 +83,7 @@ export function PersonPage({ view, frame }: PageProps<PersonView>) {
         <Rights grants={[...user.grants, ...inherited]} action="/ui/person/rights" name={name} />
       </Section>
       <Settings view={view} />
-      <Section id="keys" title="Access keys" small={`${name} can create them on the Account page.`}>
+      <Section id="keys" title="Access keys" small={`${name} can create keys on the Account page.`}>
         <KeyTable
           keys={keys.map((key) => shownUserKey(key, name))}
           now={now}

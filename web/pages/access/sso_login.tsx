@@ -43,7 +43,7 @@ interface TestView {
 export function SsoTest({ style, view }: { readonly style: string; readonly view: TestView }) {
   const { subject, idToken, userInfo, verdict: { isAdmitted, role, groups }, user, newName } = view;
   const who = user === undefined
-    ? `a new user, ${newName} if that name is free`
+    ? `a new user, named ${newName} if that name is available`
     : `the user ${user}`;
   const told = `They would log in as ${who}. Role: ${role ?? (user ? "unchanged" : "member")}. ` +
     `Groups of this pool: ${view.poolGroups.join(", ") || "none"}.`;

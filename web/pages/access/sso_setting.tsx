@@ -80,7 +80,7 @@ function SsoForm({ part: { setting, origin, typed } }: { readonly part: SsoPart 
       {field("issuer")}
       {field("client")}
       <label class="field">
-        <span>Client secret{setting && "; leave empty to keep it"}</span>
+        <span>Client secret{setting && "; leave empty to keep the current one"}</span>
         <input class="input" type="password" name="secret" autocomplete="off" required={!setting} />
       </label>
       {(["url", "allowGroups", "adminGroups"] as const).map(field)}

@@ -44,7 +44,11 @@ export function SyncSteps({ url, name, packagePath, userAgent }: SyncView) {
   const own = systems.find(({ agents }) => agents.test(userAgent));
   const origin = url.slice(0, -1);
   return (
-    <Section id="sync" title="Keep a folder in sync" small="Its files are also available offline.">
+    <Section
+      id="sync"
+      title="Keep a folder in sync"
+      small="Synced files are also available offline."
+    >
       <fieldset class="system-tabs">
         <legend class="sr">Operating system</legend>
         {systems.map((system) => (

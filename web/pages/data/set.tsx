@@ -70,7 +70,7 @@ export function SetPart({ view }: { readonly view: SetView }) {
       <Head
         above={above}
         title={`${id} is waiting for ${whole(lacking)} of ${counted(count, "member")}.`}
-        says="The Merkle root and the proofs are computed when the last one arrives."
+        says="The Merkle root and the proofs are computed when the last member arrives."
       />
       <Picture
         svg={places({

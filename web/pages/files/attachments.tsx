@@ -11,7 +11,7 @@ import { capital, counted, listed, type People } from "../base/words.ts";
 
 /** A folder with thousands of links must not slow its page down. `skyring stat` has all. */
 const rowsMax = 50;
-const hiddenText = "This folder has more access or settings that only admins can see.";
+const hiddenText = "This folder has other permissions or settings that only admins can see.";
 
 /** In one line, who besides the visitor and the admins reaches a whole folder. */
 export function Reach(

@@ -33,7 +33,7 @@ export function FileSheets(
         id="copy"
         action="/ui/file/copy"
         title={`Duplicate ${file.name}?`}
-        says="A second name for the same content. It needs no space until one of them changes."
+        says="The duplicate uses no extra space until you change one of the two files."
         given={given}
         deed="Duplicate"
       >

@@ -361,7 +361,7 @@ function NoFiles({ view }: { readonly view: FilesView }) {
 function emptyWords({ prefix, home, may }: FilesView): readonly [title: string, advice: string] {
   if (prefix !== folderOf(prefix)) {
     const advice =
-      "It may have been renamed or deleted. The search finds words anywhere in a name.";
+      "The file may have been renamed or deleted. The search finds words anywhere in a name.";
     return [`No name begins with “${prefix}”.`, advice];
   }
   const advice = may.write ? "Upload files with the button above, or drop them on this page." : "";
@@ -371,7 +371,7 @@ function emptyWords({ prefix, home, may }: FilesView): readonly [title: string, 
   return may.write
     ? [
       "Nothing stored yet.",
-      `${advice} With one node there is one copy; with three there are three.`,
+      `${advice} A file gets one copy per node, up to three by default.`,
     ]
     : ["You do not have access to any folder.", "An admin can give you access to one."];
 }

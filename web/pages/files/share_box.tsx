@@ -101,8 +101,8 @@ export function LinkCrowd({ isChecked = false }: { readonly isChecked?: boolean 
 }
 
 const linkWords = {
-  files: "It always shows this version, even if a file is renamed or changed.",
-  folder: "It always shows the folder's current contents.",
+  files: "The link always shows this version, even if a file is renamed or changed.",
+  folder: "The link always shows the folder's current contents.",
   upload: "Visitors can add files to the folder but cannot see its contents.",
 } as const;
 

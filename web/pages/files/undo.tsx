@@ -38,7 +38,7 @@ export function UndoPage({ view, frame }: PageProps<UndoView>) {
         above={<Folders prefix={folder} home={frame.user?.home} />}
         title={plan.by === undefined
           ? `Restore ${folder} as of ${exactTime(at)}.`
-          : `Undo the changes of ${plan.by} in ${folder} since ${exactTime(at)}.`}
+          : `Undo the changes made by ${plan.by} in ${folder} since ${exactTime(at)}.`}
       >
         <a class="btn" href={pastHref(folder, at)}>Browse the files at that time</a>
       </Head>
@@ -228,7 +228,7 @@ export function UndoJobPart({ view: { folder, job } }: { readonly view: UndoJobV
     : "The restore is running.";
   const says = jobEnded(job)
     ? error?.detail ?? (state === "done" ? capital(job.what) : `Last status: ${note}`)
-    : "It continues if you close this page";
+    : "The restore continues even if you close this page";
   return (
     <>
       <Head above={<Folders prefix={folder} />} title={title} says={`${says}.`} />

@@ -99,7 +99,7 @@ const toldWords: Readonly<Record<ClusterOrder, readonly [string, string]>> = {
   resume: ["was resumed", "It will respond within seconds."],
   pause: [
     "was paused",
-    "The other nodes will notice within seconds. If it is offline for too long, they remove it " +
+    "The other nodes will notice within seconds. If it stays paused too long, they remove it " +
     "from the pool.",
   ],
   stop: ["was stopped", "It stays a member, and starts again only when you start it."],
@@ -217,7 +217,7 @@ const words: Readonly<Record<ClusterOrder, (name: string) => Words>> = {
   }),
   resume: (name) => ({
     title: `Resume ${name}?`,
-    says: `${name} continues. If the pool has removed it, it joins again ` +
+    says: `${name} resumes running. If the pool has removed it, it joins again ` +
       "with its data.",
     deed: "Resume it",
     risky: false,

@@ -116,7 +116,7 @@ function pausedHeadline(paused: readonly NodeSnapshot[], problems: readonly Prob
     sign: "paused",
     word: `Paused: ${names}`,
     sentence: `${names} ${agreeing(paused.length, "is")} paused.`,
-    because: "Resume it to continue. If a node is paused for too long, the pool removes it.",
+    because: "Resume each paused node. If a node is paused for too long, the pool removes it.",
     problem: undefined,
     others: problems.filter((one) => !isTold(one)),
   };

@@ -62,7 +62,7 @@ export function LastHour({ view, ago }: { readonly view: PoolView; readonly ago:
           min="0"
           max={String(lastMinute)}
           value={String(lastMinute - ago)}
-          aria-label="Show the ring of a past minute"
+          aria-label="Show the ring at an earlier time"
           aria-valuetext={ago === 0 ? "now" : `${counted(ago, "minute")} ago`}
           hx-get="/ui/part/overview"
           hx-trigger="input throttle:150ms"
@@ -75,7 +75,7 @@ export function LastHour({ view, ago }: { readonly view: PoolView; readonly ago:
         {known.length > 0 &&
           "The last hour: one column per minute, showing the number of copies of the weakest " +
             "block."}
-        {minutes.length > 1 && " The slider shows the ring of a past minute."}
+        {minutes.length > 1 && " The slider shows the ring at an earlier time."}
         {victim !== null && (
           <a
             class="btn"

@@ -110,7 +110,7 @@ function silentSentence(view: PoolView): string {
   if (silent.length === 0) {
     return nodes.length === 1
       ? "With three nodes, each file gets three copies."
-      : "You can use any of them: blocks that a node does not store are fetched from the others.";
+      : "You can use any node: blocks that a node does not store are fetched from the others.";
   }
   if (!view.settled) return "This node has just started, and is waiting to hear from the others.";
   const said = silent.slice(0, 4).map((node) => {

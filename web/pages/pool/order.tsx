@@ -145,7 +145,7 @@ export function OrderPage({ view, frame }: PageProps<OrderView>) {
       advice={kind === "resize"
         ? "Choose another size, or add a node."
         : kind === "leave"
-        ? "Add a node, or give one more space."
+        ? "Add a node, or increase the capacity of another node."
         : ""}
     >
       {view.cutsOthers && refusal === null && (
@@ -283,7 +283,7 @@ function Risk({ kind, plan, bytes }: {
   if (kind === "resize" && keptBytes > bytes) {
     return <dd class="is-risk tone">{formatSize(keptBytes - bytes)} would not fit</dd>;
   }
-  const why = kind === "leave" ? ": each block keeps its copies until the new one is verified" : "";
+  const why = kind === "leave" ? ": each old copy is kept until its replacement is verified" : "";
   return <dd>nothing{why}</dd>;
 }
 

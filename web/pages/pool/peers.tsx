@@ -42,14 +42,16 @@ export function PeersPart({ view }: { readonly view: PeersView }) {
   const are = (role: string) => peers.filter((peer) => peer.role === role).length;
   const [tabs, strangers] = [are("tab"), are("stranger")];
   const others = [
-    ...(tabs === 0 ? [] : [`${tabs} with tabs, which hold extra copies`]),
+    ...(tabs === 0 ? [] : [`${tabs} with tabs, which store extra copies`]),
     ...(strangers === 0 ? [] : [`${strangers} with peers outside the pool`]),
   ];
   return (
     <>
       <Head
         title={`${pool.status.name} has ${counted(peers.length, "connection")}.`}
-        says={others.length === 0 ? "All are with nodes of this pool." : `${others.join("; ")}.`}
+        says={others.length === 0
+          ? "All connections are to nodes of this pool."
+          : `${others.join("; ")}.`}
       />
       <Table
         label="Connections"

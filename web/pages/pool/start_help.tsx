@@ -4,12 +4,15 @@ import type { NodeSnapshot } from "../../../shared/membership/status.ts";
 import { Command, Section } from "../base/picture.tsx";
 
 const ways = [
-  ["If it ran in a terminal, use the same flags as before, such as --data:", "deno task node"],
   [
-    "If it is a service (for a system service, use sudo and omit --user):",
+    "If the node ran in a terminal, use the same flags as before, such as --data:",
+    "deno task node",
+  ],
+  [
+    "If the node is a service (for a system service, use sudo and omit --user):",
     "systemctl --user start skyring",
   ],
-  ["If it is a container, restart it by name:", "docker restart NAME"],
+  ["If the node is a container, restart it by name:", "docker restart NAME"],
 ] as const;
 
 /** The section on the node's page. */

@@ -30,7 +30,7 @@ export function TabPage({ view, frame }: { readonly view: TabView; readonly fram
             <p class="crumbs" id="tab-since" hidden></p>
             <h1 id="tab-title">This tab can seed.</h1>
             <p id="tab-lead">
-              It downloads blocks from the pool, stores them in this browser and uploads them to
+              A seeding tab downloads blocks from the pool, stores them here and uploads them to
               nodes that need them, as long as any page of the dashboard is open.
             </p>
           </div>

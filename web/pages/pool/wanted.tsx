@@ -200,5 +200,5 @@ function fromWords({ from, lost, againAt }: WantedRow, now: number): string {
   const again = againAt === null ? "" : `; retrying in ${sinceText(againAt - now)}`;
   if (from.length > namesMax) return `the fastest of ${whole(from.length)} nodes${again}`;
   if (from.length > 0) return `${listed(from, "or")}${again}`;
-  return lost ? `no online node has it${again}` : `no node asked so far has it${again}`;
+  return lost ? `no online node has it${again}` : `not found on any node so far${again}`;
 }

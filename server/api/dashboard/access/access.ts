@@ -48,7 +48,10 @@ function wishIn(form: URLSearchParams, now: number): KeyWish {
   const field = (name: string) => form.get(name)?.trim() ?? "";
   const days = Number(field("days"));
   if (!Number.isInteger(days) || days < 0) {
-    throw new SkyringError("bad_setting", "Cannot use days: expected a whole number");
+    throw new SkyringError(
+      "bad_setting",
+      "Cannot create the key: the number of days must be a whole number",
+    );
   }
   const [level, places] = [field("rights"), field("bucket") === "" ? [] : [field("bucket")]];
   const grants = grantsOfAccessChoice({ level, places, allowed: field("allow") });

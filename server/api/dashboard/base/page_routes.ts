@@ -79,8 +79,8 @@ export function failure(ui: Ui, request: Request, error: SkyringError): Response
   const isNode = new URL(request.url).pathname.startsWith("/ui/node");
   const advice = status === 404
     ? isNode
-      ? "It may have left the pool. The Nodes page lists the current nodes."
-      : "It may have been renamed or deleted. The list of files shows what exists now."
+      ? "The node may have left the pool. The Nodes page lists the current nodes."
+      : "The file or folder may have been renamed or deleted. Look for it in the list of files."
     : status === 403 && ui.services.caller.role !== "admin"
     ? "Ask the folder's owner or an admin for permission."
     : error.retriable || status === 429 || status >= 503

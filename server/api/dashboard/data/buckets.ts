@@ -59,7 +59,7 @@ function nameOf(form: URLSearchParams): string {
 function lockIn(asked: Asked): object {
   const [mode, days] = [fieldOf(asked, "mode"), fieldOf(asked, "days")];
   const fault = fieldOf(asked, "sure") !== "1"
-    ? "it cannot be undone, so tick the confirmation box first"
+    ? "this change cannot be undone, so tick the confirmation box first"
     : (mode === "") !== (days === "") &&
       "to lock each new version, choose a mode and a number of days";
   if (fault) throw new SkyringError("bad_setting", `Cannot set object lock: ${fault}`);

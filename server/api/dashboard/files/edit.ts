@@ -154,7 +154,7 @@ async function afterRefusal(
       }
       : {
         why: "Not saved: somebody has changed this file.",
-        advice: "Compare both texts. Saving again replaces their version with yours.",
+        advice: "Compare both texts. Saving again replaces the other version with yours.",
       };
     return { ...edit, cid: file?.info.cid ?? "", theirs: theirs && typedOf(theirs), refusal };
   } catch {

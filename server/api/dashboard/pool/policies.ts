@@ -63,7 +63,7 @@ export function routePolicyPages(app: App, ui: Ui): void {
 function countIn(fields: URLSearchParams): VoterCount {
   const count = Number(fields.get("count"));
   if (count === 3 || count === 5) return count;
-  throw new SkyringError("bad_request", "Cannot set the voters: choose 3 or 5");
+  throw new SkyringError("bad_request", "Cannot set the number of voters: choose 3 or 5");
 }
 
 function changeIn(
