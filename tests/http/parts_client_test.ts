@@ -47,7 +47,7 @@ for (const words of [["upload", "--as", "in/film", "in/film"], ["sync", "--once"
         await Deno.writeFile(join(folder, "in/film"), bytes);
         await Deno.utime(join(folder, "in/film"), new Date(mtime), new Date(mtime));
         const place = { url: line.url, token, folder };
-        assert.match((await runVerb([...words, "--part-size=1MB"], place)).text, /whole MiB/);
+        assert.match((await runVerb([...words, "--part-size=1MB"], place)).text, /number of MiB/);
         const { code, text } = await runVerb([...words, "--part-size=1MiB"], place);
         assert.equal(code, 0, text);
         assert.equal(Math.floor(line.sent / MiB), 5, "the changed part, and the last four");

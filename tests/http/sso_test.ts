@@ -168,7 +168,7 @@ Deno.test("sso set names the users who are not linked, and a list that is taken 
     withVerbs(async ({ run }) => {
       const warnings = async (...flags) => (await run("sso", "set", issuer, ...flags)).complaints;
       await order("PUT /api/users/bob/sso", { subject: "1" });
-      assert.match(await warnings(), /^not linked to the provider: anna, carl\. .*second user/);
+      assert.match(await warnings(), /^not linked to the provider: anna, carl\. .*second account/);
       assert.match(await warnings("--passwords=off"), /: anna, carl\. .*cannot log in/);
       for (const subject of ["anna", "carl"]) {
         await order(`PUT /api/users/${subject}/sso`, { subject });

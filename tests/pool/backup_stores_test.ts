@@ -75,7 +75,7 @@ async function bucketIn({ run, send, url }: Operator): Promise<TestedBucket> {
       id,
       secret,
       code: 1,
-      says: /permission s3:DeleteObject.*may delete/,
+      says: /permission s3:DeleteObject.*has delete permission/,
       onlyAdds: true,
     },
     async storedBytes() {

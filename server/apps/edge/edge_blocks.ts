@@ -83,7 +83,7 @@ export async function joinAsEdge(options: {
       const bytes = await findBytes(cid, { links: () => network.links(), api, hash }, options);
       if (bytes !== undefined) return bytes;
     }
-    throw new SkyringError("unavailable", "Cannot read file: no node sent a block", {
+    throw new SkyringError("unavailable", "Cannot read file: no node sent one of its blocks", {
       data: { cid },
       retriable: true,
     });

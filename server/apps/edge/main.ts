@@ -26,7 +26,7 @@ const defaultCapacity = "32MiB";
 const help = `Usage: deno task edge --join URL,URL --token TOKEN [flags]
 
   --join URL,URL    nodes of the pool
-  --token TOKEN     their admin token
+  --token TOKEN     the pool's admin token
   --capacity SIZE   memory for the most requested files (default ${defaultCapacity})
   --port PORT       HTTP (default ${defaultPort})
   --host, --allow-host, --trusted-proxy, --public, --read-token, --s3-domain, --site-domain,

@@ -54,7 +54,7 @@ function setting<T>(
 
 function label(flag: string, help: string): Setting<string | undefined> {
   return setting<string | undefined>(flag, "NAME", {
-    allowed: `letters, digits, '.', '_' or '-', with a letter or digit at both ends, in at most ` +
+    allowed: `letters, digits, '.', '_' or '-', with a letter or digit at both ends, and at most ` +
       `${labelBytesMax} bytes`,
     help,
     read: readLabel,
@@ -69,8 +69,8 @@ function readLabel(text: string): string | undefined {
 
 /** The group is part of the names of protocols, which are ASCII. */
 const groupSetting = setting<string | undefined>("group", "NAME", {
-  allowed: `1 to ${labelBytesMax} of A-Z, a-z, 0-9, '.', '_' or '-', with a letter or digit at ` +
-    "both ends",
+  allowed: `1 to ${labelBytesMax} characters (A-Z, a-z, 0-9, '.', '_' or '-'), with a letter ` +
+    "or digit at both ends",
   help: "name of the pool to join",
   read: (text) => /^[\w.-]+$/.test(text) ? readLabel(text) : undefined,
   fallback: "skyring",
@@ -204,7 +204,7 @@ const secretCharactersMin = 16;
 /** One secret, or `new,old` during a change; newest first. The old one may be shorter. */
 const secretSetting = setting<readonly string[] | undefined>("secret", "TEXT", {
   allowed: `${secretCharactersMin} to 256 characters without commas or spaces, for each secret`,
-  help: "pool secret that peers on other machines must have; to rotate it, pass NEW,OLD",
+  help: "pool secret that peers on other machines must have; to rotate, pass both: NEW,OLD",
   read: (text) => {
     const parts = text.split(",").map((part) => part.trim());
     const isStrong = (parts[0] ?? "").length >= secretCharactersMin;
@@ -364,7 +364,7 @@ export const settingTable = {
   }),
   secretKey: setting<string | undefined>("secret-key", "TEXT", {
     allowed: chosenSecretRule,
-    help: "secret of that key (default: MINIO_ROOT_PASSWORD, if set)",
+    help: "secret of the S3 key (default: MINIO_ROOT_PASSWORD, if set)",
     read: (text) => isChosenSecret(text) ? text : undefined,
     isSecret: true,
     fallback: undefined,

@@ -48,7 +48,7 @@ function flagOf(name: string): string {
 
 function valueFault(value: unknown): string | undefined {
   if (typeof value === "number" && Math.abs(value) > Number.MAX_SAFE_INTEGER) {
-    return "a number this long loses digits; put it in quotes";
+    return "a number this long would lose digits; put it in quotes";
   }
   const isFlat = value === null || typeof value !== "object" ||
     (Array.isArray(value) && value.every((item) => typeof item === "string"));

@@ -116,7 +116,7 @@ function makeDoubting(
     onLiar: (peer) =>
       log.error("peer_lies", {
         peer,
-        help: "its copies no longer count; run forget for this node",
+        help: "this peer's copies no longer count; run skyring forget for it",
       }),
   });
   const isUsable = (id: NodeId) => netmap.isUsable(id) && !doubting.isLiar(id);

@@ -200,7 +200,10 @@ async function begin(
   const save = (old: NodeId | undefined) => saveBeforeForgetting(source, old);
   const { identity, renewed, wasBehind } = await beginStart(source, save);
   if (renewed) {
-    log.warn("identity_renewed", { id: identity.id, why: "its earlier votes do not count" });
+    log.warn("identity_renewed", {
+      id: identity.id,
+      why: "this node's earlier votes no longer count",
+    });
   }
   const recalled = await recallPool(source, options);
   const { returns } = recalled;

@@ -20,8 +20,8 @@ export function assertWritable({ view, network: { consensus, netmap }, control, 
   readonly restored: RestoredDisk;
 }): void {
   if (consensus.stuck() && !othersVote(netmap)) {
-    const text = "Cannot change files: the disk of this node is full. Free space on it, " +
-      "or move its data folder to a larger one";
+    const text = "Cannot change files: the disk of this node is full. Free some space, " +
+      "or move the node's data folder to a larger disk";
     throw new SkyringError("metadata_full", text, { retriable: true });
   }
   const may = view.writable();
@@ -67,7 +67,7 @@ export async function giveUp(
     "Cannot continue: other nodes have seen a more recent run of this node, so data folder " +
     `${folder} was restored from a backup; it restarts as a new node` +
     (wasAlone
-      ? `. The others are read-only until you run this on one of them: forget ${self} --force`
+      ? `. The other nodes are read-only until you run this on one of them: forget ${self} --force`
       : "");
   return new SkyringError("restored_disk", text, { data: { folder } });
 }

@@ -32,7 +32,9 @@ await Promise.all([
   // Without it a node only starts more slowly, so logs are spared the message.
   makeNodeScript().catch((error) => {
     if (!Deno.stderr.isTerminal()) return;
-    console.error(`Cannot build the node's script, so it starts more slowly: ${messageOf(error)}`);
+    console.error(
+      `Cannot build the node's script, so the node will start more slowly: ${messageOf(error)}`,
+    );
   }),
 ]);
 

@@ -65,8 +65,8 @@ export function launchd({ isSystem, library, uid, logs, run }: {
     followLog: (name) => followFile(logOf(name)),
     // Source: Apple's technote TN3179, "Understanding local network privacy"
     caveat: "macOS grants a service its own permissions, so this check from the terminal does " +
-      "not show that it works. Under System Settings > Privacy & Security, give its program Full " +
-      "Disk Access if it uses Documents, Desktop or an external disk" +
+      "not show that the service works. Under System Settings > Privacy & Security, give its " +
+      "program Full Disk Access if it uses Documents, Desktop or an external disk" +
       (isSystem ? "" : ", and Local Network access if its pool is on other machines") +
       ". Then read the log",
     runsWhen: isSystem ? "from boot" : "while you are logged in",

@@ -136,7 +136,7 @@ async function install(order: Order): Promise<void> {
   const service = { ...serviceOf(order), setup: await npmSetup() };
   const { name, folder, kind, command: [program = ""] } = service;
   if (order.isSystem && isRefusedBySelinux(program)) {
-    const advice = "install Skyring in /usr/local, or the service with --user";
+    const advice = "install Skyring in /usr/local, or install the service with --user";
     terminal.warn(`SELinux does not let systemd start ${program} in a home folder: ${advice}`);
   }
   if (flags.has("print")) return print(order, service);
@@ -243,11 +243,13 @@ async function prepareAccount(
     for (const path of [command[0] ?? "", ...scripts]) {
       if (await mayUse(account, { test: "-r", path })) continue;
       const advice = "install Skyring for all users, such as in /usr/local";
-      throw new Error(`Cannot run as ${account.name}, who may not read ${path}: ${advice}`);
+      throw new Error(
+        `Cannot run as ${account.name}, who has no permission to read ${path}: ${advice}`,
+      );
     }
     for (const path of keyFiles) {
       if (await mayUse(account, { test: "-r", path })) continue;
-      throw new Error(`Cannot run as ${account.name}, who may not read ${path}`);
+      throw new Error(`Cannot run as ${account.name}, who has no permission to read ${path}`);
     }
   }
   for (const path of [home, ...folders, ...logs === undefined ? [] : [logs]]) {

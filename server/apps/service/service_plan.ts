@@ -160,7 +160,7 @@ function planBackup(words: readonly string[], sources: PlanSources): Part {
   const flags = new Map([["every", "1d"], ...args.flags]);
   const once = ["new-key", "force", action].find((flag) => flags.has(flag));
   if (once !== undefined) {
-    throw misuse(`Cannot use --${once} in a service: run skyring backup with it once, by hand`);
+    throw misuse(`Cannot use --${once} in a service: run skyring backup --${once} once, by hand`);
   }
   if (flags.has("id") && !flags.has("secret-file")) {
     throw misuse("Cannot use --id: a service needs its secret in a file, with --secret-file");

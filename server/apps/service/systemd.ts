@@ -60,7 +60,7 @@ export function systemd({ isSystem, configFolder, run }: {
     },
     runsWhen: isSystem
       ? "from boot"
-      : "while you are logged in; from boot after `loginctl enable-linger`",
+      : "while you are logged in; from boot if you run `loginctl enable-linger`",
   };
 }
 

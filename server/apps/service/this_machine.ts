@@ -77,7 +77,7 @@ export async function makeFolderFor(account: Account, folder: string): Promise<v
   };
   await make(folder);
   if (await mayUse(account, { test: "-w", path: folder })) return;
-  throw new Error(`Cannot use ${folder}: the user ${name} may not write there`);
+  throw new Error(`Cannot use ${folder}: the user ${name} has no permission to write there`);
 }
 
 /** Whether an account may read (-r) or write (-w) a path, with all its groups. */

@@ -41,10 +41,10 @@ export function readBackupWish({ flags, operands }: CliArguments): BackupWish {
     throw misuse("Cannot back up part of the pool: FOLDER can be used only with --restore");
   }
   if (flags.has("force") && flags.has("keep") && !flags.has("prune")) {
-    throw misuse("Cannot force a run with --keep: it could prune the other pool's runs");
+    throw misuse("Cannot use --force with --keep: the backup could prune another pool's runs");
   }
   if (flags.has("force") && flags.has("every")) {
-    throw misuse("Cannot use --force with --every: run it once, by hand");
+    throw misuse("Cannot use --force with --every: run the forced backup once, by hand");
   }
   if (action === "prune" && !flags.has("keep")) throw misuse("Cannot prune: give --keep RULE");
   if (flags.has("keep") && !flags.has("key-file")) {

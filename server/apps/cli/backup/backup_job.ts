@@ -213,7 +213,7 @@ async function extendLocks({ store, name }: PackBackup, run: PackRun): Promise<v
   });
   const { versions, objectLock } = await store.blindSpots();
   const lacks = [
-    objectLock && "s3:GetBucketObjectLockConfiguration, so any object locks are not extended",
+    objectLock && "s3:GetBucketObjectLockConfiguration, so object locks cannot be extended",
     versions && "s3:ListBucketVersions, so delete markers can hide the backup",
   ].filter(Boolean).join(", and ");
   if (lacks === "") return;
@@ -265,7 +265,7 @@ export async function requireOwnRuns(
   const has = (cid: Cid) => backup.index.packOf(cid) !== undefined;
   const { doubt } = await compareWithPool(command, { foreign, has });
   if (doubt === undefined) return;
-  const text = `Cannot prune ${backup.name}: its last run ${doubt}. To get them back, use ` +
+  const text = `Cannot prune ${backup.name}: its last run ${doubt}. To recover them, use ` +
     "--restore. To prune the other pool's runs anyway, add --force";
   throw new CliFailure(exitCodes.failed, text);
 }
@@ -319,7 +319,7 @@ async function copyPool(
   if (!terminal.quiet) terminal.say(`backed up ${counts.text()} to ${name}: ${news}${checked}`);
   if (writer.badCopies > 0) {
     const found = `found ${formatCount(writer.badCopies, "damaged block")} in ${name}`;
-    terminal.warn(`${found}; those that the pool has were copied again`);
+    terminal.warn(`${found}; those still in the pool were copied again`);
   }
   return { ...result, checkedBytes, badBlocks: writer.badCopies, faults: [] };
 }
@@ -330,6 +330,6 @@ async function requireWholeRuns(backup: PackBackup): Promise<void> {
   if (damaged.length === 0) return;
   const text =
     `Cannot repair ${formatCount(damaged.length, "run")} in ${backup.name}, since the pool no ` +
-    `longer has the damaged data: ${damaged.join(", ")}. rescue --list --at lists the files`;
+    `longer has the damaged data: ${damaged.join(", ")}. To list the files, use rescue --list --at`;
   throw new CliFailure(exitCodes.notEnough, text);
 }

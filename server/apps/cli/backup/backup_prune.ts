@@ -67,7 +67,7 @@ export async function pruneBackup(
     if (hasCode(error, "corrupt")) throw refusal(error.message);
     if (refusalCauseOf(error) !== "denied") throw error;
     const first = args.flags.has("prune") ? "Run" : "Leave out --keep, and run";
-    const text = `${error.message}. ${first} --prune with an access key that may delete`;
+    const text = `${error.message}. ${first} --prune with an access key that has delete permission`;
     throw refusal(text);
   });
   const isHidden = (await backup.store.blindSpots()).versions;

@@ -135,12 +135,12 @@ function tell(run: Run, at: number): ExitCode {
   for (const subject of added) terminal.remark(`added ${subject}`);
   for (const subject of deleted) terminal.warn(`skipped ${subject}: deleted after the backup`);
   if (run.hasCopied) {
-    terminal.remark("some files are stored as copies: this pool cannot store their erasure code");
+    terminal.remark("some files are stored as copies: this pool cannot use their erasure code");
   }
   if (left > 0) {
     const advice = run.args.flags.has("replace")
       ? "A file set that is in use or unfinished is never replaced"
-      : "Add --replace to write the saved state as new versions";
+      : "Add --replace to restore them as new versions";
     terminal.warn(`${formatCount(left, "changed or deleted name")} not restored. ${advice}`);
   }
   return counts.exitCode("restored") || (left > 0 ? exitCodes.failed : exitCodes.done);

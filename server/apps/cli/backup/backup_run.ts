@@ -108,7 +108,7 @@ async function poolKeys(
     return isEncrypted || !hasSecret ? keys : undefined;
   } catch (error) {
     if (isEncrypted && hasCode(error, "forbidden")) {
-      const why = "without it, users, keys and links could not be restored";
+      const why = "otherwise users, keys and links could not be restored";
       throw new CliFailure(exitCodes.notAllowed, `Cannot back up: use the admin token; ${why}`);
     }
     if (!isNotOffered(error)) throw error;

@@ -59,10 +59,10 @@ export const backupVerb: Verb = {
       "backs up even if the target has another pool's runs; with --prune, prunes despite " +
       "damage, a shrunken pool or a key that cannot list versions",
     "--forget": "stops pool warnings about this backup",
-    "--restore": "restores the pool or one FOLDER; keeps later changes in the pool",
+    "--restore": "restores the pool or one FOLDER; keeps changes made since the backup",
     "--replace": "also restores changed and deleted files, as new versions",
     "--at TIME":
-      "restores the last run up to this time, such as 2026-12-24, 2026-12-24T18:00 or 2h",
+      "restores the last run at or before this time, such as 2026-12-24, 2026-12-24T18:00 or 2h",
   },
   waitsForNode: (args) => readBackupWish(args).everyMs !== undefined,
   run: async (command) => {

@@ -56,8 +56,8 @@ export const rescueVerb: Verb = {
     "--to DIR": "a new or empty folder for the files",
     "--list": "verifies and lists the files; writes nothing",
     "--versions": "includes earlier versions and the trash",
-    "--at TIME": "uses the last backup run up to this time, such as 2026-12-24 or 2h",
-    "--folder NAME": "recovers only this backup folder or file",
+    "--at TIME": "uses the last backup run at or before this time, such as 2026-12-24 or 2h",
+    "--folder NAME": "recovers only this folder or file from a backup",
     ...targetFlagHelp,
   },
   choosesNodes: true,
@@ -131,7 +131,7 @@ async function rescueRun(command: Command): Promise<ExitCode> {
   const items = namedItems({ records: run.records(), blocks: run.blocks, withVersions });
   const tally = await saveAll(command, { items, target });
   for (const reason of tally.reasons) terminal.warn(`in ${backup.name}, ${reason}`);
-  const advice = "from this run. Another one may have them: see --at";
+  const advice = "from this run. Another run may have them; select one with --at";
   const code = tally.end({ target, hasNames: true, badCopies: 0, advice });
   return isDamaged ? exitCodes.notEnough : code;
 }
@@ -229,7 +229,9 @@ function tellSources(
     throw new CliFailure(exitCodes.notFound, text);
   }
   for (const source of sources) terminal.remark(`read ${source.path}: ${stateOf(source)}`);
-  if (sources.length === 0) terminal.remark("found no names, so files are named by their CIDs");
+  if (sources.length === 0) {
+    terminal.remark("found no file names, so files are named by their CIDs");
+  }
 }
 
 function stateOf({ isWhole, pages, at }: Source): string {

@@ -88,7 +88,8 @@ const fullAdvice =
 function adviceOf(status: number): string[] {
   if (status === 401) {
     return [
-      "log in with `deno task cli login URL`, set --node to its data folder, or use --token TOKEN",
+      "log in with `deno task cli login URL`, set --node to a node's data folder, or use " +
+      "--token TOKEN",
     ];
   }
   return status === 507 ? [fullAdvice] : [];

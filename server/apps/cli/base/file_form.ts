@@ -21,7 +21,7 @@ export function formOfFlags(flags: CliArguments["flags"]): Partial<Form> {
   const copies = replicas === undefined ? {} : { replicas: Number(replicas) };
   if (code === undefined) return copies;
   if (code === "none") return { ...copies, need: 1 };
-  if (replicas !== undefined) throw misuse("Cannot use --replicas together with a code");
+  if (replicas !== undefined) throw misuse("Cannot use --replicas together with an erasure code");
   if (!code.includes("+")) {
     throw misuse(`Cannot use --code ${code}: expected none, or K+M such as 4+2`);
   }

@@ -20,7 +20,7 @@ export function newPassword(
   if (file !== undefined) {
     const text = readTextFile(resolve(userFolder, file), () =>
       terminal.warn(
-        `${file} is not UTF-8, and is read as Windows-1252; if the password does not work, ` +
+        `${file} is not UTF-8, so it is read as Windows-1252; if the password does not work, ` +
           "save the file as UTF-8 and set it again",
       ));
     if (text === undefined) throw misuse(`Cannot use --password-file ${file}: no such file`);

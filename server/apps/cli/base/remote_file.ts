@@ -83,8 +83,6 @@ export async function filesBelow(
     files.push(file);
   }
   if (files.length > 0) return files;
-  const state = past?.at === undefined
-    ? "it has no files"
-    : "no files from that time are still kept";
+  const state = past?.at === undefined ? "it has no files" : "the pool has no files from that time";
   throw new CliFailure(exitCodes.notFound, `Cannot find folder ${bare}/: ${state}`);
 }

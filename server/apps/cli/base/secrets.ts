@@ -49,7 +49,7 @@ function linesOf(path: string, userFolder: string): string[] {
   if (text === undefined) throw misuse(`Cannot read keys from ${path}: no such file`);
   const keys = text.split("\n").map((line) => line.trim()).filter((line) => /^[^#]/.test(line));
   if (keys.length > 0) return keys;
-  throw misuse(`Cannot read keys from ${path}: it has none, only comments or empty lines`);
+  throw misuse(`Cannot read keys from ${path}: the file has only comments or empty lines`);
 }
 
 /** All of standard input, which may come from a file in any usual encoding. */

@@ -42,7 +42,9 @@ export async function prepareBucket(run: BucketImport): Promise<BucketFacts> {
   const root = parseXml(versioning ?? "");
   const status = root && textOf(root, "Status");
   if (/<Exclude(dPrefixes|Folders>true)/.test(versioning ?? "")) {
-    report.notes.add(`${bucket}: the pool keeps versions of all keys, including the excluded ones`);
+    report.notes.add(
+      `${bucket}: the pool keeps versions of all objects, including the excluded ones`,
+    );
   }
   const lock = status === "Enabled" ? await lockOf(run) : undefined;
   if (!isNewBucketName(bucket) && await inPool(run, "location") === undefined) {
@@ -138,8 +140,8 @@ async function importSetting(
     } else lose(run, `website of ${bucket}`, why);
   } else if (stays && removal !== undefined) {
     const how = removal.replace("NAME", bucket);
-    lose(run, name, `the pool has one that the source does not; \`${how}\` removes it`);
-  } else if (stays) notes.add(`${name}: the pool has one that the source does not`);
+    lose(run, name, `it is set in the pool, but not in the source; \`${how}\` removes it`);
+  } else if (stays) notes.add(`${name}: it is set in the pool, but not in the source`);
 }
 
 /** Why a policy or an ACL would open more here than in the old store, or is refused here. */
@@ -172,7 +174,11 @@ async function checkQuota(run: BucketImport): Promise<void> {
   if (bytes === undefined) return;
   const view = await inPool(run, "location") && await client.json("GET", `/api/buckets/${bucket}`);
   if (view && readShape(fieldsOf(bucketAnswer, ["quota"]), view).quota) return;
-  lose(run, `quota of ${bucket}`, `after the last run: skyring bucket ${bucket} --quota ${bytes}`);
+  lose(
+    run,
+    `quota of ${bucket}`,
+    `after the final import, run: skyring bucket ${bucket} --quota ${bytes}`,
+  );
 }
 
 /** A setting of the old store; undefined if the bucket or the store has none. */

@@ -65,7 +65,7 @@ export function patternLinesOf(bytes: Uint8Array, name: string): PatternLine[] {
 /** One line of an ignore file, or of --exclude. @throws never */
 export function patternLineOf(line: string | Uint8Array, place: string): PatternLine {
   const unused = (why: string) => ({ place, patterns: [], doubt: `it is not used: ${why}` });
-  if (line.length > patternLengthMax) return unused("it is longer than any name");
+  if (line.length > patternLengthMax) return unused("it is too long to match any name");
   const text = typeof line === "string" ? line : legacy(line);
   if (text.includes("\0")) return unused("it is not text");
   if (text.split(/(?:\*{2,}\/)+/).length - 1 > doubleStarsMax) {

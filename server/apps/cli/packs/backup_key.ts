@@ -37,7 +37,7 @@ export class BackupKey {
     }
     const digits = digitsIn(text);
     if (digits !== undefined) return new BackupKey(Buffer.from(digits, "hex"));
-    throw misuse(`Cannot read the key ${path}: expected 64 hex digits, as --new-key writes them`);
+    throw misuse(`Cannot read the key ${path}: expected 64 hex digits, as written by --new-key`);
   }
 
   /** Writes a new file that only its owner can read. @throws {SkyringError} bad_setting */

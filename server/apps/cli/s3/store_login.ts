@@ -66,7 +66,7 @@ export function storeLoginOf(
   const key = credentialsIn(text ?? "");
   const id = key.id ?? given;
   if (id === undefined || (file === undefined && !isAsked)) {
-    throw misuse(`Cannot read ${origin}: give a key for it with --id and --secret-file`);
+    throw misuse(`Cannot read ${origin}: specify an access key with --id and --secret-file`);
   }
   if (/[^ -~]/.test(id)) {
     const source = key.id === undefined ? "--id" : `the key ID in ${file}`;

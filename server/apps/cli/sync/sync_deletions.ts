@@ -101,5 +101,5 @@ function deletionWarning(
   if (similar === 0) return "";
   return `. Not uploaded, since ransomware may have written them: ` +
     `${formatCount(similar, "new file")} with similar names. If so, the pool still has the ` +
-    "originals: revoke this computer's key, clean it, and sync into a new, empty folder";
+    "originals: revoke this computer's key, remove the malware, and sync into a new, empty folder";
 }

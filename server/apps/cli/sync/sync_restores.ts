@@ -115,7 +115,8 @@ export class RestoreGuard {
     }
     const message =
       `${what}. Nothing is uploaded until you sync with --after-undo replace, which ` +
-      `downloads the pool's files and keeps yours in ${asideName}, or with --after-undo upload`;
+      `downloads the pool's files and keeps yours in ${asideName}, or with --after-undo upload, ` +
+      "which uploads yours";
     return { allowed, refusal: new CliFailure(exitCodes.failed, message) };
   }
 

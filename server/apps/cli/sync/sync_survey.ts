@@ -282,7 +282,7 @@ async function suggestOwnFolder(
   const words = [dir, `${me["name"]}/${folder}`].map((word) =>
     /\s/.test(word) ? `"${word}"` : word
   );
-  const text = `Cannot sync ${folder}/: you have no access there. To keep it in your own folder, ` +
+  const text = `Cannot sync ${folder}/: you have no access there. To sync to your home folder, ` +
     `run: sync ${words.join(" ")}`;
   throw new SkyringError("forbidden", text, { data: { name: `${folder}/` } });
 }

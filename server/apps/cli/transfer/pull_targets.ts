@@ -44,7 +44,9 @@ export async function targetsOf(
       const path = inner === "" ? root : pathOf(checkedName(bare(inner)), system);
       if (kindOf(file) !== "folder") {
         if (folders.has(`${inner}/`) && infoAt(path)?.isFile !== true) {
-          throw new Error("the pool also has a folder with this name; download this file alone");
+          throw new Error(
+            "the pool also has a folder with this name; download this file separately",
+          );
         }
         const key = ignoresCase ? foldCase(path) : path;
         const other = taken.get(key);

@@ -44,7 +44,7 @@ export const pullVerb: Verb = {
     "exclude": "values",
   },
   flagHelp: {
-    "-r FOLDER/@TIME": "downloads the folder as it was, such as Pictures/@2h",
+    "-r FOLDER/@TIME": "downloads the folder as it was at that time, such as Pictures/@2h",
     "--force": "overwrites differing local files without asking",
     "--skip-existing": "keeps existing local files that differ",
     ...excludeHelp,

@@ -137,7 +137,7 @@ export async function pushFile(
 
 /** The help of the flag that partBytesIn() reads. */
 export const partSizeHelp: Readonly<Record<string, string>> = {
-  "--part-size SIZE": "sends larger files in parts of this size instead of 16MiB",
+  "--part-size SIZE": "uploads large files in parts of this size (default 16MiB)",
 };
 
 /** What --part-size asks for. @throws {CliFailure} usage */
@@ -146,7 +146,7 @@ export function partBytesIn(flags: Command["args"]["flags"]): number | undefined
   if (text === undefined) return undefined;
   const bytes = Number(/^([1-9]\d{0,3}) ?MiB$/i.exec(text)?.[1]) * MiB;
   if (bytes > 0) return bytes;
-  throw misuse(`Cannot use --part-size ${text}: expected whole MiB, such as 8MiB`);
+  throw misuse(`Cannot use --part-size ${text}: expected a whole number of MiB, such as 8MiB`);
 }
 
 /**

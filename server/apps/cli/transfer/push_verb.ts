@@ -57,7 +57,7 @@ export const pushVerb: Verb = {
   flagHelp: {
     "--as NAME": "stores the file or folder under this name",
     "--force": "overwrites differing files without asking",
-    "--skip-existing": "keeps existing files in the pool that differ",
+    "--skip-existing": "skips files that already exist in the pool with different content",
     "--replicas N": "keeps this many copies instead of the pool's default",
     "--code K+M": "overrides the storage policy with this erasure code, or none for copies",
     "--no-overwrite": "fails if the name exists, even if it was created concurrently",
@@ -214,7 +214,7 @@ async function collect(command: Command): Promise<Collected> {
     if (name === "") throw misuse(`Cannot upload ${path}: it has no name; add one with --as NAME`);
     if (info.isDirectory) {
       if (!flags.has("recursive")) {
-        throw misuse(`Cannot upload ${operand}: it is a folder, use -r`);
+        throw misuse(`Cannot upload ${operand}: it is a folder; use -r`);
       }
       const found = collectFolder(command, { path, name });
       for (const source of found.sources) sources.push(source);

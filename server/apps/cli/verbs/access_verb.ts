@@ -67,7 +67,7 @@ export const accessVerb: Verb = {
     "--id ID": "custom access key ID",
     "--secret-file FILE": "file containing that key's secret",
     "--import FILE.zip": "imports keys from the output of `mc admin cluster iam export`",
-    "--root NAME": "MinIO root user whose service accounts to import too",
+    "--root NAME": "also imports the service accounts of this MinIO root user",
   },
   run: access,
 };

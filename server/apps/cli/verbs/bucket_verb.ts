@@ -67,10 +67,11 @@ export const bucketVerb: Verb = {
     ...Object.fromEntries(Object.keys(changes).map((flag) => [flag, "value"])),
   },
   flagHelp: {
-    "--former-access keep|end": "keeps or revokes keys of a deleted bucket of that name",
+    "--former-access keep|end":
+      "keeps or revokes the keys left from a deleted bucket with this name",
     "--public LEVEL": "anonymous access: none, download, list, upload or public",
     "--expire DAYS": "deletes files at this age",
-    "--hold on|off": "holds earlier versions after a mass change (default on)",
+    "--hold on|off": "protects earlier versions after a mass change (default on)",
     "--lock MODE:DAYS": "locks each new version; MODE is governance or compliance",
   },
   run: bucket,
@@ -89,7 +90,7 @@ async function bucket(command: Command): Promise<void> {
   }
   const path = `/api/buckets/${encodeURIComponent(name.replace(/\/$/, ""))}`;
   if (flags.has("delete")) {
-    if (isChange) throw misuse("Cannot use --delete together with a change");
+    if (isChange) throw misuse("Cannot use --delete together with flags that change settings");
     const before = await lastingAttachments(command, `${name.replace(/\/$/, "")}/`);
     await client.json("DELETE", path);
     const after = await lastingAttachments(command, `${name.replace(/\/$/, "")}/`);
@@ -134,7 +135,9 @@ function daysOf(flag: string, text: string): number | null {
   if (text === "none") return null;
   const days = /^\d+$/.test(text) ? Number(text) : (parseDuration(text) ?? NaN) / dayMs;
   if (Number.isInteger(days)) return days;
-  throw misuse(`Cannot use --${flag} ${text}: expected whole days, such as 30d, or none`);
+  throw misuse(
+    `Cannot use --${flag} ${text}: expected a whole number of days, such as 30d, or none`,
+  );
 }
 
 function lockOf(text: string): NonNullable<BucketChange["lock"]> {

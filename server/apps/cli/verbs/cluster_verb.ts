@@ -22,7 +22,7 @@ export const clusterVerb: Verb = {
   examples: ["cluster list", "cluster pause node-2"],
   operands: [0, 2],
   flags: { force: "switch" },
-  flagHelp: { "--force": "removes a node even if it has the last copy of something" },
+  flagHelp: { "--force": "removes a node even if it has the last copy of a block" },
   run: cluster,
 };
 
@@ -50,7 +50,7 @@ async function cluster(command: Command): Promise<void> {
 
 const planSchema = v.object({ plan: fieldsOf(planShape, ["lost", "codeNeed"]) });
 
-/** Asks before a process goes that has the last copy of something. @throws {CliFailure} */
+/** Asks before a process goes that has the last copy of a block. @throws {CliFailure} */
 async function requireCopiesElsewhere(command: Command, name: string): Promise<void> {
   if (command.args.flags.has("force")) return;
   // Without a process that runs, the others miss nothing more than now.
@@ -68,8 +68,12 @@ async function missedWithout({ client }: Command, name: string): Promise<string 
   try {
     const { plan: { lost, codeNeed } } = readShape(planSchema, await client.json("POST", path));
     if (lost === 0) return undefined;
-    if (codeNeed !== undefined) return "too few shards would be left, so files become unreadable";
-    return `it has the only copy of ${formatCount(lost, "block")}, so files become unreadable`;
+    if (codeNeed !== undefined) {
+      return "too few shards would be left, so files would become unreadable";
+    }
+    return `it has the only copy of ${
+      formatCount(lost, "block")
+    }, so files would become unreadable`;
   } catch (error) {
     if (!(error instanceof SkyringError)) throw error;
     if (error.code === "not_found") return undefined; // it never joined

@@ -36,7 +36,7 @@ async function completion(
   const [shell = ""] = args.operands;
   const script = completionScript(shell, verbs);
   if (script === undefined) {
-    throw misuse(`Cannot complete in ${shell}: expected bash, zsh or fish`);
+    throw misuse(`Cannot generate completions for ${shell}: expected bash, zsh or fish`);
   }
   if (!terminal.json) await terminal.writeBytes(new TextEncoder().encode(`${script}\n`));
   terminal.give({ shell, script });

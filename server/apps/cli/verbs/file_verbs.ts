@@ -171,7 +171,7 @@ async function mv(command: Command): Promise<ExitCode | void> {
   await client.files.move(from, to, { replace }).catch((error) => {
     if (!isRefused(error)) throw error;
     const message = error.data["name"] === file.name
-      ? `Cannot remove ${from}: it has changed since; ${to} has the earlier version`
+      ? `Cannot remove ${from}: it changed during the move; ${to} has the earlier version`
       : `Cannot move onto ${to}: the file exists; --force replaces it`;
     throw new CliFailure(exitCodes.failed, message, { cause: error });
   });

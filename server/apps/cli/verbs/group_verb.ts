@@ -43,8 +43,8 @@ export const groupVerb: Verb = {
     "group grant GROUP read|write|none FOLDER | group follow GROUP [PROVIDER_GROUP...] | " +
     "group delete GROUP",
   help: "manages groups and their permissions",
-  details: "`add` also creates the group. `follow` sets the groups at the single sign-on " +
-    "provider whose members join it.",
+  details: "`add` also creates the group. `follow` names the single sign-on provider's " +
+    "groups whose members join GROUP.",
   examples: ["group add office anna ben", "group grant office write shared"],
   operands: [0, operandsMax],
   flags: {},

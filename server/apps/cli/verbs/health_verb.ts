@@ -25,7 +25,8 @@ export const healthVerb: Verb = {
   examples: ["health", "health --json", "health --accept"],
   flags: { accept: "switch", unaccept: "switch" },
   flagHelp: {
-    "--accept": "accepts the current state: too few copies, a single zone or a removed node",
+    "--accept":
+      "stops warning about the current state: too few copies, a single zone or a removed node",
     "--unaccept": "undoes --accept",
   },
   run: health,

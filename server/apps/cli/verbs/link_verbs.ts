@@ -56,7 +56,7 @@ export const shareVerb: Verb = {
     "--upload SIZE": "accepts uploads to a folder, up to this total size",
     "--crowd": "lets browsers in the same network pass files to each other",
     "--password": "prompts for a password to protect the link",
-    "--password-file FILE": "reads that password from a file",
+    "--password-file FILE": "reads the link's password from a file",
     "--with USER": "grants a user read access, without a link",
     "--with-group GROUP": "grants a group read access",
     "--write": "also allows writing",

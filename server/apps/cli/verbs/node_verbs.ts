@@ -242,7 +242,7 @@ async function inviteFrom(folder: string): Promise<string> {
   if (holder === undefined || holder.p2p.length === 0) {
     throw new CliFailure(
       exitCodes.failed,
-      `Cannot create an invite: no node is running in ${folder}`,
+      `Cannot create an invitation: no node is running in ${folder}`,
     );
   }
   const addresses = addressesToInvite([

@@ -128,7 +128,9 @@ async function forget(command: Command): Promise<void> {
   ], answer);
   if (lost.waitsFor.length > 0) {
     const names = lost.waitsFor.join(", ");
-    terminal.say(`some files cannot change until ${names} respond: start them, or forget them too`);
+    terminal.say(
+      `some files cannot be changed until ${names} respond: start them, or forget them too`,
+    );
   }
 }
 

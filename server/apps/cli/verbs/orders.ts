@@ -53,7 +53,7 @@ export function grantOf([access = "", folder = ""]: readonly string[]): object {
   }
   // An empty variable in a script must not open the whole pool.
   if (folder === "") {
-    throw misuse("Cannot grant access to an empty folder name: write / for all folders");
+    throw misuse("Cannot grant access without a folder name: write / for all folders");
   }
   return { grants: [{ folder, access }] };
 }

@@ -37,7 +37,7 @@ export const policyVerb: Verb = {
   operands: [0, 2],
   flags: { "unset": "switch", "dry-run": "switch", "force": "switch", "detach": "switch" },
   flagHelp: {
-    "--unset": "removes the policy, so that files inherit the parent's",
+    "--unset": "removes the policy, so that files inherit the parent folder's policy",
     "--dry-run": "shows the plan and changes nothing",
     "--force": "proceeds even if this reduces capacity or fault tolerance",
     "--detach": "prints the conversion job's ID without waiting for it",
@@ -58,7 +58,7 @@ function policy(command: Command): Promise<void> {
   const [folder, form] = isForm ? ["", first] : [first, second];
   if (form === undefined) {
     const flag = ["dry-run", "force", "detach"].find((one) => flags.has(one));
-    if (flag !== undefined) throw misuse(`Cannot use --${flag} without a change, such as 4+2`);
+    if (flag !== undefined) throw misuse(`Cannot use --${flag} without a new policy, such as 4+2`);
     return show(command, folder);
   }
   if (isForm && /^\d\d+$/.test(form)) {

@@ -165,7 +165,9 @@ async function tellAttached(command: Command, marks: readonly string[]): Promise
     isClean = false;
     for (const line of lines) command.terminal.warn(`still attached: ${line}`);
     const advice = detaches ? "" : `; rm -r --detach ${mark} removes it`;
-    command.terminal.warn(`this also applies to a new folder named ${mark}${advice}`);
+    command.terminal.warn(
+      `what is still attached will apply to any new folder named ${mark}${advice}`,
+    );
   }
   if (detaches && !isClean) return exitCodes.failed;
 }

@@ -102,7 +102,9 @@ async function set(command: Command, [issuer]: readonly string[]): Promise<void>
     throw misuse(`Cannot use --secret-file ${file}: it is missing or empty`);
   }
   if (![undefined, "on", "off"].includes(passwords)) throw misuse("Expected --passwords on or off");
-  if (!/^\d{1,4}$/.test(days ?? "0")) throw misuse("Expected --key-days with a number of days");
+  if (!/^\d{1,4}$/.test(days ?? "0")) {
+    throw misuse("Cannot use --key-days: expected a number of days");
+  }
   const groups = (flag: string) => flags.get(flag)?.split("\n").filter(Boolean);
   const namesWho = flags.has("everybody") || flags.has("allow-group");
   const json = {
@@ -145,7 +147,7 @@ async function warnOfUnlinked(
   const names = items.filter(({ sso }) => sso === undefined).map(({ name }) => name);
   if (names.length === 0) return;
   const result = passwords
-    ? "Logging in through the provider would create a second user for them"
+    ? "Logging in through the provider would create a second account for each of them"
     : "Password login is disabled, so these users cannot log in";
   terminal.warn(`not linked to the provider: ${names.join(", ")}. ${result}; see \`sso link\``);
 }

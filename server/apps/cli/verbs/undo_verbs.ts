@@ -183,7 +183,7 @@ function noChangesOf({ folder, at, by, authors = [] }: RestorePlan): CliFailure 
   const others = authors.length === 0
     ? ""
     : `; it was changed by ${listed(authors.map(authorWords))}`;
-  const text = `Cannot find changes of ${by} in ${folder} since ${timeText(at)}${others}`;
+  const text = `Cannot find changes by ${by} in ${folder} since ${timeText(at)}${others}`;
   return new CliFailure(exitCodes.notFound, text);
 }
 

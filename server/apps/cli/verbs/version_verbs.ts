@@ -33,7 +33,7 @@ export const versionsVerb: Verb = {
   flags: { id: "value", delete: "switch", bypass: "switch", hold: "value" },
   flagHelp: {
     "--delete": "deletes the version or delete marker with this ID",
-    "--bypass": "deletes it even if it is locked in governance mode",
+    "--bypass": "deletes the version even if it is locked in governance mode",
     "--hold on|off": "sets or clears a legal hold",
   },
   run: versions,
@@ -96,8 +96,8 @@ export const restoreVerb: Verb = {
   flagHelp: {
     "@TIME": "point in time, such as @2h or @2026-12-31 (default: the last version)",
     "--id ID": "version ID in a versioned bucket, from `versions`",
-    "--by USER|KEY": "undoes only the changes of this user or key ID, and keeps all others",
-    "--dry-run": "only shows the plan for a folder",
+    "--by USER|KEY": "undoes only the changes made by this user or key ID, and keeps all others",
+    "--dry-run": "shows the plan for a folder and changes nothing",
     "--force": "skips the confirmation, unless the plan has warnings",
     "--trash-newer": "moves files created after that time to the trash",
     "--yes": "also accepts warnings, such as a change in who can read a file",

@@ -280,7 +280,7 @@ Deno.test("resolveConfig() reads comments in skyring.json, and names the line of
     '{\n"token": hush-hush-hush-hush}': /line 2 is not JSON; keys and strings need [^:]*: "name"$/,
     "": /it is empty/,
     '{"port": 1, "port": 2}': /"port" is given twice/,
-    '{"token": 12345678901234567890}': /loses digits/,
+    '{"token": 12345678901234567890}': /would lose digits/,
   };
   for (const [text, reason] of Object.entries(faults)) {
     assert.match(refusal(() => read(text)), reason);

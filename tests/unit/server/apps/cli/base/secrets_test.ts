@@ -35,7 +35,7 @@ Deno.test("push --encrypt stores nothing for a file without keys, and obeys new 
     change(folder, "key", `\ufeff${other}\r\n`);
     for (const name of ["a", "b"]) change(folder, `dir/${name}`, name);
     await Deno.symlink("a", join(folder, "dir/link"));
-    await assert.rejects(run("push", "--encrypt", "--to", "empty", "dir/a"), /it has none/);
+    await assert.rejects(run("push", "--encrypt", "--to", "empty", "dir/a"), /only comments/);
     assert.equal(pool.files().size, 0);
     await run("push", "-r", "--encrypt", "--to", recipient, "dir");
     for (const name of pool.files().keys()) await pool.redate(name, Date.now());
