@@ -22,7 +22,7 @@ const known = {
   modifiedAt: time,
   writtenAt: v.pipe(
     v.optional(time),
-    v.description("When it was stored, if its record changed since"),
+    v.description("When the file was stored, if its record has changed since then"),
   ),
   writer: text,
 };

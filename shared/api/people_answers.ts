@@ -11,7 +11,7 @@ const folder = v.pipe(text, v.description('With a trailing slash; "" is the whol
 const grants = v.array(v.object({ folder, access }));
 const grantChanges = v.pipe(
   v.array(v.strictObject({ folder: text, access: v.picklist([...accessLevels, "none"]) })),
-  v.description("Permissions to set or, with none, to revoke. Others are unchanged"),
+  v.description("Permissions to set; the access `none` revokes one. Others are unchanged"),
 );
 const displayName = v.pipe(
   v.optional(text),
@@ -148,7 +148,7 @@ export type RightOrder = Shaped<typeof rightShape>;
 /** The grants of a key. */
 export const keyGrantsField = v.pipe(
   v.array(keyGrantShape),
-  v.description("They replace the key's other permissions, and are cumulative"),
+  v.description("These grants are cumulative, and replace the key's other permissions"),
 );
 
 /** Who has made a key. */

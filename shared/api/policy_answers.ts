@@ -60,7 +60,7 @@ const plan = v.object({
     }),
     v.description("The files and versions that are converted"),
   ),
-  warnings: v.pipe(texts, v.description("If there are any, the change requires `force`")),
+  warnings: v.pipe(texts, v.description("Reasons why the change requires `force`, if any")),
   notes: v.pipe(texts, v.description("Other notes to read before the change")),
 });
 
@@ -72,7 +72,10 @@ export const policyListAnswer = answer(
       folder,
       ...form,
       setAt: time,
-      isUnset: v.pipe(v.boolean(), v.description("It is removed once its files are converted")),
+      isUnset: v.pipe(
+        v.boolean(),
+        v.description("The policy is removed once its files are converted"),
+      ),
       state: v.picklist(["converting", "stopped", "done"]),
       job: v.nullable(text),
     })).entries,
@@ -104,8 +107,14 @@ export const votersAnswer = answer(
       texts,
       v.description("Nodes that have not yet synchronized the names they vote on"),
     ),
-    waitsFor: v.pipe(texts, v.description("Offline or full nodes that they are waiting for")),
-    offline: v.pipe(texts, v.description("They count among the nodes that may fail")),
+    waitsFor: v.pipe(
+      texts,
+      v.description("Offline or full nodes that the new voters are waiting for"),
+    ),
+    offline: v.pipe(
+      texts,
+      v.description("Offline nodes, which count among the nodes that may fail"),
+    ),
   }),
 );
 

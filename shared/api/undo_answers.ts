@@ -23,7 +23,7 @@ const change = {
   by: v.nullable(v.pipe(text, v.description("The user or key that made the change"))),
   keyIds: v.pipe(
     v.optional(texts),
-    v.description("The user's keys that made it; only for admins and that user"),
+    v.description("The user's keys that made the change; only for admins and that user"),
   ),
 };
 
@@ -85,7 +85,10 @@ export const undoPlanAnswer = answer(
     ),
     obstacles: v.pipe(v.optional(texts), v.description("What needs `confirm`")),
     refusal: v.pipe(v.optional(text), v.description("Why the restore cannot run")),
-    mayLackNames: v.pipe(v.boolean(), v.description("Deleted files may no longer be recorded")),
+    mayLackNames: v.pipe(
+      v.boolean(),
+      v.description("The records of files that were deleted since then may have expired"),
+    ),
   }),
 );
 

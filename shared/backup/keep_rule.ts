@@ -61,7 +61,7 @@ export function droppedRuns(runs: readonly KeptRun[], rule: KeepRule): number[] 
 export function doubtAbout(runs: readonly KeptRun[], now: number): string | undefined {
   const [newest] = runs;
   if (newest === undefined) return undefined;
-  if (newest.at > now + dayMs) return "the last run has a time in the future";
+  if (newest.at > now + dayMs) return "the last run is dated in the future";
   const larger = runs.find(({ files, pool = newest.pool }, at) =>
     (files >= shrunkFilesMin || pool !== newest.pool) && files > 2 * newest.files &&
     (runs[at - 1]?.at ?? 0) > newest.at - shrunkMs

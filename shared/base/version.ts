@@ -36,6 +36,6 @@ export const knownFeatures: readonly string[] = [
 /** What to know about a node of a release that is too far back; "" for any other version. */
 export function upgradeDetour(other: string): string {
   return other === "0.1.0"
-    ? "Upgrade to version 0.4.3 first: a running pool needs it on every node."
+    ? "Upgrade to version 0.4.3 first: every node of a running pool must run that version."
     : "";
 }

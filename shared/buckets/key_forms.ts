@@ -5,7 +5,8 @@ export const madeIdForm =
   /^(rw?)-([0-9a-z]{1,9})-[0-9a-z]{8}(?:-([A-Za-z0-9][A-Za-z0-9._-]{2,254}))?$/;
 
 /** What isChosenId() allows, for messages. */
-export const chosenIdRule = "3 to 128 of A-Z a-z 0-9 . _ - + @, not in the form of a generated key";
+export const chosenIdRule =
+  "3 to 128 characters from A-Z a-z 0-9 . _ - + @, not in the form of a generated key";
 /** What isChosenSecret() allows, for messages. */
 export const chosenSecretRule = "8 to 256 characters in one line";
 

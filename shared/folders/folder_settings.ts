@@ -143,7 +143,7 @@ function publicAccess(settings: BucketSettings, bucket: string): Attachment[] {
   return Array.from(verbsByFolder, ([folder, verbs]) => ({
     ...item,
     folder,
-    text: `anyone can ${listed([...verbs])}${isBlocked ? ", but that is blocked" : ""}`,
+    text: `anyone can ${listed([...verbs])}${isBlocked ? ", but public access is blocked" : ""}`,
   }));
 }
 

@@ -17,7 +17,7 @@ export function backupProblems(reports: readonly BackupReport[], now: number): P
         message: `The last backup to ${target} ${what}. ${
           fault.error ?? "No reason was reported"
         }.`,
-        action: `Fix the cause, and run it again. ${forget}`,
+        action: `Fix the cause, and run the backup again. ${forget}`,
       });
     }
     if (conditionOf(report, now) !== "overdue") return [];
@@ -26,7 +26,7 @@ export function backupProblems(reports: readonly BackupReport[], now: number): P
       : "None has completed";
     return problem("backup_overdue", {
       message: `A backup to ${target} is due every ${sinceText(everyMs)}. ${last}.`,
-      action: `Check \`skyring service status\` on the computer that runs it. ${forget}`,
+      action: `Check \`skyring service status\` on the computer that runs the backup. ${forget}`,
     });
   });
 }

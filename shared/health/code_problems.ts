@@ -24,7 +24,7 @@ export function narrowProblems({ codes, members, copies }: Survey): Problem[] {
     return [problem("code_too_wide", {
       message:
         `The erasure code of ${counted(narrow?.blocks ?? 0, "block")} needs ${needed} nodes, ` +
-        `but the pool has ${members.length}: they tolerate fewer failures than they should.`,
+        `but the pool has ${members.length}: the blocks tolerate fewer failures than intended.`,
       action: `${add}, or convert the files with \`skyring policy\`.`,
     })];
   }

@@ -64,7 +64,7 @@ function missing(pool: Survey): Problem[] {
   const short = copies.short - unreadableBlocks(pool);
   if (short <= 0) {
     if (wanted === 0 || copies.short > 0) return [];
-    const action = `Wait. Every block keeps all its ${parts} while they move.`;
+    const action = `Wait. Every block keeps all its ${parts} while they are being moved.`;
     return [problem("moving_copies", { nodes: fetching, message: `${fetch}.`, action })];
   }
   const full = present.filter(isFull);
@@ -115,7 +115,7 @@ function fewCopies(pool: Survey): Problem[] {
   const message = members.length === 1
     ? `${namesOf(members)} is the only node: if its disk fails, all files are lost.`
     : replicas === 1
-    ? "Files have one copy: if any disk fails, some are lost."
+    ? "Files have one copy: if any disk fails, some files are lost."
     : `Files have ${members.length} of ${replicas} copies${elder ? `, and ${elder}` : ""}.`;
   return [problem("few_copies", { nodes: members, message, action })];
 }

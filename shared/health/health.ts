@@ -57,13 +57,13 @@ function starting({ self, roster, settled }: PoolFacts): Problem {
     return problem("node_read_only", {
       nodes: [self],
       message: `${self.name} has not found its pool, so nothing can be saved or read through it.`,
-      action: "Check its --join address, its secret and its network. See its log for the reason.",
+      action: "Check the node's --join address, secret and network. See its log for the reason.",
     });
   }
   return problem("starting", {
     nodes: [self],
     message: `${self.name} has just started.`,
-    action: "In a few seconds it will know which nodes are online and how many copies exist.",
+    action: "In a few seconds the node will know which nodes are online and how many copies exist.",
   });
 }
 

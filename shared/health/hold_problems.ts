@@ -33,7 +33,7 @@ function adviceOn(hold: Hold): string {
   }
   return isAlarm(hold)
     ? "Revoke the key that was used (`skyring holds` prints the command), and undo the change " +
-      `with \`${undo}\`. If it was intended, accept it with \`${accept}\`.`
+      `with \`${undo}\`. If the change was intended, accept it with \`${accept}\`.`
     : `If the change was a mistake, undo it with \`${undo}\`. To release the hold early, run ` +
       `\`${accept}\`.`;
 }

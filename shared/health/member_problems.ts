@@ -134,7 +134,10 @@ function refusedVersions(pool: Survey): Problem[] {
     const clash = pool.members.find(({ id }) => id === node.id)?.refused;
     // An older version may not open the data of a newer one, so the advice is always an upgrade.
     const [here, action] = clash?.mustUpgrade === "this node"
-      ? [pool.self.name, `Upgrade ${pool.self.name} to that version. Keep the data of both.`]
+      ? [
+        pool.self.name,
+        `Upgrade ${pool.self.name} to that version. Keep the data folders of both nodes.`,
+      ]
       : [
         "this pool",
         clash === undefined

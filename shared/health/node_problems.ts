@@ -48,7 +48,7 @@ const rules: Partial<Record<ProblemCode, Rule>> = {
   disk_slow: ({ name, report }) =>
     report?.slowDisk && [
       `The disk of ${name} is slow: a sync takes ${formatDuration(report.slowDisk.syncMs)}.`,
-      "Look for other programs that keep it busy. Check it with `smartctl`: it may be failing.",
+      "Look for other programs that keep the disk busy. It may be failing: run `smartctl`.",
     ],
   bad_blocks: ({ name, report }, { now }) => {
     const { found = 0, unrepaired = 0, lastAt = 0 } = report?.badBlocks ?? {};
@@ -57,7 +57,7 @@ const rules: Partial<Record<ProblemCode, Rule>> = {
     return [
       `${name} has found ${counted(found, "damaged block")} on its disk (${state}).`,
       "Check the disk with `smartctl`. To replace it, add a node and run `skyring leave` for " +
-      "this one.",
+      "the affected node.",
     ];
   },
   scrub_overdue: ({ name, report }, { now }) =>
@@ -70,7 +70,7 @@ const rules: Partial<Record<ProblemCode, Rule>> = {
   collector_waits: ({ name, report }) =>
     report?.collectorWaits && [
       `${name} is not deleting unused blocks, because ${report.collectorWaits.reason}.`,
-      "Run `skyring rescue` to see what they contain. `skyring collect --force` deletes them.",
+      "Run `skyring rescue` to inspect these blocks. `skyring collect --force` deletes them.",
     ],
   // On a full disk, work fails now and then. That is the same problem, with the same remedy.
   worker_stopped: ({ name, report }) =>
@@ -80,7 +80,7 @@ const rules: Partial<Record<ProblemCode, Rule>> = {
     ],
   certificate_bad: ({ name, report }) =>
     !report?.certificateUnusable ? undefined : [
-      `${name} cannot use its new HTTPS certificate. It keeps the old one, but cannot restart.`,
+      `${name} cannot use its new HTTPS certificate. It keeps the old one; a restart would fail.`,
       "Fix the files given by --tls-cert and --tls-key. The node's log says what is wrong " +
       "with them.",
     ],
@@ -89,14 +89,14 @@ const rules: Partial<Record<ProblemCode, Rule>> = {
       at > now
         ? `The HTTPS certificate of ${name} expires in ${sinceText(at - now)}.`
         : `The HTTPS certificate of ${name} has expired, so browsers and programs reject it.`,
-      "Renew it; no restart is needed. If you already have, the node's log says why it still " +
-      "uses the old one.",
+      "Renew the certificate; no restart is needed. If you already have, the node's log says " +
+      "why it still uses the old one.",
     ],
   notify_failed: ({ name, report }) =>
     !report?.notify?.isFailing ? undefined : [
       `${name} cannot send notifications.`,
-      "Check the address under Settings in the dashboard, or --notify. See its log for the " +
-      "reason.",
+      "Check the address under Settings in the dashboard, or --notify. See the node's log " +
+      "for the reason.",
     ],
   handover_stuck: ({ name, report }, { now, undecided }) =>
     !report?.handoverStuck || undecided.share > 0 ? undefined : [
@@ -107,11 +107,12 @@ const rules: Partial<Record<ProblemCode, Rule>> = {
   node_leaving: ({ name, phase }) =>
     phase.phase !== "leaving" ? undefined : [
       `${name} is handing over its copies.`,
-      "Wait. It leaves the pool when the other nodes have everything that it stores.",
+      "Wait. The node leaves the pool when the other nodes have everything that it stores.",
     ],
 };
 
-const metadataAction = "Free space on its disk, or move its data folder to a larger one. " +
+const metadataAction =
+  "Free up space on the node's disk, or move its data folder to a larger one. " +
   "Every node keeps about 1 KB for each file of the pool.";
 const clockAction = "Enable clock synchronization, for example with `timedatectl set-ntp true`.";
 
@@ -144,7 +145,7 @@ export function ownProblems(
     ? clockAction
     : code === "node_read_only"
     ? "Use another node, and check this node's log."
-    : "Wait. If this lasts more than a few minutes, check that it can reach the other nodes.";
+    : "Wait. If this lasts more than a few minutes, check that the node can reach the others.";
   return [problem(code, { nodes: [self], message, action })];
 }
 
@@ -170,7 +171,7 @@ function metadataShare({ metadata, report }: MemberFacts): number {
 
 function space({ present, members, replicas }: Survey, room: Room): Problem[] {
   const full = present.filter(isFull);
-  const action = "Add a node, give one more space with `skyring resize`, or delete files and run " +
+  const action = "Add a node, enlarge a node with `skyring resize`, or delete files and run " +
     "`skyring trash --empty`.";
   const copiesMin = Math.min(replicas, members.length <= 2 ? 1 : 2);
   if (full.length > 0 && present.length - full.length < copiesMin) {
@@ -207,8 +208,8 @@ function oldKeys({ present }: Survey): Problem[] {
       `${counted(count, "access key")}${named} ${count === 1 ? "works" : "work"} only with an ` +
       "earlier pool secret.",
     action:
-      "Run a node with `--secret NEW,OLD` until this warning clears. Or store each key again " +
-      "with `skyring access --id`, or revoke it.",
+      "Run a node with both secrets (`--secret NEW,OLD`) until this warning clears. Or store " +
+      "each key again with `skyring access --id`, or revoke it.",
   })];
 }
 

@@ -193,7 +193,7 @@ function lessSafety(before: Outlook, after: Outlook): string[] {
   return [
     ...isFewer ? [`${fewer}, instead of ${before.nodesMayFail}`] : [],
     ...zones.length > 0 && after.nodesMayFail > 0
-      ? [`Files would be lost if zone ${listed(named, "or")} fails, which they currently survive`]
+      ? [`Files would be lost if zone ${listed(named, "or")} fails. Currently they would survive`]
       : [],
   ];
 }

@@ -254,7 +254,7 @@ export function purgeHoldWords(files: number): string {
   return `A hold protects ${
     counted(files, "deleted file")
   } here after a mass change. Only an admin can ` +
-    "purge them, and the change cannot be undone afterwards.";
+    "purge them, and the mass change can then no longer be undone.";
 }
 
 /** The command that undoes a change and keeps everyone else's work, quoted for a shell. */

@@ -115,5 +115,5 @@ export function gainWords({ before, after }: Pick<PolicyPlan, "before" | "after"
   } ` +
     `instead of ${formatSize(before.room)}, and any ${
       counted(after.nodesMayFail, "node")
-    } could still fail.`;
+    } could still fail without data loss.`;
 }

@@ -216,7 +216,7 @@ Deno.test("a setting that cannot work is refused, and the test says what is wron
   withSso(async ({ admin, anna, issuer, endpoint, logIn, order, stranger }) => {
     const whole = { client: "pool", secret: "hush", url: endpoint, everybody: true };
     const wrong = [
-      [{ allowGroups: [], adminGroups: [] }, /nobody could log in/],
+      [{ allowGroups: [], adminGroups: [] }, /nobody would be able to log in/],
       [{ url: `${endpoint}/files` }, /without a path/],
       [{ ...whole, issuer: "http://id.test" }, /needs https/],
       [{ ...whole, issuer: `${issuer}/realm` }, /status 404/],

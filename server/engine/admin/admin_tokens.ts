@@ -180,7 +180,9 @@ async function readState({ folder, log }: AdminTokenOptions): Promise<State | un
   const text = new TextDecoder().decode(bytes);
   const read = v.safeParse(v.pipe(v.string(), v.parseJson(), stateShape), text);
   if (read.success) return read.output;
-  log.warn("pool_token_unreadable", { next: "the node gets it from the other members" });
+  log.warn("pool_token_unreadable", {
+    next: "this node will get the admin token from the other nodes",
+  });
   return undefined;
 }
 

@@ -79,7 +79,7 @@ export async function runLeave(ports: LeavePorts, run: JobRun): Promise<void> {
     const { length } = membersOf(ports);
     const few = length < replicas ? `, but only ${length} of ${replicas} copies: add a node` : "";
     const risk = force
-      ? "; it was forced, so run skyring health to see whether files lack copies or shards"
+      ? "; leaving was forced, so run skyring health to see whether files lack copies or shards"
       : "";
     report({ note: `done, and other nodes have every block and record${few || risk}` });
   } finally {
@@ -158,7 +158,7 @@ function withoutSelf({ consensus, ring }: LeavePorts): readonly Member[] {
   }
   assertDecidable(status, "leave");
   if (roster.members.length === 1) {
-    const text = "Cannot leave: it is the last node and holds the whole pool; " +
+    const text = "Cannot leave: this is the last node and holds the whole pool; " +
       "stop it instead";
     throw new SkyringError("conflict", text);
   }
@@ -202,7 +202,7 @@ async function awaitSettled(
     const { mayExit, unsettled } = consensus.status();
     if (mayExit) return;
     const note = unsettled === 0
-      ? "waiting until most voting nodes know that it has left"
+      ? "waiting until most voting nodes know that this node has left"
       : `${unsettled} metadata slots are being handed over to other nodes`;
     report({ note });
     await clock.sleep(pollMs, signal);

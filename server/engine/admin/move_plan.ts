@@ -120,7 +120,7 @@ export function assertPlan(plan: MovePlan, { force }: { readonly force: boolean 
   }
 }
 
-const remedy = "Add a node first, or choose a smaller code or copies with skyring policy";
+const remedy = "Add a node first, or use skyring policy to switch to copies or to a smaller code";
 
 function lostText({ lost, codeNeed: need, codeShards: shards, remaining }: MovePlan): string {
   if (need === undefined || shards === undefined) return `${blocks(lost)} would have no copy left`;

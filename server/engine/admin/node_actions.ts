@@ -208,7 +208,7 @@ function resolve(
   if (only === undefined || (named.length === 0 && other !== undefined)) {
     throw new SkyringError(
       "not_found",
-      `Cannot find node ${node}: no unique node has that ID or name`,
+      `Cannot find node ${node}: that ID or name matches no node, or more than one`,
     );
   }
   if (named.length > 1) {
@@ -316,7 +316,7 @@ function assertNothingLost(name: string, losses: Losses): void {
   const count = formatCount(filesLost, "file");
   throw new SkyringError(
     "conflict",
-    `Cannot forget ${name}: no other node has all of ${count} (${some}); start it again`,
+    `Cannot forget ${name}: ${count} (${some}) would be incomplete without it; start it again`,
     { data: { files: files.slice(0, filesNamed), filesLost, blocksLost } },
   );
 }

@@ -167,7 +167,7 @@ function checkRights({ buckets, expiresAt, grants }: AccessRights, now: number):
   if (buckets !== undefined && (buckets.length === 0 || !buckets.every(isBucketName))) {
     throw new SkyringError(
       "bad_setting",
-      "Cannot use bucket: expected 3 to 255 of A-Z a-z 0-9 . _ -",
+      "Cannot use bucket: expected 3 to 255 characters from A-Z a-z 0-9 . _ -",
     );
   }
 }

@@ -115,8 +115,7 @@ export class PartUploads {
   async begin(wish: PartsWish): Promise<Shaped<typeof partUploadAnswer>> {
     const { name, size = 0, partBytes, signal } = wish;
     if (size > partBytes * partsMax) {
-      const text =
-        `Cannot store the file: it would have over ${partsMax} parts; choose larger ones`;
+      const text = `Cannot store the file: it would have over ${partsMax} parts; use larger parts`;
       throw new SkyringError("too_large", text, { data: { limit: partsMax } });
     }
     const id = this.idOf({ ...wish, key: wish.key ?? randomUUID() });

@@ -158,6 +158,6 @@ function overQuota(
   const parts = partBytes > 0 ? `, while unfinished uploads take ${formatSize(partBytes)}` : "";
   const text =
     `Cannot store ${formatSize(bytes)} in ${folder}/: only ${formatSize(room)} is left of ` +
-    `its quota of ${formatSize(quota)}${parts}`;
+    `the folder's quota of ${formatSize(quota)}${parts}`;
   return new SkyringError("full", text, { data: { bucket: folder, quota } });
 }

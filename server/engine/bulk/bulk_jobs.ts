@@ -348,7 +348,7 @@ export class BulkJobs {
     let end = await within(ended, pauseMs);
     if (end === undefined && run.stall !== undefined && run.stall.ms > stallMsMax) {
       const { code, message, data } = run.stall.error;
-      const text = `${message}. Job ${id} continues when the pool is ready`;
+      const text = `${message}. Job ${id} will continue when the pool is ready`;
       throw new SkyringError(code, text, { data, retriable: true });
     }
     if (end === undefined && isLast) {

@@ -71,6 +71,6 @@ export async function dropImplied(pool: Pool, folder: string): Promise<void> {
 
 /** The error for a folder that somebody else has started to move. */
 export function movedByAnother(name: string): SkyringError {
-  const text = `Cannot move ${name}: another move of it has started in the meantime`;
+  const text = `Cannot move ${name}: another operation has started to move it`;
   return new SkyringError("conflict", text, { data: { name } });
 }

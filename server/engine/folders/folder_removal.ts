@@ -140,7 +140,7 @@ async function assertNotMoving(ports: FolderPorts, folder: string): Promise<void
   if (to === undefined) return;
   const target = may(ports.caller, "read", to) ? ` to ${to}` : "";
   const text = `Cannot delete ${folder}: its rename${target} is unfinished. Wait for it, or run ` +
-    "it again, and then delete the renamed folder";
+    "the rename again, and then delete the renamed folder";
   throw new SkyringError("conflict", text, { data: { name: folder } });
 }
 

@@ -102,7 +102,7 @@ async function reach(member: Member, members: readonly Member[]): Promise<Findin
     const answer = await fetch(`${http}/health`, { signal: AbortSignal.timeout(reachMsMax) });
     await answer.body?.cancel();
   } catch {
-    const todo = "open its port in the firewall, or give it an address with --advertise";
+    const todo = "open the node's port in the firewall, or set its address with --advertise";
     return { what, state: "warning", found: `${http} is not reachable from here`, todo };
   }
   if (tcp === undefined || await isOpen(tcp)) {

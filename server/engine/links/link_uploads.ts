@@ -366,7 +366,7 @@ function forVisitor(error: unknown): unknown {
   if (ownFaults.includes(error.code)) return error;
   const isFull = ["full", "metadata_full"].includes(error.code);
   const code = ["exists", "precondition_failed"].includes(error.code) ? "busy" : error.code;
-  const why = isFull ? "the folder has no space left" : "it cannot be stored now; try again";
+  const why = isFull ? "the folder has no space left" : "the pool cannot store it now; try again";
   const data = error.data["sendWhole"] === true ? { sendWhole: true } : {};
   return new SkyringError(code, `Cannot upload the file: ${why}`, { cause: error, data });
 }

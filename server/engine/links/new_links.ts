@@ -158,7 +158,8 @@ async function liveFolder(
   { picked: { picks: [folder = "", ...others] }, maker }: { picked: Picked; maker: LinkMaker },
 ): Promise<Target> {
   if (others.length > 0 || !folder.endsWith("/")) {
-    const text = "Cannot create link: it needs exactly one folder, whose name ends with a slash";
+    const text =
+      "Cannot create link: specify exactly one folder, with a slash at the end of its name";
     throw new SkyringError("bad_setting", text);
   }
   if (isOwnName(folder)) throw ownNameRefused(folder);

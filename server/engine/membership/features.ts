@@ -114,7 +114,7 @@ export class Features {
       `${row.name} (${row.version === "" ? "version unknown" : row.version})`
     );
     const text =
-      `Cannot enable ${name}: every node must support it, including stopped ones. Upgrade and ` +
+      `Cannot enable ${name}: every node, even a stopped one, must support it. Upgrade and ` +
       `start ${named.join(", ")}`;
     const upgrade = lacking.map((row) => row.name);
     return new SkyringError("conflict", text, { data: { feature: name, upgrade } });

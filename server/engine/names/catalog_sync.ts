@@ -283,7 +283,7 @@ export class CatalogSync {
     if (!await this.renewOld(signal)) {
       return {
         more: false,
-        progress: "waiting: its catalog is outdated, and most nodes are not responding",
+        progress: "waiting: this node's catalog is outdated, and most nodes are not responding",
       };
     }
     if (now() - this.#startedAt >= tombstoneRestMs) await catalog.dropOldTombstones();
@@ -305,7 +305,7 @@ export class CatalogSync {
     }
     return {
       more: false,
-      progress: `waiting: none of ${counted(order.length, "peer")} can compare yet`,
+      progress: `waiting: none of ${counted(order.length, "peer")} is ready to compare catalogs`,
     };
   }
 

@@ -157,7 +157,7 @@ export class Accounts implements Visitors {
   /** @throws {SkyringError} unauthorized if people log in only through their provider */
   async assertPasswordsOn(): Promise<void> {
     if ((await this.directory()).sso?.passwords !== false) return;
-    throw new SkyringError("unauthorized", "Cannot use a password: this pool has single sign-on");
+    throw new SkyringError("unauthorized", "Cannot use a password: this pool uses single sign-on");
   }
 
   async identify(credential: Credential): Promise<Caller | undefined> {

@@ -82,7 +82,10 @@ export async function makeUserKey(
       edit(user) {
         const others = keptKeys(user, directory, ports).filter((other) => other.id !== id);
         if (others.length < keysMax) return { ...user, keys: [...others, key] };
-        throw new SkyringError("too_large", `Cannot create a key: ${name} already has ${keysMax}`);
+        throw new SkyringError(
+          "too_large",
+          `Cannot create a key: ${name} already has ${keysMax} keys`,
+        );
       },
     }));
   const isFolder = ({ folder, isPattern }: Grant) => !isPattern && folder.endsWith("/");
@@ -100,7 +103,8 @@ function limitsOf(
   if (!folder && (access === "write" || !allowsChanges(grants))) {
     return { access: allowsChanges(grants) ? "write" : "read", grants: checkedGrants(grants) };
   }
-  const text = "Cannot use grants together with folder or access: each grant has its own";
+  const text =
+    "Cannot use grants together with folder or access: each grant has its own folder and access";
   throw new SkyringError("bad_setting", text);
 }
 

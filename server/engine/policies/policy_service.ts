@@ -162,7 +162,8 @@ async function planFor(
   if (!isSameForm(policy, usual)) assertMembersFor(policy, pool.members.length);
   const after = new Map(before).set(folder, policy);
   if (after.size > Math.max(before.size, policiesMax)) {
-    const text = `Cannot set another policy: the pool has ${policiesMax}, and no more are allowed`;
+    const text =
+      `Cannot set another policy: the pool has reached its limit of ${policiesMax} policies`;
     throw new SkyringError("conflict", text, { data: { limit: policiesMax } });
   }
   const formIn = (table: PolicyTable) => formOf(policyFor(table, folder) ?? usual);

@@ -147,7 +147,7 @@ export class Collector {
     // Only a walk that began with all names may raise an alarm.
     if (quietMs() === undefined) {
       this.#judged = undefined;
-      return "waiting until this node has checked all its names";
+      return "waiting until this node has checked all its file names";
     }
     const judged = this.#judged;
     const isOutdated = judged?.records !== records() || clock.now() - judged.at >= sweepEveryMs;
@@ -300,7 +300,7 @@ export class Collector {
 }
 
 function namesInDoubt(): SkyringError {
-  const text = "Cannot collect: this node must check its names first";
+  const text = "Cannot collect: this node must check its file names first";
   return new SkyringError("unavailable", text, { retriable: true });
 }
 

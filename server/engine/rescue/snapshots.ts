@@ -69,7 +69,7 @@ export function startSnapshots(options: SnapshotOptions): () => Promise<void> {
   let hasBegun = false;
   /** What the newest snapshot says. */
   let wasAlone: boolean | undefined;
-  let progress = "none taken since the node started";
+  let progress = "no snapshot taken since the node started";
   /** When a snapshot last found no room, and the free bytes from which another try makes sense. */
   let lacked = { at: -Infinity, bytes: 0 };
   const free = () => (options.freeBytes ?? freeBytes)(folder);

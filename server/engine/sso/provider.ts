@@ -163,9 +163,9 @@ const wrongTokens: readonly (readonly [RegExp, string])[] = [
   [/"nonce"/, "its ID token belongs to another login (wrong nonce)"],
   [/"iss"|issuer/, "its issuer differs from the configured one"],
   [/"aud"|"azp"/, "its ID token is meant for another client (wrong audience)"],
-  [/"exp"|"nbf"|"iat"/, "its ID token has expired, or the clock of one side is wrong"],
+  [/"exp"|"nbf"|"iat"/, "its ID token has expired, or its clock or this node's clock is wrong"],
   [/signature|verification key|"alg"|JWS/, "the signature of its ID token is invalid"],
-  [/"sub"/, "its UserInfo and its ID token are for different people"],
+  [/"sub"/, "its UserInfo response and its ID token are for different people"],
 ];
 
 const refusals: Readonly<Record<string, string>> = {

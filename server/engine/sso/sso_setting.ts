@@ -148,14 +148,16 @@ function checked(wish: Partial<SsoSetting> & Pick<SsoSetting, keyof typeof defau
   }
   if (own === null || !/^https?:$/.test(own.protocol) || own.href !== `${own.origin}/`) {
     throw badSetting(
-      "it needs the address of this pool without a path, such as https://files.example",
+      "specify the address of this pool without a path, such as https://files.example",
     );
   }
   if (client === "") throw badSetting("the client ID is required");
   const groups = [...rest.allowGroups, ...rest.adminGroups];
   if (groups.some((group) => unquoted(group) === "")) throw badSetting("a group has no name");
   if (!rest.everybody && groups.length === 0) {
-    throw badSetting("nobody could log in. Specify an allowed group, or allow everybody");
+    throw badSetting(
+      "nobody would be able to log in. Specify an allowed group, or allow everybody",
+    );
   }
   if (rest.scope !== "" && !rest.scope.split(" ").includes("openid")) {
     throw badSetting("the scope must include openid");

@@ -149,7 +149,10 @@ async function newUser(ports: FolderPorts, person: Person): Promise<string> {
       if (user && isLinked(user, person)) return name;
     }
   }
-  throw new SkyringError("conflict", "Cannot create your user: all similar user names are taken");
+  throw new SkyringError(
+    "conflict",
+    "Cannot create your account: all similar user names are taken",
+  );
 }
 
 /**

@@ -48,7 +48,9 @@ export async function renameFolders(
     let outcome = await run.retry(() => operations.run(caller, move, { waitMs }));
     const { id } = outcome.job;
     if (!outcome.isDone) {
-      run.report({ note: `job ${id} is renaming ${what}, even if the restore is cancelled` });
+      run.report({
+        note: `job ${id} is renaming ${what}, and will continue even if the restore is cancelled`,
+      });
       await run.save(run.mark);
     }
     while (!outcome.isDone) {

@@ -106,7 +106,7 @@ export class RestoreChecks {
     if (await this.#emptiesFolder()) {
       this.#obstacles.add(
         `would move all files of ${this.#checked.past.folder} to the trash and restore none. If ` +
-          "they were in another folder at that time, restore that one or a folder above both",
+          "they were in another folder at that time, restore that folder or a parent of both",
       );
     }
     const more = this.#clashes - clashesNamedMax;

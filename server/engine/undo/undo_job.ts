@@ -108,7 +108,8 @@ export async function runUndo(ports: UndoPorts, run: BulkRun): Promise<void> {
   await run.retry(async () => {
     await ports.assertReadable();
     if (await ports.freshCatalog()) return;
-    const text = `Cannot restore ${folder}: too few nodes responded to list all its files`;
+    const text =
+      `Cannot restore ${folder}: its files cannot be listed, because too few nodes responded`;
     throw new SkyringError("no_quorum", text, { retriable: true });
   });
   const progress = run.mark === ""

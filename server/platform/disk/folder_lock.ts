@@ -210,8 +210,10 @@ async function remedyOf(folder: string, error: unknown): Promise<string | undefi
     const owner = owners.find((info) => info !== undefined)?.uid;
     if (owner === undefined) return `user ${user} may not create it; create it for that user`;
     if (owner === user) return undefined;
-    const other = owner === 0 ? "" : `, or run the node as its owner (--user ${owner} in Docker)`;
-    return `it belongs to user ${owner}, and the node runs as user ${user}. Give it to that user ` +
+    const other = owner === 0
+      ? ""
+      : `, or run the node as the folder's owner (--user ${owner} in Docker)`;
+    return `it belongs to user ${owner}, and the node runs as user ${user}. Change its owner ` +
       `with chown -R ${user}${other}`;
   } catch {
     return undefined; // this process may not ask for its user
@@ -243,7 +245,8 @@ function isAbsence(error: unknown): boolean {
 
 function failed(folder: string, cause: unknown, remedy?: string): SkyringError {
   const isDenied = cause instanceof Deno.errors.PermissionDenied;
-  const state = remedy ?? (isDenied ? "this user may not use it" : "the disk reports an error");
+  const state = remedy ??
+    (isDenied ? "the current user has no permission to use it" : "the disk reports an error");
   return new SkyringError("disk_failed", `Cannot use data folder ${folder}: ${state}`, {
     cause,
     data: { folder },

@@ -72,7 +72,7 @@ export class ThreadMemory {
     let at = headBytes;
     for (const value of values) {
       if (at + sharedBytesOf(value) > this.#bytes.length) {
-        throw new RangeError(`Cannot pass over ${this.#bytes.length} bytes to another thread`);
+        throw new RangeError(`Cannot pass more than ${this.#bytes.length} bytes to another thread`);
       }
       at = this.#put(value, at);
     }

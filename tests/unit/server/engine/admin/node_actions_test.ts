@@ -110,7 +110,7 @@ Deno.test("forget() counts losses with the nodes that other operators forgot mea
   isOnlyCopy = true;
   await rejects(
     async () => await forget("node-1", { dryRun: false, force: false }),
-    /no other node has all of 1 file \(a\); start it again/,
+    /1 file \(a\) would be incomplete without it; start it again/,
   );
   strictEqual(roster, before);
   strictEqual((await forget("node-1", { dryRun: false, force: true })).done, true);

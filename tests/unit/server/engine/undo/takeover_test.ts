@@ -112,7 +112,8 @@ Deno.test("a cancelled undo says that its rename continues, and the rename finis
   const { node, id, texts, ports, pool, own } = await renamingBack(({ pool }) => (
     { rename: (...args) => gate.promise.then(() => pool.rename(...args)) }
   ));
-  const note = /^job \w+ is renaming d\/new\/ back to d\/old\/, even if the restore is cancelled/;
+  const note =
+    /^job \w+ is renaming d\/new\/ back to d\/old\/, and will continue even if the restore/;
   const records = new JobRecords(own);
   await until("the note", async () => note.test((await records.get(id))?.note ?? ""), {
     everyMs: 20,

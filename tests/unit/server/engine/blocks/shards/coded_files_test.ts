@@ -99,7 +99,7 @@ Deno.test("a leaf with three shards of 4+2 is unavailable, and has no sources", 
     assert.equal(await sources(), 0);
     for (const options of [fourTwo, {}]) {
       await assert.rejects(pool.pull(0, root, options), (error: { data: { cid: string } }) => {
-        return error.data.cid === wholeCidOf(id) && /no 4 holders/.test(String(error));
+        return error.data.cid === wholeCidOf(id) && /fewer than 4 nodes/.test(String(error));
       });
     }
   }));
