@@ -64,7 +64,7 @@ export const deletedListAnswer = answer(
       ...version,
       deletedAt: time,
       deletedBy: v.optional(text),
-      isHeld: v.optional(v.pipe(v.boolean(), v.description("Only an admin can purge it for now"))),
+      isHeld: v.optional(v.pipe(v.boolean(), v.description("On hold: only an admin can purge it"))),
       isForeign: v.optional(v.pipe(v.boolean(), v.description("The caller may not purge it"))),
     }),
   ),

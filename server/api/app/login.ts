@@ -247,7 +247,7 @@ function logIn(given: string, headers: Headers, desk: LoginDesk, next = "/"): Re
   if (tokenSessionsIn(headers, { tokens, now }).length > 0) return goTo(next, []);
   throw new SkyringError(
     "unauthorized",
-    "Cannot log in: the token is wrong, or the code has already been used",
+    "Cannot log in: the token is wrong, or the login URL has expired or has already been used",
   );
 }
 

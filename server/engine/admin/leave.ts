@@ -79,7 +79,7 @@ export async function runLeave(ports: LeavePorts, run: JobRun): Promise<void> {
     const { length } = membersOf(ports);
     const few = length < replicas ? `, but only ${length} of ${replicas} copies: add a node` : "";
     const risk = force
-      ? "; leaving was forced, so run skyring health to see whether files lack copies or shards"
+      ? "; with --force, some files may have too few copies or shards, so run skyring health"
       : "";
     report({ note: `done, and other nodes have every block and record${few || risk}` });
   } finally {
