@@ -235,7 +235,7 @@ Deno.test("import opens no bucket further than the old store, and names one that
     Object.assign(answers, { "box?policy": 404, "box?acl": 404 });
     assert.match(
       await failureOf(bench, ...line),
-      /acl of box: the pool has[^]*policy of box: the/,
+      /acl of box: it is set in[^]*policy of box: it is set/,
     );
     await bench.run("bucket", "box", "--public", "none");
     await bench.run(...line);
