@@ -232,7 +232,7 @@ Deno.test("a setting that cannot work is refused, and the test says what is wron
     const tested = async (person) => await logIn({ person }, admin("GET /ui/sso/test"));
     assert.match((await tested({ sub: "1" })).text, /no groups in the claim &quot;groups&quot;/);
     const { text, me } = await tested(dora);
-    assert.match(text, /test passed.*a new user, dora-b.*Groups of this pool: office/s);
+    assert.match(text, /test passed.*a new user, named dora-b.*Groups of this pool: office/s);
     assert.deepEqual([me.status, (await order("GET /api/users")).items.length], [401, 3]);
     await order("PUT /api/sso", { url: "https://files.test" });
     const { headers } = await stranger("GET /login/sso?next=//evil.test");
