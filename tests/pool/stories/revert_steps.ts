@@ -152,11 +152,7 @@ async function pressUndo(
   if (form === undefined) throw new Violation("result", `no Undo is offered: ${wordsOf(page)}`);
   const inputs = [...form.matchAll(/name="(\w+)" value="([^"]*)"/g)];
   const fields = Object.fromEntries(inputs.map(([, name, value]) => [name, value]));
-  let answer = await visitor.form("/ui/files/revert", fields, done);
-  // Just after a restart, the pool cannot tell whether public access is older than the deletion.
-  if (answer.status === 409 && answer.text.includes("would be exposed: anyone can read")) {
-    answer = await visitor.form("/ui/files/revert", { ...fields, confirm: "1" }, done);
-  }
+  const answer = await visitor.form("/ui/files/revert", fields, done);
   if (!answer.ok) throw new Violation("result", `Undo has failed: ${wordsOf(answer)}`);
   return answer;
 }
