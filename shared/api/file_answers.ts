@@ -87,7 +87,7 @@ export const trashDoneAnswer = answer(
   }),
 );
 
-/** What speaks against restoring one deleted file or earlier version. */
+/** The warnings to confirm before a deleted file or an earlier version is restored. */
 export const restoreObstaclesAnswer = answer("RestoreObstacles", v.object({ obstacles: texts }));
 
 /** A link that needs no token. */

@@ -37,7 +37,7 @@ export function visibleVersions(
   });
 }
 
-/** The rename that has taken away the folder of a version, unless that folder has come back. */
+/** The rename that moved a version's folder away; undefined if the folder has its name again. */
 export function moveAfter(
   entry: FileEntry,
   { name, lineage, trace }: Place & { readonly trace: ExpiringVersion },
@@ -80,7 +80,7 @@ export function withMovedVersions(
   return pinDates({ ...target, expiring, gone: isLast ? source.gone : target.gone });
 }
 
-/** The entry of the old name afterwards. Its timeline says where their contents are now. */
+/** The old name's entry after its deleted versions have moved. The timeline says where to. */
 export function withoutMovedVersions(
   entry: FileEntry,
   { name, move, versions, leavesTrace }: {

@@ -41,7 +41,7 @@ export class RecentChanges {
     this.#changes.set(key, { folder, by, files: files + 1, latest: named, at: Math.max(at, last) });
   }
 
-  /** Takes back a file that was added. */
+  /** Removes a file that was counted earlier. */
   remove({ name, at, by }: FileChange): void {
     const key = changeKey({ folder: name.slice(0, name.lastIndexOf("/") + 1), by, at });
     const change = this.#changes.get(key);

@@ -1,5 +1,5 @@
 // A folder that has lost most of its files may be a mistake. Such deletions wait for somebody's
-// consent, with the files that replace them. All other steps of the round go on.
+// consent, with the files that replace them. The rest of the sync pass continues.
 //
 // A running `sync` sees a slow deletion in many small rounds, so it also counts over time windows.
 

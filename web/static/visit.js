@@ -73,7 +73,7 @@
     else place.scrollIntoView();
   }
 
-  /** Gives the result of a form the address of its list, so that a reload repeats nothing. */
+  /** Shows the list's URL after a form is sent, so that a reload does not send it again. */
   function useResultAddress() {
     const address = document.querySelector("[data-address]")?.getAttribute("data-address");
     if (address) history.replaceState(null, "", address);

@@ -26,7 +26,7 @@ export interface HoldersPorts {
   readonly buffers?: BufferPool;
   /** What earlier pushes learned. Without it, each one begins without knowledge. */
   readonly slow?: SlowNodes;
-  /** Without it, each query is a message of its own. */
+  /** Combines short `have` queries. By default, each query is a separate message. */
   readonly batches?: HaveBatches;
   /** By default, blocks are hashed on this thread. */
   readonly hash?: BlockHasher;

@@ -73,7 +73,7 @@ function trashKind(verb: string): TrashKind {
             // The share dialog asks for this purge, and does not mention holds.
             obeysHolds: plan.includesVersions,
             after: parseTrashCursor(after),
-            // Unlike the times of deletions, stamps keep their order after a node has restarted.
+            // Stamps order the changes of different nodes, even if their clocks disagree.
             isLater: (name) => entryOf(work.names, name).changedAt > work.tally.begunAt,
           }),
         ),

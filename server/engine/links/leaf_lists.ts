@@ -8,7 +8,7 @@ import type { Cid } from "../../../shared/base/ids.ts";
 import { KiB, MiB } from "../../../shared/base/limits.ts";
 import { RecentMap } from "../../../shared/base/recent_map.ts";
 
-/** Fits a few lists of the greatest length. */
+/** The cache's size. It has space for the leaf lists of a few of the largest files. */
 const keptBytesMax = 24 * MiB;
 /** Counted for every entry, so that small lists and refusals are limited too. */
 const entryBytes = 4 * KiB;

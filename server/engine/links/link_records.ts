@@ -39,7 +39,7 @@ const shape = v.object({
     isCounted: v.optional(v.boolean()),
   }))),
   createdAt: v.number(),
-  /** When a rename took it to a name with a trash, whose files it has never shown. */
+  /** When a rename moved the link to a folder name that already had deleted files. */
   movedAt: v.optional(v.number()),
   /** None for the admin token. */
   maker: v.optional(v.object({ id: v.string(), name: v.string() })),

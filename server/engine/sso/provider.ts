@@ -175,7 +175,7 @@ const refusals: Readonly<Record<string, string>> = {
   access_denied: "the login was refused or cancelled there",
 };
 
-/** The cause that the library gives when discovery finds another issuer. */
+/** The `cause` of the OpenID library's error when a provider reports a different issuer. */
 const otherIssuerShape = v.object({
   attribute: v.literal("issuer"),
   body: v.object({ issuer: v.string() }),

@@ -47,7 +47,7 @@ export async function runOrShowJob(
   operation: Operation,
   { folder, answer, undoOf }: {
     readonly folder: string;
-    /** Returns the form that reverses the operation on so many files (undo_offers.ts). */
+    /** Returns the form that reverses the operation on that many files (undo_offers.ts). */
     readonly undoOf?: (files: number) => string | undefined;
     readonly answer: (outcome: Outcome) => Promise<Response>;
   },

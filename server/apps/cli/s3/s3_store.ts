@@ -356,7 +356,7 @@ function permissionFor({ method = "GET", bucket, key, query = {} }: S3Ask): stri
   const has = (name: string) => query[name] !== undefined;
   const verb = { GET: "Get", HEAD: "Get", PUT: "Put", DELETE: "Delete" }[method];
   if (key !== undefined) {
-    // To delete a version, Amazon requires the second, and MinIO the first.
+    // To delete a version, Amazon requires DeleteObjectVersion, and MinIO DeleteObject.
     if (method === "DELETE" && has("versionId")) return "s3:DeleteObject or s3:DeleteObjectVersion";
     const version = has("versionId") ? "Version" : "";
     const label = has("tagging") ? "Tagging" : has("acl") ? "Acl" : "";

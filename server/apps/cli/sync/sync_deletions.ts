@@ -33,7 +33,7 @@ interface Consent {
   readonly refusal?: CliFailure;
 }
 
-/** An emptied folder may be a mistake, so somebody must agree before the other side follows. */
+/** An emptied folder may be a mistake, so the user must confirm before `sync` deletes files. */
 export async function withConsent(
   { command, session, state, restores }: Guarded,
   steps: readonly Step[],

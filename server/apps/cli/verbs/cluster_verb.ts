@@ -50,7 +50,7 @@ async function cluster(command: Command): Promise<void> {
 
 const planSchema = v.object({ plan: fieldsOf(planShape, ["lost", "codeNeed"]) });
 
-/** Asks before a process goes that has the last copy of a block. @throws {CliFailure} */
+/** Asks before stopping a node that has the last copy of a block. @throws {CliFailure} */
 async function requireCopiesElsewhere(command: Command, name: string): Promise<void> {
   if (command.args.flags.has("force")) return;
   // Without a process that runs, the others miss nothing more than now.
