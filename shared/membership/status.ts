@@ -77,6 +77,8 @@ export interface StatusSnapshot extends NodeSnapshot {
     readonly lineage: string;
     readonly members: number;
     readonly council: readonly string[];
+    /** The features that the pool has enabled. Nodes of 0.5.0 omit this. */
+    readonly features?: readonly string[];
   };
   /** Whether a council majority and the deciders can be reached. */
   readonly writable: boolean;

@@ -132,7 +132,8 @@ async function showsRefused(pool: NodePool, cli: (...args: string[]) => Promise<
 async function keepsOut(pool: NodePool, old: Program): Promise<void> {
   await until("all profiles", async () => await useFeature(pool.node(1)) === "on");
   const last = pool.node(2);
-  const { epoch } = (await pool.node(1).json("/api/status")).roster;
+  const { epoch, features } = (await pool.node(1).json("/api/status")).roster;
+  assert.ok(features.includes("trial"), `status lists ${features}`);
   await until("the new roster", async () => (await last.json("/api/status")).roster.epoch >= epoch);
   await last.stop();
   const refusal = /uses the feature trial, which this \w+ does not \w+\. Upgrade Skyring/;

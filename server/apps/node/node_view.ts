@@ -231,6 +231,7 @@ function statusOf(
       lineage: agreed.roster?.lineage ?? "",
       members: agreed.roster?.members.length ?? 0,
       council: agreed.roster?.council ?? [],
+      features: agreed.roster?.features?.map(({ name }) => name) ?? [],
     },
     writable: parts.writable.ready,
     undecided: { share, waitsFor: waitsFor.map(options.netmap.nameOf) },

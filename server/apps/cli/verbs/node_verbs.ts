@@ -68,6 +68,7 @@ async function status(command: Command): Promise<void> {
   const answer = await client.json("GET", "/api/status");
   const node = readShape(statusSchema, answer);
   const health = await readHealth(command);
+  const { features } = node.roster;
   const rows = [
     ["node", `${node.name} of pool ${node.group}, version ${node.version}`],
     ["id", node.id],
@@ -81,6 +82,7 @@ async function status(command: Command): Promise<void> {
       `${counted(node.roster.members, "node")}, ${node.roster.council.length} voting` +
       (node.writable ? "" : "; read-only"),
     ],
+    ...(features === undefined ? [] : [["features", features.join(", ") || "none enabled"]]),
     ...(node.jobs ?? []).map(({ what, note }) => ["job", `${what}: ${note}`]),
     ...healthRows(health),
   ];
