@@ -54,7 +54,9 @@ export const restoredRecordAnswer = answer(
   v.object({
     outcome: v.pipe(
       v.picklist(["added", "present", "deleted"]),
-      v.description("deleted: the pool has deleted or revoked it, and it is not restored"),
+      v.description(
+        "`deleted` means that it was deleted or revoked after the backup, and is not restored",
+      ),
     ),
     subject: v.pipe(v.nullable(text), v.description("A description of the key, user or setting")),
   }),

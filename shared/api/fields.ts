@@ -34,7 +34,7 @@ export const anyObject: v.GenericSchema<object> = v.looseObject({});
 export const isOn = v.literal("1");
 /** The fields of an address that people open. */
 export const link = {
-  url: v.pipe(text, v.description("The path on the responding node")),
+  url: v.pipe(text, v.description("The URL path on the node that responded")),
   address: v.optional(v.pipe(text, v.description("The same path under the --advertise URL"))),
 };
 

@@ -10,7 +10,9 @@ const content = {
   chunkBytes: bytes,
   need: v.pipe(
     v.optional(count),
-    v.description("The k of its erasure code k+m; absent for copies"),
+    v.description(
+      "For erasure code k+m, the number of shards needed to read (k); absent for copies",
+    ),
   ),
   mtime: v.optional(v.number()),
   mode: v.optional(count),
@@ -22,7 +24,7 @@ const known = {
   modifiedAt: time,
   writtenAt: v.pipe(
     v.optional(time),
-    v.description("When the file was stored, if its record has changed since then"),
+    v.description("When the content was stored, if the metadata has changed since then"),
   ),
   writer: text,
 };
@@ -44,10 +46,15 @@ export const fileListAnswer = answer(
   v.object({
     ...listOf(fileAnswer).entries,
     unknown: v.optional(
-      v.pipe(texts, v.description("Files whose history has a gap at that time")),
+      v.pipe(texts, v.description("Files whose version at the requested time is unknown")),
     ),
     withheld: v.optional(
-      v.pipe(count, v.description("Further such files, whose names only the owner may see")),
+      v.pipe(
+        count,
+        v.description(
+          "How many more files have an unknown version; only the owner can see their names",
+        ),
+      ),
     ),
   }),
 );
@@ -64,8 +71,14 @@ export const deletedListAnswer = answer(
       ...version,
       deletedAt: time,
       deletedBy: v.optional(text),
-      isHeld: v.optional(v.pipe(v.boolean(), v.description("On hold: only an admin can purge it"))),
-      isForeign: v.optional(v.pipe(v.boolean(), v.description("The caller may not purge it"))),
+      isHeld: v.optional(v.pipe(
+        v.boolean(),
+        v.description("Whether the file is on hold, so that only an admin can purge it"),
+      )),
+      isForeign: v.optional(v.pipe(
+        v.boolean(),
+        v.description("Whether the caller lacks permission to purge the file"),
+      )),
     }),
   ),
 );
@@ -77,7 +90,10 @@ export const trashDoneAnswer = answer(
     files: count,
     bytes,
     next: v.nullable(text),
-    taken: v.pipe(texts, v.description("Names that are in use, and the `unconfirmed` ones")),
+    taken: v.pipe(
+      texts,
+      v.description("Files not restored because their name is in use or they need `confirm`"),
+    ),
     unconfirmed: v.optional(v.pipe(texts, v.description("Files that need `confirm`"))),
     obstacles: v.optional(v.pipe(texts, v.description("Why those files need confirmation"))),
     held: v.optional(v.pipe(count, v.description("Files that are kept because of a hold"))),
@@ -108,9 +124,12 @@ export const operationFields = {
   files: count,
   stayed: v.pipe(
     v.array(v.object({ name: text, code: text, detail: text })),
-    v.description("Files that were left as they were, and why"),
+    v.description("Files that could not be changed, each with its error"),
   ),
-  failed: v.pipe(v.optional(count), v.description("Their total number, if the list is truncated")),
+  failed: v.pipe(
+    v.optional(count),
+    v.description("The total number of failures, if `stayed` is truncated"),
+  ),
   isDone: v.pipe(v.boolean(), v.description("If false, repeat the request to wait for completion")),
   job: v.pipe(
     v.optional(v.object({ id: text, done: count, total: count })),

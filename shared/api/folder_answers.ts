@@ -8,9 +8,12 @@ import { operationFields } from "./file_answers.ts";
 
 const attachments = v.array(v.object({
   kind: v.picklist(attachmentKinds),
-  folder: v.pipe(text, v.description("The folder that it is attached to; empty for the pool")),
+  folder: v.pipe(
+    text,
+    v.description("The folder that the item applies to; empty for the whole pool"),
+  ),
   id: v.pipe(text, v.description("The user, group, key, link, setting or storage policy")),
-  user: v.pipe(v.optional(text), v.description("The user whose removal revokes it")),
+  user: v.pipe(v.optional(text), v.description("Removing this user also revokes the item")),
   text,
   access: v.optional(v.picklist(accessLevels)),
   isShared: v.pipe(
@@ -26,19 +29,26 @@ export const folderAnswer = answer(
     name: text,
     files: count,
     bytes,
-    isWhole: v.pipe(v.boolean(), v.description("False if it has too many files to count")),
+    isWhole: v.pipe(v.boolean(), v.description("False if the folder has too many files to count")),
     attached: attachments,
     hasHidden: v.pipe(
       v.boolean(),
-      v.description("Whether it or its subfolders have attachments that only admins can see"),
+      v.description(
+        "Whether the folder or a subfolder has access or settings that only admins can see",
+      ),
     ),
     unfinishedRename: v.pipe(
       v.optional(v.object({
         from: text,
         to: text,
-        hasJob: v.pipe(v.optional(v.boolean()), v.description("Whether a job will finish it")),
+        hasJob: v.pipe(
+          v.optional(v.boolean()),
+          v.description("Whether a background job will finish the rename"),
+        ),
       })),
-      v.description("Its two names during a rename. POST /api/moves resumes an interrupted one"),
+      v.description(
+        "The old and new names during a rename. POST /api/moves resumes an interrupted rename",
+      ),
     ),
   }),
 );
@@ -60,6 +70,9 @@ export const folderMoveAnswer = answer(
   "FolderMove",
   v.object({
     isMoved: v.boolean(),
-    to: v.pipe(v.nullable(text), v.description("Its current name, if the caller may read it")),
+    to: v.pipe(
+      v.nullable(text),
+      v.description("The folder's current name, if the caller can read it"),
+    ),
   }),
 );

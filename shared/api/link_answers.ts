@@ -10,18 +10,24 @@ const linkShape = v.object({
   id: text,
   kind: v.picklist(linkKinds),
   ...link,
-  names: v.pipe(texts, v.description("The first three files or folders that it was created for")),
+  names: v.pipe(texts, v.description("The first three files or folders that the link covers")),
   files: v.pipe(
     count,
-    v.description("Files that it shares or has received; 0 for a live view of a folder"),
+    v.description("The number of files shared or received; 0 for a live view of a folder"),
   ),
   bytes,
-  bytesMax: v.nullable(v.pipe(bytes, v.description("The limit of an upload link, in bytes"))),
+  bytesMax: v.nullable(v.pipe(
+    bytes,
+    v.description("The total size that an upload link accepts, in bytes"),
+  )),
   hasPassword: v.boolean(),
   crowd: v.optional(
-    v.pipe(v.boolean(), v.description("Whether visitors pass its files to each other")),
+    v.pipe(v.boolean(), v.description("Whether visitors pass the link's files to each other")),
   ),
-  createdBy: v.nullable(v.pipe(text, v.description("A user's name; null for the admin token"))),
+  createdBy: v.nullable(v.pipe(
+    text,
+    v.description("The user who created the link; null for the admin token"),
+  )),
   createdAt: time,
   expires: time,
 });

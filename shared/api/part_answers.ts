@@ -47,7 +47,7 @@ export const partUploadAnswer = answer(
     base: v.optional(
       v.pipe(
         v.object({ cid, size: bytes }),
-        v.description("The file's current version, from which a part may take unchanged ranges"),
+        v.description("The file's current version, whose unchanged byte ranges a part can reuse"),
       ),
     ),
   }),

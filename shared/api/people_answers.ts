@@ -7,11 +7,16 @@ import { answer, bytes, link, listOf, type Shaped, text, texts, time } from "./f
 
 const access = v.picklist(accessLevels);
 const role = v.picklist(roles);
-const folder = v.pipe(text, v.description('With a trailing slash; "" is the whole pool'));
+const folder = v.pipe(
+  text,
+  v.description("A folder name with a trailing slash; an empty string means the whole pool"),
+);
 const grants = v.array(v.object({ folder, access }));
 const grantChanges = v.pipe(
   v.array(v.strictObject({ folder: text, access: v.picklist([...accessLevels, "none"]) })),
-  v.description("Permissions to set; the access `none` revokes one. Others are unchanged"),
+  v.description(
+    "Permissions to set; `none` revokes one. Folders that are not listed are unchanged",
+  ),
 );
 const displayName = v.pipe(
   v.optional(text),
@@ -19,7 +24,7 @@ const displayName = v.pipe(
 );
 const quota = v.pipe(
   v.nullable(bytes),
-  v.description("The quota of the user's own folder, in bytes"),
+  v.description("The quota of the user's home folder, in bytes"),
 );
 
 /** A user. */
@@ -39,10 +44,12 @@ export const userAnswer = answer(
     invitedUntil: v.pipe(v.nullable(time), v.description("When a pending invitation expires")),
     madeAt: time,
     sso: v.optional(v.object({
-      subject: v.pipe(text, v.description("Their identity at the single sign-on provider")),
+      subject: v.pipe(text, v.description("The user's identity at the single sign-on provider")),
       keysPauseAt: v.pipe(
         v.nullable(time),
-        v.description("When their keys are suspended unless they log in first"),
+        v.description(
+          "When the user's keys will be suspended, unless the user logs in before then",
+        ),
       ),
     })),
   }),
@@ -68,7 +75,9 @@ export type UserChange = Shaped<typeof userChangeShape>;
 /** What becomes of the rights, keys, links and public access that a folder has from before. */
 export const formerAccessField = v.pipe(
   v.picklist(["keep", "end"]),
-  v.description("Required if others can access the folder of that name, or its files expire"),
+  v.description(
+    "Keeps or removes (`end`) existing access and expiry rules; required if there are any",
+  ),
 );
 export type FormerAccess = Shaped<typeof formerAccessField>;
 
@@ -84,7 +93,9 @@ export const newUserShape = v.strictObject({
   ...userFields,
   takesFolder: v.pipe(
     v.optional(v.boolean()),
-    v.description("Assigns the folder of that name to the user even if it contains files"),
+    v.description(
+      "Uses the folder with the user's name as the home folder, even if it contains files",
+    ),
   ),
   formerAccess: v.optional(formerAccessField),
 });
@@ -103,7 +114,7 @@ export const invitationAnswer = answer("Invitation", v.object({ ...link, expires
 const follows = v.optional(v.pipe(
   v.array(v.pipe(v.string(), v.minLength(1), v.maxLength(512))),
   v.maxLength(20),
-  v.description("The provider groups whose members join at login. Default: the group's own name"),
+  v.description("Provider groups whose members are added at login. Default: this group's name"),
 ));
 
 /** A group of users. */
@@ -148,15 +159,18 @@ export type RightOrder = Shaped<typeof rightShape>;
 /** The grants of a key. */
 export const keyGrantsField = v.pipe(
   v.array(keyGrantShape),
-  v.description("These grants are cumulative, and replace the key's other permissions"),
+  v.description("The key gets the union of these grants, instead of its other permissions"),
 );
 
 /** Who has made a key. */
 export const madeByFields = {
-  madeBy: v.pipe(v.optional(text), v.description("The user whose removal revokes the key")),
+  madeBy: v.pipe(
+    v.optional(text),
+    v.description("The user who created the key; removing that user revokes it"),
+  ),
   madeWith: v.pipe(
     v.optional(text),
-    v.description("The key whose revocation also revokes this one"),
+    v.description("The key that was used to create this key; revoking it revokes both"),
   ),
 };
 
@@ -225,7 +239,7 @@ export const callerAnswer = answer(
     })),
     inherited: v.pipe(
       v.optional(texts),
-      v.description("Folders that they inherited from removed users"),
+      v.description("Folders that the user inherited from removed users"),
     ),
     maySeed: v.boolean(),
     mayWrite: v.boolean(),
@@ -265,7 +279,9 @@ const auditEntry = v.object({
   at: time,
   by: v.pipe(
     v.nullable(text),
-    v.description('A user or "single sign-on"; null for the admin token and the pool itself'),
+    v.description(
+      'A user name or "single sign-on"; null for the admin token and for automatic changes',
+    ),
   ),
   node: text,
   action: v.pipe(text, v.description("Such as user.create, key.revoke or node.forget")),

@@ -7,8 +7,11 @@ import { answer, bytes, count, listOf, share, text, texts, time, whole } from ".
 import { startedJobAnswer } from "./job_answers.ts";
 
 const form = {
-  need: v.pipe(count, v.description("The k of a code k+m; 1 for whole copies")),
-  replicas: v.pipe(count, v.description("The number of copies, or m+1 for a code k+m")),
+  need: v.pipe(
+    count,
+    v.description("For erasure code k+m, the number of shards needed to read (k); 1 for copies"),
+  ),
+  replicas: v.pipe(count, v.description("The number of copies, or m+1 for erasure code k+m")),
 };
 const folder = v.pipe(
   text,
@@ -23,13 +26,22 @@ export const policyBody = v.strictObject({
 
 const writing = v.pipe(
   v.object({
-    voters: v.pipe(count, v.description("How many nodes vote on each name: 1, 3 or 5")),
+    voters: v.pipe(
+      count,
+      v.description("How many nodes vote on changes to each file name: 1, 3 or 5"),
+    ),
     nodesMayFail: count,
-    zonesMayFail: v.pipe(texts, v.description("Zones that may fail, one at a time")),
-    zonesNeeded: v.pipe(texts, v.description("While one of these is offline, some writes fail")),
-    zonesMayFailTogether: v.pipe(texts, v.description("Any two of these zones may fail together")),
+    zonesMayFail: v.pipe(texts, v.description("Writes continue if any one of these zones fails")),
+    zonesNeeded: v.pipe(
+      texts,
+      v.description("Some writes fail while any of these zones is offline"),
+    ),
+    zonesMayFailTogether: v.pipe(
+      texts,
+      v.description("Writes continue if any two of these zones fail together"),
+    ),
   }),
-  v.description("The failures that all writes tolerate"),
+  v.description("The node and zone failures that do not interrupt writes"),
 );
 
 const outlook = v.object({
@@ -40,7 +52,7 @@ const outlook = v.object({
   nodesMayFail: count,
   zones: v.pipe(
     v.array(v.object({ zone: text, lost: share })),
-    v.description("The fraction of all blocks that is lost if each zone fails"),
+    v.description("For each zone, the fraction of all blocks that is lost if it fails"),
   ),
   writing: v.optional(writing),
 });
@@ -58,7 +70,7 @@ const plan = v.object({
       weakened: count,
       isComplete: v.boolean(),
     }),
-    v.description("The files and versions that are converted"),
+    v.description("The files and versions that the change converts"),
   ),
   warnings: v.pipe(texts, v.description("Reasons why the change requires `force`, if any")),
   notes: v.pipe(texts, v.description("Other notes to read before the change")),
@@ -74,12 +86,12 @@ export const policyListAnswer = answer(
       setAt: time,
       isUnset: v.pipe(
         v.boolean(),
-        v.description("The policy is removed once its files are converted"),
+        v.description("Whether the policy will be removed once its files are converted"),
       ),
       state: v.picklist(["converting", "stopped", "done"]),
       job: v.nullable(text),
     })).entries,
-    usual: v.pipe(v.object(form), v.description("The default for files without a policy")),
+    usual: v.pipe(v.object(form), v.description("How files are stored if no policy applies")),
     suggestion: v.nullable(v.object({ before: outlook, after: outlook })),
   }),
 );
@@ -105,7 +117,7 @@ export const votersAnswer = answer(
     writing,
     pending: v.pipe(
       texts,
-      v.description("Nodes that have not yet synchronized the names they vote on"),
+      v.description("New voters that are still synchronizing file metadata"),
     ),
     waitsFor: v.pipe(
       texts,
@@ -113,7 +125,7 @@ export const votersAnswer = answer(
     ),
     offline: v.pipe(
       texts,
-      v.description("Offline nodes, which count among the nodes that may fail"),
+      v.description("Nodes that are already offline, which reduces fault tolerance"),
     ),
   }),
 );

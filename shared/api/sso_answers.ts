@@ -12,11 +12,16 @@ const fields = {
   adminGroups: texts,
   everybody: v.pipe(v.boolean(), v.description("Allows everyone with an account at the provider")),
   groupsClaim: text,
-  scope: v.pipe(text, v.description('"" selects scopes from those that the provider offers')),
+  scope: v.pipe(
+    text,
+    v.description(
+      "The scopes to request; if empty, they are chosen from those that the provider offers",
+    ),
+  ),
   passwords: v.pipe(v.boolean(), v.description("Whether people can still log in with passwords")),
   keyDays: v.pipe(
     whole(0, 3_660),
-    v.description("Keys are suspended this many days after a login; 0: never"),
+    v.description("Days without a login until a user's keys are suspended; 0 means never"),
   ),
 };
 

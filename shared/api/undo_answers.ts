@@ -23,7 +23,7 @@ const change = {
   by: v.nullable(v.pipe(text, v.description("The user or key that made the change"))),
   keyIds: v.pipe(
     v.optional(texts),
-    v.description("The user's keys that made the change; only for admins and that user"),
+    v.description("The keys used for the change; visible only to admins and the keys' owner"),
   ),
 };
 
@@ -61,14 +61,16 @@ export const undoPlanAnswer = answer(
     ),
     changedEarlier: v.pipe(
       v.optional(group),
-      v.description("With `by`: files that revert to a version that someone else wrote after `at`"),
+      v.description(
+        "With `by`: files that are restored to a version written by someone else after `at`",
+      ),
     ),
     replaced: group,
     deleted: group,
     renamed: group,
     newNames: v.pipe(
       count,
-      v.description("Current names of renamed files; they are moved to the trash"),
+      v.description("The number of renamed files whose new name is moved to the trash"),
     ),
     newer: group,
     unknown: v.pipe(
@@ -77,17 +79,21 @@ export const undoPlanAnswer = answer(
     ),
     folders: v.pipe(
       v.optional(v.array(v.object({ from: text, to: text }))),
-      v.description("Renamed folders that get their old names, with their attachments"),
+      v.description(
+        "Folders that are renamed back, with their permissions, keys, links and settings",
+      ),
     ),
     keptFolders: v.pipe(
       v.optional(v.array(v.object({ from: text, to: text, reason: text }))),
-      v.description("Renamed folders that keep their names; their files go back one by one"),
+      v.description("Folders that cannot be renamed back; their files are restored individually"),
     ),
     obstacles: v.pipe(v.optional(texts), v.description("What needs `confirm`")),
     refusal: v.pipe(v.optional(text), v.description("Why the restore cannot run")),
     mayLackNames: v.pipe(
       v.boolean(),
-      v.description("The records of files that were deleted since then may have expired"),
+      v.description(
+        "Whether files deleted since then may be missing because their history has expired",
+      ),
     ),
   }),
 );
@@ -101,12 +107,15 @@ export const restoreListAnswer = answer(
   v.object({
     items: v.array(v.object({
       id: text,
-      folder: v.pipe(text, v.description("The restored part of the requested folder")),
+      folder: v.pipe(
+        text,
+        v.description("The requested folder, or the subfolder of it that was restored"),
+      ),
       at: time,
       startedAt: time,
       isYours: v.pipe(
         v.boolean(),
-        v.description("Whether it reverted changes by the caller or `author`"),
+        v.description("Whether the restore reverted changes made by the caller or by `author`"),
       ),
     })),
     next: v.pipe(time, v.description("The `since` of the next request")),

@@ -19,7 +19,7 @@ export const keptVersionShape = v.object({
   size: bytes,
   retention: v.nullable(retention),
   legalHold: v.boolean(),
-  by: v.pipe(v.optional(text), v.description("The user who stored or deleted it")),
+  by: v.pipe(v.optional(text), v.description("The user who stored or deleted this version")),
 });
 
 /** The same as a type. */

@@ -22,7 +22,9 @@ export const grantsFeature = "grants";
 export const keyGrantShape = v.object({
   prefix: v.pipe(
     v.string(),
-    v.description('Such as "media/up/", or "logs-*/" for a pattern of buckets; "" is everything'),
+    v.description(
+      'A prefix such as "media/up/", a bucket pattern such as "logs-*/", or "" for everything',
+    ),
   ),
   actions: v.array(v.picklist(actions)),
 });
