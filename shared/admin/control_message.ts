@@ -184,7 +184,7 @@ function decodeBody<T>(
   if (version !== controlVersion) {
     return {
       ok: false,
-      reason: `it is of version ${version}, this node speaks ${controlVersion}`,
+      reason: `it uses protocol version ${version}, but this node uses ${controlVersion}`,
     };
   }
   const parsed = v.safeParse(schema, body);

@@ -35,7 +35,7 @@ export class ByteReader {
 
   flag(): boolean {
     const value = this.byte();
-    if (value > 1) throw new RangeError(`${value} is neither true nor false`);
+    if (value > 1) throw new RangeError(`${value} is not a valid boolean`);
     return value === 1;
   }
 

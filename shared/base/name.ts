@@ -25,7 +25,10 @@ export function checkName(text: string): NameCheck {
   }
   const turning = check.ok ? turningCharacter(check.name) : undefined;
   if (turning === undefined) return check;
-  return refuse("control_character", `Cannot use name: ${turning} changes the direction of text`);
+  return refuse(
+    "control_character",
+    `Cannot use name: it contains ${turning}, which changes the direction of text`,
+  );
 }
 
 /** The same for the mark of a folder, whose name gets its slash if it has none. @throws never */

@@ -6,9 +6,9 @@ export const madeIdForm =
 
 /** What isChosenId() allows, for messages. */
 export const chosenIdRule =
-  "3 to 128 characters from A-Z a-z 0-9 . _ - + @, not in the form of a generated key";
+  "3 to 128 characters from A-Z a-z 0-9 . _ - + @, and not resembling a generated key ID";
 /** What isChosenSecret() allows, for messages. */
-export const chosenSecretRule = "8 to 256 characters in one line";
+export const chosenSecretRule = "8 to 256 characters on one line";
 
 /** Whether an operator may give a key this id. */
 export function isChosenId(id: string): boolean {

@@ -113,12 +113,12 @@ function lossOf(
 ): string | undefined {
   const wider = given.filter((one) => covers(one, pattern));
   if (wider.length === 0) {
-    const why = doubt ?? (partsOf(pattern) ? undefined : "a grant supports only a prefix");
+    const why = doubt ?? (partsOf(pattern) ? undefined : "Skyring supports only prefix patterns");
     return why === undefined ? pattern : `${pattern} (${why})`;
   }
   // In MinIO, a `*` in the name of the bucket may also stand for folders.
   const isExact = isList || wider.some((one) => /^[^*]*(\*\/)?\*$/.test(one));
-  return isExact ? undefined : `the names of ${pattern} whose first * has a slash in it`;
+  return isExact ? undefined : `names matching ${pattern} in which the first * spans a slash`;
 }
 
 /** Those patterns that lie in no other one. */

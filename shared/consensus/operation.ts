@@ -115,7 +115,7 @@ function assertFits({ body, content }: Written): void {
     ? [body.length, valueBytesMax]
     : [content?.length ?? 0, registerContentBytesMax];
   if (bytes <= limit) return;
-  const message = `Cannot store record: it has ${bytes} bytes, at most ${limit} are allowed`;
+  const message = `Cannot store record: it has ${bytes} bytes; the limit is ${limit}`;
   throw new SkyringError("too_large", message, { data: { bytes, limit } });
 }
 

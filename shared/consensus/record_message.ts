@@ -88,7 +88,9 @@ export function decodeRecordMessages(bytes: Uint8Array): DecodedMessages {
     do {
       if (!from.flag()) {
         lineage = asLineage(from.text(64));
-        if (!lineagePattern.test(lineage)) throw new RangeError("a lineage is not a hash");
+        if (!lineagePattern.test(lineage)) {
+          throw new RangeError("the pool ID in a message is not valid");
+        }
         epoch = from.whole();
       }
       messages.push({ lineage, epoch, body: readBody(from) });
@@ -178,7 +180,7 @@ function readBody(from: ByteReader): RecordBody {
     case "drop":
       return { kind, key: keyOf(), ballot: readBallot(from) };
     case undefined:
-      throw new RangeError("a message is of an unknown kind");
+      throw new RangeError("a message has an unknown type");
     default:
       return kind satisfies never;
   }

@@ -56,8 +56,8 @@ const rosterObject = v.pipe(
     voters: v.exactOptional(v.strictObject({ count: voterCount, since: whole })),
   }),
   v.transform((roster): Roster => roster),
-  v.check(isSound, "a roster's council and members do not fit"),
-  v.check(hasSoundPoints, "a roster's points do not fit its members"),
+  v.check(isSound, "the voting nodes in the roster do not match its members"),
+  v.check(hasSoundPoints, "the shard numbers in the roster do not match its members"),
 );
 
 const ballot = v.pipe(

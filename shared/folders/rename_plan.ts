@@ -155,7 +155,7 @@ function whyUnmovable(item: Attachment, facts: RenameFacts): string | undefined 
   if (item.isShared && caller.role !== "admin" && owns(caller, item.folder) && !owns(caller, to)) {
     return "you can share only from your own folder";
   }
-  if (item.kind === "derived-key") return "its id contains the name of the bucket";
+  if (item.kind === "derived-key") return "the key's ID contains the name of the bucket";
   if (item.kind === "user-key" && topOf(to).includes("*")) {
     return `${topOf(to)} would be treated as a pattern`;
   }
@@ -176,7 +176,7 @@ function whyUnmovable(item: Attachment, facts: RenameFacts): string | undefined 
     ? ["expiry", "trash"].includes(item.id)
     : opensFolder(item) && item.kind !== "link";
   return targetHeld === "deleted" && reachesDeleted
-    ? `it would apply to the deleted files of an earlier ${to}`
+    ? `it would apply to the deleted files of an earlier folder named ${to}`
     : undefined;
 }
 
@@ -229,7 +229,7 @@ function waitingAtTarget(facts: RenameFacts): Attachment[] {
 /** Kept versions stay on their names. Below a bucket, that matters only if rights move away. */
 function versionsLeft({ from, start }: RenameFacts, moves: readonly Attachment[]): string[] {
   if (start?.lockedFile !== undefined) {
-    return [`locked versions would stay in ${from}, such as one of ${start.lockedFile}`];
+    return [`locked versions would stay in ${from}, for example a version of ${start.lockedFile}`];
   }
   const matters = parentOf(from) === "" ||
     moves.some((item) => isRight(item) || item.kind === "user-key");

@@ -61,9 +61,10 @@ export function codeZoneProblems({ codes, members }: Survey): Problem[] {
     if (worst === undefined || worst.share === 0) return [];
     return [problem("zone_breaks_code", {
       nodes,
-      message: `Zone ${zone} has more than ${counted(worst.code.replicas - 1, "shard")} of ` +
-        `${percent(worst.share)} of the blocks in ${titleOf(worst.code)}: if it fails, their ` +
-        "files are lost.",
+      message:
+        `Zone ${zone} stores more than ${counted(worst.code.replicas - 1, "shard")} per block ` +
+        `for ${percent(worst.share)} of the blocks in ${titleOf(worst.code)}: if it fails, the ` +
+        "affected files are lost.",
       action: `Add nodes outside of zone ${zone}, or choose another code with ` +
         `\`skyring policy\`. ${orAccept}`,
     })];

@@ -57,7 +57,7 @@ function missing(pool: Survey): Problem[] {
     return [problem("counting", {
       message: wanted > 0
         ? `${fetch}, and the nodes are recounting.`
-        : "The nodes are counting the copies.",
+        : "The nodes are counting how many copies each block has.",
       action: "Wait. In a large pool this takes a few minutes.",
     })];
   }
@@ -143,7 +143,7 @@ function singleZone({ members, layout, replicas }: Survey): Problem[] {
         message: isAll
           ? "All nodes are on one machine or in one zone: if it fails, all files are lost."
           : `${capital(percent(shareOf(groups)))} of all blocks have every copy in zone ${zone}: ` +
-            "if it fails, their files are lost.",
+            "if it fails, the affected files are lost.",
         action: isAll
           ? `Start a node on another machine. ${orAccept}`
           : `Add space outside of zone ${zone}. ${orAccept}`,
@@ -200,7 +200,8 @@ export function wellSummary(pool: Survey, accepted: readonly Problem[]): string 
   if (elder !== undefined) return `${stored} But ${elder}.`;
   const hasFive = (pool.layout.deciders[0]?.nodes.length ?? 0) >= 5;
   if (!hasFive && pool.roster?.voters?.count === 5) {
-    return `${stored} Any one node can be offline: this pool has three voters instead of five.`;
+    return `${stored} Only one node can be offline at a time: this pool has three ` +
+      "voters instead of five.";
   }
   const bearsTwo = hasFive && (pool.roster?.council.length ?? 0) >= 5 &&
     (least < 0 ? pool.replicas : least) >= 3;

@@ -47,7 +47,8 @@ const rules: Partial<Record<ProblemCode, Rule>> = {
     ],
   disk_slow: ({ name, report }) =>
     report?.slowDisk && [
-      `The disk of ${name} is slow: a sync takes ${formatDuration(report.slowDisk.syncMs)}.`,
+      `The disk of ${name} is slow: flushing to disk takes ` +
+      `${formatDuration(report.slowDisk.syncMs)}.`,
       "Look for other programs that keep the disk busy. It may be failing: run `smartctl`.",
     ],
   bad_blocks: ({ name, report }, { now }) => {
@@ -100,13 +101,13 @@ const rules: Partial<Record<ProblemCode, Rule>> = {
     ],
   handover_stuck: ({ name, report }, { now, undecided }) =>
     !report?.handoverStuck || undecided.share > 0 ? undefined : [
-      `${name} has made no progress in taking over file metadata for ` +
+      `${name} has been stuck fetching file metadata from other nodes for ` +
       `${sinceText(now - report.handoverStuck.since)}, so some writes may fail.`,
       "Check that all nodes are running, can reach each other and are not overloaded.",
     ],
   node_leaving: ({ name, phase }) =>
     phase.phase !== "leaving" ? undefined : [
-      `${name} is handing over its copies.`,
+      `${name} is moving its copies to other nodes.`,
       "Wait. The node leaves the pool when the other nodes have everything that it stores.",
     ],
 };

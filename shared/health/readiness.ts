@@ -49,7 +49,10 @@ export function refusalOf(
   const refusal = writeRefusalOf(own);
   if (refusal !== undefined) return refusal;
   if (reading > 0) {
-    return { code: "handover", reason: `this node is fetching the metadata of ${reading} slots` };
+    return {
+      code: "handover",
+      reason: `this node is fetching the metadata of ${reading} ring slots`,
+    };
   }
   return synced
     ? undefined

@@ -84,7 +84,7 @@ const message = v.pipe(
     const [kind, number, subject, facts, entries] = value;
     const said = bodyOf(kinds[kind], { number, subject });
     if (said !== undefined) return { body: said, updates: facts, profiles: entries };
-    addIssue({ message: "kind and subject do not fit" });
+    addIssue({ message: "the message type does not match its subject" });
     return NEVER;
   }),
 );
@@ -209,9 +209,8 @@ export function encodeProfile(facts: Profile): Uint8Array {
       if (bytes.length <= profileBytesMax) return bytes;
     }
   }
-  throw new SkyringError("too_large", "Cannot send this node's profile: it is too long", {
-    data: { limit: profileBytesMax },
-  });
+  const message = "Cannot publish this node's status to the pool: the message is too large";
+  throw new SkyringError("too_large", message, { data: { limit: profileBytesMax } });
 }
 
 /** A profile from bytes. @throws {SkyringError} bad_message */

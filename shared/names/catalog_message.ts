@@ -326,7 +326,7 @@ export function decodeEntries(bytes: Uint8Array): CatalogEntry[] | undefined {
   try {
     return from.list(catalogPageEntriesMax, () => {
       const kind = kinds[from.byte()];
-      if (kind === undefined) throw new RangeError("a record is of an unknown kind");
+      if (kind === undefined) throw new RangeError("a record has an unknown type");
       return { key: { kind, name: from.text(objectNameBytesMax) }, value: readValue(from) };
     });
   } catch (thrown) {

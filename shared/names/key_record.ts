@@ -41,7 +41,7 @@ export function keyFault(text: string): string | undefined {
   if (text === "." || text === "..") return "it cannot be used in a URL";
   if (!text.isWellFormed()) return "it is not Unicode text";
   const bytes = utf8Of(text).length;
-  if (bytes > keyBytesMax) return `it has ${bytes} bytes, at most ${keyBytesMax} are allowed`;
+  if (bytes > keyBytesMax) return `it has ${bytes} bytes; the limit is ${keyBytesMax}`;
   const control = controlCharacter(text);
   return control === undefined ? undefined : `it has the control character ${control}`;
 }

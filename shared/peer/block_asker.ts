@@ -246,7 +246,7 @@ export class BlockAsker {
   #noteGivenUp(id: number): void {
     if (this.#arriving?.header.id === id) return; // its answer is already arriving
     this.#givenUp.add(id);
-    if (this.#givenUp.size > givenUpMax) this.close("the peer does not answer requests");
+    if (this.#givenUp.size > givenUpMax) this.close("the peer has stopped responding to requests");
   }
 
   #endAll(): void {
@@ -257,7 +257,7 @@ export class BlockAsker {
 
   #say(kind: number, id: number, payload: Uint8Array = new Uint8Array(0)): void {
     if (!this.#link.send(encodeFrame({ kind, id, payload }))) {
-      this.close("the peer does not read requests");
+      this.close("the peer has stopped reading requests");
     }
   }
 
@@ -276,7 +276,7 @@ export class BlockAsker {
       const start = new Uint8Array(header.length + head.length);
       start.set(header);
       start.set(head, header.length);
-      if (!this.#link.send([start, bytes])) this.close("the peer does not read blocks");
+      if (!this.#link.send([start, bytes])) this.close("the peer has stopped reading blocks");
     }
   }
 

@@ -192,7 +192,7 @@ class BlockServer {
 
   #say(kind: number, id: number, payload: Uint8Array = new Uint8Array(0)): void {
     if (this.#link.send(encodeFrame({ kind, id, payload }))) return;
-    this.#link.fail("the peer does not read answers");
+    this.#link.fail("the peer has stopped reading responses");
   }
 
   #mayName(cid: Cid): boolean {

@@ -80,7 +80,7 @@ export function decodeInvite(text: string): InviteRead {
   if (trimmed.length > inviteCharactersMax) {
     return refuse(
       "too_long",
-      `it has ${trimmed.length} characters, at most ${inviteCharactersMax} are allowed`,
+      `it has ${trimmed.length} characters; the limit is ${inviteCharactersMax}`,
     );
   }
   const bytes = fromBase32(trimmed.slice(prefix.length));
@@ -101,7 +101,7 @@ function readContent(body: Uint8Array): InviteRead {
     return { ok: true, invite: { group, addresses, secret: secret ?? undefined } };
   } catch {
     // The checksum is right, so another version of this format made the token.
-    return refuse("bad_content", "it is from a different version");
+    return refuse("bad_content", "it was created by a different version of Skyring");
   }
 }
 

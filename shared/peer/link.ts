@@ -157,7 +157,7 @@ export class Link {
       this.#timer = undefined;
       const stuck = this.#scanner.partial && this.#scanner.frames === seen;
       if (stuck && this.#stream.readStatus === "readable") {
-        return this.fail("a frame did not end in time");
+        return this.fail("timed out waiting for the rest of a message");
       }
       this.#watchPartial();
     }, this.#options.deadlineMs ?? frameDeadlineMs);
@@ -172,7 +172,7 @@ export class Link {
     this.#stallTimer = setTimeout(() => {
       this.#stallTimer = undefined;
       if (this.#queue.length > 0 && this.#handed === seen) {
-        return this.fail("the peer does not read what was sent");
+        return this.fail("the peer has stopped reading data");
       }
       this.#watchStall();
     }, stallMs);

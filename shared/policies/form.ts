@@ -18,8 +18,8 @@ export interface Formed {
   readonly replicas: number;
 }
 
-const expected = `expected from 1 to ${replicasMax} copies, or a code such as 4+2 with ` +
-  `${needMin} to ${needMax} before the plus and 1 to ${spareMax} after it`;
+const expected = `expected from 1 to ${replicasMax} copies, or an erasure code K+M such as 4+2, ` +
+  `with K from ${needMin} to ${needMax} and M from 1 to ${spareMax}`;
 
 /** The form alone. */
 export function formOf({ need = 1, replicas }: Formed): Form {

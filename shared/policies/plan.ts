@@ -147,7 +147,8 @@ export function planOf(
   const growth = stored.diskAfter - stored.diskBefore;
   if (growth > freeBytes) {
     warnings.push(
-      `The stored files need ${formatSize(growth)} more, and only ${formatSize(freeBytes)} is free`,
+      `Converting the stored files needs ${formatSize(growth)} more, and only ` +
+        `${formatSize(freeBytes)} is free`,
     );
   }
   const blocked = whyFull(change.to, { members: pool.members.length, full });

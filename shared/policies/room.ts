@@ -31,10 +31,8 @@ export function whyFull(
     return undefined;
   }
   const named = listed(full.length > 3 ? [...full.slice(0, 3), "others"] : full);
-  return `${named} ${
-    full.length === 1 ? "is" : "are"
-  } full. Empty the trash, delete files or add ` +
-    `space, until less than ${percent(fullEndsBelow)} is used there`;
+  return `${named} ${full.length === 1 ? "is" : "are"} full. Empty the trash, delete files or ` +
+    `add space, until usage is below ${percent(fullEndsBelow)}`;
 }
 
 /** Fills the nodes. */

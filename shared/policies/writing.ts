@@ -153,7 +153,7 @@ export function votersAdvice(roster: Voting, nodesMayFail: number): string | und
   const helpsFive = nodesMayFail >= 2 && voterCount(roster) < 5 &&
     whyNotFive(roster.members) === undefined;
   if (helpsFive) {
-    return "While 2 nodes are offline, some files cannot be saved. Run `skyring voters 5` to " +
+    return "If two nodes are offline, some files cannot be saved. Run `skyring voters 5` to " +
       "prevent that";
   }
   const freed = zonesFreedByVoters(roster);

@@ -62,7 +62,7 @@ export function checkSetId(text: string): NameCheck {
   if (!check.ok) return check;
   const bytes = fromString(check.name, "utf8").length;
   const message = bytes > setIdBytesMax
-    ? `it has ${bytes} bytes, at most ${setIdBytesMax} are allowed`
+    ? `it has ${bytes} bytes; the limit is ${setIdBytesMax}`
     : check.name.includes("/")
     ? "it has a slash"
     : undefined;

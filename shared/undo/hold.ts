@@ -76,7 +76,8 @@ export const holdRecords = {
 } as const;
 
 /** Why a pool with a hold frees no space. It names no folder, since any member may read it. */
-export const heldWords = "earlier versions are held after a mass change, until it is accepted";
+export const heldWords =
+  "earlier versions are held after a mass change, until the change is accepted";
 
 const dayMs = 86_400_000;
 const holdMs = 7 * dayMs;
@@ -251,10 +252,8 @@ export function verdictWords({ grade, undoneAt }: Pick<Hold, "grade" | "undoneAt
 
 /** What people are told before they purge held files. */
 export function purgeHoldWords(files: number): string {
-  return `A hold protects ${
-    counted(files, "deleted file")
-  } here after a mass change. Only an admin can ` +
-    "purge them, and the mass change can then no longer be undone.";
+  return `A hold protects ${counted(files, "deleted file")} here after a mass change. Only an ` +
+    "admin can purge them, after which the mass change cannot be undone.";
 }
 
 /** The command that undoes a change and keeps everyone else's work, quoted for a shell. */

@@ -48,7 +48,7 @@ export function votersRemarks(state: VotersState): string[] {
   return [
     ...offline.length === 0
       ? []
-      : [`Already offline, and counted among these failures: ${listed(offline)}`],
+      : [`Already offline, which reduces fault tolerance: ${listed(offline)}`],
     ...whyNotFive === null ? [] : [
       count === 5
         ? `Five voters are set, but ${whyNotFive}`
@@ -56,9 +56,9 @@ export function votersRemarks(state: VotersState): string[] {
     ],
     ...pending.length === 0 ? [] : [
       waitsFor.length === 0
-        ? `This takes effect shortly, when ${listed(pending)} can vote again`
-        : `This is not in effect yet: the new voters are waiting for ${listed(waitsFor)}. See ` +
-          "skyring health",
+        ? `The change takes effect shortly, when ${listed(pending)} can vote again`
+        : `The change is not in effect yet: the new voters are waiting for ${listed(waitsFor)}. ` +
+          "See skyring health",
     ],
   ];
 }

@@ -121,7 +121,7 @@ async function addHeld(
     root,
     async name() {
       await release();
-      await page.until(`${textOf("#tab-added")}.includes("stored:")`, waitMsMax);
+      await page.until(`${textOf("#tab-added")}.includes("stored in the pool")`, waitMsMax);
     },
   };
 }

@@ -180,7 +180,7 @@ async function shares({ page, context }: Watched, base: string): Promise<void> {
 
 async function adds({ page }: Watched, pool: NodePool): Promise<void> {
   await page.evaluate(`(${dropFiles})([{ name: "from the tab.bin", bytes: 3_000_000 }])`);
-  await seen(page, "#tab-added", /stored: the nodes have their copies/);
+  await seen(page, "#tab-added", /stored in the pool/);
   const answer = await fetch(`${pool.node(1).url}/api/files/from%20the%20tab.bin`);
   assert.equal(answer.status, 200);
   assert.equal((await answer.arrayBuffer()).byteLength, 3_000_000);
@@ -311,7 +311,7 @@ async function insecurely(browser: Browser): Promise<void> {
       await page.getByRole("button", { name: "Seed from this tab" }).click();
       await seen(page, "#tab-rates", /connected\s*1 node/);
       await page.evaluate(`(${dropFiles})([{ name: "insecure.bin", bytes: 600000 }])`);
-      await seen(page, "#tab-added", /stored: the nodes have their copies/);
+      await seen(page, "#tab-added", /stored in the pool/);
       const workers = page.workers();
       await page.getByRole("link", { name: "Overview" }).click();
       await page.locator(".ring .tabs").first().waitFor();
@@ -334,7 +334,7 @@ async function grows(browser: Browser): Promise<void> {
       await page.getByRole("button", { name: "Seed from this tab" }).click();
       await seen(page, "#tab-rates", /connected\s*1 node/);
       await page.evaluate(`(${dropFiles})([{ name: "mine.bin", bytes: 600000 }])`);
-      await seen(page, "#tab-added", /stored: the nodes have their copies/);
+      await seen(page, "#tab-added", /stored in the pool/);
       const peer = await peerOf(page);
       await pool.add().start();
       await pool.formed();

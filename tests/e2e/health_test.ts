@@ -38,7 +38,7 @@ async function throughFaults(pool: NodePool, posts: readonly string[]): Promise<
     codes: expelled,
     summary: /^n2 was removed from the pool, so files have 2 of 3/,
   });
-  assert.doesNotMatch(await (await first.request("/")).text(), /copies back/);
+  assert.doesNotMatch(await (await first.request("/")).text(), /were recreated in/);
   assert.match((await cli(first, "nodes")).out, /^n2 +expelled /m);
   await until("the post", () => posts.includes("problem node_expelled"));
 

@@ -65,7 +65,7 @@ Deno.test("shards that repeat each other are refused by the import and by /ipfs"
   const blocks = nested(40, { kind: shard, names: ["00", "01"] });
   const stored = await post(blocks, fixture);
   assert.equal(stored.status, 400);
-  assert.match(stored.text, /its shards repeat/);
+  assert.match(stored.text, /shards are duplicated/);
   assert.equal((await fixture.ask(`/ipfs/${blocks[0]?.cid}/`)).status, 400);
 });
 

@@ -283,7 +283,10 @@ Deno.test("a right never opens the files or the trash of the folder that it is m
     });
     assert.deepEqual([overwritten.status, await statusFor(admin, "team/2026/secret")], [409, 200]);
     await order("DELETE /api/files/team/2026/secret");
-    await assertRefused(office, { ...merge, why: /deleted files of an earlier team\/2026/ });
+    await assertRefused(office, {
+      ...merge,
+      why: /deleted files of an earlier folder named team\/2026/,
+    });
     await order("POST /api/trash?prefix=team/2026/");
     await order("POST /api/moves", { ...merge, confirm: true });
     assert.equal(await statusFor(anna, "team/2026/secret"), 403);

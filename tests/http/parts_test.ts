@@ -184,7 +184,7 @@ Deno.test("an abandoned upload gives way to its owner's next one, and expires af
     const listed = await s3.send(new ListMultipartUploadsCommand({ Bucket: "team" }));
     assert.deepEqual(listed.Uploads?.map(({ Key }) => Key), ["old"]);
     const byS3 = { Bucket: "team", Key: "old", UploadId: listed.Uploads?.[0]?.UploadId };
-    const refused = { name: "NoSuchUpload", message: /not started over S3/ };
+    const refused = { name: "NoSuchUpload", message: /started through the HTTP API/ };
     await assert.rejects(
       s3.send(new UploadPartCommand({ ...byS3, PartNumber: 1, Body: "x" })),
       refused,
@@ -195,7 +195,7 @@ Deno.test("an abandoned upload gives way to its owner's next one, and expires af
       refused,
     );
     const small = await admin("PUT /api/files/team/small", { body: "x".repeat(200) });
-    assert.match(small.json.detail, /while unfinished uploads take 2.10 MB/);
+    assert.match(small.json.detail, /and unfinished uploads are using 2.10 MB/);
     const wish = { name: "team/new", size, partBytes: MiB };
     const after = (ms: number, owner: string) =>
       new PartUploads({ ...ports, now: () => Date.now() + ms, owner }).begin(wish);
@@ -220,7 +220,10 @@ Deno.test("a link reserves an upload's size at once, and its file replaces nothi
     assert.equal((await begin(stranger, { ...wish, size: undefined }, way)).status, 400);
     const cancelled = await begin(stranger, { name: "other" }, way);
     await cancelled.put(1);
-    assert.match((await begin(stranger, wish, way)).json.detail, /unfinished uploads take 2.10 MB/);
+    assert.match(
+      (await begin(stranger, wish, way)).json.detail,
+      /unfinished uploads are using 2.10 MB/,
+    );
     assert.equal((await stranger(`PUT ${way.url}b`, { body: "x".repeat(11) })).status, 413);
     assert.equal((await stranger(`DELETE ${cancelled.path}`)).status, 204);
     assert.equal((await cancelled.put(2)).status, 404);

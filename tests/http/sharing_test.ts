@@ -59,7 +59,7 @@ Deno.test("nobody shares what is not theirs, or changes a right that an admin ga
       [anna, { user: "anna", folder: "anna", access: "none" }, 422, /belongs to anna/],
       [anna, { user: "nobody" }, 404, /Cannot find user/],
       [anna, { folder: "anna/tirp" }, 404, /no such folder/],
-      [anna, { folder: "anna", access: "none" }, 404, /no permission on this folder/],
+      [anna, { folder: "anna", access: "none" }, 404, /no permission was granted/],
       [anna, { group: "office" }, 422, /one user or one group/],
       [anna, { folder: "/" }, 422, /specify a folder/],
     ];

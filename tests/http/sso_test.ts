@@ -70,7 +70,7 @@ Deno.test("a user is linked by an admin, or by their own login, and by nobody el
     const [ended, browser, person] = [await session(), await session(), { ...dora, sub: "2" }];
     const away = await leave({ person }, ended("GET /ui/account/sso"));
     await ended("POST /logout");
-    assert.match((await comeBack(away)).text, /that session has expired/);
+    assert.match((await comeBack(away)).text, /the linking has expired/);
     assert.equal((await logIn({ person: dora }, browser("GET /ui/account/sso"))).status, 409);
     await logIn({ person }, browser("GET /ui/account/sso"));
     assert.equal((await logIn({ person })).me.name, "anna");
@@ -100,11 +100,11 @@ Deno.test("each wrong answer of a provider gets a clear page, and no login", () 
     const [mine, theirs] = [await leave({ person: dora }), await leave({ person: dora })];
     const forged = { cookie: mine.headers.cookie.replace("=e", "=f") };
     for (const headers of [{}, theirs.headers, forged]) {
-      assertRefused(await comeBack({ ...mine, headers }), /login was not started in this browser/);
+      assertRefused(await comeBack({ ...mine, headers }), /started in another browser/);
     }
     assertRefused(
       await comeBack({ ...mine, request: `${mine.request}x` }),
-      /login was not started in/,
+      /started in another browser/,
     );
     assert.equal((await order("GET /api/users")).items.length, 3);
     assert.equal((await comeBack(mine)).me.name, "dora-b");
@@ -174,7 +174,10 @@ Deno.test("sso set names the users who are not linked, and a list that is taken 
         await order(`PUT /api/users/${subject}/sso`, { subject });
       }
       assert.equal(await warnings("--admin-group=cn=it,dc=example"), "");
-      assert.match(await warnings("--allow-group=office,it"), /^office,it counts as one group/);
+      assert.match(
+        await warnings("--allow-group=office,it"),
+        /^office,it is treated as a single group/,
+      );
     }, (request) => app.fetch(request))
   ));
 

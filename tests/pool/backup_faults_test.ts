@@ -113,8 +113,8 @@ Deno.test({
       const hasEnded = async () => (await problemsOf(ours)).length > 0 || packsAreThere();
       const packsAreThere = () => filesIn(join(folder, "gaps")).length > 0;
       await until("the run", hasEnded).finally(() => stop.abort());
-      assert.match((await service).text, /its runs are missing/);
-      assert.match(await run("backup --key-file key gaps", 3), /its runs are missing/);
+      assert.match((await service).text, /backup runs are missing/);
+      assert.match(await run("backup --key-file key gaps", 3), /backup runs are missing/);
       assert.match(await run("backup --key-file key usb/pool", 3), /there is no folder/);
       assert.ok(!packsAreThere());
       await run("backup --forget gaps");

@@ -132,13 +132,13 @@ async function tryOtherPool({ ours, other }: Record<"ours" | "other", Operator>)
   for (const name of ["a", "b", "c"]) await other.send(`PUT /api/files/old/${name}`, name);
   const prune = "backup --prune --keep 1 --key-file key pruned";
   for (const _ of [1, 2, 3]) await other.run("backup --key-file key pruned");
-  assert.match(await ours.run(prune, 1), /3 files of another pool.*--force/, "an empty pool");
+  assert.match(await ours.run(prune, 1), /3 files from another pool.*--force/, "an empty pool");
   await ours.send("PUT /api/files/hello", "a test of the new pool");
-  assert.match(await ours.run(prune, 1), /3 files of another pool.*--force/);
+  assert.match(await ours.run(prune, 1), /3 files from another pool.*--force/);
   assert.match(await ours.run(`${prune.replace("1", "2")} --force`), /pruned 1 run/);
   for (const target of ["--key-file key reinstalled", "reinstalled-plain"]) {
     await other.run(`backup ${target}`);
-    assert.match(await ours.run(`backup ${target}`, 1), /3 files of another pool.*--restore/);
+    assert.match(await ours.run(`backup ${target}`, 1), /3 files from another pool.*--restore/);
     await ours.run(`backup --forget ${target.split(" ").at(-1)}`);
   }
   await ours.run("backup --force --keep 1 --key-file key reinstalled", 2);

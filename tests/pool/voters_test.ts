@@ -88,7 +88,7 @@ Deno.test({
       assert.equal(listed.code, 0, listed.text);
       const codes = first.running.look().health.problems.map(({ code }) => code);
       assert.ok(!codes.includes("names_blocked"), codes.join());
-      assert.match((await verb(first, "voters")).text, /these failures: n\d and n\d/);
+      assert.match((await verb(first, "voters")).text, /fault tolerance: n\d and n\d/);
       const back = await verb(first, "voters", "3");
       assert.match(back.text, /could then not be saved until n\d or n\d is back/);
       assert.equal((await first.json("/api/voters")).count, 5);

@@ -481,7 +481,7 @@ function partOf({ status, headers }: Response): Part {
   const [, first, last, all] = /^bytes (\d+)-(\d+)\/(\d+)$/.exec(headers.get("content-range") ?? "")
     ?.map(Number) ?? [];
   if (first === undefined || last === undefined || all === undefined) {
-    throw new SkyringError("bad_message", "Cannot read the response: it has no length");
+    throw new SkyringError("bad_message", "Cannot read the response: it has no Content-Length");
   }
   return { start: first, end: last + 1, size: all };
 }

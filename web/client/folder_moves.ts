@@ -81,7 +81,7 @@ export async function moveEach(
   if (to.startsWith(from) || from.startsWith(to)) {
     throw new SkyringError(
       "bad_request",
-      `Cannot put ${from} at ${to}: one folder contains the other`,
+      `Cannot move or copy ${from} to ${to}: one folder contains the other`,
     );
   }
   const listed = { ...call, copies: false };

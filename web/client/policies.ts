@@ -78,7 +78,8 @@ export class Policies {
       ? ""
       : allowed(checkName(folder.replace(/\/$/, "")));
     if (checked !== "" && this.#hidesNames) {
-      const text = "Cannot use a folder's policy: nodes cannot read this client's encrypted names";
+      const text =
+        "Cannot use a storage policy on a folder: nodes cannot read this client's encrypted names";
       throw new SkyringError("bad_request", text);
     }
     const path = `/api/policies${checked && `/${encodeName(checked)}`}?${query}`;

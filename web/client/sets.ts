@@ -156,7 +156,8 @@ export class Sets {
   async get(id: string, index: number, options: CallOptions = {}): Promise<Uint8Array> {
     const known = await this.#store.get(id);
     if (known === undefined) {
-      const message = `Cannot check members of set ${id}: its root is not known here; use trust()`;
+      const message = `Cannot verify members of set ${id}: this client does not know its Merkle ` +
+        "root; call trust() first";
       throw new SkyringError("set_unknown", message);
     }
     const headers = { accept: "application/octet-stream" };

@@ -218,7 +218,10 @@ export class CrowdDownload {
     }
     const chunks = counted(api.read({ start: store.haveBytes, end: store.size }, signal));
     store.fill(chunks, ({ newBytes }) => this.#countStored("fromNode", newBytes)).then(
-      (isRight) => isRight || this.#fail(new Error("Cannot verify a block from the node")),
+      (isRight) =>
+        isRight || this.#fail(
+          new Error("A block from the node failed verification"),
+        ),
       (error) => signal.aborted || this.#fail(error),
     );
   }

@@ -67,7 +67,9 @@ export async function createCipher(): Promise<Cipher> {
   };
   const enter = (text: Bytes, { key, nonce, additional }: CipherParameters): void => {
     const fits = text.byteLength <= recordBytesMax && additional.length <= additionalBytesMax;
-    if (!fits) throw new RangeError(`Cannot seal ${text.byteLength} bytes in one record`);
+    if (!fits) {
+      throw new RangeError(`Cannot encrypt ${text.byteLength} bytes: the message is too large`);
+    }
     const memory = sodium.HEAPU8;
     memory.set(key, place.key);
     memory.set(nonce, place.nonce);
@@ -98,7 +100,7 @@ export async function createCipher(): Promise<Cipher> {
       const wrong = sodium._crypto_aead_chacha20poly1305_ietf_decrypt(
         out, 0, 0, text, bytes, 0, additional, more, 0, nonce, at,
       );
-      if (wrong !== 0) throw new Error("Cannot decrypt a record: its authentication tag is wrong");
+      if (wrong !== 0) throw new Error("Cannot decrypt a message: its authentication tag is wrong");
       return leave(bytes - tagBytes);
     },
   };

@@ -208,7 +208,7 @@ function input(id: string): HTMLInputElement {
 function byId(id: string): HTMLElement {
   const element = document.getElementById(id);
   if (element === null) {
-    throw new Error(`Cannot find #${id}: this page is from a different version`);
+    throw new Error(`Cannot find element #${id}: this page is outdated; reload it`);
   }
   return element;
 }

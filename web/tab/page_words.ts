@@ -198,13 +198,13 @@ function phaseText(file: TabFile): string {
     case "cutting":
       return `reading, ${sizeOf(file.cut, file.size)}`;
     case "naming":
-      return "seeded from here; the nodes are copying it";
+      return "seeding from this tab; the nodes are copying it";
     case "unnamed":
-      return `seeded from here, but it has no name yet: ${file.note}`;
+      return `seeding from this tab, but not saved in the pool yet: ${file.note}`;
     case "taking":
       return "downloading";
     case "whole":
-      return file.stored ? "stored: the nodes have their copies" : "complete";
+      return file.stored ? "stored in the pool" : "complete";
     case "stuck":
       return file.note;
     default:

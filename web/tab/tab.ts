@@ -318,7 +318,7 @@ export class Tab {
     if (this.#files.get(name) !== undefined) return;
     const entry = this.#files.add(name, "asking");
     if (entry === undefined) {
-      throw new Error(`Cannot seed file: the limit of ${filesMax} files is reached`);
+      throw new Error(`Cannot seed file: the limit of ${filesMax} files has been reached`);
     }
     this.#work(keepFile, entry);
     this.#options.onChange();
@@ -328,7 +328,7 @@ export class Tab {
     if (this.#files.get(name) !== undefined) await this.#files.drop(name);
     const entry = this.#files.add(name, "cutting");
     if (entry === undefined) {
-      throw new Error(`Cannot add file: the limit of ${filesMax} files is reached`);
+      throw new Error(`Cannot add file: the limit of ${filesMax} files has been reached`);
     }
     if (this.#settings.mode !== "running") await this.#start();
     const signal = this.#signalOf(entry);

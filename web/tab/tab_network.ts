@@ -61,8 +61,11 @@ export async function startTabNetwork(options: TabNetworkOptions): Promise<TabNe
   const protocol = channelProtocol(options.group, "block");
   await node.handle(protocol, (stream, connection) => {
     const link = links.get(connection);
-    if (link === undefined) stream.abort(new Error("Cannot serve blocks: not admitted"));
-    else link.serve(stream);
+    if (link === undefined) {
+      stream.abort(
+        new Error("Cannot serve blocks: unknown peer"),
+      );
+    } else link.serve(stream);
   }, { maxInboundStreams: streamsMax, maxOutboundStreams: streamsMax });
   node.addEventListener("connection:close", ({ detail }) => {
     if (links.delete(detail)) options.onChange();
@@ -87,7 +90,7 @@ export async function startTabNetwork(options: TabNetworkOptions): Promise<TabNe
         options.onChange();
         return { ok: true, link, closed: closeOf(connection) };
       } catch (error) {
-        connection?.abort(new Error("Cannot use connection: not admitted"));
+        connection?.abort(new Error("Cannot use connection: the peer is not authenticated"));
         return { ok: false, why: messageOf(error) };
       }
     },

@@ -151,7 +151,11 @@ async function logIn(
     const { name, sessions } = begun.link;
     const caller = await accounts.identify({ sessions });
     if (caller?.name !== name) {
-      throw new SkyringError("unauthorized", `Cannot link ${name}: that session has expired`);
+      throw new SkyringError(
+        "unauthorized",
+        `Cannot link ${name}: the session that started the linking has expired. Log in ` +
+          "and try again",
+      );
     }
     if (!verdict.isAdmitted) throw notAdmitted(person, verdict);
     await linkUser({ ...services, caller }, { name, person });
@@ -185,8 +189,8 @@ async function requireNoLoss(
   const isDemoted = user?.role === "admin" && verdict.role === "member";
   if (verdict.isAdmitted && !isDemoted && !user?.sso?.groups.length) return;
   const text =
-    "Cannot log in: the provider refused the 'groups' scope, and sent no groups without " +
-    "it. An admin must assign that scope to the client, or choose others with --scope";
+    "Cannot log in: the provider refused the 'groups' scope, and so did not send your groups. An " +
+    "admin must assign that scope to the client, or choose others with --scope";
   throw new SkyringError("forbidden", text);
 }
 

@@ -82,7 +82,8 @@ export function begunOf(
     const begun = v.parse(shape, JSON.parse(Buffer.from(text, "base64url").toString()));
     if (isSame(state, begun.state) && now < begun.endsAt) return begun;
   }
-  const why = "this login was not started in this browser, is already finished, or took too long";
+  const why =
+    "the login took too long, has already finished, or was started in another browser. Try again";
   throw new SkyringError("unauthorized", `Cannot log in: ${why}`);
 }
 

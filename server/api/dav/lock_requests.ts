@@ -169,7 +169,7 @@ async function renew(request: DavRequest, until: number, ports: DavPorts): Promi
 function noLock(): SkyringError {
   return new SkyringError(
     "precondition_failed",
-    "Cannot refresh the lock: the lock token matches no lock here",
+    "Cannot refresh the lock: the lock token matches no lock on this file or folder",
   );
 }
 
@@ -190,7 +190,11 @@ export async function unlockResource(request: DavRequest, ports: DavPorts): Prom
   const lock = (await locksOver(request.path.name, ports)).find((each) => each.token === token);
   if (lock === undefined) {
     const condition = "<D:lock-token-matches-request-uri/>";
-    throw new DavError(409, "Cannot unlock: the lock token matches no lock here", condition);
+    throw new DavError(
+      409,
+      "Cannot unlock: the lock token matches no lock on this file or folder",
+      condition,
+    );
   }
   await edit(lock.record, (locks) => without(locks, lock), ports);
   return new Response(null, { status: 204 });

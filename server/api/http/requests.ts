@@ -165,9 +165,13 @@ export function encodeCursor(key: string | null): string | null {
 
 function decodeCursor(cursor: string): string {
   const malformed = (cause?: unknown) =>
-    new SkyringError("bad_request", "Cannot read cursor: it does not belong to this list", {
-      cause,
-    });
+    new SkyringError(
+      "bad_request",
+      "Cannot read cursor: it is not valid for this listing; start again without it",
+      {
+        cause,
+      },
+    );
   if (cursor.length > 2 * nameBytesMax || !/^[A-Za-z0-9_-]+$/.test(cursor)) throw malformed();
   let text: string;
   try {

@@ -173,7 +173,7 @@ async function jsonOf(answer: Response): Promise<unknown> {
     tail += decoder.decode(bytes, { stream: true });
     tail = tail.slice(tail.trimEnd().lastIndexOf("\n") + 1);
     if (tail.length > gatewayAnswerBytesMax) {
-      throw new SkyringError("too_large", "Cannot read answer: it is too long");
+      throw new SkyringError("too_large", "Cannot read the response: it is too long");
     }
   }
   try {

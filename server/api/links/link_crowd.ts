@@ -37,7 +37,7 @@ export function readCrowdScript(): string | undefined {
 /** Answers either request. @throws {SkyringError} bad_request, precondition_failed, busy */
 export async function answerCrowd(visit: LinkVisit, file: SharedFile): Promise<Response> {
   const { request, services, link, client: network } = visit;
-  if (!hasCrowd(visit, file)) throw noCrowd("it is not shared by a crowd link");
+  if (!hasCrowd(visit, file)) throw noCrowd("it was not shared through a crowd link");
   const headers = { "cache-control": "private, no-store" };
   const leaves = () => services.crowds.leafLists.get(file.cid, () => listLeaves(visit, file));
   if (request.method !== "POST") {
@@ -82,7 +82,7 @@ async function listLeaves(
   }
   // A file that was imported from IPFS may store bytes in its inner blocks.
   if (leaves.reduce((sum, leaf) => sum + leaf.size, 0) !== size) {
-    throw noCrowd("its blocks are not raw leaves");
+    throw noCrowd("it was imported from IPFS with an unsupported block layout");
   }
   return { cid, leaves };
 }

@@ -26,7 +26,7 @@ export async function answerUpload(visit: LinkVisit, uploads: LinkUploads): Prom
     return jsonResponse({ size: await uploads.store({ link, signal, ...file }) }, { status: 201 });
   }
   if (name !== "") {
-    throw new SkyringError("forbidden", "Cannot read: this link only accepts uploads");
+    throw new SkyringError("forbidden", "Cannot download: this link only accepts uploads");
   }
   if (method !== "POST") return await uploadPage(visit, { stored: [] });
   const stored: { name: string; size: number }[] = [];

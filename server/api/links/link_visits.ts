@@ -77,7 +77,7 @@ export function routeLinkVisits(app: App, services: Services): void {
     handle: async ({ req, env }) => inOtherForm(await answer(req.raw, env)),
   });
   route(app, "POST /s/*", {
-    summary: "Receives the forms on a link's page or, with view=crowd, transfer reports",
+    summary: "Submits a form on a link's page; with view=crowd, reports a visitor's transfers",
     path,
     query: { view: text },
     takes: "application/x-www-form-urlencoded",

@@ -107,7 +107,10 @@ export function routeAccess(app: App, services: Services): void {
 function wishOf(body: v.InferOutput<typeof accessBody>): KeyWish {
   const { id, secret, bucket, rights, grants, label } = body;
   if ((id === undefined) !== (secret === undefined)) {
-    throw new SkyringError("bad_setting", "Cannot store the key: it needs both id and secret");
+    throw new SkyringError(
+      "bad_setting",
+      "Cannot store the key: both 'id' and 'secret' are required",
+    );
   }
   if (rights === "read" && grants !== undefined && allowsChanges(grants)) {
     throw new SkyringError(

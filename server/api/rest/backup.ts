@@ -35,7 +35,8 @@ const blocksAtOnce = 32;
 export function routeBackup(app: App, services: Services): void {
   routeRecords(app, services);
   route(app, "POST /api/backup/blocks", {
-    summary: "Small blocks, each with a 4-byte length prefix, which is 0 if it is large or lost",
+    summary:
+      "Several small blocks, each prefixed with its 4-byte length (0 if too large or missing)",
     body: blocksBody,
     answers: "application/octet-stream",
     handle: async ({ req: { raw } }) => {
@@ -79,7 +80,7 @@ function routeRecords(app: App, { poolRecords }: Services): void {
       if (after === undefined) {
         throw new SkyringError(
           "bad_request",
-          "Cannot read cursor: it does not belong to this list",
+          "Cannot read cursor: it is not valid for this listing; start again without it",
         );
       }
       const { items, next } = await poolRecords.page({ after, limit });
@@ -89,7 +90,7 @@ function routeRecords(app: App, { poolRecords }: Services): void {
   });
   route(app, "POST /api/backup/records", {
     summary:
-      "Restores records whose blocks are stored; later changes are kept unless replace is set",
+      "Restores file metadata after its blocks are uploaded; `replace` overwrites newer changes",
     query: { "dry-run": isOn, replace: isOn },
     body: restoreBody,
     gives: restoredAnswer,

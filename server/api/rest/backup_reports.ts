@@ -21,7 +21,7 @@ export function routeBackupReports(app: App, { own, now }: Services): void {
     },
   });
   route(app, "POST /api/backups", {
-    summary: "Reports the schedule of a backup, or the start or end of a run",
+    summary: "Records a backup's schedule, or the start or end of a backup run",
     body: backupNewsShape,
     statuses: [204],
     handle: async ({ req }) => {
@@ -31,7 +31,7 @@ export function routeBackupReports(app: App, { own, now }: Services): void {
     },
   });
   route(app, "DELETE /api/backups/:id", {
-    summary: "Forgets a backup, so that it no longer causes health warnings",
+    summary: "Stops monitoring a backup, so that it no longer causes health warnings",
     statuses: [204],
     handle: async ({ req }) => {
       await removeBackupReport(own, req.param("id"));

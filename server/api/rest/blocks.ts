@@ -35,7 +35,8 @@ export function routeBlocks(app: App, services: Services): void {
     },
   });
   route(app, "GET /api/blocks/:cid", {
-    summary: "One block's bytes; with quick, HEAD does not search a member's folders for it",
+    summary:
+      "The content of one block; with `quick`, HEAD skips the search of the caller's folders",
     access: "member",
     query: { quick: isOn },
     answers: "application/vnd.ipld.raw",

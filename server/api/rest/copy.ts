@@ -13,7 +13,7 @@ import { readJson } from "../http/requests.ts";
 import { jsonResponse } from "../http/responses.ts";
 
 const copyBody = v.strictObject({
-  from: v.pipe(v.string(), v.description("A file, or a folder with a trailing slash")),
+  from: v.pipe(v.string(), v.description("A file name, or a folder name with a trailing slash")),
   to: v.string(),
   replace: v.pipe(
     v.optional(v.boolean(), false),
@@ -44,7 +44,7 @@ export function routeCopy(app: App, services: Services): void {
     },
   });
   route(app, "GET /api/copy/:id", {
-    summary: "The job that copies a folder",
+    summary: "The status of a folder copy job",
     access: "member",
     gives: jobAnswer,
     handle: async ({ req }) => {

@@ -66,7 +66,7 @@ export function routeFiles(app: App, services: Services): void {
     },
   });
   route(app, "PUT /api/files/*", {
-    summary: "Stores a file, or gives a name to existing content",
+    summary: "Uploads a file, or assigns a name to content that is already stored",
     access: "member",
     query: {
       ...formQuery,
@@ -83,7 +83,7 @@ export function routeFiles(app: App, services: Services): void {
   });
   // The framework routes HEAD to GET.
   route(app, "GET /api/files/*", {
-    summary: "A file's bytes, or with view its record, versions, block map or thumbnail",
+    summary: "Downloads a file; `view` returns its metadata, versions, blocks or thumbnail instead",
     access: "member",
     query: {
       view: v.picklist(["info", "blocks", "versions", "thumbnail"]),
@@ -111,7 +111,8 @@ export function routeFiles(app: App, services: Services): void {
     },
   });
   route(app, "DELETE /api/files/*", {
-    summary: "Moves a file to the trash. With `moved`, skips the trash if `to` has its contents",
+    summary:
+      "Moves a file to the trash; `moved` skips the trash if the file `to` has the same content",
     access: "member",
     query: { moved: isOn, to: text },
     statuses: [204],

@@ -19,7 +19,7 @@ import type { Services } from "../app/services.ts";
 /** Adds the routes. */
 export function routeFolders(app: App, services: Services): void {
   route(app, "GET /api/folders", {
-    summary: "A folder with the permissions, keys, links and settings on it, below it and above it",
+    summary: "Permissions, keys, links and settings of a folder, its parents and its subfolders",
     access: "member",
     query: { name: text },
     gives: folderAnswer,
@@ -27,7 +27,7 @@ export function routeFolders(app: App, services: Services): void {
       jsonResponse(await viewFolder(services, checkedFolder(req.query("name")))),
   });
   route(app, "DELETE /api/folders", {
-    summary: "Moves a folder to the trash, except files that are newer than the request or `until`",
+    summary: "Moves a folder to the trash, except files written after the request or after `until`",
     access: "member",
     query: { name: text, detach: isOn, until: count, ...waitQuery },
     gives: deletedFolderAnswer,
@@ -49,7 +49,7 @@ export function routeFolders(app: App, services: Services): void {
     },
   });
   route(app, "DELETE /api/attachments", {
-    summary: "Removes the permissions, keys, links and settings on a folder that has no files",
+    summary: "Removes the permissions, keys, links and settings of an empty folder",
     access: "member",
     query: { folder: text },
     gives: detachedAnswer,

@@ -76,7 +76,7 @@ export async function itemsOf(
       if (name !== undefined) items.push({ ...link, name });
       if (name !== undefined || link.cid === undefined) continue;
       if (seen.has(link.cid) || depth >= folderDepthMax) {
-        const text = "Cannot list folder: its shards repeat or are too deep";
+        const text = "Cannot list folder: its HAMT shards are duplicated or nested too deeply";
         throw new SkyringError("bad_request", text);
       }
       seen.add(link.cid);

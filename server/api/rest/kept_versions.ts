@@ -95,7 +95,10 @@ export async function keptPage(
 ): Promise<{ readonly items: KeptRow[]; readonly next: string | null; readonly stale: boolean }> {
   const [, versionId, name] = /^(\S*) (.*)$/s.exec(cursor ?? "") ?? [];
   if (cursor !== undefined && name === undefined) {
-    throw new SkyringError("bad_request", "Cannot read cursor: it does not belong to this list");
+    throw new SkyringError(
+      "bad_request",
+      "Cannot read cursor: it is not valid for this listing; start again without it",
+    );
   }
   const after = name === undefined ? undefined : { name, ...(versionId && { versionId }) };
   const { items, next, stale } = await pool.kept.list({ ...query, after, fresh: !after });

@@ -47,7 +47,7 @@ function statusFamilies(status: StatusSnapshot): readonly MetricFamily[] {
   return [
     gauge("skyring_capacity_bytes", "Capacity for blocks, in bytes", status.capacity),
     gauge("skyring_used_bytes", "Size of the stored blocks, in bytes", status.used),
-    gauge("skyring_metadata_bytes", "Bytes of records, inner blocks and log", status.metadata),
+    gauge("skyring_metadata_bytes", "Size of this node's metadata, in bytes", status.metadata),
     {
       name: "skyring_blocks",
       help: "Blocks by state",
@@ -57,7 +57,7 @@ function statusFamilies(status: StatusSnapshot): readonly MetricFamily[] {
     },
     ...(status.copies === undefined ? [] : [gauge(
       "skyring_short_blocks",
-      "Blocks with too few copies; each node counts its part of the ring",
+      "Blocks with too few copies; sum over all nodes for the pool's total",
       status.copies.short,
     )]),
     {
@@ -68,7 +68,11 @@ function statusFamilies(status: StatusSnapshot): readonly MetricFamily[] {
     },
     gauge("skyring_roster_epoch", "Epoch of the roster", status.roster.epoch),
     gauge("skyring_roster_members", "Nodes in the roster", status.roster.members),
-    gauge("skyring_writable", "1 while writes have a quorum", status.writable ? 1 : 0),
+    gauge(
+      "skyring_writable",
+      "1 if this node has a quorum for writes, otherwise 0",
+      status.writable ? 1 : 0,
+    ),
     gauge(
       "skyring_start_time_seconds",
       "Unix time at which this node started",
@@ -76,7 +80,7 @@ function statusFamilies(status: StatusSnapshot): readonly MetricFamily[] {
     ),
     {
       name: "skyring_worker_running",
-      help: "1 while a background loop runs or waits, 0 while it is paused or failed",
+      help: "1 if a background worker is running or waiting, 0 if it is paused or has failed",
       type: "gauge",
       samples: status.workers.map((worker) => ({
         labels: { worker: worker.name },
@@ -100,7 +104,7 @@ function infoFamily({ nodes }: Services): MetricFamily {
     labels: { node: name, id: idEnding(id), version, refused: String(refused !== undefined) },
     value: 1,
   }));
-  const help = "1 for each member, with its version, and whether that version is incompatible";
+  const help = "Always 1; the labels give each node's version and whether it is incompatible";
   return { name: "skyring_node_info", help, type: "gauge", samples };
 }
 
@@ -122,7 +126,7 @@ function connectionFamilies({ peers, tabs, relayedBytes }: Services): readonly M
       samples: [{ labels: {}, value: relayedBytes() }],
     },
     gauge("skyring_tabs", "Tabs connected to this node", here),
-    gauge("skyring_tabs_max", "Maximum number of tabs on this node", tabs.max),
+    gauge("skyring_tabs_max", "Maximum number of browser peers that this node accepts", tabs.max),
   ];
 }
 

@@ -16,15 +16,17 @@ import { type App, route } from "../app/routes.ts";
 import type { Services } from "../app/services.ts";
 
 const moveBody = v.strictObject({
-  from: v.pipe(v.string(), v.description("A file, or a folder with a trailing slash")),
+  from: v.pipe(v.string(), v.description("A file name, or a folder name with a trailing slash")),
   to: v.string(),
   replace: v.pipe(
     v.optional(v.boolean(), false),
-    v.description("Replaces a file that has the new name, and merges two folders"),
+    v.description("Overwrites an existing file, or merges into an existing folder"),
   ),
   confirm: v.pipe(
     v.optional(v.boolean(), false),
-    v.description("Proceeds despite the obstacles in a 409, and removes what cannot move"),
+    v.description(
+      "Proceeds despite the warnings in a 409 response, and revokes access that cannot be moved",
+    ),
   ),
 });
 

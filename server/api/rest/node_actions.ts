@@ -109,7 +109,7 @@ function flagOf(query: URLSearchParams, name: string): boolean {
 export function routeJobs(app: App, services: Services): void {
   const { nodeActions: actions, heal } = services;
   route(app, "GET /api/jobs", {
-    summary: "Jobs on all nodes. A member gets their own unfinished jobs",
+    summary: "Jobs on all nodes; non-admin users see only their own unfinished jobs",
     access: "member",
     query: pageQuery,
     gives: jobListAnswer,

@@ -117,7 +117,7 @@ function routeWorkers(app: App, workers: WorkerControl): void {
       listOf(workers.list(), { url: context.req.url, keyOf: (worker) => worker.name }),
   });
   route(app, "POST /api/workers/:name/:verb{pause|resume}", {
-    summary: "Pauses or resumes a background loop",
+    summary: "Pauses or resumes a background worker",
     params: { verb: v.picklist(["pause", "resume"]) },
     gives: workerAnswer,
     handle: (context) => {

@@ -27,7 +27,7 @@ export function routeOwnRecords(app: App, services: Services): void {
     },
   });
   route(app, "POST /api/records", {
-    summary: "Restores one record of a backup, unless the pool has it or has deleted it",
+    summary: "Restores one internal record from a backup, unless it exists or was deleted since",
     body: givenRecordShape,
     gives: restoredRecordAnswer,
     statuses: [200, 201],

@@ -101,7 +101,7 @@ function routePartContent(app: App, uploads: PartUploads): void {
       jsonResponse(await uploads.put(req.param("id"), partIn(req.raw, req.param("number")))),
   });
   route(app, "PATCH /api/parts/:id/:number", {
-    summary: "Starts a part or appends to it, optionally with ranges of the replaced version",
+    summary: "Starts or appends to a part, optionally reusing byte ranges of the current version",
     access: "member",
     params: partParams,
     query: { ...sliceQuery, base: text, keep: text },

@@ -97,7 +97,7 @@ function routeUsers(app: App, services: Services): void {
     },
   });
   route(app, "DELETE /api/users/:name", {
-    summary: "Removes a user with their keys and links; heir gets the folder if it is kept",
+    summary: "Removes a user and revokes their keys and links; `heir` inherits a kept home folder",
     query: { folder: userRemovalShape.entries.folder, heir: text },
     statuses: [204],
     handle: async ({ req }) => {

@@ -17,7 +17,7 @@ import type { RingSnapshot, Services } from "../app/services.ts";
 export function routeRing(app: App, services: Services): void {
   const { ring, lookup } = services;
   route(app, "GET /api/ring/lookup", {
-    summary: "The nodes that own a key, and the lookup route",
+    summary: "The nodes responsible for a key, and the hops of the lookup",
     query: { key: text },
     gives: lookupAnswer,
     handle: async (context) => {
@@ -30,7 +30,7 @@ export function routeRing(app: App, services: Services): void {
     },
   });
   route(app, "GET /api/ring", {
-    summary: "Tokens, slots, owners and neighbours; with walk=1, a walk from node to node",
+    summary: "The hash ring and its slot owners; walk=1 traverses it node by node",
     query: { walk: isOn },
     gives: ringAnswer,
     handle: async (context) => {
@@ -39,7 +39,7 @@ export function routeRing(app: App, services: Services): void {
     },
   });
   route(app, "GET /api/ring.dot", {
-    summary: "The ring in Graphviz format, from the roster or, with walk=1, from the nodes",
+    summary: "The hash ring in Graphviz format; walk=1 traverses it node by node",
     query: { walk: isOn },
     answers: "text/vnd.graphviz",
     handle: async (context) => {

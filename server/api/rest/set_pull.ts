@@ -40,7 +40,7 @@ export async function pullMember(
   if (outcome === "failed") {
     throw new SkyringError(
       "precondition_failed",
-      "Precondition failed: the member has a different version",
+      "Precondition failed: the set member has a different version",
     );
   }
   return asBytes
@@ -63,7 +63,7 @@ function sendBytes(
     : null;
   const range = chooseRange(given, size);
   if (range.kind === "unsatisfiable") {
-    const text = `Cannot send that range: the member has ${size} bytes`;
+    const text = `Cannot send that range: the set member has ${size} bytes`;
     throw new SkyringError("range_unsatisfiable", text, { data: { size } });
   }
   const [start, end] = range.kind === "part" ? [range.start, range.end] : [0, size];

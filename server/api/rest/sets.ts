@@ -52,7 +52,7 @@ export function routeSets(app: App, { sets }: Services): void {
     },
   });
   route(app, "POST /api/sets/:id", {
-    summary: "Adds many members: a JSON array, or a form whose parts are named by their index",
+    summary: "Adds files to a set, from a JSON array or from form parts named by index",
     query: { count: whole(1, setMembersMax) },
     body: batchBody,
     takes: "multipart/form-data",
@@ -61,7 +61,7 @@ export function routeSets(app: App, { sets }: Services): void {
   });
   // The framework routes HEAD to GET.
   route(app, "GET /api/sets/:id/files/:index", {
-    summary: "A member of a complete set with its Merkle proof",
+    summary: "One file of a complete set, with its Merkle proof",
     params: memberParams,
     gives: memberAnswer,
     statuses: [200, 206, 304],
@@ -70,7 +70,7 @@ export function routeSets(app: App, { sets }: Services): void {
       inOtherForm(await pullMember(setIdIn(url), memberIn(url), { request: raw, sets })),
   });
   route(app, "PUT /api/sets/:id/files/:index", {
-    summary: "Adds a member of any size",
+    summary: "Adds a file of any size to a set",
     params: memberParams,
     query: { count: whole(1, setMembersMax) },
     takes: bytesType,
@@ -79,7 +79,8 @@ export function routeSets(app: App, { sets }: Services): void {
       pushMember(setIdIn(url), memberIn(url), { request: raw, sets }),
   });
   route(app, "POST /api/sets/:id/files/:index", {
-    summary: "Adds a member: its content as hex, and the number of members",
+    summary:
+      "Adds a file to a set, from JSON with its hex-encoded content and the set's file count",
     params: memberParams,
     body: memberBody,
     gives: addedAnswer,

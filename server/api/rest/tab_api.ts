@@ -30,7 +30,7 @@ const nodesMax = 16;
 export function routeTabs(app: App, services: Services): void {
   const { tabs, peers } = services;
   route(app, "POST /api/tab/ticket", {
-    summary: "Creates a ticket that admits a tab for a day",
+    summary: "Creates a ticket that lets a browser peer connect for one day",
     access: "seeder",
     body: ticketBody,
     gives: ticketAnswer,
@@ -47,7 +47,7 @@ export function routeTabs(app: App, services: Services): void {
     },
   });
   route(app, "POST /api/tab/blocks", {
-    summary: "Reports how many blocks a tab stores, for the ring diagram",
+    summary: "Reports how many blocks a browser peer stores, for the ring diagram",
     access: "seeder",
     body: newsBody,
     statuses: [204],
@@ -59,7 +59,7 @@ export function routeTabs(app: App, services: Services): void {
     },
   });
   route(app, "GET /api/tab/rare", {
-    summary: "Blocks of this node with the fewest copies",
+    summary: "This node's least replicated blocks, for browser peers to store",
     access: "seeder",
     query: { limit: pageQuery.limit, seed: text },
     gives: rareBlocksAnswer,

@@ -34,14 +34,14 @@ export function routeTrash(app: App, services: Services): void {
     },
   });
   route(app, "POST /api/trash", {
-    summary: "Restores a page of deleted files",
+    summary: "Restores files from the trash, one page of results per request",
     access: "member",
     query: { prefix: text, confirm: isOn, ...pageQuery },
     gives: trashDoneAnswer,
     handle: ({ req }) => restorePage(services, req.raw),
   });
   route(app, "GET /api/trash/obstacles", {
-    summary: "Links and public access that would expose content deleted or replaced at that time",
+    summary: "Links and public access that would expose a file if it were restored to a given time",
     access: "member",
     query: { name: text, at: time },
     gives: restoreObstaclesAnswer,
@@ -53,7 +53,7 @@ export function routeTrash(app: App, services: Services): void {
     },
   });
   route(app, "DELETE /api/trash", {
-    summary: "Deletes a page of the trash permanently",
+    summary: "Permanently deletes files from the trash, one page of results per request",
     access: "member",
     query: { prefix: text, ...pageQuery },
     gives: trashDoneAnswer,

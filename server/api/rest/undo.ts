@@ -40,7 +40,7 @@ export function routeUndo(app: App, services: Services): void {
     },
   });
   route(app, "DELETE /api/holds", {
-    summary: "Accepts one or all mass changes in a top-level folder; with always, future ones too",
+    summary: "Accepts mass changes in a top-level folder; `always` also accepts future ones",
     access: "member",
     query: { folder: text, change: text, always: isOn },
     statuses: [204],

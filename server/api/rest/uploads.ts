@@ -35,7 +35,7 @@ const newline = 0x0a;
 export function routeUploads(app: App, services: Services): void {
   const memory = new Semaphore(() => heldBytesMax);
   route(app, "POST /api/uploads", {
-    summary: "Stores several small files: a line of JSON that lists them, then their bytes",
+    summary: "Uploads several small files: a JSON line that lists them, followed by their contents",
     access: "member",
     takes: bytesType,
     gives: uploadsAnswer,

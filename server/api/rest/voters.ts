@@ -11,12 +11,12 @@ import { optionsOf } from "./node_actions.ts";
 /** Adds the routes. */
 export function routeVoters(app: App, { voters }: Services): void {
   route(app, "GET /api/voters", {
-    summary: "The number of voters per name, and the failures that writes tolerate",
+    summary: "The number of voters per file name, and how many failures writes can tolerate",
     gives: votersAnswer,
     handle: () => jsonResponse(voters.state()),
   });
   route(app, "PUT /api/voters", {
-    summary: "Sets the number of voters; GET shows when the new ones have caught up",
+    summary: "Sets the number of voters; poll GET to see when the new voters are ready",
     query: { "dry-run": isOn },
     body: votersBody,
     gives: votersPlanAnswer,

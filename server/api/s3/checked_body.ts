@@ -63,7 +63,10 @@ export function checkedBody(
       yield piece;
     }
     if (length !== undefined && received !== length) {
-      throw new S3Error("IncompleteBody", `Cannot store ${received} of ${length} bytes`);
+      throw new S3Error(
+        "IncompleteBody",
+        `Cannot store the body: received ${received} of ${length} bytes`,
+      );
     }
     if (announced !== undefined && announced !== summed.md5()) throw wrong("content-md5");
     for (const [name, value] of expected) {

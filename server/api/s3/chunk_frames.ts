@@ -53,7 +53,10 @@ export async function* unframed(
         held.bytes += size;
         try {
           if (held.bytes > heldBytesMax) {
-            throw new S3Error("SlowDown", "Cannot accept this chunk now: too many are being read");
+            throw new S3Error(
+              "SlowDown",
+              "Cannot accept this chunk now: too many uploads are in progress; try again",
+            );
           }
           const pieces: Uint8Array[] = [];
           const hash = createHash("sha256");

@@ -64,7 +64,7 @@ export async function formSigner(fields: FormFields, ports: SignerPorts): Promis
   if (policy === "" || id === undefined || signature === undefined) {
     throw new S3Error(
       "InvalidArgument",
-      "Cannot check the form: it needs policy, key id and signature",
+      "Cannot check the form: it must include a policy, an access key ID and a signature",
     );
   }
   const { caller, secrets } = await requireKey(ports, id);

@@ -90,7 +90,7 @@ export function lifecycleRuleIn(rule: Element, index: number): LifecycleRule {
     one !== undefined
   );
   if (isByObject && (actions.uploadDays !== undefined || actions.dropsLoneMarkers)) {
-    throw invalid("uploads and delete markers have no tags or size to filter by");
+    throw invalid("a rule for incomplete uploads or delete markers cannot filter by tag or size");
   }
   const id = textOf(rule, "ID") ||
     createHash("sha256").update(JSON.stringify([index, filter, actions])).digest("hex").slice(

@@ -109,7 +109,7 @@ export function sumAskedBy(request: WireRequest): ObjectSum | undefined {
   if (isSumName(algorithm) && isPossible) return { algorithm, type, value: "" };
   throw new S3Error(
     "InvalidRequest",
-    `Cannot compute a ${type} checksum of parts with ${algorithm}`,
+    `Cannot use ${algorithm} for a ${type} checksum of a multipart upload`,
   );
 }
 

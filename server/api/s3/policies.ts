@@ -187,6 +187,6 @@ async function aclIn(request: S3Request, ports: S3Ports): Promise<BucketSettings
   if (open.size === 0) return aclAskedBy(request);
   const acl = publicAcls.find((one) => permissions[one].join() === [...open].sort().join());
   if (acl !== undefined) return acl;
-  const advice = "Cannot grant this to everybody: expected READ, or READ and WRITE";
+  const advice = "Cannot grant these permissions to all users: expected READ, or READ and WRITE";
   throw aclRefusal(request, { advice });
 }

@@ -100,6 +100,6 @@ function checkStranger(request: RawRequest, { hosts, isInStep }: FacePorts): voi
   if (isInStep()) return;
   throw new SkyringError(
     "not_ready",
-    "Cannot serve the request yet: this node may not have the latest policies",
+    "Cannot serve the request yet: this node is still synchronizing bucket policies; try again",
   );
 }

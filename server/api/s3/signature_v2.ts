@@ -64,7 +64,7 @@ export function checkOldSignature(
   if (pairs.some(([, value]) => value.includes("&versionId="))) {
     throw new S3Error(
       "AccessDenied",
-      "Cannot use this URL: a parameter value contains a version ID",
+      "Cannot use this URL: versionId is embedded in the value of another parameter",
     );
   }
   const valueOf = (name: string) =>

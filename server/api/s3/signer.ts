@@ -40,7 +40,8 @@ export async function signerOf(
 export async function requireKey(ports: SignerPorts, id: string): Promise<LiveKey> {
   // The key of this node's own settings is the only one that the pool cannot have revoked.
   if (id !== ports.rootKey?.id && !ports.isInStep()) {
-    const text = "Cannot check this key yet: this node may not have the latest revocations";
+    const text =
+      "Cannot check this key yet: this node is still synchronizing with the pool; try again";
     throw new SkyringError("not_ready", text, { retriable: true });
   }
   const key = await liveKey(ports, id) ??

@@ -122,7 +122,10 @@ export async function openUpload(
 async function openOwnUpload(request: S3Request, ports: S3Ports): Promise<Upload> {
   const upload = await openUpload(request, ports);
   if (upload.terms === undefined) return upload;
-  throw new S3Error("NoSuchUpload", "The upload was not started over S3");
+  throw new S3Error(
+    "NoSuchUpload",
+    "Cannot change this upload through S3: it was started through the HTTP API",
+  );
 }
 
 /** PUT ?partNumber: the body, or a range of another object. @throws {S3Error}, {SkyringError} */

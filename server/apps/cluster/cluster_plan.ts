@@ -101,7 +101,7 @@ function refuseTwice(plan: ClusterPlan): void {
   if (twice === undefined) return;
   throw new SkyringError(
     "bad_setting",
-    `Cannot use gateway-port ${plan.gatewayPort}: port ${twice} would be used twice`,
+    `Cannot use --gateway-port ${plan.gatewayPort}: port ${twice} would be used twice`,
     { data: { setting: "gateway-port", value: String(plan.gatewayPort) } },
   );
 }

@@ -97,7 +97,7 @@ export function createRemoteCluster(send: (order: FromGateway) => void): RemoteC
     if (node !== null) return node;
     throw new SkyringError(
       "internal",
-      "Cannot read the cluster's response: it does not name a node",
+      "Cannot read the cluster's response: it does not identify a node",
     );
   };
   const orders: ClusterOrders = {

@@ -80,7 +80,10 @@ export function joinSockets(
     throw new SkyringError("not_ready", "Cannot open WebSocket: no node can be reached");
   }
   if (sockets >= socketsMax) {
-    throw new SkyringError("busy", `Cannot open WebSocket: the limit of ${socketsMax} is reached`);
+    throw new SkyringError(
+      "busy",
+      `Cannot open WebSocket: the limit of ${socketsMax} connections has been reached`,
+    );
   }
   const { socket: client, response } = upgrade();
   const upstream = new WebSocket(`${node.base.replace(/^http/, "ws")}/`);

@@ -356,7 +356,9 @@ export class NodeSet {
     if (isProven) [entry.trusted, entry.proof] = [false, "own"];
     else if (hasProof) entry.proof = ["own", "lost"].includes(entry.proof) ? "lost" : "other";
     if (isProven || (isNode && !hasProof && entry.trusted)) return true;
-    const why = hasProof ? "it has a different token" : "it did not prove that it has the token";
+    const why = hasProof
+      ? "it has a different token"
+      : "it did not prove that it has the admin token";
     if (!entry.isDoubted) this.#log("gateway_node_not_believed", entry, new Error(why));
     entry.isDoubted = true;
     return false;

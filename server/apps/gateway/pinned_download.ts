@@ -94,7 +94,10 @@ export async function loadBlock(
   for (let reuses = true;; reuses = false) {
     const node = nodes.choose({ spread: true, except: tried });
     if (node === undefined) {
-      throw new SkyringError("unavailable", `Cannot check content: no node sent block ${cid}`);
+      throw new SkyringError(
+        "unavailable",
+        `Cannot verify the download: no node returned block ${cid}`,
+      );
     }
     tried.add(node);
     try {

@@ -151,9 +151,8 @@ export async function* resumedBytes(
     options.onResume(at, failure);
     source = await options.reopen(at);
   }
-  throw new SkyringError("unavailable", `Cannot continue at byte ${at}: no node sent the rest`, {
-    data: { at, total: pin.total },
-  });
+  const message = `Cannot resume the download at byte ${at}: no node sent the rest`;
+  throw new SkyringError("unavailable", message, { data: { at, total: pin.total } });
 }
 
 /** The bytes from `at` on. An answer with the whole content begins before. */

@@ -263,7 +263,7 @@ function acceptInvites(
     const wanted = givenGroup ?? group ?? read.invite.group;
     if (wanted !== read.invite.group) {
       throw badUse(
-        `Cannot join group ${read.invite.group}: this node belongs to ${wanted}`,
+        `Cannot join pool ${read.invite.group}: this node is set to join ${wanted}`,
         wanted,
       );
     }

@@ -55,7 +55,8 @@ export async function runNodes(args: readonly string[]): Promise<number> {
     if (stopping.signal.aborted) break;
     if (ends.length > 0 && !sibling && isNew(disk) && config.join.length === 0) {
       say(
-        `${disk} was not started: none of the other disks has a running node for it to join`,
+        `${disk} was not started: it is new, and no node is running on the other disks for ` +
+          "it to join",
         config,
       );
       continue;
@@ -129,7 +130,7 @@ async function keepRunning(
       );
       if (!holdsNode(disk)) return signal.aborted ? 0 : code;
     } else {
-      say(`the node of ${disk} failed; restarting in ${restartMs / 1_000} s`, config);
+      say(`the node on ${disk} failed; restarting in ${restartMs / 1_000} s`, config);
       await waitFor(restartMs, signal);
     }
     if (signal.aborted) return 0;

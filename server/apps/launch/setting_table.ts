@@ -204,7 +204,7 @@ const secretCharactersMin = 16;
 /** One secret, or `new,old` during a change; newest first. The old one may be shorter. */
 const secretSetting = setting<readonly string[] | undefined>("secret", "TEXT", {
   allowed: `${secretCharactersMin} to 256 characters without commas or spaces, for each secret`,
-  help: "pool secret that peers on other machines must have; to rotate, pass both: NEW,OLD",
+  help: "shared secret for nodes on other machines; to rotate it, pass NEW,OLD",
   read: (text) => {
     const parts = text.split(",").map((part) => part.trim());
     const isStrong = (parts[0] ?? "").length >= secretCharactersMin;
@@ -385,13 +385,13 @@ export const settingTable = {
   ),
   newPool: toggle(
     "new-pool",
-    "if this folder's pool is gone, start a new one from the metadata that is still readable",
+    "start a new pool from this folder's readable metadata if the old pool is gone",
   ),
   stayDown: toggle(
     "stay-down",
     "after stop or leave, idle instead of exiting (for auto-restarted containers)",
   ),
-  edge: toggle("edge", "see `deno task edge`: one HTTP port, memory only, no vote"),
+  edge: toggle("edge", "run as an in-memory cache; see `deno task edge`"),
   log: oneOf("log", ["text", "json"], "log format"),
   logLevel: oneOf(
     "log-level",

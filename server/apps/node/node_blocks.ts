@@ -116,7 +116,7 @@ function makeDoubting(
     onLiar: (peer) =>
       log.error("peer_lies", {
         peer,
-        help: "this peer's copies no longer count; run skyring forget for it",
+        help: "this peer's copies are no longer trusted; remove it with skyring forget",
       }),
   });
   const isUsable = (id: NodeId) => netmap.isUsable(id) && !doubting.isLiar(id);

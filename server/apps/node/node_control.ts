@@ -263,7 +263,8 @@ function workOnBuckets(options: NodeControlOptions): void {
   host.barTabs((tab) => isBarred(accounts, tab));
   const tabs = {
     connected: () => host.peers().filter(({ role }) => role === "tab").map(({ id }) => id),
-    drop: (tab: NodeId) => host.punish(tab, "its user may no longer seed"),
+    drop: (tab: NodeId) =>
+      host.punish(tab, "the user of this browser peer no longer has permission to seed"),
   };
   startAccountWork({ ...common, accounts, tabs });
 }

@@ -202,7 +202,7 @@ async function begin(
   if (renewed) {
     log.warn("identity_renewed", {
       id: identity.id,
-      why: "this node's earlier votes no longer count",
+      why: "this node has a new identity, so it counts as a new member",
     });
   }
   const recalled = await recallPool(source, options);

@@ -99,7 +99,7 @@ function sweepCommands({ workers, network, engines }: NodeFacesOptions, services
     }
     try {
       const finished = await finishInterruptedCommands(services);
-      return { more: false, progress: `finished ${finished} interrupted` };
+      return { more: false, progress: `interrupted operations finished: ${finished}` };
     } catch (error) {
       if (!isRefusal(error)) throw error;
       return { more: false, progress: error.message }; // The next step tries again.

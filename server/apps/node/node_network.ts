@@ -125,7 +125,9 @@ export async function makeNetwork(options: NodeNetworkOptions): Promise<NodeNetw
     othersVote: () => othersVote(netmap),
     onNoRoom: () => {
       if (!options.disk.blocks.use().full) {
-        log.warn("disk_full", { what: "voting is paused until there is free space" });
+        log.warn("disk_full", {
+          what: "this node cannot accept metadata changes until its disk has free space",
+        });
       }
       options.disk.blocks.noteDiskFull().catch(fail);
     },

@@ -64,8 +64,8 @@ export async function giveUp(
   await disownDatabase(folder);
   const wasAlone = consensus.roster()?.council.every((id) => id === self) === true;
   const text =
-    "Cannot continue: other nodes have seen a more recent run of this node, so data folder " +
-    `${folder} was restored from a backup; it restarts as a new node` +
+    `Cannot continue: data folder ${folder} was restored from a backup (other nodes have seen a ` +
+    "newer state); it restarts as a new node" +
     (wasAlone
       ? `. The other nodes are read-only until you run this on one of them: forget ${self} --force`
       : "");

@@ -39,7 +39,7 @@ export async function requireUsedFolder(config: Settings): Promise<void> {
     return;
   }
   const ways = config.join.length > 0
-    ? [`It was ${ownDisk}. To use the system's disk instead, run: rm ${note}`]
+    ? [`The folder was ${ownDisk}. To use the system disk instead, run: rm ${note}`]
     : [
       "If its data is lost and other nodes of the pool are running, add: --join ADDRESS",
       "To create a new, empty pool here, start once with: --new-pool",

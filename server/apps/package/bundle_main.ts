@@ -57,7 +57,7 @@ async function makeTabScripts(): Promise<void> {
 async function makeNodeScript(): Promise<void> {
   const path = builtNodeOf(root);
   if (existsSync(path)) return;
-  if (Deno.stderr.isTerminal()) console.error("Building the scripts of this checkout ...");
+  if (Deno.stderr.isTerminal()) console.error("Building Skyring from this checkout ...");
   await make(path, ["--platform", "deno", "server/main.ts"], (folder) => {
     return inAscii(withOwnPlaces(Deno.readTextFileSync(join(folder, "main.js"))));
   });

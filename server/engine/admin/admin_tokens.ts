@@ -136,7 +136,7 @@ export class AdminTokens {
     return this.#change(async () => {
       if (this.#options.isApart) {
         const text = "Cannot change the pool's token here: a node with --control self keeps its " +
-          "own. Use another node, or start this one with a new --token";
+          "own token. Use another node, or start this one with a new --token";
         throw new SkyringError("forbidden", text);
       }
       const state = this.#state;

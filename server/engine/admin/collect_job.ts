@@ -93,7 +93,7 @@ export async function collectAll(run: CollectRun, ports: CollectPorts): Promise<
   const others = failures.length > 1 ? ` and ${counted(failures.length - 1, "other node")}` : "";
   throw new SkyringError(
     error instanceof SkyringError ? error.code : "internal",
-    `Cannot collect on ${ports.nameOf(node)}${others}: ${reasonOf(node, error)}`,
+    `Cannot collect garbage on ${ports.nameOf(node)}${others}: ${reasonOf(node, error)}`,
     { cause: error },
   );
 }

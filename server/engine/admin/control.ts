@@ -125,7 +125,7 @@ export class Control {
     const { name } = this.#options;
     try {
       if (!decoded.ok) {
-        const text = `Cannot run the request to ${name}: ${decoded.reason}`;
+        const text = `Cannot read the request on node ${name}: ${decoded.reason}`;
         throw new SkyringError("bad_message", text);
       }
       return await this.#follow(from, decoded.body);

@@ -257,7 +257,7 @@ export class Jobs {
       if (runner === undefined) {
         throw new SkyringError(
           "conflict",
-          "Cannot continue: this version does not support this job",
+          "Cannot resume the job: this release of Skyring does not support it",
         );
       }
       const result = await runner({

@@ -77,11 +77,13 @@ export async function runLeave(ports: LeavePorts, run: JobRun): Promise<void> {
     } while (lineage !== lineageOf());
     await ports.markDeparted();
     const { length } = membersOf(ports);
-    const few = length < replicas ? `, but only ${length} of ${replicas} copies: add a node` : "";
+    const few = length < replicas
+      ? `, but files have only ${length} of ${replicas} copies: add a node`
+      : "";
     const risk = force
       ? "; with --force, some files may have too few copies or shards, so run skyring health"
       : "";
-    report({ note: `done, and other nodes have every block and record${few || risk}` });
+    report({ note: `done, and other nodes have all blocks and metadata${few || risk}` });
   } finally {
     ports.setHandingOff(false);
     ports.consensus.propose({ kind: "turn", leaving: false });
@@ -95,7 +97,7 @@ async function handOffFirst(ports: LeavePorts, run: JobRun): Promise<void> {
   await takeTurn(ports, run);
   report({ state: "running", note: "planning which blocks must move" });
   while (!ports.offered()) {
-    report({ state: "waiting", note: "first merging the records of an earlier pool" });
+    report({ state: "waiting", note: "waiting for the metadata of a merged pool to be copied" });
     await ports.clock.sleep(pollMs, signal);
     signal.throwIfAborted();
   }
@@ -124,7 +126,7 @@ async function takeTurn(ports: LeavePorts, run: JobRun): Promise<void> {
     if (hasTurn(ports)) return;
     const leaving = membersOf(ports).find((member) => member.leaving);
     const note = leaving === undefined
-      ? "waiting for its turn to leave"
+      ? "waiting until this node can leave"
       : `waiting for ${nameOf(leaving.id)}: only one node can leave at a time`;
     run.report({ state: "waiting", note });
     await clock.sleep(pollMs, run.signal);
@@ -174,7 +176,8 @@ export async function awaitReferences(
   while (!ports.referencesKnown()) {
     signal.throwIfAborted();
     if (ports.clock.now() > deadline) {
-      const text = "Cannot plan: this node is still checking which blocks the files need";
+      const text =
+        "Cannot plan the change yet: this node is still determining which blocks are in use";
       throw new SkyringError("not_ready", text, { retriable: true });
     }
     await ports.clock.sleep(pollMs, signal);
@@ -188,7 +191,7 @@ async function leaveRoster(
 ): Promise<void> {
   consensus.propose({ kind: "leave" });
   while (consensus.status().member) {
-    report({ state: "running", note: "asking the voting nodes to remove this node" });
+    report({ state: "running", note: "waiting for the pool to confirm this node's removal" });
     await clock.sleep(pollMs, signal);
     signal.throwIfAborted();
   }
@@ -202,8 +205,8 @@ async function awaitSettled(
     const { mayExit, unsettled } = consensus.status();
     if (mayExit) return;
     const note = unsettled === 0
-      ? "waiting until most voting nodes know that this node has left"
-      : `${unsettled} metadata slots are being handed over to other nodes`;
+      ? "waiting until a majority of the voting nodes has recorded that this node left"
+      : `transferring the metadata of ${unsettled} ring slots to other nodes`;
     report({ note });
     await clock.sleep(pollMs, signal);
     signal.throwIfAborted();

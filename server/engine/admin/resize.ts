@@ -109,9 +109,8 @@ function withCapacity(ports: ResizePorts, bytes: number): readonly Member[] {
   if (!Number.isSafeInteger(bytes) || bytes < capacityMin) {
     throw new SkyringError(
       "bad_setting",
-      `Cannot use capacity ${bytes} B: it must be an integer of at least ${
-        formatSize(capacityMin)
-      }`,
+      `Cannot use a capacity of ${bytes} bytes: it must be a whole number and at least ` +
+        formatSize(capacityMin),
       { data: { min: capacityMin } },
     );
   }
@@ -148,7 +147,7 @@ async function untilInRoster(
   while (presentOf(ports) !== bytes) {
     report({
       state: "running",
-      note: `asking the voting nodes for a capacity of ${formatSize(bytes)}`,
+      note: `waiting for the pool to confirm a capacity of ${formatSize(bytes)}`,
     });
     await ports.clock.sleep(pollMs, signal);
     signal.throwIfAborted();
@@ -212,5 +211,5 @@ export function grow({ store, possible, consensus, asked }: GrowthPorts): StepRe
     store.resize(capacity);
     consensus.propose({ kind: "resize", capacity });
   }
-  return { more: false, progress: `${formatSize(grows ? capacity : before)} offered` };
+  return { more: false, progress: `capacity is ${formatSize(grows ? capacity : before)}` };
 }

@@ -102,7 +102,9 @@ export class TokenTalk {
     const { tokens, now } = this.#ports;
     await this.#enter();
     const claim = tokens.claimIn(this.#lineage ?? "");
-    if (claim === undefined) return { more: false, progress: "this node has its own token" };
+    if (claim === undefined) {
+      return { more: false, progress: "this node uses its own admin token, not the pool's" };
+    }
     const isBehind = (id: NodeId) => {
       const shown = this.#shown.get(id);
       return shown === undefined || outranks(claim, shown);

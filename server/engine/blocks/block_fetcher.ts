@@ -430,7 +430,7 @@ function failed(cause: unknown): SkyringError {
 function unavailable(id: Cid, faults: Readonly<Record<string, number>>): SkyringError {
   const met = Object.entries(faults).map(([fault, count]) => `${fault} ${count}`);
   const state = isShardId(id)
-    ? `fewer than ${needOf(id)} nodes returned valid shards of it`
+    ? `fewer than ${needOf(id)} nodes returned a valid shard`
     : "no online node has an intact copy";
   return new SkyringError(
     "unavailable",

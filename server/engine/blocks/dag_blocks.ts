@@ -155,7 +155,7 @@ function wholeRange(size: number) {
 }
 
 function unsound(root: Cid, fault: string): SkyringError {
-  return new SkyringError("corrupt", `Cannot read the DAG of ${root}: it is ${fault}`, {
+  return new SkyringError("corrupt", `Cannot read ${root}: its DAG is invalid (${fault})`, {
     data: { root, fault },
   });
 }

@@ -29,7 +29,7 @@ export class PieceCount {
   leavesBelow(root: Cid): number {
     const { leaves, inner } = this.#count(root);
     if (leaves + inner <= filePiecesMax) return leaves;
-    const text = `Cannot use ${root}: it is a file of over ${filePiecesMax} blocks`;
+    const text = `Cannot use ${root}: the file has more than ${filePiecesMax} blocks`;
     throw new SkyringError("too_large", text, { data: { limit: filePiecesMax } });
   }
 

@@ -346,7 +346,7 @@ export class SentCopies {
     { need, needed, have }: Readonly<Record<"need" | "needed" | "have", number>>,
   ): SkyringError {
     const pieces = need > 1 ? "shards" : "copies";
-    const text = `Cannot store file: a block got ${have} of at least ${needed} ${pieces}`;
+    const text = `Cannot store file: a block needs at least ${needed} ${pieces}, but got ${have}`;
     const full = this.#lanes.fullCount();
     if (full > 0 && have + full >= needed) {
       const data = { needed, have, full };

@@ -55,8 +55,8 @@ export async function changeBucket(
   const needsBucket = Object.keys(change).some((one) => one !== "quota" && one !== "hold");
   if (exists && !isBucketName(bucket) && needsBucket) {
     const text =
-      `Cannot change ${bucket}: it can have only a quota. Other settings require a valid ` +
-      `bucket name: ${newBucketRule}`;
+      `Cannot change ${bucket}: only a quota can be set on this folder. Other settings require a ` +
+      `valid bucket name: ${newBucketRule}`;
     throw new SkyringError("bad_setting", text);
   }
   if (change.public !== undefined && change.policy !== undefined) {

@@ -53,7 +53,7 @@ function createExpiry(options: BucketWorkOptions): (signal: AbortSignal) => Prom
   >();
   let ended = 0;
   return async (signal) => {
-    if (!options.isOnDuty()) return { more: false, progress: "another member does this" };
+    if (!options.isOnDuty()) return { more: false, progress: "another node is responsible" };
     const failures: unknown[] = [];
     // After a refusal, such as that of a pool that is read-only, the next step tries again.
     await dropIdleUploads(own, now()).catch((error) => isRefusal(error) || failures.push(error));
@@ -94,7 +94,7 @@ function createSealing(options: BucketWorkOptions): () => Promise<StepReport> {
     old = await keysOfOldSecrets(own, poolKeys());
     return {
       more: false,
-      progress: `${formatCount(old.length, "key")} encrypted with an old secret`,
+      progress: `${formatCount(old.length, "key")} still encrypted with an old pool secret`,
     };
   };
 }

@@ -47,13 +47,16 @@ export async function withKeptRanges<Part extends ShortPart>(
   const { name, base: { cid, ranges }, offset, contentLength = 0, signal } = part;
   const file = await openBase(pool, name);
   if (file?.info.cid !== cid) {
-    const text = `Cannot reuse ranges of ${cid}: it is not a current version that you may read`;
+    const text = `Cannot reuse ranges of ${cid}: it is not a current version that you can read`;
     throw new SkyringError("precondition_failed", text, { data: { base: cid } });
   }
   let [end, gaps] = [part.start, 0];
   for (const range of ranges) {
     if (range.start < end || range.end <= range.start || offset + range.end > file.info.size) {
-      throw badRanges("they must be in order, after the stored bytes, and within the base");
+      throw badRanges(
+        "they must be in ascending order, after the bytes already uploaded, and within " +
+          "the base file",
+      );
     }
     [end, gaps] = [range.end, gaps + range.start - end];
   }
@@ -61,7 +64,7 @@ export async function withKeptRanges<Part extends ShortPart>(
     throw badRanges(`expected a Content-Length of at least ${gaps}`);
   }
   if (part.digests?.length) {
-    throw badRanges("a digest would not cover them; compare the part's CID");
+    throw badRanges("they cannot be combined with a digest header; verify the part's CID instead");
   }
   async function* bytes(base: OpenFile): AsyncGenerator<Uint8Array> {
     const source = new ByteSource(part.bytes);

@@ -155,7 +155,7 @@ function overQuota(
   { folder, quota }: Limited,
   { bytes, room, partBytes }: Readonly<Record<"bytes" | "room" | "partBytes", number>>,
 ): SkyringError {
-  const parts = partBytes > 0 ? `, while unfinished uploads take ${formatSize(partBytes)}` : "";
+  const parts = partBytes > 0 ? `, and unfinished uploads are using ${formatSize(partBytes)}` : "";
   const text =
     `Cannot store ${formatSize(bytes)} in ${folder}/: only ${formatSize(room)} is left of ` +
     `the folder's quota of ${formatSize(quota)}${parts}`;

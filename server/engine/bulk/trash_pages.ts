@@ -146,5 +146,8 @@ export function parseTrashCursor(text: string | undefined): TrashCursor | undefi
   if (text === undefined) return undefined;
   const [, ms, name] = /^(\d{1,15}) (.*)$/s.exec(text) ?? [];
   if (ms !== undefined && name !== undefined) return [Number(ms), name];
-  throw new SkyringError("bad_request", "Cannot read cursor: it does not belong to this list");
+  throw new SkyringError(
+    "bad_request",
+    "Cannot read cursor: it is not valid for this listing; start again without it",
+  );
 }

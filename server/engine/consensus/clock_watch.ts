@@ -65,7 +65,8 @@ export class ClockWatch {
     const jump = this.#drift() - this.#base;
     if (Math.abs(jump) < offMsMin) return undefined;
     this.#wake();
-    return `clock off: it jumped by ${formatDuration(Math.abs(jump))} and is being compared`;
+    return `clock off: it jumped by ${formatDuration(Math.abs(jump))} and is being checked ` +
+      "against the other nodes";
   }
 
   /** How far this clock is ahead while it is wrong, in steps of ten seconds. */
@@ -79,7 +80,7 @@ export class ClockWatch {
     const fault = this.fault();
     if (fault === undefined) return;
     if (this.#base === undefined) {
-      const text = "Cannot change anything yet: this node is starting";
+      const text = "Cannot make changes yet: this node is starting";
       throw new SkyringError("not_ready", text, { retriable: true });
     }
     throw new SkyringError("clock_off", `Cannot change anything through this node: ${fault}`, {

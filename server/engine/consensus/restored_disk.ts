@@ -48,8 +48,8 @@ export function watchRestoredDisk(options: RestoredDiskOptions): RestoredDisk {
       if (givenUp) giveUp();
     },
     fault: () =>
-      witnesses.size === 0 ? undefined : "its data folder was restored from a backup: it does " +
-        "not vote, and starts as a new node once most other members have confirmed this. If they are " +
-        "gone, start it with an empty data folder",
+      witnesses.size === 0 ? undefined : "its data folder was restored from a backup. It " +
+        "restarts as a new node once most other nodes have confirmed this. If they no longer " +
+        "exist, start it with an empty data folder",
   };
 }

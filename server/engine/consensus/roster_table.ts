@@ -32,7 +32,7 @@ export function loadConsensus(database: Database): SavedConsensus {
   const node = database.readOne<{ leaving: number; council: Uint8Array | null }>(
     "SELECT leaving, council FROM agreement_node",
   );
-  if (node === undefined) throw corrupt("the row of this node is missing");
+  if (node === undefined) throw corrupt("this node's entry is missing from the database");
   const rosters = database.read<{ body: Uint8Array }>("SELECT body FROM roster ORDER BY epoch");
   const ended = database.read<{ last: Uint8Array }>("SELECT last FROM ended_chain ORDER BY id");
   const slots = database.read<SlotRow>("SELECT slot, through, sole FROM slot_state");
@@ -171,5 +171,7 @@ function slotStatement({ slots, state }: Extract<RosterWrite, { kind: "slots" }>
 }
 
 function corrupt(reason: string, cause?: unknown): SkyringError {
-  return new SkyringError("corrupt", `Cannot read consensus: ${reason}`, { cause });
+  return new SkyringError("corrupt", `Cannot read the pool's saved membership: ${reason}`, {
+    cause,
+  });
 }

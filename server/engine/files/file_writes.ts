@@ -214,8 +214,8 @@ async function assertNotOverheld(ports: WritePorts, name: string): Promise<void>
   const limit = await ports.buckets.quotas.overrunOf(name);
   if (limit === undefined) return;
   const { folder: bucket, quota } = limit;
-  const text =
-    `Cannot store ${name}: the versions of ${bucket}/ exceed its quota, and ${heldWords}`;
+  const text = `Cannot store ${name}: ${bucket}/ with its earlier versions exceeds its ` +
+    `quota, and ${heldWords}`;
   throw new SkyringError("full", text, { data: { bucket, quota, held: true } });
 }
 
@@ -236,8 +236,8 @@ async function earlierVersion(
   const trace = earlier.find((version) => version === known);
   const move = trace && moveAfter(entry, { name, trace, lineage: await ports.renames.lineage() });
   if (move !== undefined && await ports.losesReaders?.(name, parentOf(move.from))) {
-    const text = `Cannot restore ${name}: it belongs to an earlier ${move.from}, and the folder ` +
-      "that has this name now is shared with other people";
+    const text = `Cannot restore ${name}: it belongs to an earlier folder named ${move.from}, ` +
+      "and the current folder with that name is shared with other people";
     throw new SkyringError("exists", text, { data: { name, cid } });
   }
   return { cid, fields: { ...labelsOfContent(known), ...attributesOfVersion(known) }, entry };

@@ -76,7 +76,7 @@ class ClosedPage extends Error {
   readonly page: VersionPage;
 
   constructor(page: VersionPage) {
-    super(`Cannot use page ${page.cid}: it was not read`);
+    super(`Cannot use version list ${page.cid}: it has not been loaded`);
     this.page = page;
   }
 }

@@ -23,7 +23,7 @@ export function requireWhole({ stale }: Pick<EntryPage, "stale">): void {
   if (!stale) return;
   throw new SkyringError(
     "no_quorum",
-    "Cannot list: a node that may have more files did not respond",
+    "Cannot list all files: a node that may have more of them did not respond",
     {
       retriable: true,
     },

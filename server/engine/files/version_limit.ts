@@ -64,8 +64,8 @@ export function startVersionLimit(options: VersionLimitOptions): void {
   let bytesMax = Infinity;
   const progress = () =>
     bytesMax === Infinity
-      ? "earlier versions do not need to be counted yet"
-      : `at most ${formatSize(bytesMax)} of earlier versions and deleted files`;
+      ? "earlier versions are within their space limit"
+      : `earlier versions and deleted files use at most ${formatSize(bytesMax)}`;
   const released = new ReleasedBytes();
   options.catalog.onChange((changes) => {
     if (waitsSince === undefined) return;
@@ -80,7 +80,7 @@ export function startVersionLimit(options: VersionLimitOptions): void {
   const step = async (signal: AbortSignal): Promise<StepReport> => {
     if (!isOnDuty()) {
       [waitsSince, bytesMax] = [undefined, Infinity];
-      return { more: false, progress: "another member does this" };
+      return { more: false, progress: "another node is responsible" };
     }
     const now = space();
     const isFull = isFullAt(now);
@@ -116,7 +116,10 @@ export function startVersionLimit(options: VersionLimitOptions): void {
     waitsSince = clock.now();
     if (await giveUpOldest(options, { byFolder, past, allowed, signal }) === 0) {
       waitsSince = waited;
-      return { more: false, progress: "the earlier versions are held after a mass change" };
+      return {
+        more: false,
+        progress: "cannot purge earlier versions: they are on hold after a mass change",
+      };
     }
     await collect(signal);
     return { more: false, progress: "purged the oldest versions" };

@@ -301,7 +301,7 @@ async function activeMove({ work, plan, folder, rename }: Moving): Promise<Move 
   if (isFinished) return undefined;
   const text = `Cannot finish the move: ${
     ids[0] === id ? to : from
-  } was deleted or moved meanwhile`;
+  } was deleted or moved in the meantime`;
   const isTaken = ids.some((other) => other !== null && other !== id);
   const error = isTaken ? movedByAnother(from) : new SkyringError("conflict", text);
   addFailure(tally, failureOf(from, error));

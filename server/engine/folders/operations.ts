@@ -170,7 +170,7 @@ export class Operations {
     if (!isEnded) return outcome;
     const remarks = await retryBriefly(
       async () => await kind?.remarks?.(this.#ports.portsOf(caller), { plan, failed }),
-      "The job itself has ended; only its summary is missing",
+      "The job has finished, but its summary is not available yet",
     );
     return { ...outcome, ...remarks };
   }

@@ -127,7 +127,7 @@ export async function changeRight(ports: FolderPorts, order: RightOrder): Promis
     const revoked = grants.filter((grant) => !next.some((kept) => kept.folder === grant.folder));
     if (revoked.length > 0) return await revoke(ports, { holder, folder, edit, revoked });
     if (await resumeRevocation(ports, { holder, folder })) return;
-    throw refusal("not_found", "they have no permission on this folder");
+    throw refusal("not_found", "no permission was granted on this folder");
   }
   await settleRevocation(ports, { holder, folder, grants });
   const detail = `${holder.kind} ${name} may ${access}`;

@@ -121,7 +121,10 @@ async function inStoredForm({ from, to }: Pair, pool: Pool): Promise<Pair> {
 function checkedPair({ from, to: text }: Pair): Pair {
   const to = checkedTarget(text, isFolder(from));
   if (isFolder(from) && from !== to && (to.startsWith(from) || from.startsWith(to))) {
-    throw new SkyringError("bad_request", `Cannot put ${from} at ${to}: one contains the other`);
+    throw new SkyringError(
+      "bad_request",
+      `Cannot move or copy ${from} to ${to}: one folder contains the other`,
+    );
   }
   return { from, to };
 }

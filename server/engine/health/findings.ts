@@ -113,7 +113,7 @@ async function reach(member: Member, members: readonly Member[]): Promise<Findin
     what,
     state: "warning",
     found,
-    todo: "open that port in the firewall: transfers are faster over --p2p-port",
+    todo: "open that port in the firewall (--p2p-port) for faster transfers",
   };
 }
 

@@ -136,7 +136,8 @@ export class HealthWatch implements PoolHealth {
   async accept(isOn: boolean): Promise<void> {
     const facts = this.#facts();
     if (facts.roster === undefined) {
-      const text = "Cannot accept the pool's state: this node has not joined a pool yet";
+      const text =
+        "Cannot change which warnings are dismissed: this node has not joined a pool yet";
       throw new SkyringError("not_ready", text, { retriable: true });
     }
     await this.#ports.file.save({ acceptance: nextAcceptance(facts, isOn) });

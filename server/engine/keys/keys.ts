@@ -270,7 +270,7 @@ function refuseKey(key: string): void {
 }
 
 function tooLarge(bytes: number): SkyringError {
-  const text = `Cannot store value: it has ${bytes} bytes, at most ${valueBytesMax} are allowed`;
+  const text = `Cannot store value: it has ${bytes} bytes; the limit is ${valueBytesMax}`;
   return new SkyringError("too_large", text, { data: { bytes, limit: valueBytesMax } });
 }
 

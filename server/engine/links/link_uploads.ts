@@ -346,7 +346,7 @@ function lackOfRoom(
     );
   }
   if (more > left) {
-    const others = reserved > 0 ? `, while unfinished uploads take ${formatSize(reserved)}` : "";
+    const others = reserved > 0 ? `, and unfinished uploads are using ${formatSize(reserved)}` : "";
     const rest = `only ${formatSize(left)} of this link's ${formatSize(bytesMax)} are left`;
     return refusal("too_large", rest + others);
   }

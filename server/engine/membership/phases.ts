@@ -32,7 +32,7 @@ export function phaseOf(facts: PhaseFacts): { readonly phase: Phase; readonly be
   if (facts.leaving) {
     return {
       phase: "leaving",
-      because: "it is leaving, and is handing over its blocks and records",
+      because: "it is transferring its blocks and metadata to other nodes",
     };
   }
   if (!facts.isMember) return phaseOutside(facts);
@@ -82,7 +82,7 @@ function phaseOutside(facts: PhaseFacts): { readonly phase: Phase; readonly beca
   if (facts.peers === 0) {
     return { phase: "looking for peers", because: "no member of the pool is connected" };
   }
-  const because = `it asked ${count(facts.peers, "member")} to add it to the pool`;
+  const because = `it has sent a join request to ${count(facts.peers, "member")}`;
   return { phase: "joining", because };
 }
 

@@ -416,7 +416,7 @@ export class Catalog implements CatalogView {
   async #saveAll(): Promise<void> {
     await this.#rows.save();
     if (this.isSaved) return;
-    throw new SkyringError("metadata_full", "Cannot save names: the disk is full", {
+    throw new SkyringError("metadata_full", "Cannot save file metadata: the disk is full", {
       retriable: true,
     });
   }

@@ -93,7 +93,7 @@ export class CatalogComparison {
     since: JournalMark | undefined,
   ): Promise<{ readonly taken: number; readonly mark?: JournalMark; readonly isLast: boolean }> {
     const { catalog } = this.#options;
-    if (this.#isCopying) throw notNow("the whole catalog is being copied");
+    if (this.#isCopying) throw notNow("this node is still copying the whole file catalog");
     const opening = openingClaim(catalog);
     const first = await this.#compare(peer, [opening], signal, since);
     const { answers, changes = [], more = false, mark } = first;
@@ -202,7 +202,7 @@ export class CatalogComparison {
 
   /** Copies all entries of a peer, or the rest after a broken copy. */
   async #copy(peer: NodeId, signal: AbortSignal | undefined): Promise<number> {
-    if (this.#isCopying) throw notNow("the whole catalog is being copied");
+    if (this.#isCopying) throw notNow("this node is still copying the whole file catalog");
     const { era } = this.#options.catalog;
     const from = this.#brokenOff?.era === era ? this.#brokenOff.after : null;
     this.#isCopying = true;
@@ -284,9 +284,8 @@ export class CatalogComparison {
   ): Promise<Extract<CatalogReply, { kind: Kind }>> {
     const lineage = this.#options.lineage();
     if (lineage === undefined) {
-      throw new SkyringError("not_ready", "Cannot compare catalogs: there is no roster yet", {
-        retriable: true,
-      });
+      const message = "Cannot synchronize the file catalog: this node has not joined a pool yet";
+      throw new SkyringError("not_ready", message, { retriable: true });
     }
     const { request, expect, signal } = question;
     const bytes = await this.#options.channel.request(
@@ -319,7 +318,7 @@ function strangeAnswer(
 ): SkyringError {
   return new SkyringError(
     "bad_message",
-    `Cannot compare catalogs: ${peer} sent an unexpected response`,
+    `Cannot synchronize the file catalog: ${peer} sent an unexpected response`,
     {
       data: { peer, ...data },
       retriable: true,
@@ -328,20 +327,20 @@ function strangeAnswer(
 }
 
 function notNow(why: string): SkyringError {
-  return new SkyringError("not_ready", `Cannot compare catalogs: ${why}`, { retriable: true });
+  return new SkyringError("not_ready", `Cannot synchronize the file catalog: ${why}`, {
+    retriable: true,
+  });
 }
 
 function notReady(peer: NodeId, lineage: Lineage | null): SkyringError {
   const state = lineage === null ? "has no roster yet" : "has a different pool history";
-  return new SkyringError("not_ready", `Cannot compare catalogs: ${peer} ${state}`, {
+  return new SkyringError("not_ready", `Cannot synchronize the file catalog: ${peer} ${state}`, {
     data: { peer, lineage: lineage ?? "none" },
     retriable: true,
   });
 }
 
 function tooOld(peer: NodeId, comparedAt: number): SkyringError {
-  return new SkyringError("not_ready", `Cannot compare catalogs: ${peer} has an outdated catalog`, {
-    data: { peer, comparedAt },
-    retriable: true,
-  });
+  const message = `Cannot synchronize the file catalog: the copy on ${peer} is outdated`;
+  return new SkyringError("not_ready", message, { data: { peer, comparedAt }, retriable: true });
 }

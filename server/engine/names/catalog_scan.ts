@@ -45,7 +45,7 @@ export async function* scanCatalog(
   for (let { after } = range;;) {
     signal?.throwIfAborted();
     if (catalog.cleared !== cleared) {
-      const text = "Cannot read all names: this node is rebuilding its catalog";
+      const text = "Cannot list all files yet: this node is rebuilding its file catalog";
       throw new SkyringError("unavailable", text, { retriable: true });
     }
     const beganAt = clock.now();

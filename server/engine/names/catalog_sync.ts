@@ -283,7 +283,8 @@ export class CatalogSync {
     if (!await this.renewOld(signal)) {
       return {
         more: false,
-        progress: "waiting: this node's catalog is outdated, and most nodes are not responding",
+        progress:
+          "waiting: this node's file catalog is outdated, and most nodes are not responding",
       };
     }
     if (now() - this.#startedAt >= tombstoneRestMs) await catalog.dropOldTombstones();
@@ -295,7 +296,9 @@ export class CatalogSync {
     const { era } = catalog;
     for (const peer of order) {
       const took = await this.#compareIfReady(peer, signal);
-      if (era !== catalog.era) return { more: true, progress: "emptied meanwhile" };
+      if (era !== catalog.era) {
+        return { more: true, progress: "restarting: the file catalog was reset" };
+      }
       if (took === undefined) continue;
       this.#synced = true;
       // Members that are cut off from the council may all lack the same deletions.
@@ -305,7 +308,7 @@ export class CatalogSync {
     }
     return {
       more: false,
-      progress: `waiting: none of ${counted(order.length, "peer")} is ready to compare catalogs`,
+      progress: `waiting: no peer is ready to synchronize the file catalog (tried ${order.length})`,
     };
   }
 

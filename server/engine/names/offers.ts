@@ -134,7 +134,7 @@ function startLoop(options: OffersOptions, isDone: () => boolean): void {
   let after: string | undefined;
   let offered = 0;
   const step = async (signal: AbortSignal): Promise<StepReport> => {
-    const progress = `${counted(offered, "record")} of an earlier pool offered`;
+    const progress = `${counted(offered, "metadata record")} copied from a merged pool`;
     if (isDone()) return { more: false, restMs, progress };
     after ??= someOffer(database, part) ?? "";
     if (options.lineage() === undefined) return { more: false, progress: "waiting for a quorum" };

@@ -208,7 +208,11 @@ export class Records {
     const change = { kind: "edit", edit: apply, request: mark } as const;
     const deadlineMs = changeDeadlineMs - (this.#options.sleptMs() - sleptMs);
     if (deadlineMs <= 0) {
-      throw refusal(key, "no_quorum", "this node was paused after the request arrived");
+      throw refusal(
+        key,
+        "no_quorum",
+        "this node was suspended during the request; try again",
+      );
     }
     const outcome = await this.#options.operate(key, change, { deadlineMs });
     switch (outcome.kind) {
@@ -327,8 +331,8 @@ function decidedCopy(copied: Value | undefined, outcome: Outcome): Value | undef
 const reasons = {
   no_quorum: "too few of its voters responded",
   outcome_unknown:
-    "its voters stopped responding or it was changed concurrently, so the write may have " +
-    "succeeded",
+    "its voters stopped responding or it was changed concurrently, so the write may or " +
+    "may not have succeeded",
   busy: "too many changes are in progress",
 };
 
@@ -336,8 +340,8 @@ const reasons = {
 function undecidable(key: RecordKey, awaited: readonly string[]): SkyringError {
   if (awaited.length === 0) return refusal(key, "no_quorum");
   const nodes = awaited.join(" or ");
-  const why = `most of its voters are offline. Start ${nodes} again, or forget those whose disks ` +
-    "are lost";
+  const why = `most of its voters are offline. Start ${nodes} again, or run skyring forget for ` +
+    "nodes whose disks are lost";
   return refusal(key, "no_quorum", why, { waitsFor: awaited });
 }
 

@@ -77,7 +77,7 @@ export function startSecondContents(options: SecondContentsOptions): SecondConte
     if (pass.late.size > lateMax) pass = undefined;
   });
   const report = (more: boolean): StepReport => {
-    return { more, progress: `${counted(copied, "value")} of keys copied` };
+    return { more, progress: `${counted(copied, "value")} copied for the key-value store` };
   };
   const waiting = { more: false, progress: "waiting for the responsible node" };
   const step = async (): Promise<StepReport> => {

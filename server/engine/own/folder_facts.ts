@@ -117,7 +117,10 @@ export class FolderFacts {
   ): Promise<FileInfo | undefined> {
     const { items: [first], stale } = await this.#pool.entries({ prefix: folder, limit: 1, fresh });
     if (first === undefined && stale) {
-      throw new SkyringError("no_quorum", "Cannot tell whether this bucket exists: try again");
+      throw new SkyringError(
+        "no_quorum",
+        "Cannot tell whether this bucket exists: too few nodes responded; try again",
+      );
     }
     return first?.kind === "file" ? first.info : undefined;
   }

@@ -153,6 +153,7 @@ function unsealed(text: string, { poolKeys }: Pick<BackupPorts, "poolKeys">): st
       reason = messageOf(error);
     }
   }
-  const message = "Cannot open this record: it is damaged, or from a pool with a different secret";
+  const message =
+    "Cannot decrypt this backup record: it is damaged, or from a pool with a different secret";
   throw new SkyringError("bad_setting", message, { data: { reason } });
 }

@@ -42,6 +42,6 @@ export function ownFilesOf(pool: Pool): OwnFiles {
 
 function requireOwn(name: string): string {
   if (isOwnName(name)) return name;
-  const text = `Cannot use ${name} as a record of the pool: it is outside ${ownFolder}`;
+  const text = `Cannot use ${name} as an internal record: it is outside ${ownFolder}`;
   throw new SkyringError("forbidden", text, { data: { name } });
 }

@@ -211,7 +211,10 @@ function valueIn<Value extends Fields>(
   const json = v.safeParse(v.pipe(v.string(), v.parseJson()), headers?.[valueHeader] ?? "{}");
   const read = v.safeParse(shape, json.output);
   if (json.success && read.success) return { stored: json.output as Fields, value: read.output };
-  throw new SkyringError("corrupt", `Cannot read record ${name}: it has an unknown format`);
+  throw new SkyringError(
+    "corrupt",
+    `Cannot read internal record ${name}: it has an unknown format`,
+  );
 }
 
 function headersOf(value: Fields): Record<string, string> {

@@ -185,7 +185,7 @@ export class Accounts implements Visitors {
     const isNew = (id: string) => expiryOfSession(id) - sessionMs > this.#startedAt - 1_000;
     if (!this.options.isInStep() && !tokenSessions.some(isNew)) {
       const text =
-        "Cannot check this login yet: this node may not have the latest logouts. Log in again";
+        "Cannot check this login yet: this node is still synchronizing with the pool. Log in again";
       throw new SkyringError("not_ready", text, { retriable: true, data: { needsLogin: true } });
     }
     for (const id of tokenSessions) {
@@ -268,7 +268,8 @@ export class Accounts implements Visitors {
   /** The directory, once this node has caught up. @throws {SkyringError} not_ready */
   current(): Promise<Directory> {
     if (this.options.isInStep()) return this.#inCatalog();
-    const text = "Cannot check permissions yet: this node may not have the latest changes to users";
+    const text =
+      "Cannot check permissions yet: this node is still synchronizing user accounts; try again";
     return Promise.reject(new SkyringError("not_ready", text, { retriable: true }));
   }
 }

@@ -194,8 +194,8 @@ export async function removeAccount(
   const { own, caller } = ports;
   assertAdmin(caller);
   if (heir !== undefined && (folder === "trash" || heir === name)) {
-    const text = `Cannot give ${name}/ to ${heir}: the folder cannot also go to the trash, and ` +
-      "the new owner must be another user";
+    const text = `Cannot give ${name}/ to ${heir}: the folder must be kept, and the new owner ` +
+      "must be another user";
     throw new SkyringError("bad_setting", text);
   }
   const key = ["user.remove", name];

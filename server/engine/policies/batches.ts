@@ -50,10 +50,8 @@ export class Batches {
     if (2 * this.#begun + size > roomFor(to) && mayFree) await this.#share(signal);
     const room = roomFor(to) - this.#running;
     if (size > room) {
-      const text =
-        `Cannot store ${formatSize(size)} as ${
-          formWords(to)
-        } while the existing data is still stored: ` +
+      const text = `Cannot store ${formatSize(size)} as ${formWords(to)} in addition to ` +
+        "the unconverted data: " +
         (whyFull?.(to) ?? `there is room for ${formatSize(Math.max(0, room))}`);
       throw new SkyringError("full", text);
     }

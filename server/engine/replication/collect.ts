@@ -96,7 +96,7 @@ export class Collector {
     const { sweep, writable, brake, references, holds, monotonic, identity, clock } = this.#options;
     if (!writable()) throw notWritable();
     if (this.#options.rebuilding()) {
-      const text = "Cannot collect: this node is still rebuilding its catalog";
+      const text = "Cannot collect: this node is still rebuilding its file catalog";
       throw new SkyringError("unavailable", text, { retriable: true });
     }
     const touchedBefore = await settledBefore(this.#options, signal);
@@ -106,8 +106,8 @@ export class Collector {
     if (!hasAll || references.rows.unusedCount() > 0) await brake.countNames(signal);
     const isListed = hasAll && !brake.doubts();
     if (await this.#isBraked(signal)) {
-      const text = `Cannot collect: ${brake.waits()?.reason}. ` +
-        "Copy them out with skyring rescue, or delete them with skyring collect --force";
+      const text = `Cannot collect: ${brake.waits()?.reason}. Copy them out with skyring ` +
+        "rescue, or delete them with skyring collect --force";
       throw new SkyringError("conflict", text);
     }
     await brake.note(this.#options.records());
@@ -147,7 +147,7 @@ export class Collector {
     // Only a walk that began with all names may raise an alarm.
     if (quietMs() === undefined) {
       this.#judged = undefined;
-      return "waiting until this node has checked all its file names";
+      return "waiting until this node has verified its list of files";
     }
     const judged = this.#judged;
     const isOutdated = judged?.records !== records() || clock.now() - judged.at >= sweepEveryMs;
@@ -163,8 +163,14 @@ export class Collector {
 
   async #step(signal: AbortSignal): Promise<StepReport> {
     const { sweep, writable, brake, references } = this.#options;
-    if (this.#options.rebuilding()) return this.#report("waiting until the catalog is rebuilt");
-    if (!writable() || !sweep.isFilled) return this.#report("waiting until all files are known");
+    if (this.#options.rebuilding()) {
+      return this.#report("waiting until the file catalog is rebuilt");
+    }
+    if (!writable() || !sweep.isFilled) {
+      return this.#report(
+        "waiting until all files are known",
+      );
+    }
     if (sweep.unknownFiles > 0) {
       return this.#report(`inner blocks of ${counted(sweep.unknownFiles, "file")} are missing`);
     }
@@ -300,11 +306,11 @@ export class Collector {
 }
 
 function namesInDoubt(): SkyringError {
-  const text = "Cannot collect: this node must check its file names first";
+  const text = "Cannot collect: this node must verify its list of files first; try again later";
   return new SkyringError("unavailable", text, { retriable: true });
 }
 
 function notWritable(): SkyringError {
-  const text = "Cannot collect: this node is not writable now";
+  const text = "Cannot collect: this node is read-only right now";
   return new SkyringError("read_only", text, { retriable: true });
 }

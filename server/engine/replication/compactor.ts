@@ -32,7 +32,7 @@ export function startCompactor(options: CompactorOptions): void {
     moved += bytes ?? 0;
     const rate = activity.busy ? compactBusyBytesPerSecond : compactBytesPerSecond;
     await clock.sleep((bytes ?? 0) / rate * 1_000, signal);
-    const progress = `${Math.round(moved / MiB)} MiB moved to free the space of removed blocks`;
+    const progress = `${Math.round(moved / MiB)} MiB compacted to reclaim disk space`;
     return { more: bytes !== undefined && !signal.aborted, progress };
   };
   workers.start({ name: "compactor", everyMs, step });

@@ -180,9 +180,8 @@ export class CopyCounter {
   #progress(): string {
     const [none = 0, one = 0, two = 0, more = 0] = this.#count?.blocks ?? [];
     const short = this.#count?.short ?? 0;
-    return `${
-      counted(none + one + two + more, "block")
-    } counted here, ${short} with too few copies`;
+    return `${counted(none + one + two + more, "block")} in this node's part of the ring, ` +
+      `${short} with too few copies`;
   }
 
   #isCalm(): boolean {

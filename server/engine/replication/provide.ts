@@ -59,8 +59,10 @@ export function startProviding(options: ProvideOptions): void {
       await provide(cid, signal);
       fresh.delete(cid);
     }
-    if (fresh.size > 0) return { more: true, progress: `${fresh.size} new roots to announce` };
-    if (options.now() < passAt) return { more: false, progress: "all roots announced" };
+    if (fresh.size > 0) {
+      return { more: true, progress: `${fresh.size} new files to announce in the DHT` };
+    }
+    if (options.now() < passAt) return { more: false, progress: "all files announced in the DHT" };
     if (after === undefined) beganAt = options.now();
     const page = options.catalog.names("file", { prefix: "", after, limit: pageFiles });
     for (const { value } of page) {
@@ -73,7 +75,7 @@ export function startProviding(options: ProvideOptions): void {
       const pages = options.catalog.count("file") / pageFiles;
       await sleep(Math.min(pauseMsMax, againMs / 4 / pages), undefined, { signal });
     }
-    return { more: after !== undefined, progress: "announcing roots" };
+    return { more: after !== undefined, progress: "announcing files in the DHT" };
   };
   const { wake } = options.workers.start({ name: "provide", everyMs, step });
   options.catalog.onChange((changes) => {

@@ -115,7 +115,7 @@ export class UnusedWalk {
       const now = ports.catalog.getAny(entry.key)?.value.version;
       if (now === undefined || compareBallots(now, entry.value.version) !== 0) return;
       const data = { kind: entry.key.kind, name: entry.key.name };
-      const text = `Cannot collect: inner blocks of ${entry.key.name} are missing`;
+      const text = `Cannot collect: the list of blocks in ${entry.key.name} is unavailable`;
       throw new SkyringError("unavailable", text, { data, retriable: true });
     });
   }
@@ -124,7 +124,7 @@ export class UnusedWalk {
     await this.#ports.clock.sleep(0, signal);
     signal.throwIfAborted();
     if (!this.#ports.catalog.rebuilding) return;
-    const text = "Cannot collect: this node is still rebuilding its catalog";
+    const text = "Cannot collect: this node is still rebuilding its file catalog";
     throw new SkyringError("unavailable", text, { retriable: true });
   }
 }

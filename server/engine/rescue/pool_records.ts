@@ -106,7 +106,8 @@ export function createPoolRecords(ports: PoolRecordsPorts): PoolRecords {
     async page({ after, limit }) {
       await ports.assertReadable();
       if (after === null && !await ports.freshCatalog() || ports.catalog.rebuilding) {
-        const text = "Cannot list all records: this node may not have all of them yet";
+        const text =
+          "Cannot list all files for the backup: this node is still synchronizing; try again";
         throw new SkyringError("unavailable", text, { retriable: true });
       }
       const entries = ports.catalog.page({ after: pastSecrets(after), limit });
@@ -179,7 +180,7 @@ async function restore(ports: PoolRecordsPorts, order: Order): Promise<Restored>
   const value = offeredAt(record.value, ports.clock.now());
   const fault = faultOf(record);
   if (fault !== undefined) {
-    throw new SkyringError("bad_request", `Cannot restore the record: ${fault}`);
+    throw new SkyringError("bad_request", `Cannot restore this item: ${fault}`);
   }
   if (!dryRun && !replaces) return { outcome: await offer(ports, order) };
   const { last } = await ports.records.read(key);
@@ -264,7 +265,7 @@ async function announce(
   if (outcome.kind !== "ok" || outcome.value === undefined) {
     throw new SkyringError(
       "no_quorum",
-      "Cannot restore the record: most of the nodes that store it are offline",
+      "Cannot restore this item: most of the nodes that store it are offline",
     );
   }
   await ports.records.decided(key, outcome.value);
@@ -278,17 +279,20 @@ async function linkAll(
   for (const content of allContentsOf(record)) {
     const { cid, size, replicas, need = 1 } = content;
     if (need > needMaxOf(ports)) {
-      throw new SkyringError("conflict", `Cannot restore the record: ${tooFewNodesFor(content)}`);
+      throw new SkyringError("conflict", `Cannot restore this item: ${tooFewNodesFor(content)}`);
     }
     if (need > 1) await ports.useFeature(erasureFeature, signal);
     const found = await linkContent(ports, { cid, replicas, need, signal });
     if (found.size !== size) {
-      throw new SkyringError("bad_request", `Cannot restore the record: ${cid} has the wrong size`);
+      throw new SkyringError(
+        "bad_request",
+        `Cannot restore this item: the size of ${cid} does not match the backup`,
+      );
     }
     if (found.need !== need) {
       throw new SkyringError(
         "conflict",
-        "Cannot restore the record: too few nodes can store its shards now",
+        "Cannot restore this item: too few nodes can store its shards now",
       );
     }
   }
@@ -300,11 +304,13 @@ function faultOf(record: SavedRecord): string | undefined {
   if (!hasSoundBody(record)) return `it is not a ${kind} record`;
   // The ring has no owners for it, so every node would fail at its blocks.
   if (allContentsOf(record).some(({ need = 1, replicas }) => need > 1 && replicas > spareMax + 1)) {
-    return `no code has more than ${spareMax} spare shards`;
+    return `an erasure code can have at most ${spareMax} parity shards`;
   }
   if (kind === "key") return keyFault(name);
   if (kind === "member") {
-    return ownerOfPage(name) && isPage(value.body) ? undefined : "it is not a page of a set";
+    return ownerOfPage(name) && isPage(value.body)
+      ? undefined
+      : "it is not valid file set metadata";
   }
   const check = kind === "set" ? checkSetId(name) : checkOldName(name);
   return check.ok ? undefined : check.message;

@@ -164,7 +164,7 @@ async function requireWhole(path: string): Promise<void> {
   if (findings.isWhole) return;
   throw new SkyringError(
     "disk_failed",
-    `Cannot write ${path}: it reads back with different content`,
+    `Cannot write ${path}: the data read back from the disk differs from what was written`,
   );
 }
 

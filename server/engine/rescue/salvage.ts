@@ -175,7 +175,7 @@ function recordOfCatalog(row: Row): SavedRecord | undefined {
   const [kind, name, , id, version, , ms, counter, deleted, , body, content] = row;
   const key = recordKeyOf(`${kind}\0${name}`);
   if (key === undefined || !(version instanceof Uint8Array && id instanceof Uint8Array)) {
-    throw new RangeError("a row of the catalog is damaged");
+    throw new RangeError("a row of the file catalog is damaged");
   }
   const value = valueOf([ms, counter, deleted, body, content].map((column) => column ?? null));
   const ballot = decode(version) as Ballot;

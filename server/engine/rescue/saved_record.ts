@@ -120,8 +120,8 @@ export function withWidePagesOpened(
 
 /** Why a pool cannot take a page of kept versions in a code. */
 export function tooFewNodesFor({ need = 1, replicas }: Content): string {
-  return `its oldest versions have the code ${need}+${replicas - 1}, and need ${need + 1} nodes ` +
-    "with free space. Add nodes, and restore again";
+  return `its oldest versions use erasure code ${need}+${replicas - 1}, which needs ${need + 1} ` +
+    "nodes with free space. Add nodes, and restore again";
 }
 
 /**

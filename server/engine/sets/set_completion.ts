@@ -120,6 +120,7 @@ export class SetCompletion {
 }
 
 function lacking(id: string, page: number): SkyringError {
-  const text = `Cannot complete set ${id}: this node has no copy of its page ${page} now`;
+  const text =
+    `Cannot complete set ${id}: this node does not have page ${page} of its member list; try again`;
   return new SkyringError("unavailable", text, { data: { id, page }, retriable: true });
 }

@@ -87,7 +87,7 @@ export class SetRegisters {
     const body = await lane.add(key.name, pageOf([member], set.replicas));
     const leaf = leafIn(body, member.index);
     if (leaf !== undefined) return { leaf, isFull: isFullPage(body, { page, count: set.count }) };
-    const text = `Cannot tell whether set ${id} has member ${member.index} now`;
+    const text = `Cannot tell whether member ${member.index} was added to set ${id}; try again`;
     throw new SkyringError("outcome_unknown", text, { retriable: true });
   }
 

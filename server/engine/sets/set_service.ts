@@ -72,7 +72,8 @@ export function createSets(ports: SetPorts): SetService {
       const { count } = set;
       assertIndex(id, index, count);
       if (!isComplete(set)) {
-        const error = `Cannot prove member ${index} of set ${id}: other members are missing`;
+        const error =
+          `Cannot create a proof for member ${index} of set ${id}: other members are missing`;
         throw new SkyringError("set_incomplete", error, { data: { id, setCount: count } });
       }
       const { dag, start, end, leaf, path } = await reader.find(set, index, signal);

@@ -44,7 +44,8 @@ export function startSetSweep(options: SetSweepOptions): void {
   let after: string | undefined;
   let removed = 0;
   const step = async (): Promise<StepReport> => {
-    const progress = () => `${counted(removed, "page")} of complete or deleted sets removed`;
+    const progress = () =>
+      `${counted(removed, "temporary record")} of complete or deleted file sets removed`;
     if (!writable()) return { more: false, progress: "waiting for a quorum" };
     const [name] = catalog.namesOnly("member", { prefix: "", after, limit: 1 });
     const page = name === undefined ? undefined : ownerOfPage(name);

@@ -234,7 +234,9 @@ export class TabBlocks implements TabCopies {
       case "bad_block":
         return this.lied(tab.id);
       case "dont_have":
-        if (promised) this.#noteOffence(tab, "it advertises blocks but does not send them");
+        if (promised) {
+          this.#noteOffence(tab, "this browser peer advertises blocks but does not send them");
+        }
         return;
       case "timeout":
       case "unreachable":

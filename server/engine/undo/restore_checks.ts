@@ -75,7 +75,7 @@ export class RestoreChecks {
   /** Checks the renames of folders. Call it first, since their attachments go along. */
   async begin(): Promise<void> {
     const { renames, skipped } = await this.#checked.past.renamesToUndo();
-    const reason = "folders have swapped names, or too many were renamed";
+    const reason = "folders have swapped names, or too many folders were renamed";
     for (const pair of skipped) await this.#checkSkipped({ ...pair, reason });
     for (const pair of renames) {
       try {

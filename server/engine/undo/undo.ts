@@ -202,7 +202,8 @@ async function accept(
   if (changes.length === 0) {
     const why = all.length === 0
       ? "that folder has no hold"
-      : `it has no change ${id}. That change may have been accepted, or turned into an alarm`;
+      : `it has no change ${id}. That change may have been accepted, or flagged as ` +
+        "possible ransomware";
     const text = `Cannot accept a mass change in ${folder}: ${why}`;
     throw new SkyringError("not_found", text, { data: { name: folder } });
   }

@@ -178,7 +178,7 @@ async function finish(work: Work, progress: Progress): Promise<void> {
   }
   if (recorder.missing.size === 0) return;
   const text = `Cannot record the restore of ${folder}: the pool has no space. The job ` +
-    `${lastNote(progress, order)}, but sync will not hold back damaged local files. On the ` +
+    `${lastNote(progress, order)}, but sync may upload damaged local files again. On the ` +
     "affected computers, sync into a new, empty folder";
   throw new SkyringError("conflict", text);
 }

@@ -219,7 +219,7 @@ async function checkAside(
   Atomics.store(new Int32Array(checking), 0, 0);
   worker.terminate();
   if (found === "stopped") {
-    throw new SkyringError("stopped", "Cannot check: the database is stopped");
+    throw new SkyringError("stopped", "Cannot check the database: it is stopped");
   }
   if (found !== null) throw errorOf(found, path);
 }

@@ -118,7 +118,7 @@ function migrate(opened: DatabaseSync, { migrations, features }: Opening): void 
     const feature = featureOfMark(name);
     if (feature === undefined ? version <= ours : features.includes(feature)) continue;
     const why = feature === undefined
-      ? `tables "${name}" have version ${version}, this release supports ${ours}`
+      ? `tables "${name}" have version ${version}, but this release supports only ${ours}`
       : `its pool uses the feature ${feature}, which this release does not support`;
     const message = `${why}. Upgrade Skyring on this machine; the data folder is unchanged`;
     throw new Refusal({ kind: "newer", message });
@@ -209,7 +209,7 @@ function statementOf(opened: DatabaseSync, text: number): StatementSync {
   const known = statements.get(text);
   if (known !== undefined) return known;
   const sql = texts[text];
-  if (sql === undefined) throw new Error(`Cannot run statement ${text}: its text was never sent`);
+  if (sql === undefined) throw new Error(`Cannot run SQL statement ${text}: it was never prepared`);
   const prepared = prepareOnce(opened, sql);
   statements.set(text, prepared);
   return prepared;

@@ -115,7 +115,7 @@ function parseIdentity(bytes: Uint8Array, path: string): { key: PrivateKey; boot
     const content = v.parse(schema, JSON.parse(toString(bytes)));
     const key = privateKeyFromProtobuf(fromString(content.key, "base64"));
     if (peerIdFromPrivateKey(key).toString() !== content.id) {
-      throw new Error("its key does not belong to its id");
+      throw new Error("its private key does not match its node ID");
     }
     return { key, boot: content.boot };
   } catch (cause) {

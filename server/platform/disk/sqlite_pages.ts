@@ -199,7 +199,7 @@ function columnsOf(payload: Uint8Array): Column[] {
     columns.push(columnOf(type, bytes));
     at += bytes.length;
   }
-  if (at !== payload.length) throw new RangeError("the columns do not fill the row");
+  if (at !== payload.length) throw new RangeError("the column sizes do not add up to the row size");
   return columns;
 }
 

@@ -81,9 +81,8 @@ export function parseDialTarget(text: string): Multiaddr {
   const written = /^https?:\/\//i.test(text) ? urlAddress(text) : text;
   const address = written === undefined ? undefined : dialableAddress(written);
   if (address === undefined) {
-    throw new SkyringError("bad_request", `Cannot dial ${text}: not a TCP or WebSocket address`, {
-      data: { address: text },
-    });
+    const message = `Cannot connect to ${text}: it is not a TCP or WebSocket address`;
+    throw new SkyringError("bad_request", message, { data: { address: text } });
   }
   return address;
 }

@@ -403,7 +403,9 @@ export class Admission {
     const entry = this.#track(connection);
     if (connection.direction !== "inbound" || entry.asked) {
       stream.abort(
-        new Error("Cannot accept admission: this side dialled, or admission has already begun"),
+        new Error(
+          "Cannot accept the handshake: the connection is outbound, or a handshake has begun",
+        ),
       );
       return;
     }

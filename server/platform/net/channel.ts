@@ -99,7 +99,7 @@ function judgeSize(message: Uint8Array, channel: { name: string; limits: Channel
   if (message.length <= channel.limits.messageBytesMax) return;
   throw new SkyringError(
     "too_large",
-    `Cannot send ${message.length} bytes on ${channel.name}: limit ` +
+    `Cannot send ${message.length} bytes on channel ${channel.name}: the limit is ` +
       `${channel.limits.messageBytesMax}`,
     { data: { bytes: message.length, max: channel.limits.messageBytesMax } },
   );
@@ -243,7 +243,9 @@ function attachAnswerer(stream: ByteStream, options: {
       const reply = await turns.run(caller.id, () => options.handle(caller.id, frame.payload));
       if (frame.kind !== frameKind.request || reply === undefined) return;
       const tooLarge = reply.length > limits.messageBytesMax;
-      if (tooLarge) throw new RangeError(`Cannot reply with ${reply.length} bytes: over the limit`);
+      if (tooLarge) {
+        throw new RangeError(`Cannot reply with ${reply.length} bytes: the message is too large`);
+      }
       answer(encodeFrame({ kind: frameKind.reply, id: frame.id, payload: reply }));
     } catch (error) {
       options.onFailure(error);
@@ -253,7 +255,7 @@ function attachAnswerer(stream: ByteStream, options: {
   }
 
   function answer(frame: Uint8Array): void {
-    if (!link.send(frame)) link.close("the peer does not read replies");
+    if (!link.send(frame)) link.close("the peer has stopped reading replies");
   }
 
   const link = new Link(stream, {
@@ -269,7 +271,7 @@ function attachAnswerer(stream: ByteStream, options: {
 function timeout(name: string, peer: NodeId): SkyringError {
   return new SkyringError(
     "timeout",
-    `Timed out waiting for ${peer} on ${name}`,
+    `Timed out waiting for ${peer} on channel ${name}`,
     {
       data: { peer, channel: name },
       retriable: true,
@@ -278,10 +280,8 @@ function timeout(name: string, peer: NodeId): SkyringError {
 }
 
 function busy(name: string, peer: NodeId): SkyringError {
-  return new SkyringError("busy", `Cannot queue request to ${peer} on ${name}: the queue is full`, {
-    data: { peer, channel: name },
-    retriable: true,
-  });
+  const message = `Cannot queue request to ${peer} on channel ${name}: the queue is full`;
+  return new SkyringError("busy", message, { data: { peer, channel: name }, retriable: true });
 }
 
 function lost(name: string, peer: NodeId, reason: string): SkyringError {

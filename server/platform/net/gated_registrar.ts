@@ -39,7 +39,7 @@ export function gatedRegistrar(registrar: Registrar, gate: Gate): Registrar {
 }
 
 function refuse(stream: Stream): void {
-  stream.abort(new Error("Cannot open stream: peer is not admitted"));
+  stream.abort(new Error("Cannot open stream: the peer is not authenticated"));
 }
 
 /** libp2p's components for one service, with this registrar. */

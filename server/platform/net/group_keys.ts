@@ -25,7 +25,8 @@ export async function deriveGroupKeys(
   secrets: readonly string[],
 ): Promise<GroupKeys> {
   if (secrets.length > secretsMax || secrets.some((secret) => secret === "")) {
-    throw new SkyringError("bad_setting", `Cannot use ${secrets.length} secrets: one or new,old`, {
+    const message = `Cannot use ${secrets.length} secrets: give one, or two as NEW,OLD`;
+    throw new SkyringError("bad_setting", message, {
       data: { given: secrets.length, max: secretsMax },
     });
   }

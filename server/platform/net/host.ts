@@ -334,7 +334,7 @@ export class Host implements Network {
   #onSelf({ address, bootId }: SelfSighting): void {
     if (bootId === this.#options.bootId) return;
     if (bootId !== undefined) return this.#announce({ kind: "copied_identity", address });
-    const reason = `a process at ${address} has this node's identity and did not identify its run`;
+    const reason = `a process at ${address} has this node's identity and may be a copy of it`;
     this.#announce({ kind: "refused", id: this.self, reason });
   }
 
@@ -372,7 +372,9 @@ export class Host implements Network {
     },
   ): Promise<NodeId> {
     const node = this.#node;
-    if (node === undefined) throw new SkyringError("not_ready", "Cannot dial: not started");
+    if (node === undefined) {
+      throw new SkyringError("not_ready", "Cannot connect: the network has not started yet");
+    }
     const refused = addresses.find((address) => !this.#policy.allows(address));
     if (refused !== undefined) throw notAdmitted(options.label, "not_loopback");
     const how = { ...signalOption(options.signal), force: options.force ?? false };

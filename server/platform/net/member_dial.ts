@@ -93,7 +93,7 @@ async function dialOtherwise(ports: MemberDialPorts, attempt: Attempt): Promise<
   const relayed = async () => {
     await pause(sockets.length === 0 ? 0 : headStartMs);
     while (!await dialThroughRelays(ports, attempt)) {
-      if (failed.aborted) throw unreachable(attempt.id, "no node can relay to it");
+      if (failed.aborted) throw unreachable(attempt.id, "no node can relay the connection");
       await pause(relaysAgainMs);
     }
   };

@@ -122,7 +122,7 @@ export function createPeerLinks<T extends Closable>(options: {
     const stream = await options.streams.open(peer, options.protocol, signal, true)
       .catch(() => undefined); // `opening` tells the error
     if (stream === undefined || slot.opening !== opening) {
-      stream?.abort(new Error("Closing stream: a preferred one is open"));
+      stream?.abort(new Error("Closing stream: another stream to this peer is already open"));
       return await opening;
     }
     return slot.link = options.attach(peer, stream);

@@ -33,7 +33,7 @@ export function createProviders(options: {
   function dht() {
     const node = options.node();
     if (node !== undefined) return node.services.dht;
-    throw new SkyringError("not_ready", "Cannot use DHT: the network is not started");
+    throw new SkyringError("not_ready", "Cannot use the DHT: the network has not started yet");
   }
 
   return {

@@ -65,7 +65,7 @@ async function exchangeBoots(
     await connection.close({ signal });
     return toString(said.subarray(), "hex");
   } catch (error) {
-    connection.log("it did not identify its run: %s", messageOf(error));
+    connection.log("the peer did not send its boot ID: %s", messageOf(error));
     return undefined;
   }
 }

@@ -83,7 +83,7 @@ export async function createStartProofs(options: StartProofOptions): Promise<Sta
     async attach(node, mayAsk) {
       await node.handle(protocol, async (stream, connection) => {
         if (mayAsk(connection)) return await answer(stream);
-        stream.abort(new Error("Cannot sign: not admitted"));
+        stream.abort(new Error("Cannot sign the request: the peer is not authenticated"));
       }, { maxInboundStreams: 2, maxOutboundStreams: 2 });
     },
     async twinOf(connection, boots) {

@@ -112,7 +112,9 @@ export class TlsStreams {
     const timer = setTimeout(() => over.abort(new Error("it took too long")), meetMs);
     const mail = createMailbox(talk, { messageBytesMax, signal });
     try {
-      if (!isPlainTcp(connection.remoteAddr)) throw new Error("there may be a proxy in between");
+      if (!isPlainTcp(connection.remoteAddr)) {
+        throw new Error("the connection is not direct TCP, so it may pass through a proxy");
+      }
       const invited = dials === "me" ? undefined : await this.#door.invite(signal);
       if (invited !== undefined) mail.send(encodeInvitation(invited.invitation));
       const theirs = dials === "peer" ? undefined : decodeInvitation(await nextOf(mail));

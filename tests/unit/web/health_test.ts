@@ -66,7 +66,7 @@ Deno.test("headlineOf() is green only without a problem, and else tells the wors
     .map(headlineOf).map(({ tone, word, sentence }) => `${tone} | ${word} | ${sentence}`);
   assert.deepEqual(looks, [
     "held | Healthy | Every block has 3 copies. Any one node can be offline.",
-    "off | Counting | The nodes are counting the copies.",
+    "off | Counting | The nodes are counting how many copies each block has.",
     "wanted | Waiting for c | c has not responded for 18 s.",
     "risk | Read-only | Nothing can be saved until b or c is back.",
   ]);
@@ -103,7 +103,7 @@ Deno.test("headlineOf() says paused where the cluster says so, before anybody mi
 Deno.test("headlineOf() tells how far a leave has come", () => {
   const phase = { phase: "leaving" as const, since: now, because: "" };
   const headline = headlineOf(view({ of: { c: { phase } } }, { jobs: [handOver] }));
-  assert.equal(headline.sentence, "c is handing over its copies.");
+  assert.equal(headline.sentence, "c is moving its copies to other nodes.");
   assert.match(headline.because, /So far 130 of 1,901, 14 s left\.$/);
 });
 

@@ -137,8 +137,8 @@ const refusals: Readonly<Record<LoginRefusal, readonly [string, string]>> = {
   tries: ["Too many failed login attempts.", "Try again in a minute."],
   logout: [
     "Only this browser is logged out.",
-    "The pool is read-only right now, so a copy of your session cookie would still work. " +
-    "Changing the password or token invalidates it.",
+    "The pool is read-only right now, so a copy of your session cookie would still work. To " +
+    "invalidate it, change the password or token.",
   ],
   address: [
     "This address is no longer valid.",

@@ -160,7 +160,10 @@ function Proof({ view, member }: { readonly view: SetView; readonly member: Memb
     <div class="cols cols-proof">
       <div>
         <Picture
-          svg={proofPath(steps, `From member ${index} up to the root with ${asked} of the proof`)}
+          svg={proofPath(
+            steps,
+            `The path from member ${index} to the Merkle root, using ${asked} from the proof`,
+          )}
         />
       </div>
       <div>

@@ -29,7 +29,7 @@ export function SetsPart({ view }: { readonly view: SetsView }) {
       <Head
         title={`${counted(items.length, "file set")}${some}.`}
         says={filling === 0
-          ? "All are complete, so each member has its proof."
+          ? "All sets are complete, so every member has a Merkle proof."
           : `${whole(filling)} ${agreeing(filling, "is")} waiting for more members.`}
       />
       <Table

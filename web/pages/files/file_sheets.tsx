@@ -5,7 +5,7 @@ import { formatSize } from "../../../shared/base/units.ts";
 import { formText } from "../../../shared/policies/form.ts";
 import type { FileRow } from "../base/pool_view.ts";
 import { Sheet } from "../base/sheet.tsx";
-import { agreeing, counted } from "../base/words.ts";
+import { counted } from "../base/words.ts";
 
 /** All sheets of a file. */
 export function FileSheets(
@@ -44,8 +44,8 @@ export function FileSheets(
           id="copies"
           action="/ui/file/copies"
           title="How many copies?"
-          says={"Each copy or shard is on a different node, in a different zone if possible; " +
-            `there ${agreeing(nodes, "is")} ${counted(nodes, "node")} now.`}
+          says={"Each copy or shard is on a different node, in a different zone if possible. The " +
+            `pool has ${counted(nodes, "node")}.`}
           given={given}
           deed="Change"
         >

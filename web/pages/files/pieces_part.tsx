@@ -65,7 +65,7 @@ export function Pieces({ view }: { readonly view: FileView }) {
       <Section
         id="holders"
         title="Nodes that store it"
-        small="one line per node, blocks in the same order"
+        small="one row per node, with the blocks in file order"
       >
         <HolderRows view={view} />
       </Section>

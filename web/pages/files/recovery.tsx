@@ -106,7 +106,7 @@ function StopCause({ view: { cause: { keys, isRevoked, more }, hold }, step }: S
         : (
           <p>
             A program that is still running will change the files again. {keys.length === 0
-              ? "Disconnect the affected computer, and have its key, login or token revoked."
+              ? "Disconnect the affected computer. Its key, login or token must be revoked."
               : `It used ${listed(used, "and")}.`}
           </p>
         )}
@@ -181,7 +181,7 @@ function Release(
           : !isAlarm(hold)
           ? "You do not have to do anything, but you can release them now."
           : isPending
-          ? "Release them without a restore only if the change was intended."
+          ? "Release them without restoring only if the change was intended."
           : "Release them once you have checked the files."}
         {staysHeld && " The other changes in this folder stay on hold."}
       </p>

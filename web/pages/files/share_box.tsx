@@ -101,7 +101,7 @@ export function LinkCrowd({ isChecked = false }: { readonly isChecked?: boolean 
 }
 
 const linkWords = {
-  files: "The link always shows this version, even if a file is renamed or changed.",
+  files: "The link always shows the files as they are now, even if they are renamed or changed.",
   folder: "The link always shows the folder's current contents.",
   upload: "Visitors can add files to the folder but cannot see its contents.",
 } as const;

@@ -146,7 +146,7 @@ function TimeLine({ view: { prefix, now, at, from, marks } }: { readonly view: T
 function markWords(mark: TimesView["marks"][number], prefix: string): string {
   const by = mark.by === null ? "" : ` by ${mark.by}`;
   return mark.isRoutine
-    ? `an undo or a lifecycle rule changed ${counted(mark.files, "name")}`
+    ? `an undo or a lifecycle rule changed ${counted(mark.files, "file")}`
     : prefix === ""
     ? `${whole(mark.files)} files were changed${by}`
     : changeWords(mark, prefix) + by;

@@ -106,7 +106,7 @@ export function PlanGroups({ plan }: { readonly plan: UndoPlan }) {
       <Group files={deleted} says="deleted since then; will be restored" />
       <Group files={renamed} says="renamed since then; will be restored under the old name" />
       <Group files={newer} says="added since then; you can keep them or move them to the trash" />
-      <Group files={unknown} says="with a gap in the history at that time; will be kept" />
+      <Group files={unknown} says="version at that time is unknown; will be left unchanged" />
       {plan.folders?.map(({ from, to }) => (
         <p>{from} will be renamed back to {to}, with its permissions, links and trash.</p>
       ))}

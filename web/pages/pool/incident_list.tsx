@@ -7,7 +7,7 @@ import { filesHref } from "../files/file_list.tsx";
 import { nodeHref } from "./node_sign.ts";
 import { Ago, Glyph } from "../base/picture.tsx";
 import type { PoolView } from "../base/pool_view.ts";
-import { agreeing, counted, fileHref, sinceText, whole } from "../base/words.ts";
+import { counted, fileHref, sinceText, whole } from "../base/words.ts";
 
 interface Said {
   readonly sign: Sign;
@@ -67,7 +67,7 @@ function said(incident: Incident, { nodes, now }: Omit<Lately, "incidents">): Sa
         at: until,
         words: tookMs < 1_000
           ? "left the pool."
-          : `handed over its copies in ${sinceText(tookMs)} and left the pool.`,
+          : `moved its copies to other nodes in ${sinceText(tookMs)} and left the pool.`,
       };
     }
     case "files":
@@ -87,8 +87,8 @@ function awaySaid(
   }
   const away = `was offline for ${sinceText(until - from)}`;
   if (expelledAt === null) return { ...line, sign: "seeding", words: `${away}.` };
-  const after = repaired === null ? "." : `; ${counted(repaired.blocks, "block")} got ` +
-    `${agreeing(repaired.blocks, "its")} copies back in ` +
+  const after = repaired === null ? "." : "; the missing copies of " +
+    `${counted(repaired.blocks, "block")} were recreated in ` +
     `${sinceText(repaired.at - expelledAt)}.`;
   return { ...line, sign: "dead", words: `${away} and was removed from the pool${after}` };
 }

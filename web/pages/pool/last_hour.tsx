@@ -48,8 +48,8 @@ export function LastHour({ view, ago }: { readonly view: PoolView; readonly ago:
         <Picture
           svg={ribbon(minutes, {
             now,
-            label: `The last hour: the weakest block had ${counted(Math.min(...known), "copy")} ` +
-              "at the worst moment",
+            label: "The last hour: every block had at least " +
+              `${counted(Math.min(...known), "copy")} at all times`,
           })}
         />
       )}
@@ -73,8 +73,7 @@ export function LastHour({ view, ago }: { readonly view: PoolView; readonly ago:
       )}
       <p class="caption">
         {known.length > 0 &&
-          "The last hour: one column per minute, showing the number of copies of the weakest " +
-            "block."}
+          "The last hour: one column per minute, showing the lowest number of copies of any block."}
         {minutes.length > 1 && " The slider shows the ring at an earlier time."}
         {victim !== null && (
           <a

@@ -210,8 +210,9 @@ export function Moves({ node, view }: NodeView) {
   return (
     <p>
       {rates === undefined
-        ? `${name} has no connection to it.`
-        : `${name} sends it ${formatRate(rates.given)} and gets ${formatRate(rates.taken)}.`}
+        ? `${name} is not connected to ${node.name}.`
+        : `${name} sends ${formatRate(rates.given)} to ${node.name} and receives ` +
+          `${formatRate(rates.taken)} from it.`}
     </p>
   );
 }

@@ -171,7 +171,7 @@ function nodeSentence({ node, view }: NodeView): string {
   if (!answers(node, view)) {
     return view.settled ? `${name} is not responding.` : `${name} has not been seen yet.`;
   }
-  if (phase === "leaving") return `${name} is handing over its copies.`;
+  if (phase === "leaving") return `${name} is moving its copies to other nodes.`;
   const doing = doingWords[phase];
   if (doing !== undefined) return `${name} ${doing}.`;
   if (wanted > 0) {

@@ -88,7 +88,7 @@ export function PoliciesPage({ view, frame }: PageProps<PoliciesPageView>) {
       <Section
         id="choices"
         title="Capacity of this pool"
-        small="if all files were stored the same way, and the failures that reads tolerate"
+        small="for each storage policy, with the failures that it tolerates"
       >
         <Table
           label="Forms"

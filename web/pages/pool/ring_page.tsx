@@ -304,7 +304,7 @@ function NodeTable({ view }: { readonly view: RingPageView }) {
     <Section
       id="order"
       title="Nodes in ring order"
-      small="from the roster; each node's successor is on the next line"
+      small="each node is followed by its successor"
       look=""
     >
       <Table

@@ -114,8 +114,8 @@ function TokenForm({ token }: { readonly token: string }) {
 function changedWords(unconfirmed: readonly string[]): string {
   const late = unconfirmed.length === 0
     ? ""
-    : ` The old token still works at ${listed(unconfirmed)}. A node gets the new token when it ` +
-      "is back online, unless it has --control self.";
+    : ` The old token still works at ${listed(unconfirmed)}. Offline nodes get the new token ` +
+      "when they return, unless they run with --control self.";
   return "The pool has the new token. Give it to your programs, and to other gateways and edge " +
     `nodes.${late}`;
 }

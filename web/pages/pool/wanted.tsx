@@ -189,7 +189,7 @@ function Row({ row, now }: { readonly row: WantedRow; readonly now: number }) {
 const namesMax = 4;
 
 function whyWords({ kind, slot, replicas }: WantedRow): string {
-  if (kind === "inner") return "every node keeps the inner blocks of files";
+  if (kind === "inner") return "it is an inner block, which every node stores";
   const where = slot === null ? "its slot" : `slot ${whole(slot)}`;
   if (replicas === null) return `one of the owners of ${where}`;
   return `${replicas === 1 ? "the owner" : `one of the ${replicas} owners`} of ${where}`;

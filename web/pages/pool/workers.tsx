@@ -42,9 +42,9 @@ export function WorkersPart({ view }: { readonly view: WorkersView }) {
   return (
     <>
       <Head
-        title={`${counted(view.workers.length, "background loop")}, ${state}.`}
-        says={`These loops run in the background on ${view.node}. ` +
-          "A paused loop stays paused until you resume it or restart the node."}
+        title={`${counted(view.workers.length, "background worker")}, ${state}.`}
+        says={`These workers run in the background on ${view.node}. A paused worker stays paused ` +
+          "until you resume it or restart the node."}
       />
       <Table
         label="Workers"

@@ -36,7 +36,7 @@ export function routeAccountPage(app: App, ui: Ui): void {
     path: "/ui/account",
     access: "member",
     done: {
-      revoked: "The key was revoked, with all links and keys that were made with it.",
+      revoked: "The key was revoked, along with all links and keys that were created with it.",
       ended: "The session was signed out.",
       name: "Your name was saved.",
       password: "Your password was changed. Your keys still work.",

@@ -236,8 +236,8 @@ function leftoverWords({ inTrash = 0 }: Outcome, [first = ""]: readonly string[]
 
 function missingWords(files: number): string {
   if (files <= 0) return "";
-  return ` ${counted(files, "file", "is")} no longer in the trash, or someone else has deleted ` +
-    "a newer version.";
+  return ` ${counted(files, "file", "is")} no longer in the trash, or a newer version has since ` +
+    "been deleted by someone else.";
 }
 
 function sentence(label: string, lines: readonly string[] = []): string {

@@ -38,7 +38,8 @@ export function routeRecoveryForms(app: App, { services }: Ui): void {
     const fields = await readForm(req.raw);
     const hold = findChange(services, fields);
     if (hold === undefined || hold.id !== fields.get("change")) {
-      const text = "Cannot find that change: it may have been accepted, or turned into an alarm";
+      const text = "Cannot find that change: it may have been accepted, or flagged as possible " +
+        "ransomware. Reload the page";
       throw new SkyringError("not_found", text);
     }
     const { keys, isRevoked } = await causeOf(services, hold);

@@ -30,7 +30,7 @@ export function routeCluster(app: App, ui: Ui): void {
 async function viewOf(ui: Ui, request: Request, query: URLSearchParams): Promise<ClusterOrderView> {
   const pool = ui.views.pool(request);
   if (pool.cluster === null) {
-    const message = "Cannot show that action: open this page through the cluster's gateway";
+    const message = "Cannot show this page: open it through the cluster's gateway";
     throw new SkyringError("not_found", message);
   }
   const order = clusterOrders.find((each) => each === query.get("order"));
@@ -55,7 +55,7 @@ type Told = Pick<ClusterOrderView, "plan" | "unknown">;
 
 /** The plan of a stop: which copies would be made again; or why that is not known. */
 async function planOf({ nodeActions }: Services, node: NodeSnapshot | null): Promise<Told> {
-  if (node === null) return untold("it is not a member of the pool");
+  if (node === null) return untold("the node is not a member of the pool");
   if (node.state !== "alive") return untold("it is not responding");
   try {
     const ordered = await nodeActions.stop(node.id, { dryRun: true, force: false });

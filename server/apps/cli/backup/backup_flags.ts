@@ -44,7 +44,9 @@ export function readBackupWish({ flags, operands }: CliArguments): BackupWish {
     throw misuse("Cannot use --force with --keep: the backup could prune another pool's runs");
   }
   if (flags.has("force") && flags.has("every")) {
-    throw misuse("Cannot use --force with --every: run the forced backup once, by hand");
+    throw misuse(
+      "Cannot use --force with --every: run the backup once with --force, then schedule it",
+    );
   }
   if (action === "prune" && !flags.has("keep")) throw misuse("Cannot prune: give --keep RULE");
   if (flags.has("keep") && !flags.has("key-file")) {

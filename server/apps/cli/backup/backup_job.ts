@@ -164,7 +164,8 @@ async function requireTarget({ target, reporter, everyMs }: Job): Promise<void> 
   using backup = await readBackup(target);
   if (backup.runs.length > 0) return;
   throw refusal(
-    `its runs are missing.${question} To start a new backup there, first run backup --forget`,
+    `its earlier backup runs are missing.${question} To start a new backup there, ` +
+      "first run backup --forget",
   );
 }
 
@@ -183,7 +184,9 @@ async function toEncrypted(job: Job, encrypted: Required<Target>["encrypted"]): 
   const isFaulty = backup.index.faults.length > 0;
   const written = await copyPool(job, writer, { isFaulty });
   if (writer.archived !== undefined) {
-    terminal.warn(`older packs cannot be checked or restored now: ${messageOf(writer.archived)}`);
+    terminal.warn(
+      `older backup data cannot be checked or restored now: ${messageOf(writer.archived)}`,
+    );
   }
   const attempt = (work: Promise<unknown>) =>
     work.then(() => undefined, (error) => {
@@ -207,7 +210,7 @@ async function toEncrypted(job: Job, encrypted: Required<Target>["encrypted"]): 
 /** @throws {CliFailure} that names the permissions which the access key lacks for it */
 async function extendLocks({ store, name }: PackBackup, run: PackRun): Promise<void> {
   await run.extendLocks().catch((error) => {
-    const text = `Cannot extend the object lock of older packs: ${messageOf(error)}`;
+    const text = `Cannot extend the object lock of older backup data: ${messageOf(error)}`;
     const code = hasCode(error, "forbidden") ? exitCodes.notAllowed : exitCodes.failed;
     throw new CliFailure(code, text);
   });
@@ -265,7 +268,7 @@ export async function requireOwnRuns(
   const has = (cid: Cid) => backup.index.packOf(cid) !== undefined;
   const { doubt } = await compareWithPool(command, { foreign, has });
   if (doubt === undefined) return;
-  const text = `Cannot prune ${backup.name}: its last run ${doubt}. To recover them, use ` +
+  const text = `Cannot prune ${backup.name}: its last run ${doubt}. To recover those files, use ` +
     "--restore. To prune the other pool's runs anyway, add --force";
   throw new CliFailure(exitCodes.failed, text);
 }
@@ -330,6 +333,7 @@ async function requireWholeRuns(backup: PackBackup): Promise<void> {
   if (damaged.length === 0) return;
   const text =
     `Cannot repair ${formatCount(damaged.length, "run")} in ${backup.name}, since the pool no ` +
-    `longer has the damaged data: ${damaged.join(", ")}. To list the files, use rescue --list --at`;
+    `longer has the damaged data: ${damaged.join(", ")}. To list the affected files, use ` +
+    "rescue --list --at TIME";
   throw new CliFailure(exitCodes.notEnough, text);
 }

@@ -135,7 +135,9 @@ function tell(run: Run, at: number): ExitCode {
   for (const subject of added) terminal.remark(`added ${subject}`);
   for (const subject of deleted) terminal.warn(`skipped ${subject}: deleted after the backup`);
   if (run.hasCopied) {
-    terminal.remark("some files are stored as copies: this pool cannot use their erasure code");
+    terminal.remark(
+      "some files are stored as copies, because this pool cannot use their erasure code",
+    );
   }
   if (left > 0) {
     const advice = run.args.flags.has("replace")

@@ -89,7 +89,7 @@ export async function runBackup(command: Command, order: RunOrder): Promise<RunR
     fetched: { blocks: 0, bytes: 0 },
   };
   const { counts, fetched } = run;
-  for (const name of own.unreadable) counts.fail(name, "the pool has lost its content");
+  for (const name of own.unreadable) counts.fail(name, "its content is missing from the pool");
   const totals = () => ({ ...run.totals, failed: counts.failures, pool: order.lineage });
   await order.writer.write({ at: order.at, pages: savedPages(run), own: own.lines, keys, totals })
     .finally(run.progress.end);
@@ -113,7 +113,7 @@ async function poolKeys(
     }
     if (!isNotOffered(error)) throw error;
     const needed = "a restore of users, keys and links needs the pool's secret";
-    return void terminal.remark(`the node does not export the pool's keys, so ${needed}`);
+    return void terminal.remark(`this node cannot export the pool's keys, so ${needed}`);
   }
 }
 
@@ -147,9 +147,9 @@ async function requireRestored(command: Command, order: RunOrder): Promise<void>
   const { doubt, isEmpty } = await compareWithPool(command, { foreign, has });
   // An empty pool is refused later, whoever made the last run.
   if (isEmpty || doubt === undefined) return;
-  const text = `Cannot back up: the last run in ${name} ${doubt}. ` +
-    "To get them back, run this command with --restore. To back up this pool, use a new " +
-    "target, or add --force; a later --keep then prunes the other pool's runs";
+  const text = `Cannot back up: the last run in ${name} ${doubt}. To recover those files, run ` +
+    "this command with --restore. To back up this pool, use a new target, or add --force; a " +
+    "later --keep then prunes the other pool's runs";
   throw new CliFailure(exitCodes.failed, text);
 }
 
@@ -168,7 +168,7 @@ export async function compareWithPool(
     }
   }
   const count = formatCount(foreign.files, "file");
-  const doubt = `has ${count} of another pool, and this pool lacks most of them`;
+  const doubt = `has ${count} from another pool, and this pool lacks most of them`;
   return { isEmpty, doubt: 2 * files < foreign.files ? doubt : undefined };
 }
 
@@ -202,7 +202,7 @@ async function ownRecords(command: Command): Promise<Record<"lines" | "unreadabl
 async function saveBlocks(run: Run, record: SavedRecord): Promise<void> {
   const { writer, counts, totals } = run;
   const { key: { kind, name }, value: { deleted } } = record;
-  if (lacksContent(record)) return counts.fail(name, "the pool has lost its value");
+  if (lacksContent(record)) return counts.fail(name, "its value is missing from the pool");
   const loadInner = (cid: Cid) => writer.inner(cid) ?? fetchBlock(run, { cid });
   const contents = allContentsOf(record);
   let failure: unknown;

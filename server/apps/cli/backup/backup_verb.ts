@@ -56,8 +56,8 @@ export const backupVerb: Verb = {
     "--list": "lists the runs",
     "--prune": "prunes according to --keep, without a new run",
     "--force":
-      "backs up even if the target has another pool's runs; with --prune, prunes despite " +
-      "damage, a shrunken pool or a key that cannot list versions",
+      "backs up even if the target has another pool's runs; with --prune, prunes even if runs " +
+      "are damaged, the pool has shrunk or the key cannot list versions",
     "--forget": "stops pool warnings about this backup",
     "--restore": "restores the pool or one FOLDER; keeps changes made since the backup",
     "--replace": "also restores changed and deleted files, as new versions",

@@ -328,7 +328,9 @@ class Tally {
       },
     );
     if (this.#whole.unnamed > 0) {
-      terminal.remark(`files in ${unnamedFolder} have no known name, or had been deleted`);
+      terminal.remark(
+        `files in ${unnamedFolder} were deleted, or their names could not be recovered`,
+      );
     }
     if (badCopies > 0) terminal.warn(`passed over ${formatCount(badCopies, "damaged block")}`);
     if (missing === 0) return exitCodes.done;

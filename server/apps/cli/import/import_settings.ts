@@ -136,7 +136,9 @@ async function importSetting(
   if (query === "policy" && !document && documents.get("website")) {
     const why = `it stays private until you run: skyring bucket ${bucket} --public download`;
     if (stays) {
-      notes.add(`${name}: the source has none, and the pool's setting makes the website public`);
+      notes.add(
+        `${name}: not set in the source, but set in the pool, which makes the website public`,
+      );
     } else lose(run, `website of ${bucket}`, why);
   } else if (stays && removal !== undefined) {
     const how = removal.replace("NAME", bucket);
@@ -152,12 +154,14 @@ function restrictionOn(
   if (query !== "policy" && query !== "acl") return undefined;
   const [block, policy] = [documents.get("publicAccessBlock"), documents.get("policy")];
   if (block === null && !isMinio) {
-    return "the public access block could not be read, and may restrict it";
+    return "the public access block could not be read, and may restrict this access";
   }
   const blocking = query === "acl" ? /<BlockPublicAcls>true/i : /<BlockPublicPolicy>true/i;
   if (blocking.test(block ?? "")) return "the bucket blocks public access";
   const mayDeny = policy === null || /"Deny"/.test(policy ?? "");
-  return query === "acl" && mayDeny ? "a Deny statement in the policy may restrict it" : undefined;
+  return query === "acl" && mayDeny
+    ? "a Deny statement in the policy may restrict this access"
+    : undefined;
 }
 
 /** A quota is left to the user: in the pool it could refuse the objects of the last run. */

@@ -128,7 +128,7 @@ export class VersionLabels {
     const held = status ? { legalHold: status === "ON" } : {};
     if (retention === undefined) return held;
     if (retention.until <= Date.now() + lockMsMax) return { ...held, retention };
-    const why = "the pool limits retention to --lock-max: increase it and import again";
+    const why = "it exceeds the pool's --lock-max: increase that limit and import again";
     lose(this.#run, `the full retention of objects in ${bucket}`, why);
     return { ...held, retention: { ...retention, until: Date.now() + lockMsMax - marginMs } };
   }

@@ -42,7 +42,7 @@ const mistakes: readonly (readonly [RegExp, string])[] = [
   [/^(["']).*\1 *$/, "quotes count as part of the name"],
   [/\s#\s/, "a comment needs a line of its own"],
   [/(?<!\\)\{.*,.*\}/, "{ } is not supported; write one line per alternative"],
-  [/\uFFFD/, "some of its characters were lost when it was saved"],
+  [/\uFFFD/, "this line has characters that were corrupted when the file was saved"],
 ];
 
 /** The lines of an ignore file, which messages call `name`. @throws never */

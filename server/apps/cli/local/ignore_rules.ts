@@ -95,7 +95,10 @@ function matcherOf(patterns: readonly string[]): ignore.Ignore {
 function warningsOf(lines: readonly PatternLine[]): string[] {
   const all = lines.flatMap(({ place, doubt }) => doubt ? [`${place}: ${doubt}`] : []);
   if (all.length <= warningsMax) return all;
-  return [...all.slice(0, warningsMax), `and ${all.length - warningsMax} more lines of that file`];
+  return [
+    ...all.slice(0, warningsMax),
+    `and ${all.length - warningsMax} more warnings about ignore patterns`,
+  ];
 }
 
 /** A line of the file in `folder`, as the file at the top would have it. */

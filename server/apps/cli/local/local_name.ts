@@ -35,7 +35,9 @@ export function localPath(
   for (const segment of segments) {
     if (["", ".", ".."].includes(segment)) refuse("it is not a safe relative path");
     const turning = turningCharacter(segment);
-    if (turning !== undefined) refuse(`${turning} changes the direction of text`);
+    if (turning !== undefined) {
+      refuse(`it contains ${turning}, which changes the direction of text`);
+    }
     if (isOwnName(segment)) refuse(`names with ${ownPrefix} are reserved for Skyring`);
     if (system !== "windows") continue;
     if (windowsCharacters.test(segment) || windowsNames.test(segment)) {

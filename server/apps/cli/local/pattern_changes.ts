@@ -96,7 +96,7 @@ export function shortenLists(
       if (needed.length < names.length || needed.length === 0) writeUnsent(folder, needed);
       return [];
     } catch (error) {
-      return [`cannot shorten the list of unsent files in ${folder}: ${reasonOf(error)}`];
+      return [`cannot update the list of unsent files in ${folder}: ${reasonOf(error)}`];
     }
   });
 }

@@ -68,7 +68,8 @@ export async function lockBucket(
   const confirm = async () => {
     if (written.length === 0) await renew();
     if (!isLost()) return;
-    const why = "its lock has expired, for example after a long sleep. Run the command again";
+    const why =
+      "the lock has expired, for example because this computer was asleep. Run the command again";
     throw new SkyringError("locked", `Cannot continue in ${store.name}: ${why}`);
   };
   return { confirm, release };

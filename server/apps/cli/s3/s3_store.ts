@@ -128,7 +128,8 @@ export class S3Store {
       });
       // A prune would take what the list lacks for unused.
       if (next.every(([parameter, value]) => query[parameter] === value)) {
-        const text = `Cannot list ${ask.bucket}: the store does not return the next page`;
+        const text =
+          `Cannot list ${ask.bucket}: the S3 store did not return the next page of results`;
         throw new SkyringError("bad_message", text);
       }
       // A store may give both, and accepts only the token.

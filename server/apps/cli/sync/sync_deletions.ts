@@ -99,7 +99,7 @@ function deletionWarning(
     return ". If nobody meant to delete them, `skyring holds` shows how to undo that in the pool";
   }
   if (similar === 0) return "";
-  return `. Not uploaded, since ransomware may have written them: ` +
-    `${formatCount(similar, "new file")} with similar names. If so, the pool still has the ` +
-    "originals: revoke this computer's key, remove the malware, and sync into a new, empty folder";
+  return `. Ransomware may have written ${formatCount(similar, "new file")} with similar names, ` +
+    "which sync has not uploaded. If so, the pool still has the originals: revoke this " +
+    "computer's key, remove the malware, and sync into a new, empty folder";
 }

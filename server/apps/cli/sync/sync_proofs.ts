@@ -99,8 +99,8 @@ export async function forgetLostVersions(
   });
   if (lost.length === 0) return;
   terminal.warn(
-    `the pool no longer has what was synced as ${someOf(lost.sort())}; it may have been ` +
-      "restored to an earlier state, so the local content is uploaded again",
+    `the pool no longer has the last synced content of ${someOf(lost.sort())}; the pool may have ` +
+      "been restored to an earlier state, so the local content is uploaded again",
   );
 }
 

@@ -38,7 +38,8 @@ export async function requireNotRenamed(
   const why = move.to === null
     ? "was moved to a folder that you cannot read"
     : `was renamed to ${move.to}; sync with that name to continue`;
-  const message = `Cannot sync ${root}: ${folder}/ ${why}; --reset uploads the old folder again`;
+  const message =
+    `Cannot sync ${root}: ${folder}/ ${why}; --reset uploads the files under the old name again`;
   const next = move.to !== null && parentOf(move.to) === parentOf(`${folder}/`)
     ? move.to
     : undefined;

@@ -191,7 +191,10 @@ async function runRounds(run: Run, bootId: string): Promise<RunResult> {
     const listing = await renameFolders(command, found, { ...renames, isHeld: restores.isHolding });
     if (listing === undefined) {
       if (++renameRounds <= renameRoundsMax) continue;
-      throw new CliFailure(exitCodes.failed, `Cannot sync ${root}: its folders keep being renamed`);
+      throw new CliFailure(
+        exitCodes.failed,
+        `Cannot sync ${root}: its folders are being renamed repeatedly; try again later`,
+      );
     }
     const checked = await checkContents(command, listing);
     const survey = { ...checked, ...holdUnsent(checked) };

@@ -141,7 +141,9 @@ function placeOf({ survey, pathOf }: Round, name: string): string {
 
 function sideOf<T>(side: ReadonlyMap<string, T>, name: string): T {
   const found = side.get(name);
-  if (found === undefined) throw new Error(`Cannot sync ${name}: the sync plan is inconsistent`);
+  if (found === undefined) {
+    throw new Error(`Cannot sync ${name}: the sync plan is inconsistent (internal error)`);
+  }
   return found;
 }
 

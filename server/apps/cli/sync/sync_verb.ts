@@ -55,7 +55,7 @@ export const syncVerb: Verb = {
     "--once": "exits once both sides are in sync",
     "--force": "skips the confirmation when most of a folder was deleted",
     "--reset": "discards the sync state and merges both sides; deletes nothing",
-    "--after-undo replace|upload": "how to handle local changes that are blocked after a restore",
+    "--after-undo replace|upload": "what to do with local changes held back after a restore",
     ...partSizeHelp,
     ...excludeHelp,
   },

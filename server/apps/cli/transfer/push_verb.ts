@@ -166,7 +166,7 @@ function tellAll(
   }
   if (same > 0 && flags.has("encrypt")) {
     const what = formatCount(same, "unchanged file");
-    terminal.remark(`${what} not encrypted again; use --force to encrypt with new keys`);
+    terminal.remark(`skipped ${what}; use --force to encrypt with new keys`);
   }
   if (kept.length > 0) terminal.remark(`not replaced in the pool: ${someOf(kept)}`);
 }

@@ -68,7 +68,7 @@ export const bucketVerb: Verb = {
   },
   flagHelp: {
     "--former-access keep|end":
-      "keeps or revokes the keys left from a deleted bucket with this name",
+      "keeps or revokes the keys of a deleted bucket that had the same name",
     "--public LEVEL": "anonymous access: none, download, list, upload or public",
     "--expire DAYS": "deletes files at this age",
     "--hold on|off": "protects earlier versions after a mass change (default on)",

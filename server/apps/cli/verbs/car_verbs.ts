@@ -116,7 +116,9 @@ async function importCar(command: Command): Promise<void> {
     const { path, cid }: { path: string; cid: string } = JSON.parse(line);
     return { name: checkedNewName(path === "" ? name : `${name}/${path}`), cid: asCid(cid) };
   });
-  if (files.length === 0) throw new CliFailure(exitCodes.failed, "Cannot import: it has no files");
+  if (files.length === 0) {
+    throw new CliFailure(exitCodes.failed, "Cannot import the CAR: it has no files");
+  }
   const onlyIf = args.flags.has("force") ? undefined : "absent";
   await forEachConcurrent(files, changesAtOnce, async (file) => {
     await client.files.link(file.name, file.cid, { onlyIf, signal });

@@ -145,7 +145,7 @@ export const mvVerb: Verb = {
   details: "A folder's permissions, keys, links and settings move too.",
   flagHelp: {
     "--force": "overwrites an existing file, or merges two folders",
-    "--yes": "renames a folder and revokes anything that cannot move with it",
+    "--yes": "skips the confirmation and revokes access that cannot move with a folder",
   },
   examples: ["mv photo.jpg Pictures/lake.jpg", "mv photo.jpg Pictures/", "mv Letters Post"],
   operands: [2, 2],
@@ -171,7 +171,8 @@ async function mv(command: Command): Promise<ExitCode | void> {
   await client.files.move(from, to, { replace }).catch((error) => {
     if (!isRefused(error)) throw error;
     const message = error.data["name"] === file.name
-      ? `Cannot remove ${from}: it changed during the move; ${to} has the earlier version`
+      ? `Cannot remove ${from}: it changed during the move; ${to} has the content ` +
+        "from before the change"
       : `Cannot move onto ${to}: the file exists; --force replaces it`;
     throw new CliFailure(exitCodes.failed, message, { cause: error });
   });

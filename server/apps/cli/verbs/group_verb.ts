@@ -69,7 +69,9 @@ async function addMembers(command: Command, [name = "", ...add]: readonly string
   const json = { add, ...isDerived && !known && { follows: [typed] } };
   await change(command, { name, json, creates: true });
   if (!known || known.follows?.some((one) => one.toLowerCase() === typed.toLowerCase())) return;
-  command.terminal.remark(`${name} does not follow the provider group ${typed}; see group follow`);
+  command.terminal.remark(
+    `${name} does not follow the provider group ${typed}; to map it, use skyring group follow`,
+  );
 }
 
 async function change(

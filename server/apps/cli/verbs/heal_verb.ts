@@ -106,7 +106,9 @@ function lostRows(report: Report): string[][] {
   const blocks = [title, `${atLeast}${blocksLost}`];
   if (blocksLost === 0 || filesLost === undefined) return [blocks];
   const more = filesLost - files.length;
-  const onlyPast = filesLost === 0 && complete ? "; only earlier versions and trash use them" : "";
+  const onlyPast = filesLost === 0 && complete
+    ? "; the blocks belong only to earlier versions and deleted files"
+    : "";
   return [
     blocks,
     ["affected files", `${atLeast}${filesLost}${onlyPast}`],

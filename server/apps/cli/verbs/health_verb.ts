@@ -25,8 +25,7 @@ export const healthVerb: Verb = {
   examples: ["health", "health --json", "health --accept"],
   flags: { accept: "switch", unaccept: "switch" },
   flagHelp: {
-    "--accept":
-      "stops warning about the current state: too few copies, a single zone or a removed node",
+    "--accept": "dismisses current warnings about too few copies, a single zone or a removed node",
     "--unaccept": "undoes --accept",
   },
   run: health,

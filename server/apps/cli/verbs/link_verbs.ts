@@ -52,7 +52,7 @@ export const shareVerb: Verb = {
   flagHelp: {
     "--for TIME": "lifetime of the link (default 1d)",
     "--expires TIME": "alias for --for",
-    "--follow": "shares a live view of a folder with any number of files",
+    "--follow": "shares a folder of any size; visitors see later changes",
     "--upload SIZE": "accepts uploads to a folder, up to this total size",
     "--crowd": "lets browsers in the same network pass files to each other",
     "--password": "prompts for a password to protect the link",

@@ -123,7 +123,7 @@ async function forget(command: Command): Promise<void> {
         String(lost.filesUnknown),
       ]]
       : [],
-    ["slots whose latest metadata changes may be lost", `${lost.slotsUndecided} of ${lost.slots}`],
+    ["ring slots that may lose recent metadata changes", `${lost.slotsUndecided} of ${lost.slots}`],
     ...lost.files.map((name) => ["", name]),
   ], answer);
   if (lost.waitsFor.length > 0) {

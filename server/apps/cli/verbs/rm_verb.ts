@@ -166,7 +166,7 @@ async function tellAttached(command: Command, marks: readonly string[]): Promise
     for (const line of lines) command.terminal.warn(`still attached: ${line}`);
     const advice = detaches ? "" : `; rm -r --detach ${mark} removes it`;
     command.terminal.warn(
-      `what is still attached will apply to any new folder named ${mark}${advice}`,
+      `the remaining access and settings will apply to any new folder named ${mark}${advice}`,
     );
   }
   if (detaches && !isClean) return exitCodes.failed;

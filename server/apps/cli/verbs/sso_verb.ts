@@ -80,7 +80,7 @@ export const ssoVerb: Verb = {
     "--admin-group NAME": "a group whose members are admins; repeatable; '' for none",
     "--everybody": "allows every account at the provider to log in",
     "--passwords on|off": "whether password login is also allowed (default on)",
-    "--key-days N": "suspends keys N days after the last login; 0: never (default 30)",
+    "--key-days N": "days without a login until keys are suspended; 0: never (default 30)",
     "--label TEXT": "provider name on the login button",
     "--groups-claim NAME": "claim that lists groups (default groups)",
     "--scope TEXT": "scopes to request instead of the default ones",
@@ -126,7 +126,7 @@ async function set(command: Command, [issuer]: readonly string[]): Promise<void>
   // The name of a group from LDAP has commas of its own: cn=it,dc=example.
   for (const name of [...groups("allow-group") ?? [], ...groups("admin-group") ?? []]) {
     if (!/^[^=]*,/.test(name)) continue;
-    terminal.warn(`${name} counts as one group. For several groups, repeat the flag`);
+    terminal.warn(`${name} is treated as a single group name. For several groups, repeat the flag`);
   }
   const { setting } = readShape(allFieldsOf(ssoAnswer), answer);
   if (setting !== null) await warnOfUnlinked(command, setting);

@@ -49,8 +49,8 @@ async function changeToken(command: Command): Promise<void> {
   console.error("Give this token to your programs, and to gateways and edge nodes that need it.");
   if (unconfirmed.length === 0) return;
   console.error(
-    `The old token still works at ${listed(unconfirmed, "and")}. A node gets the new one when ` +
-      "it is back online, unless it has --control self.",
+    `The old token still works at ${listed(unconfirmed, "and")}. Offline nodes get the new one ` +
+      "when they return, unless they run with --control self.",
   );
 }
 

@@ -173,7 +173,9 @@ function planRows(plan: RestorePlan, trashNewer: boolean): string[][] {
     ...by === undefined && authors.length > 1
       ? [["note", "to undo one author's changes and keep all others, add --by USER|KEY"]]
       : [],
-    ...plan.mayLackNames ? [["note", "files that were deleted since then may be missing"]] : [],
+    ...plan.mayLackNames
+      ? [["note", "files that were deleted since then may be missing from this plan"]]
+      : [],
     ...(plan.obstacles ?? []).map((obstacle) => ["warning", obstacle]),
     ...plan.refusal === undefined ? [] : [["refused", plan.refusal]],
   ];
@@ -200,6 +202,6 @@ function requireNoHoles({ folder, unknown, mayLackNames }: RestorePlan): void {
   if (unknown.files === 0 && !mayLackNames) return;
   const why = unknown.files > 0
     ? `the history of ${counted(unknown.files, "file")} has a gap at that time`
-    : "files deleted since then may no longer be recorded";
+    : "some files deleted since then may no longer be recoverable";
   throw new CliFailure(exitCodes.failed, `Cannot restore all of ${folder}: ${why}`);
 }

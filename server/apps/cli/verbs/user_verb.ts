@@ -120,7 +120,7 @@ async function add(command: Command, [name = ""]: readonly string[]): Promise<vo
   const invited = await undefinedIf("conflict", client.json("POST", `${pathOf(name)}/invitation`));
   if (invited === undefined) {
     return terminal.report(
-      `${created}. Password login is disabled: link them with \`sso link\``,
+      `${created}. Password login is disabled: link the user to the provider with \`sso link\``,
       user,
     );
   }

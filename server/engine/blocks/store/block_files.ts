@@ -259,7 +259,9 @@ async function commit(parts: Parts, statements: readonly Statement[], synced: bo
 
 function throwIfOver(parts: Parts): void {
   if (parts.failed !== undefined) throw parts.failed;
-  if (parts.stopping) throw new SkyringError("stopped", "Cannot use block store: it is stopped");
+  if (parts.stopping) {
+    throw new SkyringError("stopped", "Cannot access blocks: the node is stopping");
+  }
 }
 
 async function getBytes(parts: Parts, cid: Cid): Promise<Uint8Array | undefined> {

@@ -19,7 +19,7 @@ export function atOwnPoint<Store extends BlockStore>(
     put: (cid, bytes, kind) => {
       if (!isShardId(cid) || isOwn(pointOfShard(bytes))) return store.put(cid, bytes, kind);
       // The sender knows another roster. One of the two learns the newer one in a moment.
-      const text = `Cannot store shard: point ${pointOfShard(bytes)} is not this node's`;
+      const text = `Cannot store shard ${pointOfShard(bytes)}: it is assigned to another node`;
       return Promise.reject(new SkyringError("busy", text, { retriable: true }));
     },
   };

@@ -308,7 +308,7 @@ export class ReferenceRows {
 
 function unusable(cause: unknown): SkyringError {
   const state = cause === undefined ? "it is not open" : messageOf(cause);
-  return new SkyringError("unavailable", `Cannot use the table of references: ${state}`, {
+  return new SkyringError("unavailable", `Cannot use the block reference table: ${state}`, {
     retriable: true,
     cause,
   });

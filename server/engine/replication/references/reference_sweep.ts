@@ -163,7 +163,7 @@ export class ReferenceSweep implements WantedView {
   /** As References.replicasOf(). @throws {SkyringError} not_ready until the table is filled */
   sureReplicasOf(cid: Cid): number {
     if (this.isFilled) return this.#options.references.replicasOf(cid);
-    const text = "Cannot move blocks: this node is still checking which blocks the files need";
+    const text = "Cannot move blocks yet: this node is still determining which blocks are in use";
     throw new SkyringError("not_ready", text, { retriable: true });
   }
 
@@ -216,7 +216,7 @@ export class ReferenceSweep implements WantedView {
   async #step(signal: AbortSignal): Promise<StepReport> {
     const { ready, references, clock } = this.#options;
     if (!ready()) {
-      return { more: false, progress: "waiting for the member list and the list of files" };
+      return { more: false, progress: "waiting for the lists of nodes and files" };
     }
     const waiting = this.#waiting.length;
     try {
@@ -421,7 +421,7 @@ export class ReferenceSweep implements WantedView {
     const { unknownFiles, corrected } = this.#feed;
     const percent = Math.floor(100 * this.#comparedTo / leafCount);
     const state = catalog.rebuilding
-      ? "waiting until the catalog is rebuilt"
+      ? "waiting until the file catalog is rebuilt"
       : percent < 100
       ? `${percent} % of the records compared`
       : references.staleSlots > 0

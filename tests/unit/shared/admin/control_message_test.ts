@@ -98,7 +98,7 @@ Deno.test("decodeControlRequest() names the version of a message of another vers
   const bytes = encode({ version: 2, body: { kind: "time" } });
   const decoded = decodeControlRequest(bytes);
   assert.ok(!decoded.ok);
-  assert.match(decoded.reason, /version 2.*speaks 1/);
+  assert.match(decoded.reason, /version 2.*uses 1/);
 });
 
 Deno.test("decodeControlRequest() refuses what breaks its shapes and limits", () => {

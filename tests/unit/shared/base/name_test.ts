@@ -24,7 +24,7 @@ Deno.test("checkName() refuses names that could be misread, with the reason", ()
   assert.equal(faultOf("a\ud800"), "not_unicode");
   // Shown as "photo_exe.jpg", but it is a program.
   const turned = checkName("photo_\u202egpj.exe");
-  assert.match(turned.ok ? "" : turned.message, /U\+202E changes the direction/);
+  assert.match(turned.ok ? "" : turned.message, /U\+202E, which changes the direction/);
   const marks = [0x61c, 0x200e, 0x200f];
   for (const code of [...marks, 0x202a, 0x202b, 0x202c, 0x202d, 0x2066, 0x2067, 0x2068, 0x2069]) {
     const name = `a${String.fromCharCode(code)}b`;

@@ -69,9 +69,9 @@ const cases: readonly (readonly [policy: object[], key: string, named?: RegExp])
     /now also s3:PutObjectTagging/,
   ],
   [[allow("GetObject ListBucket", "*"), deny("ListBucket", "*-prod")], "write read:", /ListBucket/],
-  [[allow("GetObject", "*-logs/*")], "write read:*-logs/", /has a slash/],
-  [[allow("GetObject", "one/*.jpg")], "none", /one\/\*\.jpg \(a grant supports only a prefix/],
-  [[allow("GetObject", "one/file")], "none", /only a prefix/],
+  [[allow("GetObject", "*-logs/*")], "write read:*-logs/", /spans a slash/],
+  [[allow("GetObject", "one/*.jpg")], "none", /one\/\*\.jpg \(Skyring supports only prefix/],
+  [[allow("GetObject", "one/file")], "none", /only prefix patterns/],
   [[allow("GetObject", "home/${jwt:sub}/*")], "none", /variable/],
   [[allow("*", "*", { Condition: { IpAddress: { "aws:SourceIp": [] } } })], "none", /SourceIp/],
 ];

@@ -40,8 +40,8 @@ Deno.test("a zone with more shards than the code can lose is a problem", () => {
       .filter(({ code }) => code === "zone_breaks_code").map(({ message }) => message);
   assert.deepEqual(codesOf("4+2"), []);
   assert.deepEqual(codesOf("5+1"), [
-    "Zone cellar has more than 1 shard of 100 % of the blocks in the pool's code 5+1: if it " +
-    "fails, their files are lost.",
+    "Zone cellar stores more than 1 shard per block for 100 % of the blocks in the pool's code " +
+    "5+1: if it fails, the affected files are lost.",
   ]);
 });
 

@@ -227,13 +227,13 @@ const table: readonly (readonly [PoolFacts, string, string])[] = [
   [
     desk({ arriving: 9, report: { handoverStuck: { since: now - 120_000 } } }),
     "handover_stuck",
-    "desk has made no progress in taking over file metadata for 2 min",
+    "desk has been stuck fetching file metadata from other nodes for 2 min",
   ],
   [withCode(poolOf(three), "2+2"), "code_too_wide", "The pool's code 2+2 needs 4 nodes"],
   [
     withCode(poolOf("a b c d e", { of: { b: { zone: "a" } } }), "4+1"),
     "zone_breaks_code zone_needed",
-    "Zone a has more than 1 shard",
+    "Zone a stores more than 1 shard",
   ],
   [withBackup({ everyMs: 86_400_000, since: now - 1.4 * 86_400_000 }), "", "Every block"],
   [
@@ -253,12 +253,16 @@ const table: readonly (readonly [PoolFacts, string, string])[] = [
     "version_differs",
     "The nodes run different versions: 1.0.0 on attic and home; 1.1.0 on desk.",
   ],
-  [desk(inPhase("leaving")), "node_leaving", "desk is handing over its copies."],
+  [desk(inPhase("leaving")), "node_leaving", "desk is moving its copies to other nodes."],
   [desk(inPhase("joining")), "starting", "desk is joining the pool."],
   [desk({ ready: false }), "starting", "desk is not ready"],
   [desk({ ready: false, report: { clock: { aheadMs: 9e5 } } }), "clock_wrong", "The clock of"],
   [desk(dead, { settled: false }), "starting", "home has just started."],
-  [poolOf(three, { count: null }), "counting", "The nodes are counting the copies."],
+  [
+    poolOf(three, { count: null }),
+    "counting",
+    "The nodes are counting how many copies each block has.",
+  ],
   [
     poolOf(three, { count: { blocks: [0, 0, 0, 0], short: 0 } }),
     "counting",

@@ -30,7 +30,7 @@ Deno.test("new Link() closes once, with the reason, when a frame does not end in
   far.send(frame.subarray(0, 60));
   await until(() => closings.length > 0, { what: "closed" });
   link.close("again");
-  assert.deepEqual(closings, ["a frame did not end in time"]);
+  assert.deepEqual(closings, ["timed out waiting for the rest of a message"]);
   assert.equal(link.open, false);
   assert.equal(link.send(frame), false);
 });
@@ -60,7 +60,7 @@ Deno.test("new Link() stays open for slow frames that do end, each in its own ti
     mock.timers.tick(1_000);
     assert.deepEqual(closings, []); // its own deadline, not the rest of an earlier one
     mock.timers.tick(1_000);
-    assert.deepEqual(closings, ["a frame did not end in time"]);
+    assert.deepEqual(closings, ["timed out waiting for the rest of a message"]);
   } finally {
     mock.timers.reset();
   }
@@ -142,7 +142,7 @@ Deno.test("new Link() ends with a fault when nothing leaves for stallMs, and not
     mock.timers.tick(499);
     assert.deepEqual(faults, []);
     mock.timers.tick(1);
-    assert.deepEqual(faults, ["the peer does not read what was sent"]);
+    assert.deepEqual(faults, ["the peer has stopped reading data"]);
     assert.equal(link.open, false);
   } finally {
     mock.timers.reset();

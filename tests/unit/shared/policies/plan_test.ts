@@ -63,7 +63,7 @@ Deno.test("planOf() warns of less room and less safety, and of nothing else", ()
   ]);
   assert.match(warningsOf(threeZones, "3 to 4+2").join(), /^Files would be lost if zone z0 fails/);
   assert.match(warningsOf(equal, "3 to 4+2", { ...none, weakened: 2 }).join(), /^2 files would/);
-  assert.match(warningsOf(equal, "3 to 3", { ...none, diskAfter: 2_000 }).join(), /need 2.*more/);
+  assert.match(warningsOf(equal, "3 to 3", { ...none, diskAfter: 2_000 }).join(), /needs 2.*more/);
 });
 
 Deno.test("planOf() says that a full node stops a conversion that needs every node", () => {

@@ -192,7 +192,7 @@ Deno.test("resolveConfig() takes addresses, group and secret out of an invite to
   assert.deepEqual(resolve([`--join=${token}`, "--secret=my-own-long-secret"]).secrets, [
     "my-own-long-secret",
   ]);
-  assert.match(refusal(() => resolve([`--join=${token}`, "--group=work"])), /join group home/);
+  assert.match(refusal(() => resolve([`--join=${token}`, "--group=work"])), /join pool home/);
   assert.match(refusal(() => resolve([`--join=${token}a`])), /Cannot read invite token/);
 });
 

@@ -42,12 +42,15 @@ Deno.test("collectAll() waits until a young pool has checked its metadata", asyn
 
 Deno.test("collectAll() gives up at last, and at once where waiting is of no use", async () => {
   const { failure, time } = await collectWith(young, {});
-  assert.equal(failure, "Cannot collect on desk: attic has not checked all its metadata yet");
+  assert.equal(
+    failure,
+    "Cannot collect garbage on desk: attic has not checked all its metadata yet",
+  );
   assert.equal(time, 150_000);
-  const own = new SkyringError("read_only", "Cannot collect: this node is not writable now");
+  const own = new SkyringError("read_only", "Cannot collect: this node is read-only right now");
   assert.equal(
     (await collectWith(own, {})).failure,
-    "Cannot collect on desk: desk is not writable now",
+    "Cannot collect garbage on desk: desk is read-only right now",
   );
   const lasting = [
     await collectWith(young, { lacksMember: true }),

@@ -127,7 +127,7 @@ Deno.test("messages of another version are refused by name on both sides", async
   const { control } = node("c");
   channelOf(asNodeId("echo")).handle(() => raw);
   const said = control.ask(asNodeId("echo"), leave, soon);
-  await assert.rejects(said, { code: "bad_message", message: /version 9, this node speaks 1/ });
+  await assert.rejects(said, { code: "bad_message", message: /version 9, but this node uses 1/ });
   channelOf(asNodeId("future")).handle(() => encode({ version: 2, body: { kind: "done" } }));
   const future = control.ask(asNodeId("future"), leave, soon);
   await assert.rejects(future, { code: "bad_message", message: /version 2/ });

@@ -41,7 +41,7 @@ Deno.test("phaseOf() gives each phase from its facts", () => {
       "it is looking for a pool, and will create one if there is none",
     ],
     [{ peers: 0 }, "looking for peers", "none of 4 other members is connected"],
-    [{ isMember: false, peers: 1 }, "joining", "it asked 1 member to add it to the pool"],
+    [{ isMember: false, peers: 1 }, "joining", "it has sent a join request to 1 member"],
     [{ catalog: { complete: false, records: 7 } }, "fetching metadata", "7 records so far"],
     [{ wantedKnown: false }, "picking blocks", "it is computing which blocks it should store"],
     [{ wanted: 3 }, "fetching blocks", "3 blocks wanted"],
@@ -49,7 +49,7 @@ Deno.test("phaseOf() gives each phase from its facts", () => {
     [
       { leaving: true },
       "leaving",
-      "it is leaving, and is handing over its blocks and records",
+      "it is transferring its blocks and metadata to other nodes",
     ],
     [{ council: { answering: 2, size: 5 } }, "read-only", "2 of 5 voting nodes are responding"],
     [{ paused: true }, "read-only", "it was paused, and is catching up with the others"],

@@ -113,7 +113,7 @@ Deno.test("a step passes over peers that do not know the lineage yet, and fails 
   const a = await openNode("a", { wire, peers: ["b", "c"] });
   try {
     await b.catalog.merge([entry("of b", 1)]);
-    const waits = /^waiting: none of 2 peers is ready to compare catalogs$/;
+    const waits = /^waiting: no peer is ready to synchronize the file catalog \(tried 2\)$/;
     await until(() => waits.test(a.workers.snapshot()[0]?.progress ?? ""));
     await assert.rejects(a.sync.compareWith(asNodeId("b"), undefined), {
       code: "not_ready",
@@ -181,7 +181,9 @@ Deno.test("a catalog that was not compared for too long brings no deleted name b
     assert.equal(b.catalog.getAny({ kind: "file", name: "gone" }), undefined);
     // Only the old catalog still has the name, and its tombstone is gone: nobody may take it.
     a.sync.wake();
-    await until(() => /node's catalog is outdated/.test(a.workers.snapshot()[0]?.progress ?? ""));
+    await until(() =>
+      /node's file catalog is outdated/.test(a.workers.snapshot()[0]?.progress ?? "")
+    );
     const asked = await wire.ask("b", "a", b.catalog);
     const reply = asked && decodeCatalogReply(asked);
     assert.equal(reply?.kind, "old", "a stale node gives nothing to anybody");
@@ -231,7 +233,7 @@ Deno.test("an old catalog is kept until a member with a recent one answers", asy
     await openNode("a", { ...pool, peers: peersOf(["b"]) }),
     await openNode("b", { ...pool, peers: peersOf(["a"]) }),
   ];
-  const waits = /^waiting: this node's catalog is outdated/;
+  const waits = /^waiting: this node's file catalog is outdated/;
   try {
     await a.catalog.merge([entry("kept", 1), entry("gone", 1)]);
     b.sync.wake();

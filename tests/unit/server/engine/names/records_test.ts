@@ -81,7 +81,10 @@ Deno.test("read() without a quorum gives a decided copy as stale, and never says
     },
     second: () => assert.fail("nothing was changed"),
   });
-  const noQuorum = { code: "no_quorum", message: /Start desk or shed again, or forget those/ };
+  const noQuorum = {
+    code: "no_quorum",
+    message: /Start desk or shed again, or run skyring forget/,
+  };
   try {
     await assert.rejects(records.change(key, () => assert.fail("no change is tried")), noQuorum);
     await assert.rejects(records.read(key), noQuorum);
@@ -222,7 +225,7 @@ Deno.test("change() counts the time that its node slept after the request came",
     sleptMs += changeDeadlineMs;
     await assert.rejects(records.change(key, create, { sleptMs: 5_000 }), {
       code: "no_quorum",
-      message: /was paused after the request arrived/,
+      message: /was suspended during the request/,
     });
     assert.deepEqual(given, [changeDeadlineMs, changeDeadlineMs - 4_000]);
   } finally {

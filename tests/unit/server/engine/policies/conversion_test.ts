@@ -326,7 +326,7 @@ Deno.test("a plan tells of an empty folder and of the first policy, and unsets o
     assert.match(first ?? "", /permanently enables the erasure feature/);
     hooks.hasErasure = true;
     assert.deepEqual((await order("in", "2+2")).plan.notes, [
-      "While 2 nodes are offline, some files cannot be saved. " +
+      "If two nodes are offline, some files cannot be saved. " +
       "Run `skyring voters 5` to prevent that",
     ]);
     const { plan } = await order("nosuch", undefined, { force: false });

@@ -315,7 +315,10 @@ Deno.test("Collector fails an order whose walk a doubt has ended", () =>
     let doubts = false;
     node.brake.doubts = () => doubts;
     node.brake.counted = () => Promise.resolve(void (doubts = true));
-    await assert.rejects(whileRunning(upkeep, node.service.collect()), /must check its file names/);
+    await assert.rejects(
+      whileRunning(upkeep, node.service.collect()),
+      /must verify its list of files/,
+    );
     assert.equal(node.store.use().blocks, held);
   }));
 

@@ -56,7 +56,7 @@ Deno.test("a restore stores a coded file as shards, and never as copies", () =>
     const wide = { ...value, body: recordBody({ ...file, need: 5, replicas: 9 }) };
     const options = { dryRun: false, signal };
     const [refused] = await records.restore([{ key: fileKey("b"), value: wide }], options);
-    assert.match(refused?.reason ?? "", /more than 4 spare shards/);
+    assert.match(refused?.reason ?? "", /at most 4 parity shards/);
     assert.deepEqual(needs, [4]);
     assert.deepEqual([storedIdOf(cid, 4), cid].map((id) => pool.holdersOf(id).length), [6, 0]);
   }));

@@ -116,7 +116,10 @@ Deno.test("a pool that is too small for a code restores its files as copies", ()
     assert.ok(top?.kind === "file" && page?.kind === "page");
     const code = { need: 8, replicas: 3 };
     const coded = [{ cid: top.cid, size: top.size, ...code }];
-    assert.match(await restore(later([top, { ...page, coded }])) ?? "", /8\+2, and need 9 nodes/);
+    assert.match(
+      await restore(later([top, { ...page, coded }])) ?? "",
+      /8\+2, which needs 9 nodes/,
+    );
     const versions = ["one", "two"].map((versionId) => ({ ...top, ...code, versionId }));
     assert.equal(await restore(later([...versions, ...history])), "restored");
     assert.equal((await bucket.texts()).length, 27);

@@ -122,7 +122,7 @@ Deno.test("a tab that claims and gives nothing offends once a rest, and is dropp
   }
   assert.deepEqual(dropped, []);
   await relay(a);
-  assert.deepEqual(dropped, ["liar it advertises blocks but does not send them"]);
+  assert.deepEqual(dropped, ["liar this browser peer advertises blocks but does not send them"]);
 });
 
 Deno.test("offences are forgiven with time", async () => {

@@ -171,7 +171,10 @@ Deno.test("a page that showed a harmless change cannot accept the attack that it
   await times(150, (at) => pool.remove(`anna/docs/${at}.txt`, { by: "anna" }));
   const [{ id } = assert.fail()] = await held();
   await times(150, (at) => encrypt(`anna/docs/${at}.txt.locked`));
-  await assert.rejects(undo.accept("anna", { id, always: false }), /turned into an alarm/);
+  await assert.rejects(
+    undo.accept("anna", { id, always: false }),
+    /flagged as possible ransomware/,
+  );
 });
 
 Deno.test("an attack that begins with files of an unknown format includes them", async () => {

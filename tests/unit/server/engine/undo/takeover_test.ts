@@ -136,7 +136,7 @@ Deno.test("an undo runs although the pool has no space for its record, and repor
   own.change = () => Promise.reject(new SkyringError("full", "Cannot store: the pool is full"));
   const { state, error } = await restore("d/", at);
   assert.equal(state, "failed");
-  assert.match(error?.detail ?? "", /restored 1 file, but sync will not hold back/);
+  assert.match(error?.detail ?? "", /restored 1 file, but sync may upload damaged/);
   assert.equal((await files("d/"))["d/a"]?.text, "good");
 });
 

@@ -211,7 +211,8 @@ Deno.test("openDatabase() runs only the new steps of a newer program", () =>
     await assert.rejects(
       openDatabase({ path, migrations: [facts] }),
       (thrown) =>
-        failsWith("conflict")(thrown) && /version 2, this release supports 1/.test(String(thrown)),
+        failsWith("conflict")(thrown) &&
+        /version 2, but this release supports only 1/.test(String(thrown)),
     );
     await assert.rejects(openDatabase({ path, migrations: [] }), failsWith("conflict"));
   }));

@@ -40,7 +40,7 @@ Deno.test("push --encrypt stores nothing for a file without keys, and obeys new 
     await run("push", "-r", "--encrypt", "--to", recipient, "dir");
     for (const name of pool.files().keys()) await pool.redate(name, Date.now());
     const again = await run("push", "-r", "--encrypt", "--to", otherRecipient, "dir");
-    assert.match(again.complaints, /3 unchanged files not encrypted again; use --force/);
+    assert.match(again.complaints, /skipped 3 unchanged files; use --force/);
     await run("push", "--encrypt", "--to", otherRecipient, "--as", "dir/a", "dir/a");
     await run("pull", "--identity", "key", "dir/a", "alone");
     await run("push", "-r", "--force", "--encrypt", "--to", otherRecipient, "dir");

@@ -46,7 +46,10 @@ Deno.test("sync sends again what the pool has lost when it was put back to a sna
     await pool.lose(blocks().filter((cid) => !held.includes(cid)));
     bench.restart();
     const { complaints } = await bench.run("sync", "--once", "two", "shared");
-    assert.match(complaints, /no longer has what was synced as shared\/edited, shared\/new; /);
+    assert.match(
+      complaints,
+      /no longer has the last synced content of shared\/edited, shared\/new; /,
+    );
     await syncBoth(bench);
     const texts = ["first edited", "first kept", "only here", "only here, edited", "second"];
     assert.deepEqual([...new Set(Object.values(textsOf(one)))].sort(), texts);

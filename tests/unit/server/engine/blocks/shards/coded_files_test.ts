@@ -143,7 +143,7 @@ Deno.test("a push uses stand-ins, answers with k+1 shards, and fails with k", ()
     assert.deepEqual({ need, least }, { need: 4, least: 2 });
     pool.node(3).manner = "unreachable";
     const thin = pool.push(fourTwo, content.subarray(2));
-    await assert.rejects(thin, { code: "too_few_copies", message: /4 of at least 5 shards/ });
+    await assert.rejects(thin, { code: "too_few_copies", message: /at least 5 shards, but got 4/ });
   }));
 
 Deno.test("small files and pushes to too few members are stored as copies", () =>

@@ -258,7 +258,7 @@ Deno.test("A file whose inner block nobody gives stops the collector until it is
   world.start();
   await world.run();
   assert.equal(world.node.sweep.unknownFiles, 1);
-  await assert.rejects(world.collect(), /inner blocks of a are missing/);
+  await assert.rejects(world.collect(), /list of blocks in a is unavailable/);
   world.write("a", world.content([2, 3], copied));
   await world.run();
   assert.equal(world.node.sweep.unknownFiles, 1, "only the present version");
