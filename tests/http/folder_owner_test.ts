@@ -107,6 +107,22 @@ Deno.test("an heir has the powers of the owner, and passes them on", () =>
     assert.deepEqual(await inherited(), ["carl/"]);
   }));
 
+Deno.test("an heir's ownership ends permanently when a new user takes the folder", () =>
+  withShare(async ({ add, bob, carl, order }) => {
+    const dora = await add("dora");
+    const addAnna = () =>
+      order("POST /api/users", { name: "anna", takesFolder: true, formerAccess: "keep" });
+    await order("DELETE /api/users/anna?folder=keep&heir=carl");
+    await addAnna();
+    await order("DELETE /api/users/anna?folder=keep&heir=bob");
+    assert.deepEqual((await bob("GET /api/me")).json.inherited, ["anna/"]);
+    assert.equal((await share(carl, "dora", "read")).status, 403);
+
+    await addAnna();
+    await order("DELETE /api/users/bob?folder=keep&heir=dora");
+    assert.equal((await dora("GET /api/files/anna/study/a")).status, 403);
+  }));
+
 Deno.test("an owner revokes a link that also has other files, and does not get its address", () =>
   withOffice(async ({ anna, bob, carl, link, stranger }) => {
     const names = ["bob/1", "bob/2", "bob/3", "anna/study/a"];

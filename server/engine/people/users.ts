@@ -17,6 +17,7 @@ import { changeSettings, knownSettings } from "../buckets/settings.ts";
 import { activityRecords, keyUseRecords, type StoredUser, userRecords } from "./account_records.ts";
 import { storeAuditEntry } from "./audit.ts";
 import { plainGrants } from "./directory.ts";
+import { dropEarlierHeirs, inheritableFolders, markInherited } from "./heirs.ts";
 import {
   beginCommand,
   discardIfRejected,
@@ -203,9 +204,12 @@ export async function removeAccount(
   const user = await undefinedIf("not_found", requireUser(own, name));
   const interrupted = user === undefined ? await findCommand(ports, key) : undefined;
   if (user === undefined && interrupted?.entry.detail !== detail) throw noUser(name);
+  if (user !== undefined) await dropEarlierHeirs(ports, `${name}/`);
   if (heir !== undefined) {
-    const inherited = user?.grants.filter(({ isInherited }) => isInherited) ?? [];
-    await bequeath(ports, { heir, folders: [`${name}/`, ...inherited.map((one) => one.folder)] });
+    const folders = await inheritableFolders(ports, { name, grants: user?.grants ?? [] });
+    const grants = folders.map((folder) => ({ folder, access: "write" as const }));
+    await changeUser(ports, { name: heir, grants });
+    await markInherited(ports, { heir, folders });
   }
   const pending = interrupted ?? await beginCommand(ports, {
     key,
@@ -225,23 +229,6 @@ export async function removeAccount(
   await own.remove(activityRecords, userId);
   if (folder === "trash") await keepClaimed(ports, { pending, step: trashFolder() });
   await finishCommand(ports, pending);
-}
-
-/** Makes a user the owner of folders. That takes effect once their previous owner is removed. */
-async function bequeath(
-  ports: PeoplePorts,
-  { heir: name, folders }: { readonly heir: string; readonly folders: readonly string[] },
-): Promise<void> {
-  await changeUser(ports, { name, grants: folders.map((folder) => ({ folder, access: "write" })) });
-  await editUser(ports.own, {
-    name,
-    edit: (user) => ({
-      ...user,
-      grants: user.grants.map((one) =>
-        folders.includes(one.folder) ? { ...one, isInherited: true } : one
-      ),
-    }),
-  });
 }
 
 /** The fields of a user that a role replaces. */
