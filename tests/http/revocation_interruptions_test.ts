@@ -283,6 +283,16 @@ Deno.test("the pool keeps a share that was granted again after an interruption",
   }
 });
 
+Deno.test("the pool finishes an interrupted removal together with its inheritance", () =>
+  forEachWrite(async (office, interrupt) => {
+    await interrupt(() => office.admin("DELETE /api/users/anna?folder=keep&heir=carl"));
+    await sweep(office);
+    const isRemoved = (await office.admin("GET /api/users/anna")).status === 404;
+    const { inherited = [] } = (await office.carl("GET /api/me")).json;
+    assert.deepEqual(inherited, isRemoved ? ["anna/"] : []);
+    assert.equal((await office.carl("GET /api/files?prefix=anna/")).status, isRemoved ? 200 : 403);
+  }));
+
 Deno.test("an interrupted removal spares a later user of that name, and their files", () =>
   forEachWrite(async (office, interrupt) => {
     await shareTrip(office);

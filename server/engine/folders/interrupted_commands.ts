@@ -1,8 +1,9 @@
 // Finishes the commands whose node crashed between two writes (people/pending_commands.ts).
 //
 // A revocation is always carried out, on the same user, group, key or login that it named. A new
-// user gets their quota and folders. No other change is applied late, because it could override a
-// later one: it only gets an audit entry, which says that it was interrupted.
+// user gets their quota and folders, and an heir the folder of the removed user. No other change is
+// applied late, because it could override a later one: it only gets an audit entry, which says that
+// it was interrupted.
 
 import { undefinedIf } from "../../../shared/base/errors.ts";
 import { hasAuditEntry } from "../people/audit.ts";
@@ -40,7 +41,11 @@ const finishers: Readonly<Record<string, Finisher>> = {
       return await finishCommand(ports, pending, removalDetails.keep);
     }
     const folder = detail === removalDetails.trash ? "trash" : "keep";
-    await removeUser(ports, { name, folder, startedAt: at });
+    // The heir gets the folder before the user is removed, and may have been replaced since.
+    const { heir } = pending;
+    const found = user && heir && await undefinedIf("not_found", requireUser(ports.own, heir.name));
+    const legacy = heir !== undefined && found?.id === heir.id && { heir: heir.name };
+    await removeUser(ports, { name, folder, ...legacy, startedAt: at });
   },
   async "group.remove"(ports, { entry: { subject: name }, cleanup: [id] }) {
     if ((await requireGroup(ports.own, name)).id === id) await removeGroup(ports, name);

@@ -44,6 +44,8 @@ const shape = v.object({
   entry: auditEntryShape,
   /** What finishing needs to know once the target has changed, such as ids or folder names. */
   cleanup: v.array(v.string()),
+  /** Of the removal of a user: who inherits their folder. */
+  heir: v.optional(v.object({ name: v.string(), id: v.string() })),
   /** When a node last worked on it, in ms since the epoch. */
   claimedAt: v.number(),
   /** Set if the pool tried to finish it and was refused. It does not try again. */
@@ -58,7 +60,7 @@ export type PendingCommand = v.InferOutput<typeof shape>;
 /** Records a command, replacing an earlier run with this key. Call it before the first write. */
 export async function beginCommand(
   ports: AuditPorts,
-  { key, deed, cleanup = [] }: {
+  { key, deed, cleanup = [], heir }: Pick<PendingCommand, "heir"> & {
     readonly key: readonly string[];
     readonly deed: Deed;
     readonly cleanup?: readonly string[];
@@ -66,7 +68,8 @@ export async function beginCommand(
 ): Promise<PendingCommand> {
   const { own, now } = ports.accounts.options;
   const prepared = newAuditEntry(ports, deed);
-  const pending = { key: [...key], ...prepared, cleanup: [...cleanup], claimedAt: now() };
+  const intent = { key: [...key], cleanup: [...cleanup], ...heir && { heir } };
+  const pending = { ...intent, ...prepared, claimedAt: now() };
   await logRefusal(ports, own.change(pendingRecords, { id: idOf(key), edit: () => pending }));
   return pending;
 }

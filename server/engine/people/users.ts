@@ -204,18 +204,19 @@ export async function removeAccount(
   const user = await undefinedIf("not_found", requireUser(own, name));
   const interrupted = user === undefined ? await findCommand(ports, key) : undefined;
   if (user === undefined && interrupted?.entry.detail !== detail) throw noUser(name);
-  if (user !== undefined) await dropEarlierHeirs(ports, `${name}/`);
-  if (heir !== undefined) {
-    const folders = await inheritableFolders(ports, { name, grants: user?.grants ?? [] });
-    const grants = folders.map((folder) => ({ folder, access: "write" as const }));
-    await changeUser(ports, { name: heir, grants });
-    await markInherited(ports, { heir, folders });
-  }
   const pending = interrupted ?? await beginCommand(ports, {
     key,
     deed: { action: "user.remove", subject: name, detail },
     cleanup: user === undefined ? [] : [user.id, ...user.keys.map(({ id }) => id)],
+    heir: heir === undefined ? undefined : { name: heir, id: (await requireUser(own, heir)).id },
   });
+  if (user !== undefined) await dropEarlierHeirs(ports, `${name}/`);
+  if (heir !== undefined) {
+    const folders = await inheritableFolders(ports, { name, grants: user?.grants ?? [] });
+    const grants = folders.map((folder) => ({ folder, access: "write" as const }));
+    await discardIfRejected(ports, { pending, step: changeUser(ports, { name: heir, grants }) });
+    await markInherited(ports, { heir, folders });
+  }
   if (folder === "trash") await discardIfRejected(ports, { pending, step: closeFolder() });
   if (user !== undefined) await editUser(own, { name, edit: () => null });
   if (folder === "trash") {
