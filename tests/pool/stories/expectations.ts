@@ -39,6 +39,7 @@ const expectations: Readonly<Record<string, Expectation>> = {
   "a restore gives access only to people that its user has confirmed": restoreNamesReaders,
   "a restore names the people whose work it removes": restoreNamesAuthors,
   "users see only names that existed while they had access": findForeignName,
+  "the audit log says who purged files": findUnlogged,
 };
 
 /** @throws {Violation} for the first expectation that the step has broken */
@@ -251,6 +252,21 @@ async function findForeignName(
     model.files.has(name) && !known.has(name) && !isEarlierName(name)
   );
   return foreign && `${who.title} sees ${foreign} in ${path}`;
+}
+
+async function findUnlogged(
+  { before, done, admin: { admin } }: Aftermath,
+  lines: string[],
+): Promise<string | undefined> {
+  if (done?.logs === undefined) return;
+  const { logs: { action, subject }, who: { user = null } } = done;
+  const since = Number(admin.stage.timeOf(before.step - 1));
+  const { items } = await admin.get("/api/audit?limit=100");
+  lines.push(...admin.lines);
+  const isLogged = items.some((one: Record<string, unknown>) =>
+    one.action === action && one.subject === subject && one.by === user && Number(one.at) > since
+  );
+  return isLogged ? undefined : `it has no new ${action} of ${subject} by ${user ?? "an admin"}`;
 }
 
 function listsAsUser(model: Model, who: Credential): boolean {

@@ -6,6 +6,7 @@ import {
   isPublic,
   may,
   type Model,
+  owns,
   readableContents,
   topOf,
 } from "./model.ts";
@@ -160,7 +161,7 @@ const keepOneCopy: Step = {
     const { who, way } = actor;
     const isLocked = (model.files.get(name)?.present?.lockedUntil ?? 0) > model.now;
     // The file may have one copy already, and then nothing is lowered.
-    const mayLower = !isLocked && (isAdmin(model, who) || topOf(name) === `${who.user}/`);
+    const mayLower = !isLocked && (isAdmin(model, who) || owns(model, who.user, name));
     const isRuled = model.policies.size > 0 && !isAdmin(model, who);
     return {
       ...actor,

@@ -2,7 +2,7 @@
 
 import type { Dice } from "./dice.ts";
 import { copyOf, type Credential, endCredentials, isAdmin, may, type Model } from "./model.ts";
-import { type Pair, parentOf, sharesOf, topOf, type Way } from "./model.ts";
+import { owns, type Pair, parentOf, sharesOf, topOf, type Way } from "./model.ts";
 import { deleteFile, entryOf, filesBelow, moveFile, moveTrash } from "./model_files.ts";
 import { putFile, usage } from "./model_files.ts";
 import { credentialsOn, endSettings, hasAttachments, isShared } from "./model_folders.ts";
@@ -34,7 +34,7 @@ const rename: Step = {
     const { who, way } = actor;
     const mayConfirm = (way === "api" || way === "cli") && isAdmin(model, who) && isNew(model, to);
     const confirm = mayConfirm && dice.chance("confirm", 0.7) || undefined;
-    const apply = (model: Model) => renameFolder(model, { ...pair, way });
+    const apply = (model: Model) => renameFolder(model, { ...pair, ...actor });
     const { quota = Infinity } = model.buckets.get(from) ?? {};
     const outcome = allOf(
       isAllowed(who),
@@ -215,11 +215,11 @@ async function sendCopy(
   return await visitor.folders("copy", pair.from, pair.to, { replace });
 }
 
-export function renameFolder(model: Model, { from, to, way }: Pair & { readonly way: Way }): void {
+export function renameFolder(model: Model, { from, to, way, who }: Pair & Actor): void {
   const isMerge = knownFolders(model).has(to);
   // The drive replaces a folder. The other ways merge the two.
   if (way === "dav") deleteFiles(model, to);
-  moveAttachments(model, { from, to });
+  moveAttachments(model, { from, to, user: who.user });
   for (const { renames } of model.points) renames.push({ from, to, isMerge });
   for (const [name, { present }] of [...model.files]) {
     if (present || !name.startsWith(from)) continue;
@@ -247,7 +247,7 @@ export function byAttachments(model: Model, { from, to, who, way }: Pair & Actor
   const entries = [...model.files].filter(([name]) => name.startsWith(from)).map(([, one]) => one);
   const versions = entries.flatMap(({ present, kept }) => present ? [present, ...kept] : kept);
   const next = copyOf(model);
-  moveAttachments(next, { from, to });
+  moveAttachments(next, { from, to, user: who.user });
   // What the drive replaces goes to the trash, which links and strangers do not see.
   const opensTarget = filesBelow(model, to).keys().some((name) =>
     model.credentials.some((one, index) =>
@@ -260,7 +260,8 @@ export function byAttachments(model: Model, { from, to, who, way }: Pair & Actor
     .some((folder) => folder.startsWith(from));
   return allOf(
     // What a member has shared does not leave their own folder.
-    !hasShares || isAdmin(model, who) || topOf(from) === topOf(to) || parentOf(from) === "",
+    !hasShares || isAdmin(model, who) || topOf(from) === topOf(to) || parentOf(from) === "" ||
+      [from, to].every((folder) => owns(model, who.user, folder)),
     !losesAttachments(model, { from, to }),
     !opensTarget,
     versions.every(({ lockedUntil }) => lockedUntil <= model.now),
@@ -272,14 +273,16 @@ export function byAttachments(model: Model, { from, to, who, way }: Pair & Actor
 /** A drive cannot ask, so its delete ends the rights, keys and links that the caller may end. */
 function endByDrive(model: Model, { folder, who }: { folder: string; who: Credential }): void {
   // A key for one folder learns nothing of its user's other keys, and so ends none.
-  const isOwner = topOf(folder) === `${who.user}/` && who.folder === undefined;
-  const mayEnd = ({ user, kind }: Credential) =>
+  const isOwner = (name: string) => owns(model, who.user, name) && who.folder === undefined;
+  const mayEnd = ({ user, kind, folder = "" }: Credential) =>
     isAdmin(model, who) || user === who.user && who.folder === undefined ||
-    kind === "link" && isOwner;
+    kind === "link" && isOwner(folder);
   const meant = credentialsOn(model, folder).filter((one) => one.kind !== "access" && mayEnd(one));
   endCredentials(model, (one) => meant.includes(one));
   for (const [name, holder] of [...model.users, ...model.groups]) {
-    const ended = isAdmin(model, who) ? [...holder.grants.keys()] : isOwner ? sharesOf(holder) : [];
+    const ended = isAdmin(model, who)
+      ? [...holder.grants.keys()]
+      : sharesOf(holder).filter(isOwner);
     for (const given of ended) {
       if (given.startsWith(folder) && given !== `${name}/`) holder.grants.delete(given);
     }

@@ -3,7 +3,7 @@
 import { sendInParts } from "./api_parts.ts";
 import { crowdBytes } from "./crowd_visits.ts";
 import { type Credential, dayMs, endCredentials, endWithin, isAdmin, isLive } from "./model.ts";
-import { copyOf, may, type Model, parentOf, token } from "./model.ts";
+import { copyOf, inherits, may, type Model, owns, parentOf, token, weightByHeir } from "./model.ts";
 import { putFile } from "./model_files.ts";
 import { allOf, byQuota, filePath, newContent, pickActor, pickFile, pickFolder } from "./step.ts";
 import { type Act, type Actor, pickTarget, type Step, Violation } from "./step.ts";
@@ -125,11 +125,11 @@ const end: Step = {
     const links = model.credentials.filter((one) => one.kind === "link" && isLive(model, one));
     const link = dice.pick("link", links, {
       key: ({ title }) => title,
-      weight: ({ hasCrowd }) => hasCrowd ? 4 : 1,
+      weight: ({ hasCrowd, folder = "" }) => hasCrowd ? 4 : weightByHeir(model, folder),
     });
     if (link === undefined) return;
     const isMaker = (who: Credential) => who.user !== undefined && who.user === link.user;
-    const isOwner = (who: Credential) => link.folder?.startsWith(`${who.user}/`) === true;
+    const isOwner = (who: Credential) => owns(model, who.user, link.folder ?? "");
     const isAllowed = (who: Credential) =>
       isAdmin(model, who) || isLive(model, who) && (isMaker(who) || isOwner(who));
     const actor = pickActor(model, dice, { ways: ["api", "dashboard", "cli"], isAllowed });
@@ -150,6 +150,8 @@ const end: Step = {
       situations: {
         "a crowd link is revoked": link.hasCrowd === true,
         "an owner revokes a colleague's link": isOwner(who) && !isMaker(who) && !!link.user,
+        "an heir revokes a colleague's link": !isMaker(who) &&
+          inherits(model, who.user, link.folder ?? ""),
       },
       async perform(visitor) {
         const path = visitor.stage.value(link.id);

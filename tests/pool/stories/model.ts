@@ -118,6 +118,8 @@ export interface Holder {
   readonly grants: Grants;
   /** The folders whose last right came from their owner, and not from an admin. */
   shares?: Set<string>;
+  /** The folders that a user has inherited. Each counts only while its write permission lasts. */
+  inherited?: Set<string>;
 }
 
 export interface Bucket {
@@ -264,6 +266,7 @@ export function setRight(
   { folder, access, isShare }: { folder: string; access: Access | "none"; isShare: boolean },
 ): void {
   if (holder === undefined) return;
+  if (access !== "write" || holder.grants.get(folder) !== "write") holder.inherited?.delete(folder);
   if (access === "none") holder.grants.delete(folder);
   else holder.grants.set(folder, access);
   (holder.shares ??= new Set())[isShare ? "add" : "delete"](folder);
@@ -272,6 +275,29 @@ export function setRight(
 /** The folders that their owners have shared with a holder. */
 export function sharesOf({ grants, shares }: Holder): string[] {
   return [...grants.keys()].filter((folder) => shares?.has(folder));
+}
+
+/** The folders that a user owns as an heir. Another user's home folder has no second owner. */
+export function inheritedBy({ users }: Model, user: string | undefined): string[] {
+  const { grants, inherited = [] } = users.get(user ?? "") ?? {};
+  return [...inherited].filter((folder) =>
+    grants?.get(folder) === "write" && !users.has(topOf(folder).slice(0, -1))
+  );
+}
+
+/** Whether a name is in a folder that a user has inherited. */
+export function inherits(model: Model, user: string | undefined, name: string): boolean {
+  return inheritedBy(model, user).some((folder) => name.startsWith(folder));
+}
+
+/** Few stories have an heir, so their steps prefer the inherited folder. */
+export function weightByHeir(model: Model, name: string): number {
+  return model.users.keys().some((user) => inherits(model, user, name)) ? 8 : 1;
+}
+
+/** Whether a name is in a user's home folder, or in an inherited one. */
+export function owns(model: Model, user: string | undefined, name: string): boolean {
+  return topOf(name) === `${user}/` || inherits(model, user, name);
 }
 
 export function isAdmin(model: Model, who: Credential): boolean {

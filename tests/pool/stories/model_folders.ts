@@ -2,7 +2,7 @@
 // Source: docs/folders.md
 
 import { allGrants, type Credential, endCredentials, isLive, type Model } from "./model.ts";
-import { type Bucket, isInBucket, type Pair, setRight, sharesOf, topOf } from "./model.ts";
+import { type Bucket, isInBucket, owns, type Pair, setRight, sharesOf, topOf } from "./model.ts";
 
 /** The keys and links that open nothing but this folder, or a folder in it. */
 export function credentialsOn(model: Model, folder: string): Credential[] {
@@ -28,7 +28,12 @@ export function losesAttachments(model: Model, { from, to }: Pair): boolean {
 }
 
 /** Gives the new name to all that can have it, and ends the rest. */
-export function moveAttachments(model: Model, { from, to }: Pair): void {
+export function moveAttachments(
+  model: Model,
+  { from, to, user }: Pair & { readonly user: string | undefined },
+): void {
+  const hasSameOwner = topOf(from) === topOf(to) ||
+    [from, to].every((folder) => owns(model, user, folder));
   const renamed = (folder: string) => to + folder.slice(from.length);
   const attached = credentialsOn(model, from);
   endCredentials(model, (one) => attached.includes(one) && !canMove(one, to));
@@ -43,8 +48,11 @@ export function moveAttachments(model: Model, { from, to }: Pair): void {
       holder.grants.delete(old);
       // A share takes the place of no right that an admin gave.
       const yields = present !== undefined && shares.includes(old) && !shares.includes(folder);
-      const isShare = shares.includes(old) && topOf(from) === topOf(to);
-      if (present !== "write" && !yields) setRight(holder, { folder, access, isShare });
+      const isShare = shares.includes(old) && hasSameOwner;
+      const isInherited = holder.inherited?.delete(old) && access === "write";
+      if (present === "write" || yields) continue;
+      setRight(holder, { folder, access, isShare });
+      if (isInherited) holder.inherited?.add(folder);
     }
   }
   for (const [folder, form] of [...model.policies].filter(([one]) => one.startsWith(from))) {

@@ -2,10 +2,10 @@
 
 import { deleteFiles } from "./folder_steps.ts";
 import { type Access, allGrants, endCredentials, holderOf, type Model, setRight } from "./model.ts";
-import { may, token } from "./model.ts";
+import { inheritedBy, may, token, topOf } from "./model.ts";
 import { endAttachments, endSharing, hasAttachments, isShared } from "./model_folders.ts";
 import { type Act, type Actor, allOf, type Outcome, pickAdmin, pickFolder } from "./step.ts";
-import type { Step } from "./step.ts";
+import { queryOf, type Step } from "./step.ts";
 
 export const userNames = ["anna", "ben", "rita"] as const;
 const group = "office";
@@ -99,6 +99,20 @@ export function changeGroup(
   };
 }
 
+/** Only the heir owns the folders of a removed user, whoever inherited that name before. */
+function bequeath(model: Model, { name, heir }: { name: string; heir: string | undefined }): void {
+  const folders = [`${name}/`, ...inheritedBy(model, name)];
+  for (const { inherited } of model.users.values()) {
+    inherited?.forEach((folder) => topOf(folder) === `${name}/` && inherited.delete(folder));
+  }
+  const holder = model.users.get(heir ?? "");
+  if (holder === undefined) return;
+  for (const folder of folders) {
+    setRight(holder, { folder, access: "write", isShare: false });
+    (holder.inherited ??= new Set()).add(folder);
+  }
+}
+
 export const peopleSteps: Step[] = [{
   name: "add a user",
   weight: 4,
@@ -110,25 +124,43 @@ export const peopleSteps: Step[] = [{
   },
 }, {
   name: "remove a user",
-  weight: 1.2,
+  weight: 1.6,
   plan(model, dice) {
     const name = dice.pick("user", model.users.keys());
     const admin = pickAdmin(model, dice);
     if (name === undefined || admin === undefined) return;
-    const folder = dice.oneOf("folder", ["keep", "trash"]);
+    const folder = dice.oneOf("folder", ["keep", "keep", "trash"]);
+    const others = [...model.users.keys()].filter((one) => one !== name);
+    const heir = folder === "keep" && dice.chance("heir", 0.7)
+      ? dice.pick("who inherits", others)
+      : undefined;
     return {
       ...admin,
-      says: `removes the user ${name}, with "${folder}" for the folder`,
+      says: `removes the user ${name}, with "${folder}" for the folder` +
+        (heir ? `, which ${heir} inherits` : ""),
       names: [`${name}/`],
       variant: folder,
+      situations: { "a folder is inherited": heir !== undefined },
       perform(visitor) {
-        if (admin.way === "cli") return visitor.cli("user", "remove", name, `--${folder}-folder`);
-        if (admin.way === "api") {
-          return visitor.api("DELETE", `/api/users/${name}?folder=${folder}`);
+        if (admin.way === "cli") {
+          return visitor.cli(
+            "user",
+            "remove",
+            name,
+            `--${folder}-folder`,
+            heir && `--heir=${heir}`,
+          );
         }
-        return visitor.form("/ui/person/remove", { name, folder });
+        if (admin.way === "api") {
+          return visitor.api(
+            "DELETE",
+            `/api/users/${name}${queryOf({ folder, ...heir && { heir } })}`,
+          );
+        }
+        return visitor.form("/ui/person/remove", { name, folder, heir });
       },
       apply(model) {
+        bequeath(model, { name, heir });
         model.users.delete(name);
         for (const { members } of model.groups.values()) members.delete(name);
         endCredentials(model, ({ user }) => user === name);

@@ -115,8 +115,8 @@ const undoFolderMove: Step = {
       situations: { "Undo moves a shared folder back": isShared(model, from) },
       perform: (visitor) => moveAndUndo(visitor, pair),
       apply(model) {
-        renameFolder(model, { from, to, way: "dashboard" });
-        renameFolder(model, { from: to, to: from, way: "dashboard" });
+        renameFolder(model, { from, to, ...actor });
+        renameFolder(model, { from: to, to: from, ...actor });
       },
     };
   },

@@ -2,7 +2,8 @@
 // Source: docs/people.md
 
 import { type Access, type Credential, holderOf, isAdmin, isLive, type Model } from "./model.ts";
-import { endCredentials, parentOf, setRight, sharesOf, topOf } from "./model.ts";
+import { endCredentials, inheritedBy, inherits, owns, parentOf, setRight } from "./model.ts";
+import { sharesOf, topOf, weightByHeir } from "./model.ts";
 import { filesBelow } from "./model_files.ts";
 import {
   type Act,
@@ -26,7 +27,7 @@ function mayChange(model: Model, who: Credential, { holder, folder, access }: Ri
   if (!isLive(model, who) || who.folder !== undefined || who.access === "read") return false;
   const known = holderOf(model, holder);
   if (known?.grants.has(folder) && !sharesOf(known).includes(folder)) return false;
-  const isOwner = topOf(folder) === `${who.user}/`;
+  const isOwner = owns(model, who.user, folder);
   return access === "none" ? isOwner || who.user === holder : isOwner && model.membersShare;
 }
 
@@ -54,12 +55,16 @@ export function changeShare(model: Model, { who, way, ...right }: Actor & Right)
         keys.some((one) => isLive(model, one)),
       "a folder is shared again after its key was revoked": access !== "none" && !wasShared &&
         keys.some(({ endsAt }) => endsAt === 0),
+      "an heir shares a folder": access !== "none" && inherits(model, who.user, folder),
     },
     says: `shares ${folder} with ${holder}, with the right "${access}"`,
     names: [folder],
     // The model has no empty folders, and only a folder that exists can be shared.
     outcome: allOf(
       mayChange(model, who, right),
+      // An owner needs no share. An admin can still change the permission of an heir.
+      access === "none" || !inherits(model, holder, folder) ||
+        isAdmin(model, who) && inheritedBy(model, holder).includes(folder),
       access === "none" || filesBelow(model, folder).size > 0 || "either",
     ),
     perform(visitor) {
@@ -81,7 +86,7 @@ export function changeShare(model: Model, { who, way, ...right }: Actor & Right)
     apply(model) {
       setRight(holderOf(model, holder), {
         ...right,
-        isShare: topOf(folder) === `${actor.who.user}/`,
+        isShare: owns(model, who.user, folder),
       });
       if (access !== "none" || !wasShared) return;
       endCredentials(model, (one) => isStranded(model, { one, folder }));
@@ -103,7 +108,8 @@ export const shareSteps: Step[] = [{
   weight: 4,
   plan(model, dice) {
     const weight = (folder: string) =>
-      (model.users.has(topOf(folder).slice(0, -1)) ? 12 : 1) *
+      (model.users.keys().some((user) => owns(model, user, folder)) ? 12 : 1) *
+      weightByHeir(model, folder) *
       (filesBelow(model, folder).size > 0 ? 6 : 1);
     const folder = dice.pick("folder", knownFolders(model), { weight }) ?? "anna/";
     const holders = [...model.users.keys(), ...model.groups.keys()];

@@ -4,7 +4,7 @@
 import { until } from "../../e2e/until.ts";
 import type { Dice } from "./dice.ts";
 import { type Credential, isAdmin, isInBucket, isLive, type Model, topOf } from "./model.ts";
-import { type Content, copyOf, type Pair, type Way } from "./model.ts";
+import { type Content, copyOf, inheritedBy, type Pair, type Way } from "./model.ts";
 import { filesBelow, usage } from "./model_files.ts";
 import { type Allowed, mayBeHeld } from "./model_past.ts";
 import type { Answer, Visitor } from "./visitor.ts";
@@ -35,6 +35,8 @@ export interface Act extends Actor {
   /** Set for the rename of a folder, and for a restore, so that expectations.ts can judge them. */
   readonly renames?: Pair | undefined;
   readonly restores?: { readonly folder: string; readonly isConfirmed: boolean } | undefined;
+  /** The entry that it must add to the audit log, if it is done. */
+  readonly logs?: { readonly action: string; readonly subject: string } | undefined;
   /** Does it in the real pool. `isMissed` says that it did not reach its situations after all. */
   perform(visitor: Visitor): Promise<{ readonly ok: boolean; readonly isMissed?: boolean }>;
   /** Does it in the model, whichever way it took. It is not called after a refusal. */
@@ -173,7 +175,7 @@ export function pickActor(
   const way = dice.pick("way", new Set(actors.map(({ way }) => way)));
   return dice.pick("who", actors.filter((actor) => actor.way === way), {
     key: ({ who }) => `${who.title} ${isLive(model, who)}`,
-    weight: ({ who }) => who.user === undefined ? 1 : 2,
+    weight: ({ who }) => who.user === undefined ? 1 : 2 + 4 * inheritedBy(model, who.user).length,
   });
 }
 

@@ -137,7 +137,7 @@ const restoreRenamed: Step = {
       dice.chance("rename back", 0.6);
     const [folder, point] = isBack ? [topOf(to), asked] : [to, underNewNames(asked, rename)];
     const renameBack = (model: Model) => {
-      if (isBack) renameFolder(model, { from: to, to: from, way: "api" });
+      if (isBack) renameFolder(model, { from: to, to: from, who: token, way: "api" });
     };
     const renamed = copyOf(model);
     renameBack(renamed);

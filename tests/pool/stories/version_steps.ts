@@ -1,13 +1,13 @@
 // Steps with the past of files: the trash, earlier versions, and those that a bucket keeps.
 
 import { type Content, type Credential, type Entry, may, type Model } from "./model.ts";
-import { isAdmin, readableContents, topOf } from "./model.ts";
+import { inherits, isAdmin, owns, readableContents, topOf, weightByHeir } from "./model.ts";
 import { contentsOf, entryOf, expire, putFile } from "./model_files.ts";
 import { heldSince, isHeld, mayBeHeld } from "./model_past.ts";
 import { isAllOrNothing } from "./folder_steps.ts";
-import { contentIn } from "./survey.ts";
+import { contentIn, earlierOf } from "./survey.ts";
 import { allOf, byQuota, filePath, knownFolders, pickActor, pickName, queryOf } from "./step.ts";
-import { reachesByS3, type Step } from "./step.ts";
+import { reachesByS3, type Step, Violation } from "./step.ts";
 import type { Answer, Visitor } from "./visitor.ts";
 
 const undelete: Step = {
@@ -54,7 +54,7 @@ const emptyTrash: Step = {
   plan(model, dice) {
     const names = [...knownFolders(model)].filter((folder) => trashOf(model, folder).length > 0);
     const hasHeld = (folder: string) => trashOf(model, folder).some(([one]) => isHeld(model, one));
-    const weight = (folder: string) => hasHeld(folder) ? 20 : 1;
+    const weight = (folder: string) => hasHeld(folder) ? 20 : weightByHeir(model, folder);
     const prefix = pickName(dice, { question: "prefix", names, weight });
     if (prefix === undefined) return;
     const isAllowed = (who: Credential) => may(model, who, "write", prefix);
@@ -64,6 +64,8 @@ const emptyTrash: Step = {
     const { who, way } = actor;
     const fates = entriesBelow(model, prefix).filter(([, { present }]) => !present)
       .map(([name]) => ({ name, fate: fateInPurge(model, who, name) }));
+    const purged = fates
+      .filter(({ name, fate }) => fate === "purged" && entryOf(model, name).deleted);
     const isPartial = isAllowed(who) && fates.some(({ fate }) => fate !== "purged");
     return {
       ...actor,
@@ -73,7 +75,10 @@ const emptyTrash: Step = {
       situations: {
         "a hold keeps the trash from a member": hasHeld(prefix) && !isAdmin(model, who),
         "a colleague empties the trash of a shared folder": isColleague(model, who, prefix),
+        "an heir purges what another user deleted": inherits(model, who.user, prefix) &&
+          purged.some(({ name }) => entryOf(model, name).deletedBy !== who.user),
       },
+      logs: purged.length > 0 ? { action: "trash.purge", subject: prefix } : undefined,
       async perform(visitor) {
         const { ok } = way === "cli"
           ? await visitor.cli("trash", "--empty", "--force", prefix)
@@ -90,6 +95,47 @@ const emptyTrash: Step = {
           entry.expiring = entry.expiring.filter(({ step }) => step >= since);
           if (fate !== "held") entry.deleted = undefined;
           entry.isEmptied ||= fate === "purged";
+        }
+      },
+    };
+  },
+};
+
+const purgePast: Step = {
+  name: "purge the past of a folder in the share dialog",
+  weight: 0.8,
+  plan(model, dice) {
+    const withPast = (folder: string) =>
+      entriesBelow(model, folder).filter(([, { expiring }]) => expiring.length > 0);
+    const names = [...knownFolders(model)].filter((folder) =>
+      withPast(folder).length > 0 && !mayBeHeld(model, topOf(folder)) &&
+      entriesBelow(model, folder).every(([, { kept, hasMarker }]) => !hasMarker && !kept.length)
+    );
+    const folder = pickName(dice, { question: "folder", names });
+    if (folder === undefined) return;
+    const isAllowed = (who: Credential) =>
+      may(model, who, "write", folder) && (isAdmin(model, who) || owns(model, who.user, folder));
+    const actor = pickActor(model, dice, { ways: ["dashboard"], isAllowed, isFit: isAllowed });
+    const entries = entriesBelow(model, folder);
+    const isSure = entries.some(([, { deleted }]) => deleted);
+    return actor && {
+      ...actor,
+      says: `purges the earlier versions and the trash of ${folder}`,
+      names: [folder],
+      outcome: "done",
+      logs: isSure ? { action: "trash.purge", subject: folder } : undefined,
+      async perform(visitor) {
+        const answer = await visitor.form("/ui/sharing/purge", { name: folder });
+        const { admin } = visitor;
+        for (const [name] of answer.ok ? entries : []) {
+          if ((await earlierOf(admin, name)).length === 0) continue;
+          throw new Violation("result", `${name} still has earlier versions`, admin.lines);
+        }
+        return answer;
+      },
+      apply(model) {
+        for (const [, entry] of entriesBelow(model, folder)) {
+          Object.assign(entry, { expiring: [], deleted: undefined, isEmptied: !entry.present });
         }
       },
     };
@@ -165,11 +211,12 @@ const deleteVersion: Step = {
       },
       says: `deletes the version of ${name} that has ${content.id}`,
       names: [name],
+      logs: actor.way === "s3" ? undefined : { action: "version.delete", subject: name },
       outcome: allOf(
         isAllowed(actor.who),
         lockedUntil <= model.now,
         // Others may delete only a version that they stored or deleted, which the model omits.
-        isAdmin(model, actor.who) || name.startsWith(`${actor.who.user}/`) ||
+        isAdmin(model, actor.who) || owns(model, actor.who.user, name) ||
           actor.who.user === undefined || "either",
       ),
       async perform(visitor) {
@@ -189,7 +236,7 @@ const deleteVersion: Step = {
   },
 };
 
-export const versionSteps = [undelete, emptyTrash, restoreVersion, deleteVersion];
+export const versionSteps = [undelete, emptyTrash, purgePast, restoreVersion, deleteVersion];
 
 /** What happens to a deleted file when somebody empties the trash. */
 function fateInPurge(
@@ -198,20 +245,19 @@ function fateInPurge(
   name: string,
 ): "purged" | "held" | "kept" | "either" {
   const isMember = !isAdmin(model, who);
-  const isOfOther = isMember && topOf(name) !== `${who.user}/` &&
-    entryOf(model, name).deletedBy !== who.user;
+  const isGuest = isMember && !owns(model, who.user, name);
+  const isOfOther = isGuest && entryOf(model, name).deletedBy !== who.user;
   if (isOfOther && isColleague(model, who, name)) return "kept";
   if (isMember && isHeld(model, name)) return "held";
   // Whatever someone else deleted under this name earlier stays in the trash.
-  const mayLeaveOlder = isMember && topOf(name) !== `${who.user}/` &&
-    entryOf(model, name).wasReused === true;
+  const mayLeaveOlder = isGuest && entryOf(model, name).wasReused === true;
   return isOfOther || mayLeaveOlder || mayBeHeld(model, topOf(name)) ? "either" : "purged";
 }
 
-/** Whether a user acts in another user's home folder. */
+/** Whether a user acts in a folder that another user owns. */
 function isColleague(model: Model, { user }: Credential, name: string): boolean {
-  const owner = topOf(name).slice(0, -1);
-  return user !== undefined && user !== owner && model.users.has(owner);
+  return user !== undefined && !owns(model, user, name) &&
+    model.users.keys().some((owner) => owns(model, owner, name));
 }
 
 function entriesBelow({ files }: Model, prefix: string): [string, Entry][] {
