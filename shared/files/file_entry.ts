@@ -9,6 +9,7 @@
 import { encode } from "cborg";
 import { decodeCbor } from "../base/cbor.ts";
 import { fileVersionsMax } from "../base/limits.ts";
+import { RecentMap } from "../base/recent_map.ts";
 import { hasVersions, type Written } from "../consensus/value.ts";
 import {
   expiringOfWire,
@@ -40,6 +41,16 @@ export interface FileEntry {
 /** A record as it is stored, without the stamp that each change gets. */
 export type Encoded = Pick<Written, "deleted" | "body">;
 
+interface DecodedBody extends Pick<FileEntry, "objectVersions" | "expiring" | "timeline"> {
+  readonly file: FileRecord | undefined;
+}
+
+/**
+ * A change passes several checks and listeners, and each decodes the same immutable bytes. The
+ * limit, in bytes, covers one batch of changes, so most results die in the young generation.
+ */
+const recentBodies = new RecentMap<Uint8Array, DecodedBody>(96 * 1024);
+
 /** The entry of a name that was never used. */
 export const noEntry: FileEntry = {
   current: undefined,
@@ -54,20 +65,32 @@ export function decodeEntry(
   value: Pick<Written, "body"> & Partial<Pick<Written, "deleted" | "stamp">> | undefined,
 ): FileEntry {
   if (value === undefined) return noEntry;
-  const wire = decodeCbor(value.body);
-  const file = fileOfWire(wire);
-  const { o, p, v }: Partial<Record<"o" | "p" | "v", unknown>> = typeof wire === "object" && wire
-    ? wire
-    : {};
-  const timeline = timelineOfWire(p);
+  const { file, objectVersions, expiring, timeline } = decodeBody(value.body);
   return {
     current: value.deleted ? undefined : file,
     gone: value.deleted ? file : undefined,
-    objectVersions: Array.isArray(v) && hasVersions(value.body) ? v.flatMap(itemOfWire) : [],
-    expiring: Array.isArray(o) ? o.slice(0, fileVersionsMax).flatMap(expiringOfWire) : [],
+    objectVersions,
+    expiring,
     ...timeline && { timeline },
     changedAt: value.stamp?.[0] ?? 0,
   };
+}
+
+function decodeBody(body: Uint8Array): DecodedBody {
+  const known = recentBodies.get(body);
+  if (known !== undefined) return known;
+  const wire = decodeCbor(body);
+  const { o, p, v }: Partial<Record<"o" | "p" | "v", unknown>> = typeof wire === "object" && wire
+    ? wire
+    : {};
+  const decoded: DecodedBody = {
+    file: fileOfWire(wire),
+    objectVersions: Array.isArray(v) && hasVersions(body) ? v.flatMap(itemOfWire) : [],
+    expiring: Array.isArray(o) ? o.slice(0, fileVersionsMax).flatMap(expiringOfWire) : [],
+    timeline: timelineOfWire(p),
+  };
+  recentBodies.set(body, decoded, body.length);
+  return decoded;
 }
 
 /** Only the file in the body of a live record. Lists use it, since it skips all versions. */

@@ -19,6 +19,8 @@ import { SentCopies } from "./send_copies.ts";
 
 export interface LinkOptions {
   readonly cid: Cid;
+  /** The size, if a record has it already. Otherwise the root block is read to find it. */
+  readonly size?: number | undefined;
   readonly replicas: number;
   /** The k of the code k+m, with `replicas` as m+1. By default 1: copies. */
   readonly need?: number | undefined;
@@ -44,7 +46,7 @@ export async function linkContent(
   options: LinkOptions,
 ): Promise<LinkedContent> {
   const { cid, replicas, signal } = options;
-  const { size } = await openDag(ports, cid, { signal });
+  const size = options.size ?? (await openDag(ports, cid, { signal })).size;
   const form = { need: needForSize(size, options.need ?? 1), replicas };
   const { usable, roomy } = shardTakers(ports.ring);
   let need = needPossible(form, usable);

@@ -286,12 +286,13 @@ function noteClaim({ claims, catalog }: WritePorts, cid: Cid, claim: Claim): boo
 
 function link(ports: WritePorts, source: Source, options: NameOptions): Promise<PushResult> {
   const { cid, fields, like, entry, brought, isCounted, origin, author } = source;
-  const bytes = entry?.current?.cid === cid ? entry.current.size : 0;
+  const knownSize = entry?.current?.cid === cid ? entry.current.size : undefined;
   // Jobs choose their names from a list, and an early refusal would spare them no upload.
   const checksLate = options.condition?.kind === "judged";
-  return write(ports, { ...options, isCounted, bytes, checksLate }, async () => {
+  return write(ports, { ...options, isCounted, bytes: knownSize ?? 0, checksLate }, async () => {
     const form = await formFor(ports, { ...options, cid, like, entry });
-    const linking = { cid, replicas: form.replicas, need: form.need, signal: options.signal };
+    const { signal } = options;
+    const linking = { cid, size: knownSize, replicas: form.replicas, need: form.need, signal };
     const { size, need, blocks, chunkBytes, ...copies } = await linkContent(ports, linking);
     await source.prepare?.();
     const file: FileRecord = {
