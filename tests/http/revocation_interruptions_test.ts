@@ -293,6 +293,54 @@ Deno.test("the pool finishes an interrupted removal together with its inheritanc
     assert.equal((await office.carl("GET /api/files?prefix=anna/")).status, isRemoved ? 200 : 403);
   }));
 
+Deno.test("an heir inherits once, and a repeated removal cannot add another heir", () =>
+  forEachWrite(async (office, interrupt) => {
+    const { admin, carl, order } = office;
+    await interrupt(() => admin("DELETE /api/users/anna?folder=keep&heir=carl"));
+    if ((await carl("GET /api/files?prefix=anna/")).status === 403) return;
+    assert.ok((await admin("DELETE /api/users/anna?folder=keep&heir=bob")).status >= 400);
+    await order("PATCH /api/users/carl", { grants: [{ folder: "anna/", access: "none" }] });
+    await sweep(office);
+    assert.equal((await carl("GET /api/files?prefix=anna/")).status, 403);
+    assert.deepEqual(await audited(office, "user.remove"), ["folder kept"]);
+  }));
+
+Deno.test("the pool finishes removing members from a group, unless they were added again", () =>
+  forEachWrite(async (office, interrupt) => {
+    const { admin, order } = office;
+    const all = ["anna", "bob", "carl"];
+    await order("PATCH /api/groups/office", { add: all });
+    await interrupt(() => admin("PATCH /api/groups/office", { body: { remove: all } }));
+    await order("PATCH /api/groups/office", { add: ["bob"] });
+    await sweep(office);
+    const hasStarted = (await audited(office, "group.change")).join().includes("removed");
+    const { items } = await order("GET /api/groups");
+    const { members } = items.find(({ name }: { name: string }) => name === "office");
+    assert.deepEqual(members, hasStarted ? ["bob"] : all);
+  }));
+
+Deno.test("a grant that is rejected does not cancel an interrupted revocation", () =>
+  forEachWrite(async (office, interrupt) => {
+    await shareTrip(office);
+    await interrupt(() => share(office.anna, { access: "none" }));
+    const records = await office.ports.own.files.entries({ prefix: commandFolder, limit: 1 });
+    if (records.items.length === 0) return;
+    const body = { grants: [{ folder: trip, access: "read" }], password: "x" };
+    assert.ok((await office.admin("PATCH /api/users/carl", { body })).status >= 400);
+    await sweep(office);
+    assert.equal(await statusFor(office.carl, `${trip}a.txt`), 403);
+  }));
+
+Deno.test("a share under a folder's new name survives an interrupted revocation of the old", () =>
+  forEachWrite(async (office, interrupt) => {
+    await shareTrip(office);
+    await interrupt(() => share(office.anna, { access: "none" }));
+    await rename(office.anna, { from: trip, to: rome });
+    await share(office.anna, { folder: rome });
+    await sweep(office);
+    assert.equal(await statusFor(office.carl, `${rome}a.txt`), 200);
+  }));
+
 Deno.test("an interrupted removal spares a later user of that name, and their files", () =>
   forEachWrite(async (office, interrupt) => {
     await shareTrip(office);

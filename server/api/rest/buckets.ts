@@ -27,7 +27,8 @@ export function routeBuckets(app: App, services: Services): void {
     const asked = await readJson(raw, bucketChangeShape, changeBytesMax);
     const formerAccess = formerAccessIn(new URL(raw.url).searchParams);
     const claim = raw.method === "PUT"
-      ? () => claimBucket(services, { name: bucket, formerAccess })
+      ? (create: () => Promise<void>) =>
+        claimBucket(services, { name: bucket, formerAccess }, create)
       : undefined;
     await changeBucket(services, { bucket, change: asked, claim, signal: raw.signal });
     return jsonResponse(await bucketView(services, bucket));

@@ -225,7 +225,7 @@ function loginOf(flags: ReadonlyMap<string, string>, sources: PlanSources): Reco
 function refuseOnceOnly(flags: ReadonlyMap<string, string>): void {
   const flag = onceOnlyFlags.find((name) => flags.has(name));
   if (flag === undefined) return;
-  throw misuse(`Cannot use --${flag} in a service: start the node with it once, by hand`);
+  throw misuse(`Cannot use --${flag} in a service: run the command with it once, by hand`);
 }
 
 /** A service does not inherit the variables of this shell, so it gets a copy. */

@@ -37,8 +37,8 @@ export async function bucketView(
 }
 
 /**
- * Changes the settings of a bucket, all or none. With `claim`, a missing bucket is made, once
- * that has let its name pass.
+ * Changes the settings of a bucket, all or none. With `claim`, a missing bucket is created:
+ * `claim` checks its name, and then calls `create`.
  * @throws {SkyringError} not_found, bad_name, bad_setting, conflict, forbidden
  */
 export async function changeBucket(
@@ -46,7 +46,7 @@ export async function changeBucket(
   { bucket, change, claim, signal }: {
     readonly bucket: string;
     readonly change: BucketChange;
-    readonly claim?: (() => Promise<void>) | undefined;
+    readonly claim?: ((create: () => Promise<void>) => Promise<void>) | undefined;
     readonly signal: AbortSignal;
   },
 ): Promise<void> {
@@ -71,8 +71,7 @@ export async function changeBucket(
   const edit: SettingsEdit | undefined = Object.keys(change).length === 0
     ? undefined
     : (settings) => ({ ...changedBy(change, { bucket, settings }), ...keeping?.(settings) });
-  if (!exists) await claim?.();
-  if (!exists) await makeBucket(ports, { bucket, edit });
+  if (!exists) await claim?.(async () => void await makeBucket(ports, { bucket, edit }));
   else if (edit !== undefined) await changeSettings(ports, { bucket, edit });
 }
 

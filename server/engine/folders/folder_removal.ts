@@ -21,6 +21,7 @@ import { keepFolder } from "../files/folder_marks.ts";
 import { filePages } from "../files/pool_reads.ts";
 import { newAuditEntry, type PreparedEntry, storeAuditEntry } from "../people/audit.ts";
 import { assertMay } from "../people/guarded_pool.ts";
+import { beginCommand, discardCommand } from "../people/pending_commands.ts";
 import { auditWords, releaseAccess, releaseSettings } from "./attachment_changes.ts";
 import { attachmentsOf, type FolderPorts } from "./attachments.ts";
 import { type OperationKind, type Plan, shownNames } from "./operation_kind.ts";
@@ -129,7 +130,14 @@ export async function endChosen(
   ports: FolderPorts,
   choice: { readonly folder: string; readonly ends: Choice },
 ): Promise<{ readonly stay: Attachment[] }> {
-  return await detach(ports, await planDetachment(ports, choice));
+  const { folder, items, audit } = await planDetachment(ports, choice);
+  if (items.length === 0) return await detach(ports, { folder, items, audit });
+  // No job stores this plan, so a crash would otherwise leave no trace in the audit log.
+  const deed = { ...audit.entry, detail: auditWords("ended", items) };
+  const pending = await beginCommand(ports, { key: [deed.action, folder, deed.detail], deed });
+  const result = await detach(ports, { folder, items, audit: pending });
+  await discardCommand(ports, pending.key);
+  return result;
 }
 
 /** The files and permissions of such a folder would live on under its new name. */

@@ -41,8 +41,8 @@ export function addUser(
 }
 
 /**
- * Call it before a missing bucket is created. A key that was made for a bucket before the bucket
- * itself is meant for it. @throws {SkyringError} conflict if keys of a deleted one are left
+ * Runs `create` for a missing bucket. A key that was made for a bucket before the bucket itself is
+ * meant for it. @throws {SkyringError} conflict if keys of a deleted one are left
  */
 export async function claimBucket(
   ports: FolderPorts,
@@ -50,9 +50,12 @@ export async function claimBucket(
     readonly name: string;
     readonly formerAccess: FormerAccess | undefined;
   },
+  create: () => Promise<void>,
 ): Promise<void> {
-  if (await ports.own.peek(deletedBuckets, name) === undefined) return;
+  if (await ports.own.peek(deletedBuckets, name) === undefined) return await create();
   await claim(ports, { name, formerAccess, what: "bucket" });
+  // If this fails, the next creator of the bucket must be asked again.
+  await create();
   await ports.own.remove(deletedBuckets, name);
 }
 

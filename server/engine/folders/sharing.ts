@@ -10,7 +10,7 @@ import { folderOfRight } from "../../../shared/people/account_forms.ts";
 import { type Caller, owns, sees, whyNotShare } from "../../../shared/people/rights.ts";
 import { releaseAccess } from "./attachment_changes.ts";
 import { attachmentsOf, type FolderPorts } from "./attachments.ts";
-import { type OtherName, otherNamesOf } from "./rename_records.ts";
+import { type OtherName, otherNamesOf, presentName } from "./rename_records.ts";
 import {
   groupRecords,
   sharingId,
@@ -21,9 +21,10 @@ import { plainGrants } from "../people/directory.ts";
 import { requireGroup } from "../people/groups.ts";
 import {
   beginCommand,
-  discardCommand,
   findCommand,
   finishCommand,
+  listCommands,
+  type PendingCommand,
   withAudit,
 } from "../people/pending_commands.ts";
 import {
@@ -129,7 +130,7 @@ export async function changeRight(ports: FolderPorts, order: RightOrder): Promis
     if (await resumeRevocation(ports, { holder, folder })) return;
     throw refusal("not_found", "no permission was granted on this folder");
   }
-  await settleRevocation(ports, { holder, folder, grants });
+  await settleRevocation(ports, { holder, folder });
   const detail = `${holder.kind} ${name} may ${access}`;
   const deed = { action: "folder.share", subject: folder, detail };
   await withAudit(ports, deed, () => editGrants(ports, { holder, edit }));
@@ -138,8 +139,8 @@ export async function changeRight(ports: FolderPorts, order: RightOrder): Promis
 
 /**
  * Extends an admin's change of a user or group, so that a permission that it revokes or reduces
- * also changes on the folder's other name in an unfinished rename. A permission that it grants
- * supersedes an interrupted revocation.
+ * also changes on the folder's other name in an unfinished rename. It first finishes interrupted
+ * revocations of the permissions that it grants.
  * @throws {SkyringError} forbidden, bad_name, no_quorum
  */
 export async function withOtherNames<Change extends Pick<UserChange, "grants">>(
@@ -152,7 +153,7 @@ export async function withOtherNames<Change extends Pick<UserChange, "grants">>(
   const added: GrantChange[] = [];
   for (const { access, ...given } of change.grants) {
     const folder = folderOfRight(given.folder);
-    if (access !== "none") await settleRevocation(ports, { holder, folder, grants });
+    if (access !== "none") await settleRevocation(ports, { holder, folder });
     const others = await otherNamesOf(ports, folder);
     const copies = copiesOf(grants, { caller: ports.caller, folder, others, access });
     added.push(...copies.map((copy) => ({ folder: copy.folder, access })));
@@ -222,15 +223,39 @@ async function resumeRevocation(
   return true;
 }
 
-/** Call it before granting a permission, so that the pool does not revoke it afterwards. */
-async function settleRevocation(
+/**
+ * Finishes an interrupted revocation of a permission that is about to be granted again. Otherwise
+ * the pool would finish it afterwards, and revoke the new permission.
+ */
+export async function settleRevocation(
   ports: FolderPorts,
-  { grants, ...target }: Omit<HolderChange, "edit"> & { readonly grants: Grants },
+  { holder, folder }: Omit<HolderChange, "edit">,
 ): Promise<void> {
-  if (!grants.some(({ folder }) => folder === target.folder)) await resumeRevocation(ports, target);
-  else if (await findCommand(ports, revocationKey(target)) !== undefined) {
-    await discardCommand(ports, revocationKey(target));
+  for (const pending of await listCommands(ports, "folder.unshare")) {
+    const [, kind, name] = pending.key;
+    const isOfHolder = kind === holder.kind && name === holder.name;
+    if (!isOfHolder || await revokedFolderOf(ports, pending) !== folder) continue;
+    await undefinedIf("not_found", finishRevocation(ports, pending));
+    if (await findCommand(ports, pending.key) !== undefined) await finishCommand(ports, pending);
   }
+}
+
+/** Repeats an interrupted revocation. @throws {SkyringError} not_found if nothing is left to do */
+export async function finishRevocation(ports: FolderPorts, pending: PendingCommand): Promise<void> {
+  const [, kind, name = ""] = pending.key;
+  // A later user of that name has not lost anything.
+  if (kind === "user" && (await requireUser(ports.own, name)).madeAt > pending.entry.at) return;
+  const holder = kind === "user" ? { user: name } : { group: name };
+  const folder = await revokedFolderOf(ports, pending);
+  await changeRight(ports, { ...holder, folder, access: "none" });
+}
+
+/** The folder may have been renamed since the revocation started. */
+function revokedFolderOf(
+  { own }: FolderPorts,
+  { key: [, , , folder = ""], entry: { at } }: PendingCommand,
+): Promise<string> {
+  return presentName(own, { folder, at });
 }
 
 function revocationKey({ holder, folder }: Omit<HolderChange, "edit">): string[] {

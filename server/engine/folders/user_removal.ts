@@ -4,10 +4,13 @@ import type { UserRemoval } from "../../../shared/api/people_answers.ts";
 import { assertNoFailure } from "../../../shared/files/tally.ts";
 import { type Attachment, opensFolder } from "../../../shared/folders/attachment.ts";
 import { changeSettings } from "../buckets/settings.ts";
+import type { PendingCommand } from "../people/pending_commands.ts";
+import { assertAdmin } from "../people/user_changes.ts";
 import { removeAccount } from "../people/users.ts";
 import type { FolderPorts } from "./attachments.ts";
 import { endChosen } from "./folder_removal.ts";
 import type { Operations } from "./operations.ts";
+import { settleRevocation } from "./sharing.ts";
 
 /** What the removal of a user needs. */
 export interface RemovalPorts extends FolderPorts {
@@ -20,11 +23,21 @@ export interface RemovalPorts extends FolderPorts {
  */
 export async function removeUser(
   ports: RemovalPorts,
-  { startedAt, ...removal }: UserRemoval & { readonly name: string; readonly startedAt?: number },
+  { resumes, ...removal }: UserRemoval & {
+    readonly name: string;
+    /** The interrupted command that the pool is finishing. */
+    readonly resumes?: PendingCommand;
+  },
 ): Promise<void> {
-  const names = [`${removal.name}/`];
+  assertAdmin(ports.caller);
+  const [folder, startedAt] = [`${removal.name}/`, resumes?.entry.at];
+  const names = [folder];
+  if (removal.heir !== undefined) {
+    await settleRevocation(ports, { holder: { kind: "user", name: removal.heir }, folder });
+  }
   await removeAccount(ports, {
     ...removal,
+    planned: resumes?.bequest,
     closeFolder: () => closeUserFolder(ports, removal.name),
     async trashFolder() {
       const deletion = { kind: "delete", names, detaches: "all", startedAt } as const;

@@ -67,6 +67,8 @@ const user = v.looseObject({
   })),
   /** Set when the provider refuses them, or their link ends during a pause. A login clears it. */
   keysPaused: v.optional(v.boolean()),
+  /** The id of the last removed user whose folders they inherited. */
+  inheritedFrom: v.optional(v.string()),
   maySeed: v.boolean(),
   grants,
   /** Their ids. */

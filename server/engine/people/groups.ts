@@ -6,7 +6,15 @@ import { SkyringError, undefinedIf } from "../../../shared/base/errors.ts";
 import { isAccountName } from "../../../shared/people/account_forms.ts";
 import { groupRecords, type StoredGroup } from "./account_records.ts";
 import { plainGrants } from "./directory.ts";
-import { beginCommand, findCommand, finishCommand, withAudit } from "./pending_commands.ts";
+import {
+  amendCommand,
+  beginCommand,
+  findCommand,
+  finishCommand,
+  listCommands,
+  type PendingCommand,
+  withAudit,
+} from "./pending_commands.ts";
 import { randomId } from "../auth/credentials.ts";
 import {
   assertAccountName,
@@ -34,7 +42,7 @@ export async function changeGroup(
   const { accounts, own } = ports;
   assertAdmin(ports.caller);
   assertAccountName(name);
-  for (const user of [...add, ...remove]) await requireUser(own, user);
+  const [joining, leaving] = [await idsOf(own, add), await idsOf(own, remove)];
   const made: StoredGroup = { id: randomId(), grants: withGrants([], grants) };
   let group = made;
   await accounts.options.switchOn();
@@ -42,12 +50,13 @@ export async function changeGroup(
   withGrants(before?.grants ?? [], grants); // Rejects invalid permissions before the first write.
   const detail = [
     ...add.map((user) => `${user} added`),
-    ...remove.map((user) => `${user} removed`),
+    ...leavingWords(remove),
     ...grantWords(grants),
     ...follows ? [`follows ${JSON.stringify(follows)}`] : [],
   ].join(", ");
   const action = before === undefined ? "group.create" : "group.change";
-  await withAudit(ports, { action, subject: name, detail }, async () => {
+  const cleanup = before === undefined ? [] : [before.id, ...leaving];
+  await withAudit(ports, { action, subject: name, detail, cleanup }, async () => {
     // Members leave first, so that an interruption never gives them the group's new permissions.
     if (before !== undefined) {
       for (const member of remove) await setMembership(own, { member, id: before.id, isIn: false });
@@ -61,12 +70,30 @@ export async function changeGroup(
         return { group };
       },
     });
+    await keepMembers(ports, { id: group.id, members: joining.difference(leaving) });
     for (const member of add.filter((user) => !remove.includes(user))) {
       await setMembership(own, { member, id: group.id, isIn: true });
     }
   });
   await makeFolders(ports.pool, grants);
   return await rowOf(ports, { name, group });
+}
+
+/**
+ * Removes the members that an interrupted change of a group was to remove.
+ * @returns whether that was the whole change
+ */
+export async function finishLeaving(
+  { accounts, own }: PeoplePorts,
+  { cleanup: [id = "", ...leaving], entry }: PendingCommand,
+): Promise<boolean> {
+  const members = [...(await accounts.directory()).users.values()]
+    .filter(({ stored }) => leaving.includes(stored.id)).map(({ name }) => name);
+  for (const member of members) {
+    await undefinedIf("not_found", setMembership(own, { member, id, isIn: false }));
+  }
+  const done = leavingWords(members);
+  return entry.detail.split(", ").every((part) => done.includes(part));
 }
 
 /** Removes a group. Its members lose its rights. @throws {SkyringError} not_found, forbidden */
@@ -88,6 +115,29 @@ export async function requireGroup(own: PeoplePorts["own"], name: string): Promi
   const group = isAccountName(name) ? (await own.get(groupRecords, name))?.value.group : undefined;
   if (group) return group;
   throw noGroup(name);
+}
+
+/** Keeps the pool from removing these members later, when it finishes an interrupted change. */
+async function keepMembers(
+  ports: PeoplePorts,
+  { id, members }: { readonly id: string; readonly members: ReadonlySet<string> },
+): Promise<void> {
+  for (const pending of members.size === 0 ? [] : await listCommands(ports, "group.change")) {
+    const cleanup = pending.cleanup.filter((one) => !members.has(one));
+    if (cleanup[0] !== id || cleanup.length === pending.cleanup.length) continue;
+    await amendCommand(ports, pending, { cleanup });
+  }
+}
+
+/** @throws {SkyringError} not_found */
+async function idsOf(own: PeoplePorts["own"], users: readonly string[]): Promise<Set<string>> {
+  const ids = new Set<string>();
+  for (const user of users) ids.add((await requireUser(own, user)).id);
+  return ids;
+}
+
+function leavingWords(users: readonly string[]): string[] {
+  return users.map((user) => `${user} removed`);
 }
 
 function noGroup(name: string): SkyringError {

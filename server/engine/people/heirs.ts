@@ -4,39 +4,62 @@
 import { undefinedIf } from "../../../shared/base/errors.ts";
 import { topFolderOf } from "../../../shared/files/quota.ts";
 import type { StoredUser } from "./account_records.ts";
-import { editUser, type PeoplePorts } from "./user_changes.ts";
+import { storeAuditEntry } from "./audit.ts";
+import type { Bequest, PendingCommand } from "./pending_commands.ts";
+import {
+  editUser,
+  type GrantChange,
+  grantWords,
+  makeFolders,
+  type PeoplePorts,
+  requireUser,
+  withGrants,
+} from "./user_changes.ts";
 
-/** A user's home folder, and the inherited folders that they still own. */
-export async function inheritableFolders(
-  { accounts }: PeoplePorts,
-  { name, grants }: { readonly name: string; readonly grants: StoredUser["grants"] },
-): Promise<string[]> {
-  const { users } = await accounts.directory();
-  const inherited = grants.filter(({ folder, isInherited }) =>
+/**
+ * Lists what an heir gets: the user's home folder, and the inherited folders that they still own.
+ * @throws {SkyringError} not_found, too_large (the heir would have too many permissions)
+ */
+export async function planBequest(
+  { accounts, own }: PeoplePorts,
+  { name, user, heir }: { readonly name: string; readonly user: StoredUser; readonly heir: string },
+): Promise<Bequest> {
+  const [{ users }, { id, grants }] = [await accounts.directory(), await requireUser(own, heir)];
+  const inherited = user.grants.filter(({ folder, isInherited }) =>
     isInherited && !users.has(topFolderOf(folder) ?? "")
   );
-  return [`${name}/`, ...inherited.map(({ folder }) => folder)];
+  const folders = [`${name}/`, ...inherited.map(({ folder }) => folder)];
+  withGrants(grants, writeGrants(folders));
+  return { heir, heirId: id, userId: user.id, folders };
 }
 
-/** Makes a user the owner of folders on which they have write permission. */
-export async function markInherited(
-  { own }: PeoplePorts,
-  { heir, folders }: { readonly heir: string; readonly folders: readonly string[] },
+/**
+ * Gives the heir of a removal their folders, if there is one. A repeat changes nothing, so it does
+ * not restore a permission that was revoked in between.
+ */
+export async function bequeath(
+  { accounts, own, pool }: PeoplePorts,
+  { bequest, auditId, entry }: PendingCommand,
 ): Promise<void> {
-  await editUser(own, {
-    name: heir,
-    edit: (user) => ({
-      ...user,
-      grants: user.grants.map((grant) =>
-        folders.includes(grant.folder) ? { ...grant, isInherited: true } : grant
-      ),
-    }),
-  });
+  if (bequest === undefined) return;
+  const { heir: name, heirId, userId, folders } = bequest;
+  const edit = (user: StoredUser): StoredUser => {
+    if (user.id !== heirId || user.inheritedFrom === userId) return user;
+    const grants = withGrants(user.grants, writeGrants(folders))
+      .map((grant) => folders.includes(grant.folder) ? { ...grant, isInherited: true } : grant);
+    return { ...user, grants, inheritedFrom: userId };
+  };
+  const heir = await undefinedIf("not_found", editUser(own, { name, edit }));
+  if (heir?.id !== heirId) return;
+  const detail = grantWords(writeGrants(folders)).join(", ");
+  const change = { ...entry, action: "user.change", subject: name, detail };
+  await storeAuditEntry(accounts, { auditId: `${auditId}-heir`, entry: change });
+  await makeFolders(pool, writeGrants(folders));
 }
 
 /**
  * Call this before the owner of a home folder is removed. Otherwise the heir of an earlier user of
- * that name, or of an interrupted removal, would own the folder again.
+ * that name would own the folder again.
  */
 export async function dropEarlierHeirs(
   { accounts, own }: PeoplePorts,
@@ -53,4 +76,8 @@ export async function dropEarlierHeirs(
   for (const { name, stored } of (await accounts.directory()).users.values()) {
     if (stored.grants.some(isStale)) await undefinedIf("not_found", editUser(own, { name, edit }));
   }
+}
+
+function writeGrants(folders: readonly string[]): GrantChange[] {
+  return folders.map((folder) => ({ folder, access: "write" }));
 }

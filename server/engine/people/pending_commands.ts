@@ -37,6 +37,16 @@ const finalCodes: readonly ErrorCode[] = [
   "too_large",
 ];
 
+const bequestShape = v.object({
+  heir: v.string(),
+  heirId: v.string(),
+  userId: v.string(),
+  folders: v.array(v.string()),
+});
+
+/** Who inherits which folders when a user is removed. */
+export type Bequest = v.InferOutput<typeof bequestShape>;
+
 const shape = v.object({
   /** The action and its target, such as `["group.remove", "office"]`. */
   key: v.array(v.string()),
@@ -44,8 +54,7 @@ const shape = v.object({
   entry: auditEntryShape,
   /** What finishing needs to know once the target has changed, such as ids or folder names. */
   cleanup: v.array(v.string()),
-  /** Of the removal of a user: who inherits their folder. */
-  heir: v.optional(v.object({ name: v.string(), id: v.string() })),
+  bequest: v.optional(bequestShape),
   /** When a node last worked on it, in ms since the epoch. */
   claimedAt: v.number(),
   /** Set if the pool tried to finish it and was refused. It does not try again. */
@@ -60,7 +69,7 @@ export type PendingCommand = v.InferOutput<typeof shape>;
 /** Records a command, replacing an earlier run with this key. Call it before the first write. */
 export async function beginCommand(
   ports: AuditPorts,
-  { key, deed, cleanup = [], heir }: Pick<PendingCommand, "heir"> & {
+  { key, deed, cleanup = [], bequest }: Pick<PendingCommand, "bequest"> & {
     readonly key: readonly string[];
     readonly deed: Deed;
     readonly cleanup?: readonly string[];
@@ -68,7 +77,7 @@ export async function beginCommand(
 ): Promise<PendingCommand> {
   const { own, now } = ports.accounts.options;
   const prepared = newAuditEntry(ports, deed);
-  const intent = { key: [...key], cleanup: [...cleanup], ...heir && { heir } };
+  const intent = { key: [...key], cleanup: [...cleanup], ...bequest && { bequest } };
   const pending = { ...intent, ...prepared, claimedAt: now() };
   await logRefusal(ports, own.change(pendingRecords, { id: idOf(key), edit: () => pending }));
   return pending;
@@ -80,6 +89,25 @@ export async function findCommand(
   key: readonly string[],
 ): Promise<PendingCommand | undefined> {
   return (await accounts.options.own.get(pendingRecords, idOf(key)))?.value;
+}
+
+/** All unfinished commands with one action, including those that are still running. */
+export async function listCommands(
+  { accounts }: AuditPorts,
+  action: string,
+): Promise<PendingCommand[]> {
+  const all = await Array.fromAsync(accounts.options.own.all(pendingRecords, { fresh: true }));
+  return all.map(({ value }) => value).filter(({ entry }) => entry.action === action);
+}
+
+/** Changes the record of a command, unless the command has finished. */
+export async function amendCommand(
+  { accounts }: AuditPorts,
+  { key }: PendingCommand,
+  change: Partial<PendingCommand>,
+): Promise<void> {
+  const edit = (record: PendingCommand) => ({ ...record, ...change });
+  await accounts.options.own.changeIfThere(pendingRecords, { id: idOf(key), edit });
 }
 
 /** Writes the audit entry of a command, optionally with another detail, and deletes its record. */
@@ -123,12 +151,14 @@ export interface AuditedChange<Result> extends Deed {
   readonly detailOf?: (result: Result) => string;
   /** Further codes with which this change is rejected before its first write. */
   readonly refusals?: readonly ErrorCode[];
+  /** What the pool needs to finish the change after a crash. */
+  readonly cleanup?: readonly string[];
 }
 
 /** Makes a change and writes its audit entry. A crash in between leaves a record of the attempt. */
 export async function withAudit<Result>(
   ports: AuditPorts,
-  { detailOf, isLogged = () => true, refusals = [], ...deed }: AuditedChange<Result>,
+  { detailOf, isLogged = () => true, refusals = [], cleanup = [], ...deed }: AuditedChange<Result>,
   change: () => Promise<Result>,
 ): Promise<Result> {
   if (!await undefinedIf("not_ready", hasAuditLog(ports.accounts))) {
@@ -140,7 +170,7 @@ export async function withAudit<Result>(
     return result;
   }
   const key = [deed.action, deed.subject, deed.detail ?? ""];
-  const pending = await beginCommand(ports, { key, deed });
+  const pending = await beginCommand(ports, { key, deed, cleanup });
   const result = await discardIfRejected(ports, { pending, refusals, step: change() });
   if (isLogged(result)) await finishCommand(ports, pending, detailOf?.(result));
   else await discardCommand(ports, key);
@@ -155,12 +185,10 @@ export async function keepClaimed(
   ports: AuditPorts,
   { pending, step }: { readonly pending: PendingCommand; readonly step: Promise<void> },
 ): Promise<void> {
-  const { own, now, log } = ports.accounts.options;
+  const { now, log } = ports.accounts.options;
   const note = (change: Partial<PendingCommand>) =>
-    own.changeIfThere(pendingRecords, {
-      id: idOf(pending.key),
-      edit: (record) => ({ ...record, ...change }),
-    }).catch((error) => log.warn("command_claim_not_renewed", { error }));
+    amendCommand(ports, pending, change)
+      .catch((error) => log.warn("command_claim_not_renewed", { error }));
   const timer = setInterval(() => note({ claimedAt: now() }), claimMs / 3);
   await step.finally(() => clearInterval(timer)).catch(async (error) => {
     if (isFinalRefusal(error)) await note({ hasFailed: true });
@@ -195,7 +223,7 @@ export async function takeOverCommands(
       if (!isRefusal(error)) throw error;
       log.warn("command_not_finished", { action: value.entry.action, error });
       if (!isFinalRefusal(error)) continue;
-      await own.changeIfThere(pendingRecords, { id, edit: (one) => ({ ...one, hasFailed: true }) });
+      await amendCommand(ports, value, { hasFailed: true });
     }
   }
   return finished;

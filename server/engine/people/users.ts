@@ -17,9 +17,10 @@ import { changeSettings, knownSettings } from "../buckets/settings.ts";
 import { activityRecords, keyUseRecords, type StoredUser, userRecords } from "./account_records.ts";
 import { storeAuditEntry } from "./audit.ts";
 import { plainGrants } from "./directory.ts";
-import { dropEarlierHeirs, inheritableFolders, markInherited } from "./heirs.ts";
+import { bequeath, dropEarlierHeirs, planBequest } from "./heirs.ts";
 import {
   beginCommand,
+  type Bequest,
   discardIfRejected,
   findCommand,
   finishCommand,
@@ -182,12 +183,14 @@ export async function changeUser(
 /**
  * Removes a user, with their sessions, keys and links, or finishes an interrupted removal. With
  * `folder: "trash"`, `closeFolder` runs before the account is removed and `trashFolder` after it.
- * @throws {SkyringError} not_found, forbidden, bad_setting
+ * @throws {SkyringError} not_found, forbidden, bad_setting, conflict
  */
 export async function removeAccount(
   ports: PeoplePorts,
-  { name, folder, heir, closeFolder, trashFolder }: UserRemoval & {
+  { name, folder, heir, planned, closeFolder, trashFolder }: UserRemoval & {
     readonly name: string;
+    /** The bequest of the interrupted removal that this call finishes. */
+    readonly planned?: Bequest | undefined;
     readonly closeFolder: () => Promise<void>;
     readonly trashFolder: () => Promise<void>;
   },
@@ -204,21 +207,22 @@ export async function removeAccount(
   const user = await undefinedIf("not_found", requireUser(own, name));
   const interrupted = user === undefined ? await findCommand(ports, key) : undefined;
   if (user === undefined && interrupted?.entry.detail !== detail) throw noUser(name);
+  if (interrupted !== undefined && heir !== undefined && heir !== interrupted.bequest?.heir) {
+    const text = `Cannot give ${name}/ to ${heir}: ${name} has already been removed, with ` +
+      `${interrupted.bequest?.heir ?? "nobody"} as the heir`;
+    throw new SkyringError("conflict", text, { data: { name } });
+  }
   const pending = interrupted ?? await beginCommand(ports, {
     key,
     deed: { action: "user.remove", subject: name, detail },
     cleanup: user === undefined ? [] : [user.id, ...user.keys.map(({ id }) => id)],
-    heir: heir === undefined ? undefined : { name: heir, id: (await requireUser(own, heir)).id },
+    bequest: user &&
+      (heir === undefined ? planned : await planBequest(ports, { name, user, heir })),
   });
   if (user !== undefined) await dropEarlierHeirs(ports, `${name}/`);
-  if (heir !== undefined) {
-    const folders = await inheritableFolders(ports, { name, grants: user?.grants ?? [] });
-    const grants = folders.map((folder) => ({ folder, access: "write" as const }));
-    await discardIfRejected(ports, { pending, step: changeUser(ports, { name: heir, grants }) });
-    await markInherited(ports, { heir, folders });
-  }
   if (folder === "trash") await discardIfRejected(ports, { pending, step: closeFolder() });
   if (user !== undefined) await editUser(own, { name, edit: () => null });
+  await bequeath(ports, pending);
   if (folder === "trash") {
     // Emptying the folder can take long or fail. The final entry replaces this one.
     const entry = { ...pending.entry, detail: "folder not yet moved to the trash" };

@@ -69,30 +69,33 @@ export async function changeSso(ports: PeoplePorts, typed: SsoChange): Promise<S
     stateKey: kept?.stateKey ?? randomId(),
   };
   await accounts.options.switchOn();
-  if (kept === undefined) await keepPauses(ports);
-  if (present && !kept && narrowsTenant(present, sso)) {
-    await moveLinks(ports, { from: present.issuer, to: sso.issuer });
-  }
   const admitted = sso.everybody ? "everybody" : sso.allowGroups.join(" ") || "nobody else";
   const detail = `admins: ${sso.adminGroups.join(" ") || "none"}, admitted: ${admitted}, ` +
     `passwords ${sso.passwords ? "on" : "off"}`;
-  await withAudit(
-    ports,
-    { action: "sso.set", subject: sso.issuer, detail },
-    () =>
-      own.change(ssoRecords, {
-        id: ssoId,
-        edit(record) {
-          const [found, next] = [record?.sso ?? undefined, { ...kept, ...sso }];
-          if ([present, next].some((one) => isDeepStrictEqual(one, found))) return { sso: next };
-          throw new SkyringError(
-            "conflict",
-            "Cannot configure single sign-on: it was changed concurrently",
-          );
-        },
-      }),
-  );
+  await withAudit(ports, { action: "sso.set", subject: sso.issuer, detail }, async () => {
+    if (kept === undefined) await keepPauses(ports);
+    if (present && !kept && narrowsTenant(present, sso)) {
+      await moveLinks(ports, { from: present.issuer, to: sso.issuer });
+    }
+    await replaceSso(ports, { present, next: { ...kept, ...sso } });
+  });
   return viewOf(sso);
+}
+
+/** @throws {SkyringError} conflict if the stored setting is no longer `present` */
+function replaceSso(
+  { own }: PeoplePorts,
+  { present, next }: { readonly present: StoredSso | undefined; readonly next: StoredSso },
+): Promise<void> {
+  return own.change(ssoRecords, {
+    id: ssoId,
+    edit(record) {
+      const found = record?.sso ?? undefined;
+      if ([present, next].some((one) => isDeepStrictEqual(one, found))) return { sso: next };
+      const text = "Cannot configure single sign-on: it was changed concurrently";
+      throw new SkyringError("conflict", text);
+    },
+  });
 }
 
 /** Entra gives a person the same subject for one client, whichever issuer URL the client uses. */
@@ -105,12 +108,10 @@ function narrowsTenant(before: StoredSso, after: StoredSso): boolean {
 export async function removeSso(ports: PeoplePorts): Promise<void> {
   assertAdmin(ports.caller);
   const { issuer } = await requireSso(ports);
-  await keepPauses(ports);
-  await withAudit(
-    ports,
-    { action: "sso.remove", subject: issuer },
-    () => ports.own.change(ssoRecords, { id: ssoId, edit: () => ({ sso: null }) }),
-  );
+  await withAudit(ports, { action: "sso.remove", subject: issuer }, async () => {
+    await keepPauses(ports);
+    await ports.own.change(ssoRecords, { id: ssoId, edit: () => ({ sso: null }) });
+  });
 }
 
 /** The setting. @throws {SkyringError} not_found; not_ready until this node has caught up */

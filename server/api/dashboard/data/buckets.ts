@@ -48,7 +48,7 @@ export function routeBucketPages(app: App, ui: Ui): void {
   page.form(`${path}/create`, (asked) => {
     const wish = { name: nameOf(asked.fields), formerAccess: formerAccessIn(asked.fields) };
     const change = checked(changeIn(asked.fields));
-    return save(asked, { change, claim: () => claimBucket(services, wish) });
+    return save(asked, { change, claim: (create) => claimBucket(services, wish, create) });
   });
 }
 

@@ -18,7 +18,7 @@ const pollMs = 300;
 export const votersVerb: Verb = {
   group: "Pool",
   usage: "voters [3 | 5] [--dry-run] [--detach]",
-  help: "shows or sets the number of voters, which agree on each write",
+  help: "shows or sets the number of voters for each write",
   details: "Each file name has three or five voters, and a change needs a quorum. Five voters " +
     "require five nodes and tolerate any two being offline. Setting either number also " +
     "spreads voters across zones, regardless of zone capacity.",
