@@ -3,7 +3,7 @@
 
 import type { Scene } from "./checks.ts";
 import type { Dice } from "./dice.ts";
-import { type Credential, isLive, may, type Model, parentOf, token } from "./model.ts";
+import { type Credential, inherits, isLive, may, type Model, parentOf, token } from "./model.ts";
 import { type Pair, type Point, readableContents } from "./model.ts";
 import { contentsOf, filesBelow } from "./model_files.ts";
 import { type Reader, readersIn } from "./model_past.ts";
@@ -60,6 +60,8 @@ export function noteNames(
   for (const user of model.users.keys()) {
     const names = [...survey.files, ...survey.trash, ...survey.kept].map(({ name }) => name)
       .filter((name) => may(model, { ...token, user }, "read", name));
+    // An heir learns all that the owner knew.
+    names.push(...model.files.keys().filter((name) => inherits(model, user, name)));
     const known = [...seen.get(user) ?? []];
     const { from = "", to = "" } = renames ?? {};
     const moved = known.flatMap((name) =>
