@@ -49,7 +49,7 @@ interface DecodedBody extends Pick<FileEntry, "objectVersions" | "expiring" | "t
  * A change passes several checks and listeners, and each decodes the same immutable bytes. The
  * limit, in bytes, covers one batch of changes, so most results die in the young generation.
  */
-const recentBodies = new RecentMap<Uint8Array, DecodedBody>(96 * 1024);
+const recentBodies = new RecentMap<Uint8Array, DecodedBody>(48 * 1024);
 
 /** The entry of a name that was never used. */
 export const noEntry: FileEntry = {

@@ -191,6 +191,11 @@ export function lossesOf({ name, entry }: Named, counted: Counted): Overwrite[] 
   return losses;
 }
 
+/** Whether lossesOf() ignores this latest state of a name: routine work, or a plain move. */
+export function isNoLoss(name: string, { isRoutine, content, other }: NameState): boolean {
+  return isRoutine === true || content === noFile && other !== undefined && !isRenamed(name, other);
+}
+
 /** Every change of a file since a time, whether it counts or not. */
 export function changesOf(
   { name, entry }: Named,

@@ -32,6 +32,7 @@ import {
 import {
   type Amount,
   isMassChange,
+  isNoLoss,
   lastPart,
   massFilesLeast,
   massWindowMs,
@@ -60,6 +61,8 @@ export interface HoldsPorts extends FinderPorts, GradingPorts {
 interface Watched {
   /** By author: files replaced or deleted since the last scan began, whether they count or not. */
   unseen: Map<string | null, Amount>;
+  /** Whether any of those changes stored a file, which may be an encrypted one. */
+  hasWrites?: boolean;
   last?: Found & { readonly at: number; readonly tookMs: number };
   scan?: Promise<void> | undefined;
 }
@@ -68,6 +71,8 @@ interface Watched {
 const restTimes = 10;
 /** It rests no longer than this, so that an alarm is in time. */
 const restMsMax = 30_000;
+/** It rests so many times as long again while it only counts deletions that are already held. */
+const countingRestTimes = 4;
 /** Below the threshold, since the last scan may have seen the first few files of an attack. */
 const regradedFiles = massFilesLeast / 2;
 /** A program that moves a folder may copy so many files before it deletes the first. */
@@ -134,7 +139,8 @@ export class Holds implements HoldRules {
     if (!this.#isRecounted) await this.#recount("", signal);
     this.#isRecounted = true;
     for (const [folder, watched] of this.#watched) {
-      if (!isRested(watched.last, this.#ports.now()) || this.#isExempt(folder)) continue;
+      const times = this.#isOnlyCounting(folder, watched) ? countingRestTimes : 1;
+      if (!isRested(watched.last, this.#ports.now(), times) || this.#isExempt(folder)) continue;
       if (this.#mayBeMass(folder, watched)) await this.#scan(folder, signal);
     }
     const folders = new Set(this.all().map(({ folder }) => folder));
@@ -183,13 +189,18 @@ export class Holds implements HoldRules {
     } else if (before === undefined && current !== undefined) {
       this.#copied.set(hashOf(folder + lastPart(name) + shortCid(current.cid)), hashOf(name));
     }
+    // A large rename or restore would cause scan after scan. A skipped change may have been a loss.
+    const isOnlyChange = before !== undefined && value.n === before.value.n + 1;
+    if (isOnlyChange && state !== undefined && isNoLoss(name, state)) return;
     const by = state?.by ?? lastAuthor(entry) ?? null;
     const old = before?.value.deleted === false
       ? decodeCurrent(before.value.body)
       : expiring[0] ?? gone ?? (earlier && { cid: undefined, size: 0 });
     const isLoss = old !== undefined && old.cid !== current?.cid;
     if (!isLoss && !this.#awaitsCopies(folder, by)) return;
-    addUnseen(this.#watch(folder), by, { files: 1, bytes: old?.size ?? 0 });
+    const watched = this.#watch(folder);
+    watched.hasWrites ||= current !== undefined;
+    addUnseen(watched, by, { files: 1, bytes: old?.size ?? 0 });
   }
 
   /** Whether a new file by this author may turn their recent deletions into an alarm. */
@@ -206,6 +217,13 @@ export class Holds implements HoldRules {
     const watched = this.#watched.get(folder) ?? { unseen: new Map() };
     this.#watched.set(folder, watched);
     return watched;
+  }
+
+  /** Whether the unseen changes are all deletions by authors whose change is already reported. */
+  #isOnlyCounting(folder: string, { unseen, hasWrites, last }: Watched): boolean {
+    if (hasWrites || last?.ungraded.length) return false;
+    const [now, record] = [this.#ports.now(), this.#recordOf(folder)];
+    return unseen.keys().every((by) => openChange(record, { by, now }) !== undefined);
   }
 
   /** Whether a scan could find anything new. */
@@ -232,12 +250,13 @@ export class Holds implements HoldRules {
   #scan(folder: string, signal?: AbortSignal): Promise<void> {
     const watched = this.#watch(folder);
     const { unseen } = watched;
-    if (watched.scan === undefined) watched.unseen = new Map();
+    if (watched.scan === undefined) [watched.unseen, watched.hasWrites] = [new Map(), false];
     return watched.scan ??= this.#judge(folder, signal).then((last) => {
       watched.last = last;
       for (const by of last.ungraded) addUnseen(watched, by, noAmount);
     }, (error) => {
       for (const [by, amount] of unseen) addUnseen(watched, by, amount);
+      watched.hasWrites = true;
       throw error;
     }).finally(() => watched.scan = undefined);
   }
@@ -323,8 +342,9 @@ function valueIn<Value>(
   return read.success ? read.output : undefined;
 }
 
-function isRested(last: Watched["last"], now: number): boolean {
-  return last === undefined || now - last.at >= Math.min(restMsMax, restTimes * last.tookMs);
+function isRested(last: Watched["last"], now: number, times: number = 1): boolean {
+  if (last === undefined) return true;
+  return now - last.at >= times * Math.min(restMsMax, restTimes * last.tookMs);
 }
 
 function addUnseen({ unseen }: Watched, by: string | null, amount: Amount): void {

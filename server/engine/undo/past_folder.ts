@@ -50,6 +50,18 @@ export interface FolderViewpoint extends Viewpoint {
   readonly folder: string;
 }
 
+interface NameRange {
+  readonly after?: string | undefined;
+  /** Only the names that have changed since the time of the view. */
+  readonly isChanged?: boolean;
+  readonly signal?: AbortSignal | undefined;
+}
+
+interface NamePage<Name> {
+  readonly names: readonly Name[];
+  readonly last: string;
+}
+
 /** A record's stamp is taken before its change, which may then wait for its deciders. */
 const clockSlackMs = 60_000;
 
@@ -188,22 +200,24 @@ export class PastFolder {
     return this.#histories.withPages((open: OpenPage) => work({ ...this.#look, open }));
   }
 
-  /** The names below a prefix, in pages. With `isChanged`, only those that changed since then. */
-  async *names(
+  /** The names below a prefix with their histories, in pages. */
+  async *names(prefix: string, range: NameRange = {}): AsyncGenerator<NamePage<Named>> {
+    for await (const { names, last } of this.bareNames(prefix, range)) {
+      yield { names: names.map((name) => this.named(name)), last };
+    }
+  }
+
+  /** The same without the histories, which take most of the time to read. */
+  async *bareNames(
     prefix: string,
-    { after, isChanged = false, signal }: {
-      readonly after?: string | undefined;
-      readonly isChanged?: boolean;
-      readonly signal?: AbortSignal | undefined;
-    } = {},
-  ): AsyncGenerator<{ readonly names: readonly Named[]; readonly last: string }> {
+    { after, isChanged = false, signal }: NameRange,
+  ): AsyncGenerator<NamePage<string>> {
     const since = isChanged ? this.#look.at - clockSlackMs : -Infinity;
     const scans = this.#following.followed.formerPrefixes(prefix)
       .map((place) => scanUnderCurrentNames(this.#ports, { ...place, after, signal }));
     for await (const page of mergedPages(scans)) {
       const due = page.filter(({ name, changedAt }) => !isOwnName(name) && changedAt > since);
-      const names = [...new Set(due.map(({ name }) => name))].map((name) => this.named(name));
-      yield { names, last: page.at(-1)?.name ?? prefix };
+      yield { names: [...new Set(due.map(({ name }) => name))], last: page.at(-1)?.name ?? prefix };
     }
   }
 }

@@ -76,6 +76,8 @@ const progressShape = v.object({
   unrecorded: v.optional(v.array(v.string())),
   /** When all folders had their old names. */
   renamedAt: v.optional(v.number()),
+  /** Whether the walks so far met a file that may have a new name. If not, the last is skipped. */
+  hasRenames: v.optional(v.boolean()),
   failed: v.number(),
   firstFailure: v.optional(v.string()),
 });
@@ -137,9 +139,10 @@ export async function runUndo(ports: UndoPorts, run: BulkRun): Promise<void> {
   const work = { ports, order, run, signal, recorder, past, renamedAt };
   const passes = walks.map((kinds): Pass => ({
     async page(after) {
-      for await (const page of work.past.names(folder, { after, isChanged: true, signal })) {
+      if (kinds.includes("new name") && progress.hasRenames === false) return null;
+      for await (const page of past.bareNames(folder, { after, isChanged: true, signal })) {
         if (page.names.length === 0) continue;
-        await forEachConcurrent(page.names, namesAtOnce, async ({ name }) => {
+        await forEachConcurrent(page.names, namesAtOnce, async (name) => {
           await undoName(work, { name, kinds, progress });
           report();
         });
@@ -216,6 +219,7 @@ function firstProgress(plan: UndoPlan, { trashesNewer }: UndoOrder): Progress {
     unknown: { planned: plan.unknown.files, met: 0 },
     newer: plan.newer.files,
     authorName: plan.by && plan.authors?.find(({ undone }) => undone.files > 0)?.by,
+    hasRenames: false,
     failed: 0,
   };
 }
@@ -248,6 +252,7 @@ async function undoName(
       const named = past.named(name);
       const step = await past.stepOf(named);
       if (step.kind === "unknown" && progress.walk === 1) progress.unknown.met++;
+      if (!["same", "replaced", "deleted"].includes(step.kind)) progress.hasRenames = true;
       if (!kinds.includes(step.kind)) return;
       await work.recorder.record(past.changesOf(named)[0]?.by);
       await take(work, named, step);

@@ -130,7 +130,7 @@ function recordsOf(
       if (written === undefined) return Promise.resolve({ kind: "failed", value: last });
       const version = [1, ++round, asNodeId("a"), 1] as const;
       const stamp = [forcedStamp?.() ?? written.stamp[0], written.stamp[1]] as const;
-      const value = { ...written, stamp, version, n: round, recent: [version] };
+      const value = { ...written, stamp, version, n: (last?.n ?? 0) + 1, recent: [version] };
       registers.set(name, value);
       return Promise.resolve({ kind: "ok", value, version });
     },

@@ -53,6 +53,18 @@ Deno.test("a hold begins when many files are replaced, renamed or deleted", asyn
   assert.equal((await held())[0]?.files, 107);
 });
 
+Deno.test("the watch does not scan a folder for files that were only moved", async () => {
+  const { ports: { catalog }, pool, move, held } = await filled();
+  assert.deepEqual(await held(), []);
+  await times(count, (at) => move(`docs/w/${at}.txt`, `docs/moved/${at}.txt`));
+  const page = catalog.page.bind(catalog);
+  let pages = 0;
+  catalog.page = (range) => (pages++, page(range));
+  assert.deepEqual([await held(), pages], [[], 0]);
+  await times(count, (at) => pool.remove(`docs/moved/${at}.txt`));
+  assert.equal((await held())[0]?.files, count);
+});
+
 Deno.test("nobody gives up held versions, also before the watch has looked", async () => {
   const given = await filled();
   const { ports, pool, undo, signal, put, pass, files } = given;
