@@ -138,7 +138,7 @@ ${entries.join("\n")}
 
 /** What a setting allows, without what the page's table of formats already says. */
 function limitOf(takes: string, allowed: string): string {
-  if (["switch", "FILE", "PORT", "ADDRESS", "URL"].includes(takes) || takes.includes("|")) {
+  if (["switch", "FILE", "DIR", "PORT", "ADDRESS", "URL"].includes(takes) || takes.includes("|")) {
     return "";
   }
   const least = /, at least (.*)$/.exec(allowed)?.[1];

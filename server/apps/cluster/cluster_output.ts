@@ -65,7 +65,8 @@ function forPrograms(isJson: boolean, facts: Facts): ClusterOutput {
     timer = setTimeout(showBanner, pauseMs);
   };
   const tell = (line: string) => isJson ? say("cluster", line) : console.log(line);
-  tell(`Skyring cluster of ${nodeCount} nodes, pid ${Deno.pid}; press Ctrl-C to stop it`);
+  const nodes = formatCount(nodeCount, "node");
+  tell(`Skyring cluster of ${nodes}, pid ${Deno.pid}; press Ctrl-C to stop it`);
   return {
     environment: {},
     say,

@@ -59,7 +59,7 @@ export async function runClusterProcess(
   if (args.includes("--help") || args.includes("-h")) {
     console.log(
       "Usage: deno task cluster [--nodes 5] [--base-port 7000] [--gateway-port 8000]\n" +
-        "                         [--wipe] [flags of node]\n\n" +
+        "                         [--wipe] [node flags]\n\n" +
         settingsHelp(),
     );
     return 0;
@@ -147,7 +147,7 @@ async function confirmWipe({ nodes }: ClusterPlan, signal: AbortSignal): Promise
   const bytes = sizes.reduce((sum, size) => sum + size, 0);
   if (bytes === 0) return;
   const count = formatCount(sizes.filter((size) => size > 0).length, "node");
-  const question = `Delete all files of ${count}, ${formatSize(bytes)}, permanently? [y/N] `;
+  const question = `Permanently delete all files on ${count} (${formatSize(bytes)})? [y/N] `;
   const answer = await askLine(question, signal);
   if (answer === undefined || isYes(answer)) return;
   throw new SkyringError("stopped", "Nothing was deleted; start the cluster without --wipe");

@@ -83,10 +83,14 @@ export async function joinAsEdge(options: {
       const bytes = await findBytes(cid, { links: () => network.links(), api, hash }, options);
       if (bytes !== undefined) return bytes;
     }
-    throw new SkyringError("unavailable", "Cannot read file: no node sent one of its blocks", {
-      data: { cid },
-      retriable: true,
-    });
+    throw new SkyringError(
+      "unavailable",
+      "Cannot read file: one of its blocks could not be fetched from any node",
+      {
+        data: { cid },
+        retriable: true,
+      },
+    );
   };
   /** Each caller gets bytes of its own, and may free them. */
   const block = async (cid: Cid, keeps = true): Promise<Uint8Array> => {

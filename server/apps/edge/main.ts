@@ -51,7 +51,7 @@ async function run(args: readonly string[]): Promise<void> {
   const nodes = config.join.filter((address) => /^https?:/.test(address))
     .map((address) => new URL(address).origin);
   if (token === undefined || nodes.length === 0) {
-    const lacks = token === undefined ? "--token with the pool's token" : "--join with URLs";
+    const lacks = token === undefined ? "the admin token (--token)" : "node URLs (--join)";
     throw new SkyringError("bad_setting", `Cannot run an edge node: it needs ${lacks}`);
   }
   const log = createProcessLog(config);

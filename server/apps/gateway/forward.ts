@@ -216,7 +216,7 @@ function brokenOff({ method, path }: Passage, { node, error }: Silence): Skyring
     : new SkyringError(
       "outcome_unknown",
       `Cannot tell whether ${what} succeeded: the connection to node ${node.base} was lost ` +
-        "before it responded",
+        "before the node responded",
       { data, cause: error },
     );
 }

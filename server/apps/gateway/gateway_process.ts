@@ -31,7 +31,7 @@ const help = `Usage: deno task gateway [--port 8000] [--nodes URL,URL] [flags]
 
   --nodes URL,URL   initial nodes (default: those running under data/)
   --port PORT       HTTP (default ${defaultPort})
-  --line-port PORT  line protocol (default the HTTP port + ${linePortOffset})
+  --line-port PORT  line protocol (default: the HTTP port + ${linePortOffset})
   --token, --token-file: the nodes' token (default: from a node under data/)
   --host, --line-host, --line-auth, --allow-host, --trusted-proxy, --advertise, --public,
   --secret, --tls-cert, --tls-key, --log, --log-level, --config: as for a node`;

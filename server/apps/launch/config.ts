@@ -212,7 +212,7 @@ function readValue<Key extends SettingKey>(
   const setting: Setting<unknown> = settingTable[key];
   if (given === undefined) return setting.fallback as Values[Key];
   let text = setting.isSecret ? trimmed(given.text) : unquoted(given.text);
-  if (setting.takes === "FILE") {
+  if (["FILE", "DIR"].includes(setting.takes)) {
     const read = readPath(given.text, places);
     if ("doubt" in read) throw badValue(setting, given, read.doubt);
     text = read.path;

@@ -39,7 +39,7 @@ export function requireNewDeno(): void {
     ? "Deno is not on the PATH: get it from https://deno.com"
     : `this is Deno ${version}: run "deno upgrade"`;
   const needed = `Deno ${majorMin}.${minorMin} or later`;
-  throw new SkyringError("bad_setting", `Skyring needs ${needed}, and ${state}`);
+  throw new SkyringError("bad_setting", `Skyring needs ${needed}, but ${state}`);
 }
 
 /** Those of the flags that V8 knows. It may drop one at any time, and then refuses to start. */

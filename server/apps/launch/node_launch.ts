@@ -55,7 +55,7 @@ export async function runNodes(args: readonly string[]): Promise<number> {
     if (stopping.signal.aborted) break;
     if (ends.length > 0 && !sibling && isNew(disk) && config.join.length === 0) {
       say(
-        `${disk} was not started: it is new, and no node is running on the other disks for ` +
+        `${disk} was not started: it is a new disk, and no other disk has a running node for ` +
           "it to join",
         config,
       );

@@ -32,7 +32,7 @@ export interface Setting<T> {
   readonly takes: string | "switch";
   readonly allowed: string;
   readonly help: string;
-  /** Gets the text without spaces and quotes around it. A FILE is an absolute path by then. */
+  /** Gets the text without spaces and quotes around it. A FILE or DIR is absolute by then. */
   readonly read: (text: string) => T | undefined;
   /** Why a text was not read, where that says more than `allowed`. */
   readonly doubt?: (text: string) => string | undefined;
@@ -265,21 +265,27 @@ export const settingTable = {
   readToken: readTokenSetting,
   notify: notifySetting,
   host: host("host", "address to listen on (default 127.0.0.1: this machine only)"),
-  port: port("port", "HTTP and libp2p over WebSockets (default 8080 or the next free one)"),
-  p2pPort: port("p2p-port", "libp2p over TCP (default 10090 or the next free one)"),
-  blockPort: port("block-port", "TLS block transfer between nodes (default: any free port)"),
-  linePort: port("line-port", "line protocol (default off)"),
+  port: port("port", "port for HTTP and libp2p WebSockets (default 8080 or the next free one)"),
+  p2pPort: port("p2p-port", "port for libp2p over TCP (default 10090 or the next free one)"),
+  blockPort: port("block-port", "port for TLS block transfers between nodes (default: any)"),
+  linePort: port("line-port", "port for the line protocol (default off)"),
   lineHost: host("line-host", "address for the line protocol (default 127.0.0.1)"),
   lineAuth: toggle("line-auth", "require line protocol AUTH even on loopback"),
   join: list("join", {
-    help: "nodes to join: URLs, multiaddrs or invite tokens, separated by commas",
-    allowed: "host:port, URLs (http://...), multiaddrs (/ip4/...) or invite tokens (sky1...)",
+    help: "nodes to join: URLs, multiaddrs or invitations, separated by commas",
+    allowed: "host:port, URLs (http://...), multiaddrs (/ip4/...) or invitations (sky1...)",
     readItem: readJoined,
   }),
-  data: file("data", "data folder; repeat per disk (default data/<name> or data/node-1 ...)"),
+  data: {
+    ...file(
+      "data",
+      "data folder; repeat per disk (default: data/NAME with --name, otherwise data/node-N)",
+    ),
+    takes: "DIR",
+  },
   capacity: size(
     "capacity",
-    "capacity for blocks in use; the folder can grow larger (default 10GiB)",
+    "space for blocks in use; the data folder can grow larger (default 10GiB)",
     {
       min: 2 ** 20,
       fallback: 10 * GiB,
@@ -322,7 +328,7 @@ export const settingTable = {
   }),
   allowDespiteLock: toggle(
     "allow-despite-lock",
-    "allow invites and forced operations even if a bucket has object lock",
+    "allow invitations and forced operations even if a bucket has object lock",
   ),
   versionsShare: setting<number>("versions-share", "PERCENT", {
     allowed: "0 to 100, in percent",
@@ -385,7 +391,7 @@ export const settingTable = {
   ),
   newPool: toggle(
     "new-pool",
-    "start a new pool from this folder's readable metadata if the old pool is gone",
+    "start a new pool from the data folder's readable metadata if the old pool is gone",
   ),
   stayDown: toggle(
     "stay-down",

@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { hasCode, SkyringError } from "../../../shared/base/errors.ts";
 import type { NodeId } from "../../../shared/base/ids.ts";
 import { chunkBytesDefault, chunkBytesLarge } from "../../../shared/base/limits.ts";
+import { listed } from "../../../shared/base/words.ts";
 import { type BufferPool, createBufferPool } from "../../engine/blocks/buffer_pool.ts";
 import { storedSizesOf } from "../../engine/blocks/shards/shard_format.ts";
 import { addressMigrations } from "../../engine/membership/mesh.ts";
@@ -120,7 +121,7 @@ async function missingDatabase(folder: string): Promise<SkyringError | undefined
   if (await holdsDatabase(folder) || await renewalIn(folder) !== undefined) return undefined;
   const remains = remainsIn(folder);
   if (remains.length === 0) return undefined;
-  const text = `Cannot start: data folder ${folder} has ${remains.join(", ")}, but no database.\n` +
+  const text = `Cannot start: data folder ${folder} has ${listed(remains)}, but no database.\n` +
     `  ${damageAdvice}.\n  To copy the files out first: skyring rescue ${folder} --to DIR`;
   return new SkyringError("corrupt", text, { data: { folder } });
 }

@@ -86,8 +86,8 @@ function withRemedy(error: unknown): unknown {
   if (!(error instanceof SkyringError)) return error;
   if (error.code !== "metadata_full" && !isDiskFull(error.cause)) return error;
   const text =
-    `${error.message}. Free some space on this disk and start the node again; its blocks ` +
-    "are kept";
+    `${error.message}. Free some space on this disk and start the node again; no blocks ` +
+    "were deleted";
   return new SkyringError(error.code, text, { cause: error, data: error.data });
 }
 

@@ -20,7 +20,7 @@ export function assertWritable({ view, network: { consensus, netmap }, control, 
   readonly restored: RestoredDisk;
 }): void {
   if (consensus.stuck() && !othersVote(netmap)) {
-    const text = "Cannot change files: the disk of this node is full. Free some space, " +
+    const text = "Cannot change files: this node's disk is full. Free some space, " +
       "or move the node's data folder to a larger disk";
     throw new SkyringError("metadata_full", text, { retriable: true });
   }
@@ -65,7 +65,7 @@ export async function giveUp(
   const wasAlone = consensus.roster()?.council.every((id) => id === self) === true;
   const text =
     `Cannot continue: data folder ${folder} was restored from a backup (other nodes have seen a ` +
-    "newer state); it restarts as a new node" +
+    "newer state); this node restarts as a new node" +
     (wasAlone
       ? `. The other nodes are read-only until you run this on one of them: forget ${self} --force`
       : "");

@@ -179,7 +179,7 @@ async function choosePort(
     if (port !== undefined) return port;
     throw new SkyringError(
       "bad_setting",
-      `Cannot listen on ${setting} ${asked} of ${options.host}: the port is in use`,
+      `Cannot listen on ${setting} ${asked} at ${options.host}: the port is in use`,
       { data: { setting, port: asked, host: options.host } },
     );
   }
@@ -191,7 +191,7 @@ async function choosePort(
   }
   throw new SkyringError(
     "bad_setting",
-    `Cannot choose ${setting}: none from ${options.from} to ${last} is free`,
+    `Cannot choose --${setting}: all ports from ${options.from} to ${last} are in use`,
   );
 }
 

@@ -41,7 +41,7 @@ export async function requireUsedFolder(config: Settings): Promise<void> {
   const ways = config.join.length > 0
     ? [`The folder was ${ownDisk}. To use the system disk instead, run: rm ${note}`]
     : [
-      "If its data is lost and other nodes of the pool are running, add: --join ADDRESS",
+      "If the data is lost and other nodes of the pool are running, add: --join ADDRESS",
       "To create a new, empty pool here, start once with: --new-pool",
     ];
   throw new SkyringError(

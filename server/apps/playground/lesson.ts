@@ -1,6 +1,7 @@
 // The ring as a lesson: a small ring in this process, changed one event at a time, with a sentence
 // about each event. The members are those of real nodes (shared/chord).
 
+import { counted } from "../../../shared/base/words.ts";
 import type { Contact, Member } from "../../../shared/chord/member.ts";
 import { nodeToRead } from "../../../shared/chord/member.ts";
 import {
@@ -101,7 +102,8 @@ export class Lesson {
     this.#ring = ringOf(bits, successors);
     this.#nextFinger.clear();
     this.#lookup = null;
-    this.#log = [`A new ring with ${2 ** bits} places. Each node knows ${successors} successors.`];
+    const known = counted(successors, "successor");
+    this.#log = [`A new ring with ${2 ** bits} places. Each node knows ${known}.`];
   }
 
   #say(text: string): void {
@@ -130,7 +132,7 @@ export class Lesson {
     if (this.#ring.members.size === 1) return this.#say("The last node cannot be removed.");
     this.#ring.members.delete(position);
     this.#ring.fingers.delete(position);
-    this.#say(`${position} fails. The others notice when they ask it.`);
+    this.#say(`${position} fails. The other nodes notice when they next contact it.`);
   }
 
   #stabilise(member: Member): void {
@@ -165,8 +167,8 @@ export class Lesson {
     const way = path.map(({ at, answered }) => answered ? at : `${at} (no answer)`).join(", ");
     this.#say(
       owner === null
-        ? `The lookup of ${key} fails after ${way}.`
-        : `The lookup of ${key} asks ${way}. ${owner.position} owns it.`,
+        ? `The lookup of ${key} fails after asking ${way}.`
+        : `The lookup of ${key} asks ${way}. Node ${owner.position} owns the key.`,
     );
   }
 

@@ -215,7 +215,9 @@ function serviceOf({ flags, words, account, home }: Order): Service {
   if (/^skyring[\w-]{0,60}$/.test(name)) {
     return { ...service, name, ...!isSingleFile && { cache } };
   }
-  throw misuse(`Cannot use --service ${name}: expected skyring, then letters, digits, '_' or '-'`);
+  throw misuse(
+    `Cannot use --service ${name}: expected 'skyring' followed by letters, digits, '_' or '-'`,
+  );
 }
 
 function print({ manager, terminal }: Order, service: Service): void {
@@ -312,6 +314,6 @@ async function remove(order: Order): Promise<ExitCode> {
     );
   }
   if (faults.length === 0) return exitCodes.done;
-  terminal.warn(`it may still be running: ${faults[0]}`);
+  terminal.warn(`${name} may still be running: ${faults[0]}`);
   return exitCodes.failed;
 }

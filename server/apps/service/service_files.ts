@@ -28,7 +28,7 @@ function isOurs(path: string): boolean {
 export async function writeFiles(files: readonly ServiceFile[]): Promise<void> {
   const foreign = files.find(({ path }) => existsSync(path) && !isOurs(path));
   if (foreign !== undefined) {
-    const advice = "move it away, or choose another name with --service";
+    const advice = "move the file elsewhere, or choose another name with --service";
     throw misuse(`Cannot replace ${foreign.path}: this command did not create it; ${advice}`);
   }
   // The definition comes last, so that it never lacks its other files.

@@ -107,7 +107,7 @@ function planNode(args: readonly string[], sources: PlanSources): Part {
   for (const { flag, takes, isSecret } of settings) {
     const text = flags.get(flag);
     if (text === undefined) continue;
-    const read = takes === "FILE" ? readPath(text, sources) : undefined;
+    const read = ["FILE", "DIR"].includes(takes) ? readPath(text, sources) : undefined;
     flags.set(flag, read !== undefined && "path" in read ? read.path : oneLine(text));
     // An invitation holds the group's secret.
     if (isSecret || flag === "join") {
@@ -163,7 +163,7 @@ function planBackup(words: readonly string[], sources: PlanSources): Part {
     throw misuse(`Cannot use --${once} in a service: run skyring backup --${once} once, by hand`);
   }
   if (flags.has("id") && !flags.has("secret-file")) {
-    throw misuse("Cannot use --id: a service needs its secret in a file, with --secret-file");
+    throw misuse("Cannot use --id: a service must read the key's secret from --secret-file");
   }
   const { name, inBucket, encrypted } = targetOf({ args, userFolder, signal: AbortSignal.abort() });
   if (encrypted !== undefined) BackupKey.read(encrypted.keyPath);
@@ -225,7 +225,7 @@ function loginOf(flags: ReadonlyMap<string, string>, sources: PlanSources): Reco
 function refuseOnceOnly(flags: ReadonlyMap<string, string>): void {
   const flag = onceOnlyFlags.find((name) => flags.has(name));
   if (flag === undefined) return;
-  throw misuse(`Cannot use --${flag} in a service: run the command with it once, by hand`);
+  throw misuse(`Cannot use --${flag} in a service: run the command with --${flag} once, by hand`);
 }
 
 /** A service does not inherit the variables of this shell, so it gets a copy. */

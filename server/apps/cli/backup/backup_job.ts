@@ -7,7 +7,7 @@ import { clockToleranceMs, runsUpTo, timeOfNewRun } from "../../../../shared/bac
 import { hasCode, messageOf, SkyringError } from "../../../../shared/base/errors.ts";
 import type { Cid } from "../../../../shared/base/ids.ts";
 import { formatCount, formatSize } from "../../../../shared/base/units.ts";
-import { sinceText } from "../../../../shared/base/words.ts";
+import { listed, sinceText } from "../../../../shared/base/words.ts";
 import { readShape } from "../../../../web/client/answer_shape.ts";
 import { type BackupWriter, isDamage, type RunTotals } from "../../../engine/rescue/backup_port.ts";
 import { isDiskFull } from "../../../platform/disk/disk_errors.ts";
@@ -145,7 +145,7 @@ async function readPoolFacts({ client, terminal }: Command): Promise<PoolFacts> 
   const latestTime = Date.now() + Math.max(0, skewMs);
   if (skewMs >= -clockToleranceMs) return { poolBytes: room?.used ?? 0, lineage, latestTime };
   const text = `Cannot back up: this computer's clock is ${sinceText(-skewMs)} ahead of the ` +
-    "pool's, so the run could get a date in the future. Correct the clock that is wrong";
+    "pool's, so the run could be dated in the future. Correct whichever clock is wrong";
   throw new CliFailure(exitCodes.failed, text);
 }
 
@@ -218,7 +218,7 @@ async function extendLocks({ store, name }: PackBackup, run: PackRun): Promise<v
   const lacks = [
     objectLock && "s3:GetBucketObjectLockConfiguration, so object locks cannot be extended",
     versions && "s3:ListBucketVersions, so delete markers can hide the backup",
-  ].filter(Boolean).join(", and ");
+  ].filter(Boolean).join(". The key also lacks ");
   if (lacks === "") return;
   const text = `Cannot protect ${name}: its bucket has versioning, and the access key lacks ` +
     `${lacks}. See "Backup to cloud storage" in the manual for a suitable policy`;
@@ -332,8 +332,8 @@ async function requireWholeRuns(backup: PackBackup): Promise<void> {
   const damaged = (await backup.markNeeded(backup.runs)).map(timeText);
   if (damaged.length === 0) return;
   const text =
-    `Cannot repair ${formatCount(damaged.length, "run")} in ${backup.name}, since the pool no ` +
-    `longer has the damaged data: ${damaged.join(", ")}. To list the affected files, use ` +
-    "rescue --list --at TIME";
+    `Cannot repair ${formatCount(damaged.length, "run")} in ${backup.name} (${listed(damaged)}): ` +
+    "the pool no longer has the data to replace the damaged blocks. To list the affected " +
+    "files, use rescue --list --at TIME";
   throw new CliFailure(exitCodes.notEnough, text);
 }

@@ -142,7 +142,7 @@ function tell(run: Run, at: number): ExitCode {
   if (left > 0) {
     const advice = run.args.flags.has("replace")
       ? "A file set that is in use or unfinished is never replaced"
-      : "Add --replace to restore them as new versions";
+      : `Add --replace to restore ${left === 1 ? "it as a new version" : "them as new versions"}`;
     terminal.warn(`${formatCount(left, "changed or deleted name")} not restored. ${advice}`);
   }
   return counts.exitCode("restored") || (left > 0 ? exitCodes.failed : exitCodes.done);

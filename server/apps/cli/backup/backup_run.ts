@@ -112,7 +112,7 @@ async function poolKeys(
       throw new CliFailure(exitCodes.notAllowed, `Cannot back up: use the admin token; ${why}`);
     }
     if (!isNotOffered(error)) throw error;
-    const needed = "a restore of users, keys and links needs the pool's secret";
+    const needed = "you will need the pool secret to restore users, keys and links";
     return void terminal.remark(`this node cannot export the pool's keys, so ${needed}`);
   }
 }
@@ -130,7 +130,7 @@ async function* savedPages(run: Run): AsyncGenerator<readonly SavedRecord[]> {
   // The next restore would take this empty list.
   if (count === 0 && run.writer.hasContent) {
     const text =
-      `Cannot back up: the pool is empty, and ${run.name} is not. To restore the pool, run ` +
+      `Cannot back up: the pool is empty, but ${run.name} is not. To restore the pool, run ` +
       "this command with --restore";
     throw new CliFailure(exitCodes.failed, text);
   }
@@ -168,7 +168,9 @@ export async function compareWithPool(
     }
   }
   const count = formatCount(foreign.files, "file");
-  const doubt = `has ${count} from another pool, and this pool lacks most of them`;
+  const doubt = `has ${count} from another pool, and this pool lacks ${
+    foreign.files === 1 ? "it" : "most of them"
+  }`;
   return { isEmpty, doubt: 2 * files < foreign.files ? doubt : undefined };
 }
 

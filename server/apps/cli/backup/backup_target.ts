@@ -88,7 +88,7 @@ export function targetOf(command: Pick<Command, "args" | "userFolder" | "signal"
     if (inBucket === undefined && !flags.has("new-key") && !isEncryptedFolder(name)) {
       return { name, pace };
     }
-    throw misuse(`Cannot use ${name} without a key: give its file with --key-file`);
+    throw misuse(`Cannot use ${name} without a key: specify the key file with --key-file`);
   }
   if (inBucket === undefined && isPlainBackup(name)) {
     const advice = "omit --key-file, or use a new folder";
@@ -150,7 +150,7 @@ export async function lockBackup(
       await key.save(keyPath);
       terminal.warn(
         `wrote a new key to ${keyPath}. Keep a copy elsewhere, such as in a password manager: ` +
-          "without it, nobody can read this backup",
+          "without the key, nobody can read this backup",
       );
     } else terminal.remark(`started a new backup, because ${store.name} had none`);
     await backup.create();

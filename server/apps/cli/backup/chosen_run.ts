@@ -57,7 +57,7 @@ export async function chooseRun(
     }
     if (isFound) return;
     const why = isDeleted
-      ? ": it was deleted before that run. Use --at to select an earlier one"
+      ? ": it was deleted before that run. Use --at to select an earlier run"
       : "";
     const message = `Cannot find ${folder} in the backup of ${timeText(at ?? 0)}${why}`;
     throw new CliFailure(exitCodes.notFound, message);

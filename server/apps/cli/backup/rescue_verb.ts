@@ -131,7 +131,7 @@ async function rescueRun(command: Command): Promise<ExitCode> {
   const items = namedItems({ records: run.records(), blocks: run.blocks, withVersions });
   const tally = await saveAll(command, { items, target });
   for (const reason of tally.reasons) terminal.warn(`in ${backup.name}, ${reason}`);
-  const advice = "from this run. Another run may have them; select one with --at";
+  const advice = "from this run. Use --at to try another run";
   const code = tally.end({ target, hasNames: true, badCopies: 0, advice });
   return isDamaged ? exitCodes.notEnough : code;
 }
@@ -205,7 +205,7 @@ async function outputOf(
   const target = await realPathOf(resolve(userFolder, to));
   for (const path of paths) {
     if (!`${target}${sep}`.startsWith(join(await Deno.realPath(path), sep))) continue;
-    throw misuse(`Cannot rescue to ${target}: it is inside ${path}, which must not change`);
+    throw misuse(`Cannot rescue to ${target}: it is inside ${path}, which is being rescued`);
   }
   if ((await statIfThere(target))?.isFile || namesIn(target).length > 0) {
     throw misuse(`Cannot rescue to ${target}: expected a new or empty folder`);

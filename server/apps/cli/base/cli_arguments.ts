@@ -52,7 +52,7 @@ export const commonFlagHelp: Readonly<Record<string, string>> = {
   "--token TOKEN": "admin token or user key (default: SKYRING_TOKEN, saved login, local node)",
   "--json": "prints JSON, for scripts",
   "--quiet": "suppresses progress and notes",
-  "--hide-names": "encrypts file names with SKYRING_PASSPHRASE, or prompts for one",
+  "--hide-names": "encrypts file names with a passphrase (SKYRING_PASSPHRASE or a prompt)",
 };
 
 /** Parses a command line against the verbs. @throws {SkyringError} bad_setting */

@@ -82,7 +82,7 @@ function factsOf({ needed, have, limit, freeBytes }: ErrorData): string[] {
 }
 
 const fullAdvice =
-  "free some space (trash --empty), add a node, or wait: old versions are purged within 15 " +
+  "free some space (trash --empty), add a node, or wait: earlier versions are purged within 15 " +
   "minutes";
 
 function adviceOf(status: number): string[] {

@@ -21,7 +21,7 @@ export function newPassword(
     const text = readTextFile(resolve(userFolder, file), () =>
       terminal.warn(
         `${file} is not UTF-8, so it is read as Windows-1252; if the password does not work, ` +
-          "save the file as UTF-8 and set it again",
+          "save the file as UTF-8 and set the password again",
       ));
     if (text === undefined) throw misuse(`Cannot use --password-file ${file}: no such file`);
     // `echo word > file` in cmd.exe ends the line with a space.

@@ -157,7 +157,9 @@ async function holderAt(asked: string, places: PathPlaces): Promise<FolderHolder
   const holder = "path" in read ? await holderOf(read.path) : undefined;
   if ("path" in read && holder?.http) return { ...holder, folder: read.path };
   if (holder === undefined && !/^(?:[./~\\]|[a-z]:\\)/i.test(asked)) return undefined;
-  const state = holder ? `the node in ${asked} is still starting` : `none is running in ${asked}`;
+  const state = holder
+    ? `the node in ${asked} is still starting`
+    : `no node is running in ${asked}`;
   throw new SkyringError("unreachable", `Cannot reach node: ${state}`);
 }
 

@@ -83,6 +83,6 @@ export async function filesBelow(
     files.push(file);
   }
   if (files.length > 0) return files;
-  const state = past?.at === undefined ? "it has no files" : "the pool has no files from that time";
+  const state = past?.at === undefined ? "it has no files" : "it had no files at that time";
   throw new CliFailure(exitCodes.notFound, `Cannot find folder ${bare}/: ${state}`);
 }

@@ -83,7 +83,7 @@ async function exportAt(path: string): Promise<v.InferOutput<typeof minioExportS
     throw new Error(`${v.getDotPath(read.issues[0])} has an unknown format`);
   } catch (error) {
     const why = error instanceof SyntaxError ? "it contains invalid JSON" : messageOf(error);
-    throw misuse(`Cannot read ${path} as a zip of mc admin cluster iam export: ${why}`);
+    throw misuse(`Cannot read ${path} as the output of \`mc admin cluster iam export\`: ${why}`);
   }
 }
 

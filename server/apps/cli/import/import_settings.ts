@@ -43,7 +43,7 @@ export async function prepareBucket(run: BucketImport): Promise<BucketFacts> {
   const status = root && textOf(root, "Status");
   if (/<Exclude(dPrefixes|Folders>true)/.test(versioning ?? "")) {
     report.notes.add(
-      `${bucket}: the pool keeps versions of all objects, including the excluded ones`,
+      `${bucket}: the pool keeps versions of all objects, even those excluded in the source`,
     );
   }
   const lock = status === "Enabled" ? await lockOf(run) : undefined;
@@ -142,7 +142,7 @@ async function importSetting(
     } else lose(run, `website of ${bucket}`, why);
   } else if (stays && removal !== undefined) {
     const how = removal.replace("NAME", bucket);
-    lose(run, name, `it is set in the pool, but not in the source; \`${how}\` removes it`);
+    lose(run, name, `it is set in the pool, but not in the source; to remove it, run \`${how}\``);
   } else if (stays) notes.add(`${name}: it is set in the pool, but not in the source`);
 }
 

@@ -3,6 +3,7 @@
 // back the default litter. Nothing takes back --exclude.
 
 import ignore from "ignore";
+import { counted } from "../../../../shared/base/words.ts";
 import { foldersAbove } from "../../../../shared/sync/sides.ts";
 import type { Command } from "../base/command.ts";
 import { noMatch, type PatternLine, patternLineOf, patternLinesOf } from "./ignore_file.ts";
@@ -97,7 +98,7 @@ function warningsOf(lines: readonly PatternLine[]): string[] {
   if (all.length <= warningsMax) return all;
   return [
     ...all.slice(0, warningsMax),
-    `and ${all.length - warningsMax} more warnings about ignore patterns`,
+    `and ${counted(all.length - warningsMax, "more warning")} about ignore patterns`,
   ];
 }
 

@@ -2,6 +2,7 @@
 // cannot be read or named is left out with its reason, and never stops the rest.
 
 import { join } from "node:path";
+import { listed } from "../../../../shared/base/words.ts";
 import { kindOf } from "../../../../shared/files/file_attributes.ts";
 import { bare } from "../../../../shared/sync/sides.ts";
 import { readStart } from "../../../platform/disk/text_file.ts";
@@ -129,7 +130,7 @@ function twinsIn(entries: readonly LocalEntry[]): LeftOut[] {
     if (all.length === 1 || all.every((entry) => kindOf(entry) === "folder")) return [];
     const paths = all.map(({ path }) => path);
     const error = new Error(
-      `Cannot store both ${paths.join(" and ")}: their names differ only in their Unicode form; ` +
+      `Cannot store ${listed(paths)}: their names differ only in their Unicode form; ` +
         "rename one",
     );
     return [{ inner, path: paths[0] ?? "", kind: "unread" as const, error }];

@@ -33,11 +33,13 @@ export class BackupKey {
     const text = readTextFile(path);
     if (text === undefined) {
       const advice = "Check the path. Use --new-key only to start a new backup";
-      throw misuse(`Cannot read the key ${path}: no such file. ${advice}`);
+      throw misuse(`Cannot read the key file ${path}: no such file. ${advice}`);
     }
     const digits = digitsIn(text);
     if (digits !== undefined) return new BackupKey(Buffer.from(digits, "hex"));
-    throw misuse(`Cannot read the key ${path}: expected 64 hex digits, as written by --new-key`);
+    throw misuse(
+      `Cannot read the key file ${path}: expected 64 hex digits, as written by --new-key`,
+    );
   }
 
   /** Writes a new file that only its owner can read. @throws {SkyringError} bad_setting */

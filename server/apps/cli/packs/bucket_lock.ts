@@ -70,7 +70,7 @@ export async function lockBucket(
     if (!isLost()) return;
     const why =
       "the lock has expired, for example because this computer was asleep. Run the command again";
-    throw new SkyringError("locked", `Cannot continue in ${store.name}: ${why}`);
+    throw new SkyringError("locked", `Cannot continue writing to ${store.name}: ${why}`);
   };
   return { confirm, release };
 }

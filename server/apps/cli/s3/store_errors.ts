@@ -62,9 +62,9 @@ const advice: Readonly<Partial<Record<RefusalCause, string>>> = {
   capped: "Raise the account's daily cap, or wait until it is reset",
   archived: "The object is in an archive storage class such as Glacier. Restore it in the " +
     "provider's console, and remove the lifecycle rule that archived it",
-  clock: "This computer's clock differs from the store's; correct it",
+  clock: "This computer's clock differs from the store's; correct whichever is wrong",
   token:
-    "The temporary credentials have expired or are incomplete; write new ones to --secret-file",
+    "The temporary credentials have expired or are incomplete; save new ones in the --secret-file",
   account: "The provider has disabled the account or the bucket; check its billing page",
   credentials: "Check the access key and its secret",
   bucket_in_host: "The host name already selects a bucket. Remove the bucket from the host, and " +

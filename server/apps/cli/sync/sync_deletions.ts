@@ -1,6 +1,8 @@
 // Asks before `sync` repeats a mass deletion on the other side, and counts the other deletions.
 
+import { agreeing } from "../../../../shared/base/plurals.ts";
 import { formatCount } from "../../../../shared/base/units.ts";
+import { counted } from "../../../../shared/base/words.ts";
 import {
   type Loss,
   lossesIn,
@@ -87,8 +89,9 @@ function deletionWords({ gone, all, earlier }: MassDeletion, folder: string): st
   const names = someOf(gone.map((step) => `${folder}/${oldNameOf(step)}`));
   const before = earlier === 0
     ? ""
-    : `, in addition to ${earlier} that were deleted shortly before and are in the pool's trash`;
-  return `${gone.length} of ${all} files are missing from ${side}${before}: ${names}`;
+    : `, in addition to ${counted(earlier, "recently deleted file")} in the pool's trash`;
+  const are = agreeing(gone.length, "is");
+  return `${gone.length} of ${all} files ${are} missing from ${side}${before}: ${names}`;
 }
 
 /** What to do if an attack has caused a mass deletion. Neither flag is the answer then. */
@@ -96,10 +99,11 @@ function deletionWarning(
   { isFromPool, similar }: { readonly isFromPool: boolean; readonly similar: number },
 ): string {
   if (isFromPool) {
-    return ". If nobody meant to delete them, `skyring holds` shows how to undo that in the pool";
+    return ". If the deletion was unintended, `skyring holds` shows how to undo it in the pool";
   }
   if (similar === 0) return "";
-  return `. Ransomware may have written ${formatCount(similar, "new file")} with similar names, ` +
+  const names = similar === 1 ? "a similar name" : "similar names";
+  return `. Ransomware may have written ${formatCount(similar, "new file")} with ${names}, ` +
     "which sync has not uploaded. If so, the pool still has the originals: revoke this " +
     "computer's key, remove the malware, and sync into a new, empty folder";
 }

@@ -211,14 +211,15 @@ async function reasonToWait(
   const opened = isReplaced ? "" : await attachedTo(command, to);
   if (opened) {
     return advice(
-      `the new name is taken; its access and settings would apply to the moved files: ${opened}`,
+      `the new name is taken, and its access and settings would apply to the moved files: ` +
+        opened,
       "--force",
     );
   }
   const attached = await attachedTo(command, from);
   return attached &&
     advice(
-      `the new name is taken; the old name's access and settings would not move: ${attached}`,
+      `the new name is taken, and the old name's access and settings would not move: ${attached}`,
       "--force",
     );
 }

@@ -105,8 +105,9 @@ export class RestoreGuard {
       }
       return this.#settle();
     }
+    const count = formatCount(changes.length, "local change");
     const what = `A restore of ${restore.folder} on ${utcText(restore.startedAt)} reverted your ` +
-      `changes. ${formatCount(changes.length, "local change")} may be damaged too: ` +
+      `changes. As a precaution, sync is holding back ${count}: ` +
       someOf(changes.map(({ name }) => name));
     const choice = await this.#choose(what);
     if (choice === "upload") return this.#settle();
@@ -143,7 +144,7 @@ export class RestoreGuard {
     const given = this.#replacements > 0 ? "replace" : choiceAfterUndo(this.#command.args.flags);
     const ask = (question: string) => confirms(this.#command, question, this.#options.declined);
     if (given !== undefined) return given;
-    if (await ask(`${what}. Replace them with the pool's files, keeping yours in ${asideName}?`)) {
+    if (await ask(`${what}. Download the pool's files, keeping yours in ${asideName}?`)) {
       return "replace";
     }
     return await ask("Upload the local changes instead?") ? "upload" : undefined;

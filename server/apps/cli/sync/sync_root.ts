@@ -28,7 +28,7 @@ export function requireItsDisk(root: string): void {
   if (isSame || (isMounted && (hasState(root) || wasReadOnly(root)))) return;
   const message =
     `Cannot sync ${root}: its disk is not mounted at ${noted.path}; mount it, or start over ` +
-    "on this disk with --reset";
+    "on the current disk with --reset";
   throw new CliFailure(exitCodes.failed, message);
 }
 

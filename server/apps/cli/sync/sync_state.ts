@@ -115,15 +115,19 @@ export function parseState(
     // Whatever the folder was synced with, the disks in it are the same.
     const empty = { ...emptyState(), mounts: new Map(read.mounts) };
     if (lineageBeginning(read.pool) !== lineageBeginning(binding.pool)) {
-      return { state: empty, anew: "it was synced with a different pool" };
+      return { state: empty, anew: "the local folder was synced with a different pool" };
     }
     if (folder !== binding.folder) {
-      return { state: empty, anew: `it was synced with ${folder}/`, otherFolder: folder };
+      return {
+        state: empty,
+        anew: `the local folder was synced with ${folder}/`,
+        otherFolder: folder,
+      };
     }
     if (hidesNames !== binding.hidesNames) {
       return {
         state: empty,
-        anew: `it was synced ${hidesNames ? "with" : "without"} --hide-names`,
+        anew: `the local folder was synced ${hidesNames ? "with" : "without"} --hide-names`,
       };
     }
     for (const [name, file] of Object.entries(read.files)) {

@@ -229,7 +229,7 @@ function holdAbsentDisks(
     if (topOf(folder, held) !== undefined) continue;
     const why =
       `the disk that was at ${join(root, folder)} is not mounted; mount it, or start over ` +
-      "with --reset, which downloads its files";
+      "with --reset, which downloads the files again";
     held.set(bare(folder), { why, isFault: true });
   }
   const links = [...here].filter(([, entry]) => kindOf(entry) === "link");

@@ -169,7 +169,7 @@ function requireRoom(path: string, bytes: number): void {
     // Some disks do not tell, or always say 0. Then the write tells.
   }
   if (free === 0 || bytes <= free) return;
-  throw new Error(`no space left on this disk for its ${formatSize(bytes)}`);
+  throw new Error(`no space left on this disk; the file needs ${formatSize(bytes)}`);
 }
 
 /** The bytes of a file. @throws {CliFailure} when the connection breaks */

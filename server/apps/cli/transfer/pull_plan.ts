@@ -120,8 +120,7 @@ async function mayReplace(command: Command, others: readonly Target[]): Promise<
   if (flags.has("skip-existing")) return false;
   const paths = others.map(({ path }) => path);
   const what = paths.length === 1
-    ? `${paths[0]} exists locally and differs from the pool.`
-    : `${paths.length} files exist locally and differ from the pool: ${someOf(paths)}.`;
-  const lost = paths.length === 1 ? "its content is" : "their contents are";
-  return await agrees(command, `${what} Replace? Then ${lost} lost.`) ?? false;
+    ? `${paths[0]} exists locally and differs from the pool's version.`
+    : `${paths.length} files exist locally and differ from the pool's versions: ${someOf(paths)}.`;
+  return await agrees(command, `${what} Replace? The local content will be lost.`) ?? false;
 }

@@ -1,6 +1,7 @@
 // `pull`: gets files and folders (-r), but only what is not here yet (pull_plan.ts).
 
 import { dirname, resolve } from "node:path";
+import { agreeing } from "../../../../shared/base/plurals.ts";
 import { formatCount, formatSize } from "../../../../shared/base/units.ts";
 import { printable } from "../../../../shared/base/visible.ts";
 import { kindOf } from "../../../../shared/files/file_attributes.ts";
@@ -153,7 +154,9 @@ async function pullFolder(command: Command): Promise<void> {
     progress.end();
   }
   const bytes = pulled.reduce((sum, { size }) => sum + size, 0);
-  const others = same.length > 0 ? `; the other ${same.length} were up to date` : "";
+  const others = same.length > 0
+    ? `; the other ${same.length} ${agreeing(same.length, "was")} up to date`
+    : "";
   const said = `${args.verb}ed ${pulled.length} files, ${formatSize(bytes)}, to ${root}${others}`;
   const kept = plan.kept.map(({ name }) => name);
   terminal.report(said, { items: pulled, same: same.length, kept });

@@ -108,7 +108,7 @@ async function mayReplace(
     : `The pool has different versions of ${names.length} files: ${someOf(names)}.`;
   const answer = await agrees(
     command,
-    `${what} Replace? The old version is kept as an earlier version.`,
+    `${what} Replace? Replaced files are kept as earlier versions.`,
   );
   if (answer !== undefined || !isGuess) return answer ?? true;
   throw new CliFailure(

@@ -53,7 +53,7 @@ export const bucketVerb: Verb = {
     "[--expire-versions DAYS] [--trash DAYS] [--versioning on|off] [--lock MODE:DAYS] " +
     "[--quota SIZE] [--hold on|off] [--website INDEX,ERROR]",
   help: "lists buckets, or shows and changes a bucket's settings",
-  details: "The value none removes a setting.",
+  details: "To remove a setting, set it to `none`.",
   examples: [
     "bucket media --create --public download",
     "bucket logs --expire 30d --trash 1d",

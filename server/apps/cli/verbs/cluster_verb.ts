@@ -58,7 +58,7 @@ async function requireCopiesElsewhere(command: Command, name: string): Promise<v
   if (process?.state !== "running") return;
   const what = await missedWithout(command, name);
   if (what === undefined || await agrees(command, `${what}. Remove ${name}?`) === true) return;
-  const advice = "let it leave instead (leave NODE), or use --force";
+  const advice = `run skyring leave ${name} instead, or use --force`;
   throw new CliFailure(exitCodes.notEnough, `Cannot remove ${name}: ${what}; ${advice}`);
 }
 
@@ -71,13 +71,13 @@ async function missedWithout({ client }: Command, name: string): Promise<string 
     if (codeNeed !== undefined) {
       return "too few shards would be left, so files would become unreadable";
     }
-    return `it has the only copy of ${
+    return `the node has the only copy of ${
       formatCount(lost, "block")
     }, so files would become unreadable`;
   } catch (error) {
     if (!(error instanceof SkyringError)) throw error;
     if (error.code === "not_found") return undefined; // it never joined
-    return `files may become unreadable, because the check failed (${error.message})`;
+    return `the safety check failed (${error.message}), so files might become unreadable`;
   }
 }
 

@@ -91,7 +91,7 @@ export function judgeClock(
     return { what, state: "warning", found: "the node does not report its time" };
   }
   const offMs = Math.max(0, at - to, from - (at + 1_000));
-  const found = `${formatDuration(offMs)} between this machine and the node`;
+  const found = `this machine and the node differ by ${formatDuration(offMs)}`;
   if (offMs <= clockMsMax) return { what, state: "good", found };
   const todo = "enable clock synchronization, for example with `timedatectl set-ntp true`";
   return { what, state: "bad", found, todo };

@@ -4,6 +4,7 @@
 
 import { hasCode, type SkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
 import { formatBinarySize, formatCount, formatSize } from "../../../../shared/base/units.ts";
+import { counted } from "../../../../shared/base/words.ts";
 import { dateOf, type FileAttributes, kindOf } from "../../../../shared/files/file_attributes.ts";
 import type { Doubts, FileInfo } from "../../../../web/client/file_info.ts";
 import { CliFailure, type ExitCode, exitCodes, misuse } from "../base/cli_failure.ts";
@@ -304,6 +305,8 @@ async function copies({ args, client, terminal }: Command): Promise<void> {
   const listed = terminal.quiet ? undefined : await undefinedIf("forbidden", client.nodes.list());
   const nodes = listed?.length ?? Infinity;
   if (nodes < wanted) {
-    terminal.remark(`the pool has only ${nodes} nodes: more copies are made when more nodes join`);
+    terminal.remark(
+      `the pool has only ${counted(nodes, "node")}: more copies are made as nodes join`,
+    );
   }
 }

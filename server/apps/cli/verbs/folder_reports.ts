@@ -38,8 +38,8 @@ export function folderRows(folder: FolderInfo): string[][] {
     renaming: rename === undefined ? [] : [
       `${rename.from} to ${rename.to} is not finished`,
       rename.hasJob
-        ? "a background job will finish it; see skyring jobs"
-        : "to finish it, run the same mv command again",
+        ? "a background job will finish the rename; see skyring jobs"
+        : "to finish the rename, run the same mv command again",
       ...name === rename.to ? [`keys and links may still be listed under ${rename.from}`] : [],
     ],
     attached: [...here, ...hasHidden ? [hiddenText] : within.length === 0 ? ["nothing"] : []],

@@ -83,6 +83,6 @@ export function remarkOnExpiry(
   // Keys and links keep whole seconds.
   if (typeof got !== "number" || got > (asked ?? Infinity) - 1_000) return;
   terminal.remark(
-    `it expires at ${timeText(got)}, at the same time as the key that you used to create it`,
+    `it expires at ${timeText(got)}, because it cannot outlast the key that you are using`,
   );
 }

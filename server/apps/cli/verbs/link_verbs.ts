@@ -119,13 +119,13 @@ async function giveRight({ client, terminal, args: { flags, operands } }: Comman
   if (ofLinks !== undefined) throw misuse(`Cannot use --${ofLinks} here: it applies only to links`);
   if (flags.has("write") && flags.has("end")) throw misuse("Cannot use --write with --end");
   const [name = "", ...others] = operands;
-  if (others.length > 0) throw misuse("Cannot share more than one folder with people at a time");
+  if (others.length > 0) throw misuse("Cannot share several folders at once with a user or group");
   const access = flags.has("end") ? "none" : flags.has("write") ? "write" : "read";
   const json = { folder: name.replace(/\/?$/, "/"), user, group, access };
   await client.request("PUT", "/api/rights", { json });
   const holder = user ?? `the group ${group}`;
   const line = access === "none"
-    ? `revoked the access of ${holder} to ${json.folder}`
+    ? `revoked access to ${json.folder} for ${holder}`
     : `${holder} may ${access === "write" ? "read and write" : "read"} ${json.folder}`;
   terminal.report(line, json);
 }

@@ -5,7 +5,7 @@ import { resolve } from "node:path";
 import * as v from "valibot";
 import { formatDuration, formatSize } from "../../../../shared/base/units.ts";
 import { idEnding } from "../../../../shared/base/ids.ts";
-import { counted } from "../../../../shared/base/words.ts";
+import { counted, listed } from "../../../../shared/base/words.ts";
 import { stateWord } from "../../../../shared/membership/state_word.ts";
 import { readShape } from "../../../../web/client/answer_shape.ts";
 import { ringAnswer, walkShape } from "../../../../shared/api/ring_answers.ts";
@@ -158,8 +158,10 @@ async function walk({ client, terminal }: Command): Promise<ExitCode | void> {
     return exitCodes.failed;
   }
   const missing = rows.filter(({ id }) => steps.every(({ node }) => node !== id));
-  if (missing.length === 0) return terminal.say(`the ring is intact: ${steps.length} nodes`);
-  const names = missing.map(({ name }) => name).join(", ");
+  if (missing.length === 0) {
+    return terminal.say(`the ring is intact: ${counted(steps.length, "node")}`);
+  }
+  const names = listed(missing.map(({ name }) => name));
   terminal.say(`the ring has ${steps.length} of ${rows.length} nodes: it is missing ${names}`);
   return missing.some(({ state }) => state === "alive") ? exitCodes.failed : undefined;
 }
@@ -234,7 +236,7 @@ async function invite(command: Command): Promise<void> {
   terminal.say(token);
   terminal.give(answer);
   if (!terminal.quiet && !terminal.json && terminal.errorIsTerminal) {
-    terminal.complain("It contains the pool secret: anyone who has it can join.\n");
+    terminal.complain("This invitation contains the pool secret: anyone who has it can join.\n");
   }
 }
 

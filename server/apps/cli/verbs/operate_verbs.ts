@@ -7,6 +7,8 @@ import { formatSize, parseSize, sizeAdvice } from "../../../../shared/base/units
 import { readShape } from "../../../../web/client/answer_shape.ts";
 import { fieldsOf } from "../../../../shared/api/fields.ts";
 import { forgottenAnswer, planShape } from "../../../../shared/api/job_answers.ts";
+import { agreeing } from "../../../../shared/base/plurals.ts";
+import { listed } from "../../../../shared/base/words.ts";
 import { CliFailure, exitCodes, failureOf, misuse } from "../base/cli_failure.ts";
 import type { Command, Verb } from "../base/command.ts";
 import { followJob } from "./job_verbs.ts";
@@ -105,7 +107,7 @@ async function forget(command: Command): Promise<void> {
     const isLost = typeof problem?.["blocksLost"] === "number";
     if (!isLost && typeof problem?.["filesUnknown"] !== "number") throw error;
     const advice = isLost
-      ? "; use --force to accept their loss"
+      ? "; use --force to accept the data loss"
       : "; use --force to continue without this check";
     throw new CliFailure(exitCodes.notEnough, `${message}${advice}`, { problem });
   });
@@ -119,7 +121,7 @@ async function forget(command: Command): Promise<void> {
     ["affected files", String(lost.filesLost)],
     ...lost.filesUnknown
       ? [[
-        `files that are complete only if ${lost.silent?.join(" or ")} has them`,
+        `files with blocks that only ${listed(lost.silent ?? [], "or")} may have`,
         String(lost.filesUnknown),
       ]]
       : [],
@@ -127,9 +129,11 @@ async function forget(command: Command): Promise<void> {
     ...lost.files.map((name) => ["", name]),
   ], answer);
   if (lost.waitsFor.length > 0) {
-    const names = lost.waitsFor.join(", ");
+    const count = lost.waitsFor.length;
+    const them = agreeing(count, "it");
     terminal.say(
-      `some files cannot be changed until ${names} respond: start them, or forget them too`,
+      `some files cannot be changed while ${listed(lost.waitsFor)} ${agreeing(count, "is")} ` +
+        `offline: start ${them}, or forget ${them} too`,
     );
   }
 }

@@ -164,7 +164,7 @@ async function tellAttached(command: Command, marks: readonly string[]): Promise
     if (lines.length === 0) continue;
     isClean = false;
     for (const line of lines) command.terminal.warn(`still attached: ${line}`);
-    const advice = detaches ? "" : `; rm -r --detach ${mark} removes it`;
+    const advice = detaches ? "" : `; to remove them, run rm -r --detach ${mark}`;
     command.terminal.warn(
       `the remaining access and settings will apply to any new folder named ${mark}${advice}`,
     );

@@ -69,10 +69,10 @@ async function get(
   }
   const { size, root, missing } = await client.sets.info(id, { signal });
   if (root === null) {
-    const some = missing.slice(0, 5).join(", ");
+    const some = missing.slice(0, 5).join(", ") + (missing.length > 5 ? ", ..." : "");
     throw new CliFailure(
       exitCodes.failed,
-      `Cannot read set ${id}: it is incomplete; missing indexes: ${some} ...`,
+      `Cannot read set ${id}: it is incomplete; missing indexes: ${some}`,
     );
   }
   // Without a given root, the node's own is all that there is to check against.

@@ -4,6 +4,7 @@ import { resolve } from "node:path";
 import { allFieldsOf } from "../../../../shared/api/fields.ts";
 import { userListAnswer } from "../../../../shared/api/people_answers.ts";
 import { ssoAnswer, type SsoSetting } from "../../../../shared/api/sso_answers.ts";
+import { counted } from "../../../../shared/base/words.ts";
 import { readShape } from "../../../../web/client/answer_shape.ts";
 import { readTextFile } from "../../../platform/disk/text_file.ts";
 import { misuse } from "../base/cli_failure.ts";
@@ -34,7 +35,7 @@ const orders: Orders = {
     takes: "",
     async run({ client, terminal }) {
       await client.request("DELETE", "/api/sso");
-      terminal.report("turned off single sign-on; users without a password need `user invite`", {
+      terminal.report("turned off single sign-on; run `user invite` for users without a password", {
         removed: true,
       });
     },
@@ -147,8 +148,8 @@ async function warnOfUnlinked(
   const names = items.filter(({ sso }) => sso === undefined).map(({ name }) => name);
   if (names.length === 0) return;
   const result = passwords
-    ? "Logging in through the provider would create a second account for each of them"
-    : "Password login is disabled, so these users cannot log in";
+    ? "An unlinked user who logs in through the provider gets a second account"
+    : "Password login is disabled, so unlinked users cannot log in";
   terminal.warn(`not linked to the provider: ${names.join(", ")}. ${result}; see \`sso link\``);
 }
 
@@ -169,6 +170,6 @@ function print({ terminal }: Command, answer: unknown): void {
     ["groups claim", setting.groupsClaim],
     ["scope", setting.scope || "the default"],
     ["passwords", setting.passwords ? "on" : "off"],
-    ["keys pause", keyDays === 0 ? "never" : `${keyDays} days after the last login`],
+    ["keys pause", keyDays === 0 ? "never" : `${counted(keyDays, "day")} after the last login`],
   ], answer);
 }

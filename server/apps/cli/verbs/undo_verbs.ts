@@ -54,7 +54,7 @@ async function holds(
   if (folder !== undefined) {
     await client.files.undo.accept(folder, { always, change });
     const what = change === undefined ? "all changes" : `change ${change}`;
-    const said = `accepted ${what} in ${folder}${always ? ", and all later ones" : ""}`;
+    const said = `accepted ${what} in ${folder}${always ? ", and all future changes" : ""}`;
     return terminal.report(said, { accepted: folder, always, change });
   }
   if (always || change !== undefined) {
@@ -111,7 +111,9 @@ export async function restoreFolder(command: Command, asked: PastFolder): Promis
     await agrees(command, question);
   if (answer !== true) {
     const flag = confirm ? "--yes to accept the warnings" : "--force to skip the confirmation";
-    const advice = answer === undefined ? `: there is no terminal to confirm; use ${flag}` : "";
+    const advice = answer === undefined
+      ? `: cannot ask for confirmation without a terminal; use ${flag}`
+      : "";
     throw new CliFailure(exitCodes.failed, `Nothing was restored${advice}`);
   }
   const progress = startProgress({ label: "begins", total: undefined, terminal, now });
@@ -146,7 +148,7 @@ function planRows(plan: RestorePlan, trashNewer: boolean): string[][] {
     return [[label, sum], ...[...shown, ...more].map((name) => ["", `  ${name}`])];
   };
   const { newNames, by, changedLater, changedEarlier } = plan;
-  const leaving = `the new name of ${counted(newNames, "renamed file")} goes to the trash`;
+  const leaving = `${counted(newNames, "renamed file")}: the new name goes to the trash`;
   const authors = plan.authors ?? [];
   // The files of the main author are those that the rows above show.
   const ofAuthor = (author: PlanAuthor, place: number) => [
@@ -184,7 +186,7 @@ function planRows(plan: RestorePlan, trashNewer: boolean): string[][] {
 function noChangesOf({ folder, at, by, authors = [] }: RestorePlan): CliFailure {
   const others = authors.length === 0
     ? ""
-    : `; it was changed by ${listed(authors.map(authorWords))}`;
+    : `; the folder was changed by ${listed(authors.map(authorWords))}`;
   const text = `Cannot find changes by ${by} in ${folder} since ${timeText(at)}${others}`;
   return new CliFailure(exitCodes.notFound, text);
 }

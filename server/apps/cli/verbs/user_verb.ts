@@ -125,7 +125,7 @@ async function add(command: Command, [name = ""]: readonly string[]): Promise<vo
     );
   }
   const link = linkIn(invited, client);
-  terminal.report(`${created}. Send them this link to choose a password:`, { ...user, link });
+  terminal.report(`${created}. Send ${name} this link to choose a password:`, { ...user, link });
   terminal.say(link);
 }
 

@@ -210,8 +210,8 @@ async function restoreBelow(command: Command, folder: string): Promise<ExitCode 
   const unconfirmed = new Set(done.unconfirmed);
   for (const name of done.taken.filter((name) => !unconfirmed.has(name))) {
     terminal.remark(
-      `${name} stays in the trash: its name is in use, possibly with different capitalization ` +
-        "or by a folder",
+      `${name} stays in the trash: a file or folder already has this name, possibly with ` +
+        "different capitalization",
     );
   }
   if (unconfirmed.size > 0) {

@@ -37,7 +37,7 @@ async function voters(command: Command): Promise<void> {
   if (count === "3" || count === "5") return await change(command, Number(count));
   if (count !== undefined) throw misuse(`Cannot have ${count} voters: choose 3 or 5`);
   const flag = ["dry-run", "detach"].find((one) => flags.has(one));
-  if (flag !== undefined) throw misuse(`Cannot use --${flag} without a number, such as 5`);
+  if (flag !== undefined) throw misuse(`Cannot use --${flag} without a number of voters (3 or 5)`);
   const state = await stateOf(command);
   command.terminal.table(writingRows([state.writing]), state);
   for (const remark of votersRemarks(state)) command.terminal.say(`${remark}.`);

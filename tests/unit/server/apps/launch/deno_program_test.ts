@@ -21,7 +21,7 @@ function asDeno<T>(deno: string, run: () => T): T {
 }
 
 Deno.test("requireNewDeno() refuses an old Deno in one sentence", () => {
-  const message = 'Skyring needs Deno 2.9 or later, and this is Deno 2.8.3: run "deno upgrade"';
+  const message = 'Skyring needs Deno 2.9 or later, but this is Deno 2.8.3: run "deno upgrade"';
   assert.throws(() => asDeno("2.8.3", requireNewDeno), { message });
   assert.throws(() => asDeno("1.46.3", requireNewDeno), /needs Deno 2\.9/);
   for (const deno of ["2.9.0", "2.10.1", "3.0.0-rc.1"]) asDeno(deno, requireNewDeno);

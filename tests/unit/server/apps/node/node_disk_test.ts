@@ -131,7 +131,7 @@ Deno.test("openNodeDisk() refuses blocks without a database, and changes nothing
     await fill(folder);
     const alone = { hasOthers: false };
     await Deno.writeFile(join(folder, "skyring.db"), new Uint8Array(0));
-    await assert.rejects(open(folder, alone), /1 file of blocks, an identity, but no database/);
+    await assert.rejects(open(folder, alone), /1 file of blocks and an identity, but no database/);
     for (const name of ["skyring.db", "identity", "last-run.json"]) {
       await Deno.remove(join(folder, name));
     }

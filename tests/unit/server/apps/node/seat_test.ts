@@ -130,7 +130,7 @@ Deno.test("takeSeat() refuses a port in use with its number, and frees the folde
     const { port } = listener.addr;
     await assert.rejects(takeSeat(configOf(checkout, [`--port=${port}`]), () => 1), (error) => {
       assert.ok(hasCode(error, "bad_setting"));
-      return error.message === `Cannot listen on port ${port} of 127.0.0.1: the port is in use`;
+      return error.message === `Cannot listen on port ${port} at 127.0.0.1: the port is in use`;
     });
     listener.close();
     const lock = await lockFolder(join(checkout, "data/node-1"));

@@ -21,5 +21,5 @@ Deno.test("a lesson lets nodes join and fail, and rounds make the ring right aga
   assert.equal(lesson.view(4).lookup?.owner, 22);
   const page = String(await PlaygroundPage({ view: lesson.view(4), style: "" }));
   assert.match(page, /<h2>Node 4<\/h2>/);
-  assert.match(page, /The lookup of 21 asks 4, .*22 owns it\./);
+  assert.match(page, /The lookup of 21 asks 4, .*22 owns the key\./);
 });

@@ -197,8 +197,8 @@ Deno.test("launchd sets no file limit for a daemon, where it would apply to the 
 
 Deno.test("planService() refuses what would fail or do harm at each boot", () => {
   assert.throws(() => plan(["--capacity=lots"]), /Cannot use capacity/);
-  assert.throws(() => plan(["--new-pool"]), /run the command with it once/);
-  assert.throws(() => plan(["sync", "a", "--force"]), /run the command with it once/);
+  assert.throws(() => plan(["--new-pool"]), /run the command with --new-pool once/);
+  assert.throws(() => plan(["sync", "a", "--force"]), /run the command with --force once/);
   assert.throws(() => plan(["sync"]), /usage is sync/);
   assert.throws(() => plan(["sync", "a", "--hide-names"]), /needs SKYRING_PASSPHRASE/);
   assert.throws(() => plan(["sync", "a\nUser=root"]), /control character/);

@@ -98,7 +98,7 @@ Deno.test("chooseNode() prefers what was asked for, then a gateway, then a node,
   };
   const found = await waitForNode(() => choose(warnings[0] ? "there:1" : "./none"), waiting);
   assert.deepEqual(found.urls, ["http://there:1"]);
-  assert.match(warnings.join(), /^Cannot reach node: none is running in .*Waiting for it$/);
+  assert.match(warnings.join(), /^Cannot reach node: no node is running in .*Waiting for it$/);
   await assert.rejects(waitForNode(() => choose("ftp://x"), waiting), /expected http/);
   await starting.release();
   await node.release();

@@ -58,7 +58,7 @@ Deno.test("proxyFor() follows the variables, and leaves out loopback and NO_PROX
   variables["https_proxy"] = "socks5://tls";
   const warningOf = (url: string) => proxyWarning(new URL(url), (name) => variables[name]);
   assert.equal(proxyOf("https://store.test"), undefined);
-  assert.match(warningOf("https://store.test") ?? "", /directly.*needs an HTTP or HTTPS proxy/);
+  assert.match(warningOf("https://store.test") ?? "", /directly.*is not HTTP or HTTPS/);
   assert.deepEqual(["https://nas.lan", "http://store.test"].map(warningOf), [undefined, undefined]);
 });
 

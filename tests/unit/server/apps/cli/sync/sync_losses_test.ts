@@ -59,7 +59,9 @@ Deno.test("sync deletes nothing when its folder has another name, here or in the
       if (isOld) makeStateOld(bench.one);
       Deno.renameSync(bench.one, join(bench.folder, "Post"));
       const { complaints } = await bench.run("sync", "--once", "Post");
-      if (!isOld) assert.match(complaints, /nothing will be deleted: it was synced with shared\//);
+      if (!isOld) {
+        assert.match(complaints, /will be deleted: the local folder was synced with shared\//);
+      }
       assert.deepEqual(textsOf(join(bench.folder, "Post")), { a: "1", b: "2", empty: "" });
       assert.equal(storedNames(bench).length, 6);
       for (const name of ["a", "b", "empty"]) {

@@ -9,12 +9,12 @@ Deno.test("cluster remove asks when others may lack the node's blocks", async ()
   const removed: string[] = [];
   await withVerbs(async ({ run, answers }) => {
     const remove = () => run("cluster", "remove", "node-1");
-    await assert.rejects(remove(), /Cannot remove node-1: it has the only copy of 2 blocks/);
+    await assert.rejects(remove(), /Cannot remove node-1: the node has the only copy of 2 blocks/);
     plan = () => {
       const problem = { code: "read_only", detail: "no majority", title: "", status: 409 };
       return Response.json(problem, { status: 409 });
     };
-    await assert.rejects(remove(), /files may become unreadable, because the check/);
+    await assert.rejects(remove(), /the safety check failed .*might become unreadable/);
     assert.deepEqual(removed, []);
     answers.push("y");
     assert.match((await remove()).complaints, /Remove node-1\?/);
