@@ -192,7 +192,7 @@ async function adds({ page }: Watched, pool: NodePool): Promise<void> {
 async function keepsToQuota({ page }: Watched): Promise<void> {
   await page.locator("#tab-quota").fill("0");
   await page.locator("h1").click();
-  await seen(page, "#tab-files", /its storage limit is reached/);
+  await seen(page, "#tab-files", /storage limit/);
   const bytes = await storedBytes(page);
   assert.ok(bytes <= smallestQuota, `${bytes} bytes are stored`);
   assert.ok(bytes > smallestQuota * .8, `${bytes} bytes are stored`);
@@ -260,7 +260,7 @@ async function forgets({ page }: Watched, base: string): Promise<void> {
   await seen(page, "h1", /^Paused: /);
   const peer = await peerOf(page);
   await page.getByRole("button", { name: "Delete all…" }).click();
-  await seen(page, "#tab-forget-words", /blocks, .* are removed/);
+  await seen(page, "#tab-forget-words", /This deletes .* blocks \(/);
   await shoot(page, "tab-forget");
   await page.locator("#tab-forget-now").click();
   await seen(page, "h1", /This tab can seed/);

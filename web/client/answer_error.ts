@@ -78,7 +78,7 @@ function dataOf(members: Readonly<Record<string, unknown>>): ErrorData {
 const cures: readonly (readonly [RegExp, string])[] = [
   [
     /UnknownIssuer|unable to (verify|get)|self-signed/,
-    "its certificate has an unknown issuer; set NODE_EXTRA_CA_CERTS to the issuer's file (PEM)",
+    "its certificate has an unknown issuer; set NODE_EXTRA_CA_CERTS to the issuer's PEM file",
   ],
   [
     /CaUsedAsEndEntity/,

@@ -59,6 +59,7 @@ export async function copyAtNode(
   }
   onProgress?.({ id: job.id, ...job.blocks });
   if (job.state === "done") return { files: job.blocks.done };
-  const text = job.error?.detail ?? `Cannot copy ${from}: the job was ${job.state}`;
+  const outcome = job.state === "failed" ? "failed" : `was ${job.state}`;
+  const text = job.error?.detail ?? `Cannot copy ${from}: the job ${outcome}`;
   throw new SkyringError("conflict", text, { data: { id: job.id } });
 }

@@ -40,7 +40,10 @@ function fileSystem(): FileSystem {
   };
   const files = process?.getBuiltinModule?.("node:fs/promises");
   if (files !== undefined) return files as FileSystem;
-  throw new SkyringError("bad_setting", "Cannot use fileStore(): it needs Node.js 20.16 or Deno");
+  throw new SkyringError(
+    "bad_setting",
+    "Cannot use fileStore(): it needs Deno, or Node.js 20.16 or later",
+  );
 }
 
 async function read(files: FileSystem, path: string): Promise<Map<string, SetRoot>> {

@@ -86,7 +86,7 @@ export async function moveEach(
   }
   const listed = { ...call, copies: false };
   if (!replace && !(await files.list(to, listed).next()).done) {
-    throw new SkyringError("exists", `Cannot use ${to}: the name is taken`);
+    throw new SkyringError("exists", `Cannot move or copy to ${to}: the name is taken`);
   }
   const stayed: Stayed[] = [];
   // A node also lists the folder in its other Unicode form, which has another length.

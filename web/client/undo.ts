@@ -201,7 +201,7 @@ export class Undo {
     const { value } = await this.#connection.askJson("GET", `/api/undo?${query}`, call);
     const plan = { ...readShape(planShape, value) };
     if (plan.by !== by) {
-      const text = `Cannot undo only the changes of ${by}: this node runs an older release`;
+      const text = `Cannot undo only the changes made by ${by}: the node runs an older release`;
       throw new SkyringError("conflict", text);
     }
     const { replaced, deleted, renamed, newer, unknown, authors = [] } = plan;
@@ -249,8 +249,9 @@ export class Undo {
       }
     }
     if (job.state === "done") return { id: job.id, note: job.note, startedAt: job.startedAt };
+    const outcome = job.state === "failed" ? "failed" : `was ${job.state}`;
     const text = job.error?.detail ??
-      `Cannot restore ${folder}: the job was ${job.state}. Last status: ${job.note}`;
+      `Cannot restore ${folder}: the job ${outcome}. Last status: ${job.note}`;
     throw new SkyringError("conflict", text, { data: { id: job.id } });
   }
 

@@ -70,8 +70,9 @@ async function round(entry: FileEntry, ports: KeepPorts, signal: AbortSignal): P
     },
   });
   if (signal.aborted) return;
-  if (ends.full > 0) say(entry, ports, { phase: "stuck", note: "its storage limit is reached" });
-  else if (ends.absent > 0) {
+  if (ends.full > 0) {
+    say(entry, ports, { phase: "stuck", note: "this tab has reached its storage limit" });
+  } else if (ends.absent > 0) {
     const note = `${counted(ends.absent, "block", "was")} not found; retrying`;
     say(entry, ports, { phase: "stuck", note });
   } else say(entry, ports, { phase: "whole", note: "" });
@@ -95,7 +96,9 @@ async function walk(
     const taken = await taker.take(toTake(step.cid), { signal, anyWay: true });
     const bytes = taken === "held" ? await store.get(step.cid) : undefined;
     if (bytes === undefined) {
-      const why = taken === "full" ? "its storage limit is reached" : "a block was not found";
+      const why = taken === "full"
+        ? "this tab has reached its storage limit"
+        : "a block was not found";
       throw new Error(`Cannot read file: ${why}`);
     }
     steps.supply(step.cid, bytes);

@@ -152,8 +152,8 @@ function show(state: TabState, mine: boolean): void {
   say("tab-quota-note", quotaNote(state));
   say(
     "tab-forget-words",
-    `${counted(state.blocks, "block")}, ${formatSize(state.bytes)}, this tab's identity and ` +
-      "its settings are removed. The pool keeps its own copies.",
+    `This deletes ${counted(state.blocks, "block")} (${formatSize(state.bytes)}) and this tab's ` +
+      "identity and settings. The pool keeps its own copies.",
   );
   byId("tab-start").hidden = state.mode === "running";
   byId("tab-start").textContent = state.mode === "paused"

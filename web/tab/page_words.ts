@@ -36,7 +36,7 @@ export function sinceMarkup(state: TabState): string {
 
 /** The title. */
 export function titleText(state: TabState): string {
-  const copies = `${counted(state.blocks, "block")}, ${formatSize(state.bytes)},`;
+  const copies = `${counted(state.blocks, "block")} (${formatSize(state.bytes)})`;
   if (state.mode === "paused") {
     return `Paused: ${copies} ${agreeing(state.blocks, "is")} in this browser.`;
   }
@@ -52,7 +52,7 @@ export function titleText(state: TabState): string {
   const to = counted(state.nodes.length, "node");
   if (state.blocks === 0) return `This tab is connected to ${to} and has no blocks yet.`;
   const them = agreeing(state.blocks, "it");
-  return `This tab stores ${extra}, ${formatSize(state.bytes)}, and seeds ${them} to ${to}.`;
+  return `This tab stores ${extra} (${formatSize(state.bytes)}) and seeds ${them} to ${to}.`;
 }
 
 /** The words below the title. */
@@ -63,7 +63,7 @@ export function leadText(state: TabState): string {
       "nodes that need them, as long as the dashboard is open.";
   }
   if (state.mode === "paused") {
-    return "This tab transfers nothing. The pool can use these copies when you resume seeding.";
+    return "This tab transfers nothing. The pool can use the tab's blocks when you resume seeding.";
   }
   if (state.nodes.length === 0 && state.trouble !== null) {
     return `Not connected: ${state.trouble}. The tab keeps trying.`;
@@ -72,12 +72,12 @@ export function leadText(state: TabState): string {
     return "The node has not offered any blocks yet. The tab keeps asking.";
   }
   if (state.storage.kept === "memory") {
-    return `Closing this tab removes ${copies} permanently, because this browser keeps them only ` +
-      "in memory. Every block also has its copies on nodes.";
+    return `Closing this tab removes ${copies} permanently, because this browser keeps blocks ` +
+      "only in memory. Every block is also stored on the nodes.";
   }
   return `When you close this tab, ${counted(state.blocks, "extra copy", "stays")} in this ` +
     `browser, but the pool cannot use ${agreeing(state.blocks, "it")} until you open the ` +
-    "dashboard again. Every block also has its copies on nodes.";
+    "dashboard again. Every block is also stored on the nodes.";
 }
 
 /** Notices at the top, worst first, at most two. If `mine` is false, another tab runs the peer. */
@@ -249,7 +249,7 @@ export function quotaNote(state: TabState): string {
   const promise = persisted === true
     ? "has granted persistent storage"
     : persisted === false
-    ? "may clear the data when its disk is full"
+    ? "may delete the blocks when the disk is full"
     : "does not report whether storage is persistent";
   return `The tab never exceeds this limit. The browser ${limit}, and ${promise}.`;
 }
@@ -259,10 +259,10 @@ export function browserMarkup(state: TabState): string {
   const { kept, allowed, persisted } = state.storage;
   const room = allowed === null ? "" : `, ${formatSize(allowed)} allowed`;
   const storage = kept === "memory"
-    ? "memory only, not kept"
-    : `${persisted === true ? "kept" : "kept unless the disk fills"}${room}`;
+    ? "memory only, lost when the tab closes"
+    : `${persisted === true ? "persistent" : "kept unless the disk fills up"}${room}`;
   const late = state.lateMs > 0
-    ? `yes: it ran ${(state.lateMs / 1_000).toFixed(1)} s late`
+    ? `yes: seeding ran ${(state.lateMs / 1_000).toFixed(1)} s late`
     : "no (seeding runs in a Web Worker)";
   const shared = state.tabs > 1 ? `, shared by your ${state.tabs} tabs` : "";
   const { peer } = state;

@@ -64,7 +64,8 @@ export function routeSsoLogin(app: App, services: Services): void {
       expiryOfSession(sessionIdIn(session)) - sessionMs > services.now() - begunSeconds * 1_000
     );
     if (caller.name === undefined || caller.keyId !== undefined || sessions.length === 0) {
-      const text = "Cannot link your account: log out, log in again, and retry within 15 minutes";
+      const text = "Cannot link your account without a recent login: log out, log in again, and " +
+        "retry within 15 minutes";
       throw new SkyringError("forbidden", text);
     }
     if ((await findUser(services, caller.name)).sso !== undefined) {
@@ -125,7 +126,7 @@ async function finish(
     const person = await personOf(providerOf(sso, services), { query, checks });
     if (person.isOfAnyTenant && !linkedUser(await services.accounts.current(), person)) {
       const text = "Cannot log in for the first time: this pool's issuer URL accepts every " +
-        "tenant. An admin must run sso set with the tenant ID in its URL";
+        "tenant. An admin must run 'sso set' with an issuer URL that contains the tenant ID";
       throw new SkyringError("forbidden", text);
     }
     return await (begun.isTest ? report : logIn)(person, {
@@ -153,7 +154,7 @@ async function logIn(
     if (caller?.name !== name) {
       throw new SkyringError(
         "unauthorized",
-        `Cannot link ${name}: the session that started the linking has expired. Log in ` +
+        `Cannot link the account of ${name}: your session has expired. Log in ` +
           "and try again",
       );
     }
@@ -190,7 +191,7 @@ async function requireNoLoss(
   if (verdict.isAdmitted && !isDemoted && !user?.sso?.groups.length) return;
   const text =
     "Cannot log in: the provider refused the 'groups' scope, and so did not send your groups. An " +
-    "admin must assign that scope to the client, or choose others with --scope";
+    "admin must assign that scope to the client, or set the scopes with 'sso set --scope'";
   throw new SkyringError("forbidden", text);
 }
 

@@ -117,7 +117,7 @@ async function noPage(
     frame: ui.views.frame(request),
     message: "This page does not exist",
     advice:
-      "The address may be misspelled, or from another version. The menu above lists all pages.",
+      "The address may be misspelled, or belong to another release. The menu lists all pages.",
   });
   return uiResponse(String(html), { request, status: 404 });
 }

@@ -74,5 +74,5 @@ export async function documentIn({ raw }: DavRequest): Promise<Element | undefin
   if (bytes.length === 0) return undefined;
   const root = parseXml(new TextDecoder().decode(bytes));
   if (root !== undefined) return root;
-  throw new SkyringError("bad_request", `Cannot read the XML of this body: ${unreadXmlReason}`);
+  throw new SkyringError("bad_request", `Cannot read the XML body: ${unreadXmlReason}`);
 }

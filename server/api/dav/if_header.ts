@@ -58,7 +58,7 @@ export function parseIf(header: string | null): readonly ConditionList[] {
   if (lists.length <= conditionListsMax) return lists;
   throw new SkyringError(
     "bad_request",
-    `Cannot read the If header: it has over ${conditionListsMax} lists`,
+    `Cannot read the If header: it has over ${conditionListsMax} condition lists`,
   );
 }
 

@@ -75,13 +75,16 @@ async function wishIn(request: DavRequest): Promise<Wish | undefined> {
   const isKnown = root.name === "lockinfo" && ["0", "infinity"].includes(depth) &&
     part("locktype")?.children[0]?.name === "write";
   if (!isKnown || (scope !== "exclusive" && scope !== "shared")) {
-    throw new SkyringError("bad_request", "Cannot read body: expected lockinfo for a write lock");
+    throw new SkyringError(
+      "bad_request",
+      "Cannot read body: expected a lockinfo element for a write lock",
+    );
   }
   const text = owner === undefined ? "" : xmlOf(owner);
   if (text.length <= ownerCharactersMax) return { scope, isDeep: depth !== "0", owner: text };
   throw new SkyringError(
     "too_large",
-    `Cannot lock: owner has over ${ownerCharactersMax} characters`,
+    `Cannot lock: the owner element has over ${ownerCharactersMax} characters`,
   );
 }
 

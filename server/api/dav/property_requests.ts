@@ -62,7 +62,7 @@ async function wantedIn(request: DavRequest): Promise<Wanted> {
   const parts = root.children.filter(({ space }) => space === davSpace);
   const [first] = parts.filter(({ name }) => ["prop", "propname", "allprop"].includes(name));
   if (root.space !== davSpace || root.name !== "propfind" || first === undefined) {
-    throw new SkyringError("bad_request", "Cannot read body: expected propfind");
+    throw new SkyringError("bad_request", "Cannot read body: expected a propfind element");
   }
   if (first.name === "propname") return { kind: "names" };
   const named = first.name === "prop"
@@ -127,7 +127,7 @@ async function changesIn(request: DavRequest): Promise<readonly PropertyChange[]
     )
   );
   if (root?.name === "propertyupdate" && changes.length > 0) return changes;
-  throw new SkyringError("bad_request", "Cannot read body: expected propertyupdate");
+  throw new SkyringError("bad_request", "Cannot read body: expected a propertyupdate element");
 }
 
 function outcomeOf(resource: Resource, parts: readonly string[]): Response {

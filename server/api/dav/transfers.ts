@@ -53,7 +53,8 @@ async function transfer(
   ]);
   const name = before?.name ?? allowed(checkName(path.name));
   if (isWithin(source.name, name) || isWithin(name, source.name)) {
-    throw new SkyringError("forbidden", `Cannot ${kind} to ${name}: one path contains the other`);
+    const text = `Cannot ${kind} ${source.name} to ${name}: one path contains the other`;
+    throw new SkyringError("forbidden", text);
   }
   const isFolder = source.kind === "folder";
   const pair = isFolder

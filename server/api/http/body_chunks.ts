@@ -117,7 +117,7 @@ function plain({ buffer, byteOffset, byteLength }: Uint8Array): Uint8Array {
 function shortDetail(incoming: IncomingMessage): string {
   const announced = incoming.headers["content-length"];
   return announced === undefined
-    ? "Cannot read body: the connection closed before its last chunk"
+    ? "Cannot read body: the connection closed before the last chunk arrived"
     : `Cannot read body: the connection closed before ${announced} bytes were received`;
 }
 

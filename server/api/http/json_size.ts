@@ -20,14 +20,16 @@ export function assertJsonFits(bytes: Uint8Array, valuesMax: number): void {
     } else if (byte === closeList || byte === closeObject) {
       depth--;
     } else if (byte === comma || byte === openList || byte === openObject) {
-      if (byte !== comma && ++depth > jsonDepthMax) throw tooLarge(jsonDepthMax, "levels");
+      if (byte !== comma && ++depth > jsonDepthMax) {
+        throw tooLarge(jsonDepthMax, "levels of nesting");
+      }
       if (++values > valuesMax) throw tooLarge(valuesMax, "values");
     }
   }
 }
 
 function tooLarge(limit: number, what: string): SkyringError {
-  return new SkyringError("too_large", `Cannot read body: its JSON has over ${limit} ${what}`, {
+  return new SkyringError("too_large", `Cannot read body: the JSON has over ${limit} ${what}`, {
     data: { limit },
   });
 }

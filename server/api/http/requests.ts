@@ -239,7 +239,9 @@ export async function readSmall(
     length += chunk.length;
     if (length > bytesMax) {
       const data = { limit: bytesMax };
-      throw new SkyringError("too_large", `Cannot read body: over ${bytesMax} bytes`, { data });
+      throw new SkyringError("too_large", `Cannot read body: it exceeds ${bytesMax} bytes`, {
+        data,
+      });
     }
     chunks.push(chunk);
   }

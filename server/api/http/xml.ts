@@ -9,8 +9,8 @@ import {
 } from "../../../shared/base/request_limits.ts";
 
 /** What a refusal says about a document that parseXml() does not read. */
-export const unreadXmlReason = "it is malformed, has a DTD, or has over " +
-  `${xmlElementsMax} elements, ${xmlDepthMax} levels or ${xmlAttributesMax} attributes in a tag`;
+export const unreadXmlReason = "it is malformed, has a DTD, or exceeds a limit " +
+  `(${xmlElementsMax} elements, ${xmlDepthMax} levels, ${xmlAttributesMax} attributes per element)`;
 
 /** Answers repeat the namespace of each element. */
 const spaceCharactersMax = 256;

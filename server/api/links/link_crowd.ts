@@ -46,7 +46,10 @@ export async function answerCrowd(visit: LinkVisit, file: SharedFile): Promise<R
   }
   const report = await readJson(request, crowdReportShape, reportBytesMax);
   if (report.cid !== file.cid) {
-    throw new SkyringError("precondition_failed", "Cannot join the crowd: the file has changed");
+    throw new SkyringError(
+      "precondition_failed",
+      "Cannot join the crowd download: the file has changed",
+    );
   }
   const orders = await services.crowds.exchange({
     link: link.id,

@@ -184,7 +184,7 @@ function foldersAbove({ link, root, name }: LinkVisit): { name: string; href: st
 }
 
 function missing(name: string): SkyringError {
-  return new SkyringError("not_found", `Cannot find ${name} in the folder of this link`);
+  return new SkyringError("not_found", `Cannot find ${name} in the shared folder`);
 }
 
 /** The file's full name for visitors who may seed it; null for strangers, and if it has changed. */

@@ -59,7 +59,7 @@ export function routeLinks(app: App, services: Services): void {
     },
   });
   route(app, "POST /api/links", {
-    summary: "Creates a link to files, to a live view of a folder, or for uploads into a folder",
+    summary: "Creates a link that shares files, shares a folder, or accepts uploads",
     access: "member",
     body: linkBody,
     gives: linkAnswer,

@@ -71,7 +71,7 @@ export function routeBackup(app: App, services: Services): void {
 
 function routeRecords(app: App, { poolRecords }: Services): void {
   route(app, "GET /api/backup/records", {
-    summary: "The records of all files, keys and sets, for a backup",
+    summary: "The metadata of all files, key-value entries and file sets, for a backup",
     query: pageQuery,
     gives: savedRecordsAnswer,
     handle: async ({ req }) => {

@@ -35,8 +35,7 @@ export function routeBlocks(app: App, services: Services): void {
     },
   });
   route(app, "GET /api/blocks/:cid", {
-    summary:
-      "The content of one block; with `quick`, HEAD skips the search of the caller's folders",
+    summary: "The content of one block; with `quick`, HEAD is faster but may miss the block",
     access: "member",
     query: { quick: isOn },
     answers: "application/vnd.ipld.raw",

@@ -57,14 +57,13 @@ export function routeBuckets(app: App, services: Services): void {
     handle: ({ req }) => change(req.raw, req.param("bucket").normalize("NFC")),
   });
   route(app, "PATCH /api/buckets/:bucket", {
-    summary: "Changes settings of a bucket; null removes one",
+    summary: "Changes a bucket's settings; a null value removes that setting",
     body: bucketChangeShape,
     gives: bucketAnswer,
     handle: ({ req }) => change(req.raw, req.param("bucket").normalize("NFC")),
   });
   route(app, "DELETE /api/buckets/:bucket", {
-    summary:
-      "Deletes an empty bucket with its settings, and revokes the permissions and links on it",
+    summary: "Deletes an empty bucket and its settings, and revokes its permissions and links",
     statuses: [204],
     handle: async ({ req }) => {
       const { name } = await bucketView(services, req.param("bucket").normalize("NFC"));

@@ -17,7 +17,7 @@ const copyBody = v.strictObject({
   to: v.string(),
   replace: v.pipe(
     v.optional(v.boolean(), false),
-    v.description("Replaces existing files, and merges two folders"),
+    v.description("Overwrites existing files, and merges into an existing folder"),
   ),
 });
 

@@ -8,6 +8,7 @@ import { joined } from "../../../shared/base/bytes.ts";
 import { SkyringError } from "../../../shared/base/errors.ts";
 import type { Cid } from "../../../shared/base/ids.ts";
 import { KiB } from "../../../shared/base/limits.ts";
+import { counted } from "../../../shared/base/words.ts";
 import { requireCurrent } from "../../engine/files/pool_reads.ts";
 import { dateOf } from "../../../shared/files/file_attributes.ts";
 import type { FileInfo, OpenFile, Pool } from "../../engine/files/pool.ts";
@@ -176,7 +177,7 @@ export function staleHeader(
 }
 
 function unsatisfiable(info: Pick<FileInfo, "size">): Response {
-  const detail = `Cannot send that range: the file has ${info.size} bytes`;
+  const detail = `Cannot send that range: the file has ${counted(info.size, "byte")}`;
   const error = new SkyringError("range_unsatisfiable", detail, { data: { size: info.size } });
   const response = problemResponse(error);
   response.headers.set("content-range", `bytes */${info.size}`);

@@ -59,7 +59,10 @@ export async function pushFile(request: Request, pool: Pool): Promise<JsonRespon
     return pushAnswer(await nameContent(pool, { cid: parseCid(from), query, options }));
   }
   if (request.headers.has("content-range")) {
-    throw new SkyringError("bad_request", "Cannot store a part of a file: Content-Range was given");
+    throw new SkyringError(
+      "bad_request",
+      "Cannot store part of a file: Content-Range is not supported",
+    );
   }
   const result = await pool.push(chunksOf(request), {
     ...options,

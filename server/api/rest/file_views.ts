@@ -26,7 +26,9 @@ export async function listFiles(
   const prefix = new URL(request.url).searchParams.get("prefix") ?? "";
   if (new TextEncoder().encode(prefix).length > nameBytesMax) {
     const data = { limit: nameBytesMax };
-    throw new SkyringError("bad_name", `Cannot use prefix: over ${nameBytesMax} bytes`, { data });
+    throw new SkyringError("bad_name", `Cannot use prefix: it exceeds ${nameBytesMax} bytes`, {
+      data,
+    });
   }
   const words = wordsOf(request.url);
   // Only the first page waits for other nodes; later pages continue the same list.
@@ -45,7 +47,10 @@ export async function listPast(
   { at, past }: { readonly at: number; readonly past: PastPool },
 ): Promise<JsonResponse<Shaped<typeof fileListAnswer>>> {
   if (wordsOf(url).length > 0) {
-    throw new SkyringError("bad_setting", "Cannot search for words at an earlier time");
+    throw new SkyringError(
+      "bad_setting",
+      "Cannot search a past state of a folder: omit 'at' or the search words",
+    );
   }
   const prefix = new URL(url).searchParams.get("prefix") ?? "";
   const { items, unknown, withheld, next, stale } = await past.list({ prefix, ...pageOf(url) });

@@ -111,8 +111,7 @@ export function routeFiles(app: App, services: Services): void {
     },
   });
   route(app, "DELETE /api/files/*", {
-    summary:
-      "Moves a file to the trash; `moved` skips the trash if the file `to` has the same content",
+    summary: "Moves a file to the trash; `moved` skips the trash if `to` names an identical file",
     access: "member",
     query: { moved: isOn, to: text },
     statuses: [204],

@@ -17,7 +17,7 @@ import type { Services } from "../app/services.ts";
 /** Adds the route. */
 export function routeImports(app: App, { pool }: Services): void {
   route(app, "PUT /api/imports", {
-    summary: "Imports an object version from another S3 store, with metadata in Skyring-Imported",
+    summary: "Imports an S3 object version, with its metadata in the Skyring-Imported header",
     takes: bytesType,
     statuses: [204],
     handle: async ({ req: { raw } }) => {

@@ -63,7 +63,8 @@ export function routeIpfs(app: App, services: Services): void {
       refuseServiceWorker(request.headers);
       const format = formatOf(request);
       if (format === "refused") {
-        const text = "Cannot serve that format: expected raw, car, or none for a file";
+        const text =
+          "Cannot serve that format: expected raw or car; omit the format to get the file";
         return problemResponse(new SkyringError("bad_request", text), 406);
       }
       const path = new URL(request.url).pathname;

@@ -32,8 +32,8 @@ export function carRequestOf({ url, headers }: Request): CarRequest {
     /^(dfs|unk)$/.test(asked("order") ?? "dfs");
   if (!isKnown) {
     const text =
-      "Cannot create that CAR: expected version 1, order dfs, dups y or n, and dag-scope " +
-      "block, entity or all";
+      "Cannot create that CAR: the supported options are version=1, order=dfs, dups=y|n " +
+      "and dag-scope=block|entity|all";
     throw new SkyringError("bad_request", text);
   }
   const range = bytes === null ? {} : { range: rangeOf(bytes) };

@@ -31,7 +31,10 @@ export function routeKeptVersions(app: App, services: Services): void {
     handle: async ({ req }) => {
       const [name, prefix] = [req.query("name"), req.query("prefix")];
       if ((name === undefined) === (prefix === undefined)) {
-        throw new SkyringError("bad_request", "Cannot list versions: give either name or prefix");
+        throw new SkyringError(
+          "bad_request",
+          "Cannot list versions: give either 'name' or 'prefix'",
+        );
       }
       const { items, next, ...page } = await keptPage(pool, {
         prefix: prefix ?? allowed(checkOldName(name ?? "")),
@@ -52,7 +55,7 @@ export function routeKeptVersions(app: App, services: Services): void {
     },
   });
   route(app, "DELETE /api/versions", {
-    summary: "Removes a version or a delete marker; bypass overrides governance mode",
+    summary: "Removes a version or a delete marker; `bypass` overrides governance mode",
     access: "member",
     query: { ...oneVersion, bypass: isOn },
     statuses: [204],

@@ -92,7 +92,9 @@ async function listKeys(
   const prefix = urlOf(request).searchParams.get("prefix") ?? "";
   if (new TextEncoder().encode(prefix).length > keyBytesMax) {
     const data = { limit: keyBytesMax };
-    throw new SkyringError("bad_name", `Cannot use prefix: over ${keyBytesMax} bytes`, { data });
+    throw new SkyringError("bad_name", `Cannot use prefix: it exceeds ${keyBytesMax} bytes`, {
+      data,
+    });
   }
   const page = await keys.list({ prefix, after, limit });
   const items = page.items.map(shown);

@@ -66,7 +66,7 @@ function statusFamilies(status: StatusSnapshot): readonly MetricFamily[] {
       type: "gauge",
       samples: [{ labels: { phase: status.phase.phase }, value: 1 }],
     },
-    gauge("skyring_roster_epoch", "Epoch of the roster", status.roster.epoch),
+    gauge("skyring_roster_epoch", "Version number of the roster", status.roster.epoch),
     gauge("skyring_roster_members", "Nodes in the roster", status.roster.members),
     gauge(
       "skyring_writable",
@@ -115,13 +115,13 @@ function connectionFamilies({ peers, tabs, relayedBytes }: Services): readonly M
     labels: { role },
     value: open.filter((peer) => peer.role === role).length,
   }));
-  const help = "Open connections by role of the peer";
+  const help = "Open connections by peer role";
   const here = new Set(open.filter(({ role }) => role === "tab").map(({ id }) => id)).size;
   return [
     { name: "skyring_connections", help, type: "gauge", samples },
     {
       name: "skyring_relayed_bytes_total",
-      help: "Bytes that this node has relayed between other members",
+      help: "Bytes that this node has relayed between other nodes",
       type: "counter",
       samples: [{ labels: {}, value: relayedBytes() }],
     },
@@ -153,7 +153,11 @@ function crowdFamilies({ crowds }: Services): readonly MetricFamily[] {
 }
 
 function readyFamily(services: Services): MetricFamily {
-  return gauge("skyring_ready", "1 once joined and writable", services.ready().ready ? 1 : 0);
+  return gauge(
+    "skyring_ready",
+    "1 if this node has joined the pool and accepts writes, otherwise 0",
+    services.ready().ready ? 1 : 0,
+  );
 }
 
 /** Every code has a sample, so that a rule can tell "none" from "not known". */

@@ -110,7 +110,7 @@ function howFast(
 
 function routeWorkers(app: App, workers: WorkerControl): void {
   route(app, "GET /api/workers", {
-    summary: "Background loops",
+    summary: "Background workers",
     query: pageQuery,
     gives: workerListAnswer,
     handle: (context) =>

@@ -27,7 +27,7 @@ export function routeOwnRecords(app: App, services: Services): void {
     },
   });
   route(app, "POST /api/records", {
-    summary: "Restores one internal record from a backup, unless it exists or was deleted since",
+    summary: "Restores one internal record from a backup, unless it exists or was later deleted",
     body: givenRecordShape,
     gives: restoredRecordAnswer,
     statuses: [200, 201],

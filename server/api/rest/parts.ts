@@ -39,7 +39,7 @@ export function routeParts(app: App, services: Services): void {
   const { pool, caller: { kind, id, keyId } } = services;
   const uploads = new PartUploads({ ...services, owner: [kind, id, keyId].join(" ") });
   route(app, "POST /api/parts", {
-    summary: "Starts a multipart upload, or returns the existing one with the same key",
+    summary: "Starts a multipart upload, or returns the unfinished one with the same `key`",
     access: "member",
     query: formQuery,
     body: partsWish,
@@ -125,7 +125,7 @@ function keptIn(request: Request): PartSlice["base"] {
     !texts.every((one) => /^\d{1,15}-\d{1,15}$/.test(one))
   ) {
     const text =
-      `Cannot use 'keep': expected 'base', and 1 to ${keptRangesMax} ranges such as 0-1023`;
+      `Cannot use 'keep': it requires 'base' and 1 to ${keptRangesMax} ranges such as 0-1023`;
     throw new SkyringError("bad_request", text);
   }
   const ranges = texts.map((one) => one.split("-").map(Number));
@@ -143,7 +143,7 @@ export function sliceIn(request: Request, number: string): PartSlice {
 /** The part that a request brings. @throws {SkyringError} bad_setting, bad_request */
 export function partIn(request: Request, number: string): SentPart {
   return {
-    number: queryInteger(number, { name: "the part's number", min: 1, max: partsMax }),
+    number: queryInteger(number, { name: "the part number", min: 1, max: partsMax }),
     bytes: chunksOf(request),
     contentLength: contentLength(request.headers),
     digests: requestDigests(request.headers),

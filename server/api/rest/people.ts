@@ -145,7 +145,7 @@ function routeUserKeys(app: App, services: Services): void {
     },
   });
   route(app, "DELETE /api/users/:name/keys/:id", {
-    summary: "Revokes a key of a user, with the links and keys that were made with it",
+    summary: "Revokes a user's key, and all links and keys that were created with it",
     access: "member",
     statuses: [204],
     handle: async ({ req }) => {

@@ -46,7 +46,7 @@ export function routePolicies(app: App, { policies }: Services): void {
   });
   route(app, "DELETE /api/policies", {
     ...change,
-    summary: "Unsets the storage policy of the pool, and converts its files back",
+    summary: "Unsets the pool's storage policy, and converts its files back to copies",
   });
   route(app, "PUT /api/policies/*", {
     ...ofFolder,
@@ -55,7 +55,7 @@ export function routePolicies(app: App, { policies }: Services): void {
   });
   route(app, "DELETE /api/policies/*", {
     ...ofFolder,
-    summary: "Unsets a folder's policy, so that its files inherit the parent's",
+    summary: "Unsets a folder's storage policy, so that the parent folder's policy applies",
   });
 }
 

@@ -23,7 +23,7 @@ export function routeRing(app: App, services: Services): void {
     handle: async (context) => {
       const key = context.req.query("key") ?? "";
       if (key === "" || new TextEncoder().encode(key).length > keyBytesMax) {
-        const text = `Cannot look up key: expected key= with 1 to ${keyBytesMax} bytes`;
+        const text = `Cannot look up key: the 'key' parameter must be 1 to ${keyBytesMax} bytes`;
         throw new SkyringError("bad_setting", text, { data: { limit: keyBytesMax } });
       }
       return jsonResponse(await lookup(key, cidOf(key)));

@@ -5,6 +5,7 @@
 
 import { streamOf } from "../http/responses.ts";
 import { SkyringError } from "../../../shared/base/errors.ts";
+import { counted } from "../../../shared/base/words.ts";
 import type { memberAnswer } from "../../../shared/api/set_answers.ts";
 import type { Shaped } from "../../../shared/api/fields.ts";
 import type { OpenMember, Sets } from "../../engine/sets/sets.ts";
@@ -63,7 +64,7 @@ function sendBytes(
     : null;
   const range = chooseRange(given, size);
   if (range.kind === "unsatisfiable") {
-    const text = `Cannot send that range: the set member has ${size} bytes`;
+    const text = `Cannot send that range: the set member has ${counted(size, "byte")}`;
     throw new SkyringError("range_unsatisfiable", text, { data: { size } });
   }
   const [start, end] = range.kind === "part" ? [range.start, range.end] : [0, size];

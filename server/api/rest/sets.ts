@@ -79,8 +79,7 @@ export function routeSets(app: App, { sets }: Services): void {
       pushMember(setIdIn(url), memberIn(url), { request: raw, sets }),
   });
   route(app, "POST /api/sets/:id/files/:index", {
-    summary:
-      "Adds a file to a set, from JSON with its hex-encoded content and the set's file count",
+    summary: "Adds a file to a set; the JSON body has the content in hex and the set's file count",
     params: memberParams,
     body: memberBody,
     gives: addedAnswer,

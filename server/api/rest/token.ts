@@ -31,7 +31,7 @@ export function routeToken(app: App, { changeToken, config }: Services): void {
 export function checkedToken(token: string, { readToken }: Services["config"]): string {
   if (/^[!-+\--~]{16,256}$/.test(token) && token !== readToken) return token;
   const text =
-    "Cannot use the token: it must have 16 to 256 characters, no commas or spaces, and differ " +
-    "from the read token";
+    "Cannot use the token: it must be 16 to 256 ASCII characters without commas or spaces, " +
+    "and must differ from the read token";
   throw new SkyringError("bad_request", text);
 }

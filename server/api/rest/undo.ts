@@ -119,5 +119,5 @@ export function readAt(given: string): number {
   const at = /^\d{1,16}$/.test(given) ? Number(given) : isIso ? Date.parse(given) : NaN;
   if (at >= 0 && at <= mtimeMax) return at;
   const expected = "milliseconds since the epoch, or a time such as 2026-12-31T18:30:00Z";
-  throw new SkyringError("bad_setting", `Cannot use at: expected ${expected}`);
+  throw new SkyringError("bad_setting", `Cannot use 'at': expected ${expected}`);
 }

@@ -79,7 +79,7 @@ function uploadsIn(body: Uint8Array): Upload[] {
   if (end === body.length) return uploads;
   const [listed, came] = [end - listBytes - 1, body.length - listBytes - 1];
   const text =
-    `Cannot read body: its list declares ${listed} bytes of files, but ${came} were received`;
+    `Cannot read body: the listed file sizes total ${listed} bytes, but the content has ${came}`;
   throw new SkyringError("bad_request", text);
 }
 
@@ -101,7 +101,7 @@ async function resultOf(
 
 function requestOf({ name, query, headers, bytes }: Upload, batch: Request): Request {
   if (!name.isWellFormed()) {
-    throw new SkyringError("bad_name", "Cannot use name: it is not Unicode");
+    throw new SkyringError("bad_name", "Cannot use name: it is not valid Unicode");
   }
   const fields = Object.entries(headers).map(([field, value]) => [field.toLowerCase(), value]);
   const searchParams = new URLSearchParams(query);

@@ -156,7 +156,7 @@ class FrameReader {
   /** Exactly `count` bytes. */
   async *take(count: number): AsyncGenerator<Uint8Array, void, void> {
     for (let left = count; left > 0;) {
-      if (!await this.#fill()) throw broken("it ended early");
+      if (!await this.#fill()) throw broken("the body ended early");
       const part = this.#piece.subarray(0, left);
       this.#piece = this.#piece.subarray(part.length);
       left -= part.length;

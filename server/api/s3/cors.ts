@@ -54,7 +54,10 @@ export function corsRuleIn(rule: Element): CorsRule {
   const other = read.methods.find((method) => !methods.includes(method)) ??
     read.exposed.find((name) => !/^[\w*.-]+$/.test(name));
   if (other === undefined) return read;
-  throw new S3Error("InvalidRequest", `Cannot set CORS: ${other} is not an S3 method or header`);
+  throw new S3Error(
+    "InvalidRequest",
+    `Cannot set CORS: ${other} is not a supported method or a valid header name`,
+  );
 }
 
 function ruleXml(rule: CorsRule): string {

@@ -87,11 +87,13 @@ export function checkFields(fields: FormFields, now: number): SizeRange {
     const at = v.getDotPath(read.issues[0]) ?? "its JSON";
     throw new S3Error("InvalidPolicyDocument", `Cannot read the form's policy: check ${at}`);
   }
-  if (now > read.output.expiration) throw refused("it has expired");
+  if (now > read.output.expiration) throw refused("the policy has expired");
   const range = { least: 0, most: Infinity };
   const covered = new Set<string>();
   const check = (name: string, holds: (value: string) => boolean) => {
-    if (!holds(fields.get(name) ?? "")) throw refused(`the field ${name} does not match it`);
+    if (!holds(fields.get(name) ?? "")) {
+      throw refused(`the field ${name} does not match the policy`);
+    }
     covered.add(name);
   };
   for (const condition of read.output.conditions) {
@@ -113,10 +115,10 @@ export function checkFields(fields: FormFields, now: number): SizeRange {
   }
   const other = [...fields.keys()]
     .find((name) => !covered.has(name) && !signatureField.test(name) && !freeField.test(name));
-  if (other !== undefined) throw refused(`it has no condition for the field ${other}`);
+  if (other !== undefined) throw refused(`the policy has no condition for the field ${other}`);
   return range;
 }
 
 function refused(reason: string): S3Error {
-  return new S3Error("AccessDenied", `Cannot accept the form under its policy: ${reason}`);
+  return new S3Error("AccessDenied", `Cannot accept the form: ${reason}`);
 }

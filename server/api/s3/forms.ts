@@ -2,6 +2,7 @@
 // then runs with the rights of the key that signed the form, or as a stranger's.
 
 import { Buffer } from "node:buffer";
+import { counted } from "../../../shared/base/words.ts";
 import { tagsText } from "../../../shared/buckets/tags.ts";
 import { type FormPart, formParts } from "../http/form_parts.ts";
 import { requestKeyHeader } from "../http/requests.ts";
@@ -126,12 +127,18 @@ async function* within(
   for await (const piece of bytes) {
     length += piece.length;
     if (length > most) {
-      throw new S3Error("EntityTooLarge", `Cannot store a file over ${most} bytes`);
+      throw new S3Error(
+        "EntityTooLarge",
+        `Cannot store the file: the form's maximum size is ${counted(most, "byte")}`,
+      );
     }
     yield piece;
   }
   if (length < least) {
-    throw new S3Error("EntityTooSmall", `Cannot store a file under ${least} bytes`);
+    throw new S3Error(
+      "EntityTooSmall",
+      `Cannot store the file: the form's minimum size is ${counted(least, "byte")}`,
+    );
   }
 }
 

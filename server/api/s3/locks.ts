@@ -50,7 +50,10 @@ async function getLock({ bucket }: S3Request, ports: S3Ports): Promise<Response>
   await requireBucket(bucket, ports);
   const { lock } = await knownSettings(ports.own, bucket);
   if (lock === undefined) {
-    throw new S3Error("ObjectLockConfigurationNotFoundError", "This bucket has no object lock");
+    throw new S3Error(
+      "ObjectLockConfigurationNotFoundError",
+      "Object lock is not enabled for this bucket",
+    );
   }
   const { mode, days, years } = lock.retention ?? {};
   const usual = element(

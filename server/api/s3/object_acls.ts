@@ -35,7 +35,8 @@ export function checkGrantHeaders(request: UncheckedRequest): void {
     for (const grantee of value.replace(/["\s]/g, "").split(",")) {
       if (name === "x-amz-grant-read" && grantee === `uri=${allUsers}`) requireOpen(request);
       else if (grantee !== "" && grantee !== "id=skyring") {
-        const advice = `Cannot use ${name} for ${grantee}: create an access key, or set a policy`;
+        const advice =
+          `Cannot use ${name} for ${grantee}: create an access key, or set a bucket policy`;
         throw aclRefusal(request, { advice });
       }
     }

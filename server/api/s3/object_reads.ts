@@ -1,5 +1,6 @@
 // GetObject and HeadObject.
 
+import { counted } from "../../../shared/base/words.ts";
 import { requireCurrent } from "../../engine/files/pool_reads.ts";
 import type { FileInfo, OpenFile } from "../../engine/files/pool.ts";
 import { chooseRange } from "../http/ranges.ts";
@@ -71,10 +72,14 @@ function rangeOf(request: S3Request, info: FileInfo): Section {
   const asked = rangeApplies(request, info) ? headerOf(request, "range") ?? null : null;
   const range = chooseRange(asked, info.size);
   if (range.kind === "unsatisfiable") {
-    throw new S3Error("InvalidRange", `Cannot send that range: the object has ${info.size} bytes`, {
-      RangeRequested: asked ?? "",
-      ActualObjectSize: String(info.size),
-    });
+    throw new S3Error(
+      "InvalidRange",
+      `Cannot send that range: the object has ${counted(info.size, "byte")}`,
+      {
+        RangeRequested: asked ?? "",
+        ActualObjectSize: String(info.size),
+      },
+    );
   }
   if (range.kind === "part") return { ...range, isPartial: true, headers: {} };
   const headers = sumAnswer(wantsSum(request) ? sumOf(info) : undefined);
@@ -92,7 +97,7 @@ function partOf(request: S3Request, info: FileInfo): Section {
   if (part === undefined) {
     throw new S3Error(
       "InvalidPart",
-      `Cannot find that part: the last part is ${parts?.length ?? 1}`,
+      `Cannot find that part: the object has only ${counted(parts?.length ?? 1, "part")}`,
     );
   }
   const headers = {

@@ -153,7 +153,9 @@ async function checkedSum(
   if (algorithm === undefined) return undefined;
   const type = headerOf(request, "x-amz-checksum-type")?.toUpperCase() ?? asked?.type;
   if (second !== undefined || (asked && (asked.algorithm !== algorithm || asked.type !== type))) {
-    const expected = asked === undefined ? "one checksum" : `a ${asked.type} ${asked.algorithm}`;
+    const expected = asked === undefined
+      ? "one checksum"
+      : `a ${asked.type} ${asked.algorithm} checksum`;
     throw new S3Error("InvalidRequest", `Cannot complete the upload: expected ${expected}`);
   }
   const ofSums = await createSum(algorithm);
@@ -174,7 +176,7 @@ async function checkedSum(
   if (fitting === undefined) {
     throw new S3Error(
       "BadDigest",
-      `Cannot complete the upload: the ${algorithm} checksum does not match its parts`,
+      `Cannot complete the upload: the ${algorithm} checksum does not match the uploaded parts`,
     );
   }
   const sum = possible.find((one) => one.type === asked?.type) ?? fitting;

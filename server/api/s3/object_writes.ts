@@ -140,7 +140,7 @@ async function sumsOfCopy(
   if (!algorithm || (known?.algorithm === algorithm && known.type === "FULL_OBJECT")) {
     return sumHeadersOf(source);
   }
-  if (!isSumName(algorithm)) throw missing(`the checksum ${algorithm}`);
+  if (!isSumName(algorithm)) throw missing(`the checksum algorithm ${algorithm}`);
   const file = await ports.pool.openCid(source.cid, request.signal);
   return keptSum(await sumOfContent(file, { algorithm, signal: request.signal }));
 }

@@ -180,7 +180,8 @@ async function aclIn(request: S3Request, ports: S3Ports): Promise<BucketSettings
     const name = textOf(who, "URI") ?? textOf(who, "EmailAddress") ?? textOf(who, "ID") ?? "";
     if (name === allUsers) open.add(textOf(grant, "Permission"));
     else if (!owners.includes(name)) {
-      const advice = `Cannot grant permissions to ${name}: create an access key, or set a policy`;
+      const advice =
+        `Cannot grant permissions to ${name}: create an access key, or set a bucket policy`;
       throw aclRefusal(request, { code: "InvalidArgument", advice });
     }
   }

@@ -12,7 +12,7 @@ const xmlBytesMax = 4 * 1024 * 1024;
 export async function documentIn(request: S3Request, ports: S3Ports): Promise<Element> {
   const root = parseXml(await smallBody(request, ports));
   if (root !== undefined) return root;
-  throw new S3Error("MalformedXML", `Cannot read the XML of this request: ${unreadXmlReason}`);
+  throw new S3Error("MalformedXML", `Cannot read the XML body: ${unreadXmlReason}`);
 }
 
 /** The XML that a client sent, with the root that is expected. @throws {S3Error} MalformedXML */
@@ -22,7 +22,7 @@ export async function documentNamed(
 ): Promise<Element> {
   const root = await documentIn(request, ports);
   if (root.name === name) return root;
-  throw new S3Error("MalformedXML", `Cannot read the XML of this request: expected ${name}`);
+  throw new S3Error("MalformedXML", `Cannot read the XML body: expected the root element ${name}`);
 }
 
 /** The children of an element that have a name. */

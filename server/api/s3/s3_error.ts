@@ -85,7 +85,9 @@ export function missing(what: string): S3Error {
 
 /** The refusal of a request without the right for it. It tells nothing of the bucket. */
 export function denied(right?: "admin"): S3Error {
-  const reason = right === undefined ? "no key or policy allows it" : "it needs an admin key";
+  const reason = right === undefined
+    ? "no key or policy allows this request"
+    : "this request needs an admin key";
   return new S3Error("AccessDenied", `Access denied: ${reason}`);
 }
 

@@ -102,7 +102,10 @@ export function readClaim(request: WireRequest): Claim {
   }
   const payload = headerOf(request, "x-amz-content-sha256");
   if (payload === undefined) {
-    throw new S3Error("InvalidRequest", "Cannot check the signature: no x-amz-content-sha256");
+    throw new S3Error(
+      "InvalidRequest",
+      "Cannot check the signature: x-amz-content-sha256 is missing",
+    );
   }
   const { id, scope } = credentialOf(fields.get("Credential") ?? "");
   return {
@@ -156,7 +159,7 @@ export function checkTime({ date, scope, expires }: Claim, now: number): void {
   const two = (from: number) => Number(date.slice(from, from + 2));
   const at = Date.UTC(two(0) * 100 + two(2), two(4) - 1, two(6), two(9), two(11), two(13));
   if (!/^\d{8}T\d{6}Z$/.test(date) || !scope.startsWith(date.slice(0, 8))) {
-    throw new S3Error("AccessDenied", "Cannot check the signature: it has no valid date");
+    throw new S3Error("AccessDenied", "Cannot check the signature: the request has no valid date");
   }
   if (expires !== undefined) {
     if (expires <= expiresMax && at - skewMsMax <= now && now <= at + expires * 1_000) return;
@@ -228,7 +231,10 @@ function checkSigned({ headers }: WireRequest, { signed, expires }: Claim): void
     if (name !== "x-amz-content-sha256" || expires === undefined) missing.push(name);
   }
   if (missing.length === 0) return;
-  throw new S3Error("AccessDenied", `Cannot accept headers that are not signed: ${missing}`);
+  throw new S3Error(
+    "AccessDenied",
+    `Cannot accept headers that are not signed: ${missing.join(", ")}`,
+  );
 }
 
 function canonicalRequest(

@@ -94,7 +94,7 @@ function checkedDate(request: WireRequest, now: number): string {
   const date = ofAmazon ?? headerOf(request, "date") ?? "";
   const at = Date.parse(date);
   if (!(at >= 0)) {
-    throw new S3Error("AccessDenied", "Cannot check the signature: it has no valid date");
+    throw new S3Error("AccessDenied", "Cannot check the signature: the request has no valid date");
   }
   checkSkew({ date, at }, now);
   return ofAmazon === undefined ? date : "";

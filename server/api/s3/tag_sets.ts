@@ -14,7 +14,9 @@ const valueCharactersMax = 256;
 /** The tags of a `Tagging` document. @throws {S3Error} InvalidTag, MalformedXML */
 export function tagSetIn(root: Element, most: number = objectTagsMax): Tags {
   const [set] = childrenNamed(root, "TagSet");
-  if (set === undefined) throw new S3Error("MalformedXML", "Cannot read the tags: no TagSet");
+  if (set === undefined) {
+    throw new S3Error("MalformedXML", "Cannot read the tags: TagSet is missing");
+  }
   return checked(tagsIn(set), most);
 }
 
@@ -45,8 +47,8 @@ function checked(tags: Tags, most: number): Tags {
   }
   throw new S3Error(
     "InvalidTag",
-    `Cannot use these tags: expected at most ${most}, with different keys of 1 to ` +
-      `${keyCharactersMax} characters and values of up to ${valueCharactersMax}`,
+    `Cannot use these tags: expected at most ${most} tags, with unique keys of 1 to ` +
+      `${keyCharactersMax} characters and values of up to ${valueCharactersMax} characters`,
   );
 }
 

@@ -3,6 +3,7 @@
 import { Buffer } from "node:buffer";
 import { createHash } from "node:crypto";
 import { chunkBytesLarge } from "../../../shared/base/limits.ts";
+import { counted } from "../../../shared/base/words.ts";
 import {
   beginUpload,
   dropUpload,
@@ -166,7 +167,7 @@ async function copiedBody(
   if (start > end || end > source.size) {
     throw new S3Error(
       "InvalidRange",
-      `Cannot copy that range: the source has ${source.size} bytes`,
+      `Cannot copy that range: the source has ${counted(source.size, "byte")}`,
     );
   }
   const file = await ports.pool.openCid(source.cid, request.signal);
@@ -263,7 +264,7 @@ function partsIn(root: Element): readonly NamedPart[] {
     sums: part.children.flatMap(({ name, text }) => {
       const algorithm = /^Checksum(.+)/.exec(name)?.[1]?.toLowerCase();
       if (algorithm === undefined || text.trim() === "") return [];
-      if (!isSumName(algorithm)) throw missing(`the checksum ${algorithm}`);
+      if (!isSumName(algorithm)) throw missing(`the checksum algorithm ${algorithm}`);
       return [[algorithm, text.trim()] as const];
     }),
   }));

@@ -18,7 +18,7 @@ export const websiteOperations: readonly Operation[] = settingOperations({
   async read(request, ports) {
     const root = await documentNamed(request, { ports, name: "WebsiteConfiguration" });
     const other = root.children.find(({ name }) => !/^(Index|Error)Document$/.test(name));
-    if (other !== undefined) throw missing(`${other.name} of a website`);
+    if (other !== undefined) throw missing(`${other.name} in a website configuration`);
     const [index = ""] = childrenNamed(root, "IndexDocument").map((one) => textOf(one, "Suffix"));
     const [error] = childrenNamed(root, "ErrorDocument").map((one) => textOf(one, "Key"));
     if (index === "" || index.includes("/")) {

@@ -208,7 +208,9 @@ async function remedyOf(folder: string, error: unknown): Promise<string | undefi
     const paths = [join(folder, lockFile), folder];
     const owners = await Promise.all(paths.map((path) => Deno.stat(path).catch(() => undefined)));
     const owner = owners.find((info) => info !== undefined)?.uid;
-    if (owner === undefined) return `user ${user} may not create it; create it for that user`;
+    if (owner === undefined) {
+      return `user ${user} has no permission to create it. Create it and make that user its owner`;
+    }
     if (owner === user) return undefined;
     const other = owner === 0
       ? ""

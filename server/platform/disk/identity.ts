@@ -121,7 +121,7 @@ function parseIdentity(bytes: Uint8Array, path: string): { key: PrivateKey; boot
   } catch (cause) {
     throw new SkyringError(
       "corrupt",
-      `Cannot read identity ${path}: it is damaged: ${messageOf(cause)}. ${damageAdvice}`,
+      `Cannot read identity ${path}: it is damaged (${messageOf(cause)}). ${damageAdvice}`,
       { cause, data: { path } },
     );
   }

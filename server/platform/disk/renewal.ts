@@ -22,8 +22,8 @@ type Mark = v.InferOutput<typeof markSchema>;
 
 /** The advice at the end of a message about a damaged file. */
 export const damageAdvice =
-  "Start the node again with --renew: it keeps its blocks, and recovers file names from the " +
-  "readable parts of its database, its snapshots or the other nodes";
+  "Start the node again with --renew. The node keeps its blocks, and recovers file names from " +
+  "its snapshots, the other nodes or the readable parts of its database";
 
 /** Whether a node ran in this folder before. @throws system errors */
 export async function holdsDatabase(folder: string): Promise<boolean> {
@@ -82,7 +82,7 @@ async function moveAside(folder: string, kept: string): Promise<void> {
     }
     await syncFolder(join(folder, kept));
   } catch (cause) {
-    throw new SkyringError("disk_failed", `Cannot move the damaged files of ${folder}`, {
+    throw new SkyringError("disk_failed", `Cannot set aside the damaged files in ${folder}`, {
       cause,
       data: { folder },
     });

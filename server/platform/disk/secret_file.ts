@@ -70,8 +70,8 @@ export async function exposesSecrets(folder: string): Promise<boolean> {
 
 /** What to do about exposesSecrets(). */
 export function privacyAdvice(folder: string): string {
-  return `chmod 700 ${folder}; on exFAT, FAT or NTFS that does nothing, so mount the disk with ` +
-    "umask=077 and the node's user as uid=";
+  return `chmod 700 ${folder}; on exFAT, FAT or NTFS, mount the disk with ` +
+    "umask=077,uid=UID instead, where UID is the ID of the user who runs the node";
 }
 
 async function setMode(path: string, mode: number): Promise<void> {

@@ -100,7 +100,7 @@ function judgeSize(message: Uint8Array, channel: { name: string; limits: Channel
   throw new SkyringError(
     "too_large",
     `Cannot send ${message.length} bytes on channel ${channel.name}: the limit is ` +
-      `${channel.limits.messageBytesMax}`,
+      `${channel.limits.messageBytesMax} bytes`,
     { data: { bytes: message.length, max: channel.limits.messageBytesMax } },
   );
 }
@@ -285,15 +285,19 @@ function busy(name: string, peer: NodeId): SkyringError {
 }
 
 function lost(name: string, peer: NodeId, reason: string): SkyringError {
-  return new SkyringError("unreachable", `Cannot reach ${peer} on ${name}: ${reason}`, {
+  return new SkyringError("unreachable", `Cannot reach ${peer} on channel ${name}: ${reason}`, {
     data: { peer, channel: name, reason },
     retriable: true,
   });
 }
 
 function failed(name: string, peer: NodeId): SkyringError {
-  return new SkyringError("unavailable", `Cannot serve request on ${name}: ${peer} failed`, {
-    data: { peer, channel: name },
-    retriable: true,
-  });
+  return new SkyringError(
+    "unavailable",
+    `Cannot complete request on channel ${name}: ${peer} reported an error`,
+    {
+      data: { peer, channel: name },
+      retriable: true,
+    },
+  );
 }

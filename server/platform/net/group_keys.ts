@@ -25,7 +25,9 @@ export async function deriveGroupKeys(
   secrets: readonly string[],
 ): Promise<GroupKeys> {
   if (secrets.length > secretsMax || secrets.some((secret) => secret === "")) {
-    const message = `Cannot use ${secrets.length} secrets: give one, or two as NEW,OLD`;
+    const message = secrets.length > secretsMax
+      ? `Cannot use ${secrets.length} secrets: give one, or two in the form NEW,OLD`
+      : "Cannot use an empty secret";
     throw new SkyringError("bad_setting", message, {
       data: { given: secrets.length, max: secretsMax },
     });

@@ -279,7 +279,7 @@ export class Host implements Network {
     if (secondsLeft > 0 || this.#admission.tabs() >= tabsMax) {
       const state = secondsLeft > 0
         ? `it is blocked for ${secondsLeft} s`
-        : `${tabsMax} tabs are connected`;
+        : `the limit of ${tabsMax} connected tabs has been reached`;
       throw new SkyringError("busy", `Cannot admit tab: ${state}`, { retriable: true });
     }
     const [key] = this.#keys.tickets;
@@ -334,7 +334,8 @@ export class Host implements Network {
   #onSelf({ address, bootId }: SelfSighting): void {
     if (bootId === this.#options.bootId) return;
     if (bootId !== undefined) return this.#announce({ kind: "copied_identity", address });
-    const reason = `a process at ${address} has this node's identity and may be a copy of it`;
+    const reason =
+      `a process at ${address} has this node's identity and may be a copy of this node`;
     this.#announce({ kind: "refused", id: this.self, reason });
   }
 

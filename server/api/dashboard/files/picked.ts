@@ -92,8 +92,8 @@ async function upload(ui: Ui, request: Request): Promise<Response> {
     if (
       await undefinedIf("precondition_failed", ui.services.pool.push(bytes, options)) === undefined
     ) {
-      const text = `Cannot upload ${name}: a file with that name already exists. ` +
-        `${counted(files, "file", "was")} uploaded before it`;
+      const text = `Cannot upload ${name}: a file with that name already exists` +
+        (files === 0 ? "" : `. ${counted(files, "file", "was")} uploaded before this error`);
       throw new SkyringError("conflict", text);
     }
     files++;
@@ -230,14 +230,15 @@ function revert(ui: Ui, order: Order): Promise<Response> {
 function leftoverWords({ inTrash = 0 }: Outcome, [first = ""]: readonly string[]): string {
   if (inTrash === 0) return "";
   const folder = folderOf(first.slice(0, -1)).slice(0, -1);
-  return ` ${counted(inTrash, "file", "is")} still in the trash of ${folder || "the pool"}` +
-    ", and everyone with access to that folder can read its trash.";
+  const place = folder || "the pool";
+  return ` ${counted(inTrash, "file", "is")} still in the trash of ${place}, which everyone ` +
+    `with access to ${place} can read.`;
 }
 
 function missingWords(files: number): string {
   if (files <= 0) return "";
-  return ` ${counted(files, "file", "is")} no longer in the trash, or a newer version has since ` +
-    "been deleted by someone else.";
+  return ` ${counted(files, "file", "is")} no longer in the trash, or someone else has since ` +
+    `deleted ${files === 1 ? "a newer version of it" : "newer versions of them"}.`;
 }
 
 function sentence(label: string, lines: readonly string[] = []): string {
@@ -252,7 +253,7 @@ function wasWords({ files, stayed }: Outcome): string {
 
 function restWords({ stayed: [first], failed }: Outcome, verb: string): string {
   if (first === undefined) return "";
-  const others = failed > 1 ? ` and ${counted(failed - 1, "other")} were` : " was";
+  const others = failed > 1 ? ` and ${counted(failed - 1, "other file")} were` : " was";
   return ` ${first.name}${others} not ${verb}. ${first.detail}.`;
 }
 

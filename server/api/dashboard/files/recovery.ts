@@ -110,7 +110,7 @@ async function causeOf(services: Services, hold: Hold): Promise<Cause> {
     : isAdmin
     ? { href: `/ui/person?name=${by}`, text: `All keys and logins of ${by}…` }
     : owns(caller, folder)
-    ? { href: sharingHref(folder), text: `Remove the access of ${by}…` }
+    ? { href: sharingHref(folder), text: `Revoke access for ${by}…` }
     : undefined;
   return { keys: isAdmin || isOwn ? liveKeys : [], isRevoked, more };
 }

@@ -119,9 +119,9 @@ function keptWords({ held, foreign = 0 }: Outcome): string {
 function takenWords(taken: number): string {
   if (taken === 0) return "";
   const one = taken === 1;
-  return ` ${counted(taken, "file")} ${one ? "stays" : "stay"} here, because ${
+  return ` ${counted(taken, "file")} ${one ? "stays" : "stay"} in the trash, because ${
     one ? "its name is" : "their names are"
-  } in use.`;
+  } already in use.`;
 }
 
 /** Restores a version of a file. "undelete", which pages of 0.5.0 use, never replaces a file. */

@@ -56,7 +56,7 @@ type Told = Pick<ClusterOrderView, "plan" | "unknown">;
 /** The plan of a stop: which copies would be made again; or why that is not known. */
 async function planOf({ nodeActions }: Services, node: NodeSnapshot | null): Promise<Told> {
   if (node === null) return untold("the node is not a member of the pool");
-  if (node.state !== "alive") return untold("it is not responding");
+  if (node.state !== "alive") return untold("the node is not responding");
   try {
     const ordered = await nodeActions.stop(node.id, { dryRun: true, force: false });
     return ordered.kind === "plan"

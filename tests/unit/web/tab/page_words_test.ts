@@ -52,7 +52,7 @@ const state: TabState = {
 Deno.test("titleText() and leadText() say how many copies go when the tab is closed", () => {
   assert.equal(
     titleText(state),
-    "This tab stores 4,096 extra copies, 1.07 GB, and seeds them to 1 node.",
+    "This tab stores 4,096 extra copies (1.07 GB) and seeds them to 1 node.",
   );
   assert.match(
     leadText(state),

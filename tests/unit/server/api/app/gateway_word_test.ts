@@ -111,7 +111,7 @@ Deno.test("the page of an order to a process says why its plan is not known, and
   assert.match(page, /action="\/ui\/cluster\/pause"/);
   assert.match(
     await (await pause(actions.stop, "dead")).text(),
-    /unavailable:<\/b> it is not responding/,
+    /unavailable:<\/b> the node is not responding/,
   );
   assert.equal((await pause(failing(new TypeError("a bug")))).status, 500);
 });

@@ -41,7 +41,7 @@ Deno.test("readJson() refuses too many values and levels before it parses", asyn
   const read = (text: string) => readJson(requestOf(text), batchBody, setJsonBytesMax);
   await assert.rejects(read(listOf("{}", setJsonBytesMax)), {
     code: "too_large",
-    message: "Cannot read body: its JSON has over 1048576 values",
+    message: "Cannot read body: the JSON has over 1048576 values",
   });
   await assert.rejects(read("[".repeat(jsonDepthMax + 1)), { code: "too_large" });
   await assert.rejects(read(JSON.stringify("x".repeat(1_000_000))), ({ message }: Error) => {
