@@ -55,7 +55,7 @@ export const restoredRecordAnswer = answer(
     outcome: v.pipe(
       v.picklist(["added", "present", "deleted"]),
       v.description(
-        "`deleted` means that it was deleted or revoked after the backup, and is not restored",
+        "`deleted` means that the record was deleted or revoked after the backup, and is skipped",
       ),
     ),
     subject: v.pipe(v.nullable(text), v.description("A description of the key, user or setting")),

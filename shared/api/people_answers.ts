@@ -94,7 +94,7 @@ export const newUserShape = v.strictObject({
   takesFolder: v.pipe(
     v.optional(v.boolean()),
     v.description(
-      "Uses the folder with the user's name as the home folder, even if it contains files",
+      "Makes an existing folder named after the user their home folder, even if it has files",
     ),
   ),
   formerAccess: v.optional(formerAccessField),
@@ -170,7 +170,7 @@ export const madeByFields = {
   ),
   madeWith: v.pipe(
     v.optional(text),
-    v.description("The key that was used to create this key; revoking it revokes both"),
+    v.description("The key that created this key; revoking that key also revokes this one"),
   ),
 };
 
@@ -284,7 +284,7 @@ const auditEntry = v.object({
     ),
   ),
   node: text,
-  action: v.pipe(text, v.description("Such as user.create, key.revoke or node.forget")),
+  action: v.pipe(text, v.description("What was done, such as user.create or key.revoke")),
   subject: text,
   detail: text,
 });

@@ -73,7 +73,7 @@ const plan = v.object({
     v.description("The files and versions that the change converts"),
   ),
   warnings: v.pipe(texts, v.description("Reasons why the change requires `force`, if any")),
-  notes: v.pipe(texts, v.description("Other notes to read before the change")),
+  notes: v.pipe(texts, v.description("Notes to read before making the change")),
 });
 
 /** All policies. */
@@ -112,7 +112,10 @@ export const votersBody = v.strictObject({ count: v.picklist([3, 5]) });
 export const votersAnswer = answer(
   "Voters",
   v.object({
-    count: v.pipe(count, v.description("As requested; `writing` has the actual number")),
+    count: v.pipe(
+      count,
+      v.description("The requested number of voters; see `writing` for the actual one"),
+    ),
     whyNotFive: v.nullable(text),
     writing,
     pending: v.pipe(

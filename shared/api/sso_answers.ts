@@ -7,7 +7,7 @@ const fields = {
   issuer: text,
   client: text,
   url: v.pipe(text, v.description("The address at which people reach the pool")),
-  label: v.pipe(text, v.description("The provider's name on the button")),
+  label: v.pipe(text, v.description("The provider's name on the login button")),
   allowGroups: texts,
   adminGroups: texts,
   everybody: v.pipe(v.boolean(), v.description("Allows everyone with an account at the provider")),

@@ -33,7 +33,11 @@ export const holdListAnswer = answer(
   listOf(v.object({ folder: text, ...change, changes: v.optional(v.array(v.object(change))) })),
 );
 
-const group = v.object({ files: count, bytes, names: v.pipe(texts, v.description("The first")) });
+const group = v.object({
+  files: count,
+  bytes,
+  names: v.pipe(texts, v.description("The first few file names")),
+});
 
 const onlyBy = v.pipe(
   v.optional(text),
@@ -57,12 +61,14 @@ export const undoPlanAnswer = answer(
     ),
     changedLater: v.pipe(
       v.optional(v.object({ after: text, ...group.entries })),
-      v.description("Files that someone else changed after `by`, or after the first of `authors`"),
+      v.description(
+        "Files that someone else changed after `by` (or the first of `authors`) had changed them",
+      ),
     ),
     changedEarlier: v.pipe(
       v.optional(group),
       v.description(
-        "With `by`: files that are restored to a version written by someone else after `at`",
+        "With `by`: files whose restored version is one that someone else wrote after `at`",
       ),
     ),
     replaced: group,
@@ -75,7 +81,7 @@ export const undoPlanAnswer = answer(
     newer: group,
     unknown: v.pipe(
       group,
-      v.description("Files whose version at that time is unknown. They are left unchanged"),
+      v.description("Files whose version at the requested time is unknown; left unchanged"),
     ),
     folders: v.pipe(
       v.optional(v.array(v.object({ from: text, to: text }))),
@@ -87,12 +93,15 @@ export const undoPlanAnswer = answer(
       v.optional(v.array(v.object({ from: text, to: text, reason: text }))),
       v.description("Folders that cannot be renamed back; their files are restored individually"),
     ),
-    obstacles: v.pipe(v.optional(texts), v.description("What needs `confirm`")),
+    obstacles: v.pipe(
+      v.optional(texts),
+      v.description("Reasons why the restore requires `confirm`"),
+    ),
     refusal: v.pipe(v.optional(text), v.description("Why the restore cannot run")),
     mayLackNames: v.pipe(
       v.boolean(),
       v.description(
-        "Whether files deleted since then may be missing because their history has expired",
+        "Whether files deleted since `at` may be missing because their history has expired",
       ),
     ),
   }),
@@ -109,7 +118,7 @@ export const restoreListAnswer = answer(
       id: text,
       folder: v.pipe(
         text,
-        v.description("The requested folder, or the subfolder of it that was restored"),
+        v.description("The restored folder: the requested one, or one of its subfolders"),
       ),
       at: time,
       startedAt: time,
@@ -118,7 +127,7 @@ export const restoreListAnswer = answer(
         v.description("Whether the restore reverted changes made by the caller or by `author`"),
       ),
     })),
-    next: v.pipe(time, v.description("The `since` of the next request")),
+    next: v.pipe(time, v.description("The value to pass as `since` in the next request")),
     author: v.pipe(text, v.description("The caller's user or key; empty for the admin token")),
   }),
 );

@@ -60,6 +60,9 @@ export function checkOpening(
   }
   if (policy !== undefined) readPolicy(policy, { bucket });
   if ((policy && blocked?.BlockPublicPolicy) || (acl && blocked?.BlockPublicAcls)) {
-    throw new SkyringError("forbidden", `Cannot make ${bucket} public: it blocks public access`);
+    throw new SkyringError(
+      "forbidden",
+      `Cannot make ${bucket} public: its settings block public access`,
+    );
   }
 }

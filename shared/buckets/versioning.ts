@@ -2,6 +2,7 @@
 
 import * as v from "valibot";
 import { SkyringError } from "../base/errors.ts";
+import { formatCount } from "../base/units.ts";
 import { type Retention, retentionModes } from "../files/file_record.ts";
 import { dayMs } from "./lifecycle.ts";
 
@@ -51,6 +52,7 @@ export function assertLockable(bucket: string, { versioning, lock }: VersioningS
 export function assertRetainable(lengthMs: number, lockMsMax: number): void {
   if (lengthMs <= lockMsMax) return;
   const days = Math.floor(lockMsMax / dayMs);
-  const text = `Cannot set this retention period: the maximum is ${days} days (see --lock-max)`;
+  const text = `Cannot set this retention period: the maximum is ${formatCount(days, "day")} ` +
+    "(see --lock-max)";
   throw new SkyringError("bad_setting", text, { data: { limit: lockMsMax } });
 }

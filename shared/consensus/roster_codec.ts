@@ -56,8 +56,8 @@ const rosterObject = v.pipe(
     voters: v.exactOptional(v.strictObject({ count: voterCount, since: whole })),
   }),
   v.transform((roster): Roster => roster),
-  v.check(isSound, "the voting nodes in the roster do not match its members"),
-  v.check(hasSoundPoints, "the shard numbers in the roster do not match its members"),
+  v.check(isSound, "the roster's list of nodes is inconsistent"),
+  v.check(hasSoundPoints, "the roster does not assign shards to its nodes correctly"),
 );
 
 const ballot = v.pipe(

@@ -45,7 +45,7 @@ export function settingAttachments(settings: BucketSettings, bucket: string): At
     quota: quota !== undefined && `quota of ${formatSize(quota)}`,
     trash: trashDays !== undefined && `the trash keeps files for ${daysText(trashDays)}`,
     hold: settings.isNeverHeld && "mass changes do not trigger a hold",
-    website: website && `website with ${website.index}`,
+    website: website && `website with index page ${website.index}`,
     cors: cors && formatCount(cors.length, "CORS rule"),
     tags: tags && formatCount(tags.length, "bucket tag"),
     blocked: blocked && "settings that block public access",

@@ -23,8 +23,9 @@ export function narrowProblems({ codes, members, copies }: Survey): Problem[] {
   if (widest === undefined) {
     return [problem("code_too_wide", {
       message:
-        `The erasure code of ${counted(narrow?.blocks ?? 0, "block")} needs ${needed} nodes, ` +
-        `but the pool has ${members.length}: the blocks tolerate fewer failures than intended.`,
+        `${counted(narrow?.blocks ?? 0, "block", "uses")} an erasure code that needs ${needed} ` +
+        `nodes, but the pool has ${members.length}. The affected files can survive fewer node ` +
+        "failures than intended.",
       action: `${add}, or convert the files with \`skyring policy\`.`,
     })];
   }
@@ -32,13 +33,13 @@ export function narrowProblems({ codes, members, copies }: Survey): Problem[] {
   // A policy may be all that there is, as after the restore of a backup into a small pool.
   const stored = narrow === undefined
     ? ""
-    : `its files ${spare < 0 ? "cannot be read" : "are lost if any node fails"}, and `;
+    : `existing files ${spare < 0 ? "cannot be read" : "are lost if any node fails"}, and `;
   const state = spare > 0
-    ? `its files tolerate the loss of only ${counted(spare, "node")}`
+    ? `the affected files can survive the loss of only ${counted(spare, "node")}`
     : `${stored}new files are stored as copies`;
   return [problem("code_too_wide", {
-    message: `${capital(titleOf(widest))} needs ${nodesOfForm(widest)} nodes, but the pool has ` +
-      `${members.length}: ${state}.`,
+    message: `Erasure code ${formText(widest)}${usedIn(widest)} needs ${nodesOfForm(widest)} ` +
+      `nodes, but the pool has ${members.length}. ${capital(state)}.`,
     action: spare < 0 && narrow !== undefined
       ? "Restart the removed nodes with their original disks."
       : `${add}, or choose a smaller code with \`skyring policy\`.`,
@@ -61,19 +62,18 @@ export function codeZoneProblems({ codes, members }: Survey): Problem[] {
     if (worst === undefined || worst.share === 0) return [];
     return [problem("zone_breaks_code", {
       nodes,
-      message:
-        `Zone ${zone} stores more than ${counted(worst.code.replicas - 1, "shard")} per block ` +
-        `for ${percent(worst.share)} of the blocks in ${titleOf(worst.code)}: if it fails, the ` +
-        "affected files are lost.",
+      message: `Erasure code ${formText(worst.code)}${usedIn(worst.code)} can lose ` +
+        `${counted(worst.code.replicas - 1, "shard")} per block, but zone ${zone} stores more ` +
+        `than that for ${percent(worst.share)} of the blocks. If that zone fails, the affected ` +
+        "files are lost.",
       action: `Add nodes outside of zone ${zone}, or choose another code with ` +
         `\`skyring policy\`. ${orAccept}`,
     })];
   });
 }
 
-function titleOf(code: CodeFacts): string {
-  const { folders } = code;
-  if (folders.includes("")) return `the pool's code ${formText(code)}`;
+function usedIn({ folders }: CodeFacts): string {
+  if (folders.includes("")) return ", the pool's default,";
   const named = folders.length > namedMax ? [...folders.slice(0, namedMax), "others"] : folders;
-  return `the code ${formText(code)} of ${listed(named)}`;
+  return `, used in ${listed(named)},`;
 }

@@ -1,5 +1,6 @@
 // Problems of copies: blocks that have too few, and what a single failure would lose.
 
+import { agreeing } from "../base/plurals.ts";
 import { capital, counted, percent, whole } from "../base/words.ts";
 import { zoneWithMajority } from "../consensus/council_zones.ts";
 import { nodesOfForm } from "../policies/form.ts";
@@ -33,8 +34,8 @@ function unavailable(pool: Survey): Problem[] {
     files,
     message: none > 0
       ? pool.hasShards
-        ? "Some files cannot be read: the online nodes have no copy and " +
-          `too few shards of ${counted(none, "block")}.`
+        ? `Some files cannot be read: ${counted(none, "block", "has")} neither a copy nor ` +
+          "enough shards on the online nodes."
         : `Some files cannot be read: no online node has a copy of ${counted(none, "block")}.`
       : `Some files may be unreadable: for ${percent(shareOf(uncovered))} of all blocks, every ` +
         "node that should hold them is offline.",
@@ -48,7 +49,7 @@ function missing(pool: Survey): Problem[] {
   const { copies, present, away } = pool;
   const fetching = present.filter((node) => node.blocks.wanted > 0 && !isFull(node));
   const wanted = fetching.reduce((sum, { blocks }) => sum + blocks.wanted, 0);
-  const fetch = `${namesOf(fetching)} ${verbFor(fetching, ["fetches", "fetch"])} ` +
+  const fetch = `${namesOf(fetching)} ${verbFor(fetching, ["is", "are"])} fetching ` +
     counted(wanted, pool.hasShards ? "block" : "copy");
   const parts = pool.hasShards ? "copies or shards" : "copies";
   if (copies === undefined) {
@@ -72,7 +73,8 @@ function missing(pool: Survey): Problem[] {
   const isBlocked = full.length > 0 && present.length - full.length < widest;
   const last = Math.min(short, copies.blocks[1] + (copies.foreign ?? 0));
   const bare = pool.hasShards ? "none to spare" : "only one";
-  const worst = last === 0 ? "" : last === short ? `: ${bare}` : `, and ${whole(last)} ${bare}`;
+  const some = `, and ${whole(last)} of them ${agreeing(last, "has")} ${bare}`;
+  const worst = last === 0 ? "" : last === short ? `: ${bare}` : some;
   const [nodes, action] = isBlocked
     ? [
       full,
@@ -172,7 +174,7 @@ function neededZones({ members, layout, roster }: Survey): Problem[] {
     const advice = zones.size < 3
       ? "Start a node on a third machine."
       : zone === ruling
-      ? "Upgrade and start all nodes: the pool then spreads its voting nodes over the machines."
+      ? "Upgrade and start all nodes: the pool then stops depending on one machine."
       : "Run `skyring voters 3` to spread the voters across different machines.";
     return [problem("zone_needed", {
       nodes,
@@ -194,7 +196,7 @@ export function wellSummary(pool: Survey, accepted: readonly Problem[]): string 
     : `Every block has ${least >= 3 ? "3" : "all its"} copies.`;
   if (accepted.length > 0) return stored;
   if (least === 1) {
-    return `${stored} Some files were stored with only one${pool.hasShards ? " copy" : ""}.`;
+    return `${stored} Some files were stored with only one copy.`;
   }
   const elder = elderWords(pool);
   if (elder !== undefined) return `${stored} But ${elder}.`;

@@ -37,14 +37,15 @@ function noQuorum(pool: Survey): Problem {
     ? ""
     : " If a machine will never return, run `skyring forget --force NODE`.";
   const isRefused = nodes.some(({ refused }) => refused !== undefined);
+  const offline = nodes.length === 0 ? "the offline nodes" : verbFor(nodes, ["it", "them"]);
   return problem("no_quorum", {
     nodes,
     message: `Nothing can be saved until ${who}.`,
     action: isRefused
       ? "Upgrade the nodes that run the older version. Keep their data folders."
-      : `Start ${verbFor(nodes, ["it", "them"])} again, or fix the network of ` +
-        `${pool.self.name}. If they have new addresses, start ${pool.self.name} once with ` +
-        `\`--join\` and one of the new addresses.${otherwise}`,
+      : `Start ${offline} again, or fix the network connection of ${pool.self.name}. If the ` +
+        `addresses have changed, start ${pool.self.name} once with \`--join\` and the new ` +
+        `address of another node.${otherwise}`,
   });
 }
 

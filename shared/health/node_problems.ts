@@ -49,7 +49,7 @@ const rules: Partial<Record<ProblemCode, Rule>> = {
     report?.slowDisk && [
       `The disk of ${name} is slow: flushing to disk takes ` +
       `${formatDuration(report.slowDisk.syncMs)}.`,
-      "Look for other programs that keep the disk busy. It may be failing: run `smartctl`.",
+      "Look for other programs that keep the disk busy. The disk may be failing: run `smartctl`.",
     ],
   bad_blocks: ({ name, report }, { now }) => {
     const { found = 0, unrepaired = 0, lastAt = 0 } = report?.badBlocks ?? {};
@@ -65,7 +65,7 @@ const rules: Partial<Record<ProblemCode, Rule>> = {
     !report?.scrub?.isOverdue ? undefined : [
       report.scrub.lastAt === null
         ? `${name} has never finished checking its blocks for damage.`
-        : `${name} has not checked all its blocks for ${sinceText(now - report.scrub.lastAt)}.`,
+        : `${name} last checked all its blocks ${sinceText(now - report.scrub.lastAt)} ago.`,
       "Check the scrubber in `skyring workers` on that node, and leave the node running.",
     ],
   collector_waits: ({ name, report }) =>
@@ -183,7 +183,7 @@ function space({ present, members, replicas }: Survey, room: Room): Problem[] {
   if (crowded.length > 0) {
     return crowded.map((node) => {
       const left = formatSize(Math.max(0, capacityOf(node) - node.used));
-      const message = `The disk of ${node.name} is nearly full: about ${left} are left for blocks.`;
+      const message = `The disk of ${node.name} is nearly full: about ${left} is left for blocks.`;
       return problem("space_low", { nodes: [node], message, action: diskAction });
     });
   }
@@ -192,7 +192,7 @@ function space({ present, members, replicas }: Survey, room: Room): Problem[] {
   const [small] = nodes;
   const message = small === undefined
     ? "More than 90 % of the pool's space is used."
-    : "There is no room for more files with " +
+    : "There is no space for more files stored as " +
       `${formWords({ need: room.need, replicas: room.copies })}: ${small.name} stores ` +
       `${formatSize(small.used)} of ${formatSize(small.capacity)}, which limits the whole pool.`;
   return [problem("space_low", { nodes, message, action })];

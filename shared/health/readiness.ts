@@ -1,6 +1,7 @@
 // Whether one node can serve, and why not. This is the part of its health that /ready and every
 // write ask for, so it costs nothing and names no other node: strangers may read it.
 
+import { counted } from "../base/words.ts";
 import type { ProblemCode } from "./problem.ts";
 
 /** Why a node does not serve. The health report has a problem for it. */
@@ -29,7 +30,7 @@ export function writeRefusalOf(own: OwnFacts): Refusal | undefined {
   if (own.founds) return undefined;
   if (!own.member) return { code: "starting", reason: "this node is not a member of the pool yet" };
   if (own.readOnly) {
-    return { code: "no_quorum", reason: "this node cannot reach a majority of the voting nodes" };
+    return { code: "no_quorum", reason: "this node cannot reach enough nodes to accept changes" };
   }
   if (own.paused) {
     const reason = "this node was paused and is catching up with the others";
@@ -51,7 +52,7 @@ export function refusalOf(
   if (reading > 0) {
     return {
       code: "handover",
-      reason: `this node is fetching the metadata of ${reading} ring slots`,
+      reason: `this node is fetching the metadata of ${counted(reading, "ring slot")}`,
     };
   }
   return synced

@@ -152,7 +152,7 @@ export type NodeReport = Readonly<v.InferOutput<typeof nodeReportShape>>;
 /** The report for a profile that is too long. Every fault stays in it, with fewer details. */
 export function briefReport({ tabs: _, crowds: __, ...report }: NodeReport): NodeReport {
   const { awaited, collectorWaits, keysOfOldSecret, refused, stoppedWorkers } = report;
-  const reason = "their files' metadata may have been lost";
+  const reason = "they may belong to files whose metadata was lost";
   return {
     ...report,
     ...awaited && { awaited: awaited.map(({ node }) => ({ node, name: node })) },

@@ -88,7 +88,7 @@ export function formWords(form: Formed): string {
 export function assertMembersFor(form: Form, members: number): void {
   const needed = nodesOfForm(form);
   if (members >= needed) return;
-  const text = `Cannot use ${formWords(form)}: that needs ${needed} nodes, and the pool has ` +
+  const text = `Cannot use ${formWords(form)}: that needs ${needed} nodes, but the pool has ` +
     members;
   throw new SkyringError("conflict", text, { data: { needed, members } });
 }

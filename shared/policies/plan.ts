@@ -147,7 +147,7 @@ export function planOf(
   const growth = stored.diskAfter - stored.diskBefore;
   if (growth > freeBytes) {
     warnings.push(
-      `Converting the stored files needs ${formatSize(growth)} more, and only ` +
+      `Converting the stored files needs ${formatSize(growth)} more, but only ` +
         `${formatSize(freeBytes)} is free`,
     );
   }
@@ -194,7 +194,7 @@ function lessSafety(before: Outlook, after: Outlook): string[] {
   return [
     ...isFewer ? [`${fewer}, instead of ${before.nodesMayFail}`] : [],
     ...zones.length > 0 && after.nodesMayFail > 0
-      ? [`Files would be lost if zone ${listed(named, "or")} fails. Currently they would survive`]
+      ? [`Files would be lost if zone ${listed(named, "or")} failed. Currently they would survive`]
       : [],
   ];
 }

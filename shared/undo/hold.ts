@@ -4,6 +4,7 @@
 
 import * as v from "valibot";
 import { sha256Text, toHex } from "../base/hash.ts";
+import { agreeing } from "../base/plurals.ts";
 import { counted, listed } from "../base/words.ts";
 import { ownFolders } from "../names/own_names.ts";
 import { type Caller, owns } from "../people/rights.ts";
@@ -253,7 +254,7 @@ export function verdictWords({ grade, undoneAt }: Pick<Hold, "grade" | "undoneAt
 /** What people are told before they purge held files. */
 export function purgeHoldWords(files: number): string {
   return `A hold protects ${counted(files, "deleted file")} here after a mass change. Only an ` +
-    "admin can purge them, after which the mass change cannot be undone.";
+    `admin can purge ${agreeing(files, "it")}, after which the mass change cannot be undone.`;
 }
 
 /** The command that undoes a change and keeps everyone else's work, quoted for a shell. */

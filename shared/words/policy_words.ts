@@ -102,9 +102,9 @@ export function storedWords({ stored }: Pick<PolicyPlan, "stored">): string {
   if (files === 0) {
     return isComplete ? "No stored files need conversion." : "Not all stored files were counted.";
   }
-  return `To convert: ${isComplete ? "" : "at least "}${counted(files, "file")} with ${
+  return `To convert: ${isComplete ? "" : "at least "}${counted(files, "file")} (${
     formatSize(bytes)
-  }. ` +
+  }). ` +
     `On the disks: ${formatSize(diskBefore)} now, ${formatSize(diskAfter)} afterwards.`;
 }
 

@@ -16,14 +16,14 @@ export function authorWords(
 export function changedLaterWords({ by }: Pick<UndoPlan, "by">, after: string): string {
   const fate = by === undefined
     ? "their changes are undone too"
-    : "their version is kept. If it is damaged too, undo their changes first";
+    : "their version is kept. If that version is damaged, undo their changes first";
   return `changed by someone else after ${after}; ${fate}`;
 }
 
 /** What becomes of the files that somebody else changed before the only undone author. */
 export function changedEarlierWords({ by }: Pick<UndoPlan, "by">): string {
-  return `changed by someone else before ${by}; their version is restored. If it is damaged too, ` +
-    "undo their changes next, even if you have done so before";
+  return `changed by someone else before ${by}; their version is restored. If that version is ` +
+    "damaged, undo their changes next, even if you have done so before";
 }
 
 /** Why a renamed folder does not get its old name back, and what happens instead. */

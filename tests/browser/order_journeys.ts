@@ -14,9 +14,9 @@ export async function orders(browser: Browser, base: string): Promise<void> {
     assert.ok(await page.getByRole("button", { name: "Resize", exact: true }).isDisabled());
     await page.getByLabel("Possible sizes").press("ArrowLeft");
     const slid = await page.getByLabel("New size").inputValue();
-    await seen(page, "the plan of the slider", ".plan", new RegExp(`stores .* in ${slid}`));
+    await seen(page, "the plan of the slider", ".plan", new RegExp(`uses .* of ${slid}`));
     await page.getByLabel("New size").fill("3GiB");
-    await seen(page, "the plan", ".plan", /What moves.* in 3\.22 GB/s);
+    await seen(page, "the plan", ".plan", /What moves.* of 3\.22 GB/s);
     assert.deepEqual(await faults(page), []);
     await shoot(page, "journey-resize");
     await page.getByRole("button", { name: "Resize", exact: true }).click();

@@ -109,7 +109,7 @@ Deno.test("/metrics and the peers page tell of tabs, each by its own number", as
   assert.match(metrics, /^skyring_tabs 1$/m);
   assert.match(metrics, /^skyring_tabs_max 4$/m);
   const page = await (await ask("/ui/part/peers")).text();
-  assert.match(page, /2 with tabs, which store extra copies/);
+  assert.match(page, /2 connections are to browser peers/);
   assert.match(page, /glyph is-tab/);
 });
 

@@ -101,7 +101,7 @@ export async function collectAll(run: CollectRun, ports: CollectPorts): Promise<
 /** The end of a note, which says how many bytes cannot be deleted yet. */
 function keptWords(bytes: number): string {
   if (bytes === 0) return "";
-  return `; ${formatSize(bytes)} that were recently in use are kept for about two more ` +
+  return `; ${formatSize(bytes)} of recently used data is kept for about two more ` +
     "minutes, or until the running uploads and imports finish";
 }
 

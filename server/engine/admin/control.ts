@@ -172,7 +172,7 @@ export class Control {
         if (open) return obey(request);
         throw new SkyringError(
           "forbidden",
-          `Cannot ${request.kind} ${name}: it was started with --control self`,
+          `Cannot run ${request.kind} on ${name}: that node was started with --control self`,
         );
       default:
         return request satisfies never;

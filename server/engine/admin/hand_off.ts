@@ -269,7 +269,7 @@ export function assertDecidable(
   if (!status.readOnly) return;
   throw new SkyringError(
     "read_only",
-    `Cannot ${doing}: a majority of the voting nodes cannot be reached`,
+    `Cannot ${doing}: the pool is read-only, because too few nodes can be reached`,
     { retriable: true },
   );
 }

@@ -8,6 +8,7 @@
 // "proposed" the job can be cancelled. After it, a restarted node continues to leave.
 
 import { SkyringError } from "../../../shared/base/errors.ts";
+import { counted } from "../../../shared/base/words.ts";
 import type { Member } from "../../../shared/ring/roster.ts";
 import type { ConsensusDriver } from "../consensus/consensus_driver.ts";
 import { assertDecidable, handOff } from "./hand_off.ts";
@@ -145,7 +146,7 @@ export async function untilDecidable(
   { signal, report }: Pick<JobRun, "signal" | "report">,
 ): Promise<void> {
   while (consensus.status().readOnly) {
-    report({ state: "waiting", note: "a majority of the voting nodes cannot be reached" });
+    report({ state: "waiting", note: "waiting until enough nodes can be reached" });
     await clock.sleep(pollMs, signal);
     signal.throwIfAborted();
   }
@@ -205,8 +206,8 @@ async function awaitSettled(
     const { mayExit, unsettled } = consensus.status();
     if (mayExit) return;
     const note = unsettled === 0
-      ? "waiting until a majority of the voting nodes has recorded that this node left"
-      : `transferring the metadata of ${unsettled} ring slots to other nodes`;
+      ? "waiting until enough nodes have recorded that this node left"
+      : `transferring the metadata of ${counted(unsettled, "ring slot")} to other nodes`;
     report({ note });
     await clock.sleep(pollMs, signal);
     signal.throwIfAborted();

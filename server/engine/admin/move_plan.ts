@@ -137,7 +137,7 @@ function belowText({ below, codeNeed: need, codeShards: shards, remaining }: Mov
   const files = `files with erasure code ${need}+${shards - need}`;
   return remaining < shards
     ? `${files} need ${shards} nodes, and ${remaining} would be left. ${remedy}`
-    : `${blocks(below)} would have too few copies or shards, among them ${files}`;
+    : `${blocks(below)} would have too few copies or shards, including blocks of ${files}`;
 }
 
 function blocks(number: number): string {

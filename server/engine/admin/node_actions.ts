@@ -224,7 +224,7 @@ function resolve(
 function resolveToEnd(options: NodeActionsOptions, node: string, given: OrderOptions): NodeId {
   const id = resolve(options, node);
   if (given.dryRun || given.force || !options.isOnlyRelay(id)) return id;
-  const state = "it is the only relay between other nodes, and they would be disconnected";
+  const state = "it is the only relay between some nodes, which would be disconnected";
   const text = `Cannot take ${options.nameOf(id)} offline: ${state}; --force continues anyway`;
   throw new SkyringError("conflict", text, { data: { node: id } });
 }
@@ -287,7 +287,7 @@ async function forget(
     if (clock.now() > deadline) {
       throw new SkyringError(
         "no_quorum",
-        `Cannot forget ${name}: the voting nodes did not reach a quorum`,
+        `Cannot forget ${name}: too few nodes confirmed the change in time`,
         {
           data: { withinMs: forgetMsMax },
           retriable: true,
@@ -307,8 +307,8 @@ function assertNothingLost(name: string, losses: Losses): void {
     // A silent member may have used up the time of the search.
     const which = complete ? formatCount(filesUnknown, "file") : "all files";
     const text =
-      `Cannot forget ${name}: it is unknown whether ${which} would stay complete while ` +
-      `${listed(silent)} ${silent.length === 1 ? "does" : "do"} not respond`;
+      `Cannot forget ${name}: ${listed(silent)} ${silent.length === 1 ? "does" : "do"} not ` +
+      `respond, so it is unknown whether ${which} would stay complete`;
     throw new SkyringError("conflict", text, { data: { filesUnknown, silent } });
   }
   if (blocksLost === 0) return;

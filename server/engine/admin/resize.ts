@@ -118,7 +118,7 @@ function withCapacity(ports: ResizePorts, bytes: number): readonly Member[] {
   if (bytes > possible) {
     throw new SkyringError(
       "full",
-      `Cannot set the capacity to ${formatSize(bytes)}: the disk has room for only ` +
+      `Cannot set the capacity to ${formatSize(bytes)}: the disk has space for only ` +
         `${formatSize(possible)}`,
       {
         data: { needed: bytes, have: possible },

@@ -204,7 +204,7 @@ class Push {
     }
     for (const { hash, digest, algorithm } of hashes) {
       if (!hash.digest().equals(digest)) {
-        throw failure("digest_mismatch", `${algorithm} does not match the declared checksum`, {
+        throw failure("digest_mismatch", `its ${algorithm} does not match the declared checksum`, {
           algorithm,
         });
       }

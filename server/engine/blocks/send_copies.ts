@@ -10,6 +10,7 @@
 import { SkyringError, undefinedIf } from "../../../shared/base/errors.ts";
 import type { Cid, NodeId } from "../../../shared/base/ids.ts";
 import { blockBytesMax, haveCidsMax } from "../../../shared/base/limits.ts";
+import { counted } from "../../../shared/base/words.ts";
 import { codecOf } from "../../../shared/blocks/cid.ts";
 import { holdersAwaited, holdersMinimum } from "../../../shared/replication/push_rule.ts";
 import {
@@ -345,12 +346,14 @@ export class SentCopies {
   #tooFew(
     { need, needed, have }: Readonly<Record<"need" | "needed" | "have", number>>,
   ): SkyringError {
-    const pieces = need > 1 ? "shards" : "copies";
-    const text = `Cannot store file: a block needs at least ${needed} ${pieces}, but got ${have}`;
+    const pieces = counted(needed, need > 1 ? "shard" : "copy");
+    const text = `Cannot store file: a block needs at least ${pieces}, but got ${have}`;
     const full = this.#lanes.fullCount();
     if (full > 0 && have + full >= needed) {
       const data = { needed, have, full };
-      return new SkyringError("full", `${text}, ${full} nodes are full`, { data });
+      return new SkyringError("full", `${text}, because ${counted(full, "node", "is")} full`, {
+        data,
+      });
     }
     const message = `${text}, because too few nodes responded in time; try again`;
     return new SkyringError("too_few_copies", message, { data: { needed, have }, retriable: true });

@@ -356,7 +356,7 @@ export class PartUploads {
     const size = parts.reduce((sum, part) => sum + part.size, 0);
     const fault = parts.slice(0, -1).some((part) => part.size !== upload.partBytes)
       ? `each part but the last must have ${upload.partBytes} bytes`
-      : size !== (upload.size ?? size) && `its parts have ${size} of ${upload.size} bytes`;
+      : size !== (upload.size ?? size) && `its parts total ${size} bytes instead of ${upload.size}`;
     if (fault) throw new SkyringError("bad_request", `${cannot}: ${fault}`);
     return parts;
   }
@@ -395,7 +395,7 @@ function lengthOf({ number, contentLength }: SentPart, terms: Terms): number {
 /** The size of a part of an upload whose size is known. @throws {SkyringError} bad_request */
 function sizeOfPart(number: number, { size = 0, partBytes }: Terms): number {
   const last = Math.max(1, Math.ceil(size / partBytes));
-  if (number > last) throw partRefusal(number, `the last part of this upload is ${last}`);
+  if (number > last) throw partRefusal(number, `this upload ends with part ${last}`);
   return Math.min(partBytes, size - (number - 1) * partBytes);
 }
 

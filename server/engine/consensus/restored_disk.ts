@@ -48,8 +48,8 @@ export function watchRestoredDisk(options: RestoredDiskOptions): RestoredDisk {
       if (givenUp) giveUp();
     },
     fault: () =>
-      witnesses.size === 0 ? undefined : "its data folder was restored from a backup. It " +
-        "restarts as a new node once most other nodes have confirmed this. If they no longer " +
-        "exist, start it with an empty data folder",
+      witnesses.size === 0 ? undefined : "the node's data folder was restored from a backup. " +
+        "The node restarts with a new identity once most other nodes have confirmed this. If " +
+        "they no longer exist, start it with an empty data folder",
   };
 }

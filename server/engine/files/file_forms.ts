@@ -133,7 +133,7 @@ export async function storeInForm(
 ): Promise<void> {
   const { need, least } = await linkContent(ports, { cid, ...to, signal });
   if (isFormWhole(to, { need, least, members: ports.ring.placement().members.length })) return;
-  const text = `Cannot convert to ${formWords(to)} now: too few nodes are online and have space`;
+  const text = `Cannot convert to ${formWords(to)} now: too few online nodes have free space`;
   throw new SkyringError("too_few_copies", text, { retriable: true });
 }
 

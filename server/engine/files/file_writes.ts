@@ -214,8 +214,8 @@ async function assertNotOverheld(ports: WritePorts, name: string): Promise<void>
   const limit = await ports.buckets.quotas.overrunOf(name);
   if (limit === undefined) return;
   const { folder: bucket, quota } = limit;
-  const text = `Cannot store ${name}: ${bucket}/ with its earlier versions exceeds its ` +
-    `quota, and ${heldWords}`;
+  const text = `Cannot store ${name}: ${bucket}/ exceeds its quota if earlier versions are ` +
+    `counted, and ${heldWords}`;
   throw new SkyringError("full", text, { data: { bucket, quota, held: true } });
 }
 

@@ -147,8 +147,8 @@ async function assertNotMoving(ports: FolderPorts, folder: string): Promise<void
     ?.folder;
   if (to === undefined) return;
   const target = may(ports.caller, "read", to) ? ` to ${to}` : "";
-  const text = `Cannot delete ${folder}: its rename${target} is unfinished. Wait for it, or run ` +
-    "the rename again, and then delete the renamed folder";
+  const text = `Cannot delete ${folder}: its rename${target} is unfinished. Wait for the rename ` +
+    "to finish or run it again, then delete the renamed folder";
   throw new SkyringError("conflict", text, { data: { name: folder } });
 }
 

@@ -3,6 +3,7 @@
 // or revoke access while a large folder is moving.
 
 import { SkyringError } from "../../../shared/base/errors.ts";
+import { listed } from "../../../shared/base/words.ts";
 import {
   attachedWithin,
   type Attachment,
@@ -298,7 +299,7 @@ export function needsConfirmation(
   folders: readonly Pair[],
   obstacles: readonly string[],
 ): SkyringError {
-  const names = folders.map(({ from }) => from).join(", ");
+  const names = listed(folders.map(({ from }) => from));
   const text = `Cannot rename ${names} without confirmation: ${someObstacles(obstacles)}. ` +
     "Confirm it in the dashboard, or with `mv --yes` (release 0.5.0 or later)";
   return new SkyringError("conflict", text, { data: { obstacles } });

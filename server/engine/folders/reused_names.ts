@@ -124,7 +124,8 @@ async function claim(
   const lines = found.map(attachmentLine);
   const more = lines.length > namedMax ? `; and ${lines.length - namedMax} more` : "";
   const text = `Cannot create ${what} ${name}: ${folder} has existing access or settings: ` +
-    `${lines.slice(0, namedMax).join("; ")}${more}. Choose another name, or keep or remove them`;
+    `${lines.slice(0, namedMax).join("; ")}${more}. Choose another name, or specify whether to ` +
+    "keep or remove these";
   throw new SkyringError("conflict", text, { data: { formerAccess: lines } });
 }
 

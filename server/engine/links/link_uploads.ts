@@ -121,7 +121,9 @@ export class LinkUploads {
     if (!isUnfinished(recordOf(link), id)) throw noUpload(id);
     const key = `${id}/${part.number}`;
     try {
-      if (addTo(this.#attempts, key, 1) > attemptsAtOnceMax) throw isUnderWay("this part");
+      if (addTo(this.#attempts, key, 1) > attemptsAtOnceMax) {
+        throw isUnderWay("an upload of this part");
+      }
       const parts = this.#partsOf(link);
       const storing = "after" in part ? parts.append(id, part) : parts.put(id, part);
       return await storing.catch(throwForVisitor);
@@ -229,7 +231,9 @@ export class LinkUploads {
       if (upload === undefined) return withFile(present);
       const known = unfinishedOf(present, upload);
       if (known === undefined) throw noUpload(upload);
-      if (known.isCounted && at - known.at < completionMsMax) throw isUnderWay("its last request");
+      if (known.isCounted && at - known.at < completionMsMax) {
+        throw isUnderWay("a request to complete it");
+      }
       const others = without(present, upload);
       const unfinished = [...others.unfinished, { id: upload, size: 0, at, isCounted: true }];
       return { ...known.isCounted ? others : withFile(others), unfinished };
@@ -347,7 +351,7 @@ function lackOfRoom(
   }
   if (more > left) {
     const others = reserved > 0 ? `, and unfinished uploads are using ${formatSize(reserved)}` : "";
-    const rest = `only ${formatSize(left)} of this link's ${formatSize(bytesMax)} are left`;
+    const rest = `only ${formatSize(left)} of this link's ${formatSize(bytesMax)} is left`;
     return refusal("too_large", rest + others);
   }
   if (!inParts || unfinished.length < unfinishedMax) return undefined;

@@ -5,6 +5,7 @@
 
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { operationDeadlineMs } from "../../../shared/base/limits.ts";
+import { listed } from "../../../shared/base/words.ts";
 import type { NodeSnapshot } from "../../../shared/membership/status.ts";
 import type { Roster } from "../../../shared/ring/roster.ts";
 import type { Clock } from "../../platform/work/clock.ts";
@@ -115,7 +116,7 @@ export class Features {
     );
     const text =
       `Cannot enable ${name}: every node, even a stopped one, must support it. Upgrade and ` +
-      `start ${named.join(", ")}`;
+      `start ${listed(named)}`;
     const upgrade = lacking.map((row) => row.name);
     return new SkyringError("conflict", text, { data: { feature: name, upgrade } });
   }

@@ -37,7 +37,7 @@ const earlyEveryMs = 100;
 /** Steps without a connection before the log gives advice. Other machines may still start. */
 const aloneSteps = 5;
 const aloneAdvice =
-  "No other node in the pool is responding. If they are running at new addresses, start this " +
+  "No other node in the pool is responding. If the others have new addresses, start this " +
   "node once with --join and the address of one of them.";
 
 /** The loop that keeps the connections. */

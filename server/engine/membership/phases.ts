@@ -2,6 +2,7 @@
 // leaving node is `leaving` whatever else it does, and a node without a council is `read-only` even
 // while it fetches blocks. `since` changes only with the phase, `because` at any time.
 
+import { majority } from "../../../shared/consensus/roster_change.ts";
 import type { Phase, PhaseNow } from "../../../shared/membership/phase.ts";
 
 /** The facts that decide the phase. */
@@ -37,11 +38,12 @@ export function phaseOf(facts: PhaseFacts): { readonly phase: Phase; readonly be
   }
   if (!facts.isMember) return phaseOutside(facts);
   if (facts.members > 1 && facts.peers === 0) {
-    return { phase: "looking for peers", because: `none of ${others(facts)} is connected` };
+    return { phase: "looking for peers", because: "no other node is connected" };
   }
   const { answering, size } = facts.council;
   if (answering * 2 <= size) {
-    return { phase: "read-only", because: `${answering} of ${size} voting nodes are responding` };
+    const because = `too few nodes are responding (${answering} of the ${majority(size)} needed)`;
+    return { phase: "read-only", because };
   }
   if (facts.paused) {
     return { phase: "read-only", because: "it was paused, and is catching up with the others" };
@@ -96,12 +98,8 @@ function phaseOfBlocks(facts: PhaseFacts): { readonly phase: Phase; readonly bec
   if (facts.wanted > 0) {
     return { phase: "fetching blocks", because: `${count(facts.wanted, "block")} wanted` };
   }
-  const alone = facts.members <= 1 ? ", the only member" : "";
+  const alone = facts.members <= 1 ? "; it is the only node" : "";
   return { phase: "seeding", because: `${count(facts.held, "block")} held, none wanted${alone}` };
-}
-
-function others(facts: PhaseFacts): string {
-  return count(facts.members - 1, "other member");
 }
 
 function count(number: number, noun: string): string {

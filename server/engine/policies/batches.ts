@@ -52,7 +52,7 @@ export class Batches {
     if (size > room) {
       const text = `Cannot store ${formatSize(size)} as ${formWords(to)} in addition to ` +
         "the unconverted data: " +
-        (whyFull?.(to) ?? `there is room for ${formatSize(Math.max(0, room))}`);
+        (whyFull?.(to) ?? `there is space for only ${formatSize(Math.max(0, room))}`);
       throw new SkyringError("full", text);
     }
     this.#begun += size;

@@ -41,7 +41,7 @@ export function lackOfNodes(
   const { all, usable } = members();
   const needed = form.need === 1 ? Math.min(form.replicas, all) : nodesOfForm(form);
   if (usable >= needed) return undefined;
-  const text = `Cannot convert to ${formWords(form)} now: that needs ${needed} nodes, and ` +
+  const text = `Cannot convert to ${formWords(form)} now: that needs ${needed} nodes, but only ` +
     `${usable} ${usable === 1 ? "is" : "are"} online`;
   return new SkyringError("too_few_copies", text, { retriable: true });
 }

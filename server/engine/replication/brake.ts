@@ -134,7 +134,7 @@ export async function openBrake(options: BrakeOptions): Promise<Brake> {
         trust();
         return false;
       }
-      const reason = `${unreferenced.blocks} of its ${formatCount(held.blocks, "block")} ` +
+      const reason = `${unreferenced.blocks} of the node's ${formatCount(held.blocks, "block")} ` +
         `(${formatSize(unreferenced.bytes)}) may belong to files whose metadata was lost`;
       const help = `skyring rescue ${options.folder} --to DIR copies them out, ` +
         "and skyring collect --force deletes them";

@@ -106,8 +106,8 @@ export class Collector {
     if (!hasAll || references.rows.unusedCount() > 0) await brake.countNames(signal);
     const isListed = hasAll && !brake.doubts();
     if (await this.#isBraked(signal)) {
-      const text = `Cannot collect: ${brake.waits()?.reason}. Copy them out with skyring ` +
-        "rescue, or delete them with skyring collect --force";
+      const text = `Cannot collect: ${brake.waits()?.reason}. Recover those files with ` +
+        "skyring rescue, or delete the blocks with skyring collect --force";
       throw new SkyringError("conflict", text);
     }
     await brake.note(this.#options.records());
@@ -172,7 +172,7 @@ export class Collector {
       );
     }
     if (sweep.unknownFiles > 0) {
-      return this.#report(`inner blocks of ${counted(sweep.unknownFiles, "file")} are missing`);
+      return this.#report(`waiting for the block lists of ${counted(sweep.unknownFiles, "file")}`);
     }
     try {
       const waits = brake.doubts() ? await this.#doubt(signal) : undefined;

@@ -9,6 +9,7 @@ import * as v from "valibot";
 import { SkyringError, undefinedIf } from "../../../shared/base/errors.ts";
 import { asCid, type Cid, type NodeId } from "../../../shared/base/ids.ts";
 import { formatCount, formatSize } from "../../../shared/base/units.ts";
+import { listed } from "../../../shared/base/words.ts";
 import type { BlockAmount, ReadStep } from "../../../shared/replication/repair_message.ts";
 import type { Clock } from "../../platform/work/clock.ts";
 import type { HealLine, HealReport } from "./heal.ts";
@@ -187,6 +188,6 @@ function assertWhole(
   if (unread.length === 0) return;
   throw new SkyringError(
     "unavailable",
-    `Cannot read the blocks of ${unread.join(", ")}: no response; ${found}`,
+    `Cannot read the blocks of ${listed(unread)}: no response; ${found}`,
   );
 }

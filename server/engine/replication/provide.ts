@@ -6,6 +6,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Cid } from "../../../shared/base/ids.ts";
 import { MiB } from "../../../shared/base/limits.ts";
+import { counted } from "../../../shared/base/words.ts";
 import { slotOfCid } from "../../../shared/ring/slot.ts";
 import { decodeCurrent } from "../../../shared/files/file_entry.ts";
 import type { Providers } from "../../platform/net/providers.ts";
@@ -60,7 +61,7 @@ export function startProviding(options: ProvideOptions): void {
       fresh.delete(cid);
     }
     if (fresh.size > 0) {
-      return { more: true, progress: `${fresh.size} new files to announce in the DHT` };
+      return { more: true, progress: `${counted(fresh.size, "new file")} to announce in the DHT` };
     }
     if (options.now() < passAt) return { more: false, progress: "all files announced in the DHT" };
     if (after === undefined) beganAt = options.now();

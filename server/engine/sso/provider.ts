@@ -201,7 +201,9 @@ function reasonOf(error: unknown): string {
   const answer = causes.at(-1)?.cause;
   if (answer instanceof Response) return `${answer.url} responded with status ${answer.status}`;
   if (v.is(otherIssuerShape, answer)) {
-    return `its issuer differs from the configured one: it is ${answer.body.issuer.slice(0, 200)}`;
+    return `its issuer differs from the configured one: it reports ${
+      answer.body.issuer.slice(0, 200)
+    }`;
   }
   return wrongTokens.find(([mark]) => mark.test(message))?.[1] ?? message;
 }

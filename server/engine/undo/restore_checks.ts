@@ -3,6 +3,7 @@
 
 import { hasCode, isRefusal, type SkyringError } from "../../../shared/base/errors.ts";
 import { RecentMap } from "../../../shared/base/recent_map.ts";
+import { counted } from "../../../shared/base/words.ts";
 import { timelineOf } from "../../../shared/files/timeline_changes.ts";
 import {
   attachedWithin,
@@ -110,7 +111,10 @@ export class RestoreChecks {
       );
     }
     const more = this.#clashes - clashesNamedMax;
-    const obstacles = [...this.#obstacles, ...more > 0 ? [`${more} more names would clash`] : []];
+    const obstacles = [
+      ...this.#obstacles,
+      ...more > 0 ? [`${counted(more, "more name")} would clash`] : [],
+    ];
     return {
       folders: this.#renames,
       keptFolders: this.#keptFolders,

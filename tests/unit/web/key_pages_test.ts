@@ -30,7 +30,7 @@ Deno.test("the pages of keys show, change and delete a value, but no newer one",
   await ask("/api/kv/lamp", { method: "PUT", body: "on" });
   assert.match((await page("/ui/keys")).html, /2 keys\./);
   assert.match((await page("/ui/keys?prefix=%3Cu")).html, /1 key\./);
-  assert.match((await page("/ui/keys?prefix=other")).html, /No key\./);
+  assert.match((await page("/ui/keys?prefix=other")).html, /No keys\./);
   const { html } = await page(one);
   assert.match(html, />\n\nfirst\n&lt;\/textarea&gt;&lt;b&gt;<\/textarea>/);
   const version = /name="version" value="([^"]+)"/.exec(html)?.[1] ?? "";

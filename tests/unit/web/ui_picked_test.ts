@@ -80,7 +80,7 @@ Deno.test("a selection has one link, which opens a list and gives an archive", a
   const fixture = await fixtureWith(["a/1", "a/b/2"]);
   const choice = { folder: "a/", days: "30" };
   const made = await (await order(fixture, "share", ["a/1", "a/b/"], choice)).text();
-  assert.match(made, /Works until\s+14 Dec\w* 2023/);
+  assert.match(made, /Works with[a-z ]+ until\s+14 Dec\w* 2023/);
   const path = /value="http:\/\/[^/]+(\/s\/[^"]+\/a\/)"/.exec(made)?.[1] ?? "";
   const visit = { headers: { "sec-fetch-dest": "document" } };
   const page = await (await fixture.askAsStranger(path, visit)).text();

@@ -54,7 +54,7 @@ export function AuditPage({ view: { items, next }, frame }: PageProps<AuditView>
     <Page view={frame} title="Audit log" page="audit">
       <Head
         title={items.length === 0 ? "The audit log is empty." : "Who changed what."}
-        says="Changes to users, permissions, keys and nodes, and purges, since the first user was created. Entries are kept for two years."
+        says="The log records purges and changes to users, permissions, keys and nodes. It starts when the first user is created, and keeps entries for two years."
       >
         {items.length > 0 && <a class="btn" href="/ui/audit/export" download>Export as CSV</a>}
       </Head>

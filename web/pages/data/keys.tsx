@@ -14,7 +14,7 @@ export function KeysPage({ view, frame }: PageProps<KeysView>) {
   return (
     <Page view={frame} title="Key-value store" page="keys">
       <Head
-        title={`${items.length === 0 ? "No key" : counted(items.length, "key")}${some}.`}
+        title={`${items.length === 0 ? "No keys" : counted(items.length, "key")}${some}.`}
         says={view.stale
           ? "Some nodes did not respond, so keys may be missing."
           : "The key-value store keeps small values for programs. Changes are visible on " +

@@ -39,7 +39,7 @@ export function Drop({ folder, nodes, room, writable, children }: {
       </span>
       <span class={writable ? "hide-s" : undefined}>
         {writable
-          ? `Or drop files anywhere on this page. ${formatSize(room)} are free${copies}.`
+          ? `Or drop files anywhere on this page. ${formatSize(room)} is free${copies}.`
           : "Uploads are unavailable because too few nodes are responding."}
       </span>
       <noscript>

@@ -211,15 +211,15 @@ function fileSentence({ file, pieces, nodes, copiesKnown, whole: along }: FileVi
     return `${name}: the number of ${nouns} is not known yet.`;
   }
   if (none > 0 && code !== undefined) {
-    const where = isOnly ? "" : ` of ${whole(none)} of ${scope} blocks`;
+    const where = isOnly ? "" : ` for ${whole(none)} of ${scope} blocks`;
     return `${name} cannot be read${isOnly ? "" : " completely"}: fewer than ${need} ` +
-      `shards${where} are available.`;
+      `shards are available${where}.`;
   }
   if (none > 0) {
     return isOnly
       ? `${name} cannot be read: no copy is available.`
-      : `${name} cannot be read completely: no copy of ${whole(none)} of ${scope} blocks is ` +
-        "available.";
+      : `${name} cannot be read completely: no copy is available for ${whole(none)} of ` +
+        `${scope} blocks.`;
   }
   if (short > 0) {
     return isOnly
@@ -228,7 +228,9 @@ function fileSentence({ file, pieces, nodes, copiesKnown, whole: along }: FileVi
         `${agreeing(short, "has")} too few ${nouns}.`;
   }
   const each = isOnly ? "It has" : `All of ${scope} blocks have`;
-  const few = due < wanted ? ` ${wanted} are required: add ${counted(wanted - due, "node")}.` : "";
+  const few = due < wanted
+    ? ` Add ${counted(wanted - due, "node")} to reach ${wanted} ${nouns}.`
+    : "";
   const isOneMachine = due > 1 && file.replicas.zones <= 1;
   return `${name} ${due === need || isOneMachine ? "can be read" : "is safe"}. ${each} ${
     due === 1 ? "a copy" : `${due} ${nouns}`
@@ -328,18 +330,20 @@ function About({ view }: { readonly view: FileView }) {
 }
 
 function existWords({ need, replicas: { least, zones } }: FileView["file"]): string {
-  if (need === undefined) return `at least ${least} exist, in ${counted(zones, "zone")}`;
+  if (need === undefined) {
+    return `at least ${least} ${agreeing(least, "exists")}, in ${counted(zones, "zone")}`;
+  }
   return least === 0 ? `some blocks have fewer than ${need}` : `at least ${least + need - 1} exist`;
 }
 
-/** The levels of a balanced DAG over `leaves`, such as `1 root, 10 inner blocks, 1,573 leaves`. */
+/** The levels of a balanced DAG over `leaves`, such as `1 root, 10 intermediate blocks, ...`. */
 export function treeWords(leaves: number, links: number): string {
   if (leaves <= 1) return "a single block, which is also the root";
   const levels = dagLevels({ leaves, links }).slice(1, -1);
   const inner = levels.reduce((sum, count) => sum + count, 0);
   const between = inner === 0
     ? ""
-    : ` ${counted(inner, "inner block")} in ${counted(levels.length, "level")},`;
+    : ` ${counted(inner, "intermediate block")} in ${counted(levels.length, "level")},`;
   return `1 root,${between} ${counted(leaves, "leaf").replace("leafs", "leaves")}`;
 }
 

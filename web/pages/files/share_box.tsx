@@ -111,7 +111,7 @@ export function ShareAddress({ share }: { readonly share: ShareLink }) {
   const needs = share.hasPassword ? "with its password" : "without a login";
   return (
     <Address {...share} label="Share link">
-      Works until {exactTime(share.expires)} {needs}. {linkWords[share.kind]}
+      Works {needs} until {exactTime(share.expires)}. {linkWords[share.kind]}
       {share.crowd && " Visitors in the same network pass files of 4 MiB or more to each other."}
     </Address>
   );

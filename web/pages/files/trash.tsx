@@ -81,7 +81,7 @@ export function TrashPage({ view, frame }: PageProps<TrashView>) {
           action="/ui/trash/empty"
           title={`Delete ${counted(total.files - foreign.files, "file")} permanently?`}
           says={`This frees up to ${formatSize(total.bytes - foreign.bytes)}. ` +
-            `Nobody can restore these files afterwards.${purgeNotes(view)}`}
+            `This cannot be undone.${purgeNotes(view)}`}
           given={{ prefix }}
           deed="Delete permanently"
           risky

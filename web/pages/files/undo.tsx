@@ -114,7 +114,7 @@ export function PlanGroups({ plan }: { readonly plan: UndoPlan }) {
       <Warnings plan={plan} />
       {plan.mayLackNames && (
         <Notice sign="looking" tone="wanted">
-          <p>Files deleted since then may no longer be recorded, and will not be restored.</p>
+          <p>Some files deleted since then may have expired, and cannot be restored.</p>
         </Notice>
       )}
     </>

@@ -247,8 +247,8 @@ const words: Readonly<Record<ClusterOrder, (name: string) => Words>> = {
   remove: (name) => ({
     title: `Remove ${name}?`,
     says: `${name} stops immediately and is removed from the cluster; its data folder is kept. ` +
-      "Its blocks are not copied to other nodes: let it leave the pool first, or forget it " +
-      "afterwards.",
+      "Its blocks are not copied to other nodes, so let the node leave the pool first, or " +
+      "forget it afterwards.",
     deed: "Remove it",
     risky: true,
   }),

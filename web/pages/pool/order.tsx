@@ -182,7 +182,7 @@ const words: Readonly<Record<OrderKind, (name: string) => OrderWords>> = {
   }),
   resize: (name) => ({
     title: `Resize ${name}?`,
-    says: "With more space the node gets more blocks; with less, some move to others.",
+    says: "With more space, the node gets more blocks; with less, some move to other nodes.",
     deed: "Resize",
   }),
   forget: (name) => ({
@@ -242,7 +242,7 @@ export function Plan(
         <dt>Afterwards</dt>
         <dd class={kind === "resize" && plan.keptBytes > bytes ? "is-risk tone" : ""}>
           {kind === "resize"
-            ? `${node.name} stores ${formatSize(Math.round(plan.keptBytes + gained))} in ${
+            ? `${node.name} uses ${formatSize(Math.round(plan.keptBytes + gained))} of ${
               formatSize(bytes)
             }`
             : `${counted(plan.remaining, "node")}, ${due} of ${view.replicas} copies${shards}`}
@@ -277,7 +277,7 @@ function Risk({ kind, plan, bytes }: {
   if (below > 0) {
     const few = `${counted(below, "block")} would have fewer copies than they should`;
     return kind === "stop"
-      ? <dd class="is-wanted tone">{few} until it is back or they are recreated</dd>
+      ? <dd class="is-wanted tone">{few} until the node returns or they are repaired</dd>
       : <dd class="is-risk tone">{few}</dd>;
   }
   if (kind === "resize" && keptBytes > bytes) {

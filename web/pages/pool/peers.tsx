@@ -42,8 +42,10 @@ export function PeersPart({ view }: { readonly view: PeersView }) {
   const are = (role: string) => peers.filter((peer) => peer.role === role).length;
   const [tabs, strangers] = [are("tab"), are("stranger")];
   const others = [
-    ...(tabs === 0 ? [] : [`${tabs} with tabs, which store extra copies`]),
-    ...(strangers === 0 ? [] : [`${strangers} with peers outside the pool`]),
+    ...(tabs === 0 ? [] : [`${counted(tabs, "connection", "is")} to browser peers`]),
+    ...(strangers === 0
+      ? []
+      : [`${counted(strangers, "connection", "is")} to peers outside the pool`]),
   ];
   return (
     <>

@@ -96,8 +96,8 @@ export function WantedPart({ view }: { readonly view: WantedPageView }) {
   }
   const held = nodes.reduce((sum, { blocks }) => sum + blocks.held, 0);
   const left = traffic.copiesPerSecond > 0
-    ? `At ${whole(Math.max(1, traffic.copiesPerSecond))} per second, the repair finishes in ` +
-      `about ${sinceText(wanted / traffic.copiesPerSecond * 1_000)}.`
+    ? `At ${counted(Math.max(1, Math.round(traffic.copiesPerSecond)), "copy")} per second, the ` +
+      `repair finishes in about ${sinceText(wanted / traffic.copiesPerSecond * 1_000)}.`
     : "The nodes fetch the blocks with the fewest copies first.";
   return (
     <>
@@ -174,7 +174,7 @@ function Row({ row, now }: { readonly row: WantedRow; readonly now: number }) {
       </td>
       <td class="name clip">
         {file === null
-          ? <span class="quiet">{kind === "inner" ? "an inner block" : "some file"}</span>
+          ? <span class="quiet">{kind === "inner" ? "a list of blocks" : "unknown file"}</span>
           : <a href={`/ui/file?${new URLSearchParams({ name: file })}`} title={file}>{file}</a>}
       </td>
       <td class="soft">{whyWords(row)}</td>
@@ -189,10 +189,12 @@ function Row({ row, now }: { readonly row: WantedRow; readonly now: number }) {
 const namesMax = 4;
 
 function whyWords({ kind, slot, replicas }: WantedRow): string {
-  if (kind === "inner") return "it is an inner block, which every node stores";
-  const where = slot === null ? "its slot" : `slot ${whole(slot)}`;
-  if (replicas === null) return `one of the owners of ${where}`;
-  return `${replicas === 1 ? "the owner" : `one of the ${replicas} owners`} of ${where}`;
+  if (kind === "inner") return "it lists other blocks, so every node stores it";
+  const where = slot === null ? "the block's ring slot" : `ring slot ${whole(slot)}`;
+  if (replicas === null) return `the node is an owner of ${where}`;
+  return `the node is ${
+    replicas === 1 ? "the owner" : `one of the ${replicas} owners`
+  } of ${where}`;
 }
 
 /** The block comes from the holder that answers first. */

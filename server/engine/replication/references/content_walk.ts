@@ -93,7 +93,7 @@ async function loadInner(ports: WalkPorts, cid: Cid, signal: AbortSignal): Promi
   const bytes = await ports.fetchInner(cid, signal);
   const outcome = await ports.store.put(cid, bytes, "inner");
   if (outcome.ok) return bytes;
-  throw new SkyringError(outcome.code, `Cannot store inner block ${cid}: no space left`, {
+  throw new SkyringError(outcome.code, `Cannot store block ${cid}: no space left`, {
     data: { cid, freeBytes: outcome.freeBytes },
     retriable: true,
   });

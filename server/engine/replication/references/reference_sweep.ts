@@ -13,6 +13,7 @@ import * as v from "valibot";
 import { SkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
 import type { Cid } from "../../../../shared/base/ids.ts";
 import { changedFilesMax, sweepEveryMs } from "../../../../shared/base/limits.ts";
+import { counted } from "../../../../shared/base/words.ts";
 import type { VerifiableStore } from "../../../../shared/blocks/block_store.ts";
 import { registerKey } from "../../../../shared/consensus/register_key.ts";
 import { treeDepth } from "../../../../shared/names/fingerprint_tree.ts";
@@ -425,9 +426,9 @@ export class ReferenceSweep implements WantedView {
       : percent < 100
       ? `${percent} % of the records compared`
       : references.staleSlots > 0
-      ? `${references.staleSlots} slots to read`
+      ? `${counted(references.staleSlots, "ring slot")} to read`
       : `up to date${this.#state.check === null ? "" : `, checking ${this.#state.check.phase}`}`;
-    return state + (unknownFiles === 0 ? "" : `, ${unknownFiles} files unknown`) +
-      (corrected === 0 ? "" : `, ${corrected} references corrected`);
+    return state + (unknownFiles === 0 ? "" : `, ${counted(unknownFiles, "file")} unknown`) +
+      (corrected === 0 ? "" : `, ${counted(corrected, "reference")} corrected`);
   }
 }

@@ -207,9 +207,9 @@ Deno.test("decodeRoster() refuses a shared point, a missing one, and one too ear
   assert.deepEqual(decodeRoster(encodeRoster(sound)), sound);
   for (const points of [[3, 3], [3], []]) {
     const roster = { ...withPoints(...points), features };
-    assert.throws(() => decodeRoster(encodeRoster(roster)), /shard numbers in the roster/);
+    assert.throws(() => decodeRoster(encodeRoster(roster)), /does not assign shards/);
   }
-  assert.throws(() => decodeRoster(encodeRoster(withPoints(0, 1))), /shard numbers in the roster/);
+  assert.throws(() => decodeRoster(encodeRoster(withPoints(0, 1))), /does not assign shards/);
   assert.throws(() => decodeRoster(encodeRoster({ ...withPoints(0, 256), features })), /255/);
 });
 

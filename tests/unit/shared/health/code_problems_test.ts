@@ -23,10 +23,11 @@ Deno.test("a pool with fewer members than its code has shards says what that cos
   const [problem] = reportOf("a b c d e", { folder: "films/" }).problems;
   assert.deepEqual([problem?.code, problem?.message], [
     "code_too_wide",
-    "The code 4+2 of films/ needs 6 nodes, but the pool has 5: its files tolerate the loss of " +
+    "Erasure code 4+2, used in films/, needs 6 nodes, but the pool has 5. The affected files " +
+    "can survive the loss of " +
     "only 1 node.",
   ]);
-  assert.match(reportOf("a b c").summary, /has 3: new files are stored as copies/);
+  assert.match(reportOf("a b c").summary, /has 3\. New files are stored as copies/);
   const count = { blocks: [0, 10, 0, 0], short: 0, narrow: { blocks: 10, nodes: 6 } } as const;
   const { summary, room } = reportOf("a b c d", { count });
   assert.match(summary, /lost if any node fails, and new files are stored as copies/);
@@ -40,8 +41,8 @@ Deno.test("a zone with more shards than the code can lose is a problem", () => {
       .filter(({ code }) => code === "zone_breaks_code").map(({ message }) => message);
   assert.deepEqual(codesOf("4+2"), []);
   assert.deepEqual(codesOf("5+1"), [
-    "Zone cellar stores more than 1 shard per block for 100 % of the blocks in the pool's code " +
-    "5+1: if it fails, the affected files are lost.",
+    "Erasure code 5+1, the pool's default, can lose 1 shard per block, but zone cellar stores " +
+    "more than that for 100 % of the blocks. If that zone fails, the affected files are lost.",
   ]);
 });
 

@@ -176,10 +176,10 @@ const table: readonly (readonly [PoolFacts, string, string])[] = [
   [
     crowded("home attic desk cellar", { used: 1e6, diskCapacity: 1e9 }),
     "space_low",
-    "The disk of desk is nearly full: about 999 MB are left for blocks.",
+    "The disk of desk is nearly full: about 999 MB is left for blocks.",
   ],
   [crowded(three, { used: 95e9, diskCapacity: 100e9 }), "space_low", "The disk of desk is nearly"],
-  [desk(wants), "moving_copies", "desk fetches 10 copies."],
+  [desk(wants), "moving_copies", "desk is fetching 10 copies."],
   [desk({ metadata: 85, report: { metadataMax: 100 } }), "metadata_low", "desk has used 85 %"],
   [desk({ metadata: 100, report: { metadataMax: 100 } }), "metadata_full", "desk has no space"],
   [
@@ -199,7 +199,7 @@ const table: readonly (readonly [PoolFacts, string, string])[] = [
   [
     reports({ scrub: { lastAt: now - 30 * 86_400_000, isOverdue: true } }),
     "scrub_overdue",
-    "desk has not checked all its blocks for 30 days.",
+    "desk last checked all its blocks 30 days ago.",
   ],
   [
     reports({ collectorWaits: { since: now, reason: "of x" } }),
@@ -229,11 +229,15 @@ const table: readonly (readonly [PoolFacts, string, string])[] = [
     "handover_stuck",
     "desk has been stuck fetching file metadata from other nodes for 2 min",
   ],
-  [withCode(poolOf(three), "2+2"), "code_too_wide", "The pool's code 2+2 needs 4 nodes"],
+  [
+    withCode(poolOf(three), "2+2"),
+    "code_too_wide",
+    "Erasure code 2+2, the pool's default, needs 4 nodes",
+  ],
   [
     withCode(poolOf("a b c d e", { of: { b: { zone: "a" } } }), "4+1"),
     "zone_breaks_code zone_needed",
-    "Zone a stores more than 1 shard",
+    "Erasure code 4+1, the pool's default, can lose 1 shard per block, but zone a stores more",
   ],
   [withBackup({ everyMs: 86_400_000, since: now - 1.4 * 86_400_000 }), "", "Every block"],
   [

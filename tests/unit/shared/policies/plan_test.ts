@@ -61,7 +61,7 @@ Deno.test("planOf() warns of less room and less safety, and of nothing else", ()
   assert.deepEqual(warningsOf(equal, "3 to 1"), [
     "No node failure would be tolerated, instead of 2",
   ]);
-  assert.match(warningsOf(threeZones, "3 to 4+2").join(), /^Files would be lost if zone z0 fails/);
+  assert.match(warningsOf(threeZones, "3 to 4+2").join(), /^Files would be lost if zone z0 failed/);
   assert.match(warningsOf(equal, "3 to 4+2", { ...none, weakened: 2 }).join(), /^2 files would/);
   assert.match(warningsOf(equal, "3 to 3", { ...none, diskAfter: 2_000 }).join(), /needs 2.*more/);
 });

@@ -73,5 +73,5 @@ Deno.test("collectAll() adds up the bytes that stay on all nodes", async () => {
     release: () => assert.fail("it was not forced"),
     clock: { now: () => 0, sleep: () => assert.fail("nothing is to wait for") },
   });
-  assert.match(kept, /^; 3(\.0+)? MB .* are kept for about two more minutes/);
+  assert.match(kept, /^; 3(\.0+)? MB .* is kept for about two more minutes/);
 });

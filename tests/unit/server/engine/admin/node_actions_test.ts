@@ -105,7 +105,7 @@ Deno.test("forget() counts losses with the nodes that other operators forgot mea
   [roster, silent] = [before, ["desk"]];
   await rejects(
     async () => await forget("node-1", { dryRun: false, force: false }),
-    /it is unknown whether all files would stay complete while desk does not respond/,
+    /desk does not respond, so it is unknown whether all files would stay complete/,
   );
   isOnlyCopy = true;
   await rejects(

@@ -28,7 +28,7 @@ Deno.test("phaseOf() gives each phase from its facts", () => {
     [
       { members: 1, peers: 0, council: { answering: 1, size: 1 } },
       "seeding",
-      "1 block held, none wanted, the only member",
+      "1 block held, none wanted; it is the only node",
     ],
     [
       { isMember: false, peers: 0, members: 0 },
@@ -40,7 +40,7 @@ Deno.test("phaseOf() gives each phase from its facts", () => {
       "looking for peers",
       "it is looking for a pool, and will create one if there is none",
     ],
-    [{ peers: 0 }, "looking for peers", "none of 4 other members is connected"],
+    [{ peers: 0 }, "looking for peers", "no other node is connected"],
     [{ isMember: false, peers: 1 }, "joining", "it has sent a join request to 1 member"],
     [{ catalog: { complete: false, records: 7 } }, "fetching metadata", "7 records so far"],
     [{ wantedKnown: false }, "picking blocks", "it is computing which blocks it should store"],
@@ -51,7 +51,11 @@ Deno.test("phaseOf() gives each phase from its facts", () => {
       "leaving",
       "it is transferring its blocks and metadata to other nodes",
     ],
-    [{ council: { answering: 2, size: 5 } }, "read-only", "2 of 5 voting nodes are responding"],
+    [
+      { council: { answering: 2, size: 5 } },
+      "read-only",
+      "too few nodes are responding (2 of the 3 needed)",
+    ],
     [{ paused: true }, "read-only", "it was paused, and is catching up with the others"],
   ];
   for (const [facts, phase, because] of cases) {

@@ -174,7 +174,7 @@ Deno.test("a job waits for missing nodes, and is taken over when its own is gone
     setManner(test, 1, "dead");
     hooks.onWait = () => setManner(test, 1, "well");
     const waits = (await run()).filter(({ state }) => state === "waiting");
-    assert.match(waits[0]?.note ?? "", /^0 of 1 file converted.* needs 6 nodes, and 5 are online$/);
+    assert.match(waits[0]?.note ?? "", /^0 of 1 file converted.* 6 nodes, but only 5 are online$/);
     assert.equal(await formsOf(test, "a"), "4+2");
     assert.equal((await run("0")).at(-1)?.note, "The conversion is complete");
   }));
@@ -252,7 +252,7 @@ Deno.test("setReplicas() converts one file, and a code that the pool is too smal
     assert.deepEqual([items[0]?.replicas.least, (await pool.stat("a")).replicas.least], [1, 1]);
     setManner(test, 2, "well");
     assert.equal((await pool.setReplicas("a", 2)).need, undefined);
-    const tooWide = { code: "conflict", message: /needs 7 nodes, and the pool has 6/ };
+    const tooWide = { code: "conflict", message: /needs 7 nodes, but the pool has 6/ };
     await assert.rejects(pool.setReplicas("a", 3, { need: 5 }), tooWide);
     await assert.rejects(put("b", { need: 5 }), tooWide);
     await assert.rejects(order("", "5+2"), tooWide);

@@ -63,7 +63,7 @@ Deno.test("the brake doubts after each break of the catalog, and not after delet
       await database.write([{ sql: "DELETE FROM catalog", params: [] }]);
       await first.countNames();
       assert.equal(first.judge(found(11)), true, "names are gone without tombstones");
-      assert.match(first.waits()?.reason ?? "", /^11 of its 100 blocks .* metadata was lost$/);
+      assert.match(first.waits()?.reason ?? "", /^11 of the node's 100 blocks .* was lost$/);
       await first.note(0);
       assert.equal((await open({ isAsLeft: true })).doubts(), true, "nor does a stop in order");
       const second = await open();

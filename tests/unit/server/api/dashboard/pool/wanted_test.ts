@@ -26,7 +26,7 @@ Deno.test("the page of wanted blocks says why each is wanted and who will give i
     return await (await ask("/ui/wanted")).text();
   };
   const found = await page([{ lost: false, triedAt: null }], ["12D3KooWA", "n2", "n3"]);
-  assert.match(found, /one of the 3 owners of slot [\d,]+/);
+  assert.match(found, /one of the 3 owners of ring slot [\d,]+/);
   assert.match(found, /n2 or n3</, "this node is no giver");
   assert.ok(found.includes("a &lt;b&gt;.txt"));
   assert.equal(asked, 1, "two looks within seconds ask the others once");
