@@ -3,7 +3,7 @@
 import { sendInParts } from "./api_parts.ts";
 import { crowdBytes } from "./crowd_visits.ts";
 import { type Credential, dayMs, endCredentials, endWithin, isAdmin, isLive } from "./model.ts";
-import { copyOf, inherits, may, type Model, owns, parentOf, token, weightByHeir } from "./model.ts";
+import { copyOf, inherits, may, type Model, owns, parentOf, token } from "./model.ts";
 import { putFile } from "./model_files.ts";
 import { allOf, byQuota, filePath, newContent, pickActor, pickFile, pickFolder } from "./step.ts";
 import { type Act, type Actor, pickTarget, type Step, Violation } from "./step.ts";
@@ -125,7 +125,7 @@ const end: Step = {
     const links = model.credentials.filter((one) => one.kind === "link" && isLive(model, one));
     const link = dice.pick("link", links, {
       key: ({ title }) => title,
-      weight: ({ hasCrowd, folder = "" }) => hasCrowd ? 4 : weightByHeir(model, folder),
+      weight: ({ hasCrowd }) => hasCrowd ? 4 : 1,
     });
     if (link === undefined) return;
     const isMaker = (who: Credential) => who.user !== undefined && who.user === link.user;

@@ -290,11 +290,6 @@ export function inherits(model: Model, user: string | undefined, name: string): 
   return inheritedBy(model, user).some((folder) => name.startsWith(folder));
 }
 
-/** Few stories have an heir, so their steps prefer the inherited folder. */
-export function weightByHeir(model: Model, name: string): number {
-  return model.users.keys().some((user) => inherits(model, user, name)) ? 8 : 1;
-}
-
 /** Whether a name is in a user's home folder, or in an inherited one. */
 export function owns(model: Model, user: string | undefined, name: string): boolean {
   return topOf(name) === `${user}/` || inherits(model, user, name);

@@ -3,7 +3,13 @@
 import { deleteFiles } from "./folder_steps.ts";
 import { type Access, allGrants, endCredentials, holderOf, type Model, setRight } from "./model.ts";
 import { inheritedBy, may, token, topOf } from "./model.ts";
-import { endAttachments, endSharing, hasAttachments, isShared } from "./model_folders.ts";
+import {
+  credentialsOn,
+  endAttachments,
+  endSharing,
+  hasAttachments,
+  isShared,
+} from "./model_folders.ts";
 import { type Act, type Actor, allOf, type Outcome, pickAdmin, pickFolder } from "./step.ts";
 import { queryOf, type Step } from "./step.ts";
 
@@ -126,7 +132,8 @@ export const peopleSteps: Step[] = [{
   name: "remove a user",
   weight: 1.6,
   plan(model, dice) {
-    const name = dice.pick("user", model.users.keys());
+    const weight = (user: string) => credentialsOn(model, `${user}/`).length > 0 ? 4 : 1;
+    const name = dice.pick("user", model.users.keys(), { weight });
     const admin = pickAdmin(model, dice);
     if (name === undefined || admin === undefined) return;
     const folder = dice.oneOf("folder", ["keep", "keep", "trash"]);

@@ -7,6 +7,7 @@ import { crashSteps } from "./crash_steps.ts";
 import { Dice } from "./dice.ts";
 import { fileSteps } from "./file_steps.ts";
 import { folderSteps } from "./folder_steps.ts";
+import { heirSteps } from "./heir_steps.ts";
 import { holdSteps } from "./hold_steps.ts";
 import { keySteps } from "./key_steps.ts";
 import { linkSteps } from "./link_steps.ts";
@@ -35,6 +36,7 @@ export const allSteps: readonly Step[] = [
   ...keySteps,
   ...appendSteps,
   ...linkSteps,
+  ...heirSteps,
   ...bucketSteps,
   ...poolSteps,
   ...crashSteps,

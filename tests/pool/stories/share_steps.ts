@@ -3,7 +3,7 @@
 
 import { type Access, type Credential, holderOf, isAdmin, isLive, type Model } from "./model.ts";
 import { endCredentials, inheritedBy, inherits, owns, parentOf, setRight } from "./model.ts";
-import { sharesOf, topOf, weightByHeir } from "./model.ts";
+import { sharesOf, topOf } from "./model.ts";
 import { filesBelow } from "./model_files.ts";
 import {
   type Act,
@@ -109,7 +109,6 @@ export const shareSteps: Step[] = [{
   plan(model, dice) {
     const weight = (folder: string) =>
       (model.users.keys().some((user) => owns(model, user, folder)) ? 12 : 1) *
-      weightByHeir(model, folder) *
       (filesBelow(model, folder).size > 0 ? 6 : 1);
     const folder = dice.pick("folder", knownFolders(model), { weight }) ?? "anna/";
     const holders = [...model.users.keys(), ...model.groups.keys()];

@@ -4,7 +4,7 @@
 import { until } from "../../e2e/until.ts";
 import type { Dice } from "./dice.ts";
 import { type Credential, isAdmin, isInBucket, isLive, type Model, topOf } from "./model.ts";
-import { type Content, copyOf, inheritedBy, type Pair, type Way } from "./model.ts";
+import { type Content, copyOf, type Pair, type Way } from "./model.ts";
 import { filesBelow, usage } from "./model_files.ts";
 import { type Allowed, mayBeHeld } from "./model_past.ts";
 import type { Answer, Visitor } from "./visitor.ts";
@@ -175,7 +175,7 @@ export function pickActor(
   const way = dice.pick("way", new Set(actors.map(({ way }) => way)));
   return dice.pick("who", actors.filter((actor) => actor.way === way), {
     key: ({ who }) => `${who.title} ${isLive(model, who)}`,
-    weight: ({ who }) => who.user === undefined ? 1 : 2 + 4 * inheritedBy(model, who.user).length,
+    weight: ({ who }) => who.user === undefined ? 1 : 2,
   });
 }
 

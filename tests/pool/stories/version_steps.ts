@@ -1,7 +1,7 @@
 // Steps with the past of files: the trash, earlier versions, and those that a bucket keeps.
 
 import { type Content, type Credential, type Entry, may, type Model } from "./model.ts";
-import { inherits, isAdmin, owns, readableContents, topOf, weightByHeir } from "./model.ts";
+import { inherits, isAdmin, owns, readableContents, topOf } from "./model.ts";
 import { contentsOf, entryOf, expire, putFile } from "./model_files.ts";
 import { heldSince, isHeld, mayBeHeld } from "./model_past.ts";
 import { isAllOrNothing } from "./folder_steps.ts";
@@ -54,7 +54,7 @@ const emptyTrash: Step = {
   plan(model, dice) {
     const names = [...knownFolders(model)].filter((folder) => trashOf(model, folder).length > 0);
     const hasHeld = (folder: string) => trashOf(model, folder).some(([one]) => isHeld(model, one));
-    const weight = (folder: string) => hasHeld(folder) ? 20 : weightByHeir(model, folder);
+    const weight = (folder: string) => hasHeld(folder) ? 20 : 1;
     const prefix = pickName(dice, { question: "prefix", names, weight });
     if (prefix === undefined) return;
     const isAllowed = (who: Credential) => may(model, who, "write", prefix);
