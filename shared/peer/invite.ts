@@ -109,7 +109,7 @@ function refuse(
   fault: Extract<InviteRead, { ok: false }>["fault"],
   reason: string,
 ): InviteRead {
-  return { ok: false, fault, message: `Cannot read invite token: ${reason}` };
+  return { ok: false, fault, message: `Cannot read the invitation: ${reason}` };
 }
 
 function fromBase32(text: string): Uint8Array | undefined {

@@ -39,7 +39,8 @@ export async function addFile(
     const needed = Math.ceil(file.size * (1 + innerShare));
     const room = ports.store.roomFor("kept");
     if (needed > room) {
-      const note = `it needs ${formatSize(needed)}, and ${formatSize(Math.max(0, room))} are left`;
+      const left = formatSize(Math.max(0, room));
+      const note = `the file needs ${formatSize(needed)}, but this tab has only ${left} free`;
       throw new SkyringError("full", note);
     }
     await cut(entry, file, options);

@@ -52,7 +52,7 @@ export async function helpPool(
           return taken === "full" ? "enough" : "go on";
         },
       });
-      if (full) say("its storage limit is reached");
+      if (full) say("this tab has reached its storage limit");
       else say("");
       // With an empty list, the node has not looked through its files yet.
       const content = full || (rare.length > 0 && missing.length === 0) || (anyWay && found === 0);

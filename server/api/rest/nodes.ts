@@ -78,7 +78,7 @@ export function routeNodes(app: App, services: Services): void {
   });
   routeWorkers(app, workers);
   route(app, "POST /api/invites", {
-    summary: "Creates an invite token",
+    summary: "Creates an invitation for a new node",
     gives: inviteAnswer,
     statuses: [201],
     handle: async () => jsonResponse({ invite: await invite() }, { status: 201 }),

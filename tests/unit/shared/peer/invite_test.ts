@@ -49,7 +49,7 @@ Deno.test("decodeInvite() refuses what is none, too long or of another shape", (
   assert.equal(faultOf(""), "not_an_invite");
   assert.equal(faultOf(`sky1${"a".repeat(9_000)}`), "too_long");
   const read = decodeInvite("sky1");
-  assert.match(read.ok ? "" : read.message, /^Cannot read invite token: it is incomplete/);
+  assert.match(read.ok ? "" : read.message, /^Cannot read the invitation: it is incomplete/);
 });
 
 Deno.test("encodeInvite() refuses an invite over its limits", () => {

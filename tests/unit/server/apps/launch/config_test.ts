@@ -193,7 +193,7 @@ Deno.test("resolveConfig() takes addresses, group and secret out of an invite to
     "my-own-long-secret",
   ]);
   assert.match(refusal(() => resolve([`--join=${token}`, "--group=work"])), /join pool home/);
-  assert.match(refusal(() => resolve([`--join=${token}a`])), /Cannot read invite token/);
+  assert.match(refusal(() => resolve([`--join=${token}a`])), /Cannot read the invitation/);
 });
 
 Deno.test("resolveConfig() takes an empty variable as not set, whatever the setting", () => {
