@@ -165,12 +165,16 @@ export function checkQuotas(model: Model): void {
 /** After a write, the trash and earlier versions of a top folder are about its quota in size. */
 export async function checkChurn({ admin, model, survey }: Scene, top: string): Promise<void> {
   if (!mayOverflow(model, top) || mayBeHeld(model, top)) return;
-  let bytes = 0;
+  // Both names of an unfinished rename list the same versions, which are stored once.
+  const sizes = new Map<string | null, number>();
   for (const name of model.files.keys().filter((name) => name.startsWith(top))) {
     const isKept = (cid: string | null) =>
       survey.kept.some((row) => row.name === name && row.cid === cid);
-    for (const { cid, size } of await earlierOf(admin, name)) bytes += isKept(cid) ? 0 : size;
+    for (const { cid, size } of await earlierOf(admin, name)) {
+      if (!isKept(cid)) sizes.set(cid, size);
+    }
   }
+  const bytes = sizes.values().reduce((sum, size) => sum + size, 0);
   const quota = model.buckets.get(top)?.quota ?? Infinity;
   if (bytes <= 1.1 * quota + largestIn(model, top)) return;
   throw new Violation(

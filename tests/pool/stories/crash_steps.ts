@@ -50,6 +50,8 @@ const withLaterChanges = [...folderSteps, ...undoSteps];
 
 /** Many acts are unfit for a crash, such as those that the pool may refuse. */
 const attempts = 12;
+/** The records of the job and of the rename, and two folder markers. */
+const writesUntilMarked = 4;
 /** Longer than any node waits before it takes over a job or a command. */
 const takeOverMs = 61_000;
 
@@ -156,13 +158,17 @@ function plotOf(model: Model, { step, dice }: { step: Step; dice: Dice }): Plot 
   // Records and markers need about this many writes, so that most crashes are inside the act.
   const overhead = act.renames ? 7 : isJob ? 2 : possible.includes("sweep") ? 4 : 0;
   const writes = dice.pick("writes", Array(changesOf(model, act) + overhead).keys().drop(1));
-  return writes === undefined ? undefined : {
+  if (writes === undefined) return;
+  const later = mayChange ? laterChange(model, { act, dice }) : undefined;
+  // Until both folders are marked, a new file under the new name rightly makes the rename fail.
+  const takesTarget = act.renames && later?.content && later.name.startsWith(act.renames.to);
+  return {
     act,
     ending,
     isJob,
     writes,
     other: isJob ? otherAct(model, { act, dice: dice.fork("other") }) : undefined,
-    later: mayChange ? laterChange(model, { act, dice }) : undefined,
+    later: takesTarget && writes < writesUntilMarked ? undefined : later,
   };
 }
 

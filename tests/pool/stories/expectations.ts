@@ -124,7 +124,8 @@ async function renameKeepsPast(step: Aftermath, lines: string[]): Promise<string
   const who = dice.pick("reader", readers, { key: ({ title }) => title }) ?? token;
   const query = queryOf({ prefix, at: stage.timeOf(point.step), limit: "1000" });
   const { text } = await new Visitor(stage, { who, url, lines }).api("GET", `/api/files${query}`);
-  const lost = moved.find((name) => name.startsWith(prefix) && !namesIn(text).includes(name));
+  // A folder that was renamed inside this one appears under its old name.
+  const lost = moved.find((name) => parentOf(name) === prefix && !namesIn(text).includes(name));
   return lost && `the list of $T${point.step} for ${who.title} lacks ${lost}`;
 }
 
@@ -195,7 +196,9 @@ function couldRead(
       : contentsOf(before, entry).some((one) => one.id === id)
   ).map(([place]) => place);
   // The pool may keep a version that the model no longer claims.
-  if (who.kind !== "link" && places.length === 0) places.push(name);
+  const { placed, departed } = before.files.get(name) ?? {};
+  const wasHere = placed?.has(id) && !departed?.has(id);
+  if (who.kind !== "link" && (wasHere || places.length === 0)) places.push(name);
   return places.some((place) => may(before, who, "read", place));
 }
 

@@ -40,7 +40,7 @@ const rename: Step = {
       isAllowed(who),
       !model.users.has(from.slice(0, -1)),
       replace || !isTaken && (isNew(model, to) || "either"),
-      topOf(from) === topOf(to) || byQuota(model, apply),
+      topOf(from) === topOf(to) || byQuota(model, apply, { isInParts: true }),
       usage(model, from).most <= quota || "either",
       confirm || byAttachments(model, { ...pair, ...actor }),
     );

@@ -128,7 +128,9 @@ export class Storyteller {
     const { ok, isMissed, answer, heard } = await perform(act, turn);
     if (!ok) told.push(`${told.pop()}: refused`);
     const isOnFiles = stepsOnFiles.includes(step);
-    const credentials = isOnFiles ? known.credentials : undefined;
+    // A link to a file leaves the list when a quota or a purge removes its content.
+    const keepsCredentials = isOnFiles && !model.credentials.some(({ file }) => file);
+    const credentials = keepsCredentials ? known.credentials : undefined;
     const survey = telling.survey = await surveyFiles(adminOf(turn), credentials);
     if (!ok) checkUnchanged(known, { after: survey, answer });
     checkQuotas(model);

@@ -135,7 +135,7 @@ const restoreRenamed: Step = {
     // The restore of the top-level folder renames it back, and that of the new name does not.
     const isBack = topOf(from) === topOf(to) && filesBelow(model, from).size === 0 &&
       dice.chance("rename back", 0.6);
-    const [folder, point] = isBack ? [topOf(to), asked] : [to, underNewNames(asked, rename)];
+    const [folder, point] = isBack ? [topOf(to), asked] : [to, underNewNames(model, asked, rename)];
     const renameBack = (model: Model) => {
       if (isBack) renameFolder(model, { from: to, to: from, who: token, way: "api" });
     };
@@ -251,11 +251,15 @@ function hasLaterLink(model: Model, { name, point }: { name: string; point: Poin
 }
 
 /** A point as the renamed folder shows it. */
-function underNewNames(point: Point, { from, to }: Pair): Point {
+function underNewNames(model: Model, point: Point, { from, to }: Pair): Point {
   const moved = (name: string) => name.startsWith(from) ? to + name.slice(from.length) : name;
   const table = <Value>(old: Map<string, Value>) =>
     new Map([...old].map(([name, value]) => [moved(name), value]));
-  const doubtful = new Set([...point.doubtful].map(moved));
+  // A file whose new name was taken has stayed behind, with its versions.
+  const stayed = [...point.files].filter(([name, { content }]) =>
+    moved(name) !== name && model.files.get(name)?.present?.content.id === content.id
+  ).map(([name]) => name);
+  const doubtful = new Set([...point.doubtful, ...stayed].map(moved));
   return { ...point, files: table(point.files), readers: table(point.readers), doubtful };
 }
 
