@@ -77,17 +77,20 @@ export async function trimFolder(
   if (excess === undefined) return 0;
   const { before, until } = excess;
   let [left, freed] = [excess.bytes, 0];
+  // A version that two names of a rename list frees its bytes only if it leaves both.
+  const evicted = new Set<Cid>();
   for await (const page of versionsIn(ports, trim)) {
     // A mass change may go on during this walk.
     const heldSince = trim.folder === undefined
       ? undefined
       : await ports.holds.check(`${trim.folder}/`);
-    const due = page.flatMap(({ name, versions }) => {
+    const due = page.flatMap(({ name, versions, isRenamed }) => {
       let last: number | undefined;
       const keeps = versions.map(({ cid }) => cid);
-      for (const { replacedAt, bytes } of versions.toReversed()) {
-        if (isHeld({ replacedAt }, heldSince)) break;
-        if (replacedAt >= until || (replacedAt >= before && left <= 0)) break;
+      for (const { cid, replacedAt, bytes } of versions.toReversed()) {
+        if (isHeld({ replacedAt }, heldSince) || replacedAt >= until) break;
+        if (replacedAt >= before && left <= 0 && !(isRenamed && evicted.has(cid))) break;
+        if (isRenamed) evicted.add(cid);
         if (replacedAt >= before) left -= bytes;
         [last, freed] = [replacedAt, freed + bytes];
         keeps.pop();
@@ -104,6 +107,7 @@ export async function trimFolder(
 /** The versions of one name, the last replaced one first. */
 interface NamedVersions {
   readonly name: string;
+  readonly isRenamed: boolean;
   readonly versions: readonly (Pick<ExpiringVersion, "cid" | "replacedAt"> & { bytes: number })[];
 }
 
@@ -120,12 +124,13 @@ async function* versionsIn(
     const named = page.filter(({ key }) => topFolderOf(key.name) === folder).map(
       ({ key, value }) => {
         const entry = decodeEntry(value);
+        const isRenamed = entry.current?.isRenamed === true;
         const versions = spareVersions(entry).map((version) => ({
           cid: version.cid,
           replacedAt: version.replacedAt,
-          bytes: entry.current?.isRenamed && isCounted(version.cid) ? 0 : bytesOf(version),
+          bytes: isRenamed && isCounted(version.cid) ? 0 : bytesOf(version),
         }));
-        return { name: key.name, versions };
+        return { name: key.name, isRenamed, versions };
       },
     );
     last.push(...named.filter(({ name }) => name === written));

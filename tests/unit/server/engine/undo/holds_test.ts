@@ -304,3 +304,16 @@ Deno.test("a quota gives up only the oldest of versions that were replaced in on
   assert.equal(new Set(versions.map(({ replacedAt }) => replacedAt)).size, 1);
   assert.equal(versions.length, 2);
 });
+
+Deno.test("a quota evicts a version from both names of an unfinished rename", async () => {
+  const given = undoPool();
+  const { pool, put } = given;
+  for (const text of ["a", "b", "c"]) await put("docs/old", text.padEnd(1_000));
+  await put("docs/other", "d".padEnd(1_000));
+  await settings(given, { quota: 1_500 });
+  await pool.rename((await pool.open("docs/old")).info, { name: "docs/renamed" });
+  await put("docs/other", "e".padEnd(1_000));
+  const counts = ["old", "renamed", "other"]
+    .map(async (name) => (await pool.versions(`docs/${name}`)).items.length);
+  assert.deepEqual(await Promise.all(counts), [0, 0, 1]);
+});
