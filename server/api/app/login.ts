@@ -52,7 +52,7 @@ export function routeLogin(app: App, desk: LoginDesk): void {
     handle: ({ req }) => loginPage(200, req.raw, desk),
   });
   route(app, "POST /login", {
-    summary: "Logs in with name and password, or with the token",
+    summary: "Logs in with a user name and password, or with the admin token",
     takes: "application/x-www-form-urlencoded",
     statuses: [303],
     access: "public",

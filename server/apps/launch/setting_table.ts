@@ -300,8 +300,8 @@ export const settingTable = {
   zone: label("zone", "failure domain (default: this machine)"),
   graceMs: setting<number | undefined>("grace", "TIME", {
     allowed: `${durationExamples}, at least 1s`,
-    help:
-      "time until an offline node is removed (default 30s on one machine, 10m between machines)",
+    help: "time until an offline node is removed (default 10m; 30s if all nodes share a machine; " +
+      "7d in a pool of three machines)",
     read: (text) => within(parseDuration(text), 1_000),
     doubt: durationDoubt,
     fallback: undefined,

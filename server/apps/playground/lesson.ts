@@ -141,14 +141,13 @@ export class Lesson {
     const lives = this.#ring.members.has(asked.position) && asked.peer !== null;
     const after = stabiliseOnce(this.#ring, member);
     const list = after.successors.map((contact) => contact.position).join(", ");
+    const question = `${position} asks ${asked.position} for its neighbours`;
+    const result = `The successors of ${position} are now ${list}.`;
     if (!lives) {
-      this.#say(`${position} asks ${asked.position}: no answer. Its list is now ${list}.`);
+      this.#say(`${question}, but gets no answer. ${result}`);
     } else if (after.candidate !== null) {
-      this.#say(
-        `${position} asks ${asked.position}, and learns of ${after.candidate.position} between ` +
-          "them.",
-      );
-    } else this.#say(`${position} asks ${asked.position}. Its list is now ${list}.`);
+      this.#say(`${question}, and learns of ${after.candidate.position} between them.`);
+    } else this.#say(`${question}. ${result}`);
   }
 
   #fixFinger(member: Member): void {

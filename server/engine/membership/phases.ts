@@ -99,7 +99,8 @@ function phaseOfBlocks(facts: PhaseFacts): { readonly phase: Phase; readonly bec
     return { phase: "fetching blocks", because: `${count(facts.wanted, "block")} wanted` };
   }
   const alone = facts.members <= 1 ? "; it is the only node" : "";
-  return { phase: "seeding", because: `${count(facts.held, "block")} held, none wanted${alone}` };
+  const because = `${count(facts.held, "block")} stored, none left to fetch${alone}`;
+  return { phase: "seeding", because };
 }
 
 function count(number: number, noun: string): string {

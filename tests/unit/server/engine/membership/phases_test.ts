@@ -24,11 +24,11 @@ const seeding: PhaseFacts = {
 
 Deno.test("phaseOf() gives each phase from its facts", () => {
   const cases: [Partial<PhaseFacts>, string, string][] = [
-    [{}, "seeding", "1 block held, none wanted"],
+    [{}, "seeding", "1 block stored, none left to fetch"],
     [
       { members: 1, peers: 0, council: { answering: 1, size: 1 } },
       "seeding",
-      "1 block held, none wanted; it is the only node",
+      "1 block stored, none left to fetch; it is the only node",
     ],
     [
       { isMember: false, peers: 0, members: 0 },
