@@ -288,7 +288,7 @@ async function privately(browser: Browser, base: string): Promise<void> {
     await seen(page, "#tab-notices", /This browser cannot store data/);
     await page.getByRole("button", { name: "Seed from this tab" }).click();
     await seen(page, "h1", /stores .* extra cop.*seeds (it|them) to/);
-    await seen(page, "#tab-lead", /permanently, because this browser keeps them only in memory/);
+    await seen(page, "#tab-lead", /permanently, because this browser keeps blocks only in memory/);
     await page.reload();
     await seen(page, "#tab-notices", /This browser cannot store data/);
     await seen(page, "h1", /This tab can seed/);

@@ -331,6 +331,18 @@ Deno.test("a grant that is rejected does not cancel an interrupted revocation", 
     assert.equal(await statusFor(office.carl, `${trip}a.txt`), 403);
   }));
 
+Deno.test("the audit log names the author of a revocation that a new share has finished", () =>
+  forEachWrite(async (office, interrupt) => {
+    await shareTrip(office);
+    await interrupt(() => share(office.admin, { access: "none" }));
+    await share(office.anna, {});
+    const { items } = await office.order("GET /api/audit");
+    const isByAnna = ({ action, by }: Record<string, string>) =>
+      action === "folder.unshare" && by === "anna";
+    assert.deepEqual(items.filter(isByAnna), []);
+    assert.equal(await statusFor(office.carl, `${trip}a.txt`), 200);
+  }));
+
 Deno.test("a share under a folder's new name survives an interrupted revocation of the old", () =>
   forEachWrite(async (office, interrupt) => {
     await shareTrip(office);

@@ -269,7 +269,7 @@ export function assertDecidable(
   if (!status.readOnly) return;
   throw new SkyringError(
     "read_only",
-    `Cannot ${doing}: the pool is read-only, because too few nodes can be reached`,
+    `Cannot ${doing}: this node cannot reach enough of the other nodes`,
     { retriable: true },
   );
 }

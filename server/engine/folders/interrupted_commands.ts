@@ -8,6 +8,7 @@
 import { undefinedIf } from "../../../shared/base/errors.ts";
 import { hasAuditEntry } from "../people/audit.ts";
 import { finishLeaving, removeGroup, requireGroup } from "../people/groups.ts";
+import { bequeath } from "../people/heirs.ts";
 import {
   discardCommand,
   findCommand,
@@ -36,7 +37,12 @@ const finishers: Readonly<Record<string, Finisher>> = {
     const { subject: name, detail } = pending.entry;
     const user = await undefinedIf("not_found", requireUser(ports.own, name));
     if (user !== undefined && user.id !== pending.cleanup[0]) {
-      // The folder belongs to a new user of that name.
+      // The folder belongs to a new user of that name, so an heir gets only the others.
+      const { bequest } = pending;
+      const folders = bequest?.folders.filter((folder) => folder !== `${name}/`) ?? [];
+      if (bequest !== undefined && folders.length > 0) {
+        await bequeath(ports, { ...pending, bequest: { ...bequest, folders } });
+      }
       return await finishCommand(ports, pending, removalDetails.keep);
     }
     const folder = detail === removalDetails.trash ? "trash" : "keep";

@@ -45,6 +45,13 @@ interface Holder {
   readonly name: string;
 }
 
+/** The permissions that a change removes. */
+interface Revocation extends HolderChange {
+  readonly revoked: Grants;
+  /** The interrupted command that this one finishes. The audit entry names its author. */
+  readonly resumes?: PendingCommand | undefined;
+}
+
 /** A change of one holder's permission on one folder. */
 interface HolderChange {
   readonly holder: Holder;
@@ -84,7 +91,11 @@ export async function switchSharing(ports: PeoplePorts, isOn: boolean): Promise<
  * Grants, changes or revokes one permission. During an unfinished rename, a permission that is
  * revoked or reduced changes on both names. @throws {SkyringError} forbidden, not_found, too_large
  */
-export async function changeRight(ports: FolderPorts, order: RightOrder): Promise<void> {
+export async function changeRight(
+  ports: FolderPorts,
+  order: RightOrder,
+  resumes?: Revocation["resumes"],
+): Promise<void> {
   const { caller, pool } = ports;
   const { user, group, access } = order;
   const [folder, name] = [checkedFolder(order), user ?? group ?? ""];
@@ -126,7 +137,7 @@ export async function changeRight(ports: FolderPorts, order: RightOrder): Promis
   const next = edit(grants);
   if (access === "none") {
     const revoked = grants.filter((grant) => !next.some((kept) => kept.folder === grant.folder));
-    if (revoked.length > 0) return await revoke(ports, { holder, folder, edit, revoked });
+    if (revoked.length > 0) return await revoke(ports, { holder, folder, edit, revoked, resumes });
     if (await resumeRevocation(ports, { holder, folder })) return;
     throw refusal("not_found", "no permission was granted on this folder");
   }
@@ -196,7 +207,7 @@ function copiesOf(
  */
 async function revoke(
   ports: FolderPorts,
-  { holder, folder, edit, revoked }: HolderChange & { readonly revoked: Grants },
+  { holder, folder, edit, revoked, resumes }: Revocation,
 ): Promise<void> {
   const shares = revoked.some(({ isShared }) => isShared) ? revoked.map((one) => one.folder) : [];
   const pending = await beginCommand(ports, {
@@ -208,7 +219,7 @@ async function revoke(
   await editGrants(ports, { holder, edit });
   // The holder could create links and keys until the previous write.
   await revokeDependents(ports, { folders: shares });
-  await finishCommand(ports, pending);
+  await finishCommand(ports, { ...resumes ?? pending, key: pending.key });
 }
 
 /** Finishes a revocation whose permission is already gone. @returns whether there was one */
@@ -247,7 +258,7 @@ export async function finishRevocation(ports: FolderPorts, pending: PendingComma
   if (kind === "user" && (await requireUser(ports.own, name)).madeAt > pending.entry.at) return;
   const holder = kind === "user" ? { user: name } : { group: name };
   const folder = await revokedFolderOf(ports, pending);
-  await changeRight(ports, { ...holder, folder, access: "none" });
+  await changeRight(ports, { ...holder, folder, access: "none" }, pending);
 }
 
 /** The folder may have been renamed since the revocation started. */

@@ -30,10 +30,13 @@ export async function removeUser(
   },
 ): Promise<void> {
   assertAdmin(ports.caller);
-  const [folder, startedAt] = [`${removal.name}/`, resumes?.entry.at];
-  const names = [folder];
+  const [names, startedAt] = [[`${removal.name}/`], resumes?.entry.at];
   if (removal.heir !== undefined) {
-    await settleRevocation(ports, { holder: { kind: "user", name: removal.heir }, folder });
+    const holder = { kind: "user", name: removal.heir } as const;
+    const { users } = await ports.accounts.directory();
+    for (const folder of [...names, ...users.get(removal.name)?.caller.inherited ?? []]) {
+      await settleRevocation(ports, { holder, folder });
+    }
   }
   await removeAccount(ports, {
     ...removal,

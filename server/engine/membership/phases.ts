@@ -2,7 +2,6 @@
 // leaving node is `leaving` whatever else it does, and a node without a council is `read-only` even
 // while it fetches blocks. `since` changes only with the phase, `because` at any time.
 
-import { majority } from "../../../shared/consensus/roster_change.ts";
 import type { Phase, PhaseNow } from "../../../shared/membership/phase.ts";
 
 /** The facts that decide the phase. */
@@ -42,8 +41,7 @@ export function phaseOf(facts: PhaseFacts): { readonly phase: Phase; readonly be
   }
   const { answering, size } = facts.council;
   if (answering * 2 <= size) {
-    const because = `too few nodes are responding (${answering} of the ${majority(size)} needed)`;
-    return { phase: "read-only", because };
+    return { phase: "read-only", because: "it cannot reach enough nodes for a quorum" };
   }
   if (facts.paused) {
     return { phase: "read-only", because: "it was paused, and is catching up with the others" };

@@ -96,7 +96,10 @@ export async function listCommands(
   { accounts }: AuditPorts,
   action: string,
 ): Promise<PendingCommand[]> {
-  const all = await Array.fromAsync(accounts.options.own.all(pendingRecords, { fresh: true }));
+  const list = (fresh: boolean) =>
+    Array.fromAsync(accounts.options.own.all(pendingRecords, { fresh }));
+  // A command must not fail because some node cannot confirm that the list is complete.
+  const all = await undefinedIf("no_quorum", list(true)) ?? await list(false);
   return all.map(({ value }) => value).filter(({ entry }) => entry.action === action);
 }
 

@@ -61,8 +61,10 @@ export interface HoldsPorts extends FinderPorts, GradingPorts {
 interface Watched {
   /** By author: files replaced or deleted since the last scan began, whether they count or not. */
   unseen: Map<string | null, Amount>;
-  /** Whether any of those changes stored a file, which may be an encrypted one. */
+  /** Whether a file was stored since then, which may be an encrypted one. */
   hasWrites?: boolean;
+  /** Whether files were moved away since then, so that the sizes in `last` may be too high. */
+  mayHaveShrunk?: boolean;
   last?: Found & { readonly at: number; readonly tookMs: number };
   scan?: Promise<void> | undefined;
 }
@@ -191,16 +193,19 @@ export class Holds implements HoldRules {
     }
     // A large rename or restore would cause scan after scan. A skipped change may have been a loss.
     const isOnlyChange = before !== undefined && value.n === before.value.n + 1;
-    if (isOnlyChange && state !== undefined && isNoLoss(name, state)) return;
+    const known = this.#watched.get(folder);
+    if (isOnlyChange && state !== undefined && isNoLoss(name, state)) {
+      if (known !== undefined) known.mayHaveShrunk ||= current === undefined;
+      return;
+    }
+    if (known !== undefined) known.hasWrites ||= current !== undefined;
     const by = state?.by ?? lastAuthor(entry) ?? null;
     const old = before?.value.deleted === false
       ? decodeCurrent(before.value.body)
       : expiring[0] ?? gone ?? (earlier && { cid: undefined, size: 0 });
     const isLoss = old !== undefined && old.cid !== current?.cid;
     if (!isLoss && !this.#awaitsCopies(folder, by)) return;
-    const watched = this.#watch(folder);
-    watched.hasWrites ||= current !== undefined;
-    addUnseen(watched, by, { files: 1, bytes: old?.size ?? 0 });
+    addUnseen(this.#watch(folder), by, { files: 1, bytes: old?.size ?? 0 });
   }
 
   /** Whether a new file by this author may turn their recent deletions into an alarm. */
@@ -227,36 +232,40 @@ export class Holds implements HoldRules {
   }
 
   /** Whether a scan could find anything new. */
-  #mayBeMass(folder: string, { unseen, last }: Watched): boolean {
+  #mayBeMass(folder: string, { unseen, last, mayHaveShrunk }: Watched): boolean {
     if (unseen.size === 0) return false;
     const [now, record] = [this.#ports.now(), this.#recordOf(folder)];
     const known = last !== undefined && now - last.at < massWindowMs ? last : undefined;
     const bytesLeast = this.#bytesLeast(folder);
+    const isMassOf = (lost: Amount, size: Amount = noAmount) =>
+      isMassChange(lost, { folder: mayHaveShrunk ? noAmount : size, bytesLeast });
     const isAffordable = isRested(last, now);
     if (isAffordable && known?.ungraded.length) return true;
     for (const [by, amount] of unseen) {
-      const { lost = noAmount, reach = noAmount } = known?.others.get(by) ?? {};
+      const { lost = noAmount, reach } = known?.others.get(by) ?? {};
       const all = sumOf(lost, amount);
       // Encrypted files count in a folder of any size. Until a rest ends, doubling keeps scans few.
       const step = isAffordable ? regradedFiles : lost.files;
       const gradedAt = lost.files < massFilesLeast ? massFilesLeast : lost.files + step;
-      const isMass = isMassChange(all, { folder: reach, bytesLeast });
-      if (all.files >= gradedAt || isMass || openChange(record, { by, now })) return true;
+      if (all.files >= gradedAt || isMassOf(all, reach)) return true;
+      if (openChange(record, { by, now }) !== undefined) return true;
     }
     const losses = [...unseen.values(), ...known?.others.values().map(({ lost }) => lost) ?? []];
-    return isMassChange(losses.reduce(sumOf), { folder: known?.folder ?? noAmount, bytesLeast });
+    return isMassOf(losses.reduce(sumOf), known?.folder);
   }
 
   #scan(folder: string, signal?: AbortSignal): Promise<void> {
     const watched = this.#watch(folder);
     const { unseen } = watched;
-    if (watched.scan === undefined) [watched.unseen, watched.hasWrites] = [new Map(), false];
+    if (watched.scan === undefined) {
+      Object.assign(watched, { unseen: new Map(), hasWrites: false, mayHaveShrunk: false });
+    }
     return watched.scan ??= this.#judge(folder, signal).then((last) => {
       watched.last = last;
       for (const by of last.ungraded) addUnseen(watched, by, noAmount);
     }, (error) => {
       for (const [by, amount] of unseen) addUnseen(watched, by, amount);
-      watched.hasWrites = true;
+      Object.assign(watched, { hasWrites: true, mayHaveShrunk: true });
       throw error;
     }).finally(() => watched.scan = undefined);
   }

@@ -54,7 +54,7 @@ Deno.test("phaseOf() gives each phase from its facts", () => {
     [
       { council: { answering: 2, size: 5 } },
       "read-only",
-      "too few nodes are responding (2 of the 3 needed)",
+      "it cannot reach enough nodes for a quorum",
     ],
     [{ paused: true }, "read-only", "it was paused, and is catching up with the others"],
   ];
