@@ -2,6 +2,7 @@
 // rename stores the present one under the new name, and puts a delete marker on the old one.
 
 import { undefinedIf } from "../../../shared/base/errors.ts";
+import type { Cid } from "../../../shared/base/ids.ts";
 import { isLocked } from "../../../shared/files/object_lock.ts";
 import { renamed } from "../../../shared/folders/attachment.ts";
 import { forEachConcurrent } from "../../platform/work/semaphore.ts";
@@ -28,7 +29,8 @@ export async function dropMovedVersions(
     if (latest === undefined || latest.file !== undefined) return;
     const { name } = latest;
     const contents = versions.flatMap(({ file }) => file ?? []);
-    const moved = await pool.peek(renamed(name, pair).normalize("NFC"));
+    const to = renamed(name, pair).normalize("NFC");
+    const moved = await pool.peek(to);
     const hasMoved = name.endsWith("/") ||
       contents.length <= 1 && contents.every(({ cid }) => cid === moved?.cid);
     if (!hasMoved || contents.some((file) => isLocked(file, now()))) return;
@@ -36,7 +38,12 @@ export async function dropMovedVersions(
     for (const { versionId } of versions.toReversed()) {
       await undefinedIf("not_found", pool.kept.remove(name, { versionId }));
     }
-    if (contents.length > 0) await undefinedIf("not_found", pool.giveUp(name, now()));
+    if (contents.length === 0) return;
+    // While versioning is suspended, the marker has pushed a version without an id into the trash.
+    const left = (await earlierCids(pool, name)).filter((cid) => cid !== moved?.cid);
+    const brought = left.length === 0 ? [] : await earlierCids(pool, to);
+    const keeps = left.filter((cid) => !brought.includes(cid));
+    await undefinedIf("not_found", pool.giveUp(name, now(), keeps));
   };
   const names: VersionInfo[][] = [];
   const cursor = after === undefined ? undefined : { name: after };
@@ -53,4 +60,9 @@ export async function dropMovedVersions(
   const page = names.slice(0, pageSize);
   await forEachConcurrent(page, removedAtOnce, clear);
   return names.length > pageSize ? page.at(-1)?.[0]?.name ?? null : null;
+}
+
+async function earlierCids(pool: Pool, name: string): Promise<Cid[]> {
+  const { items = [] } = await undefinedIf("not_found", pool.versions(name)) ?? {};
+  return items.map(({ cid }) => cid);
 }

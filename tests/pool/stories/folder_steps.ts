@@ -227,8 +227,9 @@ export function renameFolder(model: Model, { from, to, way, who }: Pair & Actor)
   }
   for (const name of filesBelow(model, from).keys()) {
     const entry = entryOf(model, name);
-    const isOnly = entry.kept.length === 0 && (entry.present?.lockedUntil ?? 0) <= model.now;
+    const { id } = entry.present?.content ?? {};
     moveFile(model, { from: name, to: to + name.slice(from.length) });
+    const isOnly = entry.kept.every((one) => one.content.id === id && one.lockedUntil <= model.now);
     // A bucket goes as a whole, and leaves no second copy of a file behind.
     if (isOnly && from === topOf(from)) entry.kept = [];
   }
