@@ -128,6 +128,31 @@ Deno.test("a top folder takes its settings and stored keys along, and leaves no 
     assert.equal(await codeOf(get("box", "later")), "AccessDenied");
   }));
 
+Deno.test("renaming a bucket with suspended versioning loses no earlier version", () =>
+  withOffice(async ({ admin, order, ports: { pool } }) => {
+    await order("PUT /api/files/docs/a", "before versioning");
+    await order("PATCH /api/buckets/docs", { versioning: "Enabled" });
+    await order("PUT /api/files/docs/a", "current");
+    // After 30 days, only the bucket keeps the first version.
+    await pool.giveUp("docs/a", Infinity);
+    await order("PATCH /api/buckets/docs", { versioning: "Suspended" });
+    await order("POST /api/moves", { from: "docs/", to: "papers/", confirm: true });
+    const sizes: number[] = [];
+    for (const name of ["docs/a", "papers/a"]) {
+      const { items = [] } = (await admin(`GET /api/files/${name}?view=versions`)).json;
+      sizes.push(...items.map(({ size }: { size: number }) => size));
+    }
+    assert.deepEqual(sizes, ["before versioning".length]);
+  }));
+
+Deno.test("a shared folder stays usable when WebDAV's COPY replaces its parent", () =>
+  withOffice(async ({ admin, anna, order }) => {
+    await order("PUT /api/files/other/x", "x");
+    const headers = { destination: "/dav/team/", overwrite: "T" };
+    assert.equal((await admin("COPY /dav/other/", { headers })).status, 204);
+    assert.equal((await anna("PUT /dav/team/offers/new.txt", { body: "new" })).status, 201);
+  }));
+
 Deno.test("only a quota moves to a top folder that is no bucket, and nothing into a subfolder", () =>
   withOffice(async (office) => {
     const { admin, order, attached } = office;

@@ -11,6 +11,7 @@ import { type Pass, step } from "../bulk/runner.ts";
 import { hasFolder, listPage, type Pair } from "../bulk/work.ts";
 import { keepFolder } from "../files/folder_marks.ts";
 import { assertMay } from "../people/guarded_pool.ts";
+import { keepOpenPasses } from "./folder_removal.ts";
 import type { FolderWork, OperationKind } from "./operation_kind.ts";
 import {
   checkFolderPair,
@@ -45,6 +46,7 @@ export const copyKind: OperationKind<CopyRequest, TransferPlan> = {
       ...filePasses(work, { ...plan, handle: (items) => copyPage(work, { items, replaces }) }),
       ...plan.folders.map((pair) => folderPass(work, { ...pair, replaces })),
       step(() => Promise.resolve(reportMissing(work, plan))),
+      ...keepOpenPasses(work, plan.clears),
     ];
   },
 };

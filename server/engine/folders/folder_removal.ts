@@ -2,7 +2,7 @@
 // the trash, and programs delete a folder to fill it anew. So attachments stay unless they are
 // ended on purpose, and whoever deletes is told of them.
 
-import { SkyringError } from "../../../shared/base/errors.ts";
+import { SkyringError, undefinedIf } from "../../../shared/base/errors.ts";
 import { moveHeader } from "../../../shared/files/file_labels.ts";
 import {
   attachedWithin,
@@ -15,16 +15,17 @@ import {
 import { may } from "../../../shared/people/rights.ts";
 import { deletePasses, type Deletion } from "../bulk/delete_passes.ts";
 import { assertNotOwn } from "../bulk/file_transfer.ts";
-import { step } from "../bulk/runner.ts";
+import { type Pass, step } from "../bulk/runner.ts";
 import { hasFolder, isFolder, survey } from "../bulk/work.ts";
 import { keepFolder } from "../files/folder_marks.ts";
+import type { Pool } from "../files/pool.ts";
 import { filePages } from "../files/pool_reads.ts";
 import { newAuditEntry, type PreparedEntry, storeAuditEntry } from "../people/audit.ts";
 import { assertMay } from "../people/guarded_pool.ts";
 import { beginCommand, discardCommand } from "../people/pending_commands.ts";
 import { auditWords, releaseAccess, releaseSettings } from "./attachment_changes.ts";
 import { attachmentsOf, type FolderPorts } from "./attachments.ts";
-import { type OperationKind, type Plan, shownNames } from "./operation_kind.ts";
+import { type FolderWork, type OperationKind, type Plan, shownNames } from "./operation_kind.ts";
 import { otherNamesOf } from "./rename_records.ts";
 
 /** What to put into the trash. */
@@ -104,11 +105,7 @@ export const deleteKind: OperationKind<DeleteRequest, DeletePlan> = {
       step(async () => {
         if (work.tally.failed > 0) return;
         const { stay } = await detach(work.ports, chosen);
-        // A folder that is still open to somebody stays visible, so that nobody reuses it unawares.
-        const open = plan.names.length === 0 ? [] : stay.filter(opensFolder);
-        for (const folder of new Set(open.map((item) => item.folder))) {
-          await keepFolder(folder.slice(0, -1), work.pool, { implied: true });
-        }
+        if (plan.names.length > 0) await keepOpenFolders(work.pool, stay);
       }, { mustFinish: true })
     ),
   ],
@@ -138,6 +135,28 @@ export async function endChosen(
   const result = await detach(ports, { folder, items, audit: pending });
   await discardCommand(ports, pending.key);
   return result;
+}
+
+/** The last pass of a copy that has replaced a folder, whose attachments stay. */
+export function keepOpenPasses(work: FolderWork, replaced: string | undefined): Pass[] {
+  if (replaced === undefined || !isFolder(replaced)) return [];
+  const keep = async (): Promise<void> => {
+    const attached = await lastingAttachments(work.ports, replaced.normalize("NFC"));
+    const emptied: Attachment[] = [];
+    for (const item of attached.filter(opensFolder)) {
+      if (!await hasFolder(work.pool, item.folder)) emptied.push(item);
+    }
+    await keepOpenFolders(work.pool, emptied);
+  };
+  // The job's own key may have lost its access by now.
+  return [step(() => undefinedIf("forbidden", keep()), { mustFinish: true })];
+}
+
+/** A shared folder stays visible: its users can still write there, and nobody reuses it unawares. */
+async function keepOpenFolders(pool: Pool, attached: readonly Attachment[]): Promise<void> {
+  for (const folder of new Set(attached.filter(opensFolder).map((item) => item.folder))) {
+    await keepFolder(folder.slice(0, -1), pool, { implied: true });
+  }
 }
 
 /** The files and permissions of such a folder would live on under its new name. */
