@@ -96,5 +96,6 @@ export function isHeld(model: Model, name: string): boolean {
 export function mayBeHeld({ files }: Model, top: string): boolean {
   const entries = [...files].filter(([name]) => name.startsWith(top));
   const sizes = entries.flatMap(([, { placed }]) => [...placed.values()].map(({ size }) => size));
-  return entries.length >= 10 && sizes.reduce((sum, size) => sum + size, 0) >= 2 ** 20;
+  // A name counts once for each author who changed it.
+  return sizes.length >= 10 && sizes.reduce((sum, size) => sum + size, 0) >= 2 ** 20;
 }
