@@ -70,7 +70,7 @@ Deno.test("a user is linked by an admin, or by their own login, and by nobody el
     const [ended, browser, person] = [await session(), await session(), { ...dora, sub: "2" }];
     const away = await leave({ person }, ended("GET /ui/account/sso"));
     await ended("POST /logout");
-    assert.match((await comeBack(away)).text, /the linking has expired/);
+    assert.match((await comeBack(away)).text, /your session has expired/);
     assert.equal((await logIn({ person: dora }, browser("GET /ui/account/sso"))).status, 409);
     await logIn({ person }, browser("GET /ui/account/sso"));
     assert.equal((await logIn({ person })).me.name, "anna");
@@ -203,7 +203,7 @@ Deno.test("sso set accepts pasted values, and names an extra word and the provid
         url: endpoint,
         everybody: true,
       };
-      assert.match((await admin("PUT /api/sso", { body })).json.detail, /it is http:\S+realm$/);
+      assert.match((await admin("PUT /api/sso", { body })).json.detail, /it reports http:\S+realm$/);
     }, (request) => app.fetch(request))
   ));
 
