@@ -245,7 +245,8 @@ export async function settleRevocation(
   for (const pending of await listCommands(ports, "folder.unshare")) {
     const [, kind, name] = pending.key;
     const isOfHolder = kind === holder.kind && name === holder.name;
-    if (!isOfHolder || await revokedFolderOf(ports, pending) !== folder) continue;
+    if (!isOfHolder || pending.hasFailed) continue;
+    if (await revokedFolderOf(ports, pending) !== folder) continue;
     await undefinedIf("not_found", finishRevocation(ports, pending));
     if (await findCommand(ports, pending.key) !== undefined) await finishCommand(ports, pending);
   }

@@ -130,8 +130,8 @@ function twinsIn(entries: readonly LocalEntry[]): LeftOut[] {
     if (all.length === 1 || all.every((entry) => kindOf(entry) === "folder")) return [];
     const paths = all.map(({ path }) => path);
     const error = new Error(
-      `Cannot store ${listed(paths)}: their names differ only in their Unicode form; ` +
-        "rename one",
+      `Cannot store ${paths.length === 2 ? "both " : "all of "}${listed(paths)}: their names ` +
+        "differ only in their Unicode form; rename one",
     );
     return [{ inner, path: paths[0] ?? "", kind: "unread" as const, error }];
   });
