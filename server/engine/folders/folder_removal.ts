@@ -152,7 +152,7 @@ export function keepOpenPasses(work: FolderWork, replaced: string | undefined): 
   return [step(() => undefinedIf("forbidden", keep()), { mustFinish: true })];
 }
 
-/** A shared folder stays visible, so that its users can write there and nobody reuses its name. */
+/** A shared folder stays visible, so that its users can write there and nobody reuses it. */
 async function keepOpenFolders(pool: Pool, attached: readonly Attachment[]): Promise<void> {
   for (const folder of new Set(attached.filter(opensFolder).map((item) => item.folder))) {
     await keepFolder(folder.slice(0, -1), pool, { implied: true });
