@@ -203,7 +203,7 @@ Deno.test("sso set accepts pasted values, and names an extra word and the provid
         url: endpoint,
         everybody: true,
       };
-      assert.match((await admin("PUT /api/sso", { body })).json.detail, /it reports http:\S+realm$/);
+      assert.match((await admin("PUT /api/sso", { body })).json.detail, /reports http:\S+realm$/);
     }, (request) => app.fetch(request))
   ));
 

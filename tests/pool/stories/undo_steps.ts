@@ -193,11 +193,13 @@ const restorePoint: Step = {
     const actor = pickActor(model, dice, { ways: ["api", "dashboard", "cli"], isAllowed });
     if (actor === undefined || !isFit(folder)) return;
     const allowed = resultsOfRestore(model, { folder, point, trashNewer });
-    const versionsSince = (name: string) =>
-      new Set(
-        model.points.filter(({ step }) => step >= point.step)
-          .flatMap(({ files }) => files.get(name)?.content.id ?? []),
-      ).size;
+    // Only then does it matter whether the undo takes the version of that time, or the last one.
+    const hasChangedTwice = (name: string) => {
+      const ids = model.points.filter(({ step }) => step >= point.step)
+        .map(({ files }) => files.get(name)?.content.id);
+      const previous = ids.findLast((id) => id !== ids.at(-1));
+      return previous !== undefined && previous !== ids[0];
+    };
     const replaced = restoredIn(folder).filter((name) => model.files.get(name)?.present);
     const isConfirmed = dice.chance("confirm", 0.7);
     const opensToLink = restoredIn(folder).some((name) => hasLaterLink(model, { name, point }));
@@ -213,7 +215,7 @@ const restorePoint: Step = {
       },
       situations: {
         "undo replaces a file": replaced.length > 0,
-        "undo replaces a file that changed twice": replaced.some((one) => versionsSince(one) > 2),
+        "undo replaces a file that changed twice": replaced.some(hasChangedTwice),
         "undo brings back a deleted file": replaced.length < restoredIn(folder).length,
         "undo brings back a renamed file": [...allowed.keys()].some((name) =>
           point.files.has(name) && model.files.get(name)?.movedTo !== undefined
