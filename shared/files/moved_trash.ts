@@ -80,7 +80,7 @@ export function withMovedVersions(
   return pinDates({ ...target, expiring, gone: isLast ? source.gone : target.gone });
 }
 
-/** The old name's entry after its deleted versions have moved. The timeline says where to. */
+/** Removes the versions that followed a renamed folder, and records their new name. */
 export function withoutMovedVersions(
   entry: FileEntry,
   { name, move, versions, leavesTrace }: {

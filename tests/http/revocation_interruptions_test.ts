@@ -335,11 +335,13 @@ Deno.test("the audit log names the author of a revocation that a new share has f
   forEachWrite(async (office, interrupt) => {
     await shareTrip(office);
     await interrupt(() => share(office.admin, { access: "none" }));
+    const records = await office.ports.own.files.entries({ prefix: commandFolder, limit: 1 });
+    const isPending = records.items.length > 0;
     await share(office.anna, {});
     const { items } = await office.order("GET /api/audit");
-    const isByAnna = ({ action, by }: Record<string, string>) =>
-      action === "folder.unshare" && by === "anna";
-    assert.deepEqual(items.filter(isByAnna), []);
+    const authors = items.filter(({ action }: { action: string }) => action === "folder.unshare")
+      .map(({ by }: { by: string | null }) => by);
+    assert.deepEqual(authors, isPending || authors.length > 0 ? [null] : []);
     assert.equal(await statusFor(office.carl, `${trip}a.txt`), 200);
   }));
 

@@ -77,7 +77,8 @@ export async function trimFolder(
   if (excess === undefined) return 0;
   const { before, until } = excess;
   let [left, freed] = [excess.bytes, 0];
-  // A version that two names of a rename list frees its bytes only if it leaves both.
+  // During a rename, the old and the new name list the same versions. Evicting one frees space
+  // only if it is removed from both names.
   const evicted = new Set<Cid>();
   for await (const page of versionsIn(ports, trim)) {
     // A mass change may go on during this walk.

@@ -137,7 +137,7 @@ export async function endChosen(
   return result;
 }
 
-/** The last pass of a copy that has replaced a folder, whose attachments stay. */
+/** After a copy has replaced a folder, recreates the subfolders that are still shared. */
 export function keepOpenPasses(work: FolderWork, replaced: string | undefined): Pass[] {
   if (replaced === undefined || !isFolder(replaced)) return [];
   const keep = async (): Promise<void> => {

@@ -39,7 +39,8 @@ export async function dropMovedVersions(
       await undefinedIf("not_found", pool.kept.remove(name, { versionId }));
     }
     if (contents.length === 0) return;
-    // While versioning is suspended, the marker has pushed a version without an id into the trash.
+    // While versioning is suspended, a delete marker replaces the version whose id is "null", which
+    // goes to the trash. The new name may lack that version, so it must not be purged.
     const left = (await earlierCids(pool, name)).filter((cid) => cid !== moved?.cid);
     const brought = left.length === 0 ? [] : await earlierCids(pool, to);
     const keeps = left.filter((cid) => !brought.includes(cid));

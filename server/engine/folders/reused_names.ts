@@ -54,7 +54,7 @@ export async function claimBucket(
 ): Promise<void> {
   if (await ports.own.peek(deletedBuckets, name) === undefined) return await create();
   await claim(ports, { name, formerAccess, what: "bucket" });
-  // If this fails, the next creator of the bucket must be asked again.
+  // The record of the deleted bucket goes last, so that a retry asks about its keys again.
   await create();
   await ports.own.remove(deletedBuckets, name);
 }

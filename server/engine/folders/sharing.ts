@@ -255,14 +255,14 @@ export async function settleRevocation(
 /** Repeats an interrupted revocation. @throws {SkyringError} not_found if nothing is left to do */
 export async function finishRevocation(ports: FolderPorts, pending: PendingCommand): Promise<void> {
   const [, kind, name = ""] = pending.key;
-  // A later user of that name has not lost anything.
+  // The revocation does not apply to a new user who has the same name.
   if (kind === "user" && (await requireUser(ports.own, name)).madeAt > pending.entry.at) return;
   const holder = kind === "user" ? { user: name } : { group: name };
   const folder = await revokedFolderOf(ports, pending);
   await changeRight(ports, { ...holder, folder, access: "none" }, pending);
 }
 
-/** The folder may have been renamed since the revocation started. */
+/** The current name of a revocation's folder, which may have been renamed since it started. */
 function revokedFolderOf(
   { own }: FolderPorts,
   { key: [, , , folder = ""], entry: { at } }: PendingCommand,

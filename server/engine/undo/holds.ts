@@ -61,9 +61,9 @@ export interface HoldsPorts extends FinderPorts, GradingPorts {
 interface Watched {
   /** By author: files replaced or deleted since the last scan began, whether they count or not. */
   unseen: Map<string | null, Amount>;
-  /** Whether a file was stored since then, which may be an encrypted one. */
+  /** Whether a file was written since the last scan. Only writes can reveal encryption. */
   hasWrites?: boolean;
-  /** Whether files were moved away since then, so that the sizes in `last` may be too high. */
+  /** Whether files were moved since the last scan, whose folder sizes may now be too high. */
   mayHaveShrunk?: boolean;
   last?: Found & { readonly at: number; readonly tookMs: number };
   scan?: Promise<void> | undefined;
@@ -73,7 +73,7 @@ interface Watched {
 const restTimes = 10;
 /** It rests no longer than this, so that an alarm is in time. */
 const restMsMax = 30_000;
-/** It rests so many times as long again while it only counts deletions that are already held. */
+/** Scans are this many times rarer while they can only update the count of a reported deletion. */
 const countingRestTimes = 4;
 /** Below the threshold, since the last scan may have seen the first few files of an attack. */
 const regradedFiles = massFilesLeast / 2;
@@ -191,7 +191,8 @@ export class Holds implements HoldRules {
     } else if (before === undefined && current !== undefined) {
       this.#copied.set(hashOf(folder + lastPart(name) + shortCid(current.cid)), hashOf(name));
     }
-    // A large rename or restore would cause scan after scan. A skipped change may have been a loss.
+    // Moves and restores destroy nothing, so they need no scan. But if this node has missed an
+    // intermediate version of the record, that version may have replaced or deleted a file.
     const isOnlyChange = before !== undefined && value.n === before.value.n + 1;
     const known = this.#watched.get(folder);
     if (isOnlyChange && state !== undefined && isNoLoss(name, state)) {

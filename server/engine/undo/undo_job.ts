@@ -1,6 +1,7 @@
 // The job that carries out the plan of a restore (undo_plan.ts). It reads the catalog page by page,
 // so its memory does not grow with the folder. First it gives renamed folders their old names, by
-// ordinary renames, so that their attachments follow. Then it goes through the folder three times:
+// ordinary renames, so that their attachments follow. Then it goes through the folder up to three
+// times:
 //
 //   1. on request, newer files go to the trash, which makes room in a quota
 //   2. replaced, deleted and renamed files come back
@@ -76,7 +77,7 @@ const progressShape = v.object({
   unrecorded: v.optional(v.array(v.string())),
   /** When all folders had their old names. */
   renamedAt: v.optional(v.number()),
-  /** Whether the walks so far met a file that may have a new name. If not, the last is skipped. */
+  /** Whether a file may have been renamed. If not, the pass that removes new names is skipped. */
   hasRenames: v.optional(v.boolean()),
   failed: v.number(),
   firstFailure: v.optional(v.string()),
