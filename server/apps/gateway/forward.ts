@@ -16,6 +16,7 @@ import { messageOf, SkyringError } from "../../../shared/base/errors.ts";
 import { gatewayAnswerBytesMax } from "../../../shared/base/limits.ts";
 import { readSmall, requestKeyHeader } from "../../api/http/requests.ts";
 import type { Log } from "../../platform/work/log.ts";
+import type { AnswerBody } from "./answer_body.ts";
 import type { HeldBodies } from "./held_body.ts";
 import type { KnownNode, NodeSet } from "./node_set.ts";
 import { answerHeaders, requestHeaders } from "./passed_headers.ts";
@@ -261,7 +262,24 @@ function respond(
     ? answer.body
     : pinnedDownload({ ...passage, request }, { answer, node, pin });
   answer.body.onEnd(leave);
-  return piecesResponse(bytes, { status, headers });
+  const isEventStream = headers["content-type"] === "text/event-stream" && pin === undefined &&
+    headers["content-length"] === undefined;
+  return piecesResponse(isEventStream ? endingCleanly(answer.body) : bytes, { status, headers });
+}
+
+/**
+ * Ends an event stream normally when its node fails. The client discards an incomplete event and
+ * reconnects, whereas an aborted response would be reported as a failure of the gateway.
+ */
+function endingCleanly(body: AnswerBody): AsyncIterableIterator<Uint8Array> {
+  // Not a generator: its return() would wait for the pending read, and so keep the stream open.
+  return {
+    next: () => body.next().catch(() => ({ done: true, value: undefined })),
+    return: () => body.return(),
+    [Symbol.asyncIterator]() {
+      return this;
+    },
+  };
 }
 
 function pinnedBy({ request }: Passage, answer: UpstreamAnswer): Pin | undefined {

@@ -105,6 +105,25 @@ Deno.test("events stream through as they happen, and end when the client leaves"
   });
 });
 
+Deno.test("an event stream ends normally when its node fails", async () => {
+  const failure = Promise.withResolvers();
+  const instead = (request, answer) => {
+    if (!request.url.endsWith("/api/events")) return answer;
+    answer.body.cancel();
+    const body = new ReadableStream({
+      start: (controller) => controller.enqueue(new TextEncoder().encode(": skyring\n\n")),
+      pull: () => failure.promise,
+    });
+    return new Response(body, { headers: answer.headers });
+  };
+  await withGateway([{ instead }], async ({ base }) => {
+    const reader = (await fetchWithToken(`${base}/api/events`)).body.getReader();
+    assert.equal((await reader.read()).done, false);
+    failure.reject(new Error("the node failed"));
+    assert.equal((await reader.read()).done, true);
+  });
+});
+
 Deno.test("upgrades are joined to a node both ways; foreign pages and proxies are not", async () => {
   await withGateway([{}], async ({ port, nodes }) => {
     nodes[0]?.http.node.on("upgrade", (request, socket) => {
