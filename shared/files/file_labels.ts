@@ -13,6 +13,8 @@ export const movedHeader = "skyring-moved-to";
 export const movedVersionsHeader = "skyring-moved-versions";
 /** On a deleted version that stays as a trace: when its folder was renamed (moved_trash.ts). */
 export const traceHeader = "skyring-trace";
+/** On a version that a renamed file brought to a reused name: when it arrived (moved_trash.ts). */
+export const arrivalHeader = "skyring-arrived";
 /** On the empty file that a drive creates before it sends the content. */
 const placeholderHeader = "skyring-placeholder";
 /** On a folder marker that the pool wrote by itself, and that no user asked for. */
@@ -26,6 +28,7 @@ const ofTheName: readonly string[] = [
   movedHeader,
   movedVersionsHeader,
   traceHeader,
+  arrivalHeader,
   placeholderHeader,
   impliedHeader,
 ];

@@ -29,6 +29,36 @@ Deno.test("a file that returns to the old name of its folder keeps its versions"
     assert.deepEqual(json.items.map(({ size }) => size), ["first".length]);
   }));
 
+Deno.test("a file keeps a version that an earlier folder also had under its new name", () =>
+  withOffice(async ({ bob, carl }) => {
+    await put(bob, { "bob/draft/a": "first", "bob/draft/b": "b" });
+    await put(bob, { "bob/draft/a": "second" });
+    await move(bob, "bob/draft/", "bob/final/");
+    await move(bob, "bob/final/a", "bob/elsewhere");
+    await move(bob, "bob/elsewhere", "bob/draft/a");
+    await share(bob, "bob/draft/", "carl");
+    const sizes = async (ask, name) =>
+      (await ask(`GET /api/files/${name}?view=versions`)).json.items.map(({ size }) => size);
+    assert.deepEqual(await sizes(carl, "bob/draft/a"), ["first".length]);
+    await move(bob, "bob/draft/a", "bob/draft/c");
+    assert.deepEqual(await sizes(carl, "bob/draft/c"), ["first".length]);
+  }));
+
+Deno.test("a version that a file brought follows its folder, and a later folder cannot read it", () =>
+  withOffice(async ({ bob, carl }) => {
+    await put(bob, { "bob/draft/a": "earlier file", "bob/x": "first" });
+    await put(bob, { "bob/x": "second" });
+    await bob("DELETE /api/files/bob/draft/a");
+    await move(bob, "bob/x", "bob/draft/a");
+    await put(bob, { "bob/draft/b": "b" });
+    await bob("DELETE /api/files/bob/draft/a");
+    await move(bob, "bob/draft/", "bob/final/");
+    await put(bob, { "bob/draft/a": "new" });
+    await share(bob, "bob/draft/", "carl");
+    assert.deepEqual((await carl("GET /api/files/bob/draft/a?view=versions")).json.items, []);
+    assert.equal((await bob("GET /api/files/bob/final/a?view=versions")).json.items.length, 3);
+  }));
+
 Deno.test("the past and the trash follow a folder through several renames", () =>
   withOffice(async (office) => {
     const { bob, carl } = office;

@@ -24,7 +24,7 @@ import {
   fileKey,
   type FileRecord,
 } from "../../../shared/files/file_record.ts";
-import { moveAfter } from "../../../shared/files/moved_trash.ts";
+import { arrivingVersions, moveAfter } from "../../../shared/files/moved_trash.ts";
 import { parentOf } from "../../../shared/folders/attachment.ts";
 import { topFolderOf } from "../../../shared/files/quota.ts";
 import type { Cause } from "../../../shared/files/timeline.ts";
@@ -76,6 +76,8 @@ interface Stored {
   readonly copies: { readonly least: number; readonly zones: number };
   /** The earlier versions that it brings from its old name. */
   readonly brought?: readonly ExpiringVersion[] | undefined;
+  /** Whether a person has renamed it. An undo also brings versions, but from its plan. */
+  readonly isMoved?: boolean | undefined;
   /** Whether content that the name had before gets its ETag and headers back. */
   readonly restoresLabels?: boolean;
   /** The name that it is renamed or copied from. */
@@ -83,7 +85,7 @@ interface Stored {
 }
 
 /** Content that the pool has already, and what comes along to its new name. */
-interface Source extends Pick<Stored, "brought" | "restoresLabels" | "origin"> {
+interface Source extends Pick<Stored, "brought" | "isMoved" | "restoresLabels" | "origin"> {
   readonly cid: Cid;
   /** The options of the write replace these fields. */
   readonly fields?: Pick<FileRecord, "etag" | "headers" | "mtime" | "mode" | "isRenamed">;
@@ -263,7 +265,7 @@ async function renamed(
   const fields = { ...labelsOfContent(file), mtime: file.mtime ?? changedAt, mode: file.mode };
   const same = { cid: file.cid, fields, entry, brought, author: contentAuthorOf(file) ?? "" };
   if (from.name === name) return same;
-  const source = { ...same, origin: { other: from.name } };
+  const source = { ...same, origin: { other: from.name }, isMoved: true };
   const isRepeated = isClaimed === true &&
     !noteClaim(ports, file.cid, { from: from.name, to: name });
   const isWithin = topFolderOf(from.name) === topFolderOf(name);
@@ -285,7 +287,7 @@ function noteClaim({ claims, catalog }: WritePorts, cid: Cid, claim: Claim): boo
 }
 
 function link(ports: WritePorts, source: Source, options: NameOptions): Promise<PushResult> {
-  const { cid, fields, like, entry, brought, isCounted, origin, author } = source;
+  const { cid, fields, like, entry, brought, isMoved, isCounted, origin, author } = source;
   const knownSize = entry?.current?.cid === cid ? entry.current.size : undefined;
   // Jobs choose their names from a list, and an early refusal would spare them no upload.
   const checksLate = options.condition?.kind === "judged";
@@ -308,7 +310,8 @@ function link(ports: WritePorts, source: Source, options: NameOptions): Promise<
       ...options.labels?.(),
       ...knownAttributes(options),
     };
-    return { file, copies, brought, origin, restoresLabels: source.restoresLabels === true };
+    const restoresLabels = source.restoresLabels === true;
+    return { file, copies, brought, isMoved, origin, restoresLabels };
   });
 }
 
@@ -362,7 +365,7 @@ async function assertMayWrite(ports: WritePorts, options: CheckedWrite): Promise
 
 async function decideName(
   ports: WritePorts,
-  { file: content, copies, brought = [], restoresLabels, origin }: Stored,
+  { file: content, copies, brought = [], isMoved, restoresLabels, origin }: Stored,
   options: NameOptions & { readonly sleptMs: number },
 ): Promise<PushResult> {
   const { name, condition, imported, inherits, by, signal } = options;
@@ -382,10 +385,11 @@ async function decideName(
   // A part that is sent again needs no earlier version, and no quota would count it.
   const since = options.partOf === undefined ? now - ports.keepVersionsMs : Infinity;
   const put = { file, inherits, restoresLabels, isImported: imported !== undefined, now, since };
-  const edit: EntryEdit = (entry, open) =>
-    holdsFor(condition, { name, entry })
-      ? putVersion(entry, { ...put, brought: [...brought, ...predecessors], open })
-      : undefined;
+  const edit: EntryEdit = (entry, open) => {
+    if (!holdsFor(condition, { name, entry })) return undefined;
+    const arriving = isMoved ? arrivingVersions(entry, { cid: file.cid, brought, now }) : brought;
+    return putVersion(entry, { ...put, brought: [...arriving, ...predecessors], open });
+  };
   const cause = () => ({ ...origin, by, keyId: options.keyId, isRoutine: options.isRoutine });
   const change = { edit, cause, wasChecked: true, ...changeOf(options, what) };
   const written = await ports.histories.change(name, change);

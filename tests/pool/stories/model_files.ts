@@ -70,11 +70,9 @@ export function deleteFile(model: Model, name: string): void {
 export function moveFile(model: Model, { from, to }: Pair): void {
   const [source, target] = [entryOf(model, from), entryOf(model, to)];
   if (source.present === undefined) return;
-  // A version that an earlier folder left under the new name too counts as that folder's.
-  const brought = ownVersionsOf(source).filter(({ content }) => !target.departed.has(content.id));
   putFile(model, to, source.present.content);
   bringPast(model, { from, to });
-  target.expiring.push(...brought);
+  target.expiring.push(...ownVersionsOf(source));
   retire(model, from);
   source.expiring = [];
   source.movedTo = to;
