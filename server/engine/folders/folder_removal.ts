@@ -31,8 +31,11 @@ import { otherNamesOf } from "./rename_records.ts";
 /** What to put into the trash. */
 export interface DeleteRequest extends Deletion {
   readonly kind: "delete";
-  /** Which attachments of the folders to remove. "access" leaves what belongs to a bucket. */
-  readonly detaches?: "access" | "all" | undefined;
+  /**
+   * Which attachments of the folders to remove. "access" leaves what belongs to a bucket, and
+   * "settings" leaves all that grants access.
+   */
+  readonly detaches?: "access" | "settings" | "all" | undefined;
   /** When the command began that this deletion finishes, in ms. Newer files are kept. */
   readonly startedAt?: number | undefined;
   /** Only removes the attachments. The folders must have no files. */
@@ -57,6 +60,7 @@ type Choice = (item: Attachment) => boolean;
 
 const choices: Record<NonNullable<DeleteRequest["detaches"]>, Choice> = {
   access: (item) => opensFolder(item) && !isOfBucket(item),
+  settings: (item) => !opensFolder(item),
   all: () => true,
 };
 
@@ -217,6 +221,10 @@ async function lastingAttachments(ports: FolderPorts, folder: string): Promise<A
   return attachedWithin(all, folder).filter(({ kind }) => kind !== "file-link");
 }
 
-function isAmong(items: readonly Attachment[], { kind, folder, text }: Attachment): boolean {
-  return items.some((item) => item.kind === kind && item.folder === folder && item.text === text);
+/** A stored plan may be from another release, so texts are compared only if they hold a value. */
+function isAmong(items: readonly Attachment[], other: Attachment): boolean {
+  return items.some(({ kind, folder, id, access, text }) =>
+    kind === other.kind && folder === other.folder && id === other.id && access === other.access &&
+    (kind !== "setting" || text === other.text)
+  );
 }

@@ -1,11 +1,12 @@
 // Removes a user together with their folder.
 
 import type { UserRemoval } from "../../../shared/api/people_answers.ts";
+import { undefinedIf } from "../../../shared/base/errors.ts";
 import { assertNoFailure } from "../../../shared/files/tally.ts";
 import { type Attachment, opensFolder } from "../../../shared/folders/attachment.ts";
 import { changeSettings } from "../buckets/settings.ts";
 import type { PendingCommand } from "../people/pending_commands.ts";
-import { assertAdmin } from "../people/user_changes.ts";
+import { assertAdmin, requireUser } from "../people/user_changes.ts";
 import { removeAccount } from "../people/users.ts";
 import type { FolderPorts } from "./attachments.ts";
 import { endChosen } from "./folder_removal.ts";
@@ -38,12 +39,16 @@ export async function removeUser(
       await settleRevocation(ports, { holder, folder });
     }
   }
+  // The folder was closed before the account was removed, so any access to it was granted since.
+  const wasClosed = resumes !== undefined &&
+    await undefinedIf("not_found", requireUser(ports.own, removal.name)) === undefined;
   await removeAccount(ports, {
     ...removal,
     planned: resumes?.bequest,
-    closeFolder: () => closeUserFolder(ports, removal.name),
+    closeFolder: () => wasClosed ? Promise.resolve() : closeUserFolder(ports, removal.name),
     async trashFolder() {
-      const deletion = { kind: "delete", names, detaches: "all", startedAt } as const;
+      const detaches = wasClosed ? "settings" : "all";
+      const deletion = { kind: "delete", names, detaches, startedAt } as const;
       assertNoFailure((await ports.operations.run(ports.caller, deletion)).stayed);
     },
   });
