@@ -21,7 +21,7 @@ export function linkPortsOf(services: Services): LinkPorts {
   };
   const audited: LinkPorts["audited"] = ({ verb, id, kind, folder, name }, change) => {
     const deed = { action: `link.${verb}`, subject: folder + name, detail: `${kind}, ${id}` };
-    return withAudit(services, deed, change);
+    return withAudit(services, { ...deed, cleanup: [id] }, change);
   };
   const keyOf: LinkPorts["keyOf"] = async (id) => {
     const [restored] = await restoredSecrets({ own, poolKeys }, id);

@@ -1,7 +1,6 @@
 // /api/access: makes, lists and revokes access keys for S3.
 
 import * as v from "valibot";
-import { keyUseRecords } from "../../engine/people/account_records.ts";
 import { allowsChanges } from "../../../shared/people/key_grants.ts";
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { accessKeyAnswer, accessKeyListAnswer } from "../../../shared/api/access_answers.ts";
@@ -19,7 +18,7 @@ import { staleHeader } from "./file_pull.ts";
 import { visitedOrigin } from "../app/gateway_word.ts";
 import { type App, pageQuery, route } from "../app/routes.ts";
 import type { Services } from "../app/services.ts";
-import { withAudit } from "../../engine/people/pending_commands.ts";
+import { withKeyAudit } from "../../engine/people/access_key_audit.ts";
 
 /**
  * A wish for a key: `expires` in ms since the epoch; without a bucket it opens all. With `id` and
@@ -39,10 +38,7 @@ const accessBody = v.strictObject({
 /** What access keys need of a node. @throws never */
 export function keyPortsOf(services: Services): KeyPorts {
   const { accessKeys, accounts, own, now, rootKey } = services;
-  const audited: KeyPorts["audited"] = async ({ verb, id: subject }, change) => {
-    await withAudit(services, { action: `access.${verb}`, subject }, change);
-    if (verb === "revoke") await own.remove(keyUseRecords, subject);
-  };
+  const audited: KeyPorts["audited"] = (key, change) => withKeyAudit(services, key, change);
   return { own, accounts, poolKeys: accessKeys, now, rootKey, audited };
 }
 

@@ -261,7 +261,11 @@ export async function revokeKey(ports: KeyPorts, id: string): Promise<void> {
   await (ports.audited?.({ verb: "revoke", id }, revoke) ?? revoke());
 }
 
-async function endKey({ own, rootKey }: KeyPorts, id: string): Promise<void> {
+/** Revokes a key without an audit entry. @throws {SkyringError} not_found, conflict */
+export async function endKey(
+  { own, rootKey }: Pick<KeyPorts, "own" | "rootKey">,
+  id: string,
+): Promise<void> {
   if (rightsOf(id) !== undefined) {
     await own.change(revokedKeys, { id, edit: () => ({}) });
     return await own.remove(madeKeys, id);

@@ -1,11 +1,13 @@
 // Finishes the commands whose node crashed between two writes (people/pending_commands.ts).
 //
-// A removal or revocation is carried out on the same user, group, member, share, key or login that
-// it named. A new user gets their quota and folders, and an heir the folders of the removed user.
-// No other change is applied late, because it could override a later one: it only gets an audit
-// entry, which says that it was interrupted.
+// A removal or revocation is carried out on the same user, group, member, share, key, link or
+// login that it named. A new user gets their quota and folders, and an heir the folders of the
+// removed user. No other change is applied late, because it could override a later one: it only
+// gets an audit entry, which says that it was interrupted.
 
 import { undefinedIf } from "../../../shared/base/errors.ts";
+import { finishLinkRevocation } from "../links/link_list.ts";
+import { revokeAccessKey } from "../people/access_key_audit.ts";
 import { hasAuditEntry } from "../people/audit.ts";
 import { finishLeaving, removeGroup, requireGroup } from "../people/groups.ts";
 import { bequeath } from "../people/heirs.ts";
@@ -56,6 +58,8 @@ const finishers: Readonly<Record<string, Finisher>> = {
   },
   "key.revoke": (ports, { key: [, name = "", id = ""] }) => revokeUserKey(ports, { name, id }),
   "login.end": (ports, { key: [, name = "", id = ""] }) => endLogin(ports, { name, id }),
+  "link.end": (ports, { cleanup: [id = ""] }) => finishLinkRevocation(ports, id),
+  "access.revoke": (ports, { entry }) => revokeAccessKey(ports, entry.subject),
   "folder.unshare": finishRevocation,
 };
 

@@ -83,21 +83,42 @@ export async function endLink(
 ): Promise<void> {
   const id = linkIdIn(link);
   if (id === undefined) throw unknownLink();
-  const now = ports.now();
-  const none = { subject: "", name: "", folder: "", names: [], files: 0, bytes: 0, createdAt: now };
-  const record = (await ports.own.get(linkRecords, id))?.value ??
-    (isUnlisted(id) ? { kind: "files" as const, ...none } : undefined);
-  if (record === undefined) throw unknownLink();
+  const record = await requireRecord(ports, id);
   if (!mayRevoke(record, owner)) {
     const isShown = record.endedAt === undefined && may(owner.caller, "read", folderOfLink(record));
     const text = "Cannot revoke that link: only its creator, the folder's owner or an admin can";
     throw isShown ? new SkyringError("forbidden", text) : unknownLink();
   }
   await ports.useFeature(linksFeature, signal);
-  const edit = (last: LinkRecord = record) => ({ ...last, endedAt: now });
-  const revoke = () => ports.own.change(linkRecords, { id, edit });
-  await ports.audited({ ...record, verb: "end", id }, revoke);
+  await ports.audited({ ...record, verb: "end", id }, () => markRevoked(ports, { id, record }));
   await dropUnfinished(ports, { id, ...record });
+}
+
+/**
+ * Finishes a revocation that endLink() has authorized. The link's unfinished uploads expire.
+ * @throws {SkyringError} not_found
+ */
+export async function finishLinkRevocation(ports: RecordPorts, id: string): Promise<void> {
+  await markRevoked(ports, { id, record: await requireRecord(ports, id) });
+}
+
+type RecordPorts = Pick<LinkPorts, "own" | "now">;
+
+/** An unlisted link has no record until it is revoked. @throws {SkyringError} not_found */
+async function requireRecord({ own, now }: RecordPorts, id: string): Promise<LinkRecord> {
+  const stored = (await own.get(linkRecords, id))?.value;
+  if (stored !== undefined) return stored;
+  if (!isUnlisted(id)) throw unknownLink();
+  const none = { subject: "", name: "", folder: "", names: [], files: 0, bytes: 0 };
+  return { kind: "files", ...none, createdAt: now() };
+}
+
+function markRevoked(
+  { own, now }: RecordPorts,
+  { id, record }: { readonly id: string; readonly record: LinkRecord },
+): Promise<void> {
+  const endedAt = now();
+  return own.change(linkRecords, { id, edit: (last = record) => ({ ...last, endedAt }) });
 }
 
 function isOf(
