@@ -228,3 +228,25 @@ Deno.test("a restore warns that the shares of swapped folders do not follow thei
       "the restored files would be exposed: user carl may write (bob/b/)",
     ]);
   }));
+
+Deno.test("restore brings back a version that a suspended bucket has replaced", () =>
+  withOffice((office) =>
+    withCommandLine(office, async ({ run }) => {
+      const { admin, order } = office;
+      const name = "team/a";
+      await order("PATCH /api/buckets/team", { versioning: "Enabled" });
+      await put(admin, { [name]: "kept" });
+      await order("PATCH /api/buckets/team", { versioning: "Suspended" });
+      await moment();
+      await put(admin, { [name]: "first" });
+      const at = await moment();
+      await put(admin, { [name]: "second" });
+      await admin(`DELETE /api/files/${name}`);
+      await run("restore", name);
+      assert.equal(await textOf(admin, name), "second");
+      await run("restore", `${name}@${new Date(at).toISOString()}`);
+      assert.equal(await textOf(admin, name), "first");
+      await run("restore", name);
+      assert.equal(await textOf(admin, name), "second");
+    })
+  ));

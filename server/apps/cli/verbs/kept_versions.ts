@@ -2,6 +2,7 @@
 
 import { undefinedIf } from "../../../../shared/base/errors.ts";
 import { formatSize } from "../../../../shared/base/units.ts";
+import type { PastVersion } from "../../../../web/client/past_files.ts";
 import type { KeptVersion, SkyringClient } from "../../../../web/client/skyring_client.ts";
 import { misuse } from "../base/cli_failure.ts";
 import type { Command } from "../base/command.ts";
@@ -11,6 +12,34 @@ import { timeText } from "../base/terminal.ts";
 export async function keptOf(client: SkyringClient, name: string): Promise<readonly KeptVersion[]> {
   const kept = await undefinedIf("not_found", Array.fromAsync(client.files.kept.list(name))) ?? [];
   return kept.length === 1 && kept[0]?.id === "null" && kept[0].cid !== null ? [] : kept;
+}
+
+/**
+ * While versioning is suspended, each write or delete replaces the version `null`, which the bucket
+ * then no longer lists. Returns such a version if it is newer than the kept version `then`, and was
+ * the file at the time `until`; `Infinity` asks for the newest one.
+ */
+export async function replacedNullVersion(
+  client: SkyringClient,
+  { name, all, then, until }: {
+    readonly name: string;
+    /** The kept versions, the newest first. */
+    readonly all: readonly KeptVersion[];
+    readonly then: KeptVersion | undefined;
+    readonly until: number;
+  },
+): Promise<PastVersion | undefined> {
+  const newer = then === undefined ? all : all.slice(0, all.indexOf(then));
+  if (!newer.some(({ id }) => id === "null")) return undefined;
+  const { items = [] } = await undefinedIf("not_found", client.files.versions(name)) ?? {};
+  // The list is ordered by removal, so an old version that was deleted by its id may come first.
+  const last = items.toSorted((one, other) => other.writtenAt - one.writtenAt)
+    .find(({ writtenAt, replacedAt }) =>
+      until === Infinity || writtenAt <= until && until < replacedAt
+    );
+  const isNewer = last !== undefined && last.cid !== then?.cid &&
+    last.writtenAt >= (then?.writtenAt ?? 0);
+  return isNewer ? last : undefined;
 }
 
 /** The rows of a table, with its head. */

@@ -11,7 +11,14 @@ import type { SkyringClient } from "../../../../web/client/skyring_client.ts";
 import type { TrashOptions } from "../../../../web/client/trash.ts";
 import { CliFailure, type ExitCode, exitCodes, misuse } from "../base/cli_failure.ts";
 import type { Command, Verb } from "../base/command.ts";
-import { changeKept, keptOf, keptRows, listKeptBelow, restoreKept } from "./kept_versions.ts";
+import {
+  changeKept,
+  keptOf,
+  keptRows,
+  listKeptBelow,
+  replacedNullVersion,
+  restoreKept,
+} from "./kept_versions.ts";
 import { startProgress } from "../base/progress.ts";
 import { agrees, someOf } from "../base/question.ts";
 import { readTime, timeOf } from "../base/read_time.ts";
@@ -21,6 +28,12 @@ import { pastFolderOf } from "../base/past_folder.ts";
 import { restoreFolder } from "./undo_verbs.ts";
 
 const yesAdvice = "use --yes to accept the warnings";
+
+/** An earlier version that a restore brings back. */
+interface AskedVersion {
+  readonly name: string;
+  readonly version: PastVersion;
+}
 
 /** The verb `versions`. */
 export const versionsVerb: Verb = {
@@ -107,8 +120,7 @@ export const restoreVerb: Verb = {
 
 /** Runs `restore NAME[@TIME]`, also for a deleted folder. @throws {CliFailure} */
 async function restore(command: Command): Promise<ExitCode | void> {
-  const { client, terminal, args: { operands: [operand = ""] } } = command;
-  const { flags } = command.args;
+  const { client, args: { flags, operands: [operand = ""] } } = command;
   const past = flags.has("id") ? undefined : await pastFolderOf(command, operand);
   if (past !== undefined) return await restoreFolder(command, past);
   if (["by", "dry-run", "trash-newer"].some((flag) => flags.has(flag))) {
@@ -118,7 +130,9 @@ async function restore(command: Command): Promise<ExitCode | void> {
     );
   }
   const kept = await keptAsked(command, operand);
-  if (kept !== undefined) return await restoreKept(command, kept);
+  if (kept !== undefined) {
+    return "id" in kept ? await restoreKept(command, kept) : await restoreVersion(command, kept);
+  }
   // `photos/` is also the name of the folder's mark, which alone would be an empty folder.
   const isFolder = /[^/]\/$/.test(operand) && await hasDeleted(client, folderOf(operand));
   const asked = isFolder ? undefined : await versionAsked(client, operand).catch(async (error) => {
@@ -129,7 +143,11 @@ async function restore(command: Command): Promise<ExitCode | void> {
     throw new CliFailure(exitCodes.notFound, message, { cause: error });
   });
   if (asked === undefined) return await restoreBelow(command, folderOf(operand));
-  const { name, version } = asked;
+  await restoreVersion(command, asked);
+}
+
+async function restoreVersion(command: Command, { name, version }: AskedVersion): Promise<void> {
+  const { client, terminal, args: { flags } } = command;
   const { cid, replicas, replacedAt } = version;
   const obstacles = flags.has("yes") ? [] : await client.files.trash.obstacles(name, replacedAt);
   if (obstacles.length > 0 && !await acceptsWarnings(command, { what: name, obstacles })) {
@@ -280,11 +298,11 @@ async function emptyBelow(command: Command, folder: string): Promise<void> {
   if (faults.length > 0) throw new CliFailure(exitCodes.failed, faults.join(". "));
 }
 
-/** The kept version that the arguments mean; undefined if the name has no such one. */
+/** The version in a versioned bucket that the arguments mean; undefined if there is none. */
 async function keptAsked(
   { client, args: { flags } }: Command,
   operand: string,
-): Promise<{ readonly name: string; readonly id: string } | undefined> {
+): Promise<{ readonly name: string; readonly id: string } | AskedVersion | undefined> {
   const id = flags.get("id");
   if (id !== undefined) return { name: checkedName(operand), id };
   if (operand.endsWith("/")) return undefined;
@@ -296,16 +314,15 @@ async function keptAsked(
     const then = until === Infinity
       ? all.find(({ isLatest, cid }) => !isLatest && cid !== null)
       : all.find(({ writtenAt }) => writtenAt <= until);
+    const version = await replacedNullVersion(client, { name, all, then, until });
+    if (version !== undefined) return { name, version };
     if (then !== undefined && !then.isLatest && then.cid !== null) return { name, id: then.id };
   }
   return undefined;
 }
 
 /** The version that `NAME` or `NAME@TIME` means. A name may itself contain an @. */
-async function versionAsked(
-  client: SkyringClient,
-  operand: string,
-): Promise<{ readonly name: string; readonly version: PastVersion }> {
+async function versionAsked(client: SkyringClient, operand: string): Promise<AskedVersion> {
   const at = operand.lastIndexOf("@");
   try {
     const name = checkedName(operand);
