@@ -332,6 +332,20 @@ Deno.test("folders that were renamed from one name never get each other's past",
     assert.deepEqual(await names(bob, `files?prefix=bob/&at=${times[0]}`), ["bob/scans/0"]);
   }));
 
+Deno.test("a purged file is reported under its own name after another folder passed through", () =>
+  withOffice(async ({ bob }) => {
+    await put(bob, { "bob/old/b": "b" });
+    const at = await moment();
+    await bob("DELETE /api/files/bob/old/b");
+    await bob("DELETE /api/trash?prefix=bob/");
+    await put(bob, { "bob/open/a": "a" });
+    await move(bob, "bob/open/", "bob/old/");
+    await move(bob, "bob/old/", "bob/open/");
+    assert.deepEqual((await bob(`GET /api/files?prefix=bob/&at=${at}`)).json.unknown, [
+      "bob/old/b",
+    ]);
+  }));
+
 Deno.test("a move says so if it shows a folder's trash to more people", () =>
   withOffice(async ({ bob }) => {
     await put(bob, { "team/private/a": "a", "team/private/gone": "gone" });

@@ -7,7 +7,7 @@
 
 import { decodeEntry } from "../../../shared/files/file_entry.ts";
 import { type FolderMove, Lineage, movedName } from "../../../shared/files/lineage.ts";
-import { hasFile, type NameState, placeAt } from "../../../shared/files/timeline.ts";
+import { hasFile, type NameState, placeAt, unknownFile } from "../../../shared/files/timeline.ts";
 import { timelineOf } from "../../../shared/files/timeline_changes.ts";
 import { isMadeBy } from "../../../shared/undo/authors.ts";
 import type { Pair } from "../bulk/work.ts";
@@ -35,7 +35,7 @@ export async function followedMoves(ports: ScanPorts, view: View): Promise<Linea
     const all = new Lineage(new Set([...followed, ...path]));
     for (const { from } of path) {
       const isDisplaced = all.currentName(from, at) !== outer.currentName(from, at);
-      if (isDisplaced && await hadFiles(ports, from, at)) return true;
+      if (isDisplaced && await hadFiles(ports, from, { at, orGaps: true })) return true;
     }
     return false;
   };
@@ -104,17 +104,24 @@ async function outerMoves(ports: ScanPorts, { folder, at, lineage }: View): Prom
 async function originsOf(ports: ScanPorts, { folder, at, lineage }: View): Promise<string[]> {
   const origins: string[] = [];
   for (const former of lineage.formerNames(folder)) {
-    if (lineage.currentName(former, at) === folder && await hadFiles(ports, former, at)) {
+    if (lineage.currentName(former, at) === folder && await hadFiles(ports, former, { at })) {
       origins.push(former);
     }
   }
   return origins;
 }
 
-async function hadFiles(ports: ScanPorts, folder: string, at: number): Promise<boolean> {
+/** With `orGaps`, a file counts even if it has been purged since, which left a gap. */
+async function hadFiles(
+  ports: ScanPorts,
+  folder: string,
+  { at, orGaps = false }: { readonly at: number; readonly orGaps?: boolean },
+): Promise<boolean> {
   const found = await findState(ports, folder, (_, timeline) => {
     const state = timeline[placeAt(timeline, at)];
-    return state && hasFile(state) ? state : undefined;
+    // A gap without a start only says that the record has no timeline.
+    const isGap = state?.content === unknownFile && state.from > 0;
+    return state && (hasFile(state) || orGaps && isGap) ? state : undefined;
   });
   return found !== undefined;
 }
