@@ -244,7 +244,9 @@ Deno.test("restore brings back a version that a suspended bucket has replaced", 
       await admin(`DELETE /api/files/${name}`);
       await run("restore", name);
       assert.equal(await textOf(admin, name), "second");
-      await run("restore", `${name}@${new Date(at).toISOString()}`);
+      const restoreFirst = () => run("restore", `${name}@${new Date(at).toISOString()}`);
+      await restoreFirst();
+      await assert.rejects(restoreFirst(), /no other version at that time/);
       assert.equal(await textOf(admin, name), "first");
       await run("restore", name);
       assert.equal(await textOf(admin, name), "second");

@@ -14,32 +14,48 @@ export async function keptOf(client: SkyringClient, name: string): Promise<reado
   return kept.length === 1 && kept[0]?.id === "null" && kept[0].cid !== null ? [] : kept;
 }
 
+/** A kept version that a restore might bring back, among all of its name, the newest first. */
+interface Candidate {
+  readonly name: string;
+  readonly all: readonly KeptVersion[];
+  readonly then: KeptVersion | undefined;
+}
+
 /**
  * While versioning is suspended, each write or delete replaces the version `null`, which the bucket
- * then no longer lists. Returns such a version if it is newer than the kept version `then`, and was
- * the file at the time `until`; `Infinity` asks for the newest one.
+ * then no longer lists. So versions may be missing after the candidate.
  */
+function hasNewerNull({ all, then }: Candidate): boolean {
+  return all.slice(0, then && all.indexOf(then)).some(({ id }) => id === "null");
+}
+
+/** The last replaced version `null`, if it is newer than the candidate. */
 export async function replacedNullVersion(
   client: SkyringClient,
-  { name, all, then, until }: {
-    readonly name: string;
-    /** The kept versions, the newest first. */
-    readonly all: readonly KeptVersion[];
-    readonly then: KeptVersion | undefined;
-    readonly until: number;
-  },
+  candidate: Candidate,
 ): Promise<PastVersion | undefined> {
-  const newer = then === undefined ? all : all.slice(0, all.indexOf(then));
-  if (!newer.some(({ id }) => id === "null")) return undefined;
+  if (!hasNewerNull(candidate)) return undefined;
+  const { name, then } = candidate;
   const { items = [] } = await undefinedIf("not_found", client.files.versions(name)) ?? {};
   // The list is ordered by removal, so an old version that was deleted by its id may come first.
-  const last = items.toSorted((one, other) => other.writtenAt - one.writtenAt)
-    .find(({ writtenAt, replacedAt }) =>
-      until === Infinity || writtenAt <= until && until < replacedAt
-    );
+  const [last] = items.toSorted((one, other) => other.writtenAt - one.writtenAt);
   const isNewer = last !== undefined && last.cid !== then?.cid &&
     last.writtenAt >= (then?.writtenAt ?? 0);
   return isNewer ? last : undefined;
+}
+
+/** Whether a version `null` had taken the place of the candidate at a time. */
+export async function wasReplacedAt(
+  { files }: SkyringClient,
+  { at, ...candidate }: Candidate & { readonly at: number },
+): Promise<boolean> {
+  if (!hasNewerNull(candidate)) return false;
+  const { name, then } = candidate;
+  const first = await files.list(name, { at }).next();
+  if (!first.done && first.value.name === name) return first.value.cid !== then?.cid;
+  // The file was deleted then, or the history no longer reaches that far back.
+  const { items = [] } = await undefinedIf("not_found", files.versions(name)) ?? {};
+  return items.some(({ cid, replacedAt }) => cid === then?.cid && replacedAt <= at);
 }
 
 /** The rows of a table, with its head. */

@@ -18,6 +18,7 @@ import {
   listKeptBelow,
   replacedNullVersion,
   restoreKept,
+  wasReplacedAt,
 } from "./kept_versions.ts";
 import { startProgress } from "../base/progress.ts";
 import { agrees, someOf } from "../base/question.ts";
@@ -314,9 +315,11 @@ async function keptAsked(
     const then = until === Infinity
       ? all.find(({ isLatest, cid }) => !isLatest && cid !== null)
       : all.find(({ writtenAt }) => writtenAt <= until);
-    const version = await replacedNullVersion(client, { name, all, then, until });
-    if (version !== undefined) return { name, version };
-    if (then !== undefined && !then.isLatest && then.cid !== null) return { name, id: then.id };
+    const version = until === Infinity && await replacedNullVersion(client, { name, all, then });
+    if (version) return { name, version };
+    if (then === undefined || then.isLatest || then.cid === null) continue;
+    if (until !== Infinity && await wasReplacedAt(client, { name, all, then, at: until })) continue;
+    return { name, id: then.id };
   }
   return undefined;
 }
