@@ -230,6 +230,20 @@ Deno.test("an interrupted removal keeps access that an admin granted after the u
     assert.equal(await statusFor(admin, `${trip}a.txt`), 404);
   }));
 
+Deno.test("an interrupted removal keeps public access that was enabled afterwards", () =>
+  forEachWrite(async (office, interrupt) => {
+    const { admin, order } = office;
+    await shareTrip(office);
+    await order("PATCH /api/users/anna", { quota: 5_000 });
+    await interrupt(() => admin("DELETE /api/users/anna?folder=trash"));
+    if ((await admin("GET /api/users/anna")).status === 200) return;
+    if ((await admin("PATCH /api/buckets/anna", { body: { public: "download" } })).status === 404) {
+      return;
+    }
+    await sweep(office);
+    assert.match((await office.attached("anna/")).join(), /anybody|anyone|public/);
+  }));
+
 Deno.test("an interrupted revocation spares a later access key with the same id", () =>
   forEachWrite(async (office, interrupt) => {
     const { admin, order } = office;

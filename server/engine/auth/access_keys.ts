@@ -257,12 +257,12 @@ async function findKey(
 
 /** Ends a key at once, on every node. @throws {SkyringError} not_found, and as Pool.push() */
 export async function revokeKey(ports: KeyPorts, id: string): Promise<void> {
-  const revoke = () => endKey(ports, id);
+  const revoke = () => revokeUnaudited(ports, id);
   await (ports.audited?.({ verb: "revoke", id }, revoke) ?? revoke());
 }
 
 /** Revokes a key without an audit entry. @throws {SkyringError} not_found, conflict */
-export async function endKey(
+export async function revokeUnaudited(
   { own, rootKey }: Pick<KeyPorts, "own" | "rootKey">,
   id: string,
 ): Promise<void> {

@@ -56,11 +56,13 @@ interface DeletePlan extends Plan, Deletion {
 }
 
 /** Chooses the attachments to remove, of those that the caller may remove. */
-type Choice = (item: Attachment) => boolean;
+type Choice = (item: Attachment, all: readonly Attachment[]) => boolean;
 
 const choices: Record<NonNullable<DeleteRequest["detaches"]>, Choice> = {
   access: (item) => opensFolder(item) && !isOfBucket(item),
-  settings: (item) => !opensFolder(item),
+  // A bucket's settings are removed together, so they all stay if it is public.
+  settings: (item, all) =>
+    !opensFolder(item) && !all.some((one) => one.kind === item.kind && opensFolder(one)),
   all: () => true,
 };
 
@@ -192,7 +194,7 @@ async function planDetachment(
   // A user's quota is a setting of their folder, and lasts as long as they do.
   const isOwn = all.some(({ kind }) => kind === "own-folder");
   const items = all.filter((item) =>
-    mayEnd(ports.caller, item) && ends?.(item) && !(isOwn && item.kind === "setting")
+    mayEnd(ports.caller, item) && ends?.(item, all) && !(isOwn && item.kind === "setting")
   );
   const audit = newAuditEntry(ports, { action: "folder.detach", subject: folder });
   return { folder, items, audit };
@@ -221,7 +223,10 @@ async function lastingAttachments(ports: FolderPorts, folder: string): Promise<A
   return attachedWithin(all, folder).filter(({ kind }) => kind !== "file-link");
 }
 
-/** A stored plan may be from another release, so texts are compared only if they hold a value. */
+/**
+ * A stored plan may be from a release with other texts. They are compared only for settings, whose
+ * text contains their value.
+ */
 function isAmong(items: readonly Attachment[], other: Attachment): boolean {
   return items.some(({ kind, folder, id, access, text }) =>
     kind === other.kind && folder === other.folder && id === other.id && access === other.access &&

@@ -39,7 +39,7 @@ export async function removeUser(
       await settleRevocation(ports, { holder, folder });
     }
   }
-  // The folder was closed before the account was removed, so any access to it was granted since.
+  // Access to the folder is revoked before the account is removed, so any that exists now is new.
   const wasClosed = resumes !== undefined &&
     await undefinedIf("not_found", requireUser(ports.own, removal.name)) === undefined;
   await removeAccount(ports, {

@@ -1,7 +1,7 @@
 // Records the creation and revocation of access keys, so that the pool can finish a revocation
 // after a crash (folders/interrupted_commands.ts).
 
-import { endKey, type KeyPorts } from "../auth/access_keys.ts";
+import { type KeyPorts, revokeUnaudited } from "../auth/access_keys.ts";
 import { keyUseRecords } from "./account_records.ts";
 import type { AuditPorts } from "./audit.ts";
 import { findCommand, finishCommand, withAudit } from "./pending_commands.ts";
@@ -15,7 +15,7 @@ export function withKeyAudit(
   return withAudit(ports, { action: `access.${verb}`, subject: id }, async () => {
     await change();
     if (verb === "revoke") return await ports.accounts.options.own.remove(keyUseRecords, id);
-    // An admin may reuse an id, and an interrupted revocation must not end the new key.
+    // An admin may reuse an id, and an interrupted revocation must not apply to the new key.
     const revocation = await findCommand(ports, ["access.revoke", id, ""]);
     if (revocation !== undefined) await finishCommand(ports, revocation);
   });
@@ -27,5 +27,5 @@ export async function revokeAccessKey(
   id: string,
 ): Promise<void> {
   await ports.own.remove(keyUseRecords, id);
-  await endKey(ports, id);
+  await revokeUnaudited(ports, id);
 }
