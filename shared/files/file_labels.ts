@@ -13,7 +13,7 @@ export const movedHeader = "skyring-moved-to";
 export const movedVersionsHeader = "skyring-moved-versions";
 /** On a deleted version that stays as a trace: when its folder was renamed (moved_trash.ts). */
 export const traceHeader = "skyring-trace";
-/** On a version that a renamed file brought to a reused name: when it arrived (moved_trash.ts). */
+/** On a version that a renamed file brought to a reused name: when it came (version_places.ts). */
 export const arrivalHeader = "skyring-arrived";
 /** On the empty file that a drive creates before it sends the content. */
 const placeholderHeader = "skyring-placeholder";

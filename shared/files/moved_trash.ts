@@ -4,24 +4,20 @@
 //   traces          stay. They are what a move leaves in the trash during a hold, or for readers
 //                   who lose access. A later folder of that name must not show them.
 
-import type { Cid } from "../base/ids.ts";
 import { type FileEntry, pinDates } from "./file_entry.ts";
-import { arrivalHeader, labelsOfContent, traceHeader } from "./file_labels.ts";
+import { labelsOfContent, traceHeader } from "./file_labels.ts";
 import type { ExpiringVersion } from "./file_record.ts";
 import { mergeVersions } from "./file_versions.ts";
 import { type FolderMove, type Lineage, type MayRead, movedName } from "./lineage.ts";
-import { shortCid } from "./renames.ts";
-import { hasFile, isDeletion, type NameState, noFile } from "./timeline.ts";
+import { isDeletion, type NameState, noFile } from "./timeline.ts";
 import { timelineOf } from "./timeline_changes.ts";
+import { placeIn } from "./version_places.ts";
 
 /** A name, and the renames of folders. */
 interface Place {
   readonly name: string;
   readonly lineage: Lineage;
 }
-
-/** The time of a version comes from a stamp, which may be ahead of the clock of a state. */
-const stampLeadMsMax = 60_000;
 
 /** The earlier versions of a name that somebody who may read it sees. */
 export function visibleVersions(
@@ -110,36 +106,6 @@ export function withoutMovedVersions(
   return { ...entry, expiring, timeline };
 }
 
-/**
- * The versions that a renamed file brings, as the record of its new name lists them. If that name
- * was used before, they record their arrival: an earlier folder may have had the same content here,
- * and they would otherwise count as that folder's.
- */
-export function arrivingVersions(
-  target: FileEntry,
-  { cid, brought, now }: {
-    readonly cid: Cid;
-    readonly brought: readonly ExpiringVersion[];
-    readonly now: number;
-  },
-): readonly ExpiringVersion[] {
-  if (brought.length === 0) return brought;
-  const timeline = timelineOf(target);
-  const isReused = timeline.some(({ content }) => content === noFile);
-  // A file that replaces its own content begins no new state.
-  const lastAt = timeline[0]?.from ?? 0;
-  const arrivedAt = target.current?.cid === cid ? lastAt : Math.max(now, lastAt);
-  return brought.map((version) => {
-    const labels = labelsOfContent(version);
-    if (!isReused) return { ...version, ...labels };
-    // A record lists each content once, and keeps the entry that was replaced last.
-    const listed = target.expiring.find((one) => one.cid === version.cid);
-    const replacedAt = Math.max(version.replacedAt, listed?.replacedAt ?? 0);
-    const headers = { ...labels.headers, [arrivalHeader]: String(arrivedAt) };
-    return { ...version, headers, replacedAt };
-  });
-}
-
 /** The deletion or rename that ended the file which had this version, if one has. */
 function endOf(
   entry: FileEntry,
@@ -159,18 +125,6 @@ function endOf(
   return end;
 }
 
-/** The state that had a version, or the rename that brought it; -1 if it came with a trash. */
-function placeOf(entry: FileEntry, { cid, replacedAt, headers }: ExpiringVersion): number {
-  const timeline = timelineOf(entry);
-  const place = timeline.findIndex(({ content }) => content === shortCid(cid));
-  const arrivedAt = Number(headers?.[arrivalHeader] ?? Infinity);
-  const arrival = timeline.findLastIndex((one) => one.content !== noFile && one.from >= arrivedAt);
-  if (arrival !== -1) return place === -1 ? arrival : Math.min(place, arrival);
-  const kept = [entry.current ?? [], entry.expiring].flat().map((file) => shortCid(file.cid));
-  return place !== -1
-    ? place
-    : timeline.findLastIndex((state) =>
-      hasFile(state) && state.other !== undefined && kept.includes(state.content) &&
-      state.from + stampLeadMsMax >= replacedAt
-    );
+function placeOf(entry: FileEntry, version: ExpiringVersion): number {
+  return placeIn(timelineOf(entry), { entry, version });
 }

@@ -9,6 +9,7 @@ import type { OpenPage } from "../files/kept_list.ts";
 import { shortCid } from "../files/renames.ts";
 import { emptyCid, hasFile, isDeletion, type NameState, noFile } from "../files/timeline.ts";
 import { timelineOf } from "../files/timeline_changes.ts";
+import { placeIn } from "../files/version_places.ts";
 import { isMadeBy } from "./authors.ts";
 
 /** A look into the past. Times in ms since the epoch. */
@@ -133,9 +134,27 @@ export function changesSince(named: Named, look: Omit<Look, "open">): readonly N
     .sort((one, other) => other.from - one.from);
 }
 
-/** The earlier versions that a renamed file had at a time. They come back with it. */
-export function versionsBefore({ keptBy }: PastFile, at: number): readonly ExpiringVersion[] {
-  return keptBy?.entry.expiring.filter(({ replacedAt }) => replacedAt <= at) ?? [];
+/**
+ * The earlier versions that a renamed file had at a time. They come back with it, but not those of
+ * other files that had its new name. `recordOf` gives the stored entry of a name.
+ */
+export function versionsBefore(
+  { keptBy }: PastFile,
+  { name, at, recordOf }: {
+    readonly name: string;
+    readonly at: number;
+    readonly recordOf: (name: string) => FileEntry;
+  },
+): readonly ExpiringVersion[] {
+  const old = keptBy?.entry.expiring.filter(({ replacedAt }) => replacedAt <= at) ?? [];
+  if (keptBy === undefined || old.length === 0) return [];
+  const own = new Set(timelineOf(recordOf(name)).map(({ content }) => content));
+  const entry = recordOf(keptBy.name);
+  const timeline = timelineOf(entry);
+  return old.filter((version) =>
+    own.has(shortCid(version.cid)) ||
+    (timeline[placeIn(timeline, { entry, version })]?.from ?? Infinity) > at
+  );
 }
 
 function isUndone(state: NameState, { at, author }: Pick<Look, "at" | "author">): boolean {

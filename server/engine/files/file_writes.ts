@@ -24,7 +24,9 @@ import {
   fileKey,
   type FileRecord,
 } from "../../../shared/files/file_record.ts";
-import { arrivingVersions, moveAfter } from "../../../shared/files/moved_trash.ts";
+import { moveAfter } from "../../../shared/files/moved_trash.ts";
+import { timelineOf } from "../../../shared/files/timeline_changes.ts";
+import { arrivingVersions, withoutArrival } from "../../../shared/files/version_places.ts";
 import { parentOf } from "../../../shared/folders/attachment.ts";
 import { topFolderOf } from "../../../shared/files/quota.ts";
 import type { Cause } from "../../../shared/files/timeline.ts";
@@ -387,8 +389,11 @@ async function decideName(
   const put = { file, inherits, restoresLabels, isImported: imported !== undefined, now, since };
   const edit: EntryEdit = (entry, open) => {
     if (!holdsFor(condition, { name, entry })) return undefined;
-    const arriving = isMoved ? arrivingVersions(entry, { cid: file.cid, brought, now }) : brought;
-    return putVersion(entry, { ...put, brought: [...arriving, ...predecessors], open });
+    const arriving = isMoved && brought.length > 0
+      ? arrivingVersions(entry, { timeline: timelineOf(entry), cid: file.cid, brought, now })
+      : brought.map(withoutArrival);
+    const all = [...arriving, ...predecessors.map(withoutArrival)];
+    return putVersion(entry, { ...put, brought: all, open });
   };
   const cause = () => ({ ...origin, by, keyId: options.keyId, isRoutine: options.isRoutine });
   const change = { edit, cause, wasChecked: true, ...changeOf(options, what) };

@@ -9,6 +9,7 @@ import { expireVersions, notFound } from "../../../shared/files/entry_changes.ts
 import { decodeEntry, type FileEntry } from "../../../shared/files/file_entry.ts";
 import type { ExpiringVersion } from "../../../shared/files/file_record.ts";
 import type { FolderMove, Lineage, MayRead } from "../../../shared/files/lineage.ts";
+import { labelsOfContent } from "../../../shared/files/file_labels.ts";
 import { visibleVersions } from "../../../shared/files/moved_trash.ts";
 import type { CatalogEntry } from "../../../shared/names/catalog_entry.ts";
 import { hiddenFrom } from "../../../shared/names/own_names.ts";
@@ -58,7 +59,7 @@ export function createPastFiles(
       const entry = decodeEntry(last);
       const { current: file } = entry;
       const items = (await versionsFor(ports, { name, entry, mayRead }))
-        .map((one) => ({ ...one, keptUntil: keptUntil(ports, one, value === undefined) }))
+        .map((one) => ({ ...shown(one), keptUntil: keptUntil(ports, one, value === undefined) }))
         .filter((version) => version.keptUntil > now());
       if (value === undefined && items.length === 0) throw notFound(name);
       const writtenAt = file?.writtenAt ?? value?.stamp[0] ?? null;
@@ -156,7 +157,13 @@ async function deletedFileOf(
   if (first === undefined) return undefined;
   // An older version that was deleted by its id comes first, and is not the deleted file.
   const file = all.find(({ cid }) => cid === entry.gone?.cid) ?? first;
-  return { ...file, name, deletedAt: first.replacedAt, keptUntil: keptUntil(ports, file, true) };
+  const deletedAt = first.replacedAt;
+  return { ...shown(file), name, deletedAt, keptUntil: keptUntil(ports, file, true) };
+}
+
+/** A version without the headers that only the pool reads. */
+function shown(version: ExpiringVersion): ExpiringVersion {
+  return version.headers === undefined ? version : { ...version, ...labelsOfContent(version) };
 }
 
 function keptUntil(

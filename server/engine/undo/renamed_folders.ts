@@ -119,7 +119,7 @@ async function hadFiles(
 ): Promise<boolean> {
   const found = await findState(ports, folder, (_, timeline) => {
     const state = timeline[placeAt(timeline, at)];
-    // A gap without a start only says that the record has no timeline.
+    // A gap from time 0 means that the record has no timeline.
     const isGap = state?.content === unknownFile && state.from > 0;
     return state && (hasFile(state) || orGaps && isGap) ? state : undefined;
   });

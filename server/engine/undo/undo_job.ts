@@ -15,8 +15,9 @@ import * as v from "valibot";
 import { nothing } from "../../../shared/base/bytes.ts";
 import { isRefusal, SkyringError } from "../../../shared/base/errors.ts";
 import { counted, whole } from "../../../shared/base/words.ts";
+import { decodeEntry } from "../../../shared/files/file_entry.ts";
 import { isImplied } from "../../../shared/files/file_labels.ts";
-import type { FileRecord } from "../../../shared/files/file_record.ts";
+import { fileKey, type FileRecord } from "../../../shared/files/file_record.ts";
 import { isChangedAfter } from "../../../shared/files/later_changes.ts";
 import type { UndoPlan } from "../../../shared/api/undo_answers.ts";
 import { tokenAuthor } from "../../../shared/undo/authors.ts";
@@ -297,7 +298,9 @@ async function take(work: Work, { name, entry }: Named, step: UndoStep): Promise
       return;
     }
     const movedFrom = step.kind === "renamed" ? step.to : undefined;
-    await pool.restore(name, { file, brought: versionsBefore(step.past, at), movedFrom }, options);
+    const recordOf = (one: string) => decodeEntry(ports.catalog.getAny(fileKey(one))?.value);
+    const brought = versionsBefore(step.past, { name, at, recordOf });
+    await pool.restore(name, { file, brought, movedFrom }, options);
   } else if (step.kind === "new name") {
     await pool.remove(name, { ...options, otherName: step.origin.name });
   } else if (!isLater) {

@@ -1,0 +1,70 @@
+// Whose earlier versions a name lists when several files and folders have had that name.
+
+import assert from "node:assert/strict";
+import { statesMax } from "../../shared/files/timeline.ts";
+import { withCommandLine, withOffice } from "./office.ts";
+import { moment, move, put, restore, share, textOf } from "./past_steps.ts";
+
+const versionsOf = async (ask, name) =>
+  (await ask(`GET /api/files/${name}?view=versions`)).json.items;
+const sizesOf = async (ask, name) => (await versionsOf(ask, name)).map(({ size }) => size);
+const grant = (order, user, folder) =>
+  order(`PATCH /api/users/${user}`, { grants: [{ folder, access: "write" }] });
+
+Deno.test("a new file does not get the versions of an earlier folder's renamed file", () =>
+  withOffice(async ({ bob, carl, order }) => {
+    await grant(order, "anna", "team");
+    await put(bob, { "team/draft/doc.bak": "x", "team/draft/k": "k", "team/draft/doc": "secret" });
+    await bob("DELETE /api/files/team/draft/doc.bak");
+    await put(bob, { "team/draft/doc": "more secret" });
+    await move(bob, "team/draft/doc", "team/draft/doc.bak");
+    assert.doesNotMatch(JSON.stringify(await versionsOf(bob, "team/draft/doc.bak")), /skyring-/);
+    await move(bob, "team/draft/", "bob/private/");
+    await put(bob, { "team/draft/doc": "new" });
+    await grant(order, "carl", "team/draft");
+    assert.deepEqual(await sizesOf(carl, "team/draft/doc"), []);
+  }));
+
+Deno.test("a restore brings back a renamed file's versions, and no others of its new name", () =>
+  withOffice(async ({ bob, carl }) => {
+    await put(bob, { "bob/private/b": "secret", "bob/open/a": "own", "bob/open/k": "k" });
+    await put(bob, { "bob/private/b": "more secret", "bob/open/a": "a" });
+    await bob("DELETE /api/files/bob/private/b");
+    const at = await moment();
+    await move(bob, "bob/open/a", "bob/private/b");
+    await restore(bob, { folder: "bob", at });
+    await share(bob, "bob/open/", "carl");
+    assert.deepEqual(await sizesOf(carl, "bob/open/a"), ["own".length]);
+  }));
+
+Deno.test("many saves of a new file do not reveal an earlier folder's version", () =>
+  withOffice(async ({ bob, carl, order }) => {
+    const name = "team/draft/doc";
+    await grant(order, "anna", "team");
+    await put(bob, { [name]: "secret" });
+    await move(bob, "team/draft/", "bob/private/");
+    await put(bob, { [name]: "on" });
+    await grant(order, "carl", "team/draft");
+    for (let save = 0; save < 3 * statesMax; save++) {
+      if (save > statesMax && save % 3 === 0) await carl(`DELETE /api/files/${name}`);
+      await put(carl, { [name]: save % 2 ? "on" : "off" });
+      assert.equal((await sizesOf(carl, name)).includes("secret".length), false, `save ${save}`);
+    }
+    assert.ok((await sizesOf(bob, name)).includes("secret".length));
+  }));
+
+Deno.test("a moved file's versions keep their times if its new name had one of them", () =>
+  withOffice((office) =>
+    withCommandLine(office, async ({ run }) => {
+      const { admin } = office;
+      await put(admin, { "team/x": "A" });
+      await moment();
+      await put(admin, { "team/x": "B" });
+      const at = await moment();
+      await put(admin, { "team/x": "C", "team/y": "A" });
+      await admin("DELETE /api/files/team/y");
+      await move(admin, "team/x", "team/y");
+      await run("restore", `team/y@${new Date(at).toISOString()}`);
+      assert.equal(await textOf(admin, "team/y"), "B");
+    })
+  ));
