@@ -238,7 +238,8 @@ export function endCredentials(model: Model, isMeant: (one: Credential) => boole
   for (const one of model.credentials) {
     const maker = makerOf(model, one);
     if (maker?.kind === "key" && ids.includes(maker.id)) ids.push(one.id);
-    if (ids.includes(one.id)) one.endsAt = 0;
+    // An expired key cannot be renewed, so the pool need not revoke it, and it stays listed.
+    if (ids.includes(one.id) && isLive(model, one)) one.endsAt = 0;
   }
 }
 
