@@ -1,6 +1,7 @@
 // The owner of a shared folder controls its trash, its versions and its links. So does an heir.
 
 import assert from "node:assert/strict";
+import { expireIn } from "../../server/engine/buckets/expiry.ts";
 import { type Office, withOffice } from "./office.ts";
 import type { Ask } from "./team.ts";
 
@@ -139,4 +140,28 @@ Deno.test("an owner revokes a link that also has other files, and does not get i
     assert.equal((await carl(`DELETE /api/links/${id}`)).status, 404);
     assert.equal((await anna(`DELETE /api/links/${id}`)).status, 204);
     assert.equal((await stranger(`GET ${url}`)).status, 403);
+  }));
+
+Deno.test("a shared folder stays visible when all of its files expire", () =>
+  withOffice(async ({ anna, carl, order, ports }) => {
+    await anna("PUT /api/files/anna/work/a", { body: "a" });
+    await anna("PUT /api/rights", {
+      body: { folder: "anna/work/", user: "carl", access: "write" },
+    });
+    await order("PATCH /api/buckets/anna", { expireDays: 20 });
+    const later = { ...ports, now: () => Date.now() + 31 * 86_400_000 };
+    await expireIn(later, { bucket: "anna", signal: new AbortController().signal });
+    assert.equal((await carl("GET /api/files/anna/work/a")).status, 404);
+    assert.equal((await carl("PROPFIND /dav/anna/work/", { headers: { depth: "0" } })).status, 207);
+  }));
+
+Deno.test("a drive can write to a shared folder whose marker was deleted", () =>
+  withOffice(async ({ anna, carl }) => {
+    await anna("MKCOL /dav/anna/work/");
+    await anna("PUT /api/rights", {
+      body: { folder: "anna/work/", user: "carl", access: "write" },
+    });
+    assert.equal((await anna("DELETE /api/files/anna/work/")).status, 204);
+    assert.equal((await carl("PUT /dav/anna/work/sub/a", { body: "a" })).status, 409);
+    assert.equal((await carl("PUT /dav/anna/work/a", { body: "a" })).status, 201);
   }));

@@ -79,6 +79,10 @@ async function folderAt(name: string, pool: Pool, fresh: boolean): Promise<Resou
 /** @throws {SkyringError} conflict when the folder of a new name is not there */
 export async function requireParent(name: string, ports: DavPorts): Promise<void> {
   const parent = parentOf(name);
+  // A caller cannot create the folders that lead to their own, so these count as present.
+  const leadsToGrant = ports.folders.caller.grants
+    .some(({ folder }) => folder.startsWith(`${parent}/`));
+  if (leadsToGrant) return;
   const path = { name: parent, written: parent, hasSlash: true };
   if ((await findResource(path, ports))?.kind === "folder") return;
   throw new SkyringError("conflict", `Cannot store ${name}: its parent folder does not exist`);

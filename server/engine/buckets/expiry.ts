@@ -16,6 +16,7 @@ import {
 import { tagsOf } from "../../../shared/buckets/tags.ts";
 import { writtenAtOf } from "../files/file_info.ts";
 import { decodeEntry } from "../../../shared/files/file_entry.ts";
+import { isImplied } from "../../../shared/files/file_labels.ts";
 import { systemClock } from "../../platform/work/clock.ts";
 import { forEachConcurrent } from "../../platform/work/semaphore.ts";
 import type { KnownFile, VersionInfo } from "../files/pool.ts";
@@ -63,7 +64,9 @@ async function expireVersions(walk: Walk): Promise<number> {
   for await (const page of versionPages(pool.kept, { prefix: `${bucket}/`, fresh: true })) {
     signal.throwIfAborted();
     const { lifecycle: rules = [] } = await currentSettings(own, bucket);
-    const ranked = page.filter(({ name }) => name !== `${bucket}/`).map((version) => {
+    // The pool's own markers keep a shared folder visible, or belong to an unfinished rename.
+    const due = page.filter(({ name, file }) => name !== `${bucket}/` && !isImplied(file));
+    const ranked = due.map((version) => {
       newer = version.isLatest ? -1 : newer + 1;
       return { ...version, newer };
     });
