@@ -60,8 +60,9 @@ export function noteNames(
   for (const user of model.users.keys()) {
     const names = [...survey.files, ...survey.trash, ...survey.kept].map(({ name }) => name)
       .filter((name) => may(model, { ...token, user }, "read", name));
-    // An heir learns all that the owner knew.
-    names.push(...model.files.keys().filter((name) => inherits(model, user, name)));
+    // An heir learns all that the owner knew, and so does a new user who is given the home folder.
+    const takesOver = (name: string) => !seen.has(user) && name.startsWith(`${user}/`);
+    names.push(...model.files.keys().filter((one) => inherits(model, user, one) || takesOver(one)));
     const known = [...seen.get(user) ?? []];
     const { from = "", to = "" } = renames ?? {};
     const moved = known.flatMap((name) =>
