@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { statesMax } from "../../shared/files/timeline.ts";
 import { withCommandLine, withOffice } from "./office.ts";
-import { moment, move, put, restore, share, textOf } from "./past_steps.ts";
+import { moment, move, names, put, restore, share, textOf } from "./past_steps.ts";
 
 const versionsOf = async (ask, name) =>
   (await ask(`GET /api/files/${name}?view=versions`)).json.items;
@@ -68,3 +68,15 @@ Deno.test("a moved file's versions keep their times if its new name had one of t
       assert.equal(await textOf(admin, "team/y"), "B");
     })
   ));
+
+Deno.test("a copy under a moved file's old name goes to the trash like any file", () =>
+  withOffice(async ({ bob }) => {
+    await put(bob, { "bob/a": "content" });
+    const { cid } = (await bob("GET /api/files/bob/a?view=info")).json;
+    assert.equal((await bob(`PUT /api/files/bob/b?from=${cid}&formerly=bob/a`)).status, 201);
+    await bob("DELETE /api/files/bob/a?moved=1");
+    assert.deepEqual(await names(bob, "trash"), []);
+    await put(bob, { "bob/a": "content" });
+    await bob("DELETE /api/files/bob/a?moved=1");
+    assert.deepEqual(await names(bob, "trash"), ["bob/a"]);
+  }));

@@ -118,6 +118,7 @@ export function createFileRemoval(
         throw written.value === undefined ? notFound(name) : conditionFailed(name, written.value);
       }
       const { before, value } = written;
+      if (movedTo !== undefined) forgetClaim(ports, name, before);
       if (renamed?.skipsTrash && movedTo !== undefined && before !== undefined) {
         await trashIfLost(ports, { name, movedTo, before: decodeEntry(before) });
       }
@@ -148,6 +149,12 @@ function claimedName(
   const cid = decodeEntry(value).current?.cid;
   const claim = cid && ports.claims.get(cid);
   return claim?.from === name ? claim.to : undefined;
+}
+
+/** A finished rename says nothing about a copy that later gets the old name. */
+function forgetClaim({ claims }: RemovalPorts, name: string, value: Value | undefined): void {
+  const cid = decodeEntry(value).current?.cid;
+  if (cid !== undefined && claims.get(cid)?.from === name) claims.delete(cid);
 }
 
 /** Reads the new name of a file. @returns a test of whether the file has really moved there */
