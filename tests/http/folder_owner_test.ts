@@ -144,6 +144,7 @@ Deno.test("an owner revokes a link that also has other files, and does not get i
 
 Deno.test("a shared folder stays visible when all of its files expire", () =>
   withOffice(async ({ anna, carl, order, ports }) => {
+    for (const folder of ["work", "private"]) await anna(`MKCOL /dav/anna/${folder}/`);
     await anna("PUT /api/files/anna/work/a", { body: "a" });
     await anna("PUT /api/rights", {
       body: { folder: "anna/work/", user: "carl", access: "write" },
@@ -152,6 +153,7 @@ Deno.test("a shared folder stays visible when all of its files expire", () =>
     const later = { ...ports, now: () => Date.now() + 31 * 86_400_000 };
     await expireIn(later, { bucket: "anna", signal: new AbortController().signal });
     assert.equal((await carl("GET /api/files/anna/work/a")).status, 404);
+    assert.equal((await anna("GET /api/files/anna/private/?view=info")).status, 404);
     assert.equal((await carl("PROPFIND /dav/anna/work/", { headers: { depth: "0" } })).status, 207);
   }));
 

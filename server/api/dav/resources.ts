@@ -79,12 +79,12 @@ async function folderAt(name: string, pool: Pool, fresh: boolean): Promise<Resou
 /** @throws {SkyringError} conflict when the folder of a new name is not there */
 export async function requireParent(name: string, ports: DavPorts): Promise<void> {
   const parent = parentOf(name);
-  // A caller cannot create the folders that lead to their own, so these count as present.
+  const path = { name: parent, written: parent, hasSlash: true };
+  const found = await findResource(path, ports);
+  // A granted folder and its ancestors count as existing, since the caller cannot create them.
   const leadsToGrant = ports.folders.caller.grants
     .some(({ folder }) => folder.startsWith(`${parent}/`));
-  if (leadsToGrant) return;
-  const path = { name: parent, written: parent, hasSlash: true };
-  if ((await findResource(path, ports))?.kind === "folder") return;
+  if (found === undefined ? leadsToGrant : found.kind === "folder") return;
   throw new SkyringError("conflict", `Cannot store ${name}: its parent folder does not exist`);
 }
 

@@ -258,8 +258,8 @@ function workOnBuckets(options: NodeControlOptions): void {
     isOnDuty: () => isOnDuty(options) && sync.synced,
   };
   const { report } = network;
-  startBucketWork({ ...common, pool, own, catalog, report, now: Date.now, wanted });
   const [{ accounts }, { host }] = [options.engines, network];
+  startBucketWork({ ...common, pool, own, accounts, catalog, report, now: Date.now, wanted });
   host.barTabs((tab) => isBarred(accounts, tab));
   const tabs = {
     connected: () => host.peers().filter(({ role }) => role === "tab").map(({ id }) => id),

@@ -16,7 +16,8 @@ import {
 import { tagsOf } from "../../../shared/buckets/tags.ts";
 import { writtenAtOf } from "../files/file_info.ts";
 import { decodeEntry } from "../../../shared/files/file_entry.ts";
-import { isImplied } from "../../../shared/files/file_labels.ts";
+import { moveHeader } from "../../../shared/files/file_labels.ts";
+import type { Accounts } from "../people/accounts.ts";
 import { systemClock } from "../../platform/work/clock.ts";
 import { forEachConcurrent } from "../../platform/work/semaphore.ts";
 import type { KnownFile, VersionInfo } from "../files/pool.ts";
@@ -28,6 +29,7 @@ import { scanCatalog, type ScanPorts } from "../names/catalog_scan.ts";
 
 export interface ExpiryPorts extends BucketPorts {
   readonly catalog: ScanPorts["catalog"];
+  readonly accounts: Pick<Accounts, "directory">;
   readonly now: () => number;
 }
 
@@ -64,9 +66,7 @@ async function expireVersions(walk: Walk): Promise<number> {
   for await (const page of versionPages(pool.kept, { prefix: `${bucket}/`, fresh: true })) {
     signal.throwIfAborted();
     const { lifecycle: rules = [] } = await currentSettings(own, bucket);
-    // The pool's own markers keep a shared folder visible, or belong to an unfinished rename.
-    const due = page.filter(({ name, file }) => name !== `${bucket}/` && !isImplied(file));
-    const ranked = due.map((version) => {
+    const ranked = page.filter(({ name }) => name !== `${bucket}/`).map((version) => {
       newer = version.isLatest ? -1 : newer + 1;
       return { ...version, newer };
     });
@@ -85,7 +85,7 @@ async function expireVersions(walk: Walk): Promise<number> {
 }
 
 async function expire(
-  { pool, bucket, signal, now }: Walk,
+  { pool, accounts, bucket, signal, now }: Walk,
   { version, rules, mayBeAlone }: {
     readonly version: Ranked;
     readonly rules: readonly LifecycleRule[];
@@ -116,6 +116,7 @@ async function expire(
         !one.isLatest && one.writtenAt === writtenAt && isOld(one.file);
       await pool.kept.remove(name, { versionId, signal, allows });
     } else if (isLatest && isOver(version.file)) {
+      if (await isNeededMarker(accounts, version)) return false;
       const condition = { kind: "judged", allows: isOver } as const;
       await pool.remove(name, { signal, condition, isRoutine: true });
     } else if (isLatest && version.file === undefined && mayBeAlone && isSpent()) {
@@ -132,6 +133,17 @@ async function expire(
     if (hasCode(error, "not_found", "precondition_failed", "forbidden")) return false;
     throw error;
   }
+}
+
+/** The marker of a shared folder keeps it visible, and an unfinished rename needs its markers. */
+async function isNeededMarker(
+  accounts: ExpiryPorts["accounts"],
+  { name, file }: VersionInfo,
+): Promise<boolean> {
+  if (!name.endsWith("/") || file?.size !== 0) return false;
+  if (file.headers?.[moveHeader] !== undefined) return true;
+  const { users } = await accounts.directory();
+  return users.values().some(({ caller }) => caller.grants.some(({ folder }) => folder === name));
 }
 
 async function emptyTrash({ catalog, pool, bucket, signal }: Walk, until: number): Promise<void> {
