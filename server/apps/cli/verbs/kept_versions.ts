@@ -14,7 +14,7 @@ export async function keptOf(client: SkyringClient, name: string): Promise<reado
   return kept.length === 1 && kept[0]?.id === "null" && kept[0].cid !== null ? [] : kept;
 }
 
-/** A kept version that a restore might bring back, among all of its name, the newest first. */
+/** The kept version to restore, and all kept versions of its name, newest first. */
 interface Candidate {
   readonly name: string;
   readonly all: readonly KeptVersion[];
@@ -37,8 +37,12 @@ export async function replacedNullVersion(
   if (!hasNewerNull(candidate)) return undefined;
   const { name, then } = candidate;
   const { items = [] } = await undefinedIf("not_found", client.files.versions(name)) ?? {};
-  // The list is ordered by removal, so an old version that was deleted by its id may come first.
-  const [last] = items.toSorted((one, other) => other.writtenAt - one.writtenAt);
+  // The list also has versions that were deleted by their id: before the candidate was replaced,
+  // or at any time if they are older than the replaced version `null`.
+  const since = items.find(({ cid }) => cid === then?.cid)?.replacedAt ?? 0;
+  const [last] = items.filter(({ replacedAt }) => replacedAt >= since).toSorted((one, other) =>
+    other.writtenAt - one.writtenAt
+  );
   const isNewer = last !== undefined && last.cid !== then?.cid &&
     last.writtenAt >= (then?.writtenAt ?? 0);
   return isNewer ? last : undefined;
